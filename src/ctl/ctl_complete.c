@@ -76,7 +76,7 @@ complete(void *ctl, const struct options *line)
         const struct question *question = &questions[i];
         if (strcmp(question->what, line->value) == 0) {
             json_t *answer = ctl_get(ctl, question->page, question->query);
-            print_names(json_object_get(answer, question->list), question);
+            print_names(ctl_at(answer, question->list), question);
             json_decref(answer);
         }
     }

@@ -209,7 +209,7 @@ add_sibling_names(struct backup *backup, json_t *history)
     const char *name = NULL;
     const json_t *value = NULL;
     (void)json_array_extend(history, earlier);
-    (void)json_array_append(history, json_object_get(backup->bundle.head, "made"));
+    (void)json_array_append(history, ctl_at(backup->bundle.head, "made"));
     if (json_array_size(history) > HISTORY_MAX) {
         (void)json_array_remove(history, 0);
     }
@@ -269,7 +269,7 @@ add_state(struct backup *backup)
 {
     struct peering *peer = backup->peer;
     struct state_db db = { .directory = peer->config->state_dir };
-    json_t *blocks = json_object_get(backup->bundle.head, "blocks");
+    json_t *blocks = ctl_at(backup->bundle.head, "blocks");
     if (db.directory == NULL || !state_db_exists(&db)) {
         return true;
     }
@@ -347,7 +347,7 @@ bundle_backup(struct peering *peer)
         "url", is_local(&cluster->advertise) ? NULL : cluster->advertise.text, "local_seeds",
         has_local_seeds, "federation", config->bridge.federation, "folder", backup.folder, "made",
         (json_int_t)log_sink_now().wall.ns, "blocks", "files");
-    bundle->files = json_object_get(bundle->head, "files");
+    bundle->files = ctl_at(bundle->head, "files");
     bundle->texts = json_object();
     bool done = (peer->sibling == NULL ||
                     (add_sibling_identity(&backup) && add_sibling_names(&backup, history))) &&

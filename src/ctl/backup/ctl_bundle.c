@@ -61,7 +61,7 @@ bundle_is_inside(const struct bundle *bundle, const char *name)
     const json_t *folder =
         slash == NULL ? NULL : json_object_getn(bundle->files, name, (size_t)(slash - name));
     return last[0] != '\0' && strcmp(last, ".") != 0 && strcmp(last, "..") != 0 && name[0] != '/' &&
-           (slash == NULL || (folder != NULL && json_object_get(folder, "size") == NULL));
+           (slash == NULL || (folder != NULL && ctl_at(folder, "size") == NULL));
 }
 
 bool
@@ -90,7 +90,7 @@ bundle_read(struct peering *peer, struct bundle *bundle)
     sha256_write(rest, digest);
     size_t head_size = span_find(rest, '\n');
     bundle->head = json_loadb((const char *)rest.data, head_size, JSON_REJECT_DUPLICATES, NULL);
-    bundle->files = json_object_get(bundle->head, "files");
+    bundle->files = ctl_at(bundle->head, "files");
     bool is_whole = head_size < rest.size &&
                     memcmp(digest, &peer->text.data[strlen(FORMAT)], sizeof(digest)) == 0;
     rest = is_whole ? span_after(rest, head_size + 1) : SPAN_NONE;
@@ -103,7 +103,7 @@ bundle_read(struct peering *peer, struct bundle *bundle)
                 "nothing was changed: the path '%s' in the backup leaves the folder",
                 reason_escape(span_from_text(name)).text);
         }
-        if (is_whole && json_object_get(file, "size") != NULL) {
+        if (is_whole && ctl_at(file, "size") != NULL) {
             is_whole =
                 size <= rest.size && json_object_set_new(bundle->texts, name,
                                          json_stringn_nocheck((const char *)rest.data, size)) == 0;
@@ -150,7 +150,7 @@ add_partners_without_link(json_t *blocks, json_t *set)
         {
             is_listed = is_listed || json_object_get(federations, federation) != NULL;
         }
-        if (!is_listed && json_object_size(json_object_get(entry, "active")) > 0) {
+        if (!is_listed && json_object_size(ctl_at(entry, "active")) > 0) {
             (void)json_object_set_new(blocks, federation, json_pack("{s:b}", federation, true));
         }
     }
@@ -162,7 +162,7 @@ bundle_read_blocks(struct state_db *db, json_t *blocks)
     json_t *shared = json_object();
     bool done = state_db_open_snapshot(db) && bundle_read_setting(db, "disabled_links", blocks) &&
                 bundle_read_setting(db, "partner_blocks", shared);
-    add_partners_without_link(blocks, json_object_get(shared, "set"));
+    add_partners_without_link(blocks, ctl_at(shared, "set"));
     json_decref(shared);
     return done;
 }

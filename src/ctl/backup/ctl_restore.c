@@ -83,7 +83,7 @@ check_source(const struct restore *restore)
     const json_t *head = restore->bundle.head;
     const json_t *record = restore->peer->record;
     bool is_known = false;
-    CTL_EACH (made, json_object_get(head, "history")) {
+    CTL_EACH (made, ctl_at(head, "history")) {
         is_known = is_known || json_integer_value(made) == ctl_integer(record, "made");
     }
     return !ctl_is(head, "federation", ctl_text(record, "federation"))
@@ -109,11 +109,10 @@ prepare(struct restore *restore)
                          strcmp(restore->sibling, ctl_text(peer->record, "bridge")) == 0;
     if (restore->is_update) {
         note_present(restore);
-        peer->host = peer->host != NULL
-                         ? peer->host
-                         : json_string_value(json_object_get(peer->record, "address"));
-        peer->seed = peer->seed != NULL ? peer->seed
-                                        : json_string_value(json_object_get(peer->record, "seed"));
+        peer->host =
+            peer->host != NULL ? peer->host : json_string_value(ctl_at(peer->record, "address"));
+        peer->seed =
+            peer->seed != NULL ? peer->seed : json_string_value(ctl_at(peer->record, "seed"));
     }
     if (restore->sibling[0] != '\0' &&
         (peer->host == NULL || ctl_init_check_name(restore->sibling) != NULL)) {
@@ -159,7 +158,7 @@ take_state(struct restore *restore)
         ctl_warn(restore->peer->ctl, "the blocks here are unknown: %s", db.fault.text);
     }
     state_db_close(&db);
-    json_object_foreach(json_object_get(restore->bundle.head, "blocks"), name, value)
+    json_object_foreach(ctl_at(restore->bundle.head, "blocks"), name, value)
     {
         (void)json_object_del(restore->lost, name);
     }
@@ -232,7 +231,7 @@ plan(struct restore *restore)
         if (name[0] == '/' && restore->is_update) {
             continue; /* the state is the sibling's own */
         }
-        if (json_object_get(file, "size") != NULL) {
+        if (ctl_at(file, "size") != NULL) {
             compare(restore, name);
         } else if (lstat(path_of(restore, name).text, &status) != 0) {
             (void)json_array_append_new(restore->changes, json_string(name));
@@ -244,8 +243,7 @@ plan(struct restore *restore)
             (void)json_array_append_new(restore->unchanged, json_string(name));
         }
     }
-    json_object_foreach(
-        restore->is_update ? json_object_get(peer->record, "files") : NULL, name, file)
+    json_object_foreach(restore->is_update ? ctl_at(peer->record, "files") : NULL, name, file)
     {
         if (json_object_get(restore->bundle.files, name) == NULL && strstr(name, "../") == NULL &&
             name[0] != '/') {
@@ -355,7 +353,7 @@ make_certificate(struct restore *restore)
            (peering_replace_file(peer, cert.text, NULL, 0) &&
                peering_replace_file(peer, key.text, NULL, 0) &&
                ctl_init_make(peer->ctl, &init) == APP_OK &&
-               set_permissions(peer, key.text, json_object_get(head, "key"), true) &&
+               set_permissions(peer, key.text, ctl_at(head, "key"), true) &&
                set_permissions(
                    peer, cert.text, json_object_get(restore->bundle.files, BUNDLE_ROOT), true));
 }
@@ -433,7 +431,7 @@ print_update(const struct restore *restore, json_t *links)
     json_object_foreach(restore->blocked, link, value)
     {
         if (json_object_get(links, link) != NULL &&
-            json_object_get(json_object_get(restore->bundle.head, "blocks"), link) == NULL) {
+            json_object_get(ctl_at(restore->bundle.head, "blocks"), link) == NULL) {
             ctl_print_line(
                 "Link %s is disabled here, but was not on %s. If it should be open: mpregctl link "
                 "enable %s --all",
@@ -471,7 +469,7 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
         return;
     }
     (void)printf("Disabled links: %s\nLinks that are enabled again: %s\n%s%s\n",
-        list_links(json_object_get(restore->bundle.head, "blocks"), NULL).text,
+        list_links(ctl_at(restore->bundle.head, "blocks"), NULL).text,
         list_links(restore->lost, NULL).text,
         restore->sibling[0] != '\0'
             ? ""
@@ -521,7 +519,7 @@ report(const struct restore *restore, enum peering_reload reload)
         ctl_print_json(json_pack("{s:b,s:s,s:O,s:O,s:O,s:O*,s:O,s:b,s:b,s:O}", "ok", 1, "bridge",
             peer->config->bridge.name, "links", links, "changed", restore->changes, "kept",
             peer->kept, "blocks",
-            restore->is_update ? restore->blocked : json_object_get(restore->bundle.head, "blocks"),
+            restore->is_update ? restore->blocked : ctl_at(restore->bundle.head, "blocks"),
             "lost_blocks", restore->lost, "needs_signing", restore->needs_signing, "in_effect",
             reload == PEERING_RELOADED, "problems", restore->problems));
     } else {

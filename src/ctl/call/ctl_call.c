@@ -183,7 +183,7 @@ show_trace(struct ctl *ctl, void *owner)
 {
     const char *trace_id = ((const struct call *)owner)->ask.trace_id;
     json_t *answer = ctl_gather(ctl, "/v1/traces", ctl_cell("id=%s", trace_id).text);
-    bool found = json_array_size(json_object_get(answer, "traces")) > 0;
+    bool found = json_array_size(ctl_at(answer, "traces")) > 0;
     if (ctl_present(ctl, answer, "traces", ctl_trace_print) != APP_OK || (ctl->json && !found)) {
         return APP_FAILED;
     }

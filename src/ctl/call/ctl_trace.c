@@ -27,7 +27,7 @@ print_cache(const json_t *cache)
 {
     const struct ctl_duration age = ctl_duration(ctl_real(cache, "age_seconds"));
     const struct ctl_duration saved = ctl_duration(ctl_real(cache, "saved_seconds"));
-    bool has_age = json_is_number(json_object_get(cache, "age_seconds"));
+    bool has_age = json_is_number(ctl_at(cache, "age_seconds"));
     bool has_saved = ctl_real(cache, "saved_seconds") > 0;
     ctl_print_line("cache: %s%s%s%s%s", ctl_text(cache, "result"), has_age ? ", age " : "",
         has_age ? age.text : "", has_saved ? ", saved " : "", has_saved ? saved.text : "");
@@ -37,12 +37,12 @@ static void
 print_trace(const json_t *trace)
 {
     struct ctl_table table;
-    const json_t *hops = json_object_get(trace, "hops");
+    const json_t *hops = ctl_at(trace, "hops");
     ctl_print_line("%s: %s in %s, trace %s", ctl_text(trace, "function"), ctl_text(trace, "result"),
         ctl_duration(ctl_real(json_array_get(hops, 0), "took_seconds")).text,
         ctl_text(trace, "id"));
-    if (json_is_object(json_object_get(trace, "cache"))) {
-        print_cache(json_object_get(trace, "cache"));
+    if (json_is_object(ctl_at(trace, "cache"))) {
+        print_cache(ctl_at(trace, "cache"));
     }
     CTL_TABLE(&table, "BRIDGE", "RULE", "IN BRIDGE", "ON LINK", "IN NODE");
     for (size_t i = 0; i < json_array_size(hops); i++) {
@@ -55,7 +55,7 @@ print_trace(const json_t *trace)
 void
 ctl_trace_print(const json_t *answer)
 {
-    CTL_EACH (trace, json_object_get(answer, "traces")) {
+    CTL_EACH (trace, ctl_at(answer, "traces")) {
         print_trace(trace);
     }
 }

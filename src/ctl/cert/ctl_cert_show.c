@@ -79,8 +79,8 @@ print_table(const json_t *answer)
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.ranks = ranks;
-    CTL_EACH (item, json_object_get(answer, "certificates")) {
-        bool has_days = json_is_integer(json_object_get(item, "days_left"));
+    CTL_EACH (item, ctl_at(answer, "certificates")) {
+        bool has_days = json_is_integer(ctl_at(item, "days_left"));
         CTL_ROW(&table, place_of(item).text,
             ctl_flag(item, "superseded") ? "unused copy" : ctl_text(item, "kind"),
             ctl_text(item, "subject"), ctl_text(item, "issuer"), ctl_text(item, "serial"),
@@ -88,16 +88,16 @@ print_table(const json_t *answer)
             ctl_text(item, "names"));
     }
     ctl_table_show(&table);
-    ctl_print_rows(json_object_get(answer, "far_bridges"), far_columns, true);
-    CTL_EACH (item, json_object_get(answer, "ending")) {
+    ctl_print_rows(ctl_at(answer, "far_bridges"), far_columns, true);
+    CTL_EACH (item, ctl_at(answer, "ending")) {
         ctl_print_line("%s: %s %s expires at %s", place_of(item).text, ctl_text(item, "kind"),
             ctl_text(item, "name"), ctl_text(item, "not_after"));
     }
-    CTL_EACH (item, json_object_get(answer, "refused")) {
+    CTL_EACH (item, ctl_at(answer, "refused")) {
         ctl_print_line(
             "newer files of %s are not in use: %s", place_of(item).text, ctl_text(item, "reason"));
     }
-    CTL_EACH (warning, json_object_get(answer, "warnings")) {
+    CTL_EACH (warning, ctl_at(answer, "warnings")) {
         ctl_print_line("warning: %s", json_string_value(warning));
     }
 }
@@ -106,8 +106,8 @@ static bool
 needs_somebody(const json_t *answer)
 {
     /* A running program knows which of them are in use. */
-    const json_t *ending = json_object_get(answer, "ending");
-    CTL_EACH (item, ending != NULL ? ending : json_object_get(answer, "certificates")) {
+    const json_t *ending = ctl_at(answer, "ending");
+    CTL_EACH (item, ending != NULL ? ending : ctl_at(answer, "certificates")) {
         struct wall start;
         struct wall end;
         if (!ctl_flag(item, "superseded") &&
@@ -117,8 +117,8 @@ needs_somebody(const json_t *answer)
             return true;
         }
     }
-    return json_array_size(json_object_get(answer, "refused")) > 0 ||
-           json_array_size(json_object_get(answer, "warnings")) > 0;
+    return json_array_size(ctl_at(answer, "refused")) > 0 ||
+           json_array_size(ctl_at(answer, "warnings")) > 0;
 }
 
 /* Takes the answer. */

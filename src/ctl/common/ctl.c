@@ -21,6 +21,7 @@
 #include "config/value/suggest.h"
 #include "config/yaml/yaml_errors.h"
 #include "core/session_id.h"
+#include "ctl/common/ctl_keys.h"
 #include "ctl/common/ctl_screen.h"
 #include "ctl/ctl_commands.h"
 
@@ -256,12 +257,22 @@ ctl_real(const json_t *object, const char *path)
     return json_number_value(ctl_at(object, path));
 }
 
+static json_t *
+find_member(const json_t *object, const char *key, size_t size)
+{
+    json_t *member = json_object_getn(object, key, size);
+    if (member == NULL) {
+        ctl_keys_note_missing(object, span_from(key, size));
+    }
+    return member;
+}
+
 json_t *
 ctl_at(const json_t *object, const char *path)
 {
     size_t size = strcspn(path, ".");
-    json_t *member = json_object_getn(object, path, size);
-    for (; path[size] == '.'; member = json_object_getn(member, path, size)) {
+    json_t *member = find_member(object, path, size);
+    for (; path[size] == '.'; member = find_member(member, path, size)) {
         path += size + 1;
         size = strcspn(path, ".");
     }

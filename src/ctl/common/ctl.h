@@ -161,7 +161,7 @@ const char *ctl_setting(const char *option, const char *variable);
 /* A line of JSON on stdout. Takes `json`, which may be NULL: then nothing. */
 void ctl_print_json(json_t *json);
 
-/* The member at a path such as "partner.wants"; NULL if there is none. */
+/* The member at a path such as "partner.wants"; NULL if there is none. Use it for each fixed key, so that the tests find a wrong one (ctl_keys.h). */
 json_t *ctl_at(const json_t *object, const char *path);
 
 /* The text of such a member, or "" when it is absent or no text. */

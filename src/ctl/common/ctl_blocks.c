@@ -39,7 +39,7 @@ disables(const struct ctl_block *block)
 static bool
 has_error(const json_t *bridge)
 {
-    return json_object_get(bridge, "error") != NULL;
+    return ctl_at(bridge, "error") != NULL;
 }
 
 static bool
@@ -58,7 +58,7 @@ shared_name(const struct ctl_block *block)
 static json_t *
 partner_on(const json_t *bridge, const struct ctl_block *block)
 {
-    return json_object_get(json_object_get(bridge, "partners"), block->federation.text);
+    return json_object_get(ctl_at(bridge, "partners"), block->federation.text);
 }
 
 /* ---- Changes ---- */
@@ -71,14 +71,14 @@ find_federation(const json_t *bridges, const char *name)
     CTL_EACH (bridge, bridges) {
         const char *federation = NULL;
         const json_t *partner = NULL;
-        json_object_foreach(json_object_get(bridge, "partners"), federation, partner)
+        json_object_foreach(ctl_at(bridge, "partners"), federation, partner)
         {
-            if (json_object_get(json_object_get(partner, "links"), name) != NULL) {
+            if (json_object_get(ctl_at(partner, "links"), name) != NULL) {
                 return federation;
             }
             found = strcmp(federation, name) == 0 ? name : found;
         }
-        found = json_object_get(json_object_get(bridge, "blocks"), name) != NULL ? name : found;
+        found = json_object_get(ctl_at(bridge, "blocks"), name) != NULL ? name : found;
     }
     return found;
 }
@@ -104,11 +104,11 @@ search_partners(struct name_search *search, const json_t *bridge)
 {
     const char *federation = NULL;
     const json_t *partner = NULL;
-    json_object_foreach(json_object_get(bridge, "partners"), federation, partner)
+    json_object_foreach(ctl_at(bridge, "partners"), federation, partner)
     {
         const char *link = NULL;
         const json_t *value = NULL;
-        json_object_foreach(json_object_get(partner, "links"), link, value)
+        json_object_foreach(ctl_at(partner, "links"), link, value)
         {
             note_similar(search, link);
         }
@@ -124,7 +124,7 @@ search_name(const struct ctl *ctl, const struct ctl_block *block)
     asking.quiet = true;
     json_t *answer = ctl_get(&asking, "/v1/paths", NULL);
     search.is_own = strcasecmp(ctl_text(answer, "federation"), search.name) == 0;
-    CTL_EACH (path, json_object_get(answer, "paths")) {
+    CTL_EACH (path, ctl_at(answer, "paths")) {
         CTL_EACH (item, path) {
             const char *known = json_is_string(item) ? json_string_value(item) : "";
             search.is_on_a_path = search.is_on_a_path || strcmp(known, search.name) == 0;
@@ -162,11 +162,11 @@ post_verb(const struct ctl *ctl, const struct ctl_block *block, json_t *bridge, 
     struct reason path;
     reason_set(&path, "/v1/%s/%s/%s", noun, name, block->verb);
     json_t *answer = ctl_siblings_post(ctl, bridge, path.text, describe_author());
-    const json_t *serves = json_object_get(answer, "serves");
-    (void)json_object_set(bridge, "stored", json_object_get(answer, "stored"));
-    (void)json_object_set(bridge, "not_stored", json_object_get(answer, "not_stored"));
-    (void)json_object_set(bridge, "older_hubs", json_object_get(answer, "older_hubs"));
-    (void)json_object_set(bridge, "non_hubs", json_object_get(answer, "non_hubs"));
+    const json_t *serves = ctl_at(answer, "serves");
+    (void)json_object_set(bridge, "stored", ctl_at(answer, "stored"));
+    (void)json_object_set(bridge, "not_stored", ctl_at(answer, "not_stored"));
+    (void)json_object_set(bridge, "older_hubs", ctl_at(answer, "older_hubs"));
+    (void)json_object_set(bridge, "non_hubs", ctl_at(answer, "non_hubs"));
     (void)json_object_set_new(partner_on(bridge, block), "blocked",
         json_boolean(serves == NULL ? disables(block) : json_is_false(serves)));
     json_decref(answer);
@@ -176,10 +176,10 @@ post_verb(const struct ctl *ctl, const struct ctl_block *block, json_t *bridge, 
 static bool
 shares_blocks(const struct ctl *ctl, json_t *bridge)
 {
-    if (json_object_get(bridge, "shares_blocks") == NULL &&
-        json_object_get(bridge, "address") != NULL && !has_error(bridge)) {
+    if (ctl_at(bridge, "shares_blocks") == NULL && ctl_at(bridge, "address") != NULL &&
+        !has_error(bridge)) {
         json_t *answer = ctl_siblings_get(ctl, bridge, "/v1/partners", NULL);
-        (void)json_object_set(bridge, "shares_blocks", json_object_get(answer, "shares_blocks"));
+        (void)json_object_set(bridge, "shares_blocks", ctl_at(answer, "shares_blocks"));
         json_decref(answer);
     }
     return ctl_flag(bridge, "shares_blocks");
@@ -194,7 +194,7 @@ change_bridge(const struct ctl *ctl, const struct ctl_block *block, json_t *brid
         post_verb(ctl, block, bridge, "partners", block->federation.text);
         return;
     }
-    json_object_foreach(json_object_get(partner_on(bridge, block), "links"), link, value)
+    json_object_foreach(ctl_at(partner_on(bridge, block), "links"), link, value)
     {
         post_verb(ctl, block, bridge, "links", link);
     }
@@ -330,12 +330,12 @@ print_change(const struct ctl_block *block, const json_t *bridge)
         ctl_print_line("sibling %s still blocks %s: its link has enabled: false", name, federation);
     } else {
         ctl_print_line("sibling %s %s %s%s", name, is_served ? "serves" : "blocks", federation,
-            json_object_get(bridge, "not_stored") != NULL ? ", but has not stored the change:"
-            : is_served || json_object_get(bridge, "stored") != NULL ? ""
+            ctl_at(bridge, "not_stored") != NULL            ? ", but has not stored the change:"
+            : is_served || ctl_at(bridge, "stored") != NULL ? ""
             : is_shared ? "; it has no state_dir, so after a restart it depends on its siblings"
                         : " until it restarts: it has no state_dir");
     }
-    if (json_object_get(bridge, "not_stored") != NULL) {
+    if (ctl_at(bridge, "not_stored") != NULL) {
         ctl_print_line("    %s", ctl_text(bridge, "not_stored"));
     }
     if (!is_shared && disables(block)) {
@@ -350,8 +350,7 @@ print_change(const struct ctl_block *block, const json_t *bridge)
 static const char *
 local_name(const struct ctl_block *block)
 {
-    const json_t *links =
-        json_object_get(partner_on(json_array_get(block->bridges, 0), block), "links");
+    const json_t *links = ctl_at(partner_on(json_array_get(block->bridges, 0), block), "links");
     return json_object_get(links, block->link) != NULL ? block->link : shared_name(block);
 }
 
@@ -399,8 +398,7 @@ static void
 warn_if_not_stored(const struct ctl *ctl, const struct ctl_block *block)
 {
     CTL_EACH (bridge, block->bridges) {
-        if (json_object_get(bridge, "stored") != NULL ||
-            json_object_get(bridge, "not_stored") != NULL) {
+        if (ctl_at(bridge, "stored") != NULL || ctl_at(bridge, "not_stored") != NULL) {
             return;
         }
     }
@@ -414,13 +412,13 @@ warn_if_not_stored(const struct ctl *ctl, const struct ctl_block *block)
 static json_t *
 report_gaps(const struct ctl *ctl, const struct ctl_block *block)
 {
-    const json_t *non_hubs = json_object_get(json_array_get(block->bridges, 0), "non_hubs");
+    const json_t *non_hubs = ctl_at(json_array_get(block->bridges, 0), "non_hubs");
     json_t *names = json_array();
     CTL_EACH (bridge, block->bridges) {
         struct block_gap gap;
         if (!has_error(bridge) && block_gap_find(bridge, non_hubs, block->federation.text, &gap)) {
             ctl_warn(ctl, "%s; %s", gap.cause.text, gap.remedy);
-            (void)json_array_append(names, json_object_get(bridge, "bridge"));
+            (void)json_array_append(names, ctl_at(bridge, "bridge"));
         }
     }
     return names;
@@ -439,14 +437,13 @@ ctl_block_report(const struct ctl *ctl, struct ctl_block *block, json_t *output)
     for (size_t i = 0; i < json_array_size(block->bridges); i++) {
         json_t *bridge = json_array_get(block->bridges, i);
         const json_t *partner = partner_on(bridge, block);
-        bool is_served = json_is_false(json_object_get(partner, "blocked"));
+        bool is_served = json_is_false(ctl_at(partner, "blocked"));
         (void)json_object_set_new(
             bridge, "serves", has_error(bridge) ? json_null() : json_boolean(is_served));
         if (i > 0 && !ctl->json) {
             print_sibling(ctl, block, bridge);
         }
-        is_complete = is_complete && !has_error(bridge) &&
-                      json_object_get(bridge, "not_stored") == NULL &&
+        is_complete = is_complete && !has_error(bridge) && ctl_at(bridge, "not_stored") == NULL &&
                       (partner == NULL || is_served != disables(block));
         if (i > 0) {
             ctl_siblings_trim(bridge);

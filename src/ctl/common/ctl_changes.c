@@ -109,7 +109,7 @@ ctl_changes_undo(const struct ctl_changes *changes)
         const json_t *change = json_array_get(changes->log, i - 1);
         const char *path = ctl_text(change, "path");
         const char *old = ctl_text(change, "old");
-        if (json_object_get(change, "mode") != NULL) {
+        if (ctl_at(change, "mode") != NULL) {
             const struct ctl_changes unlogged = { .ctl = changes->ctl };
             (void)ctl_changes_set_permissions(&unlogged, path, (uid_t)ctl_integer(change, "user"),
                 (gid_t)ctl_integer(change, "group"), (mode_t)ctl_integer(change, "mode"));

@@ -64,7 +64,7 @@ print_advertisement(const json_t *advertisement)
     static const char *const keys[] = { "function", "topic", "service", "replies", "function_id",
         "version", "tags", "resources", "scope", "path", "cost", "preference" };
     for (size_t i = 0; i < COUNT_OF(keys); i++) {
-        const json_t *value = json_object_get(advertisement, keys[i]);
+        const json_t *value = ctl_at(advertisement, keys[i]);
         if (value == NULL) {
             continue;
         }
@@ -80,7 +80,7 @@ print_advertisement(const json_t *advertisement)
         }
         (void)putchar('\n');
     }
-    const json_t *ttl = json_object_get(advertisement, "ttl_seconds");
+    const json_t *ttl = ctl_at(advertisement, "ttl_seconds");
     if (ttl != NULL) {
         (void)printf("  %-12s %s\n", "ttl",
             json_is_number(ttl) ? write_seconds(json_number_value(ttl)).text : "unchanged");
@@ -150,7 +150,7 @@ print_caching(const json_t *caching)
     } else if (ctl_is(caching, "lacks", "partner")) {
         (void)puts("off: the export rule of the function's owner has no cache, or a rule or an "
                    "older bridge on the way drops it");
-    } else if (json_object_get(caching, "for_seconds") == NULL) {
+    } else if (ctl_at(caching, "for_seconds") == NULL) {
         (void)puts("offered; the partner's import rule needs cache too");
     } else {
         (void)printf("on: for %s, stale %s\n", write_seconds(ctl_real(caching, "for_seconds")).text,
@@ -169,19 +169,19 @@ print_compression(const json_t *explanation, const char *key)
 static void
 print_amounts(const json_t *explanation, const char *key)
 {
-    if (json_is_object(json_object_get(explanation, key))) {
-        print_limits(key, json_object_get(explanation, key));
+    if (json_is_object(ctl_at(explanation, key))) {
+        print_limits(key, ctl_at(explanation, key));
     }
 }
 
 static void
 print_cache_and_caching(const json_t *explanation, const char *key)
 {
-    if (json_is_object(json_object_get(explanation, key))) {
-        print_cache(json_object_get(explanation, key));
+    if (json_is_object(ctl_at(explanation, key))) {
+        print_cache(ctl_at(explanation, key));
     }
-    if (json_is_object(json_object_get(explanation, "caching"))) {
-        print_caching(json_object_get(explanation, "caching"));
+    if (json_is_object(ctl_at(explanation, "caching"))) {
+        print_caching(ctl_at(explanation, "caching"));
     }
 }
 
@@ -231,7 +231,7 @@ print_actions(const json_t *explanation)
 static void
 print_transit_hint(const json_t *explanation)
 {
-    CTL_EACH (step, json_object_get(explanation, "trace")) {
+    CTL_EACH (step, ctl_at(explanation, "trace")) {
         if (ctl_is(step, "failed_on", "transit") && ctl_is(explanation, "action", "reject")) {
             ctl_print_line(
                 "Rule '%s' lacks transit: true, so it accepts nothing from other federations.",
@@ -245,8 +245,8 @@ void
 ctl_explanation_print(const json_t *explanation)
 {
     const char *reason = ctl_text(explanation, "reason");
-    const json_t *advertisement = json_object_get(explanation, "advertisement");
-    print_trace(json_object_get(explanation, "trace"));
+    const json_t *advertisement = ctl_at(explanation, "advertisement");
+    print_trace(ctl_at(explanation, "trace"));
     (void)printf("%s by rule '%s'%s", ctl_text(explanation, "action"),
         ctl_text(explanation, "rule"), reason[0] == '\0' ? "" : ": ");
     ctl_print_text(reason);
@@ -254,7 +254,7 @@ ctl_explanation_print(const json_t *explanation)
     if (json_is_object(advertisement)) {
         print_advertisement(advertisement);
     }
-    const json_t *weight = json_object_get(explanation, "weight");
+    const json_t *weight = ctl_at(explanation, "weight");
     if (json_is_integer(weight) && json_integer_value(weight) != POLICY_WEIGHT_DEFAULT) {
         (void)printf("  %-12s %" JSON_INTEGER_FORMAT "\n", "weight", json_integer_value(weight));
     }

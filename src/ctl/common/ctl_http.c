@@ -15,6 +15,7 @@
 #include "admin/common/admin_json.h"
 #include "base/reason.h"
 #include "base/redact.h"
+#include "ctl/common/ctl_keys.h"
 #include "ctl/common/ctl_local.h"
 #include "host/loop/runtime.h"
 #include "host/tls/tls_export.h"
@@ -310,7 +311,7 @@ advise(const struct ask *ask, const json_t *answer)
             ask->ctl->token_is_found && ask->ctl->token_file != NULL
                 ? "; the file has a token now, so the program runs with an earlier one: restart it"
                 : "; add it, restart the program, and give the token with --token-file FILE");
-    } else if (json_object_get(answer, "pages") != NULL) {
+    } else if (ctl_at(answer, "pages") != NULL) {
         reason_set(&advice, strstr(ask->url, "/v1/siblings") == NULL
                                 ? "; only a bridge has this page, or this one is too old for it"
                                 : "; --all needs a bridge of 0.4.0 or later");
@@ -345,7 +346,7 @@ read_answer(struct ask *ask)
     }
     if (ask->status >= 400) {
         /* The monitoring pages give their reason in "message". */
-        const char *key = json_object_get(json, "error") != NULL ? "error" : "message";
+        const char *key = ctl_at(json, "error") != NULL ? "error" : "message";
         const struct reason advice = advise(ask, json);
         (void)ctl_fail(ask->ctl, "%s says: %s (HTTP %ld)%s", ask->base, ctl_text(json, key),
             ask->status, advice.text);
@@ -357,7 +358,7 @@ read_answer(struct ask *ask)
         json_decref(json);
         return NULL;
     }
-    const json_t *stored = ask->ctl->sibling == NULL ? json_object_get(json, "stored") : NULL;
+    const json_t *stored = ask->ctl->sibling == NULL ? ctl_at(json, "stored") : NULL;
     is_stored_change = is_stored_change || (stored != NULL && ask->sent != NULL);
     if (is_stored_change && stored != NULL) {
         reason_set(&not_stored, "%s", ctl_text(json, "not_stored"));
@@ -386,6 +387,7 @@ perform_and_read(struct ask *ask, const char *path, const char *query)
     }
     if (code == CURLE_OK) {
         answer = read_answer(ask);
+        ctl_keys_watch(answer, path);
     } else {
         report(ask, code);
     }
@@ -494,7 +496,7 @@ ctl_print_answer(const struct ctl *ctl, json_t *answer, const char *list)
         ctl_print_json(answer);
         return;
     }
-    CTL_EACH (item, json_object_get(answer, list)) {
+    CTL_EACH (item, ctl_at(answer, list)) {
         ctl_print_json(json_deep_copy(item));
     }
     json_decref(answer);

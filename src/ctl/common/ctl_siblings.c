@@ -21,7 +21,7 @@ ctl_siblings_add_unmet(const char *config_file, json_t *bridges)
     CTL_EACH (bridge, bridges) {
         /* A bridge whose handshake fails is listed by its address. */
         bool is_expected = json_object_del(names, ctl_text(bridge, "bridge")) == 0;
-        has_nameless = has_nameless || (!is_expected && json_object_get(bridge, "error") != NULL);
+        has_nameless = has_nameless || (!is_expected && ctl_at(bridge, "error") != NULL);
     }
     json_object_foreach(is_ours ? names : NULL, name, value)
     {
@@ -40,7 +40,7 @@ json_t *
 ctl_siblings_list(const struct ctl *ctl)
 {
     json_t *answer = ctl_get(ctl, "/v1/siblings", "fresh=1");
-    json_t *bridges = json_incref(json_object_get(answer, "bridges"));
+    json_t *bridges = json_incref(ctl_at(answer, "bridges"));
     json_decref(answer);
     ctl_siblings_add_unmet(ctl_local_config_file(ctl), bridges);
     return bridges;
@@ -50,7 +50,7 @@ static struct ctl
 through(const struct ctl *ctl, const json_t *bridge)
 {
     struct ctl passed = *ctl;
-    passed.sibling = json_string_value(json_object_get(bridge, "address"));
+    passed.sibling = json_string_value(ctl_at(bridge, "address"));
     passed.quiet = ctl->quiet || passed.sibling != NULL;
     return passed;
 }
@@ -59,7 +59,7 @@ through(const struct ctl *ctl, const json_t *bridge)
 static json_t *
 check_answer(json_t *bridge, json_t *answer)
 {
-    if (answer != NULL && json_object_get(answer, "error") == NULL) {
+    if (answer != NULL && ctl_at(answer, "error") == NULL) {
         return answer;
     }
     (void)json_object_set_new(bridge, "error",
@@ -106,9 +106,8 @@ json_t *
 ctl_siblings_get(const struct ctl *ctl, json_t *bridge, const char *path, const char *query)
 {
     const struct ctl passed = through(ctl, bridge);
-    return json_object_get(bridge, "error") != NULL
-               ? NULL
-               : check_answer(bridge, ctl_get(&passed, path, query));
+    return ctl_at(bridge, "error") != NULL ? NULL
+                                           : check_answer(bridge, ctl_get(&passed, path, query));
 }
 
 json_t *
@@ -130,8 +129,7 @@ ctl_gather(const struct ctl *ctl, const char *path, const char *query)
         json_object_foreach(answer, key, value)
         {
             for (size_t j = 0; j < json_array_size(value); j++) {
-                (void)json_object_set(
-                    json_array_get(value, j), "bridge", json_object_get(bridge, "bridge"));
+                (void)json_object_set(json_array_get(value, j), "bridge", ctl_at(bridge, "bridge"));
             }
             if (i > 0 && json_is_true(value)) {
                 (void)json_object_set(all, key, value);
@@ -166,7 +164,7 @@ ctl_siblings_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner), vo
     }
     int code = ctl->all && ctl->bridges == NULL ? APP_FAILED : show(ctl, owner);
     CTL_EACH (bridge, code == APP_FAILED ? NULL : ctl->bridges) {
-        if (json_object_get(bridge, "error") != NULL) {
+        if (ctl_at(bridge, "error") != NULL) {
             code = APP_DIFFERENT;
             if (!ctl->json) {
                 ctl_print_line("%s cannot be asked: %s", ctl_text(bridge, "bridge"),

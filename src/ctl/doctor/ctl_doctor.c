@@ -34,7 +34,7 @@ print_summary(const struct doctor *doctor, int code)
             doctor->warnings == 1 ? "" : "s");
     }
     /* The bridges do not see what doctor finds in the files, so their good verdict would mislead. */
-    if (code == APP_OK || !ctl_is(json_object_get(doctor->report, "verdict"), "state", "ok")) {
+    if (code == APP_OK || !ctl_is(ctl_at(doctor->report, "verdict"), "state", "ok")) {
         (void)ctl_verdict_print(doctor->report);
     }
 }
@@ -49,7 +49,7 @@ conclude(struct doctor *doctor)
     }
     ctl_print_json(json_pack("{s:b,s:I,s:I,s:O,s:O?}", "ok", doctor->faults == 0, "failed",
         (json_int_t)doctor->faults, "warnings", (json_int_t)doctor->warnings, "checks",
-        doctor->findings, "verdict", json_object_get(doctor->report, "verdict")));
+        doctor->findings, "verdict", ctl_at(doctor->report, "verdict")));
     return code;
 }
 

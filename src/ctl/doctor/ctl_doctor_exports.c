@@ -36,7 +36,7 @@ fetch(const struct survey *survey, const char *side, json_t *functions)
             survey->link, side, ctl_text(page, "next"));
         json_decref(page);
         page = doctor_ask(survey->doctor, path);
-    } while (json_array_extend(functions, json_object_get(page, "functions")) == 0 &&
+    } while (json_array_extend(functions, ctl_at(page, "functions")) == 0 &&
              ctl_text(page, "next")[0] != '\0');
     bool answered = page != NULL;
     json_decref(page);
@@ -68,7 +68,7 @@ find(const json_t *functions, const char *key, const struct condition *condition
     bool (*test)(const struct condition *condition, struct span text))
 {
     CTL_EACH (function, functions) {
-        const json_t *value = json_object_get(function, key);
+        const json_t *value = ctl_at(function, key);
         bool found =
             json_is_string(value) && test(condition, span_from_text(json_string_value(value)));
         for (size_t j = 0; !found && j < json_array_size(value); j++) {

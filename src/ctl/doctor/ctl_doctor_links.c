@@ -38,8 +38,7 @@ doctor_look_at_clocks(struct doctor *doctor)
         doctor_find(doctor, DOCTOR_OK, NULL, "the clock of this host is synchronised");
     }
     CTL_EACH (item, ctl_at(doctor->status, "cluster.nodes")) {
-        look_at_offset(
-            doctor, "node", ctl_text(item, "url"), json_object_get(item, "clock_offset_seconds"));
+        look_at_offset(doctor, "node", ctl_text(item, "url"), ctl_at(item, "clock_offset_seconds"));
     }
     CTL_EACH (item, doctor->links) {
         /* A session keeps the last offset of a bridge that has left. */
@@ -120,18 +119,18 @@ look_at_agreement(struct doctor *doctor, const char *name)
     (void)snprintf(
         page, sizeof(page), "/v1/links/%s/agreement", ctl_text(doctor_link(doctor, name), "name"));
     json_t *answer = doctor_ask(doctor, page);
-    const json_t *out = json_object_get(answer, "export");
+    const json_t *out = ctl_at(answer, "export");
     /* The far bridge reports with a delay, so its counts can be of an earlier table. */
     bool outdated = ctl_integer(out, "rejected") == 0 &&
                     ctl_integer(out, "accepted") != ctl_integer(out, "announced");
-    if (answer != NULL && (outdated || json_is_null(json_object_get(out, "told_seconds_ago")))) {
+    if (answer != NULL && (outdated || json_is_null(ctl_at(out, "told_seconds_ago")))) {
         doctor_find(doctor, DOCTOR_SKIPPED, NULL,
             "link %s: the partner's bridge has not said yet what it accepts", name);
     } else if (answer != NULL) {
         look_at_side(doctor, name, out, "the partner accepts");
     }
     if (answer != NULL) {
-        look_at_side(doctor, name, json_object_get(answer, "import"), "we accept");
+        look_at_side(doctor, name, ctl_at(answer, "import"), "we accept");
     }
     json_decref(answer);
 }
@@ -154,7 +153,7 @@ doctor_look_at_policies(struct doctor *doctor)
 static void
 look_at_probes(struct doctor *doctor, const json_t *link)
 {
-    CTL_EACH (probe, json_object_get(link, "probes")) {
+    CTL_EACH (probe, ctl_at(link, "probes")) {
         if (!ctl_flag(probe, "failing")) {
             doctor_find(doctor, DOCTOR_OK, NULL, "link %s: the probe %s says: %s",
                 doctor_session_label(doctor, link).text, ctl_text(probe, "function"),

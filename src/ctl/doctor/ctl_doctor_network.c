@@ -30,7 +30,7 @@ doctor_look_at_paths(struct doctor *doctor)
     doctor_begin(doctor, "network");
     for (size_t i = 0; i < doctor->config->link_count; i++) {
         const struct config_link *link = &doctor->config->links[i];
-        const json_t *socket = json_object_get(doctor_link(doctor, link->name), "socket");
+        const json_t *socket = ctl_at(doctor_link(doctor, link->name), "socket");
         if (doctor_link_is_up(doctor, link->name) &&
             ctl_text(socket, "congestion_control")[0] != '\0') {
             show_algorithm(doctor, link, socket);
@@ -41,7 +41,7 @@ doctor_look_at_paths(struct doctor *doctor)
 void
 doctor_look_at_siblings(struct doctor *doctor)
 {
-    json_t *bridges = json_object_get(doctor->siblings, "bridges");
+    json_t *bridges = ctl_at(doctor->siblings, "bridges");
     size_t known_count = json_array_size(bridges);
     doctor_begin(doctor, "siblings");
     ctl_siblings_add_unmet(doctor->path, bridges);
@@ -50,7 +50,7 @@ doctor_look_at_siblings(struct doctor *doctor)
             doctor_find(doctor, DOCTOR_WARNING,
                 "if it is gone for good: mpregctl status --forget BRIDGE", "%s cannot be asked: %s",
                 ctl_text(bridge, "bridge"), ctl_text(bridge, "error"));
-        } else if (bridge_at > 0 && json_object_get(bridge, "error") == NULL) {
+        } else if (bridge_at > 0 && ctl_at(bridge, "error") == NULL) {
             doctor_find(doctor, DOCTOR_OK, NULL, "%s answers", ctl_text(bridge, "bridge"));
             if (ctl_at(bridge, "findings") == NULL) {
                 doctor_look_at_older_sibling(doctor, bridge);

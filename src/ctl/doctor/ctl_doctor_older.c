@@ -77,7 +77,7 @@ void
 doctor_look_at_older_sibling(struct doctor *doctor, const json_t *sibling)
 {
     json_t *status = ask_sibling(doctor, sibling, "/v1/status");
-    CTL_EACH (reason, json_object_get(status, "reasons")) {
+    CTL_EACH (reason, ctl_at(status, "reasons")) {
         doctor_find(doctor, DOCTOR_WARNING, "run mpregctl doctor there", "%s is not ready: %s",
             ctl_text(sibling, "bridge"), json_is_string(reason) ? json_string_value(reason) : "");
     }

@@ -66,7 +66,7 @@ doctor_find_running(struct doctor *doctor)
     if (status != NULL && ctl_local_is_ours(doctor->config, status)) {
         json_t *links = doctor_ask(doctor, "/v1/links");
         doctor->status = status;
-        doctor->links = json_incref(json_object_get(links, "links"));
+        doctor->links = json_incref(ctl_at(links, "links"));
         json_decref(links);
         return;
     }

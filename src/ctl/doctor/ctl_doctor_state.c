@@ -22,7 +22,7 @@ look_at_database(struct doctor *doctor)
 void
 doctor_look_at_state(struct doctor *doctor)
 {
-    const json_t *state = json_object_get(doctor->status, "state");
+    const json_t *state = ctl_at(doctor->status, "state");
     const char *directory = ctl_text(state, "directory");
     doctor_begin(doctor, "state");
     if (doctor->status == NULL && !doctor->is_blocked) {

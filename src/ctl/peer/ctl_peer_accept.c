@@ -4,6 +4,7 @@
 
 #include <unistd.h>
 
+#include "ctl/common/ctl_keys.h"
 #include "ctl/peer/ctl_peer.h"
 
 #define POLL_NS (100 * MS_NS)
@@ -11,7 +12,7 @@
 static bool
 is_reply(const struct peering *peer)
 {
-    return json_object_get(peer->far, "reply_to") != NULL;
+    return ctl_at(peer->far, "reply_to") != NULL;
 }
 
 /* Sets peer->own to the invitation that the reply answers. */
@@ -22,7 +23,7 @@ take_reply(struct peering *peer, const char *name)
         return peering_fail(
             peer, "this is a reply: --address, --authority and --out belong to peer invite");
     }
-    peer->own = json_incref(json_object_get(peer->pending, "invitation"));
+    peer->own = json_incref(ctl_at(peer->pending, "invitation"));
     if (peer->own == NULL ||
         strcmp(peering_card_code(peer->own).text, ctl_text(peer->far, "reply_to")) != 0) {
         return peering_fail(peer,
@@ -45,7 +46,7 @@ static bool
 take_invitation(struct peering *peer, const char *name)
 {
     const char *own_name = peer->config->bridge.federation;
-    const json_t *crossed = json_object_get(peer->pending, "invitation");
+    const json_t *crossed = ctl_at(peer->pending, "invitation");
     if (peering_card_expired(peer->far)) {
         return peering_fail(peer, "this invitation expired at %s; ask %s for a new one",
             reason_escape(span_from_text(ctl_text(peer->far, "expires"))).text, name);
@@ -60,7 +61,7 @@ take_invitation(struct peering *peer, const char *name)
         }
         /* The partner may dial the addresses of our invitation, so the link must accept. */
         if (json_array_size(peer->addresses) == 0) {
-            (void)json_array_extend(peer->addresses, json_object_get(crossed, "addresses"));
+            (void)json_array_extend(peer->addresses, ctl_at(crossed, "addresses"));
         }
         (void)json_object_set(peer->record, "invited", peer->pending);
     }
@@ -90,8 +91,7 @@ repeat_accept(struct peering *peer, const char *name)
             name, name);
     }
     json_t *options = describe_options(peer, addresses);
-    if (peering_terms_are_empty(options) ||
-        json_equal(options, json_object_get(peer->record, "options"))) {
+    if (peering_terms_are_empty(options) || json_equal(options, ctl_at(peer->record, "options"))) {
         json_decref(options);
         peering_terms_load(peer);
         return true;
@@ -105,15 +105,14 @@ static bool
 take_card(struct peering *peer, const char *name, bool is_repeat)
 {
     if (is_repeat) {
-        peer->own = json_incref(json_object_get(peer->record, "own"));
+        peer->own = json_incref(ctl_at(peer->record, "own"));
         return true;
     }
     (void)json_object_set_new(peer->record, "options", describe_options(peer, peer->addresses));
     if (!peering_check_new(peer, name)) {
         return false;
     }
-    if (peering_has_text(
-            json_object_get(peer->record, "removed"), peering_card_code(peer->far).text)) {
+    if (peering_has_text(ctl_at(peer->record, "removed"), peering_card_code(peer->far).text)) {
         return peering_fail(peer,
             "%s was removed after this file was accepted; to restore it, start with a new "
             "invitation",
@@ -153,7 +152,8 @@ await_link(const struct peering *peer, const char *name, uint64_t wait_ns)
     struct instant end = instant_after(log_sink_now().mono, wait_ns);
     for (;;) {
         json_t *links = peering_get(peer, "/v1/links", "links", false);
-        json_t *link = json_deep_copy(ctl_local_link(links, name));
+        const json_t *listed = ctl_local_link(links, name);
+        json_t *link = ctl_keys_watch_copy(json_deep_copy(listed), listed);
         json_decref(links);
         if (link == NULL || ctl_is(link, "state", "up") || ctl_is(link, "state", "disabled") ||
             instant_reached(end, log_sink_now().mono)) {
@@ -219,7 +219,7 @@ print_blocks(const struct peering *peer, const char *name)
     FILE *out = peer->ctl->json ? stderr : stdout;
     json_t *bridges = peering_list_siblings(peer);
     const json_t *block = json_object_get(ctl_at(json_array_get(bridges, 0), "blocks"), name);
-    bool is_blocked = json_object_size(json_object_get(block, "active")) > 0;
+    bool is_blocked = json_object_size(ctl_at(block, "active")) > 0;
     if (is_blocked) {
         (void)fprintf(out,
             "%s is still blocked on all bridges. %s: mpregctl link enable %s --all\n", name,
@@ -227,7 +227,7 @@ print_blocks(const struct peering *peer, const char *name)
             name);
     }
     CTL_EACH (bridge, is_blocked ? NULL : bridges) {
-        const json_t *partner = json_object_get(json_object_get(bridge, "partners"), name);
+        const json_t *partner = json_object_get(ctl_at(bridge, "partners"), name);
         if (bridge_at > 0 && ctl_flag(partner, "blocked")) {
             (void)fprintf(out,
                 "Sibling %s still blocks %s. When it has the new files: mpregctl link enable %s "
@@ -257,9 +257,8 @@ peering_accept(struct peering *peer)
     if (peering_card_is_update(peer->far)) {
         return peering_accept_update(peer);
     }
-    bool is_repeat = peering_is_partner(peer, name) &&
-                     json_object_get(peer->record, "own") != NULL &&
-                     json_equal(peer->far, json_object_get(peer->record, "far"));
+    bool is_repeat = peering_is_partner(peer, name) && ctl_at(peer->record, "own") != NULL &&
+                     json_equal(peer->far, ctl_at(peer->record, "far"));
     if (!take_card(peer, name, is_repeat) || !check_code(peer, &code)) {
         return APP_FAILED;
     }

@@ -143,8 +143,7 @@ peering_find_authority(struct peering *peer, const char *far, struct reason *nam
         return tls_export_own(&export, &peer->text, name, &reason) ||
                peering_fail(peer, "%s", reason.text);
     }
-    const json_t *invited =
-        peer->pending != NULL ? peer->pending : json_object_get(peer->record, "invited");
+    const json_t *invited = peer->pending != NULL ? peer->pending : ctl_at(peer->record, "invited");
     if (far != NULL && export_from_text(peer, export,
                            span_from_text(ctl_text(invited, "invitation.authority")), name)) {
         return true;

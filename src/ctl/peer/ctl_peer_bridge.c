@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "ctl/common/ctl_carry.h"
+#include "ctl/common/ctl_keys.h"
 #include "ctl/common/ctl_siblings.h"
 #include "ctl/common/ctl_socket.h"
 #include "ctl/peer/ctl_peer.h"
@@ -104,10 +105,11 @@ peering_get(const struct peering *peer, const char *path, const char *key, bool 
     bool is_ours = ctl_local_is_ours(peer->config, status);
     local.ctl.bridges = is_ours && from_all ? ctl_siblings_list(&local.ctl) : NULL;
     json_t *answer = is_ours ? ctl_gather(&local.ctl, path, NULL) : NULL;
-    json_t *member = json_incref(json_object_get(answer, key));
+    json_t *member = json_incref(ctl_at(answer, key));
     CTL_EACH (bridge, local.ctl.bridges) {
-        if (json_object_get(bridge, "error") != NULL) {
-            (void)json_array_append_new(member, json_deep_copy(bridge));
+        if (ctl_at(bridge, "error") != NULL) {
+            (void)json_array_append_new(
+                member, ctl_keys_watch_copy(json_deep_copy(bridge), bridge));
         }
     }
     json_decref(local.ctl.bridges);

@@ -108,7 +108,7 @@ read_expiry(const json_t *card)
 bool
 peering_card_expired(const json_t *card)
 {
-    return json_object_get(card, "expires") != NULL &&
+    return ctl_at(card, "expires") != NULL &&
            read_expiry(card) <= log_sink_now().wall.ns / (int64_t)SEC_NS;
 }
 
@@ -164,7 +164,7 @@ static bool
 choose_addresses(struct peering *peer)
 {
     const struct value_address *listen = &peer->config->link_listen;
-    bool far_listens = json_array_size(json_object_get(peer->far, "addresses")) > 0;
+    bool far_listens = json_array_size(ctl_at(peer->far, "addresses")) > 0;
     bool can_listen = listen->port != 0 && !peer->only_dials;
     char host[VALUE_HOST_SIZE_MAX + 1] = "";
     if (!can_listen && json_array_size(peer->addresses) > 0) {
@@ -194,7 +194,7 @@ choose_addresses(struct peering *peer)
 static json_t *
 check(struct peering *peer, json_t *card, const char *what)
 {
-    const json_t *addresses = json_object_get(card, "addresses");
+    const json_t *addresses = ctl_at(card, "addresses");
     struct value_address address;
     struct reason fault = { "" };
     bool is_update = peering_card_is_update(card);
@@ -219,12 +219,12 @@ check(struct peering *peer, json_t *card, const char *what)
         }
     }
     buf_reset(&peer->text);
-    if ((!is_update || json_object_get(card, "authority") != NULL) &&
+    if ((!is_update || ctl_at(card, "authority") != NULL) &&
         !tls_export_far(
             span_from_text(ctl_text(card, "authority")), log_sink_now().wall, &peer->text)) {
         reason_set(&fault, "its authority is damaged or has expired");
     }
-    if (json_object_get(card, "expires") != NULL && read_expiry(card) < 0) {
+    if (ctl_at(card, "expires") != NULL && read_expiry(card) < 0) {
         reason_set(&fault, "expires is not a time such as 2030-01-31T12:00:00Z");
     }
     if ((!is_update && !ctl_is(card, "format", FORMAT)) || !json_is_array(addresses)) {
@@ -242,14 +242,13 @@ check(struct peering *peer, json_t *card, const char *what)
 static void
 add_next_authority(const struct peering *peer, json_t *card)
 {
-    for (size_t i = 0;
-         i < peer->config->link_count && json_object_get(card, "next_authority") == NULL; i++) {
+    for (size_t i = 0; i < peer->config->link_count && ctl_at(card, "next_authority") == NULL;
+         i++) {
         const char *name = peer->config->links[i].federation;
         json_t *update =
             json_load_file(peering_path(peer, name, PEERING_SENT_UPDATE).text, 0, NULL);
-        json_t *next = json_object_get(update, "authority");
-        if (ctl_flag(update, "keep_authorities") &&
-            !json_equal(next, json_object_get(card, "authority"))) {
+        json_t *next = ctl_at(update, "authority");
+        if (ctl_flag(update, "keep_authorities") && !json_equal(next, ctl_at(card, "authority"))) {
             /* The authority of an expired update may be a retired one. */
             bool is_open = !peering_card_expired(update);
             (void)json_object_set(card, "next_authority", is_open ? next : NULL);
@@ -315,18 +314,16 @@ peering_card_make_update(struct peering *peer, const char *far, json_t *earlier)
     json_t *card = json_pack("{s:s,s:s,s:s,s:s,s:O}", "format", PEERING_UPDATE_FORMAT, "use",
         "mpregctl peer accept FILE --code CODE", "from", peer->config->bridge.federation, "to", far,
         "addresses",
-        json_array_size(peer->addresses) > 0 ||
-                !json_is_array(json_object_get(earlier, "addresses"))
+        json_array_size(peer->addresses) > 0 || !json_is_array(ctl_at(earlier, "addresses"))
             ? peer->addresses
-            : json_object_get(earlier, "addresses"));
+            : ctl_at(earlier, "addresses"));
     if (peer->authority != NULL) {
         (void)json_object_set_new(card, "authority", peering_string(&peer->text));
         (void)json_object_set_new(card, "keep_authorities",
             json_boolean(!is_in_use || uses_earlier_certificate(peer, far)));
     } else {
-        (void)json_object_set(card, "authority", json_object_get(earlier, "authority"));
-        (void)json_object_set(
-            card, "keep_authorities", json_object_get(earlier, "keep_authorities"));
+        (void)json_object_set(card, "authority", ctl_at(earlier, "authority"));
+        (void)json_object_set(card, "keep_authorities", ctl_at(earlier, "keep_authorities"));
     }
     return check(peer, card, "the file for the partner");
 }

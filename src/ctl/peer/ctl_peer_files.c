@@ -243,8 +243,7 @@ peering_write_policy(struct peering *peer, const char *name)
     const struct ctl_path path = peering_path(peer, name, PEERING_POLICY);
     const struct ctl_path beside = peering_path(peer, name, PEERING_POLICY ".new");
     bool is_edited = peering_policy_is_edited(peer, name);
-    (void)json_object_set_new(
-        json_object_get(peer->record, "written"), "policy", peering_string(out));
+    (void)json_object_set_new(ctl_at(peer->record, "written"), "policy", peering_string(out));
     /* An edit that equals the new policy is no edit. */
     is_edited = is_edited && peering_policy_is_edited(peer, name);
     if (!is_edited) {

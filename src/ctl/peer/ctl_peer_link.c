@@ -44,7 +44,7 @@ find_key(const char *text, const char *key)
 static bool
 merge_key(struct peering *peer, json_t *text, const char *key, const char *lines)
 {
-    json_t *written = json_object_get(peer->record, "written");
+    json_t *written = ctl_at(peer->record, "written");
     const char *last = json_string_value(json_object_get(written, key));
     const char *old = json_string_value(text);
     const struct span found = find_key(old, key);
@@ -89,7 +89,7 @@ peering_check_room(struct peering *peer)
 static void
 add_addresses(struct peering *peer)
 {
-    CTL_EACH (address, json_object_get(peer->far, "addresses")) {
+    CTL_EACH (address, ctl_at(peer->far, "addresses")) {
         peering_add_line(&peer->text, address_at == 0 ? "connect:\n  - " : "  - ",
             json_string_value(address), "\n");
     }
@@ -110,9 +110,8 @@ generate(struct peering *peer, const char *name)
     buf_add_decimal(out, peer->bridge_max);
     buf_add_u8(out, '\n');
     add_addresses(peer);
-    buf_add_text(out, json_array_size(json_object_get(peer->own, "addresses")) > 0
-                          ? "accept: true\n"
-                          : "accept: false\n");
+    buf_add_text(out,
+        json_array_size(ctl_at(peer->own, "addresses")) > 0 ? "accept: true\n" : "accept: false\n");
     if (!tls_identity_matches(span_from_text(peer->config->tls.identity), span_from_text(name),
             span_from_text(identity))) {
         peering_add_line(out, "identity: ", identity, "\n");
@@ -153,7 +152,7 @@ peering_write_link(struct peering *peer, const char *name)
     bool returns = access(removed.text, F_OK) == 0;
     if (!returns) {
         for (size_t i = 0; i < COUNT_OF(keys); i++) {
-            (void)json_object_del(json_object_get(peer->record, "written"), keys[i]);
+            (void)json_object_del(ctl_at(peer->record, "written"), keys[i]);
         }
     }
     json_t *text = returns ? read_link(peer, removed.text) : json_copy(generated);
@@ -209,7 +208,7 @@ peering_write_addresses(struct peering *peer, const struct config_link *link)
             path);
     }
     /* A link of 0.3.0 lacks max_bridges, and would use one address at a time. */
-    size_t count = json_array_size(json_object_get(peer->far, "addresses"));
+    size_t count = json_array_size(ctl_at(peer->far, "addresses"));
     if (is_merged && link->bridge_max < count &&
         (yaml_find(link->yaml, "max_bridges") != NULL || yaml_find(link->yaml, "bridge") != NULL ||
             !merge_key(

@@ -35,8 +35,8 @@ peering_add_line(struct buf *out, const char *before, const char *value, const c
 bool
 peering_terms_are_empty(const json_t *terms)
 {
-    size_t count = json_object_get(terms, "prefix") != NULL ||
-                   json_object_get(terms, "keep") != NULL || ctl_flag(terms, "replies");
+    size_t count = ctl_at(terms, "prefix") != NULL || ctl_at(terms, "keep") != NULL ||
+                   ctl_flag(terms, "replies");
     for (size_t i = 0; i < COUNT_OF(list_keys); i++) {
         count += json_array_size(json_object_get(terms, list_keys[i]));
     }
@@ -59,11 +59,11 @@ add_terms(json_t *terms, const json_t *more)
     if (ctl_flag(more, "replies")) {
         (void)json_object_set_new(terms, "replies", json_true());
     }
-    if (json_object_get(terms, "keep") == NULL) {
-        (void)json_object_set(terms, "keep", json_object_get(more, "keep"));
+    if (ctl_at(terms, "keep") == NULL) {
+        (void)json_object_set(terms, "keep", ctl_at(more, "keep"));
     }
-    if (json_object_get(terms, "prefix") == NULL) {
-        (void)json_object_set(terms, "prefix", json_object_get(more, "prefix"));
+    if (ctl_at(terms, "prefix") == NULL) {
+        (void)json_object_set(terms, "prefix", ctl_at(more, "prefix"));
     }
 }
 
@@ -72,8 +72,8 @@ peering_terms_load(struct peering *peer)
 {
     json_decref(peer->terms);
     peer->terms = json_pack("{s:[],s:[]}", "export", "import");
-    add_terms(peer->terms, json_object_get(peer->record, "options"));
-    add_terms(peer->terms, json_object_get(peer->record, "invited"));
+    add_terms(peer->terms, ctl_at(peer->record, "options"));
+    add_terms(peer->terms, ctl_at(peer->record, "invited"));
 }
 
 const json_t *
@@ -109,8 +109,7 @@ peering_terms_allow_replies(
 const char *
 peering_terms_keep(const struct peering *peer, enum policy_subject subject)
 {
-    return subject == POLICY_TOPICS ? json_string_value(json_object_get(peer->terms, "keep"))
-                                    : NULL;
+    return subject == POLICY_TOPICS ? json_string_value(ctl_at(peer->terms, "keep")) : NULL;
 }
 
 /* Whether the recorded terms of a partner or of an open invitation have this option. */
@@ -131,8 +130,8 @@ is_recorded(const struct peering *peer, const char *option)
                 json_load_file(peering_path(peer, name, PEERING_PENDING).text, 0, NULL);
             json_t *record = json_load_file(peering_path(peer, name, PEERING_RECORD).text, 0, NULL);
             is_found = json_object_get(pending, option) != NULL ||
-                       json_object_get(json_object_get(record, "options"), option) != NULL ||
-                       json_object_get(json_object_get(record, "invited"), option) != NULL;
+                       json_object_get(ctl_at(record, "options"), option) != NULL ||
+                       json_object_get(ctl_at(record, "invited"), option) != NULL;
             json_decref(record);
             json_decref(pending);
         }
@@ -145,7 +144,7 @@ is_recorded(const struct peering *peer, const char *option)
 void
 peering_terms_extend_transit(struct peering *peer)
 {
-    const json_t *origins = json_object_get(peer->terms, "transit");
+    const json_t *origins = ctl_at(peer->terms, "transit");
     for (enum policy_subject subject = POLICY_TOPICS;
          origins != NULL && subject < POLICY_SUBJECT_COUNT; subject++) {
         const char *noun = policy_subject_noun(subject);
@@ -203,7 +202,7 @@ print_direction(const json_t *shared, const char *direction, const char *heading
         }
         count++;
         struct reason what;
-        if (json_object_get(item, "origin") != NULL) {
+        if (ctl_at(item, "origin") != NULL) {
             reason_set(
                 &what, "all %s imported from %s", ctl_text(item, "kind"), ctl_text(item, "origin"));
         } else {
@@ -213,7 +212,7 @@ print_direction(const json_t *shared, const char *direction, const char *heading
         ctl_print_line("%s %s: %s%s%s%s%s%s", heading, name, what.text, is_renamed ? " as " : "",
             is_renamed ? ctl_text(item, "as") : "",
             ctl_flag(item, "replies") ? ", with replies" : "",
-            json_object_get(item, "keep") == NULL ? "" : ", kept for ", ctl_text(item, "keep"));
+            ctl_at(item, "keep") == NULL ? "" : ", kept for ", ctl_text(item, "keep"));
     }
     if (count == 0) {
         ctl_print_line("%s %s: nothing", heading, name);
@@ -287,8 +286,7 @@ peering_terms_warn(struct peering *peer)
         warn_of_patterns(peer, subject, "export");
         warn_of_patterns(peer, subject, "import");
     }
-    if (peering_terms_keep(peer, POLICY_TOPICS) != NULL &&
-        json_object_get(peer->terms, "transit") == NULL &&
+    if (peering_terms_keep(peer, POLICY_TOPICS) != NULL && ctl_at(peer->terms, "transit") == NULL &&
         peering_terms_patterns(peer, POLICY_TOPICS, "export") == NULL &&
         peering_terms_patterns(peer, POLICY_TOPICS, "import") == NULL) {
         ctl_warn(peer->ctl, "--keep has no effect without --export-topic or --import-topic");

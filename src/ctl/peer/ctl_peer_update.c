@@ -71,7 +71,7 @@ peering_update(struct peering *peer)
     (void)fputs(is_opened ? "The link is set to accept dials.\n" : "", stdout);
     peering_print_addresses(peer->own);
     if (json_array_size(peer->addresses) == 0 &&
-        json_array_size(json_object_get(peer->own, "addresses")) > 0) {
+        json_array_size(ctl_at(peer->own, "addresses")) > 0) {
         (void)puts(
             "That repeats the last update of this bridge. If it is outdated, add --address.");
     }
@@ -96,10 +96,10 @@ peering_update(struct peering *peer)
 static bool
 is_news(const struct peering *peer, const char *key)
 {
-    const json_t *last = json_object_get(peer->record, "update");
+    const json_t *last = ctl_at(peer->record, "update");
     const json_t *value = json_object_get(peer->far, key);
     return value != NULL &&
-           (json_object_get(last, "id") == NULL || !json_equal(value, json_object_get(last, key)));
+           (ctl_at(last, "id") == NULL || !json_equal(value, json_object_get(last, key)));
 }
 
 static bool
@@ -120,7 +120,7 @@ check_connected(struct peering *peer, const char *name)
                 peering_fail(peer, "the authority of %s is damaged or has expired", name);
     json_t *bridges = peering_get(peer, "/v1/certificates", "far_bridges", true);
     CTL_EACH (bridge, bridges) {
-        if (done && json_object_get(bridge, "error") != NULL) {
+        if (done && ctl_at(bridge, "error") != NULL) {
             done = peering_fail(peer,
                 "nothing was changed: sibling %s cannot be asked which authority its connections "
                 "use (see mpregctl cert show --all); --force accepts without that check",
@@ -222,13 +222,13 @@ peering_accept_update(struct peering *peer)
         const struct config_link *one = &peer->config->links[i];
         link = strcmp(one->name, name) == 0 && strcmp(one->federation, name) == 0 ? one : link;
     }
-    bool is_repeat = json_equal(peer->far, json_object_get(peer->record, "update"));
+    bool is_repeat = json_equal(peer->far, ctl_at(peer->record, "update"));
     const char *fault = check_update(peer, link, is_repeat);
     if (fault != NULL) {
         return ctl_fail(peer->ctl, "nothing was changed: %s", fault);
     }
     bool sets_addresses =
-        is_news(peer, "addresses") && json_array_size(json_object_get(peer->far, "addresses")) > 0;
+        is_news(peer, "addresses") && json_array_size(ctl_at(peer->far, "addresses")) > 0;
     bool sets_authority = has_new_authority(peer);
     (void)json_object_set(peer->record, "update", peer->far);
     bool is_written =

@@ -40,7 +40,7 @@ peering_check_new(struct peering *peer, const char *name)
     if (peering_is_partner(peer, name)) {
         return peering_fail(peer, "%s is a partner already; to replace it, remove it first", name);
     }
-    CTL_EACH (origin, json_object_get(peer->terms, "transit")) {
+    CTL_EACH (origin, ctl_at(peer->terms, "transit")) {
         const char *text = json_string_value(origin);
         /* Only a warning, since the federation may lie beyond a partner. */
         if (!peering_is_partner(peer, text) && !exists(peer, text, PEERING_PENDING)) {
@@ -80,7 +80,7 @@ peering_print_shared(struct peering *peer, const char *name)
 void
 peering_print_addresses(const json_t *card)
 {
-    CTL_EACH (address, json_object_get(card, "addresses")) {
+    CTL_EACH (address, ctl_at(card, "addresses")) {
         (void)printf("%s dials %s at %s.\n", ctl_text(card, "to"), ctl_text(card, "from"),
             json_string_value(address));
     }
@@ -100,8 +100,8 @@ correct_terms(struct peering *peer, const char *name)
 static bool
 make_invitation(struct peering *peer, const char *name, bool is_partner)
 {
-    const json_t *earlier = is_partner ? json_object_get(peer->record, "invited") : peer->pending;
-    json_t *card = json_object_get(earlier, "invitation");
+    const json_t *earlier = is_partner ? ctl_at(peer->record, "invited") : peer->pending;
+    json_t *card = ctl_at(earlier, "invitation");
     if ((!is_partner || card == NULL) && !peering_check_new(peer, name)) {
         return false;
     }
@@ -137,7 +137,7 @@ peering_invite(struct peering *peer)
     }
     const struct ctl_path file = peering_card_path(peer, "invitation");
     const struct peering_code code = peering_card_code(peer->own);
-    const char *expires = json_string_value(json_object_get(peer->own, "expires"));
+    const char *expires = json_string_value(ctl_at(peer->own, "expires"));
     if (peer->ctl->json) {
         ctl_print_json(json_pack("{s:b,s:s,s:s,s:s,s:s?}", "ok", 1, "peer", name, "file", file.text,
             "code", code.text, "expires", expires));
@@ -185,7 +185,7 @@ add_invited(const struct peering *peer, json_t *partners)
             if (exists(peer, name, PEERING_PENDING)) {
                 const struct ctl_path file = peering_path(peer, name, PEERING_PENDING);
                 json_t *pending = json_load_file(file.text, 0, NULL);
-                bool expired = peering_card_expired(json_object_get(pending, "invitation"));
+                bool expired = peering_card_expired(ctl_at(pending, "invitation"));
                 add_partner(partners, name, expired ? "expired" : "invited", file.text);
                 json_decref(pending);
             }
@@ -245,15 +245,15 @@ remove_link(const struct peering *peer, const struct config_link *link)
 static void
 record_removal(struct peering *peer, const char *name, bool is_withdrawal)
 {
-    const json_t *far = json_object_get(peer->record, "far");
+    const json_t *far = ctl_at(peer->record, "far");
     /* An invitation without an id cannot be told from the partner's next one. */
-    if (json_object_get(far, "id") != NULL || json_object_get(far, "reply_to") != NULL) {
+    if (ctl_at(far, "id") != NULL || ctl_at(far, "reply_to") != NULL) {
         (void)json_array_append_new(
-            json_object_get(peer->record, "removed"), json_string(peering_card_code(far).text));
+            ctl_at(peer->record, "removed"), json_string(peering_card_code(far).text));
     }
     (void)json_object_del(peer->record, "invited");
     /* The serial stays, so that the last update is refused as old. */
-    (void)json_object_del(json_object_get(peer->record, "update"), "id");
+    (void)json_object_del(ctl_at(peer->record, "update"), "id");
     bool is_changed = is_withdrawal != ctl_flag(peer->record, "withdrawn");
     (void)json_object_set_new(peer->record, "withdrawn", json_boolean(is_withdrawal));
     bool had_card = json_object_del(peer->record, "far") == 0;

@@ -16,7 +16,7 @@ ctl_policy_calls_fetch(
     mem_init(&calls->mem, CTL_POLICY_MEMORY_MAX);
     arena_init(&calls->arena, &calls->mem);
     calls->usage = ctl_records_get(ctl, "/v1/usage", &query);
-    calls->rows = json_object_get(calls->usage, "functions");
+    calls->rows = ctl_at(calls->usage, "functions");
     calls->incomplete = ctl_records_gaps(calls->usage);
     return calls->usage != NULL;
 }
@@ -45,7 +45,7 @@ ctl_policy_calls_called_name(const json_t *row)
 const json_t *
 ctl_policy_calls_facts(struct ctl_policy_calls *calls, const json_t *row)
 {
-    const json_t *facts = json_object_get(row, "facts");
+    const json_t *facts = ctl_at(row, "facts");
     const char *function = ctl_text(row, "function");
     if (json_array_size(facts) == 0) {
         (void)json_array_append_new(calls->incomplete,
@@ -60,7 +60,7 @@ ctl_policy_calls_facts(struct ctl_policy_calls *calls, const json_t *row)
 static struct text_list
 read_list(const json_t *facts, const char *key, struct span items[LIST_COUNT_MAX])
 {
-    const json_t *list = json_object_get(facts, key);
+    const json_t *list = ctl_at(facts, key);
     uint32_t count = 0;
     for (; count < json_array_size(list) && count < LIST_COUNT_MAX; count++) {
         const json_t *item = json_array_get(list, count);
@@ -74,15 +74,15 @@ ctl_policy_calls_judge(struct ctl_policy_calls *calls, const struct policy *poli
     const json_t *row, const json_t *facts, struct policy_verdict *verdict)
 {
     struct advertisement in = {
-        .identity = { .name = admin_get_span(facts, "function"),
-            .function_id = admin_get_span(facts, "function_id"),
-            .version_text = admin_get_span(facts, "version") },
+        .identity = { .name = span_from_text(ctl_text(facts, "function")),
+            .function_id = span_from_text(ctl_text(facts, "function_id")),
+            .version_text = span_from_text(ctl_text(facts, "version")) },
         .tags = read_list(facts, "tags", calls->lists[0]),
         .resources = read_list(facts, "resources", calls->lists[1]),
         .path = read_list(facts, "path", calls->lists[2]),
-        .scope = admin_get_span(facts, "scope"),
-        .origin = admin_get_span(facts, "origin"),
-        .spec_digest = admin_get_span(facts, "spec_digest"),
+        .scope = span_from_text(ctl_text(facts, "scope")),
+        .origin = span_from_text(ctl_text(facts, "origin")),
+        .spec_digest = span_from_text(ctl_text(facts, "spec_digest")),
         .hops_left = ADVERTISEMENT_HOPS_DEFAULT,
         .preference = ADVERTISEMENT_PREFERENCE_DEFAULT,
     };

@@ -119,12 +119,12 @@ report_faults(const struct ctl *ctl, const json_t *faults)
     static const char what[] = "nothing was changed: the bridge found errors in these files, "
                                "or their tests or asserts fail there";
     if (ctl->json) {
-        ctl_print_json(json_pack("{s:b,s:s,s:s,s:O,s:O}", "ok", false, "outcome", "invalid",
-            "error", what, "errors", json_object_get(faults, "errors"), "warnings",
-            json_object_get(faults, "warnings")));
+        ctl_print_json(
+            json_pack("{s:b,s:s,s:s,s:O,s:O}", "ok", false, "outcome", "invalid", "error", what,
+                "errors", ctl_at(faults, "errors"), "warnings", ctl_at(faults, "warnings")));
         return;
     }
-    ctl_policy_change_print_faults(json_object_get(faults, "errors"), "");
+    ctl_policy_change_print_faults(ctl_at(faults, "errors"), "");
     (void)ctl_fail(ctl, "%s", what);
 }
 

@@ -68,17 +68,17 @@ static struct items
 collect(const json_t *answer)
 {
     struct items items = { .count = 0 };
-    const json_t *links = json_object_get(answer, "links");
+    const json_t *links = ctl_at(answer, "links");
     size_t room = 0;
     CTL_EACH (link, links) {
-        room += json_array_size(json_object_get(link, "differences"));
+        room += json_array_size(ctl_at(link, "differences"));
     }
     items.list = room == 0 ? NULL : calloc(room, sizeof(*items.list));
     if (items.list == NULL) {
         return items;
     }
     CTL_EACH (link, links) {
-        CTL_EACH (difference, json_object_get(link, "differences")) {
+        CTL_EACH (difference, ctl_at(link, "differences")) {
             size_t kind = find_kind(ctl_text(difference, "kind"));
             if (kind < COUNT_OF(kinds)) {
                 items.list[items.count++] =
@@ -95,7 +95,7 @@ static json_int_t
 sum(const json_t *answer, const char *path)
 {
     json_int_t total = 0;
-    CTL_EACH (link, json_object_get(answer, "links")) {
+    CTL_EACH (link, ctl_at(answer, "links")) {
         total += ctl_integer(link, path);
     }
     return total;
@@ -114,7 +114,7 @@ count_all(const json_t *answer)
 bool
 ctl_policy_differences_any(const json_t *answer)
 {
-    return count_all(answer) > 0 || json_array_size(json_object_get(answer, "keys")) > 0;
+    return count_all(answer) > 0 || json_array_size(ctl_at(answer, "keys")) > 0;
 }
 
 static void
@@ -142,21 +142,19 @@ reverse_items(const json_t *list)
 void
 ctl_policy_differences_reverse(json_t *answer)
 {
-    CTL_EACH (item, json_object_get(answer, "keys")) {
-        reverse_items(json_object_get(item, "changes"));
+    CTL_EACH (item, ctl_at(answer, "keys")) {
+        reverse_items(ctl_at(item, "changes"));
     }
-    CTL_EACH (item, json_object_get(answer, "links")) {
-        json_t *counts = json_object_get(item, "counts");
+    CTL_EACH (item, ctl_at(answer, "links")) {
+        json_t *counts = ctl_at(item, "counts");
         json_int_t gained = ctl_integer(counts, "appear") - ctl_integer(counts, "vanish");
-        CTL_EACH (difference, json_object_get(item, "differences")) {
-            const char *kind =
-                json_object_get(difference, "at") == NULL ? "" : ctl_text(difference, "kind");
+        CTL_EACH (difference, ctl_at(item, "differences")) {
+            const char *kind = ctl_at(difference, "at") == NULL ? "" : ctl_text(difference, "kind");
             gained += (strcmp(kind, "vanish") == 0) - (strcmp(kind, "appear") == 0);
         }
-        (void)json_integer_set(
-            json_object_get(item, "accepted"), ctl_integer(item, "accepted") + gained);
+        (void)json_integer_set(ctl_at(item, "accepted"), ctl_integer(item, "accepted") + gained);
         swap_members(counts, "appear", "vanish");
-        reverse_items(json_object_get(item, "differences"));
+        reverse_items(ctl_at(item, "differences"));
     }
 }
 
@@ -169,11 +167,11 @@ describe(const struct item *item)
         "rule_after" };
     json_t *json = json_pack("{s:s}", "link", item->link);
     for (size_t i = 0; i < COUNT_OF(keys); i++) {
-        json_t *value = json_object_get(item->difference, keys[i]);
+        json_t *value = ctl_at(item->difference, keys[i]);
         (void)json_object_set_new(json, keys[i], value == NULL ? json_null() : json_incref(value));
     }
-    (void)json_object_set(json, "section", json_object_get(item->difference, "section"));
-    (void)json_object_set(json, "at", json_object_get(item->difference, "at"));
+    (void)json_object_set(json, "section", ctl_at(item->difference, "section"));
+    (void)json_object_set(json, "at", ctl_at(item->difference, "at"));
     return json;
 }
 
@@ -197,7 +195,7 @@ ctl_policy_differences_json(const json_t *answer)
     (void)json_object_set_new(json, "counts", counts);
     (void)json_object_set_new(json, "compared", json_integer(sum(answer, "compared")));
     (void)json_object_set_new(json, "accepted", json_integer(sum(answer, "accepted")));
-    (void)json_object_set(json, "keys", json_object_get(answer, "keys"));
+    (void)json_object_set(json, "keys", ctl_at(answer, "keys"));
     free(items.list);
     return json;
 }
@@ -236,13 +234,13 @@ print_keys(const json_t *group, FILE *out)
 {
     static const char *const sides[][2] = { { "\n- ", "before" }, { "\n+ ", "after" } };
     struct buf text = ctl_buf(SIZE_MAX);
-    CTL_EACH (item, json_object_get(group, "links")) {
+    CTL_EACH (item, ctl_at(group, "links")) {
         buf_add_text(&text, text.size == 0 ? "policy of link " : ", ");
         printable_add(&text, span_from(json_string_value(item), json_string_length(item)), 0);
     }
-    CTL_EACH (item, json_object_get(group, "changes")) {
+    CTL_EACH (item, ctl_at(group, "changes")) {
         for (size_t i = 0; i < COUNT_OF(sides); i++) {
-            if (json_is_string(json_object_get(item, sides[i][1]))) {
+            if (json_is_string(ctl_at(item, sides[i][1]))) {
                 buf_add_text(&text, sides[i][0]);
                 printable_add(&text, span_from_text(ctl_text(item, "key")), 0);
                 buf_add_text(&text, ": ");
@@ -277,7 +275,7 @@ ctl_policy_differences_print(const json_t *answer, FILE *out)
 {
     struct items items = collect(answer);
     json_int_t hidden = count_all(answer) - (json_int_t)items.count;
-    CTL_EACH (group, json_object_get(answer, "keys")) {
+    CTL_EACH (group, ctl_at(answer, "keys")) {
         print_keys(group, out);
     }
     if (items.count > 0) {
@@ -287,7 +285,7 @@ ctl_policy_differences_print(const json_t *answer, FILE *out)
         (void)fprintf(
             out, "... and %" JSON_INTEGER_FORMAT " more, which the bridge does not list\n", hidden);
     }
-    CTL_EACH (item, json_object_get(answer, "discards")) {
+    CTL_EACH (item, ctl_at(answer, "discards")) {
         print_discards(item, out);
     }
     if (ctl_policy_differences_any(answer)) {

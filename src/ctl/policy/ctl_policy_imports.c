@@ -97,7 +97,7 @@ ctl_policy_check_imports(
     }
     json_t *answer = ctl_get(ctl, "/v1/links", NULL);
     json_t *status = answer == NULL ? NULL : ctl_get(ctl, "/v1/status", NULL);
-    const json_t *links = json_object_get(answer, "links");
+    const json_t *links = ctl_at(answer, "links");
     bool answered = status != NULL;
     for (size_t i = 0; answered && i < json_array_size(links); i++) {
         struct link_imports link = { .name = ctl_text(json_array_get(links, i), "name"),

@@ -76,14 +76,13 @@ reopen(struct narrowing *narrowing, const json_t *row, const json_t *facts, uint
 {
     const char *name = ctl_text(facts, "function");
     const char *called = ctl_policy_calls_called_name(row);
-    bool is_transit = narrowing->direction == POLICY_EXPORT &&
-                      json_array_size(json_object_get(facts, "path")) > 1;
+    bool is_transit =
+        narrowing->direction == POLICY_EXPORT && json_array_size(ctl_at(facts, "path")) > 1;
     /* The version and the tags keep out other functions of this name, which later rules may reject. */
-    json_t *match =
-        json_pack("{s:s,s:s+,s:s*}", "function", name, "version", "==", ctl_text(facts, "version"),
-            "origin", json_string_value(json_object_get(facts, "origin")));
-    if (json_array_size(json_object_get(facts, "tags")) > 0) {
-        (void)json_object_set(member_of(match, "tags"), "all", json_object_get(facts, "tags"));
+    json_t *match = json_pack("{s:s,s:s+,s:s*}", "function", name, "version",
+        "==", ctl_text(facts, "version"), "origin", json_string_value(ctl_at(facts, "origin")));
+    if (json_array_size(ctl_at(facts, "tags")) > 0) {
+        (void)json_object_set(member_of(match, "tags"), "all", ctl_at(facts, "tags"));
     }
     const char *before = rejected_by == POLICY_NO_RULE
                              ? "default"
@@ -161,7 +160,7 @@ note_row(struct narrowing *narrowing, const json_t *row)
 static bool
 uses_captures(const json_t *rule, const char *key)
 {
-    return strchr(ctl_text(json_object_get(rule, "set"), key), '{') != NULL;
+    return strchr(ctl_text(ctl_at(rule, "set"), key), '{') != NULL;
 }
 
 /* A literal name captures nothing, so each function gets a copy of the rule with the results of its templates. */
@@ -237,7 +236,7 @@ narrow_section(struct narrowing *narrowing, json_t *section)
 {
     size_t index = 0;
     json_t *item = NULL;
-    narrowing->old_rules = json_object_get(section, "rules");
+    narrowing->old_rules = ctl_at(section, "rules");
     narrowing->rules = json_array();
     narrowing->ids = json_object();
     narrowing->inserted = json_object();
@@ -279,14 +278,14 @@ ctl_policy_narrow(
         .tests = json_array(),
         .seen = json_object() };
     json_t *tree = ctl_policy_tree_read(loaded);
-    json_t *asserts = json_object_get(tree, "assert");
+    json_t *asserts = ctl_at(tree, "assert");
     for (; narrowing.direction <= POLICY_IMPORT; narrowing.direction++) {
         narrow_section(&narrowing,
             json_object_get(tree, policy_side_name(POLICY_FUNCTIONS, narrowing.direction)));
     }
     /* What must always pass does not hold for a narrower policy. */
     for (size_t i = json_array_size(asserts); i-- > 0;) {
-        if (json_object_get(json_array_get(asserts, i), "always") != NULL) {
+        if (ctl_at(json_array_get(asserts, i), "always") != NULL) {
             (void)json_array_remove(asserts, i);
         }
     }

@@ -84,12 +84,12 @@ tell_unconfirmed(
 struct ctl_policy_outcome
 ctl_policy_outcome(const json_t *policy, struct wall now)
 {
-    const json_t *reload = json_object_get(policy, "reload");
+    const json_t *reload = ctl_at(policy, "reload");
     json_int_t version = ctl_integer(policy, "version");
     struct ctl_policy_outcome outcome = { .end = end_of(reload),
         .name = ends[end_of(reload)].name };
     if (outcome.end == CTL_POLICY_GUARDED) {
-        tell_guarded(json_object_get(reload, "guarded"), &outcome.text);
+        tell_guarded(ctl_at(reload, "guarded"), &outcome.text);
     } else if (outcome.end == CTL_POLICY_UNCONFIRMED) {
         tell_unconfirmed(reload, version, now, &outcome);
     } else {

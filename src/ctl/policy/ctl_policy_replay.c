@@ -72,7 +72,7 @@ check_shared_limits(struct replay *replay, const struct policy *policy)
     const json_t *group = NULL;
     json_object_foreach(replay->by_rule, key, group)
     {
-        const json_t *rows = json_object_get(group, "rows");
+        const json_t *rows = ctl_at(group, "rows");
         enum policy_direction direction = ctl_policy_calls_direction(json_array_get(rows, 0));
         uint32_t rule = (uint32_t)ctl_integer(group, "rule");
         const struct policy_call_limits *limits = policy_rule_limits(policy, direction, rule);
@@ -96,8 +96,7 @@ check_limits(struct replay *replay, const struct policy *policy, json_t *row,
 {
     const struct policy_call_limits *limits =
         policy_rule_limits(policy, ctl_policy_calls_direction(row), verdict->rule);
-    const char *slowest =
-        json_object_get(row, "latency") == NULL ? "max_seconds" : "max_answered_seconds";
+    const char *slowest = ctl_at(row, "latency") == NULL ? "max_seconds" : "max_answered_seconds";
     struct span rule = verdict->rule_id;
     struct reason key;
     if (ctl_policy_calls_direction(row) == POLICY_IMPORT) {
@@ -121,8 +120,7 @@ check_limits(struct replay *replay, const struct policy *policy, json_t *row,
             (void)json_object_set_new(replay->by_rule, key.text,
                 json_pack("{s:I,s:[]}", "rule", (json_int_t)verdict->rule, "rows"));
         }
-        (void)json_array_append(
-            json_object_get(json_object_get(replay->by_rule, key.text), "rows"), row);
+        (void)json_array_append(ctl_at(json_object_get(replay->by_rule, key.text), "rows"), row);
     }
 }
 
@@ -132,7 +130,7 @@ is_carried(struct ctl_policy_calls *calls, const struct policy *policy, const js
     struct policy_verdict *verdict)
 {
     calls->next_change = POLICY_VALID_FOR_EVER;
-    CTL_EACH (facts, json_object_get(row, "facts")) {
+    CTL_EACH (facts, ctl_at(row, "facts")) {
         if (ctl_policy_calls_judge(calls, policy, row, facts, verdict)) {
             return true;
         }

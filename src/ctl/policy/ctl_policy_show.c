@@ -25,7 +25,7 @@ print_show(const json_t *answer)
     json_t *rows = json_pack("[O]", answer);
     ctl_print_rows(rows, version_columns, false);
     json_decref(rows);
-    ctl_print_rows(json_object_get(answer, "policies"), columns, true);
+    ctl_print_rows(ctl_at(answer, "policies"), columns, true);
     if (outcome.end == CTL_POLICY_UNCONFIRMED) {
         (void)printf("\n%s\n", outcome.text.text);
     }
@@ -47,7 +47,7 @@ print_versions(const json_t *answer)
     static const struct ctl_column columns[] = { { "VERSION", "version", 0 },
         { "APPLIED AT", "applied_at", 0 }, { "AUTHOR", "author", 0 }, { "ORIGIN", "origin", 0 },
         { "POLICIES", "policies", 0 }, { "IN USE", "current", 0 }, { 0 } };
-    ctl_print_rows(json_object_get(answer, "versions"), columns, false);
+    ctl_print_rows(ctl_at(answer, "versions"), columns, false);
 }
 
 int
@@ -74,7 +74,7 @@ is_asked(const json_t *rule, const char *id, const struct wall *since)
 static size_t
 select_rules(const json_t *answer, const char *id, const struct wall *since)
 {
-    json_t *rules = json_object_get(answer, "rules");
+    json_t *rules = ctl_at(answer, "rules");
     for (size_t i = json_array_size(rules); i-- > 0;) {
         if (!is_asked(json_array_get(rules, i), id, since)) {
             (void)json_array_remove(rules, i);
@@ -89,7 +89,7 @@ print_stats(const json_t *answer)
     static const struct ctl_column columns[] = { { "POLICY", "policy", 0 }, { "LINK", "link", 0 },
         { "DIRECTION", "direction", 0 }, { "RULE", "rule", 0 }, { "HITS", "hits", 0 },
         { "LAST HIT", "last_hit", 0 }, { 0 } };
-    const json_t *rules = json_object_get(answer, "rules");
+    const json_t *rules = ctl_at(answer, "rules");
     CTL_EACH (rule, rules) {
         const char *section = ctl_text(rule, "section");
         (void)json_object_set_new(json_array_get(rules, rule_at), "direction",

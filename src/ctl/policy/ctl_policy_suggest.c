@@ -14,7 +14,7 @@ load_source(const struct ctl *ctl, const json_t *policy, struct mem *mem)
 {
     struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
     struct policy_yaml_sent sent =
-        policy_source_json_read(json_object_get(policy, "source"), "the policy in use", parts);
+        policy_source_json_read(ctl_at(policy, "source"), "the policy in use", parts);
     struct yaml_errors errors;
     if (sent.text.size == 0) {
         sent.text = SPAN("{policy: suggested, links: none}");
@@ -42,7 +42,7 @@ list_unused(const struct ctl *ctl, const char *link, const json_t *rows)
             (void)json_object_set_new(seen, ctl_text(item, "function"), json_true());
         }
     }
-    CTL_EACH (item, json_object_get(answer, "functions")) {
+    CTL_EACH (item, ctl_at(answer, "functions")) {
         const char *name = ctl_text(item, "source_name");
         if (json_object_get(seen, name) == NULL) {
             (void)json_object_set_new(seen, name, json_true());
@@ -88,11 +88,10 @@ print_suggestion(const struct ctl *ctl, json_t *suggestion)
     (void)fputs("# The narrowest policy for the calls since ", stdout);
     ctl_print_text(ctl_text(suggestion, "from"));
     (void)putchar('\n');
-    ctl_records_print_lines("# incomplete: ", json_object_get(suggestion, "incomplete"));
-    ctl_records_print_lines("# WARNING: this reopens what the policy in use refuses: ",
-        json_object_get(suggestion, "reopened"));
+    ctl_records_print_lines("# incomplete: ", ctl_at(suggestion, "incomplete"));
     ctl_records_print_lines(
-        "# exported, but not called: ", json_object_get(suggestion, "unused_exports"));
+        "# WARNING: this reopens what the policy in use refuses: ", ctl_at(suggestion, "reopened"));
+    ctl_records_print_lines("# exported, but not called: ", ctl_at(suggestion, "unused_exports"));
     (void)fputs(ctl_text(suggestion, "policy"), stdout);
     json_decref(suggestion);
     return APP_OK;

@@ -148,7 +148,7 @@ write_block(struct writer *writer, json_t *mapping, size_t depth, bool is_item)
         }
         is_item = false;
         write_text(writer, key, true);
-        if (json_array_size(json_object_get(value, "rules")) > 0) {
+        if (json_array_size(ctl_at(value, "rules")) > 0) {
             buf_add_text(writer->out, ":\n");
             write_block(writer, value, depth + 1, false);
         } else if (json_is_object(json_array_get(value, 0))) {

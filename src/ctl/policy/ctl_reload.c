@@ -66,7 +66,7 @@ struct end {
 static struct end
 end_of(const json_t *answer, const json_t *differences)
 {
-    const json_t *changes = json_object_get(answer, "changes");
+    const json_t *changes = ctl_at(answer, "changes");
     struct end end = {
         .answer = answer,
         .differences = differences,
@@ -136,9 +136,8 @@ static void
 print_json(const struct end *end, const char *text)
 {
     json_t *json = json_pack("{s:b,s:s,s:s,s:O,s:O,s:O}", "ok", end->good, "outcome", end->outcome,
-        end->good ? "text" : "error", text, "changes", json_object_get(end->answer, "changes"),
-        "errors", ctl_at(end->answer, "faults.errors"), "warnings",
-        ctl_at(end->answer, "faults.warnings"));
+        end->good ? "text" : "error", text, "changes", ctl_at(end->answer, "changes"), "errors",
+        ctl_at(end->answer, "faults.errors"), "warnings", ctl_at(end->answer, "faults.warnings"));
     if (end->differences != NULL) {
         (void)json_object_set_new(
             json, "policy_differences", ctl_policy_differences_json(end->differences));
@@ -163,7 +162,7 @@ tell(const struct ctl *ctl, const json_t *answer, const json_t *differences, con
         return ctl_fail(ctl, "%s", text.text);
     }
     ctl_policy_change_print_faults(ctl_at(answer, "faults.warnings"), "warning: ");
-    print_changes(json_object_get(answer, "changes"));
+    print_changes(ctl_at(answer, "changes"));
     if (differences != NULL && ctl_policy_differences_any(differences)) {
         ctl_policy_differences_print(differences, stdout);
     }

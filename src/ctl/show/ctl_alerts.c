@@ -31,9 +31,9 @@ show(struct ctl *ctl, void *owner)
     }
     CTL_TABLE(&table, "BRIDGE", "ID", "STATE", "SEVERITY", "SINCE", "RULE", "MESSAGE");
     table.omits_first = !ctl->all;
-    CTL_EACH (alert, json_object_get(answer, "alerts")) {
+    CTL_EACH (alert, ctl_at(answer, "alerts")) {
         const char *state = ctl_text(alert, "state");
-        bool is_known = json_is_string(json_object_get(alert, "acknowledged_at"));
+        bool is_known = json_is_string(ctl_at(alert, "acknowledged_at"));
         fires = fires || (strcmp(state, "firing") == 0 && !is_known);
         if (ctl_option(ctl, "resolved") == NULL && strcmp(state, "resolved") == 0) {
             continue;
@@ -86,13 +86,13 @@ warn_of_siblings(const struct ctl *ctl, const char *id)
     struct ctl quiet = *ctl;
     quiet.quiet = true;
     json_t *siblings = ctl_get(&quiet, "/v1/siblings", NULL);
-    json_t *bridges = json_object_get(siblings, "bridges");
+    json_t *bridges = ctl_at(siblings, "bridges");
     for (size_t i = 1; i < json_array_size(bridges); i++) {
         json_t *bridge = json_array_get(bridges, i);
         json_t *answer = ctl_siblings_get(&quiet, bridge, "/v1/alerts", NULL);
-        CTL_EACH (alert, json_object_get(answer, "alerts")) {
+        CTL_EACH (alert, ctl_at(answer, "alerts")) {
             if (is_same_alert(id, ctl_text(alert, "id")) && ctl_is(alert, "state", "firing") &&
-                !json_is_string(json_object_get(alert, "acknowledged_at"))) {
+                !json_is_string(ctl_at(alert, "acknowledged_at"))) {
                 ctl_warn(ctl, "this alert also fires on %s, as %s: acknowledge it there too",
                     ctl_text(bridge, "bridge"), ctl_text(alert, "id"));
             }

@@ -57,13 +57,13 @@ print_record(const json_t *record)
     print_member(record, "\n     author: ", "author");
     print_member(record, "\n     reason: ", "reason");
     (void)putchar('\n');
-    print_difference(json_object_get(record, "difference"));
+    print_difference(ctl_at(record, "difference"));
 }
 
 static void
 print_records(const json_t *answer)
 {
-    const json_t *records = json_object_get(answer, "records");
+    const json_t *records = ctl_at(answer, "records");
     if (json_array_size(records) == 0) {
         (void)puts("no record");
     }
@@ -75,7 +75,7 @@ print_records(const json_t *answer)
 static void
 print_verdict(const json_t *answer)
 {
-    if (json_is_null(json_object_get(answer, "problem"))) {
+    if (json_is_null(ctl_at(answer, "problem"))) {
         ctl_print_line("records %s to %s are intact%s%s", ctl_count(answer, "first").text,
             ctl_count(answer, "last").text,
             ctl_text(answer, "hash")[0] == '\0' ? "" : "; last hash: ", ctl_text(answer, "hash"));
@@ -96,6 +96,6 @@ ctl_audit(struct ctl *ctl)
             ctl, ctl_records_get(ctl, "/v1/audit", &query), "records", print_records);
     }
     json_t *answer = ctl_records_get(ctl, "/v1/audit/verify", &query);
-    int code = json_is_null(json_object_get(answer, "problem")) ? APP_OK : APP_DIFFERENT;
+    int code = json_is_null(ctl_at(answer, "problem")) ? APP_OK : APP_DIFFERENT;
     return ctl_present(ctl, answer, NULL, print_verdict) == APP_OK ? code : APP_FAILED;
 }

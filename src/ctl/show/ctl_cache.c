@@ -34,7 +34,7 @@ purge(struct ctl *ctl, void *owner)
         json_t *bridge = json_array_get(ctl->bridges, i);
         json_t *answer =
             ctl_siblings_post(ctl, bridge, path.text, json_pack("{s:s}", "author", author));
-        (void)json_object_set(answer, "bridge", json_object_get(bridge, "bridge"));
+        (void)json_object_set(answer, "bridge", ctl_at(bridge, "bridge"));
         is_waiting |= ctl_flag(answer, "waiting");
         (void)json_array_append_new(purged, answer);
     }

@@ -94,7 +94,7 @@ describe_function(const json_t *event)
     const char *rule = ctl_text(event, "rule");
     const char *text = ctl_text(event, "text");
     const char *renamed_to = ctl_text(event, "renamed_to");
-    bool pruned = json_is_number(json_object_get(event, "age_seconds"));
+    bool pruned = json_is_number(ctl_at(event, "age_seconds"));
     (void)snprintf(line.text, sizeof(line.text), "%s %s %s %s%s%s%s%s%s%s%s",
         ctl_text(event, "link"), ctl_text(event, "direction"), ctl_text(event, "function"),
         renamed_to[0] == '\0' ? ctl_text(event, "reason") : "renamed to ", renamed_to,
@@ -130,7 +130,7 @@ describe_call(const json_t *event)
     const char *rule = ctl_text(event, "rule");
     const char *function = ctl_text(event, "function");
     const char *link = ctl_text(event, "link");
-    if (json_object_get(event, "calls") != NULL) {
+    if (ctl_at(event, "calls") != NULL) {
         (void)snprintf(line.text, sizeof(line.text),
             "and %" JSON_INTEGER_FORMAT " more were refused in this second",
             ctl_integer(event, "calls"));
@@ -195,7 +195,7 @@ print_event(const json_t *answer, const json_t *event, json_int_t count)
 static void
 print_events(const json_t *answer)
 {
-    CTL_EACH (item, json_object_get(answer, "events")) {
+    CTL_EACH (item, ctl_at(answer, "events")) {
         print_event(answer, item, 1);
     }
 }
@@ -230,7 +230,7 @@ count_like_calls(const json_t *events, size_t index, int step, json_int_t most)
 static void
 print_folded(const json_t *answer)
 {
-    const json_t *events = json_object_get(answer, "events");
+    const json_t *events = ctl_at(answer, "events");
     for (size_t i = 0; i < json_array_size(events); i++) {
         if (count_like_calls(events, i, 1, 1) == 0) {
             print_event(
@@ -273,7 +273,7 @@ show(struct ctl *ctl, void *limit)
 {
     json_t *answer = ask(ctl, 0, *(const uint64_t *)limit);
     if (ctl->all) {
-        sort_by_time(json_object_get(answer, "events"));
+        sort_by_time(ctl_at(answer, "events"));
     }
     return ctl_present(
         ctl, answer, "events", ctl_option(ctl, "kind") == NULL ? print_folded : print_events);

@@ -47,7 +47,7 @@ print_choice(const json_t *explanation)
 {
     char text[512];
     ctl_choice_write(explanation, 1, text, sizeof(text));
-    if (json_object_get(explanation, "offer") != NULL) {
+    if (ctl_at(explanation, "offer") != NULL) {
         ctl_print_line("  choice       %s", text[0] == '\0' ? "the only one" : text);
     }
 }
@@ -56,9 +56,9 @@ print_choice(const json_t *explanation)
 static void
 print_route(const json_t *answer, const json_t *explanation)
 {
-    const char *noun = json_object_get(answer, "topic") != NULL ? "topic" : "service";
+    const char *noun = ctl_at(answer, "topic") != NULL ? "topic" : "service";
     struct reason path = { "" };
-    CTL_EACH (federation, json_object_get(explanation, "path")) {
+    CTL_EACH (federation, ctl_at(explanation, "path")) {
         reason_add(&path, "%s%s", federation_at == 0 ? "" : ", ",
             json_is_string(federation) ? json_string_value(federation) : "");
     }
@@ -71,11 +71,11 @@ print_route(const json_t *answer, const json_t *explanation)
 static void
 print_origin_hint(const json_t *explanation)
 {
-    if (json_array_size(json_object_get(explanation, "path")) != 1 ||
+    if (json_array_size(ctl_at(explanation, "path")) != 1 ||
         ctl_is(explanation, "action", "accept")) {
         return;
     }
-    CTL_EACH (step, json_object_get(explanation, "trace")) {
+    CTL_EACH (step, ctl_at(explanation, "trace")) {
         if (ctl_is(step, "failed_on", "origin") || ctl_is(step, "failed_on", "path.includes")) {
             ctl_print_line(
                 "Rule '%s' is for other federations; to ask about one, add --origin FEDERATION.",
@@ -88,11 +88,11 @@ print_origin_hint(const json_t *explanation)
 static void
 print_explanations(const json_t *answer)
 {
-    CTL_EACH (explanation, json_object_get(answer, "explanations")) {
+    CTL_EACH (explanation, ctl_at(answer, "explanations")) {
         (void)fputs(explanation_at == 0 ? "" : "\n", stdout);
-        if (json_object_get(explanation, "in") != NULL) {
+        if (ctl_at(explanation, "in") != NULL) {
             print_state(answer, explanation);
-        } else if (json_object_get(explanation, "path") != NULL) {
+        } else if (ctl_at(explanation, "path") != NULL) {
             print_route(answer, explanation);
         }
         ctl_explanation_print(explanation);

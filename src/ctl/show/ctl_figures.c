@@ -12,7 +12,7 @@ ctl_latency_of(const json_t *row)
     static const char *const keys[] = { "p50_seconds", "p95_seconds", "p99_seconds" };
     struct ctl_latency shown = { { "" } };
     for (size_t i = 0; i < COUNT_OF(parts); i++) {
-        const json_t *part = json_object_get(json_object_get(row, "latency"), parts[i]);
+        const json_t *part = json_object_get(ctl_at(row, "latency"), parts[i]);
         size_t used = 0;
         for (size_t j = 0; json_is_object(part) && j < COUNT_OF(keys); j++) {
             double ms = fmin(fabs(ctl_real(part, keys[j])) * 1e3, 1e9);
@@ -26,13 +26,13 @@ ctl_latency_of(const json_t *row)
 const char *
 ctl_latency_link(const json_t *row)
 {
-    return ctl_text(row, json_is_string(json_object_get(row, "member")) ? "member" : "link");
+    return ctl_text(row, json_is_string(ctl_at(row, "member")) ? "member" : "link");
 }
 
 const char *
 ctl_latency_subject(const json_t *row)
 {
-    const json_t *function = json_object_get(row, "function");
+    const json_t *function = ctl_at(row, "function");
     return function == NULL           ? "(all)"
            : json_is_string(function) ? json_string_value(function)
                                       : "(other)";
@@ -45,9 +45,8 @@ ctl_calls_of(const json_t *link)
     for (int in = 0; in <= 1; in++) {
         const char *name = NULL;
         json_t *count = NULL;
-        json_t *side =
-            json_object_get(json_object_get(link, "calls"), in ? "from_link" : "to_link");
-        json_t *results = json_object_get(side, "results");
+        json_t *side = json_object_get(ctl_at(link, "calls"), in ? "from_link" : "to_link");
+        json_t *results = ctl_at(side, "results");
         json_object_foreach(results, name, count)
         {
             *(in ? &calls.in : &calls.out) += json_number_value(count);
@@ -62,7 +61,7 @@ ctl_calls_of(const json_t *link)
 double
 ctl_up_percent(const json_t *health, const char *window)
 {
-    double ratio = ctl_real(json_object_get(health, "availability"), window);
+    double ratio = ctl_real(ctl_at(health, "availability"), window);
     return fmin(fmax(floor(ratio * 1e4) / 1e2, 0), 100);
 }
 
@@ -71,10 +70,9 @@ ctl_link_state(const json_t *link)
 {
     const char *state = ctl_text(link, "state");
     /* Up to 0.4.0, a link has a row for each of its max_bridges, also while it is disabled. */
-    bool never_had_bridge = strchr(ctl_text(link, "name"), '~') != NULL &&
-                            json_object_get(link, "blocked_by") == NULL &&
-                            json_is_integer(ctl_at(link, "session.count")) &&
-                            ctl_integer(link, "session.count") == 0;
+    bool never_had_bridge =
+        strchr(ctl_text(link, "name"), '~') != NULL && ctl_at(link, "blocked_by") == NULL &&
+        json_is_integer(ctl_at(link, "session.count")) && ctl_integer(link, "session.count") == 0;
     return never_had_bridge || (ctl_flag(link, "spare") && strcmp(state, "down") == 0) ? "unused"
                                                                                        : state;
 }

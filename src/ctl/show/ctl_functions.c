@@ -16,7 +16,7 @@ explain(const json_t *function, size_t bridge_count, char *text, size_t size)
 {
     const char *reason = ctl_text(function, "reason");
     const char *words = ctl_text(function, "text");
-    const json_t *left = json_object_get(function, "damped_seconds_left");
+    const json_t *left = ctl_at(function, "damped_seconds_left");
     const char *closed = ctl_text(function, "link_closed");
     if (closed[0] != '\0') {
         (void)snprintf(text, size, "nothing is exported, because the link is %s", closed);
@@ -37,8 +37,8 @@ explain(const json_t *function, size_t bridge_count, char *text, size_t size)
 static int
 compare_resources(const json_t *first, const json_t *second)
 {
-    const json_t *a = json_object_get(first, "resources");
-    const json_t *b = json_object_get(second, "resources");
+    const json_t *a = ctl_at(first, "resources");
+    const json_t *b = ctl_at(second, "resources");
     int order =
         (json_array_size(a) > json_array_size(b)) - (json_array_size(a) < json_array_size(b));
     for (size_t i = 0; order == 0 && i < json_array_size(a); i++) {
@@ -133,8 +133,8 @@ print_table(const json_t *answer)
     static const uint8_t ranks[] = { 0, 0, 0, 3, 4, 5, 2, 0 };
     static const char *const node_heads[] = { "SIDE", "FUNCTION", "VERSION", "NODE" };
     struct ctl_table table;
-    const json_t *list = json_object_get(answer, "functions");
-    bool is_node = json_object_get(json_array_get(list, 0), "node") != NULL;
+    const json_t *list = ctl_at(answer, "functions");
+    bool is_node = ctl_at(json_array_get(list, 0), "node") != NULL;
     const json_t **sorted = ctl_sorted(list, compare);
     ctl_table_init(
         &table, is_node ? node_heads : heads, is_node ? COUNT_OF(node_heads) : COUNT_OF(heads));

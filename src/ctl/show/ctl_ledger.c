@@ -42,10 +42,10 @@ print_calls(const json_t *answer)
         "p95", "PATH", "PROVIDER", "SINCE", "RULE");
     table.ranks = ranks;
     table.state_column = 4;
-    CTL_EACH (row, json_object_get(answer, "functions")) {
+    CTL_EACH (row, ctl_at(answer, "functions")) {
         add_row(&table, row);
     }
-    CTL_EACH (row, json_object_get(answer, "partners")) {
+    CTL_EACH (row, ctl_at(answer, "partners")) {
         add_row(&table, row);
     }
     ctl_print_line("%s in the last minutes", table.row_count > 0 ? "calls" : "no call");
@@ -61,8 +61,8 @@ print_errors(const json_t *answer)
     CTL_TABLE(&table, "LINK", "FUNCTION", "ERROR", "COUNT", "FIRST", "LAST", "MESSAGE");
     table.ranks = ranks;
     table.last_width = 30;
-    CTL_EACH (row, json_object_get(answer, "functions")) {
-        CTL_EACH (error, json_object_get(row, "errors")) {
+    CTL_EACH (row, ctl_at(answer, "functions")) {
+        CTL_EACH (error, ctl_at(row, "errors")) {
             CTL_ROW(&table, ctl_text(row, "link"), ctl_latency_subject(row),
                 ctl_text(error, "type"), ctl_count(error, "count").text,
                 ctl_text(error, "first_at"), ctl_text(error, "last_at"),
@@ -84,8 +84,8 @@ print_ledger(const json_t *answer)
     if (ctl_flag(answer, "more")) {
         ctl_print_line("incomplete: the functions with the fewest calls are left out; see --limit");
     }
-    CTL_EACH (bridge, json_object_get(answer, "bridges")) {
-        if (json_object_get(bridge, "error") != NULL) {
+    CTL_EACH (bridge, ctl_at(answer, "bridges")) {
+        if (ctl_at(bridge, "error") != NULL) {
             ctl_print_line("incomplete: %s cannot be asked: %s", ctl_text(bridge, "bridge"),
                 ctl_text(bridge, "error"));
         } else if (!ctl_flag(bridge, "has_ledger")) {
@@ -104,8 +104,8 @@ ctl_ledger_show(const struct ctl *ctl, const char *link, const char *limit)
     json_t *answer = ctl_get_query(
         ctl, "/v1/ledger", arguments, COUNT_OF(arguments), 1024, "an option is too long");
     bool is_whole = true;
-    CTL_EACH (bridge, json_object_get(answer, "bridges")) {
-        is_whole = is_whole && json_object_get(bridge, "error") == NULL;
+    CTL_EACH (bridge, ctl_at(answer, "bridges")) {
+        is_whole = is_whole && ctl_at(bridge, "error") == NULL;
     }
     int code = ctl_present(ctl, answer, "functions", print_ledger);
     return code == APP_OK && !is_whole ? APP_DIFFERENT : code;

@@ -42,7 +42,7 @@ find_link(const json_t *answer, const char *name)
 {
     const json_t *found = NULL;
     size_t size = strlen(name);
-    CTL_EACH (link, json_object_get(answer, "links")) {
+    CTL_EACH (link, ctl_at(answer, "links")) {
         const char *other = ctl_text(link, "name");
         if (strncmp(other, name, size) == 0 &&
             (other[size] == '\0' || other[size] == SESSION_NAME_MARK) &&

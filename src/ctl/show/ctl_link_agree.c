@@ -7,7 +7,7 @@
 static void
 print_rules(const json_t *side, const char *whose)
 {
-    CTL_EACH (item, json_object_get(side, "rules")) {
+    CTL_EACH (item, ctl_at(side, "rules")) {
         const char *rule = ctl_text(item, "rule");
         const struct ctl_cell count = ctl_count(item, "count");
         if (rule[0] != '\0') {
@@ -22,7 +22,7 @@ print_rules(const json_t *side, const char *whose)
 static void
 add_functions(struct ctl_table *table, const json_t *side, const char *direction)
 {
-    CTL_EACH (item, json_object_get(side, "functions")) {
+    CTL_EACH (item, ctl_at(side, "functions")) {
         CTL_ROW(table, direction, ctl_text(item, "name"), ctl_text(item, "reason"),
             ctl_text(item, "rule"));
     }
@@ -31,7 +31,7 @@ add_functions(struct ctl_table *table, const json_t *side, const char *direction
 static void
 print_exports(const json_t *side)
 {
-    const json_t *ago = json_object_get(side, "told_seconds_ago");
+    const json_t *ago = ctl_at(side, "told_seconds_ago");
     (void)printf("we export %" JSON_INTEGER_FORMAT, ctl_integer(side, "announced"));
     if (!json_is_number(ago)) {
         (void)fputs("; they do not report what they accept\n", stdout);
@@ -61,8 +61,8 @@ print_imports(const json_t *side)
 static void
 print_agreement(const json_t *agreement)
 {
-    const json_t *exports = json_object_get(agreement, "export");
-    const json_t *imports = json_object_get(agreement, "import");
+    const json_t *exports = ctl_at(agreement, "export");
+    const json_t *imports = ctl_at(agreement, "import");
     struct ctl_table table;
     print_exports(exports);
     print_imports(imports);

@@ -35,7 +35,7 @@ discard(struct ctl *ctl, void *owner)
     for (size_t i = 0; i < json_array_size(ctl->bridges); i++) {
         json_t *bridge = json_array_get(ctl->bridges, i);
         json_t *answer = ctl_siblings_post(ctl, bridge, path.text, describe_request(ctl));
-        (void)json_object_set(answer, "bridge", json_object_get(bridge, "bridge"));
+        (void)json_object_set(answer, "bridge", ctl_at(bridge, "bridge"));
         (void)json_array_append_new(backlogs, answer);
     }
     if (json_array_size(backlogs) == 0) {

@@ -14,7 +14,7 @@
 static struct ctl_cell
 availability_in(const json_t *health)
 {
-    if (!json_is_object(json_object_get(health, "availability"))) {
+    if (!json_is_object(ctl_at(health, "availability"))) {
         return (struct ctl_cell){ "" };
     }
     return ctl_cell("%.4g/%.4g/%.4g%%", ctl_up_percent(health, "5m"), ctl_up_percent(health, "1h"),
@@ -25,7 +25,7 @@ availability_in(const json_t *health)
 static struct ctl_cell
 offset_in(const json_t *health)
 {
-    const json_t *value = json_object_get(health, "clock_offset_seconds");
+    const json_t *value = ctl_at(health, "clock_offset_seconds");
     double seconds = json_number_value(value);
     return json_is_number(value)
                ? ctl_cell("%c%s", seconds < 0 ? '-' : '+', ctl_duration(fabs(seconds)).text)
@@ -44,7 +44,7 @@ with_time_left(const char *text, const json_t *object, const char *key)
 static struct ctl_cell
 state_of(const json_t *link)
 {
-    const json_t *session = json_object_get(link, "session");
+    const json_t *session = ctl_at(link, "session");
     struct ctl_duration diverged = ctl_seconds(link, "table.diverged_seconds");
     return ctl_cell("%s%s%s%s%s%s",
         with_time_left(ctl_link_state(link), session, "suspended_seconds_left").text,
@@ -59,7 +59,7 @@ state_of(const json_t *link)
 static struct ctl_cell
 traffic_in(const json_t *link, const char *name, double factor, int decimals)
 {
-    const json_t *value = json_object_get(json_object_get(link, "traffic"), name);
+    const json_t *value = json_object_get(ctl_at(link, "traffic"), name);
     double shown = fmin(json_number_value(value) * factor, 1e15);
     return json_is_number(value) ? ctl_cell("%.*f", shown < 0.005 ? 0 : decimals, shown)
                                  : (struct ctl_cell){ "" };
@@ -76,7 +76,7 @@ has_reason_to_show(const json_t *link)
 static bool
 lists_bridges(const json_t *link)
 {
-    const json_t *bridges = json_object_get(link, "bridges");
+    const json_t *bridges = ctl_at(link, "bridges");
     return json_array_size(bridges) > 1 ||
            (json_array_size(bridges) == 1 &&
                !ctl_is(json_array_get(bridges, 0), "state", ctl_text(link, "state")));
@@ -96,11 +96,11 @@ closed_as(const json_t *link)
 static void
 add_full_row(struct ctl_table *table, const json_t *link, const json_t *parent)
 {
-    size_t bridge_count = json_array_size(json_object_get(link, "bridges"));
-    const json_t *session = json_object_get(link, "session");
-    const json_t *health = json_object_get(link, "health");
-    const json_t *functions = json_object_get(link, "functions");
-    const json_t *routes = json_object_get(link, "table");
+    size_t bridge_count = json_array_size(ctl_at(link, "bridges"));
+    const json_t *session = ctl_at(link, "session");
+    const json_t *health = ctl_at(link, "health");
+    const json_t *functions = ctl_at(link, "functions");
+    const json_t *routes = ctl_at(link, "table");
     const struct ctl_calls calls = ctl_calls_of(link);
     CTL_ROW(table, ctl_text(parent == NULL ? link : parent, "bridge"),
         parent == NULL ? ctl_text(link, "name") : ctl_cell("- %s", ctl_text(link, "name")).text,
@@ -186,18 +186,18 @@ print_links(const json_t *answer)
             "FAILED", "REFUSED", "LAST END");
     }
     table.state_column = is_short ? 3 : 5;
-    table.omits_first = json_object_get(answer, "bridges") == NULL;
-    CTL_EACH (link, json_object_get(answer, "links")) {
+    table.omits_first = ctl_at(answer, "bridges") == NULL;
+    CTL_EACH (link, ctl_at(answer, "links")) {
         if (strcmp(ctl_link_state(link), "unused") == 0) {
             continue;
         }
         add_row(&table, link, NULL);
-        CTL_EACH (session, lists_bridges(link) ? json_object_get(link, "bridges") : NULL) {
+        CTL_EACH (session, lists_bridges(link) ? ctl_at(link, "bridges") : NULL) {
             add_row(&table, session, link);
         }
     }
     ctl_table_show(&table);
-    CTL_EACH (link, json_object_get(answer, "links")) {
+    CTL_EACH (link, ctl_at(answer, "links")) {
         if (strcmp(ctl_link_state(link), "unused") != 0) {
             print_note(link, is_short);
         }

@@ -39,7 +39,7 @@ ctl_records_get(const struct ctl *ctl, const char *path, const struct ctl_record
         { "details", query->details }, { "side", query->side }, { "view", query->view } };
     json_t *answer =
         ctl_get_query(ctl, path, arguments, COUNT_OF(arguments), 1024, "an option is too long");
-    if (json_object_get(answer, "error") != NULL) {
+    if (ctl_at(answer, "error") != NULL) {
         (void)ctl_fail(ctl, "%s", ctl_text(answer, "error"));
         json_decref(answer);
         return NULL;
@@ -50,14 +50,13 @@ ctl_records_get(const struct ctl *ctl, const char *path, const struct ctl_record
 json_t *
 ctl_records_gaps(const json_t *usage)
 {
-    const json_t *gaps = json_object_get(usage, "gaps");
+    const json_t *gaps = ctl_at(usage, "gaps");
     json_t *lines = json_array();
     for (size_t i = 0; i < json_array_size(gaps) && i < GAPS_SHOWN_MAX; i++) {
         const json_t *gap = json_array_get(gaps, i);
-        (void)json_array_append_new(
-            lines, json_sprintf("no record%s%s from %s to %s",
-                       json_object_get(gap, "bridge") == NULL ? "" : " of ",
-                       ctl_text(gap, "bridge"), ctl_text(gap, "from"), ctl_text(gap, "until")));
+        (void)json_array_append_new(lines,
+            json_sprintf("no record%s%s from %s to %s", ctl_at(gap, "bridge") == NULL ? "" : " of ",
+                ctl_text(gap, "bridge"), ctl_text(gap, "from"), ctl_text(gap, "until")));
     }
     if (json_array_size(gaps) > GAPS_SHOWN_MAX) {
         (void)json_array_append_new(lines, json_sprintf("%zu more gaps; see mpregctl -o json usage",

@@ -10,7 +10,7 @@ print_list(const json_t *answer)
     static const struct ctl_column columns[] = { { "ID", "id", 0 }, { "KIND", "kind", 0 },
         { "NAME", "name", 0 }, { "UNTIL", "until", 0 }, { "AUTHOR", "author", 1 },
         { "COMMENT", "comment", 0 }, { NULL, NULL, 0 } };
-    const json_t *silences = json_object_get(answer, "silences");
+    const json_t *silences = ctl_at(answer, "silences");
     if (json_array_size(silences) == 0) {
         (void)puts("no silence");
     } else {
@@ -37,8 +37,8 @@ print_ended(const json_t *answer)
 static bool
 has_change(const json_t *bridge, const char *id, bool is_end)
 {
-    const json_t *silence = json_object_get(json_object_get(bridge, "silences"), id);
-    return silence == NULL ? is_end : !is_end || json_is_true(json_object_get(silence, "ended"));
+    const json_t *silence = json_object_get(ctl_at(bridge, "silences"), id);
+    return silence == NULL ? is_end : !is_end || json_is_true(ctl_at(silence, "ended"));
 }
 
 /* A fresh round of the siblings passes the change on. false: one of them lacks it, which is reported. */
@@ -47,11 +47,11 @@ pass_on(const struct ctl *ctl, const char *id, bool is_end)
 {
     json_t *answer = ctl_get(ctl, "/v1/siblings", "fresh=1");
     bool is_complete = answer != NULL;
-    CTL_EACH (bridge, json_object_get(answer, "bridges")) {
-        if (json_object_get(bridge, "error") != NULL) {
+    CTL_EACH (bridge, ctl_at(answer, "bridges")) {
+        if (ctl_at(bridge, "error") != NULL) {
             ctl_warn(ctl, "sibling %s cannot be asked, and learns of this when it is back: %s",
                 ctl_text(bridge, "bridge"), ctl_text(bridge, "error"));
-        } else if (json_object_get(bridge, "silences") == NULL) {
+        } else if (ctl_at(bridge, "silences") == NULL) {
             ctl_warn(ctl, "sibling %s is older than 0.6.0, and ignores silences",
                 ctl_text(bridge, "bridge"));
         } else if (!has_change(bridge, id, is_end)) {
@@ -70,7 +70,7 @@ pass_on(const struct ctl *ctl, const char *id, bool is_end)
 static bool
 has_item(const json_t *answer, const char *list, const char *key, const char *name)
 {
-    CTL_EACH (item, json_object_get(answer, list)) {
+    CTL_EACH (item, ctl_at(answer, list)) {
         if (strcmp(ctl_text(item, key), name) == 0) {
             return true;
         }
@@ -89,7 +89,7 @@ warn_of_unknown(const struct ctl *ctl, const char *function, const char *bridge)
         ctl_warn(
             ctl, "no bridge of this federation is named %s now; see mpregctl links --all", bridge);
     } else if (answer != NULL && function != NULL &&
-               json_array_size(json_object_get(answer, "functions")) < 1000 &&
+               json_array_size(ctl_at(answer, "functions")) < 1000 &&
                !has_item(answer, "functions", "function", function)) {
         ctl_warn(ctl,
             "no function named %s has been called lately; mpregctl usage --recent lists "
@@ -106,7 +106,7 @@ change(const struct ctl *ctl, const char *path, json_t *body, void (*print)(cons
     char author[256];
     ctl_write_author(author, sizeof(author));
     (void)json_object_set_new(body, "author", json_string(author));
-    bool is_end = json_object_get(body, "id") != NULL;
+    bool is_end = ctl_at(body, "id") != NULL;
     json_t *answer = ctl_post(ctl, path, body);
     bool is_complete = answer == NULL || pass_on(ctl, ctl_text(answer, "silence.id"), is_end);
     int code = ctl_present(ctl, answer, NULL, print);

@@ -16,7 +16,7 @@ print_ready(const json_t *status)
     enum ctl_tone tone = ready ? CTL_TONE_GOOD : CTL_TONE_BAD;
     (void)printf("%-10s %s%s%s\n", "ready", ctl_tone_begin(&screen, tone), ready ? "yes" : "no",
         ctl_tone_end(&screen, tone));
-    CTL_EACH (reason, json_object_get(status, "reasons")) {
+    CTL_EACH (reason, ctl_at(status, "reasons")) {
         ctl_print_line("           %s", json_is_string(reason) ? json_string_value(reason) : "");
     }
 }
@@ -25,7 +25,7 @@ static void
 print_identity(const json_t *status)
 {
     ctl_print_line("program    %s %s", ctl_text(status, "program"), ctl_text(status, "version"));
-    if (json_object_get(status, "bridge") != NULL) {
+    if (ctl_at(status, "bridge") != NULL) {
         ctl_print_line("bridge     %s of federation %s", ctl_text(status, "bridge"),
             ctl_text(status, "federation"));
     }
@@ -55,8 +55,8 @@ print_links(const json_t *status, const json_t *links)
 static void
 print_cluster(const json_t *status)
 {
-    const json_t *cluster = json_object_get(status, "cluster");
-    const json_t *links = json_object_get(status, "links");
+    const json_t *cluster = ctl_at(status, "cluster");
+    const json_t *links = ctl_at(status, "links");
     ctl_print_line(
         "cluster    %s as %s", ctl_text(cluster, "cluster_id"), ctl_text(cluster, "url"));
     ctl_print_line("functions  %s known, %s %s", ctl_count(cluster, "functions_known").text,
@@ -80,7 +80,7 @@ fault_label(const json_t *subject)
 static void
 print_state(const json_t *state)
 {
-    const json_t *log = json_object_get(state, "access_log");
+    const json_t *log = ctl_at(state, "access_log");
     if (ctl_text(state, "directory")[0] != '\0') {
         ctl_print_line("state      %s, %.1f of %.0f MiB%s%s", ctl_text(state, "directory"),
             ctl_real(state, "size_bytes") / 1048576.0,
@@ -88,7 +88,7 @@ print_state(const json_t *state)
             ctl_text(state, "fault"));
     }
     ctl_records_print_lines(
-        "policy     differs from the files on link ", json_object_get(state, "policy_differs"));
+        "policy     differs from the files on link ", ctl_at(state, "policy_differs"));
     if (ctl_text(log, "file")[0] != '\0') {
         ctl_print_line("access log %s, %s lines written, %s dropped%s%s", ctl_text(log, "file"),
             ctl_count(log, "written").text, ctl_count(log, "dropped").text, fault_label(log),
@@ -132,8 +132,8 @@ print_status(const json_t *status)
             ctl_count(status, "restart_needed_keys").text);
     }
     print_cluster(status);
-    const json_t *gaps = json_object_get(status, "block_gaps");
-    CTL_EACH (block, json_object_get(status, "blocked_partners")) {
+    const json_t *gaps = ctl_at(status, "block_gaps");
+    CTL_EACH (block, ctl_at(status, "blocked_partners")) {
         const char *author = ctl_text(block, "author");
         ctl_print_line("blocked    %s, %s; decided on %s%s%s", ctl_text(block, "federation"),
             json_array_size(gaps) > 0 ? "but with gaps in transit" : "on all bridges",
@@ -146,7 +146,7 @@ print_status(const json_t *status)
         ctl_print_line("blocks     may be incomplete: no answer since the start from %s",
             ctl_text(status, "blocks_unconfirmed_by"));
     }
-    print_state(json_object_get(status, "state"));
+    print_state(ctl_at(status, "state"));
     print_nodes(status);
 }
 
@@ -168,10 +168,10 @@ print_one(const json_t *status)
 static void
 print_all(const json_t *answer)
 {
-    print_verdict(ctl_at(json_array_get(json_object_get(answer, "bridges"), 0), "status"));
-    CTL_EACH (bridge, json_object_get(answer, "bridges")) {
-        if (json_object_get(bridge, "status") != NULL) {
-            print_status(json_object_get(bridge, "status"));
+    print_verdict(ctl_at(json_array_get(ctl_at(answer, "bridges"), 0), "status"));
+    CTL_EACH (bridge, ctl_at(answer, "bridges")) {
+        if (ctl_at(bridge, "status") != NULL) {
+            print_status(ctl_at(bridge, "status"));
             (void)putchar('\n');
         }
     }

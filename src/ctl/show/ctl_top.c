@@ -57,7 +57,7 @@ find(const json_t *list, const json_t *like, const char *const *keys, size_t key
 static double
 both_ways(const json_t *link, const char *section, const char *path)
 {
-    const json_t *sides = json_object_get(link, section);
+    const json_t *sides = ctl_at(link, section);
     return ctl_real(ctl_at(sides, "export"), path) + ctl_real(ctl_at(sides, "import"), path);
 }
 
@@ -67,7 +67,7 @@ add_link(struct ctl_table *table, const json_t *before, const json_t *link, doub
     static const char *const keys[] = { "name", "bridge" };
     const json_t *old = find(before, link, keys, COUNT_OF(keys));
     double known = old == NULL ? 0 : seconds;
-    const json_t *health = json_object_get(link, "health");
+    const json_t *health = ctl_at(link, "health");
     const struct ctl_calls then = ctl_calls_of(old);
     const struct ctl_calls calls = ctl_calls_of(link);
     CTL_ROW(table, ctl_text(link, "bridge"), ctl_text(link, "name"),
@@ -94,8 +94,8 @@ print_links(const struct top *before, const struct top *now, double seconds, siz
         "IN/s", "FAILED/s", "REFUSED/s", "EXPORTED", "IMPORTED", "PUB/s", "LOST/s", "SERVICES" };
     static const uint8_t ranks[] = { 0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 1, 0, 0, 3 };
     struct ctl_table table;
-    const json_t *links = json_object_get(now->links, "links");
-    const json_t *old = json_object_get(before->links, "links");
+    const json_t *links = ctl_at(now->links, "links");
+    const json_t *old = ctl_at(before->links, "links");
     size_t used = 0;
     bool has_topics = false;
     CTL_EACH (link, links) {
@@ -107,7 +107,7 @@ print_links(const struct top *before, const struct top *now, double seconds, siz
     table.clips = true;
     table.ranks = ranks;
     table.state_column = 3;
-    table.omits_first = json_object_get(now->links, "bridges") == NULL;
+    table.omits_first = ctl_at(now->links, "bridges") == NULL;
     for (int wants_up = 0; wants_up < 2; wants_up++) {
         CTL_EACH (link, links) {
             const char *state = ctl_link_state(link);
@@ -141,8 +141,8 @@ add_function(struct ctl_table *table, const struct top *before, const json_t *bu
 {
     const json_t *names = busy != NULL ? busy : sum;
     const json_t *old = busy == NULL ? NULL
-                                     : find(json_object_get(before->busy, "functions"), busy,
-                                           function_keys, COUNT_OF(function_keys));
+                                     : find(ctl_at(before->busy, "functions"), busy, function_keys,
+                                           COUNT_OF(function_keys));
     double known = old == NULL ? 0 : seconds;
     CTL_ROW(table, ctl_text(busy, "bridge"), ctl_latency_subject(names), ctl_text(names, "link"),
         ctl_text(names, "direction"),
@@ -156,7 +156,7 @@ static const json_t *
 find_sum(const struct top *now, const json_t *sums, const json_t *busy)
 {
     const char *federation = "";
-    CTL_EACH (link, json_object_get(now->links, "links")) {
+    CTL_EACH (link, ctl_at(now->links, "links")) {
         if (ctl_is(link, "name", ctl_text(busy, "link")) &&
             strcmp(ctl_text(link, "bridge"), ctl_text(busy, "bridge")) == 0) {
             federation = ctl_text(link, "federation");
@@ -180,7 +180,7 @@ print_busy(const struct ctl *ctl, const struct top *before, const struct top *no
     static const char *const heads[] = { "BRIDGE", "FUNCTION", "LINK", "DIRECTION", "CALLS/s",
         "CALLS", "SUCCESS", "STATE", "LAST ERROR" };
     const size_t name_count = COUNT_OF(function_keys) - 1;
-    const json_t *functions = json_object_get(now->busy, "functions");
+    const json_t *functions = ctl_at(now->busy, "functions");
     const json_t **list = ctl_sorted(functions, compare_calls);
     struct ctl quiet = *ctl;
     struct ctl_table table;
@@ -188,11 +188,11 @@ print_busy(const struct ctl *ctl, const struct top *before, const struct top *no
     json_t *ledger = ctl_screen_of(stdout).is_terminal
                          ? ctl_get(&quiet, "/v1/ledger", ctl->all ? "siblings=1" : "siblings=0")
                          : NULL;
-    const json_t *sums = json_object_get(ledger, "functions");
+    const json_t *sums = ctl_at(ledger, "functions");
     ctl_table_init(&table, heads, COUNT_OF(heads) - (sums == NULL ? 3 : 0));
     table.clips = true;
     table.state_column = sums == NULL ? 0 : 8;
-    table.omits_first = json_object_get(now->busy, "bridges") == NULL;
+    table.omits_first = ctl_at(now->busy, "bridges") == NULL;
     CTL_EACH (sum, sums) {
         if (ctl_ledger_deviates(sum) && table.row_count < room) {
             add_function(
@@ -234,7 +234,7 @@ print_slowest(const struct ctl *ctl, size_t room)
     table.clips = true;
     table.ranks = ranks;
     table.omits_first = !ctl->all;
-    for (int of_links = 0; of_links <= 1 && json_object_get(answer, "links") != NULL; of_links++) {
+    for (int of_links = 0; of_links <= 1 && ctl_at(answer, "links") != NULL; of_links++) {
         const json_t *list = json_object_get(answer, of_links ? "links" : "functions");
         const json_t **items = ctl_sorted(list, compare_slowness);
         size_t end = room - (of_links ? 0 : room / 3);
@@ -260,7 +260,7 @@ print_events(const struct ctl *ctl, size_t room)
     }
     CTL_TABLE(&table, "TIME", "KIND", "EVENT");
     table.clips = true;
-    CTL_EACH (event, json_object_get(answer, "events")) {
+    CTL_EACH (event, ctl_at(answer, "events")) {
         ctl_event_add_row(&table, event);
     }
     ctl_table_show_below(&table);
@@ -348,7 +348,7 @@ show(struct ctl *ctl, void *owner)
 {
     struct top *before = owner;
     struct top now = { .status = ctl_get(ctl, "/v1/status", NULL) };
-    bool is_bridge = json_object_get(now.status, "bridge") != NULL;
+    bool is_bridge = ctl_at(now.status, "bridge") != NULL;
     int code = now.status == NULL ? APP_FAILED : APP_OK;
     if (is_bridge) {
         now.links = ctl_gather(ctl, "/v1/links", "view=partners");

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/wire/pubsub.h"
+#include "ctl/common/ctl_keys.h"
 #include "ctl/show/ctl_view.h"
 #include "host/link/link.h"
 
@@ -53,8 +54,7 @@ select_names(json_t *list, const struct question *question)
 static int
 rank_of(const json_t *link, size_t direction)
 {
-    const json_t *topics =
-        json_object_get(link, "topics") == NULL ? link : json_object_get(link, "topics");
+    const json_t *topics = ctl_at(link, "topics") == NULL ? link : ctl_at(link, "topics");
     return 2 * ctl_flag(topics, direction == 0 ? "partner.carrying" : "carrying") +
            (ctl_is(link, "state", "up"));
 }
@@ -146,8 +146,9 @@ path_of(const struct question *question, const json_t *listed, const json_t *lin
     json_t *imports = json_array();
     json_t *text = NULL;
     CTL_EACH (item, ctl_at(listed, "services")) {
-        (void)json_array_append_new(
-            imports, ctl_is(item, "direction", "import") ? json_deep_copy(item) : NULL);
+        (void)json_array_append_new(imports, ctl_is(item, "direction", "import")
+                                                 ? ctl_keys_watch_copy(json_deep_copy(item), item)
+                                                 : NULL);
     }
     CTL_EACH (each, ctl_at(listed, "links")) {
         (void)json_array_extend(imports, ctl_at(each, "import.topics"));
@@ -259,7 +260,7 @@ print_sides(const json_t *links, const char *list, const struct ctl_column *colu
                 i % 2 == 0 ? ctl_at(link, "partner.wants") : NULL, "carrier",
                 i % 2 == 1 ? ctl_at(link, "carrier") : NULL);
             (void)json_object_update(row, json_array_get(items, item_at));
-            (void)json_array_append_new(rows, row);
+            (void)json_array_append_new(rows, ctl_keys_watch_copy(row, item));
         }
         json_decref(items);
     }
@@ -276,7 +277,7 @@ add_stream_rows(json_t *rows, const json_t *link, const char *list)
             json_t *row = json_pack("{s:O*,s:s,s:s}", "bridge", ctl_at(link, "bridge"), "link",
                 ctl_text(link, "name"), "rule", ctl_text(rule, "rule"));
             (void)json_object_update(row, ctl_at(rule, "stream"));
-            (void)json_array_append_new(rows, row);
+            (void)json_array_append_new(rows, ctl_keys_watch_copy(row, ctl_at(rule, "stream")));
         }
     }
 }
@@ -309,7 +310,7 @@ print_backlogs(const json_t *links)
     json_t *rows = json_array();
     CTL_EACH (link, links) {
         CTL_EACH (backlog, is_shown(links, link_at, 0) ? ctl_at(link, "streams.backlogs") : NULL) {
-            json_t *row = json_deep_copy(backlog);
+            json_t *row = ctl_keys_watch_copy(json_deep_copy(backlog), backlog);
             (void)json_object_update_new(
                 row, json_pack("{s:O*,s:s}", "bridge", ctl_at(link, "bridge"), "link",
                          ctl_text(link, "name")));
@@ -373,7 +374,7 @@ print_services(const json_t *answer)
     json_t *rows = json_array();
     json_t *seen = json_object();
     CTL_EACH (item, ctl_at(answer, "services")) {
-        json_t *row = json_deep_copy(item);
+        json_t *row = ctl_keys_watch_copy(json_deep_copy(item), item);
         (void)json_object_set_new(
             row, "link", json_sprintf("%.*s", SPAN_ARGS(ctl_link_name(item, "link"))));
         char *key = json_dumps(row, 0);

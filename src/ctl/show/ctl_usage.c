@@ -26,8 +26,8 @@ print_cache(const json_t *answer)
     struct ctl_table table;
     CTL_TABLE(
         &table, "BRIDGE", "LINK", "CACHED FUNCTION", "HITS", "STALE", "SHARED", "MISSES", "SAVED");
-    table.omits_first = json_object_get(answer, "bridges") == NULL;
-    CTL_EACH (row, json_object_get(answer, "cache")) {
+    table.omits_first = ctl_at(answer, "bridges") == NULL;
+    CTL_EACH (row, ctl_at(answer, "cache")) {
         CTL_ROW(&table, ctl_text(row, "bridge"), ctl_text(row, "link"), ctl_text(row, "function"),
             ctl_count(row, "hits").text, ctl_count(row, "stale").text,
             ctl_count(row, "shared").text, ctl_count(row, "misses").text,
@@ -48,17 +48,17 @@ print_usage(const json_t *answer)
         { "LINK", "link", 0 }, { "STREAM", "rule", 0 }, { "DELIVERED", "delivered", 0 },
         { "LOST", "lost", 0 }, { "UNCERTAIN", "uncertain", 0 }, { "RELEASED", "released", 0 },
         { 0 } };
-    const json_t *topics = json_object_get(answer, "topics");
+    const json_t *topics = ctl_at(answer, "topics");
     json_t *gaps = ctl_records_gaps(answer);
     struct ctl_table table;
     CTL_TABLE(&table, "BRIDGE", "LINK", "DIRECTION", "FUNCTION", "CALLS", "FAILED", "REFUSED",
         "ARGS", "RESULTS", "MEAN", "MAX", CTL_LATENCY_HEADS);
     table.ranks = ranks;
-    table.omits_first = json_object_get(answer, "bridges") == NULL;
-    CTL_EACH (item, json_object_get(answer, "functions")) {
+    table.omits_first = ctl_at(answer, "bridges") == NULL;
+    CTL_EACH (item, ctl_at(answer, "functions")) {
         add_row(&table, item);
     }
-    CTL_EACH (item, json_object_get(answer, "links")) {
+    CTL_EACH (item, ctl_at(answer, "links")) {
         add_row(&table, item);
     }
     ctl_print_line(
@@ -70,7 +70,7 @@ print_usage(const json_t *answer)
             json_array_get(topics, item_at), "link", json_string(ctl_latency_link(item)));
     }
     ctl_print_rows(topics, topic_columns, true);
-    ctl_print_rows(json_object_get(answer, "streams"), stream_columns, true);
+    ctl_print_rows(ctl_at(answer, "streams"), stream_columns, true);
     ctl_records_print_lines("incomplete: ", gaps);
     json_decref(gaps);
 }
@@ -98,7 +98,7 @@ show(struct ctl *ctl, void *owner)
     const struct ctl_records_query *query = owner;
     json_t *answer = ctl_records_get(ctl, "/v1/usage", query);
     if (answer != NULL && query->link != NULL &&
-        json_array_size(json_object_get(answer, "functions")) == 0) {
+        json_array_size(ctl_at(answer, "functions")) == 0) {
         warn_of_unknown_link(ctl, query->link);
     }
     return ctl_present(ctl, answer, "functions", print_usage);

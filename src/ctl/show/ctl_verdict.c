@@ -9,7 +9,7 @@
 size_t
 ctl_verdict_print(const json_t *answer)
 {
-    const json_t *verdict = json_object_get(answer, "verdict");
+    const json_t *verdict = ctl_at(answer, "verdict");
     const struct ctl_screen screen = ctl_screen_of(stdout);
     if (verdict == NULL || !screen.is_terminal) {
         return 0;
