@@ -340,6 +340,9 @@ struct member *bridge_member(struct bridge *bridge);
 /* Its cluster is joined, and every link is up that the operator has not taken away. */
 bool bridge_ready(const struct bridge *bridge);
 bool bridge_is_stopping(const struct bridge *bridge);
+
+/* A stop goes on as usual, but does not finish before `until`. Between two steps. */
+void bridge_postpone_exit(struct bridge *bridge, struct instant until);
 /* The cluster is joined, and each link is up or has had its chance: a dial failed, or the far side did not come in time. */
 bool bridge_has_tried(const struct bridge *bridge);
 

@@ -21,7 +21,7 @@ import mpreg
 from fault_proxy import Proxy
 from hosts import HostsCase, absent_node, free_address
 from sibling_relay import Relay, only_siblings_with, until_request
-from world import NotYet, await_that, free_port, programs_folder
+from world import PATIENCE_SECONDS, NotYet, await_that, free_port, programs_folder
 
 PARTNERS = ("eu", "ap")
 STEPS = 40
@@ -553,18 +553,25 @@ class BlocksWithoutEffect(HostsCase):
         self.us.ctl("link disable eu --all")
         self.assertNotIn("warning", self.us.ctl("peer remove eu"))
 
-    def test_a_stopping_bridge_refuses_a_block_and_does_not_blame_its_partner(self):
+    def test_a_stopping_bridge_does_not_blame_its_partner_and_passes_a_block_on(self):
+        """The block ends the only call that keeps the process alive."""
         self.us.node.await_knows("gate.pass")
         self.addCleanup(self.world.open_gate, "gate")
         with self.us.node.client() as client:
             client.begin_call("gate.pass", self.world.path("gate"), "")
             await_that("the call runs", lambda: self.world.executed(self.eu_node))
+            second = self.second_bridge(self.us).start()
+            second.await_link("eu")
+            await_that("us-1 has met us-2", lambda: self.us.shell("mpregctl status --all >/dev/null; echo $?") == "0\n")
             self.us.popen.terminate()
             self.us.await_link("eu", "draining")
             remedy, = (finding["remedy"] for finding in self.us.get_json("/v1/findings?fresh=1")["findings"] if finding["id"] == "link-down")
             self.assertIn("this bridge is stopping", remedy)
-            self.assertIn("the bridge is stopping; repeat the command on a sibling", self.us.ctl("link disable eu --all", 1))
-            self.assertEqual(blocked_partners(self.us), set())
+            self.assertIn("sibling us-2 blocks eu", self.us.ctl("link disable eu --all"))
+        self.assertEqual(self.us.popen.wait(PATIENCE_SECONDS), 0)
+        second.await_link("eu", "disabled")
+        second.kill()
+        self.assertEqual(blocked_partners(self.us.start()), {"eu"})
 
 
 class ThroughHub(HostsCase):

@@ -16,6 +16,12 @@
 /* Partners that an operator can add to the set. Each sibling gets the whole set in every round. */
 #define PARTNERS_MAX (4 * (size_t)RIB_LINKS_MAX)
 
+/*
+ * A stopping bridge stays for this long after a change, to answer and to tell its siblings, since a block ends the calls that the
+ * stop waits for. It outlasts a round in which one sibling is silent.
+ */
+#define PASS_ON_NS (4 * SEC_NS)
+
 static bool
 is_blocked(const void *owner, struct span federation)
 {
@@ -261,14 +267,13 @@ admin_blocks_change(void *self, const struct admin_call *call)
     } else if (!span_is(name, federation.text) ||
                config_check_federation(federation.text) != NULL) {
         admin_reply_error(call->response, 400, "this is not the name of a federation");
-    } else if (bridge_is_stopping(admin->bridge) && call->request->via == NULL) {
-        /* A block would end the calls that the stop waits for, and the process could exit before it has answered. */
-        admin_reply_error(call->response, 409,
-            "the bridge is stopping; repeat the command on a sibling, or after the next start");
     } else if (verb == LINK_VERB_ENABLE ? remove_block(admin, call, federation.text)
                                         : add_block(admin, call, federation.text)) {
         bridge_note_blocks(admin->bridge);
         admin_siblings_want_round(&admin->siblings);
+        if (bridge_is_stopping(admin->bridge)) {
+            bridge_postpone_exit(admin->bridge, instant_after(admin_now(admin).mono, PASS_ON_NS));
+        }
         call->response->status = 202;
         admin_reply_json(call->response, describe_change(admin, federation.text, verb));
     }

@@ -14,7 +14,7 @@
 #define TOPICS_EXIT_NS SEC_NS
 /* For the last frames and GOODBYE to leave. */
 #define FAREWELL_NS SEC_NS
-/* After that, while backlogs are being saved. */
+/* After that, while backlogs are being saved or the exit is postponed. */
 #define SAVING_POLL_NS (20 * MS_NS)
 
 static void
@@ -194,10 +194,16 @@ expects_calls(const struct bridge *bridge)
                NULL;
 }
 
+void
+bridge_postpone_exit(struct bridge *bridge, struct instant until)
+{
+    bridge->stop.earliest_exit = until;
+}
+
 static void
 finish(struct bridge *bridge)
 {
-    if (!keep_may_exit(bridge)) {
+    if (!keep_may_exit(bridge) || !instant_reached(bridge->stop.earliest_exit, bridge->now.mono)) {
         bridge->stop.phase_ends = instant_after(bridge->now.mono, SAVING_POLL_NS);
         return;
     }

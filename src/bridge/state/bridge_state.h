@@ -83,7 +83,8 @@ struct bridge_stop {
     bool has_offered_again; /* a withdrawn offer has returned */
     uint64_t grace_ns;      /* of the announced restart; 0: none */
     struct instant phase_ends;
-    struct instant calls_end; /* open calls are given up then */
+    struct instant calls_end;     /* open calls are given up then */
+    struct instant earliest_exit; /* bridge_postpone_exit() */
 };
 
 struct bridge {
