@@ -1,11 +1,13 @@
 #!/bin/bash
 # check_tidy.sh [FILE…] - clang-tidy over the C files given, or over all that were added or changed since $since.
+# CHANGED_SINCE=COMMIT replaces that commit. A file is skipped if only its path, its includes or its include guard have changed.
 #
 # A clean verdict is cached in the user's cache folder, for any clone, by the preprocessed source, the flags, the
 # configuration and the version of clang-tidy. Exit 77: no files are given and the history is missing.
 set -u -o pipefail
 cd "$(dirname "$0")/.." || exit 1
 since=871f0da # the last release: CI has checked the files that are unchanged since
+since=${CHANGED_SINCE:-$since}
 # The analyzer's default of 225,000 steps for each function takes six times as long, which CI cannot afford.
 flags=(-xc -std=c17 -D_GNU_SOURCE -Isrc -I. -Ibuild/tidy -Xclang -analyzer-config -Xclang max-nodes=30000)
 cache=${XDG_CACHE_HOME:-${HOME:-$PWD/build}/.cache}/mpreg-bridge/tidy
@@ -36,7 +38,8 @@ if [ $# -eq 0 ]; then
         echo "commit $since is missing (a tarball or shallow clone): name the files for tools/check_tidy.sh"
         exit 77
     fi
-    changed=$("${git[@]}" diff --name-only --no-renames --diff-filter=d $since -- '*.[ch]' &&
+    changed=$("${git[@]}" diff --find-renames -l0 --no-ext-diff --no-color --no-prefix --diff-filter=d -U0 \
+        -I '^#include ' -I '^#(ifndef|define) [A-Z_]+_H$' "$since" -- '*.[ch]' | sed -n 's/^+++ //p' &&
         "${git[@]}" ls-files --others --exclude-standard -- '*.[ch]') || exit 1
     [ -z "$changed" ] || mapfile -t files <<<"$changed"
 fi
