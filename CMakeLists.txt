@@ -90,6 +90,9 @@ if(BUILD_TESTING)
     endif()
     house_add_preload(tests/integration/ordinary_events.c)
     house_add_preload(tests/integration/faulty_disk.c)
+    # All that the integration tests need.
+    add_custom_target(programs)
+    add_dependencies(programs mpreg-node mpreg-bridge mpregctl manual-pages ordinary_events faulty_disk)
 endif()
 
 include(cmake/install.cmake)

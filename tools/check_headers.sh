@@ -2,7 +2,7 @@
 # check_headers.sh - each header of src/ compiles alone, and twice.
 #
 # A header of a pure room does so without _GNU_SOURCE. CC_LIST names the compilers; one tells what a header lacks, and the
-# builds show each of them to the others.
+# builds show each of them to the others. CHANGED_SINCE=COMMIT limits it to the headers that differ from that commit.
 set -eu
 cd "$(dirname "$0")/.."
 compilers=${CC_LIST:-gcc}
@@ -19,6 +19,10 @@ $(pkg-config --cflags libuv libwebsockets openssl jansson yaml-0.1 libcurl 2>/de
 END
 
 find src -name '*.h' | sort >"$scratch/headers"
+if [ -n "${CHANGED_SINCE:-}" ]; then
+    changed=$(tools/changed_files.sh "$CHANGED_SINCE")
+    echo "$changed" | comm -12 - "$scratch/headers" | sort -o "$scratch/headers"
+fi
 while read -r header; do
     name=${header#src/}
     unit=$scratch/$(echo "$name" | tr / _).c
@@ -33,7 +37,7 @@ while read -r header; do
 done <"$scratch/headers" >"$scratch/jobs"
 
 # shellcheck disable=SC2016 # the inner shell expands these
-xargs -P "$(nproc)" -L 1 sh -c '
+xargs -r -P "$(nproc)" -L 1 sh -c '
     flags=$1 header=$2 compiler=$3
     shift 3
     output=$("$compiler" "@$flags" "$@" 2>&1) && exit 0

@@ -3,6 +3,7 @@
 #
 # Type checkers read source, not tests. tools/lint/exempt.txt names files that are older than this check and would fail;
 # it only gets shorter: no file may be on it that the released commit does not have, or that passes.
+# CHANGED_SINCE=COMMIT limits it to the files that differ from that commit, and to typed files that import them.
 set -u
 cd "$(dirname "$0")/.." || exit 2
 root=$PWD
@@ -34,6 +35,20 @@ sort_files() {
     done
 }
 
+# Keep the changed files. A change can break the types of other files, so keep Python that imports a changed module, and all JavaScript or none.
+keep_changed() {
+    local modules list
+    tools/changed_files.sh "$CHANGED_SINCE" >"$scratch/changed" || exit 2
+    ! grep -q '^tools/lint/' "$scratch/changed" || return 0
+    modules=$(sed -n 's,.*/\(.*\)\.py$,\1,p' "$scratch/changed" | paste -sd '|')
+    [ -z "$modules" ] || grep -v '^tests/' "$scratch/python" | xargs -r grep -lE "^ *(from|import) ($modules)\b" >>"$scratch/changed"
+    ! grep -qE '\.m?js$' "$scratch/changed" || cat "$scratch/javascript" >>"$scratch/changed"
+    for list in "$scratch"/{python,shell,javascript,exempt}; do
+        grep -xFf "$scratch/changed" "$list" >"$scratch/kept"
+        mv "$scratch/kept" "$list"
+    done
+}
+
 install_packages() {
     mkdir -p build/lint && cp tools/lint/package.json tools/lint/package-lock.json build/lint/ || return 1
     if ! cmp -s tools/lint/package-lock.json build/lint/installed; then
@@ -51,6 +66,8 @@ note() {
 : >"$scratch/javascript"
 list_files 2>/dev/null | tr -d '\r' >"$scratch/files"
 sort_files <"$scratch/files" 2>/dev/null
+grep -v '^#' "$exempt" | sort >"$scratch/exempt"
+[ -z "${CHANGED_SINCE:-}" ] || keep_changed
 install_packages >"$scratch/npm" 2>&1 || { cat "$scratch/npm"; echo "lint: npm cannot install tools/lint"; exit 1; }
 
 xargs -r shellcheck -f gcc <"$scratch/shell" | note
@@ -70,7 +87,6 @@ if [ -s "$scratch/typed" ]; then
 fi
 
 cut -d: -f1 "$scratch/faults" | sed 's/(.*//' | sort -u >"$scratch/failing"
-grep -v '^#' "$exempt" | sort >"$scratch/exempt"
 bad=0
 while read -r file; do
     grep "^${file}[:(]" "$scratch/faults"

@@ -42,6 +42,8 @@ def exists(path: pathlib.Path, anchor: str) -> bool:
 
 def judge(path: pathlib.Path, source: re.Pattern[str]) -> Iterator[str]:
     for number, line in enumerate(path.read_text(errors="replace").splitlines(), 1):
+        if "/" not in line and "](" not in line:
+            continue
         place = f"{path.relative_to(ROOT)}:{number}"
         if path.suffix == ".md":
             for link, anchor in LINK.findall(line):
