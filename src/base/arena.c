@@ -42,24 +42,26 @@ arena_destroy(struct arena *arena)
     }
 }
 
+static bool
+is_kept(const struct arena *arena, const struct arena_block *block)
+{
+    return block == NULL ||
+           (block->older == NULL && block->size <= ARENA_KEEP_MAX && block->mem == arena->mem);
+}
+
 void
 arena_reset(struct arena *arena)
 {
     struct arena_block *block = arena->block;
-    while (block != NULL && block->older != NULL) {
-        struct arena_block *older = block->older;
+    while (!is_kept(arena, block)) {
+        arena->block = block->older;
         give_block(block);
-        block = older;
-    }
-    if (block != NULL && (block->size > ARENA_KEEP_MAX || block->mem != arena->mem)) {
-        give_block(block);
-        block = NULL;
+        block = arena->block;
     }
     if (block != NULL) {
         ASAN_POISON_MEMORY_REGION(block->data, block->used);
         block->used = 0;
     }
-    arena->block = block;
 }
 
 /* A new newest block with at least `size` free bytes. */

@@ -13,7 +13,7 @@ actions_begin(struct actions *actions, struct arena *arena)
     *actions = (struct actions){ .arena = arena };
 }
 
-static bool
+static ALWAYS_INLINE bool
 grow(struct actions *actions)
 {
     uint32_t room = actions->room == 0 ? ACTIONS_ROOM_FIRST : actions->room * 2;
@@ -29,8 +29,8 @@ grow(struct actions *actions)
     return true;
 }
 
-struct action *
-actions_add(struct actions *actions, enum action_kind kind)
+static ALWAYS_INLINE struct action *
+add(struct actions *actions, enum action_kind kind)
 {
     if (actions->count == actions->room && !grow(actions)) {
         actions->lost++;
@@ -41,13 +41,19 @@ actions_add(struct actions *actions, enum action_kind kind)
     return action;
 }
 
+struct action *
+actions_add(struct actions *actions, enum action_kind kind)
+{
+    return add(actions, kind);
+}
+
 void
 actions_send_parts(
     struct actions *actions, struct conn_id conn, const struct span *parts, uint32_t part_count)
 {
     CHECK(part_count > 0);
     struct span *copy = arena_take_raw(actions->arena, part_count * sizeof(*copy));
-    struct action *action = copy == NULL ? NULL : actions_add(actions, ACTION_SEND);
+    struct action *action = copy == NULL ? NULL : add(actions, ACTION_SEND);
     if (action == NULL) {
         actions->lost += copy == NULL;
         return;

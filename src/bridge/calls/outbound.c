@@ -432,7 +432,7 @@ send_to_node(
     struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error)
 {
     const struct catalog_entry *entry = hop->entry;
-    const struct function_key key = catalog_endpoint(entry).key;
+    const struct function_key key = catalog_key(entry);
     call->checked = call->checked || arguments_are_json(bridge, &call->request->message);
     if (!call->checked) {
         call->round.count = CALL_NODES_MAX; /* no other node gets them either */

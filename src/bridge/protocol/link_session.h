@@ -511,7 +511,20 @@ void link_session_send_refresh(
     struct link_session *session, uint64_t number, struct actions *actions);
 
 /* SYNCING, UP or DRAINING. */
-bool link_session_is_greeted(const struct link_session *session);
+static inline bool
+link_session_is_greeted(const struct link_session *session)
+{
+    switch (session->state) {
+    case LINK_DOWN:
+    case LINK_GREETING:
+        return false;
+    case LINK_SYNCING:
+    case LINK_UP:
+    case LINK_DRAINING:
+        return true;
+    }
+    return false;
+}
 
 /* It has no connection, but may go on over another one. */
 bool link_session_is_suspended(const struct link_session *session);

@@ -2,21 +2,6 @@
 /* link_session_state.c - what a state means, and the names of states and errors. */
 #include "bridge/protocol/link_session.h"
 
-bool
-link_session_is_greeted(const struct link_session *session)
-{
-    switch (session->state) {
-    case LINK_DOWN:
-    case LINK_GREETING:
-        return false;
-    case LINK_SYNCING:
-    case LINK_UP:
-    case LINK_DRAINING:
-        return true;
-    }
-    return false;
-}
-
 const char *
 link_state_name(enum link_state state)
 {

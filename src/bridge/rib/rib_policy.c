@@ -175,16 +175,9 @@ rib_policy(const struct rib *rib, uint32_t link)
 
 /* ---- Time ---- */
 
-void
-rib_set_time(struct rib *rib, struct now now)
+__attribute__((noinline)) static void
+follow_periods(struct rib *rib, struct wall wall)
 {
-    struct wall wall = now.wall;
-    rib->mono = now.mono;
-    rib->now = wall;
-    if (rib->period_of == rib->changes && wall.ns >= rib->period.from.ns &&
-        wall.ns < rib->period.until.ns) {
-        return;
-    }
     rib->period =
         (struct policy_period){ .from = POLICY_VALID_FROM_EVER, .until = POLICY_VALID_FOR_EVER };
     for (uint32_t i = 0; i < rib->config.link_count; i++) {
@@ -203,6 +196,19 @@ rib_set_time(struct rib *rib, struct now now)
             period.until.ns < rib->period.until.ns ? period.until.ns : rib->period.until.ns;
     }
     rib->period_of = rib->changes;
+}
+
+void
+rib_set_time(struct rib *rib, struct now now)
+{
+    struct wall wall = now.wall;
+    rib->mono = now.mono;
+    rib->now = wall;
+    if (rib->period_of == rib->changes && wall.ns >= rib->period.from.ns &&
+        wall.ns < rib->period.until.ns) {
+        return;
+    }
+    follow_periods(rib, wall);
 }
 
 struct wall

@@ -13,6 +13,8 @@
 
 #define NONE_OPEN UINT64_C(1)
 
+#define LIKELY(condition_) __builtin_expect(!!(condition_), 1)
+
 /* No token begins with 0. */
 static inline uint8_t
 peek(const uint8_t *at, const uint8_t *end)
@@ -20,18 +22,32 @@ peek(const uint8_t *at, const uint8_t *end)
     return at < end ? *at : 0;
 }
 
-static inline const uint8_t *
-skip_space(const uint8_t *at, const uint8_t *end)
+/* Move *at to the next token, and return its first byte. Compact JSON needs one comparison for that. */
+static ALWAYS_INLINE uint8_t
+next_token(const uint8_t **at, const uint8_t *end)
 {
-    while (at < end && __builtin_expect(*at <= ' ', 0) &&
-           (*at == ' ' || *at == '\n' || *at == '\r' || *at == '\t')) {
-        at++;
+    for (; LIKELY(*at < end); (*at)++) {
+        uint8_t byte = **at;
+        if (LIKELY(byte > ' ') || (byte != ' ' && byte != '\n' && byte != '\r' && byte != '\t')) {
+            return byte;
+        }
     }
-    return at;
+    return 0;
+}
+
+/* Step over the next token if it is this punctuation. */
+static ALWAYS_INLINE bool
+skip_mark(const uint8_t **at, const uint8_t *end, uint8_t byte)
+{
+    if (LIKELY(*at < end && **at == byte) || next_token(at, end) == byte) {
+        (*at)++;
+        return true;
+    }
+    return false;
 }
 
 /* From a byte of a string that is not plain. */
-static const uint8_t *
+__attribute__((noinline)) static const uint8_t *
 skip_string_rest(const uint8_t *at, const uint8_t *end)
 {
     while (peek(at, end) >= 0x20 && *at != '"') {
@@ -47,30 +63,41 @@ skip_string_rest(const uint8_t *at, const uint8_t *end)
     return peek(at, end) == '"' ? at + 1 : NULL;
 }
 
+/* From behind the opening quote. Most keys end within the first block. */
 static ALWAYS_INLINE const uint8_t *
 skip_string(const uint8_t *at, const uint8_t *end)
 {
-    at = json_plain_end(at + 1, end);
-    return peek(at, end) == '"' ? at + 1 : skip_string_rest(at, end);
+    if (LIKELY((size_t)(end - at) > JSON_BLOCK_SIZE)) {
+        at += json_block_run(json_block_plain(at));
+        if (LIKELY(*at == '"')) {
+            return at + 1;
+        }
+    }
+    at = json_plain_long_end(at, end);
+    return LIKELY(peek(at, end) == '"') ? at + 1 : skip_string_rest(at, end);
+}
+
+static ALWAYS_INLINE size_t
+count_digits(const uint8_t *block)
+{
+    json_block bytes;
+    memcpy(&bytes, block, sizeof(bytes));
+    return json_block_run((bytes >= '0') & (bytes <= '9'));
 }
 
 /* At least one. */
 static inline const uint8_t *
 skip_digits(const uint8_t *start, const uint8_t *end)
 {
-    const uint8_t *at = start;
-    if ((size_t)(end - at) >= JSON_BLOCK_SIZE) {
-        json_block bytes;
-        memcpy(&bytes, at, sizeof(bytes));
-        at += json_block_run((bytes >= '0') & (bytes <= '9'));
-    }
+    const uint8_t *at =
+        start + ((size_t)(end - start) >= JSON_BLOCK_SIZE ? count_digits(start) : 0);
     while (at < end && *at >= '0' && *at <= '9') {
         at++;
     }
     return at > start ? at : NULL;
 }
 
-static const uint8_t *
+__attribute__((noinline)) static const uint8_t *
 skip_number(const uint8_t *start, const uint8_t *end)
 {
     const uint8_t *at = start + (peek(start, end) == '-');
@@ -95,32 +122,37 @@ skip_word(const uint8_t *at, const uint8_t *end, struct span word)
     return is_there ? at + word.size : NULL;
 }
 
+/* skip_number(), faster for a number without an exponent whose two parts have one block each. */
 static ALWAYS_INLINE const uint8_t *
-skip_scalar(const uint8_t *at, const uint8_t *end)
+skip_short_number(const uint8_t *start, const uint8_t *end)
 {
-    switch (peek(at, end)) {
-    case '"':
-        return skip_string(at, end);
-    case 't':
-        return skip_word(at, end, SPAN("true"));
-    case 'f':
-        return skip_word(at, end, SPAN("false"));
-    case 'n':
-        return skip_word(at, end, SPAN("null"));
-    default:
-        return skip_number(at, end);
+    if ((size_t)(end - start) < 2 * JSON_BLOCK_SIZE + 3) {
+        return skip_number(start, end);
     }
+    const uint8_t *at = start + (*start == '-');
+    size_t count = *at == '0' ? 1 : count_digits(at);
+    at += count;
+    if (*at == '.' && count > 0) {
+        count = count_digits(at + 1);
+        at += 1 + count;
+    }
+    return LIKELY(count > 0 && count < JSON_BLOCK_SIZE && (*at | 0x20) != 'e')
+               ? at
+               : skip_number(start, end);
 }
 
 static ALWAYS_INLINE const uint8_t *
-skip_key(const uint8_t *at, const uint8_t *end)
+skip_scalar(const uint8_t *at, const uint8_t *end, uint8_t first)
 {
-    at = peek(at, end) == '"' ? skip_string(at, end) : NULL;
-    if (at == NULL) {
-        return NULL;
+    if (first == '"') {
+        return skip_string(at + 1, end);
     }
-    at = peek(at, end) == ':' ? at : skip_space(at, end);
-    return peek(at, end) == ':' ? skip_space(at + 1, end) : NULL;
+    if (first <= '9') {
+        return skip_short_number(at, end);
+    }
+    return first == 't'   ? skip_word(at, end, SPAN("true"))
+           : first == 'f' ? skip_word(at, end, SPAN("false"))
+                          : skip_word(at, end, SPAN("null"));
 }
 
 static inline uint8_t
@@ -129,42 +161,53 @@ closer_of(uint64_t open)
     return (open & 1) != 0 ? '}' : ']';
 }
 
-/* From behind a value over closing brackets and a comma. */
 static ALWAYS_INLINE const uint8_t *
-skip_to_next(const uint8_t *at, const uint8_t *end, uint64_t *open)
+skip_key(const uint8_t *at, const uint8_t *end)
 {
-    while (at != NULL && *open != NONE_OPEN) {
-        at = peek(at, end) == ',' ? at : skip_space(at, end);
-        if (peek(at, end) == ',') {
-            return skip_space(at + 1, end);
-        }
-        at = peek(at, end) == closer_of(*open) ? at + 1 : NULL;
-        *open >>= 1;
-    }
-    return at;
+    at = skip_mark(&at, end, '"') ? skip_string(at, end) : NULL;
+    return at != NULL && skip_mark(&at, end, ':') ? at : NULL;
+}
+
+static inline bool
+is_opener(uint8_t byte)
+{
+    return (byte | 0x20) == '{'; /* or '[' */
 }
 
 const uint8_t *
 json_skip(const uint8_t *at, const uint8_t *end)
 {
     uint64_t open = NONE_OPEN;
-    while (at != NULL) {
-        bool opens = (peek(at, end) | 0x20) == '{'; /* or '[' */
-        if (!opens) {
-            at = skip_scalar(at, end);
+    uint8_t first = peek(at, end);
+    if (!is_opener(first)) {
+        return skip_scalar(at, end, first);
+    }
+    for (;; first = next_token(&at, end)) {
+        bool has_ended = true; /* a value, or the content of an empty container */
+        if (!is_opener(first)) {
+            at = skip_scalar(at, end, first);
         } else if (open >> JSON_SKIP_DEPTH_MAX == 0) {
-            open = open << 1 | (*at == '{');
-            at = skip_space(at + 1, end);
+            open = open << 1 | (*at++ == '{');
+            has_ended = next_token(&at, end) == closer_of(open);
         } else {
             return NULL;
         }
-        if (!opens || peek(at, end) == closer_of(open)) {
-            at = skip_to_next(at, end, &open);
+        if (at == NULL) {
+            return NULL;
         }
-        if (at == NULL || open == NONE_OPEN) {
-            break;
+        while (has_ended && !skip_mark(&at, end, ',')) {
+            if (peek(at, end) != closer_of(open)) {
+                return NULL;
+            }
+            at++;
+            open >>= 1;
+            if (open == NONE_OPEN) {
+                return at;
+            }
         }
         at = (open & 1) != 0 ? skip_key(at, end) : at;
+        if (at == NULL) {
+            return NULL;
+        }
     }
-    return at;
 }

@@ -11,9 +11,8 @@
 #include "base/utf8.h"
 #include "core/json/json_plain.h"
 
-#define SECOND_NS       UINT64_C(1000000000)
-#define WHOLE_DIGITS    10 /* of the seconds in 63 bits of nanoseconds */
-#define FRACTION_DIGITS 9
+#define SECOND_NS    UINT64_C(1000000000)
+#define EIGHT_DIGITS 100000000u
 
 struct json_writer
 json_write_into(struct buf *buf)
@@ -252,18 +251,23 @@ json_write_null(struct json_writer *writer)
     json_write_raw(writer, SPAN("null"));
 }
 
-/* Writes the last `count` digits of `value` before `end`, an even number of them. */
-static ALWAYS_INLINE void
-put_digits(uint8_t *end, uint32_t value, size_t count)
+/* The eight digits of `value`, from 0 to 9, with the first in the lowest byte. Each round divides all parts with one multiplication. */
+static ALWAYS_INLINE uint64_t
+split_digits(uint32_t value)
 {
-    static const char pairs[] = "00010203040506070809101112131415161718192021222324"
-                                "25262728293031323334353637383940414243444546474849"
-                                "50515253545556575859606162636465666768697071727374"
-                                "75767778798081828384858687888990919293949596979899";
-#pragma GCC unroll 5
-    for (size_t i = 2; i <= count; i += 2, value /= 100) {
-        memcpy(end - i, &pairs[value % 100 * 2], 2);
-    }
+    uint64_t parts = value / 10000 | (uint64_t)(value % 10000) << 32;
+    uint64_t high = (parts * 10486 >> 20) & UINT64_C(0x0000007f0000007f); /* by 100 */
+    parts = high | (parts - high * 100) << 16;
+    high = (parts * 103 >> 10) & UINT64_C(0x000f000f000f000f); /* by 10 */
+    return high | (parts - high * 10) << 8;
+}
+
+static ALWAYS_INLINE void
+put_digits(uint8_t *to, uint64_t digits)
+{
+    digits |= UINT64_C(0x3030303030303030);
+    digits = __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? __builtin_bswap64(digits) : digits;
+    memcpy(to, &digits, sizeof(digits));
 }
 
 void
@@ -271,20 +275,22 @@ json_write_seconds(struct json_writer *writer, int64_t ns)
 {
     separate(writer);
     uint64_t total_ns = add_sign(writer->buf, ns);
-    uint8_t text[WHOLE_DIGITS + 1 + FRACTION_DIGITS];
     uint64_t whole = total_ns / SECOND_NS;
-    /* Division is cheaper in 32 bits, which hold all but the last two digits. */
-    put_digits(&text[WHOLE_DIGITS - 2], (uint32_t)(whole / 100), WHOLE_DIGITS - 2);
-    put_digits(&text[WHOLE_DIGITS], (uint32_t)(whole % 100), 2);
-    put_digits(&text[sizeof(text)], (uint32_t)(total_ns % SECOND_NS), 1 + FRACTION_DIGITS);
-    text[WHOLE_DIGITS] = '.';
+    uint32_t fraction = (uint32_t)(total_ns % SECOND_NS);
+    uint64_t last_digits = split_digits(fraction % EIGHT_DIGITS);
+    /* 63 bits of nanoseconds have ten digits before the point, and nine behind it. */
+    uint8_t text[20];
+    uint8_t first_two = (uint8_t)(whole / EIGHT_DIGITS);
+    text[0] = (uint8_t)('0' + first_two / 10);
+    text[1] = (uint8_t)('0' + first_two % 10);
+    put_digits(&text[2], split_digits((uint32_t)(whole % EIGHT_DIGITS)));
+    text[10] = '.';
+    text[11] = (uint8_t)('0' + fraction / EIGHT_DIGITS);
+    put_digits(&text[12], last_digits);
     size_t start = 0;
-    size_t end = sizeof(text);
-    while (start < WHOLE_DIGITS - 1 && text[start] == '0') {
+    size_t end = sizeof(text) - (last_digits == 0 ? 8 : (size_t)__builtin_clzll(last_digits) / 8);
+    while (text[start] == '0' && text[start + 1] != '.') {
         start++;
-    }
-    while (end > WHOLE_DIGITS + 2 && text[end - 1] == '0') {
-        end--;
     }
     buf_add(writer->buf, span_from(&text[start], end - start));
     writer->comma = true;

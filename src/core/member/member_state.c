@@ -4,17 +4,6 @@
 
 #include "base/ascii.h"
 
-struct peer *
-member_peer(const struct member *member, struct conn_id conn)
-{
-    uint32_t slot = conn_slot(conn);
-    if (conn.v == 0 || slot >= member->peer_room || member->peers[slot] == NULL) {
-        return NULL;
-    }
-    struct peer *peer = member->peers[slot];
-    return conn_equal(peer->conn, conn) ? peer : NULL;
-}
-
 struct conn_id
 member_connection(const struct member *member, const struct roster_node *node)
 {

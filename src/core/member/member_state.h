@@ -188,7 +188,16 @@ struct wall member_advertising_time(struct member *member);
  */
 void member_outbid(struct member *member, struct wall forged_at);
 
-struct peer *member_peer(const struct member *member, struct conn_id conn);
+static inline struct peer *
+member_peer(const struct member *member, struct conn_id conn)
+{
+    uint32_t slot = conn_slot(conn);
+    if (conn.v == 0 || slot >= member->peer_room || member->peers[slot] == NULL) {
+        return NULL;
+    }
+    struct peer *peer = member->peers[slot];
+    return conn_equal(peer->conn, conn) ? peer : NULL;
+}
 
 /* The connection to send by: our own if it is up, else theirs. One that is being closed is none. */
 struct conn_id member_connection(const struct member *member, const struct roster_node *node);

@@ -117,6 +117,13 @@ identity_hold(struct mem *mem, const struct function_identity *from)
     return identity_copy(mem, from);
 }
 
+__attribute__((noinline)) static void
+free_identity(struct identity *identity)
+{
+    struct function_identity whole = identity_view(identity);
+    mem_give(identity->mem, identity, sizeof(*identity) + text_size(&whole, identity->id_is_name));
+}
+
 void
 identity_release(struct identity *identity)
 {
@@ -126,8 +133,6 @@ identity_release(struct identity *identity)
     CHECK(identity->holders > 0);
     identity->holders--;
     if (identity->holders == 0) {
-        struct function_identity whole = identity_view(identity);
-        mem_give(
-            identity->mem, identity, sizeof(*identity) + text_size(&whole, identity->id_is_name));
+        free_identity(identity);
     }
 }

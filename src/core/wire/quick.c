@@ -5,6 +5,8 @@
  */
 #include "core/wire/quick.h"
 
+#include <assert.h>
+
 #include "core/json/json_plain.h"
 #include "core/json/json_skip.h"
 #include "core/wire/version.h"
@@ -105,24 +107,46 @@ quick_value(struct quick_object *object, struct span key)
     return quick_member(object, key) && (*object->at != 'n' || !quick_take(object, SPAN("null")));
 }
 
+/* From behind its opening quote. */
+static const uint8_t *
+read_long_string(const uint8_t *start, const uint8_t *end)
+{
+    const uint8_t *at = json_plain_long_end(start, end);
+    return at < end && *at == '"' && (size_t)(at - start) <= NAME_SIZE_MAX ? at + 1 : NULL;
+}
+
+/* object->at is at the opening quote. Names and ids have at most three blocks, and need no further check of their size. */
 static ALWAYS_INLINE struct span
 quick_string(struct quick_object *object)
 {
-    bool opens = quick_take(object, SPAN("\""));
-    const uint8_t *start = object->at;
-    object->at = json_plain_end(start, object->end);
-    const struct span text = { start, (size_t)(object->at - start) };
-    if (!opens || text.size > NAME_SIZE_MAX || !quick_take(object, SPAN("\""))) {
-        object->at = object->end;
+    static_assert(3 * JSON_BLOCK_SIZE <= NAME_SIZE_MAX, "a short string is a valid name");
+    const uint8_t *start = object->at + 1;
+    if (__builtin_expect((size_t)(object->end - start) > 3 * JSON_BLOCK_SIZE, 1)) {
+        size_t size = 0;
+#pragma GCC unroll 3
+        for (size_t i = 0; i < 3; i++) {
+            size += json_block_run(json_block_plain(start + size));
+            if (start[size] == '"') {
+                object->at = start + size + 1;
+                return (struct span){ start, size };
+            }
+        }
     }
-    return text;
+    const uint8_t *behind = read_long_string(start, object->end);
+    quick_move(object, behind);
+    return (struct span){ start, behind == NULL ? 0 : (size_t)(behind - 1 - start) };
 }
 
 static ALWAYS_INLINE void
 quick_text(struct quick_object *object, struct span key, struct span *text)
 {
-    if (quick_value(object, key)) {
+    if (!quick_member(object, key)) {
+        return;
+    }
+    if (*object->at == '"') {
         *text = quick_string(object);
+    } else if (!quick_take(object, SPAN("null"))) {
+        quick_move(object, NULL);
     }
 }
 
@@ -195,6 +219,9 @@ read_list(const uint8_t *at, const uint8_t *end, struct arena *arena, struct tex
     }
     uint32_t count = 0;
     do {
+        if (array.at == end || *array.at != '"') {
+            return NULL;
+        }
         items[count++] = quick_string(&array);
     } while (count < QUICK_LIST_MAX && quick_take(&array, SPAN(",")));
     *list = (struct text_list){ .items = items, .count = count };

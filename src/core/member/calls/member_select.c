@@ -167,7 +167,7 @@ member_has_worker(const struct member *member, struct span node_id, struct span 
 bool
 member_is_usable(const struct member *member, const struct catalog_entry *entry)
 {
-    const struct function_key key = catalog_endpoint(entry).key;
+    const struct function_key key = catalog_key(entry);
     if (span_equal(key.node_id, member->config.url)) {
         return !is_unavailable_here(member, key.identity.name);
     }

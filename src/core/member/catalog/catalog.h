@@ -163,6 +163,18 @@ enum catalog_result catalog_set_context(
 /* A view. Its texts live as long as the entry. */
 struct function_endpoint catalog_endpoint(const struct catalog_entry *entry);
 
+/* Only the key of that view, for the path of a call. */
+static ALWAYS_INLINE struct function_key
+catalog_key(const struct catalog_entry *entry)
+{
+    return (struct function_key){
+        .cluster_id = entry->facts->cluster_id,
+        .node_id = entry->node->descriptor.key.node_id,
+        .identity = identity_view(entry->identity),
+        .resources = entry->facts->resources,
+    };
+}
+
 /* A hint that the function is about to be put or found. */
 void catalog_prefetch(const struct catalog *catalog, const struct function_key *key);
 

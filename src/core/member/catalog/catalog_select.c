@@ -23,17 +23,16 @@ has_origin(const struct text_list *tags, struct span origin)
 static bool
 entry_fits(const struct catalog_entry *entry, const struct catalog_query *query, struct instant now)
 {
-    const struct function_endpoint endpoint = catalog_endpoint(entry);
-    const struct function_key *key = &endpoint.key;
-    bool excepted = query->except_node.size > 0 && span_equal(query->except_node, key->node_id);
+    const struct function_key key = catalog_key(entry);
+    bool excepted = query->except_node.size > 0 && span_equal(query->except_node, key.node_id);
     return !excepted && catalog_entry_alive(entry, now) &&
-           text_fits(query->function_id, key->identity.function_id) &&
-           text_fits(query->target_cluster, key->cluster_id) &&
-           text_fits(query->target_node, key->node_id) &&
-           version_satisfies(key->identity.version, &query->constraint) &&
-           text_list_includes(&key->resources, &query->resources) &&
-           (!query->exact || text_list_includes(&query->resources, &key->resources)) &&
-           (query->origin.size == 0 || has_origin(&endpoint.tags, query->origin)) &&
+           text_fits(query->function_id, key.identity.function_id) &&
+           text_fits(query->target_cluster, key.cluster_id) &&
+           text_fits(query->target_node, key.node_id) &&
+           version_satisfies(key.identity.version, &query->constraint) &&
+           text_list_includes(&key.resources, &query->resources) &&
+           (!query->exact || text_list_includes(&query->resources, &key.resources)) &&
+           (query->origin.size == 0 || has_origin(&entry->facts->tags, query->origin)) &&
            (query->filter == NULL || query->filter(query->filter_owner, entry));
 }
 
@@ -58,8 +57,8 @@ candidate_is_better(const struct candidate *a, const struct candidate *b)
     if (a->load != b->load) {
         return a->load < b->load;
     }
-    const struct function_key x = catalog_endpoint(a->entry).key;
-    const struct function_key y = catalog_endpoint(b->entry).key;
+    const struct function_key x = catalog_key(a->entry);
+    const struct function_key y = catalog_key(b->entry);
     int order = span_compare(x.cluster_id, y.cluster_id);
     order = order != 0 ? order : span_compare(x.node_id, y.node_id);
     order = order != 0 ? order : (int)b->exact - (int)a->exact;
@@ -103,7 +102,7 @@ select_named(struct selection *selection, struct span name)
             selection->best.entry = entry;
             return;
         }
-        const struct function_key key = catalog_endpoint(entry).key;
+        const struct function_key key = catalog_key(entry);
         struct candidate candidate = {
             .entry = entry,
             .local = span_equal(key.cluster_id, query->local_cluster),

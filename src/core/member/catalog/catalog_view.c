@@ -7,12 +7,7 @@ catalog_endpoint(const struct catalog_entry *entry)
 {
     const struct facts *facts = entry->facts;
     return (struct function_endpoint){
-        .key = {
-            .cluster_id = facts->cluster_id,
-            .node_id = entry->node->descriptor.key.node_id,
-            .identity = identity_view(entry->identity),
-            .resources = facts->resources,
-        },
+        .key = catalog_key(entry),
         .scope = facts->scope,
         .tags = facts->tags,
         .advertised_at = entry->advertised_at,
