@@ -29,13 +29,12 @@ def run(*command):
     subprocess.run(command, check=True)
 
 
-class Installation(World):
-    def __init__(self, bridge_count, has_servers, member_count, function):
+class Network(World):
+    """The firewall, names, clocks and disks of one row."""
+
+    def __init__(self):
         super().__init__()
-        self.function, self.shares = function, SHARES.replace("NAMES", function.partition(".")[0])
-        self.bridge_count, self.has_servers, self.member_count = bridge_count, has_servers, member_count
-        self.members, self.bridges = {side: [] for side in PARTNER}, {side: [] for side in PARTNER}
-        self.frozen, self.mounts, self.traffic = [], [], None
+        self.frozen, self.mounts = [], []
 
     def start(self):
         run("ip", "link", "set", "lo", "up")
@@ -43,6 +42,62 @@ class Installation(World):
                    "add chain ip drill in { type filter hook input priority 0; }")
         run("mount", "--bind", self.write("hosts", ""), "/etc/hosts")
         run("mount", "--bind", self.write("nsswitch.conf", "hosts: files\n"), "/etc/nsswitch.conf")
+
+    def close(self):
+        for process in self.processes:
+            if process.is_running():
+                process.kill()
+        for folder in self.mounts:
+            run("umount", "--lazy", folder)
+        super().close()
+
+    def enrol(self, process):
+        process.group = FIRST_GROUP + len(self.processes)
+        self.set_clock(process, 0)
+        process.wrapper = ["setpriv", f"--regid={process.group}", "--clear-groups", "env", f"MPREG_CLOCK_FILE={self.path(process.name + '.clock')}",
+                           f"LD_PRELOAD={programs_folder()}/tests/ordinary_events.so"]
+        run("nft", f"add rule ip drill out ct state new meta skgid {process.group} ct mark set {process.group}")
+        return process
+
+    def ask(self, bridge, *arguments):
+        """Run mpregctl on the bridge's host, behind its firewall and with its clock. Returns the exit code and the JSON output."""
+        done = subprocess.run([*bridge.wrapper, program("mpregctl"), "-o", "json", *arguments], cwd=bridge.folder,
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=SETUP_SECONDS, check=False)
+        return done.returncode, json.loads(done.stdout.splitlines()[-1]) if done.stdout else {}
+
+    def set_clock(self, process, seconds):
+        with open(os.open(self.path(process.name + ".clock"), os.O_RDWR | os.O_CREAT), "wb") as file:
+            file.write(struct.pack("q", seconds * 10 ** 9))
+
+    def freeze(self, process):
+        self.frozen.append(process)
+        process.popen.send_signal(signal.SIGSTOP)
+
+    def fill_disk(self, bridge):
+        with contextlib.suppress(OSError):
+            pathlib.Path(bridge.path("state/ballast")).write_bytes(bytes(64 * 2 ** 20))
+
+    def edit(self, bridge, name, old, new):
+        text = bridge.read(name)
+        assert old in text, f"{name} has no {old!r}"
+        pathlib.Path(bridge.path(name)).write_text(text.replace(old, new, 1), encoding="utf-8")
+
+    def mount_disk(self, bridge, mebibytes):
+        self.mounts.append(bridge.path("state"))
+        os.mkdir(self.mounts[-1])
+        run("mount", "-t", "tmpfs", "-o", f"size={mebibytes}m,mode=700", "tmpfs", self.mounts[-1])
+
+
+class Installation(Network):
+    def __init__(self, bridge_count, has_servers, member_count, function):
+        super().__init__()
+        self.function, self.shares = function, SHARES.replace("NAMES", function.partition(".")[0])
+        self.bridge_count, self.has_servers, self.member_count = bridge_count, has_servers, member_count
+        self.members, self.bridges = {side: [] for side in PARTNER}, {side: [] for side in PARTNER}
+        self.traffic = None
+
+    def start(self):
+        super().start()
         for side in PARTNER:
             for _ in range(self.member_count):
                 self.add_member(side)
@@ -55,14 +110,6 @@ class Installation(World):
             for bridge in self.bridges[side]:
                 bridge.await_far(*(other.name for other in self.bridges[far]))
             self.await_import(side)
-
-    def close(self):
-        for process in self.processes:
-            if process.is_running():
-                process.kill()
-        for folder in self.mounts:
-            run("umount", "--lazy", folder)
-        super().close()
 
     def all_bridges(self):
         return [bridge for side in PARTNER for bridge in self.bridges[side]]
@@ -78,14 +125,6 @@ class Installation(World):
 
     # ---- Processes
 
-    def enrol(self, process):
-        process.group = FIRST_GROUP + len(self.processes)
-        self.set_clock(process, 0)
-        process.wrapper = ["setpriv", f"--regid={process.group}", "--clear-groups", "env", f"MPREG_CLOCK_FILE={self.path(process.name + '.clock')}",
-                           f"LD_PRELOAD={programs_folder()}/tests/ordinary_events.so"]
-        run("nft", f"add rule ip drill out ct state new meta skgid {process.group} ct mark set {process.group}")
-        return process
-
     def add_member(self, side):
         members = self.members.setdefault(side, [])
         name, seeds = f"{side}-member-{len(members) + 1}", [member.url for member in members]
@@ -98,9 +137,7 @@ class Installation(World):
     def add_host(self, side):
         bridges = self.bridges.setdefault(side, [])
         bridges.append(self.enrol(Host(self, f"{side}-{len(bridges) + 1}")))
-        self.mounts.append(bridges[-1].path("state"))
-        os.mkdir(self.mounts[-1])
-        run("mount", "-t", "tmpfs", "-o", "size=8m,mode=700", "tmpfs", self.mounts[-1])
+        self.mount_disk(bridges[-1], 8)
         self.set_names(*(bridge.address for bridge in self.bridges["us"]))
         return bridges[-1]
 
@@ -123,12 +160,6 @@ class Installation(World):
         guest.ctl(f"peer accept ../{far}.invitation {self.shares} --prefix {side}. --out ../{far}.reply")
         host.ctl(f"peer accept ../{far}.reply", code)
 
-    def ask(self, bridge, *arguments):
-        """Run mpregctl on the bridge's host, behind its firewall and with its clock. Returns the exit code and the JSON output."""
-        done = subprocess.run([*bridge.wrapper, program("mpregctl"), "-o", "json", *arguments], cwd=bridge.folder,
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=SETUP_SECONDS, check=False)
-        return done.returncode, json.loads(done.stdout.splitlines()[-1]) if done.stdout else {}
-
     # ---- Faults
 
     def block(self, source, target, how, port=None):
@@ -138,25 +169,8 @@ class Installation(World):
         run("nft", f"add rule ip drill in ct mark {source.group} meta l4proto tcp ct original ip daddr {url.hostname} "
                    f"ct original proto-dst {port or url.port} {verdict}")
 
-    def set_clock(self, process, seconds):
-        with open(os.open(self.path(process.name + ".clock"), os.O_RDWR | os.O_CREAT), "wb") as file:
-            file.write(struct.pack("q", seconds * 10 ** 9))
-
     def set_names(self, *addresses):
         self.write("hosts", "127.0.0.1 localhost\n" + "".join(f"{address} us.example\n" for address in addresses))
-
-    def freeze(self, process):
-        self.frozen.append(process)
-        process.popen.send_signal(signal.SIGSTOP)
-
-    def fill_disk(self, bridge):
-        with contextlib.suppress(OSError):
-            pathlib.Path(bridge.path("state/ballast")).write_bytes(bytes(16 * 2 ** 20))
-
-    def edit(self, bridge, name, old, new):
-        text = bridge.read(name)
-        assert old in text, f"{name} has no {old!r}"
-        pathlib.Path(bridge.path(name)).write_text(text.replace(old, new, 1), encoding="utf-8")
 
     def deploy(self, member, name=None, version="1.0.0", resources=()):
         """Replace the member's function. A node reloads, and a server restarts."""

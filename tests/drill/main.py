@@ -1,60 +1,154 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Break one thing at a time in a running installation, and check that no outage looks healthy (tests/drill/README.md)."""
+"""Break things in a running installation, and judge what clients and tools saw (tests/drill/README.md)."""
 import argparse
+import collections
 import concurrent.futures
+import contextlib
 import json
 import os
 import pathlib
+import signal
 import subprocess
 import sys
+import time
 
+import judge
+import law_more
+import rows
 from cases import CASES, RELEASE
+from record import STARVED_SECONDS, Record
+from ruling import EXCEPTIONS
+from runner import Broken, Runner
 
 SHORT = ("member-to-bridge-refused/1/servers", "bridge-and-member-silent/2/nodes", "bridge-and-one-of-two-members-refused/2/nodes",
-         "bridge-frozen/2/nodes", "member-frozen/1/nodes", "partner-address-wrong/1/nodes", "disk-full/2/nodes", "renewal/2/nodes",
+         "bridge-frozen/2/nodes", "member-frozen/1/nodes", "partner-member-frozen/1/nodes", "disk-full/2/nodes", "renewal/2/nodes",
          "partner-only-on-deferring-bridge/2/nodes", "topic-prefix-misspelt/1/nodes", "partner-limits-publications/1/nodes",
-         "partner-member-frozen/1/nodes")
+         "partner-address-wrong/1/nodes")
+SHORT_ROWS = ("bridge-drain-us1-5", "path-kill-ap-5/no-eu")
+Result = collections.namedtuple("Result", "state summary details exceptions", defaults=((), {}))
 
 
-def parse_arguments():
+def make_parser():
     parser = argparse.ArgumentParser(prog="script/drill", description=__doc__)
-    parser.add_argument("patterns", nargs="*", metavar="PATTERN", help="a part of CASE/BRIDGES/MEMBERS, such as clock or /2/servers")
-    parser.add_argument("--short", action="store_true", help="only the rows that CI runs, with time limits for a busy machine")
-    parser.add_argument("--list", action="store_true", help="list the rows")
+    parser.add_argument("names", nargs="*", metavar="NAME", help="a row, such as host-kill-us1-20/outage; or a part of a case's name, such as /2/servers")
+    parser.add_argument("--draw", type=int, default=0, metavar="COUNT", help="draw that many rows")
+    parser.add_argument("--seed", type=int, default=1, help="of the draw (default: 1)")
+    parser.add_argument("--events", type=int, choices=(1, 2), default=1, help="in each drawn row (default: 1)")
+    parser.add_argument("--known", action="store_true", help="the rows of known_failures.txt")
+    parser.add_argument("--promise", action="store_true", help="the events of the promise for topics, at 200 publications a second")
+    parser.add_argument("--short", action="store_true", help="what CI runs, with time limits for a busy machine")
+    parser.add_argument("--laws", default="123", choices=("1", "2", "3", "12", "13", "23", "123"), help="without 2, no row needs a second run")
+    parser.add_argument("--judge", action="store_true", help="judge the saved records again, and run nothing")
+    parser.add_argument("--resume", action="store_true", help="run only what has no saved record")
+    parser.add_argument("--list", action="store_true", help="list the names")
     parser.add_argument("--programs", default="build", metavar="FOLDER", help="default: build")
-    parser.add_argument("--jobs", type=int, default=10, help="rows at once (default: 10)")
-    return parser.parse_args()
+    parser.add_argument("--records", type=pathlib.Path, metavar="FOLDER", help="for records and logs (default: log/drill in --programs)")
+    parser.add_argument("--jobs", type=int, help="runs at once (default: 5 for each CPU; 2 with --promise)")
+    return parser
 
 
-def run_row(row, options):
-    log = pathlib.Path(options.programs, "log/drill", row.replace("/", "-") + ".log")
-    log.parent.mkdir(parents=True, exist_ok=True)
-    environment = {**os.environ, "INTEGRATION_PROGRAMS": os.path.abspath(options.programs), "DRILL_SLACK_SECONDS": "10" if options.short else "0"}
-    done = subprocess.run(["unshare", "--net", "--mount", sys.executable, pathlib.Path(__file__).with_name("verdict.py"), *row.split("/")],
-                          env=environment, capture_output=True, text=True, check=False)
-    log.write_text(done.stderr, encoding="utf-8")
-    result = json.loads(done.stdout) if done.returncode == 0 else {"problem": done.stderr.strip().rpartition("\n")[2], "outage": ""}
-    named = f"{result['named_at']:.0f} s" if result.get("named_at") else ""
-    line = f"{'FAIL' if result['problem'] else 'ok':4}  {row:48} {result['outage']:>7} {named:>5}  {result.get('finding', '')[:140]}"
-    print(line + (f"\n      {result['problem']}; see {log}" if result["problem"] else ""), flush=True)
-    return not result["problem"]
+def select(options):
+    """Rows, and the names of cases. Raises ValueError for a name that is neither."""
+    cases = SHORT if options.short else [f"{case.name}/{count}/{members}" for members in ("nodes", "servers")
+                                         for case in CASES.values() if members in case.members for count in case.bridge_counts]
+    chosen = [*rows.draw(options.seed, options.draw, options.events), *rows.list_promise() * options.promise, *[*judge.read_known_failures()] * options.known]
+    for name in options.names:
+        chosen += [case for case in cases if name in case] or [rows.parse(name)]
+    if not chosen and not options.known:
+        chosen = [*map(rows.parse, SHORT_ROWS * options.short), *cases]
+    if options.judge and any(isinstance(row, str) for row in chosen):
+        raise ValueError("--judge needs rows, since a case saves no record")
+    return [*dict.fromkeys(chosen)]
+
+
+def run_case(runner, name, options):
+    result = json.loads(runner.run_case(name, 10 if options.short else 0))
+    named = f", named after {result['named_at']:.0f} s: {result['finding'][:140]}" if result.get("named_at") else ""
+    problems = [f"{result['problem']}; see {runner.path(name, '.log')}"] if result["problem"] else []
+    return Result("FAIL" if problems else "ok", f"outage {result['outage']}{named}", problems)
+
+
+def obtain(runner, row, options, is_repeat=False):
+    path = runner.path(row, ".json.gz")
+    if is_repeat or not (options.judge or (options.resume and path.exists())):
+        runner.play(row)
+    if not path.exists():
+        raise Broken(f"there is no record {path}")
+    return Record.load(path)
+
+
+def run_row(runner, row, options):
+    """A breach counts only if its runs had enough CPU. A starved run is repeated once."""
+    records, starved = {}, []
+
+    def fetch(wanted):
+        if wanted not in records or wanted in starved:
+            records[wanted] = obtain(runner, wanted, options, wanted in starved)
+        return records[wanted]
+
+    for _ in range(1 if options.judge else 2):
+        record = fetch(row)
+        wanted = law_more.list_lesser_rows(record) if "2" in options.laws else {}
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            lesser = dict(zip(wanted, pool.map(fetch, wanted.values()), strict=True))
+        ruling = judge.judge(record, lesser)
+        breaches = {kind: texts for kind, texts in sorted(ruling.breaches.items()) if kind[0] in options.laws}
+        starved = [run.row for run in ([record] if breaches else []) + [*lesser.values()] if run.find_longest_stall() > STARVED_SECONDS]
+        if not starved:
+            break
+    else:
+        return Result("STARVED", f"a process waited {records[starved[0]].find_longest_stall()} s for a CPU; use fewer --jobs")
+    known = {kind for kind in judge.read_known_failures().get(row, ()) if kind[0] in options.laws}
+    harm = law_more.count_harm(record)
+    missed = sum(harm[flow] for flow in record.publications)
+    details = [f"{kind}: {texts[0][:260]}" + f" (and {len(texts) - 1} more)" * (len(texts) > 1) for kind, texts in breaches.items()]
+    return Result("FAIL" if set(breaches) - known else "known" if breaches else "ok",
+                  f"{sum(harm.values()) - missed} of {len(record.notes['called'])} calls failed, {missed} of {len(record.notes['published'])} publications missed",
+                  details + [f"{kind} is in known_failures.txt, and did not show" for kind in sorted(known - set(breaches))], ruling.exceptions)
+
+
+def report(runner, row, options):
+    try:
+        result = (run_case if isinstance(row, str) else run_row)(runner, row, options)
+    except Broken as error:
+        result = Result("BROKEN", str(error))
+    print("\n          ".join([f"{result.state:7} {row!s:48} {result.summary}", *result.details]) + "\n", end="", flush=True)
+    return result
+
+
+def summarize(results, seconds):
+    for name, reason in EXCEPTIONS.items():
+        counts = [count for result in results if (count := result.exceptions.get(name))]
+        print(f"exception {name:12} {sum(counts):5} times in {len(counts):3} rows: {reason}")
+    states = collections.Counter(result.state for result in results)
+    print(f"{seconds / 60:.1f} minutes, {sum(os.times()[:4]) / 60:.1f} of CPU; {states['known']} known failures, {states['STARVED']} starved, {states['BROKEN']} broken")
+    print(f"{states['ok']} passed, {states['FAIL'] + states['BROKEN']} failed")
+    return 1 if states["FAIL"] or states["BROKEN"] else os.EX_TEMPFAIL if states["STARVED"] else 0
 
 
 def main():
-    options = parse_arguments()
-    rows = SHORT if options.short else [f"{case.name}/{count}/{members}" for members in ("nodes", "servers")
-                                        for case in CASES.values() if members in case.members for count in case.bridge_counts]
-    rows = [row for row in rows if not options.patterns or any(pattern in row for pattern in options.patterns)]
+    parser, began = make_parser(), time.monotonic()
+    options = parser.parse_args()
+    try:
+        chosen = select(options)
+    except ValueError as error:
+        parser.error(str(error))
     if options.list:
-        print(*rows, sep="\n")
+        print(*chosen, sep="\n")
         return 0
-    if any(row.startswith("upgrade/") for row in rows):
+    if not options.judge and subprocess.run("unshare --net --mount nft add table ip drill", shell=True, capture_output=True, check=False).returncode:
+        print("script/drill is skipped: it needs root, namespaces and nftables")
+        return 77
+    if any(str(row).startswith("upgrade/") for row in chosen):
         subprocess.run(["script/released", "--build", RELEASE], stdout=subprocess.DEVNULL, check=True)
-    print(f"{'':4}  {'CASE/BRIDGES/MEMBERS':48} {'OUTAGE':>7} {'NAMED':>5}  FIRST FINDING", flush=True)
-    with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-        passed = sum(pool.map(lambda row: run_row(row, options), rows))
-    print(f"{passed} passed, {len(rows) - passed} failed")
-    return 0 if rows and passed == len(rows) else 1
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
+    chosen.sort(key=lambda row: -sum(event.seconds for event in getattr(row, "events", ())))  # so that no long row runs alone at the end
+    jobs = 1 if options.judge else options.jobs or (12 if options.short else os.cpu_count() * (2 if options.promise else 5))
+    runner = Runner(options.programs, options.records or pathlib.Path(options.programs, "log/drill"), jobs)
+    with concurrent.futures.ThreadPoolExecutor(jobs) as pool, contextlib.closing(runner):
+        results = list(pool.map(lambda row: report(runner, row, options), chosen))
+    return summarize(results, time.monotonic() - began)
 
 
-sys.exit(main())
+if __name__ == "__main__":
+    sys.exit(main())

@@ -8,7 +8,9 @@ serial_topics.py and serial_services.py have its topics and services.
 """
 import contextlib
 import json
+import os
 import queue
+import signal
 import socket
 import sys
 import threading
@@ -38,7 +40,8 @@ def key_of(entry):
 class Server:
     def __init__(self, config):
         self.config = config
-        self.url = f"ws://127.0.0.1:{config['port']}"
+        self.host = config.get("host", "127.0.0.1")
+        self.url = f"ws://{self.host}:{config['port']}"
         self.cluster_id = config["cluster_id"]
         self.instance_id = mpreg.unique()
         self.catalog = {}      # key_of() -> endpoint of another node
@@ -62,13 +65,15 @@ class Server:
                          "stand_in_held": lambda _: [*self.held], "stand_in_release": lambda _: self.released.set()}
 
     def run(self):
-        ws.Listener(self.config["port"], self.accept)
+        ws.Listener(self.config["port"], self.accept, self.host)
+        if self.config.get("says_goodbye"):
+            signal.signal(signal.SIGTERM, lambda *_: spawn(self.leave))
         due = 0
         refresh_due = time.monotonic() + REFRESH_SECONDS
         while True:
             for url in {*self.config["seeds"], *self.nodes} - {self.url, *self.dialed}:
                 with contextlib.suppress(OSError, ws.Closed, ws.Silent):
-                    connection = ws.connect(url)
+                    connection = ws.connect(url, seconds=self.config.get("dial_seconds", ws.WAIT_SECONDS))
                     connection.send(self.status())
                     connection.send(self.snapshot())
                     self.dialed[url] = connection
@@ -83,6 +88,11 @@ class Server:
                 self.topics.refresh()
                 self.services.refresh()
             time.sleep(0.2)
+
+    def leave(self):
+        for connection in {**self.inbound, **self.dialed}.values():
+            self.send(connection, mpreg.goodbye(self.url, self.cluster_id, self.instance_id))
+        os._exit(0)
 
     # ---- catalog
 
@@ -297,8 +307,8 @@ class Server:
             if name in self.built_in:
                 return True, self.built_in[name](*args or [{}])
             return True, server_functions.run(self.config, name, *args)
-        except ValueError as error:
-            return False, {"error": str(error), "command": name, "error_type": "ValueError"}
+        except (ValueError, ConnectionError) as error:
+            return False, {"error": str(error), "command": name, "error_type": type(error).__name__}
 
     def hear_call(self, message):
         payload = message["payload"]

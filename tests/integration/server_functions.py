@@ -33,6 +33,14 @@ def run(config, name, *args):
         raise ValueError("the argument is no text")
     if kind == "same":
         return args[0]
+    if kind == "book":
+        if os.path.exists(config["executed"] + ".broken"):
+            raise ConnectionError("the database is down")
+        return list(args)
+    if kind == "price":
+        if args[0] is None:
+            raise ValueError("no such item")
+        return [name.partition(".")[0], args[0], "x" * args[1]]
     if kind == "relay":
         return [config["name"], call(f"ws://127.0.0.1:{config['port']}", *args)]
     if kind == "serial":

@@ -257,6 +257,56 @@ def snapshot_of(server: Server) -> dict[str, Any]:
             and sent["payload"]["payload"].get("functions"))["payload"]["payload"]
 
 
+class FailureHabitsTest(ServersCase):
+    """The habits by which the failure of a server or subscriber loses kept publications."""
+
+    def add_server(self) -> tuple[Server, pubsub.Subscriber]:
+        server = Server(self.world, mpreg.unique(), "us", [], [self.a.url], says_goodbye=True).start()
+        self.addCleanup(server.end)
+        await_that("it knows the cluster", lambda: server.providers("of.a"), 120)
+        return server, self.keep(pubsub.Subscriber(server, self.topic, known_at=[self.a]))
+
+    def test_a_restarted_server_lists_its_dead_subscription_with_the_old_stamp(self) -> None:
+        server, subscriber = self.add_server()
+
+        def stamps(member: Server) -> list[float]:
+            return [entry["advertised_at"] for entry in pubsub.subscriptions(member) if entry["subscription_id"] == subscriber.subscription_id]
+        server.kill()
+        before = stamps(self.a)
+        server.start()
+        self.assertEqual(await_that("it lists the subscription", lambda: stamps(server), 120), before)
+        self.assertEqual(stamps(self.a), before)
+
+    def test_a_server_that_leaves_in_order_says_goodbye(self) -> None:
+        server, _ = self.add_server()
+        peer = self.keep(ws.connect(server.url))
+        peer.send(mpreg.status(f"ws://127.0.0.1:{free_port()}", "us", mpreg.unique()))
+        peer.receive_until(lambda message: message.get("role") == "fabric-gossip", PATIENCE_SECONDS)
+        server.stop()
+        goodbye = peer.receive_until(lambda message: message.get("server", {}).get("what") == "GOODBYE", PATIENCE_SECONDS)
+        self.assertEqual(goodbye["server"]["departing_node_url"], server.url)
+
+    def test_a_publication_for_a_member_without_a_connection_is_acknowledged_and_dropped(self) -> None:
+        absent = self.keep(Peer([]))
+        peer = self.add_peer()
+        peer.announce_only_to(self.a, topics=[absent.entry(subscription_id=mpreg.unique(), patterns=[self.topic])])
+        pubsub.await_subscription(self.a, self.topic, of=absent)
+        pubsub.publish(self.a, self.topic, "missed")
+        absent.dial(self.a.url)
+        self.addCleanup(absent.say_goodbye)
+        await_that("a later one arrives", lambda: pubsub.publish(self.a, self.topic, "later") and absent.publications)
+        self.assertEqual(absent.publications[0]["payload"]["payload"], "later")
+
+    def test_a_fence_is_answered_although_nobody_got_the_publication(self) -> None:
+        with pubsub.Client(self.a) as feed:
+            feed.connection.send(pubsub.envelope(pubsub.message(self.topic, "unread"), "us", ["ws://127.0.0.1:1"], 0))
+            feed.send("pubsub-unsubscribe", subscription_id=mpreg.unique())
+            self.assertEqual(feed.connection.receive(PATIENCE_SECONDS)["role"], "pubsub-ack")
+        subscriber = self.subscribe(self.a)
+        pubsub.publish(self.a, self.topic, "later")
+        self.assertEqual(subscriber.await_count(1)[0]["payload"], "later")
+
+
 class ServiceHabitsTest(ServersCase):
     def await_names(self, server: Server, names: list[str]) -> None:
         await_that(f"{server.name} lists {names[:3]}",

@@ -187,13 +187,13 @@ def connect(url, tls=None, seconds=WAIT_SECONDS):
 
 
 class Listener:
-    """Accepts on a port of 127.0.0.1; each connection is handed to `welcome` on a thread of its own."""
+    """Accepts on a port of a loopback address; each connection is handed to `welcome` on a thread of its own."""
 
-    def __init__(self, port, welcome):
+    def __init__(self, port, welcome, address="127.0.0.1"):
         self.sock = socket.socket()
         self.sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         self.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # accepted sockets inherit it
-        self.sock.bind(("127.0.0.1", port))
+        self.sock.bind((address, port))
         self.sock.listen()
         self.welcome = welcome
         threading.Thread(target=self._accept, daemon=True).start()

@@ -3,7 +3,9 @@
 import asyncio
 import importlib
 import json
+import os
 import pathlib
+import signal
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
@@ -27,7 +29,7 @@ def implement(name):
 
 
 federation = {"federation_config": create_explicit_bridging_config(config["cluster_id"], {config["trusts"]})} if config.get("trusts") else {}
-server = MPREGServer(MPREGSettings(host="127.0.0.1", port=config["port"], cluster_id=config["cluster_id"], peers=config["seeds"],
+server = MPREGServer(MPREGSettings(host=config.get("host", "127.0.0.1"), port=config["port"], cluster_id=config["cluster_id"], peers=config["seeds"],
                                    advertised_urls=config["advertised_urls"], monitoring_enabled=False, log_level="ERROR", **federation))
 
 
@@ -47,7 +49,16 @@ async def propose():
     return manager.active_proposals[await manager.propose_state_change("key", value, 1.0)].required_votes
 
 
+async def leave():
+    try:
+        await asyncio.wait_for(server.shutdown_async(), 5)
+    finally:
+        os._exit(0)
+
+
 async def main():
+    if config.get("says_goodbye"):
+        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, lambda: asyncio.create_task(leave()))
     server.register_command("propose", propose, [])
     for function in config["functions"]:
         if function["name"] == "job.enqueue":

@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What flows from the origins eu and ap to us, and the policies that let it pass."""
+RATE = 0.5  # of each function or topic and client, per second
+WRITE, READ = "shop.book", "shop.price"  # of tests/integration/server_functions.py
+LIVE = "news.flash"
+READERS = {LIVE: (1, 2), "stock.moved": (1, 2), "orders.new": (1,), "orders.paid": (2,)}  # each topic's subscribers, by host
+CALL_SECONDS = 10
+
+
+def is_kept(row, origin, topic):
+    return topic != LIVE and row.keeps(origin)
+
+
+def publication_rate(row, origin):
+    """Of one topic and publisher, per second."""
+    return 25 if "fast" in row.options and origin == "eu" else RATE
+
+
+def rule_id(name):
+    return name.replace(".*", "").replace(".", "-")
+
+
+def make_policy(row, site, far, edit=None):
+    """The policy of a site for one link. The edit "edit" removes the reads and the live topic, and "add" adds unused rules."""
+    origin = "eu" if "eu" in (site, far) else "ap"
+    direction = "export" if site == origin or far == "us" else "import"
+    common = {"action": "accept", **({"transit": True} if direction == "export" and site != origin else {})}
+
+    def function_rule(name):
+        cache = {"cache": {"for": "10s", "stale": "1h"}} if name == READ and "plain" not in row.options else {}
+        return {"id": rule_id(name), "match": {"function": f"{origin}.{name}"}, "limits": {"rate": "100/s", "timeout": f"{CALL_SECONDS}s"},
+                **cache, **common}
+
+    def topic_rule(name):
+        steady = round(2 * publication_rate(row, origin)) * (2 if name == "orders.*" else 1)
+        is_tight = "tight" in row.options
+        keep = {"for": "6h", **({"size": "16MiB"} if direction == "export" else {"rate": f"{2 * steady}/s"} if is_tight else {})}
+        return {"id": rule_id(name), "match": {"topic": f"{origin}.{name}"}, **({"keep": keep} if is_kept(row, origin, name) else {}),
+                "limits": {"rate": f"{4 * steady}/s", **({} if is_tight else {"burst": 600 * steady})}, **common}
+
+    def edited(names):
+        return [name for name in names if edit != "edit" or name not in (READ, LIVE)] + ["unused.name"] * (edit == "add")
+
+    # The page on `keep` has one import rule for all orders. The other links have one for each topic.
+    topics = (LIVE, "stock.moved", "orders.*") if far == "eu" else READERS
+    return {"policy": far, "links": far,
+            direction: {"rules": [function_rule(name) for name in edited((WRITE, READ))]},
+            "topics": {direction: {"rules": [topic_rule(name) for name in edited(topics)]}},
+            "services": {direction: {"rules": [{"id": "records", "match": {"service": f"*.{origin}"}, **common}]}}}

@@ -1,0 +1,224 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Law 1, the books are true: what subscribers did not get is counted or lies in a gap, what they got is not called lost, and the promise holds."""
+import collections
+import datetime
+import itertools
+import json
+import math
+
+import flows
+from record import CLOCK_STEP_SECONDS, name_of, origin_of
+
+MARGIN_SECONDS = 1
+REDIAL_SECONDS = 10
+LOG_SECONDS = 30  # for which a live publication waits
+COLUMNS = ("accepted", "delivered", "waiting", "lost", "uncertain", "released")
+REFRESH_SECONDS = 60
+COPIES_MAX = 256
+RECORD_SECONDS = 5  # in which a service record crosses
+
+
+def describe(publications):
+    return f"{len(publications)} of {publications[0].flow} from {publications[0].at:.0f} to {publications[-1].at:.0f} s"
+
+
+# ---- What the subscribers missed
+
+def find_exception(record, publication, subscriber):
+    """Why this subscriber could not get this publication, or None."""
+    flow, at = publication.flow, publication.at
+    # A delayed publication was due between the arrivals of its neighbours.
+    arrivals = [(other.number, other.arrivals[subscriber][0]) for other in record.publications[flow].values()
+                if other.publisher == publication.publisher and subscriber in other.arrivals]
+    due = min((time for number, time in arrivals if number > publication.number), default=math.inf)
+    due = min([due, *(times[0] for times in publication.arrivals.values())])
+    for event in record.events_of(flow):
+        if (event.who, event.what, name_of(flow)) == ("policy", "edit", flows.LIVE) and due > event.began and at < event.ended + MARGIN_SECONDS:
+            return "denied"
+        if event.who in ("server", "host") and event.what == "kill" and event.site != "us" and event.began - MARGIN_SECONDS < at < event.struck:
+            return "early-ack"
+    for left, back in record.list_absences(subscriber):
+        if due < left - MARGIN_SECONDS or at > back + MARGIN_SECONDS:
+            continue
+        if publication.arrivals or not record.is_kept(flow):
+            return "no-replay"
+        if left - MARGIN_SECONDS < at < left + 1 / flows.RATE + MARGIN_SECONDS or any(
+                event.who == "subscriber" and event.what in ("freeze", "cut") and event.began < at < event.ended for event in record.events):
+            return "no-receipt"
+    return None
+
+
+def list_missed(record, flow, ruling):
+    """The acknowledged publications that a subscriber did not get, but for the exceptions."""
+    missed = []
+    for publication in record.publications[flow].values():
+        if publication.is_acknowledged:
+            exceptions = {find_exception(record, publication, subscriber) for subscriber in record.readers[flow] - set(publication.arrivals)}
+            if None in exceptions:
+                missed.append(publication)
+            elif exceptions:
+                ruling.excuse(min(exceptions))
+    return missed
+
+
+# ---- What the bridges say
+
+def list_links(record, flow):
+    """(sample, link) of each link on the flow's way, the oldest first."""
+    return [(sample, link) for sample in record.samples for link in sample["links"]
+            if ("eu" in (sample["site"], link["federation"])) == (origin_of(flow) == "eu")]
+
+
+def read_books(record, flow):
+    """The last books of the flow's export rule: (site, partner) -> bridge -> books. Each session of a link shows the same."""
+    rule, books = flows.rule_id(name_of(flow)), collections.defaultdict(dict)
+    for sample, link in list_links(record, flow):
+        if own := link["books"].get(rule):
+            books[sample["site"], link["federation"]][sample["bridge"]] = collections.Counter({key: own[key] for key in COLUMNS})
+    return books
+
+
+def count_import_losses(record, flow):
+    """Those that importers count for this topic, and those that they count for no topic. Each process counts from its start."""
+    named, unnamed = collections.Counter(), collections.Counter()
+    for sample, link in list_links(record, flow):
+        key = sample["process"], link["federation"]
+        named[key] = max(named[key], min(link["import_lost"], link["import_dropped"].get(flow, 0)))  # `dropped` includes the denied
+        unnamed[key] = max(unnamed[key], max(0, link["import_lost"] - sum(link["import_dropped"].values())) + link["import_results"].get("uncertain", 0))
+    return named.total(), unnamed.total()
+
+
+def read_gaps(record, flow):
+    """(from, until) of each gap that any sample has. A gap without an end holds until that sample."""
+    def convert(text):
+        seconds = datetime.datetime.fromisoformat(text).timestamp() - record.seen["wall_epoch"]
+        return seconds - CLOCK_STEP_SECONDS * round(seconds / CLOCK_STEP_SECONDS)
+    return {(convert(gap["from"]) if gap["from"] else -math.inf, convert(gap["until"]) if gap["until"] else sample["at"])
+            for sample, link in list_links(record, flow) if (gap := link["gap"])}
+
+
+def check_books(record, flow, missed, ruling):
+    books, gaps = read_books(record, flow), read_gaps(record, flow)
+    named, unnamed = count_import_losses(record, flow)
+    counted = named + unnamed + sum(max(own["lost"] + own["uncertain"] for own in siblings.values()) for siblings in books.values())
+    outside = [publication for publication in missed
+               if not any(start - MARGIN_SECONDS <= publication.at <= end + MARGIN_SECONDS for start, end in gaps)]
+    if len(outside) > counted:
+        shown = ", ".join(f"{start:.0f} to {end:.0f} s" for start, end in sorted(gaps)[-3:])
+        ruling.breach("1:uncounted", f"{describe(outside)} are missing; {counted} are counted; gaps: {shown or 'none'}")
+    incomplete = sum(len(publication.arrivals) < len(flows.READERS[name_of(flow)]) for publication in record.publications[flow].values())
+    for (_, partner), siblings in books.items():
+        for bridge, own in siblings.items():
+            if own["lost"] > incomplete:
+                ruling.breach("1:false-loss", f"{bridge} calls {own['lost']} of {flow} lost for {partner}; {incomplete} are missing")
+            if 2 * own["accepted"] != own.total():
+                ruling.breach("1:unbalanced", f"the books of {flow} on {bridge} are {dict(own)}")
+
+
+def check_importers(record, origin, ruling):
+    """An importer's results are for a whole link."""
+    lost = {(sample["process"], link["federation"]): link["import_lost"] for sample, link in list_links(record, origin)}
+    missing = sum(len(record.readers[flow] - set(publication.arrivals))
+                  for flow, sent in record.publications.items() if origin_of(flow) == origin for publication in sent.values())
+    if max(lost.values(), default=0) > missing:
+        ruling.breach("1:false-loss", f"an importer calls {max(lost.values())} of {origin} lost; {missing} are missing")
+
+
+# ---- The promise of docs/concepts/topics.md
+
+def may_lose(record, event, flow):
+    """Whether the table allows this event to lose publications of this flow."""
+    is_origin, is_whole = event.site == origin_of(flow), record.takes_all_bridges(event)
+    is_long = event.seconds + REDIAL_SECONDS > LOG_SECONDS
+    if event.what in ("add", "drain") or event.who in ("publisher", "disk") or (event.what == "edit" and event.who == "server"):
+        return False
+    if is_origin and (event.who in ("server", "host") or (event.who == "clock" and event.host)):
+        return True  # no exporter is connected to a publisher's server
+    if is_origin and event.who == "bridge" and is_whole and event.what != "edit":
+        return event.what != "stop" or event.seconds >= 10  # `restart_grace`
+    if record.is_kept(flow):
+        return False
+    if event.who in ("subscriber", "server", "host", "policy", "clock") or event.what == "edit":
+        return event.who not in ("bridge", "hub") or is_whole
+    has_other_way = not is_whole or (event.site == "hub" and "two-hubs" in record.row.options)
+    if event.who == "path" or event.what in ("stop", "move"):
+        return is_long and not has_other_way
+    return not is_origin and not (is_whole and has_other_way)  # an importer has crashed or hangs
+
+
+def find_reason_for_copies(record, flow):
+    for event in record.events_of(flow):
+        is_importer = event.site != origin_of(flow)
+        if is_importer and event.hits_bridges and event.what == "cut" and not record.takes_all_bridges(event):
+            return "separated"
+        if is_importer and record.is_kept(flow) and (
+                event.who in ("subscriber", "server", "host") or (event.hits_bridges and event.what in ("kill", "freeze", "cut"))):
+            return "unconfirmed"
+    return None
+
+
+def check_promise(record, flow, missed, ruling):
+    # A kept publication that was taken before the fault is safe on a disk.
+    earliest = min((event.began - 2 * MARGIN_SECONDS for event in record.events_of(flow) if may_lose(record, event, flow)), default=math.inf)
+    if broken := [publication for publication in missed if publication.at < earliest - (0 if record.is_kept(flow) else LOG_SECONDS)]:
+        ruling.breach("1:kept-lost" if record.is_kept(flow) else "1:live-lost", f"{describe(broken)} are missing")
+    if earliest == math.inf and not missed:
+        uncertain = max((own["uncertain"] for siblings in read_books(record, flow).values() for own in siblings.values()), default=0)
+        gaps = () if record.is_kept(flow) else read_gaps(record, flow)  # a gap is of a whole link, and its live topic has the weaker promise
+        if uncertain or gaps:
+            ruling.breach("1:false-doubt", f"all of {flow} arrived as promised, but {uncertain} are uncertain, and there is {'a' if gaps else 'no'} gap")
+    reason = find_reason_for_copies(record, flow)
+    for subscriber in sorted(record.readers[flow]):
+        doubled = [publication for publication in record.publications[flow].values() if len(publication.arrivals.get(subscriber, ())) > 1]
+        if reason and len(doubled) <= COPIES_MAX:
+            ruling.excuse(reason, len(doubled))
+        elif doubled:
+            ruling.breach("1:doubled", f"{subscriber} got {describe(doubled)} twice")
+        firsts = dict.fromkeys((note["publisher"], note["number"]) for note in record.notes["received"] if (note["by"], note["flow"]) == (subscriber, flow))
+        if swaps := [(one, other) for one, other in itertools.pairwise(sorted(firsts, key=lambda key: key[0])) if one > other]:
+            ruling.breach("1:reordered", f"{subscriber} got {swaps[0][1][1]} of {flow} after {swaps[0][0][1]}")
+
+
+# ---- Calls and service records
+
+def check_calls(record, ruling):
+    runs = collections.Counter(record.seen["executed"])
+    for call in record.notes["called"]:
+        count = runs[f"{call['flow']} {json.dumps([call['by'], call['number']])}"]
+        if call["error"] == "wrong answer" or (name_of(call["flow"]) == flows.WRITE and (count > 1 or not (count or call["error"]))):
+            ruling.breach("1:wrong-call", f"call {call['number']} of {call['flow']} ran {count} times, and ended with {call['error'] or 'success'}")
+        elif call["error"] and not any(event.began <= call["at"] for event in record.events_of(call["flow"])):
+            ruling.breach("1:call-failed", f"{call['flow']} failed at {call['at']:.0f} s, with no event on its way: {call['error']}")
+
+
+def check_records(record, ruling):
+    """In the end, each subscriber lists each publisher's newest record, and none that has come and gone since the last repair."""
+    repaired = max((event.ended for event in record.events), default=0)
+    withdrawn = {note["record"]: note["at"] for note in record.notes["unregistered"]}
+    newest = {note["by"]: note for note in record.notes["registered"]}
+    for subscriber, last in {note["by"]: note for note in record.notes["listed"] if note["at"] > record.seen["stopped"]}.items():
+        for note in record.notes["registered"]:
+            name, settled = note["record"], last["at"] - RECORD_SECONDS
+            if name in last["records"] and note["at"] > repaired and withdrawn.get(name, math.inf) < settled:
+                ruling.breach("1:record", f"{subscriber} still lists {name}")
+            elif name not in last["records"] and note is newest[note["by"]] and note["at"] < settled:
+                if note["at"] < repaired + REDIAL_SECONDS and last["at"] < repaired + REFRESH_SECONDS + REDIAL_SECONDS and any(
+                        event.site == name.partition("-")[0] and (event.hits_bridges or event.who in ("server", "clock")) for event in record.events):
+                    ruling.excuse("no-snapshot")
+                else:
+                    ruling.breach("1:record", f"{subscriber} does not list {name}")
+
+
+def judge(record, ruling):
+    for flow in sorted(record.publications):
+        missed = list_missed(record, flow, ruling)
+        check_books(record, flow, missed, ruling)
+        check_promise(record, flow, missed, ruling)
+    for origin in record.row.origins:
+        check_importers(record, origin, ruling)
+    check_calls(record, ruling)
+    check_records(record, ruling)
+    if stopped := record.find_stopped_flows():
+        ruling.breach("1:no-recovery", f"{', '.join(stopped)} did not flow again")
+    if record.seen["exited"]:
+        ruling.breach("1:exited", f"{', '.join(record.seen['exited'])} ended unasked")

@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The product of events, the names of rows, and the draw. A name such as host-kill-us1-20/outage says all that a row does."""
+import dataclasses
+import random
+import re
+
+SECONDS = (5, 20, 50, 150)  # between the timers of a server: STATUS 15 s, routes 30 s, idle clients 60 s, catalog 120 s
+FAILURES = ("stop", "kill", "freeze", "cut")
+SITES = ("us", "eu", "ap")
+ONE, ALL = (1, 2), (0,)  # host numbers; 0 is the whole site
+
+# who: (what, sites, hosts), each a factor of the product
+PRODUCT = {
+    "publisher": [((*FAILURES, "move", "add"), ("eu", "ap"), ONE)],
+    "subscriber": [((*FAILURES, "move", "add"), ("us",), ONE)],
+    "server": [(FAILURES, SITES, ONE + ALL), (("move",), SITES, ONE), (("add",), SITES, ALL), (("edit",), ("eu", "ap"), ALL)],
+    "bridge": [((*FAILURES, "move"), SITES, ONE + ALL), (("drain", "edit"), SITES, ONE), (("add",), SITES, ALL)],
+    "hub": [(FAILURES, ("hub",), ONE + ALL), (("move", "drain", "edit"), ("hub",), ONE), (("add",), ("hub",), ALL)],
+    "host": [(FAILURES, SITES, ONE)],
+    "path": [(("cut", "kill"), (*SITES, "hub"), ONE + ALL)],
+    "disk": [(("fill",), (*SITES, "hub"), ONE + ALL)],
+    "clock": [(("move",), (*SITES, "hub"), ONE + ALL)],
+    "policy": [(("edit", "add"), (*SITES, "hub"), ALL)],
+}
+OPTIONS = ("outage", "restart", "tight", "fast", "nodes", "two-hubs", "one-hub", "one-bridge", "plain", "no-eu", "no-ap")
+
+
+@dataclasses.dataclass(frozen=True)
+class Event:
+    who: str
+    what: str
+    site: str
+    host: int
+    seconds: int
+
+    def __str__(self):
+        return f"{self.who}-{self.what}-{self.site}{self.host or ''}-{self.seconds}"
+
+    @property
+    def hits_bridges(self):
+        return self.who in ("bridge", "hub", "host")
+
+    def concerns(self, origin):
+        """Whether it happens on the way from that origin to us."""
+        return self.site in ("us", origin) or (self.site, origin) == ("hub", "ap")
+
+
+@dataclasses.dataclass(frozen=True)
+class Row:
+    events: tuple
+    options: frozenset
+
+    def __str__(self):
+        return "/".join(["+".join(map(str, self.events)) or "none", *(option for option in OPTIONS if option in self.options)])
+
+    @property
+    def origins(self):
+        return [origin for origin in ("eu", "ap") if f"no-{origin}" not in self.options]
+
+    def changed(self, option):
+        return Row(self.events, (self.options - {"two-hubs"} if option == "one-hub" else self.options) | {option})
+
+    def keeps(self, origin):
+        """`keep` pins a way, so the manual has the user choose between it and a second hub."""
+        return "plain" not in self.options and not (origin == "ap" and self.options & {"two-hubs", "one-hub"})
+
+
+def list_kinds(who):
+    return [(who, what, site, host) for whats, sites, hosts in PRODUCT.get(who, ()) for what in whats for site in sites for host in hosts]
+
+
+def are_unrelated(first, second):
+    """Neither acts on a process that the other has taken away."""
+    return first.who != second.who and (first.site != second.site or {first.what, second.what} == {"edit"})
+
+
+def parse(name):
+    """Raises ValueError with the part that is wrong."""
+    head, *options = name.split("/")
+    events = []
+    for part in head.split("+") if head != "none" else ():
+        match = re.fullmatch(r"([a-z]+)-([a-z]+)-([a-z]+)([12]?)-(\d+)", part)
+        if not match or (kind := (*match.group(1, 2, 3), int(match[4] or 0))) not in list_kinds(match[1]):
+            raise ValueError(f"{part} is no event")
+        events.append(Event(*kind, int(match[5])))
+    if unknown := set(options) - set(OPTIONS):
+        raise ValueError(f"{min(unknown)} is none of the options {', '.join(OPTIONS)}")
+    if len(events) > 2 or (len(events) == 2 and not are_unrelated(*events)):
+        raise ValueError("a row has one event, or two unrelated ones")
+    row = Row(tuple(events), frozenset(options))
+    if not row.origins or not all(any(map(event.concerns, row.origins)) for event in events):
+        raise ValueError(f"{name} leaves out a site that it needs")
+    return row
+
+
+def draw_event(chance, seconds):
+    """Each pair of who and what is equally likely, however many places it has."""
+    who, what = chance.choice(sorted({kind[:2] for who in PRODUCT for kind in list_kinds(who)}))
+    return Event(*chance.choice([kind for kind in list_kinds(who) if kind[1] == what]), chance.choice(seconds))
+
+
+def draw(seed, count, event_count=1):
+    """A larger count gives the same rows first. Two events both last 150 s, so that their harm is lasting and overlaps."""
+    chance, rows = random.Random(seed), {}
+    while len(rows) < count:
+        events = tuple(draw_event(chance, SECONDS if event_count == 1 else SECONDS[-1:]) for _ in range(event_count))
+        if event_count == 2 and not are_unrelated(*events):
+            continue
+        shares = {"outage": 0.3 * (event_count == 1 and events[0].who != "path"), "tight": 0.2,
+                  "two-hubs": 0.4 * any(event.site in ("hub", "ap") for event in events),
+                  "restart": 0.5 * all(event.seconds == SECONDS[-1] and not (event.site == "us" and event.hits_bridges) for event in events)}
+        rows[Row(events, frozenset(option for option, share in shares.items() if chance.random() < share))] = None
+    return list(rows)
+
+
+def list_promise():
+    """The events of the promise in docs/concepts/topics.md, at 200 publications a second, with and without `keep`, beside servers and nodes."""
+    restarts = [f"bridge-{what}-{site}1-2" for what in ("stop", "kill") for site in ("eu", "us")]
+    names = [*restarts, "bridge-drain-eu1-5", *(f"{name}/one-bridge" for name in (*restarts, "path-kill-eu-10", "path-kill-eu-40"))]
+    return [parse(f"{name}/fast/no-ap{options}") for options in ("", "/plain", "/nodes", "/nodes/plain") for name in names]

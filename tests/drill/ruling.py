@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the laws say of a row, and the only exceptions that they may make."""
+import collections
+
+# Each names the habit of MPREG, or the impossibility, that forces it.
+EXCEPTIONS = {
+    "no-replay": "a server cannot address one subscriber and replays nothing, so an absent one misses what is live or has other readers",
+    "no-receipt": "a server confirms a write to a subscriber's socket, so nobody learns what a dying or hanging subscriber has not read",
+    "early-ack": "a server acknowledges a publication before it forwards it, so its last ones die with it",
+    "no-snapshot": "a server's snapshot has no service records, so a member that returns may lack them until their refresh after 60 s",
+    "denied": "what a policy denies cannot be delivered, and is no loss",
+    "unconfirmed": "no bridge can deliver and record in one step, so `keep` repeats what a failed bridge or server has not confirmed",
+    "separated": "siblings that cannot reach each other cannot know that the other one serves",
+    "under-way": "what is under way at an event fails or not by chance",
+    "cached-route": 'a server keeps a route or "not found" for 30 s, and their age at a repair differs between two runs',
+    "no-foresight": "a bridge cannot know that its full disk will be freed before it is needed",
+}
+
+
+class Ruling:
+    def __init__(self):
+        self.breaches = collections.defaultdict(list)  # "LAW:kind" -> texts
+        self.exceptions = collections.Counter()
+
+    def breach(self, kind, text):
+        self.breaches[kind].append(text)
+
+    def excuse(self, name, count=1):
+        assert name in EXCEPTIONS, name
+        self.exceptions[name] += count

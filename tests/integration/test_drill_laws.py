@@ -1,0 +1,252 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The laws of the drill (tests/drill/README.md), on small records that are made here. No program runs."""
+import datetime
+import importlib
+import json
+import pathlib
+import sys
+import types
+import unittest
+from unittest import mock
+
+sys.path.append(str(pathlib.Path(__file__).parents[1] / "drill"))
+flows, judge, law_more, main, record, rows = map(importlib.import_module, ("flows", "judge", "law_more", "main", "record", "rows"))
+
+BEGAN = 20
+LIVE, KEPT, SHARED, WRITE, READ = "eu.news.flash", "eu.orders.new", "eu.stock.moved", "eu.shop.book", "eu.shop.price"
+
+
+class Story:
+    """A run without harm, until a test changes it. Each client acts every 2 s, and a message's number is its time."""
+
+    def __init__(self, name):
+        events = rows.parse(name).events
+        end = BEGAN + max((event.seconds for event in events), default=0) + 40
+        self.notes, self.samples = [], []
+        self.seen = {"row": name, "wall_epoch": 0, "stopped": end - 2, "stalls": [], "exited": [], "executed": [], "samples": self.samples,
+                     "events": [{"event": str(event), "began": BEGAN, "struck": BEGAN, "ended": BEGAN + event.seconds} for event in events]}
+        for host in (1, 2):
+            self.subscribe(host, -1)
+            for at in range(0, end, 2):
+                self.act("eu", host, at)
+                self.act("ap", host, at)
+        for at in range(0, end, 5):
+            for bridge, far in (("us-1", "eu"), ("eu-1", "us"), ("eu-2", "us")):
+                link = {"name": far, "federation": far, "gap": None, "books": {}, "import_lost": 0, "import_results": {}, "import_dropped": {}}
+                self.samples.append({"at": at, "bridge": bridge, "site": bridge[:2], "process": bridge, "findings": [], "alerts": [], "links": [link, {**link, "name": f"{far}~2"}],
+                                     "verdict": {"state": "ok", "text": "", "party": None, "link": None}})
+
+    def note(self, kind, by, at, **fields):
+        self.notes.append({"kind": kind, "by": by, "at": at, **fields})
+        return self
+
+    def subscribe(self, host, at):
+        return self.note("subscribed", f"us-subscriber-{host}", at,
+                         flows=[f"{origin}.{topic}" for origin in ("eu", "ap") for topic, hosts in flows.READERS.items() if host in hosts])
+
+    def act(self, origin, host, at):
+        publisher, caller = f"{origin}-publisher-{host}", f"us-caller-{host}"
+        for topic, readers in flows.READERS.items():
+            for kind, by in (("publishing", publisher), ("published", publisher), *(("received", f"us-subscriber-{reader}") for reader in readers)):
+                self.note(kind, by, at, flow=f"{origin}.{topic}", number=at, publisher=publisher)
+        for function in (flows.WRITE, flows.READ):
+            self.note("called", caller, at, flow=f"{origin}.{function}", number=at, began=at, error=None)
+        self.seen["executed"].append(f"{origin}.{flows.WRITE} {json.dumps([caller, at])}")
+
+    def harm(self, flow, since, until, error="link_down"):
+        """One call or publication for each second."""
+        for note in self.notes:
+            if note.get("flow") == flow and since <= note["at"] < until:
+                note.update(error=error, kind=note["kind"].replace("received", "missed"))
+        return self
+
+    def receive(self, flow, number, at):
+        return self.note("received", "us-subscriber-1", at, flow=flow, number=number, publisher="eu-publisher-1")
+
+    def leave(self, until, waiting):
+        """Subscriber 1 is away, and then gets what has waited of these flows."""
+        for note in self.notes:
+            if note["by"] == "us-subscriber-1" and BEGAN <= note["at"] < until:
+                note.update({"at": until - 0.5} if note["flow"] in waiting else {"kind": "missed"})
+        return self.subscribe(1, until - 1)
+
+    def count(self, flow, **counts):
+        for sample in self.samples[-2:]:
+            sample["links"][0]["books"][flows.rule_id(flow[3:])] = {
+                "accepted": sum(counts.values()), **dict.fromkeys(("delivered", "waiting", "lost", "uncertain", "released"), 0), **counts}
+        return self
+
+    def gap(self, *times):
+        since, until = (datetime.datetime.fromtimestamp(time, datetime.UTC).isoformat() for time in times)
+        self.samples[-1]["links"][0]["gap"] = {"from": since, "until": until}
+        return self
+
+    def show(self, since=BEGAN, **fields):
+        for sample in self.samples:
+            if sample["site"] == "us" and sample["at"] >= since:
+                sample.update(fields)
+        return self
+
+    def alert(self, severity, fired_at="now"):
+        return self.show(80, alerts=[{"id": "1", "rule": "link-down", "subject": "eu", "severity": severity, "state": "pending", "fired_at": fired_at}])
+
+    def blame(self, party, link="eu", text=""):
+        return self.show(verdict={"state": "failed", "party": party, "link": link, "text": text}).alert("warning", None)
+
+    def record(self):
+        return record.Record({**self.seen, "notes": sorted(self.notes, key=lambda note: note["at"])})
+
+
+class LawCase(unittest.TestCase):
+    def check(self, story, *kinds, lesser=()):
+        ruling = judge.judge(story.record(), {option: other.record() for option, other in dict(lesser).items()})
+        self.assertEqual(set(ruling.breaches), set(kinds), dict(ruling.breaches))
+        return +ruling.exceptions
+
+
+class DrillBooksTest(LawCase):
+    def test_health_needs_no_exception(self):
+        self.assertEqual(self.check(Story("none")), {})
+
+    def test_without_an_event_no_call_may_fail(self):
+        self.check(Story("none").harm(WRITE, 20, 22), "1:call-failed")
+
+    def test_the_count_must_be_exact_and_siblings_do_not_add_up(self):
+        for counts, kinds in (({"lost": 20}, []), ({"lost": 19}, ["1:uncounted"]), ({"lost": 21}, ["1:false-loss"]), ({"uncertain": 30}, []),
+                              ({"released": 20}, ["1:uncounted"]), ({"lost": 20, "accepted": 21}, ["1:unbalanced"])):
+            with self.subTest(counts):
+                self.check(Story("path-cut-eu-50").harm(LIVE, 20, 40).count(LIVE, **counts), *kinds)
+
+    def test_an_importers_count_outlives_its_process_and_must_be_true(self):
+        story = Story("bridge-kill-us1-20")
+        for link in story.samples[12]["links"]:
+            link.update(import_lost=4, import_dropped={LIVE: 4})
+        self.check(story.show(25, process="next"), "1:false-loss")
+        self.check(story.harm(LIVE, 20, 24))
+
+    def test_a_gap_must_cover_the_loss(self):
+        self.check(Story("bridge-kill-eu-20").harm(KEPT, 20, 44).gap(19, 43))
+        self.check(Story("bridge-kill-eu-20").harm(KEPT, 20, 44).gap(19, 40), "1:uncounted")
+
+    def test_counting_does_not_keep_the_promise(self):
+        self.check(Story("path-cut-eu-50").harm(KEPT, 20, 22).count(KEPT, lost=2), "1:kept-lost")
+        for name in ("path-cut-eu-20", "bridge-kill-eu1-50", "bridge-stop-us1-50", "bridge-drain-us1-5", "bridge-stop-eu1-2/one-bridge", "host-kill-ap1-5"):
+            with self.subTest(name):
+                self.check(Story(name).harm(LIVE, 20, 22).count(LIVE, lost=2), "1:live-lost")
+
+    def test_only_a_kept_topic_waits_for_its_only_subscriber(self):
+        self.assertEqual(self.check(Story("subscriber-stop-us1-20").leave(40, (KEPT, "ap.orders.new"))), {"no-replay": 80})
+        self.check(Story("subscriber-stop-us1-20").leave(40, ("ap.orders.new",)), "1:uncounted", "1:kept-lost")
+
+    def test_an_absence_excuses_nothing_that_another_subscriber_misses(self):
+        self.check(Story("subscriber-stop-us1-20").leave(40, (KEPT, "ap.orders.new")).harm(SHARED, 30, 32), "1:uncounted", "1:kept-lost")
+
+    def test_only_a_failed_importer_repeats_and_only_with_keep(self):
+        self.assertEqual(self.check(Story("bridge-kill-us1-5").receive(KEPT, 18, 25)), {"unconfirmed": 1})
+        self.check(Story("bridge-kill-us1-5").receive(LIVE, 18, 25), "1:doubled")
+        self.check(Story("bridge-stop-us1-5").receive(KEPT, 18, 25), "1:doubled")
+
+    def test_an_orderly_stop_leaves_no_doubt(self):
+        self.check(Story("bridge-stop-eu1-5").count(LIVE, uncertain=1), "1:false-doubt")
+        self.check(Story("bridge-stop-eu1-5").gap(20, 25), "1:false-doubt")
+
+    def test_order(self):
+        self.check(Story("path-cut-eu-50").harm(LIVE, 20, 22).count(LIVE, lost=2).receive(LIVE, 20, 25), "1:reordered")
+
+    def test_a_write_runs_once(self):
+        story = Story("none")
+        story.seen["executed"].append(story.seen["executed"][0])
+        self.check(story, "1:wrong-call")
+
+    def test_traffic_returns(self):
+        self.check(Story("path-cut-eu-5").harm(WRITE, 20, 99), "1:no-recovery")
+
+    def test_service_records_come_and_go(self):
+        def listing(*names):
+            return Story("none").note("registered", "eu-publisher-1", 45, record="a").note("listed", "us-subscriber-1", 60, records=names)
+        self.check(listing("a"))
+        self.check(listing(), "1:record")
+        self.check(listing("a").note("unregistered", "eu-publisher-1", 50, record="a"), "1:record")
+
+
+class DrillMoreTest(LawCase):
+    def test_only_harm_needs_second_runs(self):
+        self.assertEqual(law_more.list_lesser_rows(Story("path-cut-eu-20").harm(READ, 20, 24).record()), {})
+        lesser = law_more.list_lesser_rows(Story("hub-kill-hub-20/two-hubs").harm("ap.shop.book", 20, 40).record())
+        self.assertEqual([str(row).partition("/")[2] for row in lesser.values()], ["two-hubs/plain/no-eu", "two-hubs/one-bridge/no-eu", "one-hub/no-eu"])
+
+    def test_more_may_only_fail_what_was_under_way(self):
+        lesser = {"one-bridge": Story("path-cut-eu-20/one-bridge").harm(READ, 20, 30)}
+        self.assertEqual(self.check(Story("path-cut-eu-20").harm(READ, 20, 34), lesser=lesser), {"under-way": 4})
+        self.check(Story("path-cut-eu-20").harm(READ, 20, 36), "2:bridge-fails", lesser=lesser)
+
+    def test_a_reported_loss_is_still_worse(self):
+        self.check(Story("bridge-kill-eu-20").harm(KEPT, 20, 40).gap(19, 41), "2:keep-loses", lesser={"plain": Story("bridge-kill-eu-20/plain")})
+
+    def test_only_not_found_is_cached(self):
+        lesser = {"plain": Story("server-kill-eu-20/plain").harm(READ, 20, 42)}
+        self.assertEqual(self.check(Story("server-kill-eu-20").harm(READ, 20, 60, "Command not found"), lesser=lesser), {"cached-route": 18})
+        self.check(Story("server-kill-eu-20").harm(READ, 20, 60), "2:cache-fails", lesser=lesser)
+
+
+class DrillVerdictTest(LawCase):
+    def test_lasting_harm_needs_its_party_and_an_alert(self):
+        story = Story("server-edit-eu-150").harm(WRITE, 20, 170)
+        self.check(story, "3:unnamed")
+        self.check(story.blame("path"), "3:wrong-party")
+        self.check(story.blame("partner_cluster", "hub"), "3:wrong-party")
+        self.check(story.blame("partner_cluster"))
+        self.check(story.show(alerts=[]), "3:no-alert")
+
+    def test_brief_harm_needs_no_name(self):
+        self.check(Story("server-edit-eu-50").harm(WRITE, 20, 70))
+
+    def test_a_restart_must_not_forget(self):
+        story = Story("server-edit-eu-150").harm(WRITE, 20, 170).blame("partner_cluster")
+        self.check(story.show(100, process="next", verdict={"state": "ok", "text": ""}), "3:unnamed")
+
+    def test_a_hub_is_not_the_origin(self):
+        story = Story("server-edit-ap-150").harm("ap.shop.book", 20, 170)
+        self.check(story.blame("partner_cluster", "hub", "ap.shop.book fails; the fault is in the cluster of hub"), "3:wrong-party")
+        self.check(story.blame("partner_cluster", "hub", "ap.shop.book fails; the fault is in the cluster of ap."))
+
+    def test_each_of_two_events_is_named(self):
+        story = Story("server-edit-eu-150+hub-kill-hub-150").harm(WRITE, 20, 170).harm("ap.shop.book", 20, 170).blame("path", "hub")
+        finding = {"id": "function-failing", "explained_by": None, "function": WRITE, "party": "partner_cluster", "party_link": None, "link": "eu", "cause": ""}
+        self.check(story, "3:wrong-party")
+        self.check(story.show(findings=[finding]))
+        self.check(story.show(findings=[{**finding, "explained_by": "function-lost"}, {**finding, "id": "function-lost", "function": READ}]), "3:hidden")
+
+    def test_a_lost_function_does_not_name_a_topic(self):
+        story = Story("path-cut-eu-150").harm(LIVE, 20, 170).count(LIVE, lost=150).blame("path")
+        self.check(story.show(findings=[{"id": "function-lost"}]), "3:hidden")
+        self.check(story.show(findings=[{"id": "link-down"}]))
+
+    def test_an_unread_backlog_is_harm_after_five_minutes(self):
+        self.check(Story("subscriber-kill-us1-150").leave(170, (KEPT, "ap.orders.new")))
+        self.check(Story("subscriber-kill-us1-330").leave(350, (KEPT, "ap.orders.new")), "3:unnamed")
+
+    def test_without_harm_nothing_pages(self):
+        self.check(Story("path-cut-eu1-150").alert("critical"), "3:false-page")
+        self.check(Story("path-cut-eu1-150").alert("critical").harm(WRITE, 60, 80))
+        self.check(Story("path-cut-eu1-150").alert("warning"))
+        self.check(Story("bridge-edit-us1-150").alert("warning"), "3:false-page")
+
+
+class DrillRowsTest(unittest.TestCase):
+    def test_a_seed_draws_the_same_rows_and_each_has_a_name(self):
+        self.assertEqual(rows.draw(7, 10), rows.draw(7, 100)[:10])
+        for row in (*rows.draw(7, 300), *rows.draw(7, 50, 2), *rows.list_promise(), *judge.read_known_failures()):
+            self.assertEqual(rows.parse(str(row)), row)
+
+    def test_a_wrong_name_is_refused(self):
+        for name in ("host-drain-us1-5", "host-kill-us1", "none/outag", "host-kill-us1-5+bridge-stop-us1-5", "hub-kill-hub-5/no-ap"):
+            with self.subTest(name), self.assertRaises(ValueError):
+                rows.parse(name)
+
+    def test_a_breach_counts_unless_it_is_starved_or_known(self):
+        story, row = Story("none").receive(LIVE, 18, 25), rows.parse("none")
+        for stall, known, state, run_count in ((0.1, set(), "FAIL", 1), (3, set(), "STARVED", 2), (0.1, {"1:doubled"}, "known", 1), (0.1, {"1:record"}, "FAIL", 1)):
+            story.seen["stalls"] = [[20, stall]]
+            with mock.patch.object(main, "obtain", return_value=story.record()) as obtain, mock.patch.object(judge, "read_known_failures", return_value={row: known}):
+                self.assertEqual((main.run_row(None, row, types.SimpleNamespace(judge=False, laws="123")).state, obtain.call_count), (state, run_count))
