@@ -175,6 +175,8 @@ alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct
     }
     alert->is_found = true;
     alert->awaited_until.ns = 0;
+    alert->part_of = fault->part_of;
+    alert->is_summary = fault->is_summary;
     follow_severity(alert, fault, now.mono);
     alert->value_billionths = fault->value_billionths;
     alert->limit_billionths = fault->limit_billionths;
@@ -241,6 +243,35 @@ alert_book_end_round(struct alert_book *book, struct now now)
     trim_past(book, false);
 }
 
+static void
+acknowledge(const struct alert_book *book, struct alert *alert, struct wall now)
+{
+    if (alert->state == ALERT_FIRING && alert->acknowledged_at.ns == 0) {
+        alert->acknowledged_at = now;
+        LOG_INFO(book->log, "alert.acknowledged", LOG_TEXT("alert", alert->id));
+    }
+}
+
+/* Acknowledge the alert's parts, and its summary if that has no open part left. */
+static void
+acknowledge_related(struct alert_book *book, const struct alert *alert, struct wall now)
+{
+    struct alert *summary = NULL;
+    bool has_open_part = false;
+    LIST_EACH (struct alert, other, &book->now, link) {
+        if (other->part_of == alert->number) {
+            acknowledge(book, other, now);
+        } else if (other->number == alert->part_of && other->is_summary) {
+            summary = other;
+        } else if (other->part_of == alert->part_of && other->acknowledged_at.ns == 0) {
+            has_open_part = true;
+        }
+    }
+    if (summary != NULL && !has_open_part) {
+        acknowledge(book, summary, now);
+    }
+}
+
 const struct alert *
 alert_book_acknowledge(struct alert_book *book, struct span id, struct wall now)
 {
@@ -248,9 +279,9 @@ alert_book_acknowledge(struct alert_book *book, struct span id, struct wall now)
     while (alert != NULL && (alert->state != ALERT_FIRING || !span_is(id, alert->id))) {
         alert = alert_next(&book->now, alert);
     }
-    if (alert != NULL && alert->acknowledged_at.ns == 0) {
-        alert->acknowledged_at = now;
-        LOG_INFO(book->log, "alert.acknowledged", LOG_TEXT("alert", alert->id));
+    if (alert != NULL) {
+        acknowledge(book, alert, now);
+        acknowledge_related(book, alert, now);
     }
     return alert;
 }

@@ -41,6 +41,8 @@ struct alert_fault {
     int64_t value_billionths; /* what was measured, and what it was compared with */
     int64_t limit_billionths;
     const char *message; /* for people; cut to ALERT_MESSAGE_SIZE_MAX */
+    uint64_t part_of;    /* the number of an alert that covers this fault and others; 0: none */
+    bool is_summary;     /* it covers only faults that are its parts */
 };
 
 enum alert_state {
@@ -73,6 +75,8 @@ struct alert {
     enum alert_state message_state; /* what the message under way says of it; PENDING: nothing */
     /* Private. */
     uint64_t hash;
+    uint64_t part_of;
+    bool is_summary;
     struct instant since;
     struct instant awaited_until; /* restored and not found yet: it stays until then */
     struct instant critical_at;   /* of a warning whose fault is critical now; else .ns 0 */
@@ -105,7 +109,7 @@ void alert_book_end_round(struct alert_book *book, struct now now);
 void alert_book_restore(
     struct alert_book *book, const struct alert_fault *fault, struct wall fired_at, struct now now);
 
-/* Somebody cares for it. NULL: no alert of this id fires. */
+/* Somebody cares for it, and so for its parts. A summary is acknowledged with its last part. NULL: no alert of this id fires. */
 const struct alert *alert_book_acknowledge(
     struct alert_book *book, struct span id, struct wall now);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * finding_groups.h - the functions of a link and direction that have the same fault, so that one outage raises one alert.
+ * finding_groups.h - the functions of a link and direction that have the same fault, so that one alert covers the outage.
  *
- * Functions whose findings begin together share their group's alert; a later one is another event, and gets its own.
+ * Functions whose findings begin together share their group's alert, and their own alerts are its parts. A later one is another event.
  * findings.h has the functions for other files, and these are for finding_quota.c.
  */
 #ifndef ADMIN_FINDINGS_FINDING_GROUPS_H

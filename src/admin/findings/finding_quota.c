@@ -31,7 +31,7 @@ findings_may_name(struct admin_bridge *admin, const struct finding *finding)
                               : finding_group_count(quota, "open") <= NAMED_MAX;
     bool shares = finding_group_is_sharing(&admin->alerts.findings, finding);
     /* An alert that fires already must not look resolved. */
-    if (has_place || (firing != NULL && !shares)) {
+    if (has_place || findings_has_own_firing(admin, finding)) {
         return true;
     }
     if (!is_quiet) {

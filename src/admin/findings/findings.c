@@ -73,7 +73,7 @@ waits_for_harm(const struct finding *finding)
            (finding->rule != NULL || finding_row(finding->kind)->fires_after_s > 0);
 }
 
-/* false: the finding has no alert. `fault` may borrow from `group`. */
+/* false: the finding has no alert. `fault` may borrow from `group`. Without `group`, it is the function's own alert. */
 static bool
 describe_alert(const struct admin_bridge *admin, const struct finding *finding,
     struct alert_fault *fault, struct finding_group *group)
@@ -89,10 +89,11 @@ describe_alert(const struct admin_bridge *admin, const struct finding *finding,
         .message = finding->alert_message != NULL ? finding->alert_message : finding->cause,
     };
     *fault = finding->rule != NULL ? *finding->rule : built_in;
-    if (findings_find_group(&admin->alerts.findings, finding, group)) {
+    if (group != NULL && findings_find_group(&admin->alerts.findings, finding, group)) {
         fault->subject =
             subject_of(admin, &(struct finding){ .subject = span_from_text(group->subject.text) });
         fault->message = group->cause.text;
+        fault->is_summary = true;
     }
     if (waits_for_harm(finding)) {
         fault->for_ns = UINT64_MAX;
@@ -190,16 +191,50 @@ findings_find_firing(const struct admin_bridge *admin, const struct finding *fin
 }
 
 bool
-findings_is_group_acknowledged(const struct admin_bridge *admin, const struct finding *finding)
+findings_has_own_firing(const struct admin_bridge *admin, const struct finding *finding)
+{
+    struct alert_fault fault;
+    return describe_alert(admin, finding, &fault, NULL) &&
+           alert_book_find_firing(&admin->alerts.book, &fault) != NULL;
+}
+
+static const struct alert *
+find_group_firing(const struct admin_bridge *admin, const struct finding *finding)
 {
     struct finding_group group;
     if (finding->function.direction == NULL) {
-        return false;
+        return NULL;
     }
     finding_group_describe(finding, 0, &group);
-    const struct alert *alert = findings_find_firing(
+    return findings_find_firing(
         admin, &(struct finding){ finding->kind, span_from_text(group.subject.text), .cause = "" });
+}
+
+bool
+findings_is_group_acknowledged(const struct admin_bridge *admin, const struct finding *finding)
+{
+    const struct alert *alert = find_group_firing(admin, finding);
     return alert != NULL && alert->acknowledged_at.ns != 0;
+}
+
+/*
+ * Raise a function's own alert beside the one that it shares, since receivers select either by its subject. `shared` may be NULL.
+ * Returns the alert that decides whether the finding is acknowledged.
+ */
+static const struct alert *
+tell_own_alert(struct admin_bridge *admin, const struct finding *finding,
+    const struct alert *shared, bool is_inhibited)
+{
+    struct alert_fault fault;
+    bool may_begin = !is_inhibited && shared != NULL && shared->acknowledged_at.ns == 0;
+    if (!describe_alert(admin, finding, &fault, NULL) ||
+        !(may_begin || findings_has_own_firing(admin, finding))) {
+        return shared;
+    }
+    fault.part_of = shared == NULL ? 0 : shared->number;
+    const struct alert *own =
+        alert_book_tell(&admin->alerts.book, &fault, admin->alerts.findings.now);
+    return own != NULL && own->acknowledged_at.ns != 0 ? own : shared;
 }
 
 void
@@ -224,15 +259,19 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)
                                     ? alert_book_tell(&admin->alerts.book, &fault, findings->now)
                                     : NULL;
+    const struct alert *deciding =
+        fault.is_summary ? tell_own_alert(admin, finding, alert, is_inhibited) : alert;
     if (has_alert) {
+        /* After a restart, a function's own alert and its group's both fire before it has joined. */
+        bool is_apart = firing != NULL && find_group_firing(admin, finding) == NULL;
         findings_join_group(findings, finding,
-            firing == NULL && !is_silenced && !findings_is_group_acknowledged(admin, finding));
+            !is_apart && !is_silenced && !findings_is_group_acknowledged(admin, finding));
     }
     if (!findings_has_lasted(
             findings, finding, "found", finding_row(finding->kind)->shown_after_s)) {
         return;
     }
-    enum finding_severity severity = severity_of(findings, finding, alert, is_silenced);
+    enum finding_severity severity = severity_of(findings, finding, deciding, is_silenced);
     findings_count_series(findings, finding, explained_by);
     const char *failure = findings_explain_breaker(findings, finding);
     explained_by = explained_by != NULL ? explained_by : failure;

@@ -232,6 +232,8 @@ void findings_report(struct admin_bridge *admin, const struct finding *finding);
 /* The finding's alert, if that fires. */
 const struct alert *findings_find_firing(
     const struct admin_bridge *admin, const struct finding *finding);
+/* Whether the alert with the finding's own subject fires, also if the finding shares another. */
+bool findings_has_own_firing(const struct admin_bridge *admin, const struct finding *finding);
 /* Whether the alert that the finding's function would share with others is acknowledged. That must cover no function that comes later. */
 bool findings_is_group_acknowledged(
     const struct admin_bridge *admin, const struct finding *finding);

@@ -3,14 +3,14 @@
 #include "admin/common/admin_json.h"
 #include "admin/findings/findings.h"
 
-void
-findings_count_series(
-    struct findings *findings, const struct finding *finding, const char *explained_by)
+static void
+add_series(struct findings *findings, const struct finding *finding, struct span subject,
+    const char *explained_by)
 {
     const char *id = finding_row(finding->kind)->id;
     struct reason key;
-    reason_set(&key, "%s %s %.*s", id, explained_by == NULL ? "" : explained_by,
-        SPAN_ARGS(finding->subject));
+    reason_set(
+        &key, "%s %s %.*s", id, explained_by == NULL ? "" : explained_by, SPAN_ARGS(subject));
     if (json_object_get(findings->next.series, key.text) != NULL) {
         return;
     }
@@ -20,7 +20,19 @@ findings_count_series(
     (void)json_object_set_new_nocheck(findings->next.series, key.text,
         is_unchanged ? json_incref(before)
                      : json_pack("{s:s,s:o,s:o,s:s?}", "id", id, "link", admin_text(finding->link),
-                           "subject", admin_text(finding->subject), "explained_by", explained_by));
+                           "subject", admin_text(subject), "explained_by", explained_by));
+}
+
+void
+findings_count_series(
+    struct findings *findings, const struct finding *finding, const char *explained_by)
+{
+    add_series(findings, finding, finding->subject, explained_by);
+    /* These findings also get a series for their whole link, which queries for 0.5.0 select. */
+    if (finding->kind == FINDING_BREAKERS_OPEN ||
+        (finding->kind == FINDING_FUNCTION_LOST && finding->function.count > 0)) {
+        add_series(findings, finding, finding->link, explained_by);
+    }
 }
 
 static bool

@@ -99,24 +99,76 @@ count_alerts(void)
     return count;
 }
 
+static const struct alert *
+firing_alert(const char *subject)
+{
+    const struct alert *alert = alert_book_find_firing(
+        &admin_us.alerts.book, &(struct alert_fault){ SPAN("function-failing"),
+                                   span_from_text(subject), .condition = "function_failing" });
+    ck_assert_msg(alert != NULL, "no alert of %s fires", subject);
+    return alert;
+}
+
+static void
+acknowledge(const char *subject)
+{
+    ck_assert_ptr_nonnull(alert_book_acknowledge(
+        &admin_us.alerts.book, span_from_text(firing_alert(subject)->id), now.wall));
+}
+
+/* Returns how many of the functions are named. Each of those has its own alert beside the shared one. */
+static uint32_t
+fail_together(uint32_t count)
+{
+    const uint32_t named = count < 5 ? count : 5;
+    call_functions(0, count + 1, NULL);
+    for (int i = 0; i < 8; i++) {
+        call_functions(0, count, DATABASE_DOWN);
+        ck_assert_uint_eq(count_alerts(), 1 + named);
+    }
+    return named;
+}
+
 /* Row 0: each function has a finding. Row 1: they exceed the quota. */
 TEST_LOOP(functions_that_fail_together_share_one_alert_and_a_later_one_has_its_own, 0, 2)
 {
     const uint32_t together = _i == 0 ? 3 : 12;
-    call_functions(0, together + 1, NULL);
-    for (int i = 0; i < 8; i++) {
-        call_functions(0, together, DATABASE_DOWN);
-        ck_assert_uint_eq(count_alerts(), 1);
-    }
-    struct alert *shared = alert_next(&admin_us.alerts.book.now, NULL);
-    ck_assert_int_eq(shared->state, ALERT_FIRING);
-    ck_assert_str_eq(shared->subject, "eu");
-    ck_assert_uint_eq(strtoul(shared->message, NULL, 10), together);
-    shared->acknowledged_at = now.wall;
-    ck_assert_uint_eq(count_alerts(), 1);
+    const uint32_t named = fail_together(together);
+    ck_assert_uint_eq(strtoul(firing_alert("eu")->message, NULL, 10), together);
+    acknowledge("eu");
+    ck_assert_int_ne(firing_alert("eu:import:eu.f1")->acknowledged_at.ns, 0);
+    ck_assert_uint_eq(count_alerts(), 1 + named);
     expect_verdict_start("The bridges report only acknowledged");
     call_functions(0, together + 1, DATABASE_DOWN);
-    ck_assert_uint_eq(count_alerts(), 2);
+    ck_assert_uint_eq(count_alerts(), 2 + named);
+}
+
+/* In row 1 the shared alert also covers functions without an alert of their own, so it stays open. */
+TEST_LOOP(a_shared_alert_is_acknowledged_with_the_last_of_its_functions, 0, 2)
+{
+    const uint32_t named = fail_together(_i == 0 ? 3 : 12);
+    for (uint32_t i = 0; i < named; i++) {
+        struct reason subject;
+        reason_set(&subject, "eu:import:eu.f%u", i);
+        ck_assert_int_eq(firing_alert("eu")->acknowledged_at.ns, 0);
+        acknowledge(subject.text);
+    }
+    ck_assert_int_eq(firing_alert("eu")->acknowledged_at.ns != 0, _i == 0);
+}
+
+TEST(a_shared_alert_and_those_of_its_functions_outlast_a_restart)
+{
+    static const char *const subjects[] = { "eu", "eu:import:eu.f0", "eu:import:eu.f1" };
+    call_functions(0, 2, NULL);
+    call_functions(0, 2, DATABASE_DOWN);
+    for (size_t i = 0; i < COUNT_OF(subjects); i++) {
+        const struct alert_fault stored = { SPAN("function-failing"), span_from_text(subjects[i]),
+            "function_failing", "warning", .message = "" };
+        alert_book_restore(&admin_us.alerts.book, &stored, now.wall, now);
+    }
+    for (uint64_t i = 0; i < ALERT_RESTORED_NS / SEC_NS; i += 2) {
+        ck_assert_uint_eq(count_alerts(), COUNT_OF(subjects));
+    }
 }
 
 /* This bridge's list after its first failure stands for a sibling's. */
@@ -158,11 +210,11 @@ TEST(an_acknowledgement_covers_no_later_function_beyond_the_quota)
     call_functions(0, 16, NULL);
     for (int i = 0; i < 8; i++) {
         call_functions(0, 3, DATABASE_DOWN);
-        ck_assert_uint_eq(count_alerts(), 1);
+        ck_assert_uint_eq(count_alerts(), 1 + 3);
     }
-    alert_next(&admin_us.alerts.book.now, NULL)->acknowledged_at = now.wall;
+    acknowledge("eu");
     call_functions(0, 11, DATABASE_DOWN);
-    ck_assert_uint_eq(count_alerts(), 1 + 5);
+    ck_assert_uint_eq(count_alerts(), 1 + 3 + 5);
     call_functions(3, 8, NULL);
     call_functions(8, 11, DATABASE_DOWN);
     (void)count_alerts();
