@@ -19,7 +19,7 @@ from commandline import knows
 from place import EU_POLICY, TOKEN, US_POLICY, Place
 from record import Items
 from test_siblings import Siblings
-from topic_world import TopicWorld
+from topic_world import TopicWorld, topics
 from world import PATIENCE_SECONDS, await_that, free_port, program
 
 # Objects whose keys are names, of which only those that occurred are there.
@@ -258,6 +258,7 @@ class Story:
             await_that("a publication crosses", lambda: pubsub.publish(world.us[0], "news.new", 1) and subscriber.payloads())
             await_that("the service record crosses", lambda: pubsub.list_services(world.eu[0], name="us-db"))
             self.ctl(0, "publish", "news.new", "2", member=world.us[0], token=False, subject="publish TOPIC")
+            await_that("nothing waits", lambda: 2 in subscriber.payloads() and not topics(world.pairs[0][0]).get("streams", {}).get("waiting"))
             for bridge in world.pairs[0]:
                 self.look(bridge, "/v1/topics", "/v1/services")
                 self.metrics(bridge)
@@ -282,6 +283,16 @@ class Story:
                                         accept="application/json")
             self.monitoring.see(f"{subject}: status", status)
             self.monitoring.see_fields(subject, json.loads(text), MONITORING_NAMES)
+
+    def step_failing_probe_in_the_ledger(self):
+        """The ledger came with 0.6.0. It needs some seconds of the probes' calls."""
+        bridge = self.place.us_bridge
+        if self.request(bridge, "GET", "/v1/ledger")[0] != 200:
+            return
+        for page, path in (("/v1/ledger", "functions[].since"), ("/v1/ledger", "functions[].usual.success_ratio"),
+                           ("/v1/findings", "findings[].error_type"), ("/v1/findings", "findings[].explained_by")):
+            await_that(f"{page} has {path}", lambda page=page, path=path: any(words_at(bridge.get_json(page), path)), 2 * STATE_SECONDS)
+        self.look(bridge, "/v1/ledger", "/v1/findings", "/v1/partners", "/v1/siblings")
 
     def step_other_pages(self):
         """The pages that a 404 lists, so that those of a later release are recorded without a step of their own."""
@@ -497,6 +508,12 @@ class Story:
             await_that(f"{page} has a finding with an alert", lambda page=page, path=path: any(words_at(bridge.get_json(page), path)),
                        STATE_SECONDS)
             self.look(bridge, page)
+
+    def step_flooded_log(self):
+        """Each request for a change is logged, and the log limits the lines of one event in a second."""
+        bridge = self.place.us_bridge
+        await_that("lines are suppressed", lambda: [self.request(bridge, "POST", "/v1/links/none/refresh", {}, TOKEN) for _ in range(50)]
+                   and "log.suppressed" in bridge.text())
 
     # ---- what is left behind
 

@@ -9,24 +9,28 @@ for eu that announces that sibling, and the chart's values for a federation oc.
 
 From 0.5.0 on, us has blocked the partner me, and has removed the partner nz with a block. us-fallback has the last good files of us.
 
+From 0.6.0 on, the state of us also has what stored_traffic.py describes.
+
 Certificates and usage records expire, so the programs run with their wall clock set to an hour after the recording.
 """
 import contextlib
+import ctypes
 import fcntl
 import hashlib
 import json
 import os
 import re
 import shutil
+import socket
 import struct
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 from pathlib import Path
 
 import pubsub
+import stored_traffic
 import yaml
 from commandline import knows
 from world import (
@@ -66,8 +70,8 @@ class Site(World):
         super().__init__()
         self.environment = dict(os.environ)
         self.falls_back = False  # the bridge of us starts with MPREG_FALLBACK_DIR
-        # The addresses are fixed, so runs on one machine take turns.
-        self.lock = os.open(tempfile.gettempdir(), os.O_RDONLY)
+        # The addresses are fixed, so runs in one network namespace take turns.
+        self.lock = os.open("/proc/self/ns/net", os.O_RDONLY)
         fcntl.flock(self.lock, fcntl.LOCK_EX)
 
     def close(self):
@@ -186,38 +190,43 @@ def block_partners(site, us):
 def record(commit, source):
     """Let the programs write stored/COMMIT. source: the release's source tree."""
     has_topics = knows(["mpregctl", "topics"])
+    has_keep = knows(["mpregctl", "link", "discard"])
+    sections = SECTIONS.replace("accept}]", f"accept}}, {stored_traffic.KEEP_RULE}]", 1) if has_keep else SECTIONS
     with contextlib.closing(Site()) as site:
         for name, address in ADDRESSES.items():
             far = ("--far", "us", "--connect", f"{ADDRESSES['us']}:9443") if name == "sa" else ()
             site.run("init", "--federation", name, "--address", address, *far)
         site.falls_back = True
         us_node, us = site.start("us")
-        nodes = {}
+        nodes, bridges = {}, {}
         for name in ("eu", "af"):
-            nodes[name], _ = site.start(name)
+            nodes[name], bridges[name] = site.start(name)
             add_partner(site, name, "--prefix", "us.")
         blocks = block_partners(site, us) if "blocked_partners" in us.get_json("/v1/status") else {}
         if has_topics:
             with open(site.path("eu/peers/us.d/policy.yaml"), "a", encoding="utf-8") as policy:
-                policy.write(SECTIONS.replace("export", "import"))
+                policy.write(sections.replace("export", "import"))
             site.ask("eu", "policy", "reload")
         nodes["eu"].await_knows("us.math.add", "us.math.square")
         for _ in range(CALLS):
             nodes["eu"].call("us.math.add", 1, 2)
         site.ask("us", "link", "disable", "af")
-        site.ask("us", "policy", "apply", site.write("applied.yaml", APPLIED + SECTIONS * has_topics), "--force")
+        site.ask("us", "policy", "apply", site.write("applied.yaml", APPLIED + sections * has_topics), "--force")
         if has_topics:
             await_publication_and_service(us_node, nodes["eu"])
             await_that("usage has the publications", lambda: site.ask("us", "usage")["topics"])
+        traffic = stored_traffic.record(site, (us_node, us), (nodes["eu"], bridges["eu"])) if has_keep else {}
         invitation = site.peer("us", "invite", "ap", "--export", "math.add")
         audit = us.get_json("/v1/audit?limit=1000")["records"]
         portable = write_portable_files(site, source) if knows(["mpregctl", "backup"]) else {}
+        us.stop()  # first, so that it still knows its members
         for process in site.processes:
-            process.stop()
+            if process.is_running():
+                process.stop()
         for name in (*nodes, *(BLOCKED if blocks else ())):
             shutil.rmtree(site.path(f"{name}/state"))
         os.remove(site.path("us/state/state.db-shm"))  # SQLite's index of the log, which it builds again
-        save(site, STORED / commit, {"recorded_at": int(time.time()), "audit": audit, **portable, **blocks,
+        save(site, STORED / commit, {"recorded_at": int(time.time()), "audit": audit, **portable, **blocks, **traffic,
                                      "invitation": {key: invitation[key] for key in ("file", "code")}})
 
 
@@ -263,7 +272,7 @@ class StoredTest(StoredCase):
             self.assertEqual({key: now[record["number"]][key] for key in record}, record)
         self.site.ask("us", "audit", "verify")
         usage = self.site.ask("us", "usage", "--since", "7d")["functions"]
-        self.assertEqual([(row["function"], row["calls"]) for row in usage], [("math.add", CALLS)])
+        self.assertEqual([(row["function"], row["calls"]) for row in usage], [("math.add", CALLS + self.manifest.get("traffic", {}).get("calls", 0))])
 
     def test_an_open_invitation_is_accepted(self):
         invitation = self.manifest["invitation"]
@@ -294,7 +303,8 @@ class RestoredTest(RestoredCase, StoredTest):
 
 class PortableFilesTest(StoredCase):
     def test_topics_and_services_cross_and_their_usage_is_kept(self):
-        self.assertEqual([row["rule"] for row in self.site.ask("us", "usage", "--since", "7d")["topics"]], ["news"])
+        self.assertEqual(sorted(row["rule"] for row in self.site.ask("us", "usage", "--since", "7d")["topics"]),
+                         ["bills", "news"] if "traffic" in self.manifest else ["news"])
         await_publication_and_service(self.us_node, self.site.start("eu")[0])
 
     def test_the_update_and_the_bundle_add_a_sibling(self):
@@ -358,9 +368,29 @@ class LastGoodFilesTest(StoredCase):
         self.assertEqual(node.call("us.math.add", 1, 2), 3)
 
 
-def check():
-    """The name of each test of each release, and what it found broken."""
-    verdicts = {}
+class TrafficTest(stored_traffic.Tests, StoredCase):
+    pass
+
+
+class MembersTest(StoredCase):
+    def start_us(self):
+        self.member = stored_traffic.start_member(self.site, [])
+        self.us = self.site.start_bridge("us-1", "us", ADDRESSES["us"])
+
+    def test_a_stored_member_is_found_while_the_seed_is_down(self):
+        self.us.await_connected([self.member])
+
+
+def use_own_network():
+    """Give this process a loopback interface of its own, so that its sites need not take turns with others. Only root can."""
+    clone_newnet, set_flags, up = 0x40000000, 0x8914, 1
+    if ctypes.CDLL(None).unshare(clone_newnet) == 0:
+        with socket.socket() as control:
+            fcntl.ioctl(control, set_flags, struct.pack("16sH22x", b"lo", up))
+
+
+def list_tests():
+    """The arguments of run_test() for each test of each release."""
     for folder in sorted(STORED.iterdir()):
         manifest = json.loads((folder / "manifest.json").read_text(encoding="utf-8"))
         cases = [StoredTest]
@@ -368,8 +398,14 @@ def check():
             cases += [RestoredTest, PortableFilesTest]
         if "blocked_partners" in manifest:
             cases += [BlocksTest, RestoredBlocksTest, LastGoodFilesTest]
-        for test in (test for case in cases for test in unittest.defaultTestLoader.loadTestsFromTestCase(case)):
-            test.folder = folder
-            result = test.run(unittest.TestResult())
-            verdicts[f"{folder.name}/{test.id().partition('.')[2]}"] = [text for _, text in result.failures + result.errors]
-    return verdicts
+        if "traffic" in manifest:
+            cases += [TrafficTest, MembersTest]
+        yield from ((folder, case, name) for case in cases for name in unittest.defaultTestLoader.getTestCaseNames(case))
+
+
+def run_test(folder, case, name):
+    """The test's full name, and what it found broken."""
+    test = case(name)
+    test.folder = folder
+    result = test.run(unittest.TestResult())
+    return f"{folder.name}/{case.__name__}.{name}", [text for _, text in result.failures + result.errors]

@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: Apache-2.0
+"""mixed_features.py - transit, `keep`, `cache` and silences between today's bridges and released ones that have them too."""
+import itertools
+import os
+import unittest
+from unittest import mock
+
+import pubsub
+import test_blocks
+import test_cache
+import test_keep
+from hub_world import HubWorld, without_probes
+from topic_world import StoringWorld, topics
+from two_versions import MixedSiblings, released_is_before, use_released_programs
+from world import await_that
+
+COUNT = 50
+
+
+def setUpModule():
+    if released_is_before(0, 6):
+        raise unittest.SkipTest("these features came with 0.6.0")
+
+
+def with_released(world_class, *names):
+    """The same world, in which the processes with these names have released programs."""
+    class Mixed(world_class):
+        def _describe(self):
+            super()._describe()
+            use_released_programs(self, names)
+    return Mixed
+
+
+class PartnersTest(unittest.TestCase):
+    def check_at_both_ends(self, case, world_class, check):
+        """Run a check of the integration tests, first with a released exporter and then with a released importer."""
+        for name in ("us-1", "eu-1"):
+            test = case()
+            self.addCleanup(test.doCleanups)
+            with self.subTest(name), mock.patch(f"{case.__module__}.{world_class.__name__}", with_released(world_class, name)):
+                check(test, servers=False)
+
+    def test_kept_publications_outlast_an_outage(self):
+        self.check_at_both_ends(test_keep.KeepTest, StoringWorld, test_keep.KeepTest.check_outage)
+
+    def test_answers_are_cached_and_purged(self):
+        self.check_at_both_ends(test_cache.CacheTest, test_cache.CacheWorld, test_cache.CacheTest.check_hits_and_purges)
+
+
+class HubsTest(unittest.TestCase):
+    def test_topics_and_records_pass_a_chain_of_both_versions(self):
+        links = [("us-1", "ha-1"), ("ha-1", "hb-1"), ("eu-1", "hb-1")]
+        world = self.world = with_released(HubWorld, "ha-1", "eu-1")(links, servers=False)
+        self.addCleanup(world.close)
+        for origin, target in itertools.permutations(("us", "eu")):
+            with world.subscribed(target, origin, "orders.new") as subscriber:
+                pubsub.flood(world.members[origin], "orders.new", range(COUNT))
+                self.assertEqual(subscriber.await_payload(COUNT - 1)[-1]["headers"], {"x-origin": origin})
+                self.assertEqual(without_probes(subscriber), list(range(COUNT)))
+            pubsub.register_service(world.members[origin], origin, "shop")
+            await_that("the record passes both hubs", lambda origin=origin, target=target: pubsub.list_services(world.members[target], name=origin))
+
+
+class CallsInTransitTest(test_blocks.TwoRoutesCase):
+    def test_a_released_hub_balances_calls_and_obeys_a_block(self):
+        self.hub.stop()
+        self.hub.programs = os.environ["RELEASED_PROGRAMS"]
+        self.hub.start()
+        await_that("a call passes the released hub", lambda: self.us.shell("mpregctl call far.math.add 1 2 || true") == "3\n")
+        self.await_spread()
+        self.assertEqual(self.us.json("link disable zz --all --force")["open_in_transit"], [])
+        self.assert_zz_is_avoided()
+
+
+class SiblingsTest(unittest.TestCase):
+    def test_a_silence_begins_on_one_version_and_ends_on_the_other(self):
+        world = self.world = MixedSiblings()
+        self.addCleanup(world.close)
+        for first, second in itertools.permutations((world.one, world.two)):
+            self.assertEqual(world.run(first, "silence", "--for", "1h", "--function", "math.add").returncode, 0)
+            silence, = second.get_json("/v1/silences")["silences"]
+            self.assertEqual(world.run(second, "silence", "--end", silence["id"]).returncode, 0)
+            self.assertEqual(first.get_json("/v1/silences")["silences"], [])
+
+    def check_kept_stream_moves(self, *released):
+        world = self.world = with_released(StoringWorld, *released)(pairs=2, servers=False, rules=test_keep.RULES, more="leave_time: 0s\n")
+        self.addCleanup(world.close)
+
+        def backlogs():
+            return [topics(near)["streams"]["backlogs"][0] for near, _ in world.pairs]
+        await_that("the partner consents", lambda: all(backlog["state"] != "no_consent" for backlog in backlogs()))
+        with pubsub.Subscriber(world.eu[0], "orders.new") as subscriber:
+            pubsub.flood(world.us[0], "orders.new", range(COUNT))
+            subscriber.await_count(COUNT)
+            await_that("both siblings let go of them", lambda: not any(backlog["waiting"] for backlog in backlogs()))
+            for bridge in world.carrying_pair():
+                self.assertEqual(bridge.stop(), 0)
+            pubsub.flood(world.us[0], "orders.new", range(COUNT, 2 * COUNT))
+            subscriber.await_payload(2 * COUNT - 1)
+            self.assertEqual(subscriber.payloads(), list(range(2 * COUNT)))
+
+    def test_a_kept_stream_moves_to_the_siblings_of_the_other_version(self):
+        for released in (("us-1", "eu-2"), ("us-2", "eu-1")):
+            with self.subTest(released):
+                self.check_kept_stream_moves(*released)
