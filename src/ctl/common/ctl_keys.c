@@ -3,15 +3,15 @@
 #include "ctl/common/ctl_keys.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/reason.h"
 #include "ctl/common/ctl.h"
 
-#define VARIABLE "MPREG_MISSING_KEYS"
-
 /* {address: [place, value]}. The reference keeps another value from getting the address. NULL: nothing is watched. */
 static json_t *watched;
 static json_t *logged_lines;
+static const char *log_file;
 
 static struct reason
 address_of(const json_t *value)
@@ -64,7 +64,8 @@ watch_tree(json_t *root, const char *root_place, const char *separator)
 void
 ctl_keys_watch(json_t *answer, const char *route)
 {
-    if (watched == NULL && ctl_setting(NULL, VARIABLE) != NULL) {
+    log_file = getenv("MPREG_MISSING_KEYS");
+    if (watched == NULL && log_file != NULL) {
         watched = json_object();
         logged_lines = json_object();
     }
@@ -92,9 +93,7 @@ ctl_keys_note_missing(const json_t *object, struct span key)
     }
     struct reason line;
     reason_set(&line, "%s.%.*s\n", place, SPAN_ARGS(key));
-    FILE *file = json_object_get(logged_lines, line.text) == NULL
-                     ? fopen(ctl_setting(NULL, VARIABLE), "ae")
-                     : NULL;
+    FILE *file = json_object_get(logged_lines, line.text) == NULL ? fopen(log_file, "ae") : NULL;
     if (file != NULL) {
         (void)fputs(line.text, file);
         (void)fclose(file);
