@@ -5,6 +5,7 @@ Fields that are there at times only are provoked: each step brings two federatio
 programs say so, and looks. What a step does not get to see is missing among the items, and nothing else.
 """
 import contextlib
+import http.client
 import json
 import os
 import re
@@ -510,10 +511,21 @@ class Story:
             self.look(bridge, page)
 
     def step_flooded_log(self):
-        """Each request for a change is logged, and the log limits the lines of one event in a second."""
+        """The log takes 20 lines of one event in a second. The requests wait for a frozen bridge, so they come at once on any machine."""
         bridge = self.place.us_bridge
-        await_that("lines are suppressed", lambda: [self.request(bridge, "POST", "/v1/links/none/refresh", {}, TOKEN) for _ in range(50)]
+        connections = [http.client.HTTPConnection(bridge.admin_url.removeprefix("http://"), timeout=PATIENCE_SECONDS) for _ in range(45)]
+        bridge.popen.send_signal(signal.SIGSTOP)
+        try:
+            for connection in connections:
+                connection.request("POST", "/v1/links/none/refresh", headers={"authorization": f"Bearer {TOKEN}"})
+        finally:
+            bridge.popen.send_signal(signal.SIGCONT)
+        for connection in connections:
+            with contextlib.closing(connection):
+                connection.getresponse().read()
+        await_that("lines are suppressed", lambda: self.request(bridge, "POST", "/v1/links/none/refresh", {}, TOKEN)
                    and "log.suppressed" in bridge.text())
+        bridge.await_link("eu")
 
     # ---- what is left behind
 
