@@ -15,10 +15,29 @@ def list_failed_calls(record, flow):
     return [call for call in record.notes["called"] if call["flow"] == flow and call["error"] not in (None, "no server")]
 
 
-def count_harm(record):
-    """Failed calls and missed publications, by flow."""
-    return ({flow: len(list_failed_calls(record, flow)) for flow in {call["flow"] for call in record.notes["called"]}}
-            | {flow: len(law_books.list_missed(record, flow, Ruling())) for flow in record.publications})
+def list_harm(record):
+    """When the failed calls and the missed publications began, by flow."""
+    return ({flow: [call["began"] for call in list_failed_calls(record, flow)] for flow in {call["flow"] for call in record.notes["called"]}}
+            | {flow: [publication.at for publication in law_books.list_missed(record, flow, Ruling())] for flow in record.publications})
+
+
+def list_hopeless_times(record, flow, option):
+    """(from, until) of each time in which neither run can save this flow, since all its paths are cut for longer than it waits."""
+    name = name_of(flow)
+    if name not in (flows.WRITE, flows.LIVE) and not (name == flows.READ and option == "plain"):
+        return []
+    wait = law_books.LOG_SECONDS if name == flows.LIVE else 0
+    return [(event.began - UNDER_WAY_SECONDS, event.ended + law_books.REDIAL_SECONDS - wait) for event in record.events_of(flow)
+            if event.who == "path" and not event.host and event.seconds > law_books.LOG_SECONDS
+            and not (event.site == "hub" and record.row.options & {"two-hubs", "one-hub"})]
+
+
+def count_avoidable(record, harm, option):
+    counts = {}
+    for flow, times in harm.items():
+        hopeless = list_hopeless_times(record, flow, option)
+        counts[flow] = sum(not any(since <= at <= until for since, until in hopeless) for at in times)
+    return counts
 
 
 def count_under_way(record, flow):
@@ -28,13 +47,15 @@ def count_under_way(record, flow):
 
 def list_lesser_rows(record):
     """The second runs that this record needs, by option. None is needed for harm that no run could undercut by enough."""
-    row = record.row
-    harmed = {origin_of(flow) for flow, count in count_harm(record).items() if count > count_under_way(record, flow)}
-    options = ["plain", "one-bridge"] * bool(harmed) + ["one-hub"] * ("ap" in harmed and "two-hubs" in row.options)
-    for origin in record.row.origins:  # one that neither events nor harm touch would only cost CPU
-        if origin not in harmed and not any(event.concerns(origin) for event in record.events):
-            row = row.changed(f"no-{origin}")
-    return {option: row.changed(option) for option in options if option not in row.options}
+    harm, lesser = list_harm(record), {}
+    for option in ("plain", "one-bridge", "one-hub"):
+        harmed = {origin_of(flow) for flow, count in count_avoidable(record, harm, option).items() if count > count_under_way(record, flow)}
+        if harmed and option not in record.row.options and (option != "one-hub" or ("ap" in harmed and "two-hubs" in record.row.options)):
+            lesser[option] = record.row.changed(option)
+            for origin in set(record.row.origins) - harmed:  # an unharmed origin without an event would only cost CPU
+                if not any(event.concerns(origin) and event.site != "us" for event in record.events):
+                    lesser[option] = lesser[option].changed(f"no-{origin}")
+    return lesser
 
 
 def count_cached_refusals(record, flow):
@@ -43,10 +64,11 @@ def count_cached_refusals(record, flow):
 
 
 def judge(record, lesser_records, ruling):
-    harm = count_harm(record)
+    harm = list_harm(record)
+    ruling.excuse("no-way", sum(map(len, harm.values())) - sum(count_avoidable(record, harm, "one-bridge").values()))
     for option, lesser in lesser_records.items():
-        other = count_harm(lesser)
-        for flow, count in sorted(harm.items()):
+        other = count_avoidable(lesser, list_harm(lesser), option)
+        for flow, count in sorted(count_avoidable(record, harm, option).items()):
             excess, allowed, is_topic = count - other.get(flow, 0), count_under_way(record, flow), name_of(flow) in flows.READERS
             if excess <= allowed:
                 ruling.excuse("under-way", max(excess, 0))

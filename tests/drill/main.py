@@ -61,8 +61,8 @@ def select(options):
     return [*dict.fromkeys(chosen)]
 
 
-def run_case(runner, name, options):
-    result = json.loads(runner.run_case(name, 10 if options.short else 0))
+def run_case(runner, name):
+    result = json.loads(runner.run_case(name))
     named = f", named after {result['named_at']:.0f} s: {result['finding'][:140]}" if result.get("named_at") else ""
     problems = [f"{result['problem']}; see {runner.path(name, '.log')}"] if result["problem"] else []
     return Result("FAIL" if problems else "ok", f"outage {result['outage']}{named}", problems)
@@ -99,7 +99,7 @@ def run_row(runner, row, options):
     else:
         return Result("STARVED", f"a process waited {records[starved[0]].find_longest_stall()} s for a CPU; use fewer --jobs")
     known = {kind for kind in judge.read_known_failures().get(row, ()) if kind[0] in options.laws}
-    harm = law_more.count_harm(record)
+    harm = {flow: len(times) for flow, times in law_more.list_harm(record).items()}
     missed = sum(harm[flow] for flow in record.publications)
     details = [f"{kind}: {texts[0][:260]}" + f" (and {len(texts) - 1} more)" * (len(texts) > 1) for kind, texts in breaches.items()]
     return Result("FAIL" if set(breaches) - known else "known" if breaches else "ok",
@@ -109,7 +109,7 @@ def run_row(runner, row, options):
 
 def report(runner, row, options):
     try:
-        result = (run_case if isinstance(row, str) else run_row)(runner, row, options)
+        result = run_case(runner, row) if isinstance(row, str) else run_row(runner, row, options)
     except Broken as error:
         result = Result("BROKEN", str(error))
     print("\n          ".join([f"{result.state:7} {row!s:48} {result.summary}", *result.details]) + "\n", end="", flush=True)
@@ -144,7 +144,7 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
     chosen.sort(key=lambda row: -sum(event.seconds for event in getattr(row, "events", ())))  # so that no long row runs alone at the end
     jobs = 1 if options.judge else options.jobs or (12 if options.short else os.cpu_count() * (2 if options.promise else 5))
-    runner = Runner(options.programs, options.records or pathlib.Path(options.programs, "log/drill"), jobs)
+    runner = Runner(options.programs, options.records or pathlib.Path(options.programs, "log/drill"), jobs, options.short)
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool, contextlib.closing(runner):
         results = list(pool.map(lambda row: report(runner, row, options), chosen))
     return summarize(results, time.monotonic() - began)

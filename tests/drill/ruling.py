@@ -11,6 +11,7 @@ EXCEPTIONS = {
     "denied": "what a policy denies cannot be delivered, and is no loss",
     "unconfirmed": "no bridge can deliver and record in one step, so `keep` repeats what a failed bridge or server has not confirmed",
     "separated": "siblings that cannot reach each other cannot know that the other one serves",
+    "no-way": "while all paths are cut, and until the next dial, no installation passes a write or a live publication",
     "under-way": "what is under way at an event fails or not by chance",
     "cached-route": 'a server keeps a route or "not found" for 30 s, and their age at a repair differs between two runs',
     "no-foresight": "a bridge cannot know that its full disk will be freed before it is needed",

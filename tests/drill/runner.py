@@ -11,7 +11,7 @@ import time
 from servers import REFERENCE, reference_script
 
 HERE = pathlib.Path(__file__).parent
-GAP_SECONDS = 7  # between two starts, since a setup costs more CPU than a minute of traffic
+GAP_SECONDS = 6  # between two starts, since a setup costs more CPU than a minute of traffic
 
 
 class Broken(Exception):
@@ -19,8 +19,8 @@ class Broken(Exception):
 
 
 class Runner:
-    def __init__(self, programs, folder, jobs):
-        self.programs, self.folder = os.path.abspath(programs), folder
+    def __init__(self, programs, folder, jobs, is_short):
+        self.programs, self.folder, self.is_short = os.path.abspath(programs), folder, is_short
         self.places, self.gate = threading.Semaphore(jobs), threading.Lock()
         self.scratch = tempfile.TemporaryDirectory(prefix="mpreg-drill.")
         self.socket = os.path.join(self.scratch.name, "launcher")
@@ -61,9 +61,9 @@ class Runner:
             raise Broken(f"{self.path(name, '.log').read_text(errors='replace').strip().rpartition(os.linesep)[2][:300]}; see {log.name}")
         return output
 
-    def run_case(self, name, slack_seconds):
+    def run_case(self, name):
         with self.places:
-            return self.execute(name, "verdict.py", *name.split("/"), DRILL_SLACK_SECONDS=str(slack_seconds))
+            return self.execute(name, "verdict.py", *name.split("/"), DRILL_SLACK_SECONDS="10" if self.is_short else "0")
 
     def play(self, row):
         with self.places:
@@ -73,4 +73,4 @@ class Runner:
                         self.start_launcher()
                     time.sleep(max(0, self.next_start - time.monotonic()))  # the rate of starts
                     self.next_start = time.monotonic() + GAP_SECONDS
-            self.execute(row, "play.py", str(row), self.path(row, ".json.gz"), DRILL_LAUNCHER=self.socket)
+            self.execute(row, "play.py", str(row), self.path(row, ".json.gz"), DRILL_LAUNCHER=self.socket, DRILL_SETUP_NICENESS="0" if self.is_short else "6")

@@ -26,7 +26,6 @@ from servers import REFERENCE, ROUTE_SECONDS
 from world import ROOT, Process, await_that
 
 SERVER = "tests/reference/real_server.py" if REFERENCE else "tests/integration/serial_server.py"
-SETUP_NICENESS = 6
 SERVER_PORT = 9001
 
 
@@ -99,7 +98,7 @@ class Sites(Network):
     def start(self):
         """The setup has a low priority, so that it does not starve the rows that run."""
         usual = os.nice(0)
-        os.nice(SETUP_NICENESS)
+        os.nice(int(os.environ.get("DRILL_SETUP_NICENESS", "0")))
         super().start()
         self.set_up()
         for pid in (os.getpid(), *(process.popen.pid for process in self.find())):

@@ -180,6 +180,12 @@ class DrillMoreTest(LawCase):
         self.assertEqual(self.check(Story("path-cut-eu-20").harm(READ, 20, 34), lesser=lesser), {"under-way": 4})
         self.check(Story("path-cut-eu-20").harm(READ, 20, 36), "2:bridge-fails", lesser=lesser)
 
+    def test_a_long_cut_is_compared_only_where_a_run_could_do_better(self):
+        story = Story("path-cut-eu-50").harm(WRITE, 20, 72).harm(LIVE, 20, 42)
+        self.assertEqual([*law_more.list_lesser_rows(story.record())], [])
+        self.assertEqual([*law_more.list_lesser_rows(story.harm(READ, 20, 72).record())], ["one-bridge"])
+        self.assertEqual([*law_more.list_lesser_rows(story.harm(WRITE, 80, 90).record())], ["plain", "one-bridge"])
+
     def test_a_reported_loss_is_still_worse(self):
         self.check(Story("bridge-kill-eu-20").harm(KEPT, 20, 40).gap(19, 41), "2:keep-loses", lesser={"plain": Story("bridge-kill-eu-20/plain")})
 
