@@ -8,6 +8,7 @@
  *   mpreg-sim --count C [--seed N]    the worlds of C seeds, from N (1) on
  *   mpreg-sim --seeds FILE            the worlds of a file: one seed a line, `#` comments
  *   mpreg-sim --limits FILE           the same for known limits: each of these worlds has to fail
+ *   mpreg-sim --ceilings FILE         ranges of seeds, which may use each excuse only as often as the file says
  *   mpreg-sim --scenario NAME …       only this scenario (sim_scenario.h); in a file, NAME stands before the seed
  *
  * Two phases a world: safety (clients call, things break) and liveness (all is healed; links, tables and
@@ -74,6 +75,7 @@ struct outcome {
     uint32_t limited;
     uint32_t passed_on;
     uint32_t reloads[RELOAD_NO_MEMORY + 1];
+    struct sim_excuses excuses;
 };
 
 static void
@@ -195,6 +197,7 @@ run_seed(const struct sim_scenario_kind *kind, uint64_t seed, bool trace, bool p
         .steps = scenario->world.steps,
         .simulated_ns = scenario->world.now_ns,
         .calls = scenario->request_count,
+        .excuses = scenario->world.excuses,
     };
     if (!outcome.passed) {
         fprintf(stderr, "seed %llu FAILED; --scenario %s --trace tells more\n",
@@ -220,6 +223,7 @@ struct tally {
     uint64_t limited;
     uint64_t passed_on;
     uint64_t reloads[RELOAD_NO_MEMORY + 1];
+    struct sim_excuses excuses;
     double simulated_seconds;
 };
 
@@ -235,6 +239,7 @@ count(struct tally *tally, const struct outcome *outcome)
     for (uint32_t i = 0; i < COUNT_OF(tally->reloads); i++) {
         tally->reloads[i] += outcome->reloads[i];
     }
+    sim_excuses_add(&tally->excuses, &outcome->excuses);
     tally->simulated_seconds += (double)outcome->simulated_ns / 1e9;
 }
 
@@ -251,6 +256,7 @@ conclude(const struct tally *tally)
             reload_outcome_name((enum reload_outcome)i));
     }
     putchar('\n');
+    sim_excuses_print(&tally->excuses);
     printf("%llu passed, %llu failed\n", (unsigned long long)tally->passed,
         (unsigned long long)tally->failed);
     return tally->failed == 0 && tally->passed > 0 ? EXIT_SUCCESS : EXIT_FAILURE;
@@ -318,13 +324,55 @@ run_file(const char *path, bool has_limits)
     return conclude(&tally);
 }
 
+/* Run the seeds of a line "SCENARIO FIRST-LAST". false: the line has another form. */
+static bool
+run_range_line(const char *line, struct tally *tally)
+{
+    char *end;
+    size_t name_size = strcspn(line, " ");
+    const struct sim_scenario_kind *kind = find_scenario(span_from(line, name_size));
+    uint64_t first = strtoull(&line[name_size], &end, 10);
+    uint64_t last = *end == '-' ? strtoull(end + 1, NULL, 10) : 0;
+    if (kind == NULL || first == 0 || last < first) {
+        return false;
+    }
+    for (uint64_t seed = first; seed <= last; seed++) {
+        struct outcome outcome = run_seed(kind, seed, false, false);
+        count(tally, &outcome);
+    }
+    return true;
+}
+
+static int
+run_ceilings(const char *path)
+{
+    struct tally tally = { .passed = 0 };
+    struct sim_excuses ceilings = { 0 };
+    FILE *file = fopen(path, "r");
+    char line[256];
+    if (file == NULL) {
+        perror(path);
+        return EXIT_FAILURE;
+    }
+    while (fgets(line, sizeof(line), file) != NULL) {
+        if (line[0] != '#' && line[0] != '\n' && !sim_excuses_parse(&ceilings, line) &&
+            !run_range_line(line, &tally)) {
+            fprintf(stderr, "%s: neither a range of seeds nor a ceiling: %s", path, line);
+            tally.failed++;
+        }
+    }
+    fclose(file);
+    tally.failed += !sim_excuses_check(&tally.excuses, &ceilings);
+    return conclude(&tally);
+}
+
 static int
 usage(void)
 {
     fprintf(stderr, "usage: mpreg-sim [--scenario NAME] --seed N [--trace | --hash]\n"
                     "       mpreg-sim [--scenario NAME] --seconds S [--seed N] [--fail-fast]\n"
                     "       mpreg-sim [--scenario NAME] --count C [--seed N]\n"
-                    "       mpreg-sim --seeds FILE | --limits FILE\n"
+                    "       mpreg-sim --seeds FILE | --limits FILE | --ceilings FILE\n"
                     "scenarios:");
     for (size_t i = 0; i < COUNT_OF(scenarios); i++) {
         fprintf(stderr, " %s", scenarios[i].name);
@@ -362,6 +410,8 @@ main(int argc, char **argv)
         } else if ((strcmp(argv[i], "--seeds") == 0 || strcmp(argv[i], "--limits") == 0) && more) {
             has_limits = strcmp(argv[i], "--limits") == 0;
             file = argv[++i];
+        } else if (strcmp(argv[i], "--ceilings") == 0 && more && argc == 3) {
+            return run_ceilings(argv[i + 1]);
         } else if (strcmp(argv[i], "--scenario") == 0 && more) {
             kind = find_scenario(span_from_text(argv[++i]));
             if (kind == NULL) {
@@ -384,6 +434,7 @@ main(int argc, char **argv)
     if (hash) {
         printf("%016llx\n", (unsigned long long)outcome.hash);
     } else {
+        sim_excuses_print(&outcome.excuses);
         printf("seed %llu: %s, hash %016llx, %llu steps, %u calls\n", (unsigned long long)seed,
             outcome.passed ? "passed" : "FAILED", (unsigned long long)outcome.hash,
             (unsigned long long)outcome.steps, outcome.calls);

@@ -28,25 +28,6 @@
 #define SIM_SERVICE_NAMES 3u /* the last one is denied */
 extern const char *const sim_service_names[SIM_SERVICE_NAMES];
 
-/* Why a subscriber may get a publication twice, or after a later one of its publisher. */
-enum sim_excuse {
-    SIM_EXCUSE_NONE = 0,
-    /* Both: two siblings carried while they could not reach each other. */
-    SIM_EXCUSE_SIBLINGS_APART,
-    /* Both: the carrier changed while the publication was held up between its node and an exporting bridge. */
-    SIM_EXCUSE_EXPORTER_LAGS,
-    /* Order: the carrier changed while the publication was held up between the former carrier and the subscriber's node. */
-    SIM_EXCUSE_FEED_LAGS,
-    /* Order: a node and a bridge changed their connection while the publication was held up on the former one. */
-    SIM_EXCUSE_NEW_CONNECTION,
-    /* Both: the cluster kept the publication for a restarting exporter, while a sibling with other export rules served. */
-    SIM_EXCUSE_RULES_DIFFER,
-    /* Order, between two topics: a new route has brought what the former one had denied or lost. */
-    SIM_EXCUSE_NEW_ROUTE,
-    /* Both: the route changed, and the importing bridge restarted too, so it did not know what the former route had brought. */
-    SIM_EXCUSE_ROUTE_FORGOTTEN,
-};
-
 /* A publication as a bridge has sent it to one node. */
 struct sim_feeding {
     uint32_t bridge;
@@ -120,8 +101,7 @@ struct sim_pubsub {
     uint32_t serial;              /* of subscriptions */
     struct sim_books ended_books; /* of the processes that have ended */
     uint64_t balance_at;
-    uint32_t
-        repeats_left; /* so many duplicates need no excuse: those of a kept stream after a KILL */
+    uint32_t repeats_left; /* so many duplicates are excused: those of a kept stream after a KILL */
     struct arena arena;
     struct buf text;
     uint32_t count;

@@ -288,6 +288,7 @@ sim_pubsub_judge_order(
     }
     if (is_repeated && pubsub->repeats_left > 0) {
         pubsub->repeats_left--;
+        sim_excuses_note(&pubsub->world->excuses, SIM_FLAW_DUPLICATE, SIM_EXCUSE_KEPT_AGAIN);
         return;
     }
     const char *what = is_repeated ? "gets a duplicate" : "gets publications out of order";
@@ -303,8 +304,13 @@ sim_pubsub_judge_order(
     }
     if (excuse == SIM_EXCUSE_NONE) {
         fail(pubsub, publication, node, what);
-    } else if (pubsub->world->trace) {
-        printf("    %s %s, with excuse %d\n", pubsub->world->hosts[node].name, what, excuse);
+        return;
+    }
+    sim_excuses_note(
+        &pubsub->world->excuses, is_repeated ? SIM_FLAW_DUPLICATE : SIM_FLAW_DISORDER, excuse);
+    if (pubsub->world->trace) {
+        printf("    %s %s, with excuse %s\n", pubsub->world->hosts[node].name, what,
+            sim_excuse_name(excuse));
     }
 }
 

@@ -19,6 +19,7 @@
 #include "base/prng.h"
 #include "bridge/bridge.h"
 #include "node/node.h"
+#include "tests/sim/sim_excuses.h"
 #include "tests/sim/sim_policy.h"
 
 #define SIM_NODES_MAX      4  /* a federation */
@@ -384,6 +385,7 @@ struct sim_world {
     uint32_t known_count;
     uint32_t reloads[RELOAD_NO_MEMORY + 1]; /* by enum reload_outcome */
     struct sim_client_events clients;
+    struct sim_excuses excuses;
 };
 
 /* Set a host's wall clock: to the true time or nearly so, or to a wrong one. */

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* sim_excuses.h - the duplicates and the disorder that the judge of publications forgives, and how often it does so. */
+#ifndef TESTS_SIM_SIM_EXCUSES_H
+#define TESTS_SIM_SIM_EXCUSES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Why a subscriber may get a publication twice, or after a later one of its publisher. */
+enum sim_excuse {
+    SIM_EXCUSE_NONE = 0,
+    /* Both: two siblings carried while they could not reach each other. */
+    SIM_EXCUSE_SIBLINGS_APART,
+    /* Both: the carrier changed while the publication was held up between its node and an exporting bridge. */
+    SIM_EXCUSE_EXPORTER_LAGS,
+    /* Order: the carrier changed while the publication was held up between the former carrier and the subscriber's node. */
+    SIM_EXCUSE_FEED_LAGS,
+    /* Order: a node and a bridge changed their connection while the publication was held up on the former one. */
+    SIM_EXCUSE_NEW_CONNECTION,
+    /* Both: the cluster kept the publication for a restarting exporter, while a sibling with other export rules served. */
+    SIM_EXCUSE_RULES_DIFFER,
+    /* Order, between two topics: a new route has brought what the former one had denied or lost. */
+    SIM_EXCUSE_NEW_ROUTE,
+    /* Both: the route changed, and the importing bridge restarted too, so it did not know what the former route had brought. */
+    SIM_EXCUSE_ROUTE_FORGOTTEN,
+    /* Duplicates: a kept stream repeats what was not confirmed, within sim_pubsub.repeats_left. */
+    SIM_EXCUSE_KEPT_AGAIN,
+};
+#define SIM_EXCUSE_COUNT (SIM_EXCUSE_KEPT_AGAIN + 1)
+
+enum sim_flaw {
+    SIM_FLAW_DUPLICATE = 0,
+    SIM_FLAW_DISORDER,
+};
+#define SIM_FLAW_COUNT (SIM_FLAW_DISORDER + 1)
+
+struct sim_excuse_use {
+    uint64_t deliveries;
+    uint64_t worlds;
+};
+
+/* Of one world or of several. */
+struct sim_excuses {
+    struct sim_excuse_use uses[SIM_FLAW_COUNT][SIM_EXCUSE_COUNT];
+};
+
+const char *sim_excuse_name(enum sim_excuse excuse);
+
+/* Count one delivery of a world. */
+void sim_excuses_note(struct sim_excuses *excuses, enum sim_flaw flaw, enum sim_excuse excuse);
+void sim_excuses_add(struct sim_excuses *sum, const struct sim_excuses *part);
+
+/* Print "excused FLAW EXCUSE: N deliveries in N worlds" for each excuse that was used. */
+void sim_excuses_print(const struct sim_excuses *excuses);
+/* Read one such line into `excuses`. false: it is none. */
+bool sim_excuses_parse(struct sim_excuses *excuses, const char *line);
+
+/* Print each count that differs from its ceiling. false: one is above it. */
+bool sim_excuses_check(const struct sim_excuses *excuses, const struct sim_excuses *ceilings);
+
+#endif
