@@ -72,7 +72,6 @@ ERRORS = (
 )
 
 WARNINGS = (
-    (rule("topics", "match: {topic: a}, keep: {for: 1h}, limits: {rate: 5/s}").replace("export", "import"), "limits.rate drops the publications of a backlog"),
     (rules("topics", "{id: a, match: {topic: 'x.**'}, action: accept}", "{id: b, match: {topic: 'x.*.z'}, action: accept}"),
      "rule 'a' before it matches all that it does"),
     (rules("services", "{id: a, transit: true, action: accept}", "{id: b, match: {service: a.b}, action: reject}"), "matches everything"),

@@ -414,7 +414,23 @@ import_frame(struct bridge *bridge, struct session *session, const struct link_p
     }
 }
 
-/* ---- Kept publications that wait for a fence or a member ---- */
+/* ---- Kept publications that wait for a fence, a member or a rate ---- */
+
+/* Whether the publication has to wait for the limits.rate of an import rule with `keep`. Other rules drop what exceeds it. */
+static bool
+awaits_rate(const struct bridge *bridge, struct import_queue *queue,
+    const struct crossing *crossing, const struct link_publish *publish)
+{
+    const struct topic_side *side = &crossing->session->link->topics.sides[POLICY_IMPORT];
+    uint64_t wait_ns = topic_rate_wait_ns(bridge, crossing);
+    if (wait_ns == 0 || side->rules[crossing->verdict.rule].keep.for_ns == 0 ||
+        is_too_old(crossing, publish)) {
+        return false;
+    }
+    const struct instant at = instant_after(bridge->now.mono, wait_ns);
+    queue->retry_at = queue->retry_at.ns == 0 ? at : instant_earlier(queue->retry_at, at);
+    return true;
+}
 
 /*
  * Whether the carrier may take the kept publication now. If its last subscriber has left, the term ends before it, and the exporter
@@ -445,28 +461,26 @@ admit_kept(struct bridge *bridge, struct carrier *carrier, const struct link_pub
         const struct item *item = match->owner;
         can_reach = feeds_can_reach(bridge->member, item->is.key.node_id);
     }
-    return can_reach;
-}
-
-/* false: none is queued, or there is no memory. */
-static bool
-import_oldest(struct bridge *bridge, struct carrier *carrier)
-{
-    struct link_publish publish;
-    if (!import_queue_pop(&carrier->receiver.queue, &bridge->mem, &bridge->arena, &publish)) {
-        return false;
-    }
-    import_frame(bridge, carrier->session, &publish);
-    return true;
+    return can_reach && !awaits_rate(bridge, &carrier->receiver.queue, &crossing, publish);
 }
 
 void
 topic_import_poll(struct bridge *bridge, struct carrier *carrier)
 {
+    struct import_queue *queue = &carrier->receiver.queue;
     stream_receiver_poll(bridge, carrier);
-    const struct link_publish *oldest;
-    while ((oldest = import_queue_peek(&carrier->receiver.queue)) != NULL &&
-           admit_kept(bridge, carrier, oldest) && import_oldest(bridge, carrier)) {
+    queue->retry_at.ns = 0;
+    uint32_t waiting_count = 0; /* lanes in a row */
+    while (waiting_count < queue->lane_count && stream_receiver_may_take_kept(&carrier->receiver)) {
+        struct link_publish publish = import_queue_peek(queue, bridge->now.mono);
+        if (admit_kept(bridge, carrier, &publish) &&
+            import_queue_pop(queue, &bridge->mem, &bridge->arena, &publish)) {
+            import_frame(bridge, carrier->session, &publish);
+            waiting_count = 0;
+        } else {
+            import_queue_skip(queue);
+            waiting_count++;
+        }
     }
 }
 
@@ -480,7 +494,8 @@ defer_kept(struct bridge *bridge, struct session *session, const struct link_pub
     }
     struct carrier *carrier = session->link->topics.carrier;
     struct stream_receiver *receiver = &carrier->receiver;
-    if (receiver->intake == KEPT_TAKEN && import_queue_peek(&receiver->queue) == NULL &&
+    if (receiver->intake == KEPT_TAKEN &&
+        !import_queue_has_stream(&receiver->queue, publish->position.stream) &&
         admit_kept(bridge, carrier, publish)) {
         return false;
     }
@@ -488,7 +503,7 @@ defer_kept(struct bridge *bridge, struct session *session, const struct link_pub
     if (receiver->intake == KEPT_TAKEN &&
         !(link_session_has_topic_capacity(
               &session->protocol, receiver->queue.size, others, publish->payload.size) &&
-            import_queue_push(&receiver->queue, &bridge->mem, publish))) {
+            import_queue_push(&receiver->queue, &bridge->mem, publish, bridge->now.mono))) {
         stream_receiver_refuse_kept(receiver);
     }
     return true;

@@ -355,6 +355,15 @@ topics_flush_session(struct bridge *bridge, struct session *session)
     keep_flush_link(bridge, session->link);
 }
 
+struct instant
+topics_session_deadline(const struct session *session)
+{
+    const struct carrier *carrier = carrier_on(session);
+    return carrier == NULL || carrier->receiver.queue.retry_at.ns == 0
+               ? INSTANT_NEVER
+               : carrier->receiver.queue.retry_at;
+}
+
 /* ---- Draining and stopping ---- */
 
 bool

@@ -18,7 +18,7 @@
  *
  * carrier/
  *   carriers.c         which bridge of our cluster takes a partner's publications, over which link
- *   stream_receiver.c  the carrier's term and its fences   import_queue.c  kept publications that wait for a fence
+ *   stream_receiver.c  the carrier's term and its fences   import_queue.c  kept publications that have to wait
  *
  * keep/keep.h lists the files of backlogs, and transit/transit.h those of publications through hubs.
  */
@@ -48,6 +48,7 @@ struct instant topics_deadline(const struct bridge *bridge);
 
 /* Once a step, for each session that the step visits: follow confirmations, and send what waits. */
 void topics_flush_session(struct bridge *bridge, struct session *session);
+struct instant topics_session_deadline(const struct session *session);
 
 /* A draining session has no more calls. true: it may end, since its publications are confirmed or their time is over. */
 bool topics_close_session(struct bridge *bridge, struct session *session);

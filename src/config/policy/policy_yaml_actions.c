@@ -291,20 +291,7 @@ describe_keep(const struct policy_yaml_keep *keep)
     return keep->yaml == NULL ? (struct policy_keep){ .for_ns = 0 } : given;
 }
 
-static void
-check_keep(const struct written *action)
-{
-    const struct policy_yaml_rule *rule = action->rule;
-    if (action->direction == POLICY_IMPORT && rule->keep.yaml != NULL &&
-        rule->limits.rate.count > 0) {
-        YAML_WARN(action->loader->errors, action->node->key,
-            "limits.rate drops the publications of a backlog that arrive faster");
-        yaml_errors_hint(
-            action->loader->errors, "remove limits.rate: keep.rate delays them instead");
-    }
-}
-
-static const struct action_checks keep_checks = { .check = check_keep };
+static const struct action_checks keep_checks = { .check = NULL };
 
 /* ---- origin_header ---- */
 

@@ -266,3 +266,16 @@ TEST_LOOP(the_importer_takes_nothing_older_than_its_consent, 0, COUNT_OF(ages))
     ck_assert_uint_eq(
         bridge_session_topics(us(), TO_EU)->counters[POLICY_IMPORT].results[ages[_i].result], 1);
 }
+
+TEST(the_export_rate_delays_kept_publications)
+{
+    open_with_backlog(
+        "topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1h}, limits: {rate: 1/s}, ") "}\n",
+        "abcdef");
+    tell_interest("a.#");
+    ck_assert_str_eq(exported(), "ab");
+    pass(4 * SEC_NS);
+    ck_assert_str_eq(exported(), "abcdef");
+    confirm_all();
+    expect_books(6, 0, TOPIC_RATE_LIMITED, 0);
+}

@@ -723,6 +723,48 @@ TEST(kept_publications_wait_for_fences_and_others_do_not)
     ck_assert_uint_eq(imports(TOPIC_PASSED), 301);
 }
 
+#define LIMITED(keep)                                                                              \
+    "topics: {import: {rules: [{id: x, match: {topic: a.x}, " keep                                 \
+    "limits: {rate: 1/s}, action: accept}, {id: y, match: {topic: a.y}, action: accept}]}}\n"
+
+TEST(the_import_rate_delays_a_kept_stream_and_no_other)
+{
+    open_streams(LIMITED("keep: {for: 1h}, "));
+    rig_peer_subscribe(&rig, node, "y", (struct text_list)LIST(T("a.y")), NO_TEXTS);
+    become_carrier();
+    import_kept(3);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 1);
+    rig_far_publish(&rig, far[TO_EU],
+        (struct link_publish){ .term = last_checkpoint()->term,
+            .topic = SPAN("a.y"),
+            .position = { .source = 1, .stream = 4, .stamp = 4 } });
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 2);
+    rig_pass(&rig, 2 * SEC_NS); /* no frame arrives, so only a timer lets them go on */
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 4);
+    ck_assert_uint_eq(imports(TOPIC_RATE_LIMITED), 0);
+}
+
+TEST(an_import_rule_without_keep_drops_what_exceeds_its_rate)
+{
+    open_streams(LIMITED(""));
+    become_carrier();
+    import_kept(3);
+    ck_assert_uint_eq(imports(TOPIC_RATE_LIMITED), 2);
+}
+
+TEST(a_kept_publication_waits_for_the_rate_no_longer_than_the_consent)
+{
+    open_streams(LIMITED("keep: {for: 1m}, "));
+    become_carrier();
+    import_kept(100);
+    for (uint32_t i = 0; i < 11; i++) {
+        pass(6 * SEC_NS);
+        answer_echoes();
+    }
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 61);
+    ck_assert_uint_eq(imports(TOPIC_EXPIRED), 39);
+}
+
 TEST(a_closed_checkpoint_does_not_cover_kept_publications_that_still_wait)
 {
     open_streams(IMPORTS);

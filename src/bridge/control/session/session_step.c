@@ -382,6 +382,7 @@ session_deadline(const struct bridge *bridge, const struct session *session)
     struct instant at = link_session_deadline(&session->protocol);
     at = instant_earlier(at, table_receiver_deadline(bridge, session));
     at = instant_earlier(at, table_sender_deadline(bridge, session));
+    at = instant_earlier(at, topics_session_deadline(session));
     at = instant_earlier(at, services_session_deadline(bridge, session));
     at = instant_earlier(at, reachability_deadline(bridge, session));
     at = instant_earlier(at, reporting_deadline(bridge, session));

@@ -268,7 +268,7 @@ is_over(const struct bridge *bridge, const struct carrier *carrier)
                       (receiver->is_tracked || link_session_has_streams(&session->protocol));
     bool is_leaving = receiver->is_tracked && (session->topics.reader.is_closing ||
                                                   bridge->topics.exit_at.ns != INSTANT_NEVER.ns);
-    bool is_spent = receiver->intake != KEPT_TAKEN && import_queue_peek(&receiver->queue) == NULL;
+    bool is_spent = receiver->intake != KEPT_TAKEN && receiver->queue.lane_count == 0;
     return !session_is_established(session) || is_renewed || is_leaving || is_spent ||
            carrier->must_end;
 }

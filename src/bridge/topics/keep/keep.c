@@ -245,15 +245,16 @@ keep_refill(struct bridge *bridge, struct session *session)
 /* ---- Arrivals ---- */
 
 static enum topic_result
-append(struct bridge *bridge, struct kept_stream *stream, const struct stream_arrival *arrival,
+append(struct kept_stream *stream, const struct stream_arrival *arrival,
     const struct crossing *crossing)
 {
     struct publication publication = arrival->borrowed;
-    enum topic_result result = arrival->prepared == TOPIC_PASSED && !arrival->is_admitted
-                                   ? topic_admit(bridge, crossing)
-                                   : arrival->prepared;
-    if (result != TOPIC_PASSED) {
-        return result;
+    if (arrival->prepared != TOPIC_PASSED) {
+        return arrival->prepared;
+    }
+    /* The rule's rate applies when the record leaves. */
+    if (topic_exceeds_size(crossing)) {
+        return TOPIC_TOO_LARGE;
     }
     publication.digest =
         hash_fold(&open_key, publication.digest, crossing->verdict.out.identity.name);
@@ -275,7 +276,7 @@ keep_accept(
         return false;
     }
     size_t tail_size = stream->spool.tail_size;
-    enum topic_result result = append(bridge, stream, arrival, crossing);
+    enum topic_result result = append(stream, arrival, crossing);
     stream->books.accepted++;
     if (result != TOPIC_PASSED) {
         stream->books.results[result]++;

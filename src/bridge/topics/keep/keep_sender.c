@@ -150,6 +150,17 @@ is_after_closing(const struct session *session, const struct spool_record *recor
     return reader->is_closing && (is_old || record->publication.stamp > reader->last_stamp);
 }
 
+/* Whether the export rule's limits.rate lets a record leave now. */
+static bool
+is_within_rate(struct bridge *bridge, const struct crossing *crossing)
+{
+    uint64_t wait_ns = topic_rate_wait_ns(bridge, crossing);
+    if (wait_ns > 0) {
+        keep_wake_at(bridge, instant_after(bridge->now.mono, wait_ns));
+    }
+    return wait_ns == 0;
+}
+
 /* Whether an old publication may leave now. If so, it has used its turn. */
 static bool
 take_turn(struct bridge *bridge, struct keep_reader *reader, uint64_t interval_ns)
@@ -189,7 +200,7 @@ check_record(const struct kept_stream *stream, const struct crossing *crossing,
     if (consent == NULL && record->number < stream->doubtful_end) {
         return TOPIC_UNCERTAIN;
     }
-    return TOPIC_PASSED;
+    return topic_exceeds_size(crossing) ? TOPIC_TOO_LARGE : TOPIC_PASSED;
 }
 
 /* ---- Sending ---- */
@@ -261,10 +272,12 @@ send_wanted(struct bridge *bridge, struct kept_stream *stream, const struct cros
     }
     if (is_after_closing(reader->session, record, is_old) || has_predecessor(stream, record) ||
         !keep_gaps_admit(bridge, stream, record->publication.stamp) ||
+        !is_within_rate(bridge, crossing) ||
         (is_old && consent != NULL && !take_turn(bridge, reader, consent->interval_ns)) ||
         !offer_record(bridge, stream, crossing, &record->publication, age_ns)) {
         return OUTCOME_WAITS;
     }
+    (void)topic_admit(bridge, crossing); /* size and rate were checked above */
     note_sent(bridge, stream, record);
     return OUTCOME_SENT;
 }

@@ -256,6 +256,32 @@ topic_admit(struct bridge *bridge, const struct crossing *crossing)
     return TOPIC_PASSED;
 }
 
+/* NULL: the crossing's rule has no limits. */
+static const struct call_limit *
+find_limit(const struct crossing *crossing)
+{
+    const struct call_limits *limits = &crossing->session->link->topics.limits;
+    return limits->by_rule.count == 0
+               ? NULL
+               : call_limits_find(limits, crossing->direction, crossing->verdict.rule_id);
+}
+
+bool
+topic_exceeds_size(const struct crossing *crossing)
+{
+    const struct call_limit *limit = find_limit(crossing);
+    return limit != NULL && limit->limits.args_size > 0 && crossing->size > limit->limits.args_size;
+}
+
+uint64_t
+topic_rate_wait_ns(const struct bridge *bridge, const struct crossing *crossing)
+{
+    const struct call_limit *limit = find_limit(crossing);
+    return limit == NULL || limit->limits.rate == 0
+               ? 0
+               : token_bucket_wait_ns(&limit->bucket, bridge->now.mono);
+}
+
 enum topic_result
 topic_judge_reply(
     struct bridge *bridge, const struct crossing *reply, const struct reply_route *route)

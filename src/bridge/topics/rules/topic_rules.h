@@ -37,6 +37,12 @@ uint32_t topic_find_rule(
 /* Hold an accepted publication to its rule's limits. The sessions of a link share them. */
 enum topic_result topic_admit(struct bridge *bridge, const struct crossing *crossing);
 
+/* Whether topic_admit() would refuse the publication for its size. */
+bool topic_exceeds_size(const struct crossing *crossing);
+
+/* The time until the rule's rate lets topic_admit() pass a publication; 0: at once. A kept publication waits for that. */
+uint64_t topic_rate_wait_ns(const struct bridge *bridge, const struct crossing *crossing);
+
 /* Judge a reply by the present rule of its request, which went the other way. */
 enum topic_result topic_judge_reply(
     struct bridge *bridge, const struct crossing *reply, const struct reply_route *route);
