@@ -72,7 +72,7 @@ bridge_tally_streams(
     LIST_EACH (const struct kept_stream, stream, &topics->kept, in_link) {
         if (rule_id.size == 0 || span_equal(stream->rule_id, rule_id)) {
             tally.size += spool_size(&stream->spool);
-            tally.oldest_ns = max_u64(tally.oldest_ns, keep_oldest_age_ns(stream, now.wall));
+            tally.oldest_ns = max_u64(tally.oldest_ns, keep_oldest_age_ns(stream, now));
         }
     }
     if (rule_id.size == 0) {

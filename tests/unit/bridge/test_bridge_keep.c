@@ -279,3 +279,32 @@ TEST(the_export_rate_delays_kept_publications)
     confirm_all();
     expect_books(6, 0, TOPIC_RATE_LIMITED, 0);
 }
+
+/* Row 0: the clock stays ahead. Row 1: it is corrected. */
+TEST_LOOP(a_step_of_the_clock_expires_nothing, 0, 2)
+{
+    const int64_t step_ns = (int64_t)SEC_NS * 7 * 3600;
+    open_with_backlog(ALL, "a");
+    rig.now.wall.ns += step_ns;
+    pass(2 * SEC_NS);
+    publish("b");
+    rig.now.wall.ns += _i == 0 ? step_ns : -step_ns;
+    publish("c");
+    pass(2 * SEC_NS);
+    tell_interest("a.#");
+    ck_assert_str_eq(exported(), "abc");
+}
+
+TEST(publications_expire_in_time_after_a_step_of_the_clock)
+{
+    open_with_backlog("topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1m}, ") "}\n", "a");
+    rig.now.wall = wall_after(rig.now.wall, 3600 * SEC_NS);
+    pass(20 * SEC_NS);
+    publish("b");
+    pass(35 * SEC_NS);
+    expect_books(0, 2, TOPIC_EXPIRED, 0);
+    pass(10 * SEC_NS);
+    expect_books(0, 1, TOPIC_EXPIRED, 1);
+    pass(20 * SEC_NS);
+    expect_books(0, 0, TOPIC_EXPIRED, 2);
+}

@@ -276,6 +276,7 @@ keep_accept(
         return false;
     }
     size_t tail_size = stream->spool.tail_size;
+    keep_note_clock(stream, bridge->now);
     enum topic_result result = append(stream, arrival, crossing);
     stream->books.accepted++;
     if (result != TOPIC_PASSED) {

@@ -63,6 +63,14 @@ struct keep_hearsay {
     uint64_t consent_stamp;
 };
 
+/* The wall clock's offset from the monotonic one when records arrived. It takes later steps of the clock out of their age. */
+struct keep_clock {
+    uint64_t own_start;     /* the number of the first record that this process has taken */
+    uint64_t step_start;    /* that of the first one after the last step */
+    int64_t before_step_ns; /* the lowest offset of the records between those two */
+    int64_t after_step_ns;
+};
+
 struct kept_stream {
     struct list in_all;
     struct list in_link; /* in `kept` of `link`; once it is removed, in `former_kept` */
@@ -79,6 +87,7 @@ struct kept_stream {
     uint64_t
         consent_stamp; /* when some bridge heard it; 1: in an earlier process, or it is presumed; 0: never */
     struct spool spool;
+    struct keep_clock clock;
     struct stream_books books; /* what a start finds on disk counts as accepted */
     enum keep_state state;
     uint64_t sent_end;     /* the number after the last record that this process has sent */
@@ -154,7 +163,7 @@ struct stream_arrival;
 struct stream_books keep_books_of(const struct link_topics *topics, struct span rule_id);
 
 /* The age of the oldest publication; 0: there is none, or it is not read from the disk yet. */
-uint64_t keep_oldest_age_ns(const struct kept_stream *stream, struct wall now);
+uint64_t keep_oldest_age_ns(const struct kept_stream *stream, struct now now);
 
 /* The smaller of both sides' keep.for. */
 uint64_t keep_age_max_ns(const struct kept_stream *stream);

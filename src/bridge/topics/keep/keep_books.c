@@ -18,10 +18,46 @@ keep_save_within(struct bridge *bridge, struct kept_stream *stream, uint64_t del
     bridge->keep.store_due = instant_earlier(bridge->keep.store_due, stream->save_at);
 }
 
-uint64_t
-keep_age_of(const struct bridge *bridge, const struct spool_record *record)
+static int64_t
+clock_offset_ns(struct now now)
 {
-    return keep_now(bridge) - min_u64(keep_now(bridge), record->publication.stamp);
+    return now.wall.ns - (int64_t)now.mono.ns;
+}
+
+void
+keep_note_clock(struct kept_stream *stream, struct now now)
+{
+    struct keep_clock *clock = &stream->clock;
+    int64_t step_ns = clock_offset_ns(now) - clock->after_step_ns;
+    if (step_ns <= (int64_t)STAMP_MARGIN_NS && step_ns >= -(int64_t)STAMP_MARGIN_NS) {
+        return;
+    }
+    bool has_earlier =
+        max_u64(stream->spool.head.place.number, clock->own_start) < clock->step_start;
+    if (!has_earlier || clock->after_step_ns < clock->before_step_ns) {
+        clock->before_step_ns = clock->after_step_ns;
+    }
+    clock->step_start = stream->spool.next.number;
+    clock->after_step_ns = clock_offset_ns(now);
+}
+
+/* Only the wall clock knows the time since an earlier process. After several steps an age can be too low, but not too high. */
+static uint64_t
+age_at(const struct kept_stream *stream, uint64_t number, uint64_t stamp, struct now now)
+{
+    const struct keep_clock *clock = &stream->clock;
+    int64_t step_ns = clock_offset_ns(now) -
+                      (number < clock->step_start ? clock->before_step_ns : clock->after_step_ns);
+    if (number >= clock->own_start && step_ns > (int64_t)STAMP_MARGIN_NS) {
+        now.wall.ns -= step_ns;
+    }
+    return wall_between((struct wall){ (int64_t)stamp }, now.wall);
+}
+
+uint64_t
+keep_age_of(const struct kept_stream *stream, const struct spool_record *record, struct now now)
+{
+    return age_at(stream, record->number, record->publication.stamp, now);
 }
 
 uint64_t
@@ -31,13 +67,11 @@ keep_age_max_ns(const struct kept_stream *stream)
 }
 
 uint64_t
-keep_oldest_age_ns(const struct kept_stream *stream, struct wall now)
+keep_oldest_age_ns(const struct kept_stream *stream, struct now now)
 {
     struct spool_cursor head = stream->spool.head;
     struct spool_record record;
-    return spool_peek(&stream->spool, &head, &record)
-               ? wall_between((struct wall){ (int64_t)record.publication.stamp }, now)
-               : 0;
+    return spool_peek(&stream->spool, &head, &record) ? keep_age_of(stream, &record, now) : 0;
 }
 
 /* ---- Counting ---- */
@@ -122,14 +156,14 @@ keep_trim(struct bridge *bridge, struct kept_stream *stream)
         instant_between(stream->reader.confirmed_at, bridge->now.mono) < CONFIRMATION_WAIT_NS;
     /* After a long absence of this bridge, nothing has to be read. */
     if (stream->books.waiting > 0 && !spares_sent &&
-        spool->newest_stamp + age_max_ns < keep_now(bridge)) {
+        age_at(stream, spool->next.number - 1, spool->newest_stamp, bridge->now) > age_max_ns) {
         keep_drop_all(bridge, stream, TOPIC_EXPIRED);
     }
     struct spool_cursor cursor = spares_sent ? spool->sending : spool->head;
     struct spool_record record;
     while (spool_peek(spool, &cursor, &record)) {
         bool is_full = spool->next.offset - cursor.place.offset > stream->size_max;
-        if (!is_full && keep_age_of(bridge, &record) <= age_max_ns) {
+        if (!is_full && keep_age_of(stream, &record, bridge->now) <= age_max_ns) {
             break;
         }
         keep_settle(bridge, stream, &record,

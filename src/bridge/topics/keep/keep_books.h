@@ -34,7 +34,12 @@ keep_now(const struct bridge *bridge)
     return wall_between((struct wall){ 0 }, bridge->now.wall);
 }
 
-uint64_t keep_age_of(const struct bridge *bridge, const struct spool_record *record);
+/* Before a record is appended. */
+void keep_note_clock(struct kept_stream *stream, struct now now);
+
+/* A step of the wall clock makes no record of this process older. */
+uint64_t keep_age_of(
+    const struct kept_stream *stream, const struct spool_record *record, struct now now);
 
 /* The crossing of a record, for topic_judge() and topic_count(). The stream has a link. */
 struct crossing keep_crossing(const struct kept_stream *stream, const struct spool_record *record);

@@ -124,7 +124,7 @@ leave_log_to_sibling(const struct bridge *bridge, const struct kept_stream *stre
 static void
 stop_keeping(struct bridge *bridge, struct kept_stream *stream, bool is_sent_live)
 {
-    bool is_young = keep_oldest_age_ns(stream, bridge->now.wall) < PUBLICATION_WAIT_MAX_NS;
+    bool is_young = keep_oldest_age_ns(stream, bridge->now) < PUBLICATION_WAIT_MAX_NS;
     /* Young publications need no consent, so they still leave. */
     if (stream->books.waiting == 0 || (is_young && !is_sent_live)) {
         return;

@@ -22,19 +22,19 @@ find_keep(const struct policy *section, struct span rule_id)
 }
 
 static bool
-would_leave(const struct bridge *bridge, const struct link *link, const struct policy *section,
-    const struct spool_record *record, struct arena *scratch)
+would_leave(const struct bridge *bridge, const struct kept_stream *stream,
+    const struct policy *section, const struct spool_record *record, struct arena *scratch)
 {
     struct policy_verdict verdict;
     struct link_way_names names;
     const struct link_way way =
-        provenance_read(bridge, link, POLICY_EXPORT, record->publication.way, &names);
+        provenance_read(bridge, stream->link, POLICY_EXPORT, record->publication.way, &names);
     arena_reset(scratch);
     return policy_evaluate_item(section, POLICY_EXPORT,
                (struct policy_item){ record->publication.topic, &way.path }, bridge->now.wall,
                scratch, &verdict) == POLICY_EVALUATED &&
            verdict.action == POLICY_ACCEPT &&
-           keep_age_of(bridge, record) <=
+           keep_age_of(stream, record, bridge->now) <=
                max_u64(policy_rule_keep(section, POLICY_EXPORT, verdict.rule).for_ns,
                    PUBLICATION_WAIT_MAX_NS);
 }
@@ -56,8 +56,8 @@ examine(struct bridge *bridge, const struct kept_stream *stream, const struct po
     arena_init(&scratch, &bridge->mem);
     while (preview.examined < EXAMINED_MAX && spool_peek(&stream->spool, &cursor, &record)) {
         preview.examined++;
-        preview.discarded += !would_leave(bridge, stream->link, wanted, &record, &scratch) &&
-                             would_leave(bridge, stream->link, in_use, &record, &scratch);
+        preview.discarded += !would_leave(bridge, stream, wanted, &record, &scratch) &&
+                             would_leave(bridge, stream, in_use, &record, &scratch);
         spool_pass(&cursor, &record);
     }
     arena_destroy(&scratch);

@@ -260,7 +260,7 @@ send_wanted(struct bridge *bridge, struct kept_stream *stream, const struct cros
     struct keep_reader *reader = &stream->reader;
     const struct link_consent *consent =
         find_consent(reader->session, crossing->verdict.out.identity.name);
-    uint64_t age_ns = keep_age_of(bridge, record);
+    uint64_t age_ns = keep_age_of(stream, record, bridge->now);
     bool is_old = age_ns > PUBLICATION_WAIT_MAX_NS;
     enum topic_result result = check_record(stream, crossing, record, consent, age_ns);
     result = result == TOPIC_PASSED ? streams_check_session(bridge, crossing) : result;

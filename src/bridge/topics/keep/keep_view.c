@@ -26,7 +26,7 @@ bridge_next_backlog(const struct bridge *bridge, uint32_t link, enum backlog_lis
         .books = stream->books,
         .size = spool_size(&stream->spool),
         .size_max = stream->size_max,
-        .oldest_ns = keep_oldest_age_ns(stream, now.wall),
+        .oldest_ns = keep_oldest_age_ns(stream, now),
         .age_max_ns = keep_age_max_ns(stream),
         .peak_waiting = stream->peak_waiting,
         .drain_rate = stream->drain_rate,
