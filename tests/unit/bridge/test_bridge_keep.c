@@ -308,3 +308,25 @@ TEST(publications_expire_in_time_after_a_step_of_the_clock)
     pass(20 * SEC_NS);
     expect_books(0, 0, TOPIC_EXPIRED, 2);
 }
+
+/* Row 0: each write takes 2 s. Row 1: the disk hangs. */
+TEST_LOOP(a_stop_waits_while_the_disk_makes_progress, 0, 2)
+{
+    open_with_backlog(ALL, "");
+    rig.store_hangs = true;
+    publish("x");
+    pass(SEC_NS);
+    publish("y");
+    rig_step(&rig, US, &(struct event){ .kind = EVENT_STOP, .for_good = true });
+    while (!bridge_view_keep(us()).is_exiting) {
+        rig_pass(&rig, 100 * MS_NS);
+    }
+    for (uint32_t i = 0; i < 10 && !rig.bridges[US].finished; i++) {
+        if (_i == 0) {
+            rig_finish_store_task(us());
+        }
+        rig_pass(&rig, 2 * SEC_NS);
+    }
+    ck_assert(rig.bridges[US].finished);
+    ck_assert((bridge_keep(us())->tasked == NULL) == (_i == 0));
+}

@@ -206,7 +206,7 @@ bool keep_is_flushed(const struct session *session);
 /* A sibling reports its backlogs. */
 void keep_receive_note(struct bridge *bridge, const struct sibling_note *note);
 
-/* The bridge has left its cluster. true: all is saved, or the time for that is over. */
+/* The bridge has left its cluster. true: all is saved, or the disk makes no progress. */
 bool keep_may_exit(struct bridge *bridge);
 
 #endif

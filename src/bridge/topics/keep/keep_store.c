@@ -23,7 +23,9 @@
 
 #define RETRY_NS SEC_NS
 #define SLOW_NS  (5 * SEC_NS)
-#define EXIT_NS  (3 * SEC_NS)
+
+/* The exit waits this long for the next successful write. */
+#define EXIT_NS (3 * SEC_NS)
 
 #define SAVED_SUMMARY_MAX ((size_t)4096)
 
@@ -408,6 +410,9 @@ bridge_finish_store_task(struct bridge *bridge, const struct store_result *resul
         stream->save_at = instant_after(bridge->now.mono, RETRY_NS);
     } else if (result->has_garbage && keep->exit_by.ns == 0) {
         keep_save_within(bridge, stream, SAVE_NS);
+    }
+    if (keep->exit_by.ns != 0 && result->is_written && !misses_erasing) {
+        keep->exit_by = instant_after(bridge->now.mono, EXIT_NS);
     }
     arena_destroy(&keep->task_memory);
     keep->tasked = NULL;
