@@ -16,7 +16,7 @@
 
 static struct rig rig;
 static struct rig_peer *node;
-static struct link_frame frame;
+static struct link_frame frame __attribute__((unused));
 
 #define WINDOW_NS (10 * SEC_NS)
 

@@ -3,6 +3,7 @@
  * member_items.c - topics, queues, services and caches: checking ours, which member_offers.c sends, and applying those of others.
  */
 #include "core/member/member_state.h"
+#include "core/member/peers/dead_subscriptions.h"
 
 enum items_result
 member_advertise(struct member *member, enum item_kind kind, struct span members, uint64_t ttl_ns)
@@ -157,7 +158,7 @@ apply_item(struct member *member, const struct peer *peer, const struct catalog_
         return false;
     }
     const struct catalog_hearing hearing = member_hearing(member, peer, node.node_id);
-    if (member_said_goodbye(member, node.node_id) ||
+    if (member_said_goodbye(member, node.node_id) || dead_subscriptions_include(member, item) ||
         catalog_is_dead(member->catalog, node.node_id, item->advertised_at, &hearing)) {
         return false;
     }

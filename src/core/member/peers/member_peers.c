@@ -6,6 +6,7 @@
  */
 #include "core/json/json_write.h"
 #include "core/member/member_state.h"
+#include "core/member/peers/dead_subscriptions.h"
 #include "core/member/topics/feeds.h"
 #include "core/member/topics/publication_hold.h"
 
@@ -337,10 +338,7 @@ is_only_peer(const struct member *member, const struct peer *peer)
     return true;
 }
 
-/*
- * Subscribers end with their member's process, and the new process withdraws nothing. Its snapshot brings the subscriptions that it
- * has. Those of a bridge outlast its restart.
- */
+/* The snapshot of a new process brings the subscriptions that it has. The node's clock must be known. */
 static void
 note_instance(struct member *member, struct roster_node *node, const struct peer *peer)
 {
@@ -350,17 +348,7 @@ note_instance(struct member *member, struct roster_node *node, const struct peer
     }
     uint64_t former = node->instance_digest;
     node->instance_digest = hash_bytes(&member->roster.hash_key, instance_id) | 1;
-    if (former == 0 || former == node->instance_digest) {
-        return;
-    }
-    const struct item *next = items_next_of_node(member->items, peer_text_span(&node->url), NULL);
-    while (next != NULL) {
-        const struct item_key key = next->is.key;
-        next = items_next_of_node(member->items, peer_text_span(&node->url), next);
-        if (key.kind == ITEM_TOPIC && !span_starts_with(key.name, SPAN(FEED_ID_PREFIX))) {
-            (void)items_remove(member->items, &key);
-        }
-    }
+    dead_subscriptions_remove(member, peer, former != 0 && former != node->instance_digest);
 }
 
 void
@@ -376,13 +364,13 @@ member_met(struct member *member, struct peer *peer, const struct status *status
     if (roster_connection(node).v == 0) {
         member_check_reset(member, node);
     }
-    note_instance(member, node, peer);
     publication_hold_note_meeting(member, node, peer);
     stop_notice_meet(&node->stop, status->instance_id, member->now->mono);
     presence_connect(&node->presence);
     node->cluster_id = peer->cluster_id;
     node->clock.count = 0; /* it may be another machine by now */
     note_status(member, node, status);
+    note_instance(member, node, peer);
     LOG_INFO(member->log, "peer.up", LOG_SPAN("peer", peer_text_span(&peer->url)),
         LOG_TEXT("direction", peer->dialed ? "dialed" : "accepted"),
         LOG_SPAN("cluster", peer_text_span(&peer->cluster_id)),
