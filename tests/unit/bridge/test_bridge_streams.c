@@ -185,10 +185,8 @@ TEST_LOOP(after_an_open_checkpoint_only_unsent_publications_leave, 0, 2)
 
 /* A sibling serves eu. The link to ap shows the positions that it would send. */
 static void
-stand_by(void)
+serve_only_ap(void)
 {
-    open_streams(EXPORTS);
-    meet_sibling();
     told = (struct link_checkpoint){ .epoch = 1, .term = 1, .break_term = 1 };
     rig_far_send(&rig, far[TO_AP],
         &(struct link_frame){ .type = LINK_FRAME_CHECKPOINT, .checkpoint = told });
@@ -198,6 +196,14 @@ stand_by(void)
     begin_term(5, false);
     answer_echoes();
     pass(2 * SEC_NS);
+}
+
+static void
+stand_by(void)
+{
+    open_streams(EXPORTS);
+    meet_sibling();
+    serve_only_ap();
 }
 
 /* The sibling's clock is an hour ahead. */
@@ -217,6 +223,24 @@ TEST(a_sibling_continues_in_its_own_log)
     begin_term(3, true);
     ck_assert_str_eq(exported(), "34");
     expect_books(2, 2, TOPIC_UNCERTAIN, 0);
+}
+
+/* Row 0: a node has given each its own id. Row 1: a server has not, so an equal one may be a repetition by the publisher. */
+TEST_LOOP(an_exporter_continues_after_a_sibling_that_it_never_met, 0, 2)
+{
+    open_streams(EXPORTS);
+    serve_only_ap();
+    for (const char *digit = "1234"; *digit != '\0'; digit++) {
+        rig_peer_publish(&rig, node,
+            (struct fabric_publication){
+                .headers.correlation_id = _i == 0 ? span_from(digit, 1) : SPAN("m"),
+                .published = { .topic = SPAN("a.x"), .payload = span_from(digit, 1) } });
+    }
+    struct link_position position = position_at(TO_AP, '2');
+    position.stamp -= 10 * SEC_NS;
+    confirm(position, LINK_TERM_CLOSED);
+    begin_term(3, true);
+    ck_assert_str_eq(exported(), _i == 0 ? "34" : "1234");
 }
 
 TEST(a_sibling_skips_all_that_a_killed_carrier_may_have_fed)

@@ -280,18 +280,18 @@ static void
 search_entry(struct search *search, const struct stream_entry *entry)
 {
     uint64_t stamp = entry->publication->stamp;
+    bool needs_own_stamp = search->needs_own_stamp && !entry->publication->is_unique;
     EACH_POSITION_OF_SOURCE (search->positions, entry->publication->source, i) {
         const struct link_position *position = &search->positions->items[i];
         uint64_t *found = &search->found[i];
         if (!search->is_open[i]) {
             continue;
         }
-        if (position->digest == entry->digest &&
-            (!search->needs_own_stamp || stamp == position->stamp) &&
+        if (position->digest == entry->digest && (!needs_own_stamp || stamp == position->stamp) &&
             (*found == 0 || distance(stamp, position->stamp) < distance(*found, position->stamp))) {
             *found = stamp;
         }
-        if (stamp >= position->stamp && (*found != 0 || search->needs_own_stamp)) {
+        if (stamp >= position->stamp && (*found != 0 || needs_own_stamp)) {
             search->is_open[i] = false;
             search->open_count--;
         }

@@ -21,6 +21,8 @@
 /* A publication of our cluster, or one in transit. The logs of all links share one copy, whose texts follow the struct. */
 struct publication {
     uint32_t references;
+    bool
+        is_unique; /* a node has given it an id, so a repetition by its publisher has another digest */
     size_t text_size;
     struct publication *lender; /* has the texts instead, if it is not NULL */
     uint64_t source;            /* as in struct link_position */
@@ -146,7 +148,8 @@ bool stream_log_is_unread(const struct stream_entry *entry, uint32_t readers);
 
 /*
  * Take the partner's positions, and search for the new ones. Of entries with equal digests, the one with the nearest stamp counts;
- * with `needs_own_stamp`, only one with the same stamp. *visited is the number of entries searched. false: no memory.
+ * with `needs_own_stamp`, only a unique one, or one with the same stamp.
+ * *visited is the number of entries searched. false: no memory.
  */
 MUST_CHECK bool stream_log_locate(struct stream_log *log, const struct positions *positions,
     bool needs_own_stamp, size_t *visited);

@@ -235,6 +235,7 @@ streams_identify(struct bridge *bridge, struct publication *publication, struct 
     digest = hash_fold(&open_key, digest, publication->message_id);
     publication->digest =
         hash_fold(&open_key, digest, span_part(payload, 0, min_u64(payload.size, DIGESTED_SIZE)));
+    publication->is_unique = !span_equal(correlation_id, publication->message_id);
     publication->source = hash_fold(&open_key, topics->source_seed, publication->node_id) | 1;
     streams_stamp(bridge, publication);
 }
@@ -293,7 +294,9 @@ note_lag(struct bridge *bridge, struct link *link, struct stream_entry *entry)
     if (is_late && instant_between(streams->barrier_at, bridge->now.mono) < BARRIER_WAIT_NS) {
         entry->skip = streams->barrier_skip;
     }
-    if (streams->log.missing_count > 0 && bridge->topics.has_met_sibling &&
+    /* A sibling that this process never met may have sent what a node has held for it. */
+    if (streams->log.missing_count > 0 &&
+        (bridge->topics.has_met_sibling || entry->publication->is_unique) &&
         (is_late || streams->log.readers == 0)) {
         stream_log_locate_late(&streams->log, entry);
     }
