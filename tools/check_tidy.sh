@@ -8,6 +8,7 @@ set -u -o pipefail
 cd "$(dirname "$0")/.." || exit 1
 since=871f0da # the last release: CI has checked the files that are unchanged since
 since=${CHANGED_SINCE:-$since}
+conversion=2d033ec3 # it only replaced the registration in each C test; checking them all again takes ten minutes
 # The analyzer's default of 225,000 steps for each function takes six times as long, which CI cannot afford.
 flags=(-xc -std=c17 -D_GNU_SOURCE -Isrc -I. -Ibuild/tidy -Xclang -analyzer-config -Xclang max-nodes=30000)
 cache=${XDG_CACHE_HOME:-${HOME:-$PWD/build}/.cache}/mpreg-bridge/tidy
@@ -25,6 +26,20 @@ check_file() {
     [ -z "$key" ] || touch "$cache/$key"
 }
 
+list_changed() { # list_changed FROM [TO] [OPTION…]
+    "${git[@]}" diff --find-renames -l0 --no-ext-diff --no-color --no-prefix -U0 \
+        -I '^#include ' -I '^#(ifndef|define) [A-Z_]+_H$' "$@" -- '*.[ch]' | sed -n 's/^+++ //p'
+}
+
+list_unchecked() {
+    "${git[@]}" ls-files --others --exclude-standard -- '*.[ch]' || return
+    if "${git[@]}" merge-base --is-ancestor "$since" "$conversion^" 2>/dev/null; then
+        list_changed "$since" "$conversion^" && list_changed "$conversion^" "$conversion" --diff-filter=A && list_changed "$conversion"
+    else
+        list_changed "$since"
+    fi
+}
+
 # xargs calls this script again for each file.
 if [ -n "${TIDY_SETTINGS:-}" ]; then
     check_file "$1"
@@ -38,10 +53,10 @@ if [ $# -eq 0 ]; then
         echo "commit $since is missing (a tarball or shallow clone): name the files for tools/check_tidy.sh"
         exit 77
     fi
-    changed=$("${git[@]}" diff --find-renames -l0 --no-ext-diff --no-color --no-prefix --diff-filter=d -U0 \
-        -I '^#include ' -I '^#(ifndef|define) [A-Z_]+_H$' "$since" -- '*.[ch]' | sed -n 's/^+++ //p' &&
-        "${git[@]}" ls-files --others --exclude-standard -- '*.[ch]') || exit 1
-    [ -z "$changed" ] || mapfile -t files <<<"$changed"
+    changed=$(list_unchecked | sort -u) || exit 1
+    while read -r file; do
+        [ ! -f "$file" ] || files+=("$file")
+    done <<<"$changed"
 fi
 
 mkdir -p "$cache" build/tidy/base
