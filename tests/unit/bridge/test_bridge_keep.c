@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_keep.c - a backlog beside changes of policy, block and link, and the importer's consent. */
+#include "bridge/topics/keep/keep_gaps.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/test.h"
 #include "tests/support/topic_world.h"
@@ -307,6 +308,35 @@ TEST(publications_expire_in_time_after_a_step_of_the_clock)
     expect_books(0, 1, TOPIC_EXPIRED, 1);
     pass(20 * SEC_NS);
     expect_books(0, 0, TOPIC_EXPIRED, 2);
+}
+
+TEST(a_clock_that_was_behind_for_a_moment_prolongs_no_older_publication)
+{
+    const int64_t step_ns = (int64_t)SEC_NS * 7 * 3600;
+    open_with_backlog("topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1m}, ") "}\n", "a");
+    pass(20 * SEC_NS);
+    rig.now.wall.ns -= step_ns;
+    publish("b");
+    rig.now.wall.ns += step_ns;
+    publish("c");
+    pass(45 * SEC_NS);
+    expect_books(0, 2, TOPIC_EXPIRED, 1);
+}
+
+TEST(many_steps_of_the_clock_end_no_gap_and_no_publication)
+{
+    open_with_backlog(ALL, "a");
+    struct kept_stream *stream =
+        bridge_link_topics(us(), TO_EU)->sides[POLICY_EXPORT].rules[0].kept;
+    stream->gap_count = 0;
+    keep_gaps_add(stream, (struct keep_gap){ .from = 1, .until = (uint64_t)rig.now.wall.ns });
+    for (uint32_t i = 0; i < 6; i++) {
+        rig.now.wall = wall_after(rig.now.wall, 7200 * SEC_NS);
+        publish("b");
+        pass(2 * SEC_NS);
+    }
+    ck_assert_uint_eq(stream->gap_count, 1);
+    expect_books(0, 7, TOPIC_EXPIRED, 0);
 }
 
 /* Row 0: each write takes 2 s. Row 1: the disk hangs. */

@@ -65,10 +65,11 @@ struct keep_hearsay {
 
 /* The wall clock's offset from the monotonic one when records arrived. It takes later steps of the clock out of their age. */
 struct keep_clock {
-    uint64_t own_start;     /* the number of the first record that this process has taken */
-    uint64_t step_start;    /* that of the first one after the last step */
-    int64_t before_step_ns; /* the lowest offset of the records between those two */
-    int64_t after_step_ns;
+    uint32_t count;
+    struct keep_clock_period {
+        uint64_t first; /* the number of its first record */
+        int64_t offset_ns;
+    } periods[4]; /* between two steps; the oldest first */
 };
 
 struct kept_stream {

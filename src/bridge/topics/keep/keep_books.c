@@ -24,34 +24,52 @@ clock_offset_ns(struct now now)
     return now.wall.ns - (int64_t)now.mono.ns;
 }
 
+/* The lower offset stands for both periods, so an age can become too low, but not too high. */
+static void
+merge_oldest_periods(struct keep_clock *clock, uint64_t head)
+{
+    struct keep_clock_period *periods = clock->periods;
+    if (head >= periods[1].first || periods[1].offset_ns < periods[0].offset_ns) {
+        periods[0].offset_ns = periods[1].offset_ns;
+    }
+    clock->count--;
+    memmove(&periods[1], &periods[2], (clock->count - 1) * sizeof(*periods));
+}
+
 void
 keep_note_clock(struct kept_stream *stream, struct now now)
 {
     struct keep_clock *clock = &stream->clock;
-    int64_t step_ns = clock_offset_ns(now) - clock->after_step_ns;
+    int64_t step_ns = clock->count == 0
+                          ? INT64_MAX
+                          : clock_offset_ns(now) - clock->periods[clock->count - 1].offset_ns;
     if (step_ns <= (int64_t)STAMP_MARGIN_NS && step_ns >= -(int64_t)STAMP_MARGIN_NS) {
         return;
     }
-    bool has_earlier =
-        max_u64(stream->spool.head.place.number, clock->own_start) < clock->step_start;
-    if (!has_earlier || clock->after_step_ns < clock->before_step_ns) {
-        clock->before_step_ns = clock->after_step_ns;
+    if (clock->count == COUNT_OF(clock->periods)) {
+        merge_oldest_periods(clock, stream->spool.head.place.number);
     }
-    clock->step_start = stream->spool.next.number;
-    clock->after_step_ns = clock_offset_ns(now);
+    clock->periods[clock->count++] =
+        (struct keep_clock_period){ stream->spool.next.number, clock_offset_ns(now) };
 }
 
-/* Only the wall clock knows the time since an earlier process. After several steps an age can be too low, but not too high. */
+/* A record of an earlier process is in no period, since only the wall clock knows the time between the two. */
 static uint64_t
 age_at(const struct kept_stream *stream, uint64_t number, uint64_t stamp, struct now now)
 {
     const struct keep_clock *clock = &stream->clock;
-    int64_t step_ns = clock_offset_ns(now) -
-                      (number < clock->step_start ? clock->before_step_ns : clock->after_step_ns);
-    if (number >= clock->own_start && step_ns > (int64_t)STAMP_MARGIN_NS) {
-        now.wall.ns -= step_ns;
+    int64_t step_ns = 0;
+    for (uint32_t i = 0; i < clock->count && clock->periods[i].first <= number; i++) {
+        step_ns = clock_offset_ns(now) - clock->periods[i].offset_ns;
     }
+    now.wall.ns -= step_ns > (int64_t)STAMP_MARGIN_NS ? step_ns : 0;
     return wall_between((struct wall){ (int64_t)stamp }, now.wall);
+}
+
+uint64_t
+keep_age_of_gap(const struct kept_stream *stream, const struct keep_gap *gap, struct now now)
+{
+    return age_at(stream, stream->clock.periods[0].first, gap->until, now);
 }
 
 uint64_t

@@ -41,6 +41,10 @@ void keep_note_clock(struct kept_stream *stream, struct now now);
 uint64_t keep_age_of(
     const struct kept_stream *stream, const struct spool_record *record, struct now now);
 
+/* The time since the gap's end, without the clock's steps since this process took its first record. */
+uint64_t keep_age_of_gap(
+    const struct kept_stream *stream, const struct keep_gap *gap, struct now now);
+
 /* The crossing of a record, for topic_judge() and topic_count(). The stream has a link. */
 struct crossing keep_crossing(const struct kept_stream *stream, const struct spool_record *record);
 

@@ -174,7 +174,7 @@ keep_gaps_review(struct bridge *bridge, struct kept_stream *stream)
         keep_save_within(bridge, stream, SEC_NS);
     }
     while (stream->gap_count > 0 && is_past(bridge, &stream->gaps[0]) &&
-           (stream->gaps[0].until + keep_age_max_ns(stream) < keep_now(bridge) ||
+           (keep_age_of_gap(stream, &stream->gaps[0], bridge->now) > keep_age_max_ns(stream) ||
                (is_heard(bridge, &stream->sibling) &&
                    !sibling_has_older(stream, doubt_end(&stream->gaps[0]))))) {
         remove_first(bridge, stream);

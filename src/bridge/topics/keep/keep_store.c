@@ -159,7 +159,7 @@ bridge_restore_stream(struct bridge *bridge, uint64_t key, struct span summary, 
     stream->consent_ns = stream->heard_consent_ns = saved.consent_ns;
     stream->consent_stamp = saved.consent_ns > 0;
     stream->needs_erasing = false;
-    stream->saved_end = stream->clock.own_start = saved.spool.next.number;
+    stream->saved_end = saved.spool.next.number;
     stream->books.waiting = saved.spool.next.number - saved.spool.head.place.number;
     stream->books.accepted = stream->restored_count = stream->books.waiting;
     stream->restored_stamp = saved_at;
