@@ -22,7 +22,7 @@ open_keep(const char *policy)
     told = (struct link_checkpoint){
         .epoch = 1, .term = 1, .state = LINK_TERM_OPEN, .positions = &told_position
     };
-    far_features = LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP;
+    far_features |= LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP;
     rig.has_stores = true;
     open_world(policy);
     pass(2 * SEC_NS);
@@ -279,6 +279,33 @@ TEST(the_export_rate_delays_kept_publications)
     ck_assert_str_eq(exported(), "abcdef");
     confirm_all();
     expect_books(6, 0, TOPIC_RATE_LIMITED, 0);
+}
+
+/* The partner says how it uses this link for our own publications. */
+static void
+tell_use(enum link_origin_use use)
+{
+    buf_reset(&rig.wire.out);
+    link_origin_encode(
+        &rig.wire.out, (struct link_origin){ .id = link_origin_id(SPAN("us")), .use = use });
+    told.origins = rig_keep(&rig, buf_span(&rig.wire.out));
+    tell_checkpoint();
+}
+
+TEST(a_standby_drops_no_kept_publication_by_the_rate)
+{
+    far_features = LINK_FEATURE_TRANSIT;
+    open_with_backlog(
+        "topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1h}, limits: {rate: 1/s}, ") "}\n",
+        "");
+    tell_interest("a.#");
+    tell_use(LINK_ORIGIN_STANDBY);
+    publish("abc");
+    ck_assert_uint_eq(bridge_view_topics(us(), TO_EU).standby_count, 3);
+    tell_use(LINK_ORIGIN_TAKEN);
+    ck_assert_str_eq(exported(), "a");
+    pass(3 * SEC_NS);
+    ck_assert_str_eq(exported(), "abc");
 }
 
 /* Row 0: the clock stays ahead. Row 1: it is corrected. */

@@ -264,15 +264,25 @@ append(struct kept_stream *stream, const struct stream_arrival *arrival,
     return spool_append(&stream->spool, &publication) ? TOPIC_PASSED : TOPIC_NO_MEMORY;
 }
 
-bool
-keep_accept(
-    struct bridge *bridge, const struct stream_arrival *arrival, const struct crossing *crossing)
+struct kept_stream *
+keep_stream_for(const struct bridge *bridge, const struct crossing *crossing)
 {
-    struct link *link = crossing->session->link;
+    const struct link *link = crossing->session->link;
     struct kept_stream *stream =
         link->topics.sides[POLICY_EXPORT].rules[crossing->verdict.rule].kept;
     if (stream == NULL || stream->consent_ns == 0 || stream->heard_consent_ns == 0 ||
         link_block_find(bridge, link) != LINK_BLOCK_NONE) {
+        return NULL;
+    }
+    return stream;
+}
+
+bool
+keep_accept(
+    struct bridge *bridge, const struct stream_arrival *arrival, const struct crossing *crossing)
+{
+    struct kept_stream *stream = keep_stream_for(bridge, crossing);
+    if (stream == NULL) {
         return false;
     }
     size_t tail_size = stream->spool.tail_size;

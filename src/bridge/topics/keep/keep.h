@@ -184,6 +184,9 @@ void keep_detach_link(struct bridge *bridge, struct link *link);
 /* All links have their new rules. false: no memory. */
 MUST_CHECK bool keep_follow_policies(struct bridge *bridge);
 
+/* The stream that would take an accepted publication now, or NULL. */
+struct kept_stream *keep_stream_for(const struct bridge *bridge, const struct crossing *crossing);
+
 /* The policy accepts the publication. false: it is not for a kept stream. */
 bool keep_accept(
     struct bridge *bridge, const struct stream_arrival *arrival, const struct crossing *crossing);

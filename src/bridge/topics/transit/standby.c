@@ -18,7 +18,8 @@
 struct standby_entry {
     struct list in_standby;
     struct publication *publication;
-    bool is_spare; /* another way had the origin when it arrived */
+    bool is_spare;    /* another way had the origin when it arrived */
+    bool owes_limits; /* it was held for a backlog, which applies the rule's limits itself */
 };
 
 struct standby_floor {
@@ -191,7 +192,9 @@ hand_over(
     struct bridge *bridge, struct link *link, struct standby_entry *entry, enum topic_result cause)
 {
     struct publication *held = entry->publication;
-    struct stream_arrival arrival = { .borrowed = *held, .prepared = cause, .is_admitted = true };
+    struct stream_arrival arrival = {
+        .borrowed = *held, .prepared = cause, .is_admitted = !entry->owes_limits
+    };
     struct crossing crossing = streams_crossing_of(link->sessions[0], held);
     arrival.borrowed.birth =
         (struct link_birth){ provenance_birth(held).key, birth_stamp_of(held) };
@@ -234,7 +237,8 @@ hold(struct bridge *bridge, struct stream_arrival *arrival, const struct crossin
     struct standby *standby = &link->topics.standby;
     const struct session *session = streams_counting_session(link);
     enum topic_result result = streams_is_disabled(link) ? TOPIC_LINK_DOWN : arrival->prepared;
-    result = result == TOPIC_PASSED ? topic_admit(bridge, crossing) : result;
+    bool is_kept = keep_stream_for(bridge, crossing) != NULL;
+    result = result == TOPIC_PASSED && !is_kept ? topic_admit(bridge, crossing) : result;
     if (result != TOPIC_PASSED) {
         return result;
     }
@@ -253,6 +257,7 @@ hold(struct bridge *bridge, struct stream_arrival *arrival, const struct crossin
         return TOPIC_NO_MEMORY;
     }
     entry->is_spare = is_spare;
+    entry->owes_limits = is_kept;
     return TOPIC_PASSED;
 }
 
