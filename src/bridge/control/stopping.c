@@ -203,7 +203,7 @@ bridge_postpone_exit(struct bridge *bridge, struct instant until)
 static void
 finish(struct bridge *bridge)
 {
-    if (!keep_may_exit(bridge) || !instant_reached(bridge->stop.earliest_exit, bridge->now.mono)) {
+    if (!instant_reached(bridge->stop.earliest_exit, bridge->now.mono) || !keep_may_exit(bridge)) {
         bridge->stop.phase_ends = instant_after(bridge->now.mono, SAVING_POLL_NS);
         return;
     }
