@@ -112,6 +112,7 @@ class InitTest(unittest.TestCase):
                 ("INIT us\necho host:80\necho end\n", "host:80\nend\n"),
                 ("printf 'us\\neu\\n' | while read -r name; do INIT $name; echo $name; done", "us\neu\n"),
                 ("printf 'us\\nap\\n' >names; while read -r name; do INIT $name; echo $name; done <names", "us\nap\n"),
+                ("printf 'us h:1\\nap h:2\\n' >sites; while read -r name _; do INIT $name; echo $name; done <sites", "us\nap\n"),
                 ("yes | INIT us", ""),
                 ("INIT us </dev/zero", "")):
             with self.subTest(script):

@@ -86,6 +86,12 @@ take_piped_partner(const struct ctl *ctl, struct asking *asking)
         (lacks_address || value_read_address(init->connect.items[0], &address) == VALUE_OK);
     int doubt_count = lacks_address + input.has_more + input.is_shared;
     if (has_form && doubt_count <= 1 && ctl_init_input_consume(&input)) {
+        if (input.is_shared) {
+            ctl_warn(ctl,
+                "took the partner %s from standard input; if that line was for the calling script, "
+                "add </dev/null",
+                value_quote(init->far).text);
+        }
         return;
     }
     if (has_form) {

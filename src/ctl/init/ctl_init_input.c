@@ -53,14 +53,11 @@ peek(const struct stat *status, char text[CTL_INIT_LINE_SIZE])
 static bool
 is_shared(const struct stat *status)
 {
-    if (S_ISREG(status->st_mode)) {
-        return lseek(STDIN_FILENO, 0, SEEK_CUR) > 0;
-    }
     char path[64];
     struct stat parent;
     (void)snprintf(path, sizeof(path), "/proc/%ld/fd/0", (long)getppid());
-    return stat(path, &parent) == 0 && parent.st_dev == status->st_dev &&
-           parent.st_ino == status->st_ino;
+    return !S_ISREG(status->st_mode) && stat(path, &parent) == 0 &&
+           parent.st_dev == status->st_dev && parent.st_ino == status->st_ino;
 }
 
 struct ctl_init_input
@@ -68,7 +65,9 @@ ctl_init_input_peek(void)
 {
     struct ctl_init_input input = { .line = "" };
     struct stat status;
-    if (fstat(STDIN_FILENO, &status) != 0) {
+    /* A file that is partly read is the calling script, or the list of its loop. */
+    if (fstat(STDIN_FILENO, &status) != 0 ||
+        (S_ISREG(status.st_mode) && lseek(STDIN_FILENO, 0, SEEK_CUR) > 0)) {
         return input;
     }
     for (uint64_t waited_ns = 0; peek(&status, input.line); waited_ns += PAUSE_NS) {
