@@ -100,6 +100,7 @@ class InitTest(unittest.TestCase):
                 ("printf ' eu\\teu.example:9443' | INIT us", ("", dialed)),
                 ("echo 'eu eu.example:9443' | timeout 60 INIT us", ("", dialed)),
                 ("echo eu | INIT us --connect eu.example:9443", ("", dialed)),
+                ("echo eu | timeout 60 INIT us", ("", [("eu",)])),
                 ("echo eu | INIT us", ("", [("eu",)])),
                 ("printf 'eu eu.example:9443\\r\\nrest' >answers; { INIT us; cat; } <answers", ("rest", dialed)),
                 ("exec 3<<<$'eu eu.example:9443\\nrest'; INIT us <&3; cat <&3", ("rest\n", dialed))):
@@ -113,6 +114,7 @@ class InitTest(unittest.TestCase):
                 ("printf 'us\\neu\\n' | while read -r name; do INIT $name; echo $name; done", "us\neu\n"),
                 ("printf 'us\\nap\\n' >names; while read -r name; do INIT $name; echo $name; done <names", "us\nap\n"),
                 ("printf 'us h:1\\nap h:2\\n' >sites; while read -r name _; do INIT $name; echo $name; done <sites", "us\nap\n"),
+                ("printf 'us\\neu\\n' | while read -r name; do timeout 60 INIT $name; echo $name; done", "us\neu\n"),
                 ("yes | INIT us", ""),
                 ("INIT us </dev/zero", "")):
             with self.subTest(script):

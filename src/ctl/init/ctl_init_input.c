@@ -3,6 +3,7 @@
 #include "ctl/init/ctl_init_input.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <fcntl.h>
@@ -14,7 +15,8 @@
 #include "base/instant.h"
 #include "ctl/common/ctl.h"
 
-#define PAUSE_NS (10 * MS_NS)
+#define PAUSE_NS          (10 * MS_NS)
+#define PROCESS_FILE_SIZE 4096
 
 static ssize_t
 peek_pipe(char *bytes, size_t capacity)
@@ -50,12 +52,48 @@ peek(const struct stat *status, char text[CTL_INIT_LINE_SIZE])
     return is_open && size < (ssize_t)capacity && strchr(text, '\n') == NULL;
 }
 
+/* Read the start of /proc/PID/NAME, and add a NUL. Returns its size; 0: it cannot be read. */
+static size_t
+read_process_file(long pid, const char *name, char text[PROCESS_FILE_SIZE])
+{
+    char path[64];
+    (void)snprintf(path, sizeof(path), "/proc/%ld/%s", pid, name);
+    int file = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t size = file < 0 ? 0 : read(file, text, PROCESS_FILE_SIZE - 1);
+    size = size > 0 ? size : 0;
+    text[size] = '\0';
+    if (file >= 0) {
+        (void)close(file);
+    }
+    return (size_t)size;
+}
+
+/* The process that has called this command. Wrappers such as sudo and timeout are skipped; their arguments end with ours. */
+static long
+find_caller(void)
+{
+    char own[PROCESS_FILE_SIZE];
+    char text[PROCESS_FILE_SIZE];
+    size_t own_size = read_process_file(getpid(), "cmdline", own);
+    for (long pid = getppid();;) {
+        size_t size = read_process_file(pid, "cmdline", text);
+        bool is_wrapper = size > own_size && memcmp(&text[size - own_size], own, own_size) == 0;
+        const char *line = is_wrapper && read_process_file(pid, "status", text) > 0
+                               ? strstr(text, "\nPPid:")
+                               : NULL;
+        if (line == NULL) {
+            return pid;
+        }
+        pid = strtol(line + strlen("\nPPid:"), NULL, 10);
+    }
+}
+
 static bool
 is_shared(const struct stat *status)
 {
     char path[64];
     struct stat parent;
-    (void)snprintf(path, sizeof(path), "/proc/%ld/fd/0", (long)getppid());
+    (void)snprintf(path, sizeof(path), "/proc/%ld/fd/0", find_caller());
     return !S_ISREG(status->st_mode) && stat(path, &parent) == 0 &&
            parent.st_dev == status->st_dev && parent.st_ino == status->st_ino;
 }

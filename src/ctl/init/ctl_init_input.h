@@ -17,7 +17,7 @@ struct ctl_init_input {
     char line[CTL_INIT_LINE_SIZE]; /* with its newline; empty: there is none, or it is too long */
     bool is_idle;                  /* the input is open, but no whole line has come in time */
     bool has_more;                 /* more than white space follows the line */
-    bool is_shared;                /* the parent process may read this input too */
+    bool is_shared;                /* the calling process may read this input too */
 };
 
 /* For a file, pipe or socket. Waits CTL_INIT_INPUT_WAIT_S at most. */
