@@ -387,3 +387,19 @@ TEST_LOOP(a_stop_waits_while_the_disk_makes_progress, 0, 2)
     ck_assert(rig.bridges[US].finished);
     ck_assert((bridge_keep(us())->tasked == NULL) == (_i == 0));
 }
+
+TEST(a_backlog_catches_up_until_its_old_publications_are_confirmed)
+{
+    struct backlog_view view = { .cursor = NULL };
+    open_with_backlog(ALL, "ab");
+    pass(40 * SEC_NS);
+    tell_interest("a.#");
+    pass(4 * SEC_NS);
+    ck_assert_str_eq(exported(), "ab");
+    ck_assert(bridge_next_backlog(us(), TO_EU, BACKLOGS_PRESENT, rig.now, &view));
+    ck_assert_int_eq(view.state, KEEP_CATCHING_UP);
+    confirm_all();
+    view.cursor = NULL;
+    ck_assert(bridge_next_backlog(us(), TO_EU, BACKLOGS_PRESENT, rig.now, &view));
+    ck_assert_int_eq(view.state, KEEP_LIVE);
+}

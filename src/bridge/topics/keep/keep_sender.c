@@ -370,9 +370,9 @@ keep_sender_run(struct bridge *bridge, struct kept_stream *stream)
             may_send = keep_marks_follow(bridge, stream);
         }
     }
-    /* A reader whose partner confirms nothing looks at no record. */
+    /* Sent records can grow old at the partner, as behind its limits.rate. */
     if (stream->state == KEEP_LIVE && stream->reader.unconfirmed_count > 0 &&
-        instant_between(stream->reader.confirmed_at, bridge->now.mono) > PUBLICATION_WAIT_MAX_NS) {
+        keep_oldest_age_ns(stream, bridge->now) > PUBLICATION_WAIT_MAX_NS) {
         stream->state = KEEP_CATCHING_UP;
     }
     stream->state = stream->consent_ns == 0 ? KEEP_NO_CONSENT
