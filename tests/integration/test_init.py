@@ -88,7 +88,7 @@ class InitTest(unittest.TestCase):
 
     def run_script(self, script):
         """bash reads the script from its standard input. Returns the output, and the links of us."""
-        script = "rm -rf us\n" + script.replace("INIT", f"{program('mpregctl')} >/dev/null init --federation")
+        script = "rm -rf us eu ap\n" + script.replace("INIT", f"{program('mpregctl')} >/dev/null init --federation")
         done = subprocess.run(["bash", "-e"], input=script, cwd=self.folder, capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=True)
         links = yaml.safe_load(self.read("us", "bridge.yaml")).get("links") or []
         return done.stdout, [(link["name"], *link.get("connect", ())) for link in links]

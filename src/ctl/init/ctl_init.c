@@ -94,8 +94,10 @@ take_piped_partner(const struct ctl *ctl, struct asking *asking)
         }
         return;
     }
-    if (has_form) {
-        ctl_warn(ctl, "%s on standard input stays unread; if it is a partner, use --far NAME",
+    if (has_form || (init->far[0] != '\0' && !input.has_more && !input.is_shared)) {
+        ctl_warn(ctl,
+            "%s on standard input stays unread; if it is a partner, use --far NAME and --connect "
+            "HOST:PORT",
             value_quote(init->far).text);
     } else if (input.is_idle) {
         ctl_warn(ctl,
