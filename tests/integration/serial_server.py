@@ -33,6 +33,12 @@ def spawn(function, *arguments):
     threading.Thread(target=function, args=arguments, daemon=True).start()
 
 
+def make_ulid():
+    """The time in milliseconds and 80 random bits, in Crockford's base 32."""
+    number = int(time.time() * 1000) << 80 | int.from_bytes(os.urandom(10))
+    return "".join("0123456789ABCDEFGHJKMNPQRSTVWXYZ"[number >> shift & 31] for shift in range(125, -1, -5))
+
+
 def key_of(entry):
     return entry["node_id"], entry["identity"]["name"], entry["identity"]["version"], frozenset(entry["resources"])
 
@@ -43,7 +49,7 @@ class Server:
         self.host = config.get("host", "127.0.0.1")
         self.url = f"ws://{self.host}:{config['port']}"
         self.cluster_id = config["cluster_id"]
-        self.instance_id = mpreg.unique()
+        self.instance_id = make_ulid()
         self.catalog = {}      # key_of() -> endpoint of another node
         self.ids = {function["name"]: function["name"] for function in config["functions"]}
         self.nodes = {}        # URL -> descriptor

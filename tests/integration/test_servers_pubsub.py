@@ -277,6 +277,17 @@ class FailureHabitsTest(ServersCase):
         self.assertEqual(await_that("it lists the subscription", lambda: stamps(server), 120), before)
         self.assertEqual(stamps(self.a), before)
 
+    def test_the_instance_id_is_a_ulid_of_the_start(self) -> None:
+        before = time.time()
+        server, _ = self.add_server()
+        after = time.time()
+        peer = self.keep(ws.connect(server.url))
+        peer.send(mpreg.status(f"ws://127.0.0.1:{free_port()}", "us", mpreg.unique()))
+        ulid = peer.receive_until(lambda message: message.get("role") == "server", PATIENCE_SECONDS)["server"]["instance_id"]
+        milliseconds = int(ulid[:10].translate(str.maketrans("JKMNPQRSTVWXYZ", "IJKLMNOPQRSTUV")), 32)
+        self.assertEqual(len(ulid), 26)
+        self.assertTrue(before <= milliseconds / 1000 <= after, ulid)
+
     def test_a_server_that_leaves_in_order_says_goodbye(self) -> None:
         server, _ = self.add_server()
         peer = self.keep(ws.connect(server.url))
