@@ -21,7 +21,7 @@ if os.environ.get("REFERENCE"):
 else:
     from stand_in_client import Client
 
-CONNECT_SECONDS = 3
+CONNECT_SECONDS = 6
 SILENCE_SECONDS = 30  # after which a subscriber gives up its connection
 LOOK_SECONDS = 4
 RECORD_SECONDS = 45

@@ -18,7 +18,7 @@ import rows
 from cases import CASES, RELEASE
 from record import STARVED_SECONDS, Record
 from ruling import EXCEPTIONS
-from runner import Broken, Runner
+from runner import Broken, Runner, Starved
 
 SHORT = ("member-to-bridge-refused/1/servers", "bridge-and-member-silent/2/nodes", "bridge-and-one-of-two-members-refused/2/nodes",
          "bridge-frozen/2/nodes", "member-frozen/1/nodes", "partner-member-frozen/1/nodes", "disk-full/2/nodes", "renewal/2/nodes",
@@ -35,7 +35,7 @@ def make_parser():
     parser.add_argument("--seed", type=int, default=1, help="of the draw (default: 1)")
     parser.add_argument("--events", type=int, choices=(1, 2), default=1, help="in each drawn row (default: 1)")
     parser.add_argument("--known", action="store_true", help="the rows of known_failures.txt")
-    parser.add_argument("--promise", action="store_true", help="the events of the promise for topics, at 200 publications a second")
+    parser.add_argument("--promise", action="store_true", help="the events of the promise for topics, at up to 200 publications a second")
     parser.add_argument("--short", action="store_true", help="what CI runs, with time limits for a busy machine")
     parser.add_argument("--laws", default="123", choices=("1", "2", "3", "12", "13", "23", "123"), help="without 2, no row needs a second run")
     parser.add_argument("--judge", action="store_true", help="judge the saved records again, and run nothing")
@@ -43,7 +43,7 @@ def make_parser():
     parser.add_argument("--list", action="store_true", help="list the names")
     parser.add_argument("--programs", default="build", metavar="FOLDER", help="default: build")
     parser.add_argument("--records", type=pathlib.Path, metavar="FOLDER", help="for records and logs (default: log/drill in --programs)")
-    parser.add_argument("--jobs", type=int, help="runs at once (default: 5 for each CPU; 2 with --promise)")
+    parser.add_argument("--jobs", type=int, help="runs at once (default: 4 for each CPU; 2 with --promise)")
     return parser
 
 
@@ -110,6 +110,8 @@ def run_row(runner, row, options):
 def report(runner, row, options):
     try:
         result = run_case(runner, row) if isinstance(row, str) else run_row(runner, row, options)
+    except Starved as error:
+        result = Result("STARVED", str(error))
     except Broken as error:
         result = Result("BROKEN", str(error))
     print("\n          ".join([f"{result.state:7} {row!s:48} {result.summary}", *result.details]) + "\n", end="", flush=True)
@@ -143,7 +145,7 @@ def main():
         subprocess.run(["script/released", "--build", RELEASE], stdout=subprocess.DEVNULL, check=True)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
     chosen.sort(key=lambda row: -sum(event.seconds for event in getattr(row, "events", ())))  # so that no long row runs alone at the end
-    jobs = 1 if options.judge else options.jobs or (12 if options.short else os.cpu_count() * (2 if options.promise else 5))
+    jobs = 1 if options.judge else options.jobs or (12 if options.short else os.cpu_count() * (2 if options.promise else 4))
     runner = Runner(options.programs, options.records or pathlib.Path(options.programs, "log/drill"), jobs, options.short)
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool, contextlib.closing(runner):
         results = list(pool.map(lambda row: report(runner, row, options), chosen))

@@ -30,10 +30,12 @@ def summarize_link(link):
 class Observer:
     def __init__(self, world):
         self.world, self.samples, self.stalls = world, [], []
+        spawn(self.watch_machine)
 
     def start(self):
+        """The stalls of the setup no longer matter."""
+        self.stalls.clear()
         spawn(self.watch_bridges)
-        spawn(self.watch_machine)
 
     def ask(self, bridge):
         def get(path):

@@ -6,16 +6,19 @@ import json
 import os
 import pathlib
 import signal
+import subprocess
 import sys
 import time
+import traceback
 
 import events
 import flows
 import rows
 from observer import Observer
-from record import Record
+from record import STARVED_SECONDS, Record
 from servers import REFERENCE, ROUTE_SECONDS
 from sites import Sites, await_slowly
+from world import NotYet, TookTooLong
 
 WARM_SECONDS = 14  # in which each key is read once
 APART_SECONDS = 15  # between two events, and between an event and each end of the outage
@@ -66,7 +69,10 @@ class Play:
         return not Record({**self.seen, "notes": [note for note in self.seen["notes"] if note["at"] > now - 15]}).find_stopped_flows()
 
     def is_healthy(self):
-        return all(bridge.get_json("/v1/findings")["verdict"]["state"] == "ok" for bridge in self.world.find("bridge"))
+        for bridge in self.world.find("bridge"):
+            if (verdict := bridge.get_json("/v1/findings")["verdict"])["state"] != "ok":
+                raise NotYet(f"{bridge.name}: {verdict['text']}")
+        return True
 
     def is_confirmed(self):
         return not any(books["waiting"] for sample in self.observer.sample() for link in sample["links"] for books in link["books"].values())
@@ -94,8 +100,7 @@ class Play:
         self.observer.start()
         time.sleep(WARM_SECONDS)  # a fixed time, so that the servers' cached routes have the same age in each run
         if not self.is_flowing() and not self.wait(self.is_flowing, 2 * ROUTE_SECONDS):
-            record = Record(self.seen)
-            sys.exit(f"before the event, {record.find_stopped_flows()} do not flow; the longest wait for a CPU was {record.find_longest_stall()} s")
+            raise TookTooLong(f"before the event, {Record(self.seen).find_stopped_flows()} do not flow")
         with concurrent.futures.ThreadPoolExecutor() as pool:
             self.seen["events"] = list(pool.map(lambda step: self.perform(*step), plan(world.row)))
         # Harm can begin when a route ends that was cached before the fault, and no event marks its absence.
@@ -114,8 +119,14 @@ class Play:
 def main(name, path):
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
     world = Sites(rows.parse(name))
+    play = Play(world)
     try:
-        pathlib.Path(path).write_bytes(gzip.compress(json.dumps(Play(world).run()).encode(), 3))
+        pathlib.Path(path).write_bytes(gzip.compress(json.dumps(play.run()).encode(), 3))
+    except (TookTooLong, subprocess.TimeoutExpired):
+        if Record(play.seen).find_longest_stall() <= STARVED_SECONDS:
+            raise
+        traceback.print_exc()
+        sys.exit(os.EX_TEMPFAIL)
     finally:
         for process in world.processes:
             if os.path.exists(process.log_file):

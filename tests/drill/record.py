@@ -3,6 +3,7 @@
 import collections
 import dataclasses
 import gzip
+import itertools
 import json
 import math
 
@@ -10,7 +11,7 @@ import flows
 import rows
 
 CLOCK_STEP_SECONDS = 7 * 3600  # more than `keep.for`
-STARVED_SECONDS = 1.8  # of waiting for a CPU, within 2 s. Bridges act on a silence of 2 s
+STARVED_SECONDS = 3.7  # of waiting for a CPU, within 4 s
 STEADY_SECONDS = 8
 LATE_SECONDS = 2
 
@@ -91,7 +92,8 @@ class Record:
         return [(left, back) for left, back in zip(times[::2], times[1::2], strict=True) if left < back]
 
     def find_longest_stall(self):
-        return max((seconds for _, seconds in self.seen["stalls"]), default=0)
+        """Over two samples, since a busy process adds up many short waits without being silent."""
+        return max((round(one[1] + other[1], 1) for one, other in itertools.pairwise(self.seen["stalls"])), default=0)
 
     def find_stopped_flows(self):
         """Those that did not work for each client of hosts 1 and 2 in the last seconds of the traffic."""

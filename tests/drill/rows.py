@@ -114,7 +114,7 @@ def draw(seed, count, event_count=1):
 
 
 def list_promise():
-    """The events of the promise in docs/concepts/topics.md, at 200 publications a second, with and without `keep`, beside servers and nodes."""
+    """The events of the promise in docs/concepts/topics.md, at up to 200 publications a second, with and without `keep`, beside servers and nodes."""
     restarts = [f"bridge-{what}-{site}1-2" for what in ("stop", "kill") for site in ("eu", "us")]
     names = [*restarts, "bridge-drain-eu1-5", *(f"{name}/one-bridge" for name in (*restarts, "path-kill-eu-10", "path-kill-eu-40"))]
     return [parse(f"{name}/fast/no-ap{options}") for options in ("", "/plain", "/nodes", "/nodes/plain") for name in names]

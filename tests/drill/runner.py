@@ -11,11 +11,15 @@ import time
 from servers import REFERENCE, reference_script
 
 HERE = pathlib.Path(__file__).parent
-GAP_SECONDS = 6  # between two starts, since a setup costs more CPU than a minute of traffic
+GAP_SECONDS = 8  # between two starts, since a setup costs more CPU than a minute of traffic
 
 
 class Broken(Exception):
     """A run has ended without a result."""
+
+
+class Starved(Exception):
+    """A run has missed a deadline while it had too little CPU."""
 
 
 class Runner:
@@ -57,6 +61,8 @@ class Runner:
                                      env={**os.environ, "INTEGRATION_PROGRAMS": self.programs, **environment})
         self.children.append(child)
         output = child.communicate()[0]
+        if child.returncode == os.EX_TEMPFAIL:
+            raise Starved(f"the run had too little CPU to finish; use fewer --jobs; see {log.name}")
         if child.returncode:
             raise Broken(f"{self.path(name, '.log').read_text(errors='replace').strip().rpartition(os.linesep)[2][:300]}; see {log.name}")
         return output
@@ -73,4 +79,4 @@ class Runner:
                         self.start_launcher()
                     time.sleep(max(0, self.next_start - time.monotonic()))  # the rate of starts
                     self.next_start = time.monotonic() + GAP_SECONDS
-            self.execute(row, "play.py", str(row), self.path(row, ".json.gz"), DRILL_LAUNCHER=self.socket, DRILL_SETUP_NICENESS="0" if self.is_short else "6")
+            self.execute(row, "play.py", str(row), self.path(row, ".json.gz"), DRILL_LAUNCHER=self.socket, DRILL_SETUP_NICENESS="0" if self.is_short else "3")

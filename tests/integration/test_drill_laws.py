@@ -253,6 +253,6 @@ class DrillRowsTest(unittest.TestCase):
     def test_a_breach_counts_unless_it_is_starved_or_known(self):
         story, row = Story("none").receive(LIVE, 18, 25), rows.parse("none")
         for stall, known, state, run_count in ((0.1, set(), "FAIL", 1), (3, set(), "STARVED", 2), (0.1, {"1:doubled"}, "known", 1), (0.1, {"1:record"}, "FAIL", 1)):
-            story.seen["stalls"] = [[20, stall]]
+            story.seen["stalls"] = [[20, stall], [22, stall]]
             with mock.patch.object(main, "obtain", return_value=story.record()) as obtain, mock.patch.object(judge, "read_known_failures", return_value={row: known}):
                 self.assertEqual((main.run_row(None, row, types.SimpleNamespace(judge=False, laws="123")).state, obtain.call_count), (state, run_count))
