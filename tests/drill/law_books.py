@@ -14,6 +14,8 @@ REDIAL_SECONDS = 10
 LOG_SECONDS = 30  # for which a live publication waits
 COLUMNS = ("accepted", "delivered", "waiting", "lost", "uncertain", "released")
 REFRESH_SECONDS = 60
+IDLE_SECONDS = 60  # after which a server drops a silent client
+ROUTE_SECONDS = 45  # for which a server can keep an old route
 COPIES_MAX = 256
 RECORD_SECONDS = 5  # in which a service record crosses
 
@@ -43,7 +45,8 @@ def find_exception(record, publication, subscriber):
         if publication.arrivals or not record.is_kept(flow):
             return "no-replay"
         if left - MARGIN_SECONDS < at < left + 1 / flows.RATE + MARGIN_SECONDS or any(
-                event.who == "subscriber" and event.what in ("freeze", "cut") and event.began < at < event.ended for event in record.events):
+                event.who == "subscriber" and event.what in ("freeze", "cut") and event.began < at < min(event.ended, event.began + IDLE_SECONDS)
+                for event in record.events):
             return "no-receipt"
     return None
 
@@ -106,11 +109,15 @@ def check_books(record, flow, missed, ruling):
     if len(outside) > counted:
         shown = ", ".join(f"{start:.0f} to {end:.0f} s" for start, end in sorted(gaps)[-3:])
         ruling.breach("1:uncounted", f"{describe(outside)} are missing; {counted} are counted; gaps: {shown or 'none'}")
+    if not books:
+        ruling.breach("1:unbalanced", f"no bridge has books of {flow}")
     incomplete = sum(len(publication.arrivals) < len(flows.READERS[name_of(flow)]) for publication in record.publications[flow].values())
     for (_, partner), siblings in books.items():
         for bridge, own in siblings.items():
             if own["lost"] > incomplete:
                 ruling.breach("1:false-loss", f"{bridge} calls {own['lost']} of {flow} lost for {partner}; {incomplete} are missing")
+            if own["waiting"]:
+                ruling.breach("1:unsettled", f"{own['waiting']} of {flow} still wait on {bridge} for {partner}")
             if 2 * own["accepted"] != own.total():
                 ruling.breach("1:unbalanced", f"the books of {flow} on {bridge} are {dict(own)}")
 
@@ -132,7 +139,7 @@ def may_lose(record, event, flow):
     is_long = event.seconds + REDIAL_SECONDS > LOG_SECONDS
     if event.what in ("add", "drain") or event.who in ("publisher", "disk") or (event.what == "edit" and event.who == "server"):
         return False
-    if is_origin and (event.who in ("server", "host") or (event.who == "clock" and event.host)):
+    if is_origin and event.who in ("server", "host"):
         return True  # no exporter is connected to a publisher's server
     if is_origin and event.who == "bridge" and is_whole and event.what != "edit":
         return event.what != "stop" or event.seconds >= 10  # `restart_grace`
@@ -144,6 +151,26 @@ def may_lose(record, event, flow):
     if event.who == "path" or event.what in ("stop", "move"):
         return is_long and not has_other_way
     return not is_origin and not (is_whole and has_other_way)  # an importer has crashed or hangs
+
+
+def may_leave_gap(record, event, flow):
+    """Only an exporter that was without its source has a time without figures."""
+    if event.site == "hub":
+        return event.who == "hub" and event.what not in ("add", "drain", "edit")
+    return event.site != "us" and event.who != "path" and may_lose(record, event, f"{origin_of(flow)}.{flows.LIVE}")
+
+
+def find_start(record, event, flow):
+    """An event reaches back to what has waited since an earlier one."""
+    return min(other.began for other in record.events_of(flow) if other.ended >= event.began) - 3 * MARGIN_SECONDS
+
+
+def can_reach(record, event, publication):
+    """A kept publication that was taken before the fault is safe on a disk, and a failed server stops only its own publisher."""
+    if not record.is_kept(publication.flow):
+        return find_start(record, event, publication.flow) <= publication.at <= event.ended + ROUTE_SECONDS
+    is_whole = not event.host or (event.hits_bridges and record.takes_all_bridges(event))
+    return event.began - 2 * MARGIN_SECONDS <= publication.at <= event.ended + ROUTE_SECONDS and (is_whole or publication.publisher.endswith(str(event.host)))
 
 
 def find_reason_for_copies(record, flow):
@@ -158,19 +185,22 @@ def find_reason_for_copies(record, flow):
 
 
 def check_promise(record, flow, missed, ruling):
-    # A kept publication that was taken before the fault is safe on a disk.
-    earliest = min((event.began - 2 * MARGIN_SECONDS for event in record.events_of(flow) if may_lose(record, event, flow)), default=math.inf)
-    if broken := [publication for publication in missed if publication.at < earliest - (0 if record.is_kept(flow) else LOG_SECONDS)]:
+    causes = [event for event in record.events_of(flow) if may_lose(record, event, flow)]
+    if broken := [publication for publication in missed if not any(can_reach(record, event, publication) for event in causes)]:
         ruling.breach("1:kept-lost" if record.is_kept(flow) else "1:live-lost", f"{describe(broken)} are missing")
-    if earliest == math.inf and not missed:
-        uncertain = max((own["uncertain"] for siblings in read_books(record, flow).values() for own in siblings.values()), default=0)
-        gaps = () if record.is_kept(flow) else read_gaps(record, flow)  # a gap is of a whole link, and its live topic has the weaker promise
-        if uncertain or gaps:
-            ruling.breach("1:false-doubt", f"all of {flow} arrived as promised, but {uncertain} are uncertain, and there is {'a' if gaps else 'no'} gap")
+    uncertain = max((own["uncertain"] for siblings in read_books(record, flow).values() for own in siblings.values()), default=0)
+    reached = sum(any(can_reach(record, event, publication) for event in causes) for publication in record.publications[flow].values())
+    if uncertain > max(reached, len(missed)):
+        ruling.breach("1:false-doubt", f"{uncertain} of {flow} are uncertain, and the promise leaves {reached} in doubt")
+    if read_gaps(record, flow) and not missed and not any(may_leave_gap(record, event, flow) for event in record.events_of(flow)):
+        ruling.breach("1:false-doubt", f"all of {flow} arrived as promised, but a gap is reported")
+    if not read_gaps(record, flow) and any((event.who, event.what, event.site) == ("bridge", "kill", origin_of(flow)) for event in causes):
+        ruling.breach("1:uncounted", f"all exporters of {flow} have crashed, and no gap is reported")
     reason = find_reason_for_copies(record, flow)
     for subscriber in sorted(record.readers[flow]):
         doubled = [publication for publication in record.publications[flow].values() if len(publication.arrivals.get(subscriber, ())) > 1]
-        if reason and len(doubled) <= COPIES_MAX:
+        if reason and len(doubled) <= COPIES_MAX and all(
+                publication.at >= min(event.began for event in record.events_of(flow)) - REDIAL_SECONDS for publication in doubled):
             ruling.excuse(reason, len(doubled))
         elif doubled:
             ruling.breach("1:doubled", f"{subscriber} got {describe(doubled)} twice")
@@ -181,14 +211,36 @@ def check_promise(record, flow, missed, ruling):
 
 # ---- Calls and service records
 
+def may_fail(event, call):
+    is_harmless = event.who in ("publisher", "subscriber", "disk") or event.what == "drain" or (event.what == "add" and event.who != "server")
+    return not is_harmless and event.began <= call["at"] and call["began"] <= event.ended + REDIAL_SECONDS + ROUTE_SECONDS
+
+
+def check_leaks(record, ruling):
+    """Nothing passes a policy that denies it, or a path that is cut. The latter shows a fault of the drill itself."""
+    passed = [(call["flow"], call["began"], call["at"]) for call in record.notes["called"] if not call["error"]]
+    passed += [(flow, publication.at, times[0]) for flow, sent in record.publications.items()
+               for publication in sent.values() for times in publication.arrivals.values()]
+    cuts = [event for event in record.events if event.who == "path" and not event.host]
+    for event in record.events:
+        # A withdrawal cannot reach a cache behind another fault.
+        denied = (flows.LIVE, flows.READ) if event.site == "us" or len(record.events) == 1 else (flows.LIVE,)
+        names = denied if (event.who, event.what) == ("policy", "edit") else (flows.WRITE, *flows.READERS) if event in cuts else ()
+        if event.site == "hub" and "two-hubs" in record.row.options:
+            continue
+        for flow, began, done in passed:
+            if name_of(flow) in names and event.concerns(origin_of(flow)) and event.struck + 2 * MARGIN_SECONDS < began and done < event.began + event.seconds:
+                ruling.breach("1:leaked", f"{flow} passed at {done:.0f} s, during {event}")
+
+
 def check_calls(record, ruling):
     runs = collections.Counter(record.seen["executed"])
     for call in record.notes["called"]:
         count = runs[f"{call['flow']} {json.dumps([call['by'], call['number']])}"]
         if call["error"] == "wrong answer" or (name_of(call["flow"]) == flows.WRITE and (count > 1 or not (count or call["error"]))):
             ruling.breach("1:wrong-call", f"call {call['number']} of {call['flow']} ran {count} times, and ended with {call['error'] or 'success'}")
-        elif call["error"] and not any(event.began <= call["at"] for event in record.events_of(call["flow"])):
-            ruling.breach("1:call-failed", f"{call['flow']} failed at {call['at']:.0f} s, with no event on its way: {call['error']}")
+        elif call["error"] and not any(may_fail(event, call) for event in record.events_of(call["flow"])):
+            ruling.breach("1:call-failed", f"{call['flow']} failed at {call['at']:.0f} s, which no event explains: {call['error']}")
 
 
 def check_records(record, ruling):
@@ -217,6 +269,7 @@ def judge(record, ruling):
     for origin in record.row.origins:
         check_importers(record, origin, ruling)
     check_calls(record, ruling)
+    check_leaks(record, ruling)
     check_records(record, ruling)
     if stopped := record.find_stopped_flows():
         ruling.breach("1:no-recovery", f"{', '.join(stopped)} did not flow again")

@@ -9,6 +9,7 @@ import flows
 from record import name_of, origin_of
 
 LASTING_SECONDS = 60
+SILENT_SECONDS = 30
 CALM_SECONDS = 30
 UNREAD_SECONDS = 300  # after which a kept topic without a subscriber is harm
 START_SECONDS = 15  # that a new process has to find the harm again
@@ -51,12 +52,13 @@ def is_lasting(attempts, now, seconds):
             and not any(now - seconds < done < now + LATE_SECONDS for _, done in attempts))
 
 
-def has_harm(record, attempts, now):
-    """Whether anything has failed or was late just before, or a server was away for its clients."""
-    since = now - CALM_SECONDS
-    return (any(began < now and min(done, began + flows.CALL_SECONDS if done == math.inf else done) > since and done - began > LATE_SECONDS
-                for own in attempts.values() for began, done in own)
-            or any(event.who in ("server", "host") and event.what != "add" and event.began < now and event.ended > since for event in record.events))
+def has_harm(attempts, sample, alert):
+    """Whether anything that the alert may be about has failed or was late just before."""
+    now, since = sample["at"], sample["at"] - CALM_SECONDS
+    site = re.split("[:~]", alert["subject"])[0] if sample["site"] == "us" else sample["site"]
+    origin = {"eu": "eu", "ap": "ap", "hub": "ap", "spare": "ap"}.get(site)
+    return any(began < now and (began + flows.CALL_SECONDS if done == math.inf else done) > since and done - began > LATE_SECONDS
+               for (flow, _), own in attempts.items() if origin in (None, origin_of(flow)) for began, done in own)
 
 
 # ---- Parties
@@ -162,17 +164,33 @@ def check_pages(record, attempts, ruling):
             if not alert["fired_at"] or key in judged or not (is_planned or alert["severity"] in PAGING):
                 continue
             judged.add(key)
-            if has_harm(record, attempts, sample["at"]):
+            if has_harm(attempts, sample, alert):
                 continue
             if is_separated(record, sample):
                 ruling.excuse("separated")
+            elif any(event.who in ("server", "host") and event.what != "add" and event.site == sample["site"]
+                     and event.began < sample["at"] < event.ended + CALM_SECONDS for event in record.events):
+                ruling.excuse("unseen-clients")
             elif alert["rule"].endswith("-not-stored") and any(event.who == "disk" and event.site == sample["site"] for event in record.events):
                 ruling.excuse("no-foresight")
             else:
                 ruling.breach("3:false-page", f"{sample['bridge']} fires {alert['rule']} ({alert['severity']}) for {alert['subject']} at {sample['at']:.0f} s")
 
 
+def check_samples(record, ruling):
+    """A bridge that does not answer names nothing. Only an event that stops or freezes it explains that."""
+    first = min(note["at"] for note in record.notes["publishing"])
+    for bridge in {sample["bridge"] for sample in record.samples} or {"us-1"}:
+        times = [first] * (not bridge.endswith("-3")) + [sample["at"] for sample in record.samples if sample["bridge"] == bridge]
+        away = [event for event in record.events if event.hits_bridges and event.what in ("stop", "kill", "freeze", "move")
+                and bridge.startswith(f"{event.site}-{event.host or ''}")]
+        for since, until in itertools.pairwise([*times, record.seen["stopped"]]):
+            if until - since - sum(max(0, min(until, event.ended) - max(since, event.began)) for event in away) > SILENT_SECONDS:
+                ruling.breach("3:silent", f"{bridge} did not answer from {since:.0f} to {until:.0f} s")
+
+
 def judge(record, ruling):
+    check_samples(record, ruling)
     attempts = list_attempts(record)
     check_naming(record, attempts, ruling)
     check_pages(record, attempts, ruling)

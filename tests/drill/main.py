@@ -11,6 +11,7 @@ import signal
 import subprocess
 import sys
 import time
+import traceback
 
 import judge
 import law_more
@@ -28,10 +29,16 @@ SHORT_ROWS = ("bridge-drain-us1-5", "path-kill-ap-5/no-eu")
 Result = collections.namedtuple("Result", "state summary details exceptions", defaults=((), {}))
 
 
+def positive(text):
+    if int(text) < 1:
+        raise ValueError(text)
+    return int(text)
+
+
 def make_parser():
     parser = argparse.ArgumentParser(prog="script/drill", description=__doc__)
     parser.add_argument("names", nargs="*", metavar="NAME", help="a row, such as host-kill-us1-20/outage; or a part of a case's name, such as /2/servers")
-    parser.add_argument("--draw", type=int, default=0, metavar="COUNT", help="draw that many rows")
+    parser.add_argument("--draw", type=positive, default=0, metavar="COUNT", help="draw that many rows")
     parser.add_argument("--seed", type=int, default=1, help="of the draw (default: 1)")
     parser.add_argument("--events", type=int, choices=(1, 2), default=1, help="in each drawn row (default: 1)")
     parser.add_argument("--known", action="store_true", help="the rows of known_failures.txt")
@@ -43,12 +50,14 @@ def make_parser():
     parser.add_argument("--list", action="store_true", help="list the names")
     parser.add_argument("--programs", default="build", metavar="FOLDER", help="default: build")
     parser.add_argument("--records", type=pathlib.Path, metavar="FOLDER", help="for records and logs (default: log/drill in --programs)")
-    parser.add_argument("--jobs", type=int, help="runs at once (default: 4 for each CPU; 2 with --promise)")
+    parser.add_argument("--jobs", type=positive, help="runs at once (default: 3 for each CPU; 2 with --promise)")
     return parser
 
 
 def select(options):
     """Rows, and the names of cases. Raises ValueError for a name that is neither."""
+    if not options.draw and (options.seed, options.events) != (1, 1):
+        raise ValueError("--seed and --events need --draw")
     cases = SHORT if options.short else [f"{case.name}/{count}/{members}" for members in ("nodes", "servers")
                                          for case in CASES.values() if members in case.members for count in case.bridge_counts]
     chosen = [*rows.draw(options.seed, options.draw, options.events), *rows.list_promise() * options.promise, *[*judge.read_known_failures()] * options.known]
@@ -71,6 +80,7 @@ def run_case(runner, name):
 def obtain(runner, row, options, is_repeat=False):
     path = runner.path(row, ".json.gz")
     if is_repeat or not (options.judge or (options.resume and path.exists())):
+        path.unlink(missing_ok=True)
         runner.play(row)
     if not path.exists():
         raise Broken(f"there is no record {path}")
@@ -114,14 +124,16 @@ def report(runner, row, options):
         result = Result("STARVED", str(error))
     except Broken as error:
         result = Result("BROKEN", str(error))
+    except Exception:  # noqa: BLE001 - a fault of the judge must not end the other rows
+        result = Result("BROKEN", "the drill itself has failed", traceback.format_exc().splitlines())
     print("\n          ".join([f"{result.state:7} {row!s:48} {result.summary}", *result.details]) + "\n", end="", flush=True)
     return result
 
 
 def summarize(results, seconds):
     for name, reason in EXCEPTIONS.items():
-        counts = [count for result in results if (count := result.exceptions.get(name))]
-        print(f"exception {name:12} {sum(counts):5} times in {len(counts):3} rows: {reason}")
+        if counts := [count for result in results if (count := result.exceptions.get(name))]:
+            print(f"exception {name:12} {sum(counts):5} times in {len(counts):3} rows: {reason}")
     states = collections.Counter(result.state for result in results)
     print(f"{seconds / 60:.1f} minutes, {sum(os.times()[:4]) / 60:.1f} of CPU; {states['known']} known failures, {states['STARVED']} starved, {states['BROKEN']} broken")
     print(f"{states['ok']} passed, {states['FAIL'] + states['BROKEN']} failed")
@@ -141,11 +153,16 @@ def main():
     if not options.judge and subprocess.run("unshare --net --mount nft add table ip drill", shell=True, capture_output=True, check=False).returncode:
         print("script/drill is skipped: it needs root, namespaces and nftables")
         return 77
+    for name in () if options.judge else ("mpreg-bridge", "mpreg-node", "mpregctl", "tests/ordinary_events.so"):
+        if not pathlib.Path(options.programs, name).exists():
+            parser.error(f"{options.programs} has no {name}; build it, or give --programs")
+    if options.short:
+        options.laws = "13"
     if any(str(row).startswith("upgrade/") for row in chosen):
         subprocess.run(["script/released", "--build", RELEASE], stdout=subprocess.DEVNULL, check=True)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
     chosen.sort(key=lambda row: -sum(event.seconds for event in getattr(row, "events", ())))  # so that no long row runs alone at the end
-    jobs = 1 if options.judge else options.jobs or (12 if options.short else os.cpu_count() * (2 if options.promise else 4))
+    jobs = 1 if options.judge else options.jobs or (12 if options.short else os.cpu_count() * (2 if options.promise else 3))
     runner = Runner(options.programs, options.records or pathlib.Path(options.programs, "log/drill"), jobs, options.short)
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool, contextlib.closing(runner):
         results = list(pool.map(lambda row: report(runner, row, options), chosen))

@@ -54,7 +54,7 @@ class Play:
     def __init__(self, world):
         self.world, self.observer, self.read_bytes = world, Observer(world), 0
         self.seen = {"row": str(world.row), "servers": "MPREG" if REFERENCE else "stand-in", "wall_epoch": time.time() - world.now(),
-                     "events": [], "notes": [], "samples": self.observer.samples, "stalls": self.observer.stalls}
+                     "version": world.ctl_ok("--version").strip(), "events": [], "notes": [], "samples": self.observer.samples, "stalls": self.observer.stalls}
 
     def read_notes(self):
         with open(self.world.notes_file, "rb") as file:

@@ -79,10 +79,15 @@ def parse(name):
     head, *options = name.split("/")
     events = []
     for part in head.split("+") if head != "none" else ():
-        match = re.fullmatch(r"([a-z]+)-([a-z]+)-([a-z]+)([12]?)-(\d+)", part)
-        if not match or (kind := (*match.group(1, 2, 3), int(match[4] or 0))) not in list_kinds(match[1]):
-            raise ValueError(f"{part} is no event")
-        events.append(Event(*kind, int(match[5])))
+        match = re.fullmatch(r"([a-z]+)-([a-z]+)-(\w+)-(\d+)", part)
+        if not match:
+            raise ValueError(f"{part} is no part of a case's name, and no event of the form WHO-WHAT-PLACE-SECONDS")
+        who, what, place, seconds = match.groups()
+        places = {f"{site}{host or ''}": (site, host) for _, own, site, host in list_kinds(who) if own == what}
+        for given, allowed in ((who, PRODUCT), (what, {kind[1] for kind in list_kinds(who)}), (place, places)):
+            if given not in allowed:
+                raise ValueError(f"{part}: {given} is none of {', '.join(sorted(allowed))}")
+        events.append(Event(who, what, *places[place], int(seconds)))
     if unknown := set(options) - set(OPTIONS):
         raise ValueError(f"{min(unknown)} is none of the options {', '.join(OPTIONS)}")
     if len(events) > 2 or (len(events) == 2 and not are_unrelated(*events)):

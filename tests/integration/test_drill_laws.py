@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The laws of the drill (tests/drill/README.md), on small records that are made here. No program runs."""
+import collections
 import datetime
 import importlib
 import json
@@ -35,6 +36,9 @@ class Story:
                 link = {"name": far, "federation": far, "gap": None, "books": {}, "import_lost": 0, "import_results": {}, "import_dropped": {}}
                 self.samples.append({"at": at, "bridge": bridge, "site": bridge[:2], "process": bridge, "findings": [], "alerts": [], "links": [link, {**link, "name": f"{far}~2"}],
                                      "verdict": {"state": "ok", "text": "", "party": None, "link": None}})
+        self.samples.insert(0, {**self.samples[1], "links": [
+            {**link, "federation": "us", "books": {flows.rule_id(topic): collections.Counter(accepted=0) for topic in flows.READERS}}]})
+        self.samples[1:1] = [{**self.samples[0], "at": at, "bridge": "ap-1", "site": "ap", "process": "ap-1"} for at in range(0, end, 20)]
 
     def note(self, kind, by, at, **fields):
         self.notes.append({"kind": kind, "by": by, "at": at, **fields})
@@ -99,8 +103,9 @@ class Story:
 
 class LawCase(unittest.TestCase):
     def check(self, story, *kinds, lesser=()):
+        """A story harms only the flow that its test is about, so the others leak."""
         ruling = judge.judge(story.record(), {option: other.record() for option, other in dict(lesser).items()})
-        self.assertEqual(set(ruling.breaches), set(kinds), dict(ruling.breaches))
+        self.assertEqual(set(ruling.breaches) - {"1:leaked"}, set(kinds), dict(ruling.breaches))
         return +ruling.exceptions
 
 
@@ -119,7 +124,7 @@ class DrillBooksTest(LawCase):
 
     def test_an_importers_count_outlives_its_process_and_must_be_true(self):
         story = Story("bridge-kill-us1-20")
-        for link in story.samples[12]["links"]:
+        for link in next(sample for sample in story.samples if (sample["bridge"], sample["at"]) == ("us-1", 20))["links"]:
             link.update(import_lost=4, import_dropped={LIVE: 4})
         self.check(story.show(25, process="next"), "1:false-loss")
         self.check(story.harm(LIVE, 20, 24))
@@ -149,6 +154,23 @@ class DrillBooksTest(LawCase):
     def test_an_orderly_stop_leaves_no_doubt(self):
         self.check(Story("bridge-stop-eu1-5").count(LIVE, uncertain=1), "1:false-doubt")
         self.check(Story("bridge-stop-eu1-5").gap(20, 25), "1:false-doubt")
+
+    def test_nothing_passes_a_policy_that_denies_it(self):
+        story = Story("policy-edit-eu-20").harm(LIVE, 20, 40)
+        self.assertEqual(set(judge.judge(story.record(), {}).breaches), {"1:leaked"})
+        self.assertEqual(judge.judge(story.harm(READ, 20, 40).record(), {}).breaches, {})
+
+    def test_an_event_explains_only_what_it_can_reach(self):
+        self.check(Story("bridge-drain-us1-5").harm(WRITE, 20, 22), "1:call-failed")
+        self.check(Story("server-kill-eu1-5").harm(KEPT, 22, 24).gap(20, 25), "1:kept-lost")
+        self.check(Story("path-cut-eu-50").harm(LIVE, 10, 40).count(LIVE, uncertain=1000), "1:live-lost", "1:false-doubt")
+        self.check(Story("bridge-kill-us1-5").receive(KEPT, 2, 25).gap(20, 25), "1:doubled", "1:false-doubt")
+
+    def test_the_books_must_exist_and_settle(self):
+        story = Story("none").count(KEPT, waiting=1)
+        self.check(story, "1:unsettled")
+        story.samples.clear()
+        self.check(story, "1:unbalanced", "3:silent")
 
     def test_order(self):
         self.check(Story("path-cut-eu-50").harm(LIVE, 20, 22).count(LIVE, lost=2).receive(LIVE, 20, 25), "1:reordered")
@@ -235,6 +257,7 @@ class DrillVerdictTest(LawCase):
     def test_without_harm_nothing_pages(self):
         self.check(Story("path-cut-eu1-150").alert("critical"), "3:false-page")
         self.check(Story("path-cut-eu1-150").alert("critical").harm(WRITE, 60, 80))
+        self.check(Story("server-kill-ap1-150").alert("critical").harm("ap.shop.book", 60, 80), "3:false-page")
         self.check(Story("path-cut-eu1-150").alert("warning"))
         self.check(Story("bridge-edit-us1-150").alert("warning"), "3:false-page")
 
