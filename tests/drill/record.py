@@ -87,9 +87,11 @@ class Record:
         return not event.host or "one-bridge" in self.row.options
 
     def list_absences(self, subscriber):
-        """(from, until) of each time without a subscription."""
+        """(from, until) of each time without a subscription, or on a frozen host."""
         times = [-math.inf, *(time for session in self.sessions[subscriber] for time in session), math.inf]
-        return [(left, back) for left, back in zip(times[::2], times[1::2], strict=True) if left < back]
+        return [(left, back) for left, back in zip(times[::2], times[1::2], strict=True) if left < back] + [
+            (event.began, event.ended) for event in self.events
+            if (event.who, event.what) == ("host", "freeze") and subscriber == f"{event.site}-subscriber-{event.host}"]
 
     def find_longest_stall(self):
         """Over two samples, since a busy process adds up many short waits without being silent."""

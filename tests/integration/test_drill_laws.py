@@ -172,6 +172,11 @@ class DrillBooksTest(LawCase):
         story.samples.clear()
         self.check(story, "1:unbalanced", "3:silent")
 
+    def test_a_subscriber_on_a_frozen_host_is_absent_although_its_session_lasts(self):
+        story = Story("host-freeze-us1-20").leave(40, (KEPT, "ap.orders.new"))
+        story.notes.pop()
+        self.assertEqual(self.check(story), {"no-replay": 80})
+
     def test_order(self):
         self.check(Story("path-cut-eu-50").harm(LIVE, 20, 22).count(LIVE, lost=2).receive(LIVE, 20, 25), "1:reordered")
 
