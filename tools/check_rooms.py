@@ -99,12 +99,14 @@ class Rules:
         """One line for each use of a private name. Other top folders cannot see the owner's headers, so their names are their own."""
         for name, owners in self.private.items():
             if name in text and file.split("/")[0] == owners[0].split("/")[0] and not matches(file, owners):
-                for match in re.finditer(rf"\b{re.escape(name)}\b", text):
+                for match in re.finditer(rf"{re.escape(name)}\b", text):
                     number = text.count("\n", 0, match.start()) + 1
                     yield f"src/{file}:{number}: only {' '.join(owners)} may use {name}"
 
     def judge_system(self, file: str, room: str, header: str) -> str | None:
         """What is wrong with `#include <header>` in src/`file`; None when nothing is."""
+        if self.room_of(header) in self.rooms:
+            return f'write "{header}", not <{header}>'
         for headers, files in self.corners:
             if matches(header, headers) and not matches(file, files):
                 return f"only {' '.join(files)} may include <{header}>"
@@ -241,6 +243,9 @@ def main(arguments: list[str]) -> int:
     if arguments[:1] == ["--calls"]:
         name = "calls"
         faults, what = check_calls(rules, arguments[1:])
+    elif arguments:
+        print(__doc__)
+        return 0 if arguments[0] in ("-h", "--help") else 64
     else:
         name = "rooms"
         faults, what = check_includes(rules)

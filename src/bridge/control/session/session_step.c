@@ -282,7 +282,7 @@ dispatch(struct bridge *bridge, struct session *session, const struct link_deliv
         on_topics(bridge, session, frame);
         break;
     case LINK_DELIVERS_SERVICES:
-        receive_services(bridge, session, frame->services);
+        receive_services(bridge, session, delivery->frame.services);
         break;
     case LINK_DELIVERS_CUT:
         on_cut(bridge, session);
