@@ -131,6 +131,14 @@ def check_importers(record, origin, ruling):
         ruling.breach("1:false-loss", f"an importer calls {max(lost.values())} of {origin} lost; {missing} are missing")
 
 
+def check_rates(record, origin, ruling):
+    """No publisher reaches a limit, so no event explains a loss to one."""
+    limited = {sample["bridge"] for sample, link in list_links(record, origin)
+               for results in (link["import_results"], *(own.get("lost_by_result", {}) for own in link["books"].values())) if results.get("rate_limited")}
+    if limited:
+        ruling.breach("1:rate-limited", f"{', '.join(sorted(limited))} dropped delayed publications of {origin} for `limits.rate`")
+
+
 # ---- The promise of docs/concepts/topics.md
 
 def may_lose(record, event, flow):
@@ -268,6 +276,7 @@ def judge(record, ruling):
         check_promise(record, flow, missed, ruling)
     for origin in record.row.origins:
         check_importers(record, origin, ruling)
+        check_rates(record, origin, ruling)
     check_calls(record, ruling)
     check_leaks(record, ruling)
     check_records(record, ruling)

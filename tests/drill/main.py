@@ -126,7 +126,8 @@ def report(runner, row, options):
         result = Result("BROKEN", str(error))
     except Exception:  # noqa: BLE001 - a fault of the judge must not end the other rows
         result = Result("BROKEN", "the drill itself has failed", traceback.format_exc().splitlines())
-    print("\n          ".join([f"{result.state:7} {row!s:48} {result.summary}", *result.details]) + "\n", end="", flush=True)
+    if not runner.is_closed:
+        print("\n          ".join([f"{result.state:7} {row!s:48} {result.summary}", *result.details]) + "\n", end="", flush=True)
     return result
 
 
@@ -160,7 +161,10 @@ def main():
         options.laws = "13"
     if any(str(row).startswith("upgrade/") for row in chosen):
         subprocess.run(["script/released", "--build", RELEASE], stdout=subprocess.DEVNULL, check=True)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, lambda *_: sys.exit("interrupted; --resume goes on with the saved records"))
+    if not options.judge:
+        print("servers and clients:", "MPREG's own" if os.environ.get("REFERENCE") else "stand-ins", flush=True)
     chosen.sort(key=lambda row: -sum(event.seconds for event in getattr(row, "events", ())))  # so that no long row runs alone at the end
     jobs = 1 if options.judge else options.jobs or (12 if options.short else os.cpu_count() * (2 if options.promise else 3))
     runner = Runner(options.programs, options.records or pathlib.Path(options.programs, "log/drill"), jobs, options.short)

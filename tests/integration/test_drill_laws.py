@@ -177,6 +177,11 @@ class DrillBooksTest(LawCase):
         story.notes.pop()
         self.assertEqual(self.check(story), {"no-replay": 80})
 
+    def test_no_event_explains_a_loss_to_a_rate(self):
+        story = Story("path-cut-eu-50").harm(LIVE, 20, 40).count(LIVE, lost=20)
+        story.samples[-1]["links"][0]["books"]["news-flash"]["lost_by_result"] = {"rate_limited": 5}
+        self.check(story, "1:rate-limited")
+
     def test_order(self):
         self.check(Story("path-cut-eu-50").harm(LIVE, 20, 22).count(LIVE, lost=2).receive(LIVE, 20, 25), "1:reordered")
 
