@@ -12,7 +12,7 @@ import signal
 import sys
 import time
 
-from flows import CALL_SECONDS, RATE, READ, READERS, WRITE
+from flows import CALL_SECONDS, RATE, READ, READERS, WRITE, asks_for_unknown_item
 
 if os.environ.get("REFERENCE"):
     from loguru import logger
@@ -149,7 +149,7 @@ async def call(flow, number, arguments, expected):
 async def make_calls():
     """Of six reads, one is large. Of 24, one asks for an unknown item, and its error is the right answer."""
     async for number in ticks(RATE):
-        item, size = (None, 0) if number % 24 == 1 else ("all", LARGE_BYTES) if number % 6 == 0 else (number % 3, 10)
+        item, size = (None, 0) if asks_for_unknown_item(number) else ("all", LARGE_BYTES) if number % 6 == 0 else (number % 3, 10)
         order = [CONFIG["name"], number]
         for origin in CONFIG["origins"]:
             spawn(call(f"{origin}.{WRITE}", number, order, order))

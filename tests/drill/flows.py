@@ -16,6 +16,10 @@ def publication_rate(row, origin):
     return 25 if "fast" in row.options and origin == "eu" else RATE
 
 
+def asks_for_unknown_item(number):
+    return number % 24 == 1
+
+
 def rule_id(name):
     return name.replace(".*", "").replace(".", "-")
 

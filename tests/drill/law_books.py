@@ -224,6 +224,15 @@ def may_fail(event, call):
     return not is_harmless and event.began <= call["at"] and call["began"] <= event.ended + REDIAL_SECONDS + ROUTE_SECONDS
 
 
+def check_stale_reads(record, ruling):
+    """The crash of all providers is an outage, which `stale` covers. Law 2 cannot see this, since the reads fail without `cache` too."""
+    for event in record.events if len(record.events) == 1 and "plain" not in record.row.options else ():
+        failed = [call for call in record.notes["called"] if call["error"] and call["flow"] == f"{event.site}.{flows.READ}"
+                  and event.struck + 2 * MARGIN_SECONDS < call["began"] < event.ended and not flows.asks_for_unknown_item(call["number"])]
+        if failed and (event.who, event.what, event.host) == ("server", "kill", 0):
+            ruling.breach("1:not-stale", f"{len(failed)} reads of stored keys of {event.site} failed: {failed[0]['error']}")
+
+
 def check_leaks(record, ruling):
     """Nothing passes a policy that denies it, or a path that is cut. The latter shows a fault of the drill itself."""
     passed = [(call["flow"], call["began"], call["at"]) for call in record.notes["called"] if not call["error"]]
@@ -278,6 +287,7 @@ def judge(record, ruling):
         check_importers(record, origin, ruling)
         check_rates(record, origin, ruling)
     check_calls(record, ruling)
+    check_stale_reads(record, ruling)
     check_leaks(record, ruling)
     check_records(record, ruling)
     if stopped := record.find_stopped_flows():

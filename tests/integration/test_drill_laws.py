@@ -182,6 +182,10 @@ class DrillBooksTest(LawCase):
         story.samples[-1]["links"][0]["books"]["news-flash"]["lost_by_result"] = {"rate_limited": 5}
         self.check(story, "1:rate-limited")
 
+    def test_stored_answers_outlive_their_servers(self):
+        self.check(Story("server-kill-eu-20").harm(READ, 20, 40), "1:not-stale")
+        self.check(Story("server-kill-eu-20/plain").harm(READ, 20, 40))
+
     def test_order(self):
         self.check(Story("path-cut-eu-50").harm(LIVE, 20, 22).count(LIVE, lost=2).receive(LIVE, 20, 25), "1:reordered")
 
@@ -222,9 +226,9 @@ class DrillMoreTest(LawCase):
         self.check(Story("bridge-kill-eu-20").harm(KEPT, 20, 40).gap(19, 41), "2:keep-loses", lesser={"plain": Story("bridge-kill-eu-20/plain")})
 
     def test_only_not_found_is_cached(self):
-        lesser = {"plain": Story("server-kill-eu-20/plain").harm(READ, 20, 42)}
-        self.assertEqual(self.check(Story("server-kill-eu-20").harm(READ, 20, 60, "Command not found"), lesser=lesser), {"cached-route": 18})
-        self.check(Story("server-kill-eu-20").harm(READ, 20, 60), "2:cache-fails", lesser=lesser)
+        lesser = {"plain": Story("server-stop-eu-20/plain").harm(READ, 20, 42)}
+        self.assertEqual(self.check(Story("server-stop-eu-20").harm(READ, 20, 60, "Command not found"), lesser=lesser), {"cached-route": 18})
+        self.check(Story("server-stop-eu-20").harm(READ, 20, 60), "2:cache-fails", lesser=lesser)
 
 
 class DrillVerdictTest(LawCase):
