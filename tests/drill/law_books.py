@@ -81,14 +81,21 @@ def read_books(record, flow):
     return books
 
 
-def count_import_losses(record, flow):
-    """Those that importers count for this topic, and those that they count for no topic. Each process counts from its start."""
-    named, unnamed = collections.Counter(), collections.Counter()
+def read_imports(record, flow):
+    """(lost, uncertain, dropped by topic) of each importing process and partner. Results are those of a session, and topics those of the link."""
+    results, dropped = collections.defaultdict(dict), collections.defaultdict(collections.Counter)
     for sample, link in list_links(record, flow):
         key = sample["process"], link["federation"]
-        named[key] = max(named[key], min(link["import_lost"], link["import_dropped"].get(flow, 0)))  # `dropped` includes the denied
-        unnamed[key] = max(unnamed[key], max(0, link["import_lost"] - sum(link["import_dropped"].values())) + link["import_results"].get("uncertain", 0))
-    return named.total(), unnamed.total()
+        results[key][link["name"]] = max(results[key].get(link["name"], ()), (link["import_lost"], link["import_results"].get("uncertain", 0)))
+        dropped[key] |= collections.Counter(link["import_dropped"])
+    return [(*map(sum, zip(*sessions.values(), strict=True)), dropped[key]) for key, sessions in results.items()]
+
+
+def count_import_losses(record, flow):
+    """Those that importers count for this topic, and those that they count for no topic. `dropped` includes the denied."""
+    imports = read_imports(record, flow)
+    return (sum(min(lost, dropped[flow]) for lost, _, dropped in imports),
+            sum(max(0, lost - dropped.total()) + uncertain for lost, uncertain, dropped in imports))
 
 
 def read_gaps(record, flow):
@@ -124,11 +131,11 @@ def check_books(record, flow, missed, ruling):
 
 def check_importers(record, origin, ruling):
     """An importer's results are for a whole link."""
-    lost = {(sample["process"], link["federation"]): link["import_lost"] for sample, link in list_links(record, origin)}
+    lost = max((own[0] for own in read_imports(record, origin)), default=0)
     missing = sum(len(record.readers[flow] - set(publication.arrivals))
                   for flow, sent in record.publications.items() if origin_of(flow) == origin for publication in sent.values())
-    if max(lost.values(), default=0) > missing:
-        ruling.breach("1:false-loss", f"an importer calls {max(lost.values())} of {origin} lost; {missing} are missing")
+    if lost > missing:
+        ruling.breach("1:false-loss", f"an importer calls {lost} of {origin} lost; {missing} are missing")
 
 
 def check_rates(record, origin, ruling):

@@ -125,7 +125,7 @@ class DrillBooksTest(LawCase):
     def test_an_importers_count_outlives_its_process_and_must_be_true(self):
         story = Story("bridge-kill-us1-20")
         for link in next(sample for sample in story.samples if (sample["bridge"], sample["at"]) == ("us-1", 20))["links"]:
-            link.update(import_lost=4, import_dropped={LIVE: 4})
+            link.update(import_lost=2, import_dropped={LIVE: 4})
         self.check(story.show(25, process="next"), "1:false-loss")
         self.check(story.harm(LIVE, 20, 24))
 
