@@ -188,6 +188,10 @@ class Story:
                                                             if alert["state"] == "firing" and alert["subject"] == "ap"])[0]
         for member, path in ((bridge, "links[].series.rtt_seconds[]"), (node, "cluster.nodes[]")):
             await_that("the history has a sample", lambda member=member, path=path: any(words_at(member.get_json("/v1/history"), path)), 30)
+        if "verdict" in bridge.get_json("/v1/status"):
+            await_that("the verdict names a link", lambda: bridge.get_json("/v1/status")["verdict"]["link"], 30)
+            self.ctl(0, "status", when="a bridge")
+            self.look(bridge, "/v1/status", "/v1/findings")
         self.ctl(2, "alerts", when="one fires")
         self.look_at_monitoring(bridge)
         self.look_at_monitoring(node)
