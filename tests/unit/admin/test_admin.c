@@ -602,6 +602,7 @@ TEST(a_node_has_monitoring_pages_too)
     ck_assert_str_eq(text_at(json, "metrics.system_name"), "ws://n:1");
     json_decref(json);
     admin_monitor_free(&admin_n.monitor);
+    admin_history_free(&admin_n.history);
     node_free(node);
 }
 
