@@ -33,5 +33,6 @@ def watching():
     with tempfile.NamedTemporaryFile("r", encoding="utf-8", errors="replace") as log, mock.patch.dict(os.environ, MPREG_MISSING_KEYS=log.name):
         yield wrong
         patterns = list(optional_keys())
+        lines = re.sub(r"/v1/links/[^/ ]+/", "/v1/links/NAME/", re.sub(r"\?\S*", "", log.read())).splitlines()  # as the records name routes
         wrong += [f"mpregctl reads {line}, which the answer lacks: correct the key, or list it in {OPTIONAL_KEYS.name}"
-                  for line in sorted(set(re.sub(r"\?\S*", "", log.read()).splitlines()) - recorded_keys()) if not any(pattern.fullmatch(line) for pattern in patterns)]
+                  for line in sorted(set(lines) - recorded_keys()) if not any(pattern.fullmatch(line) for pattern in patterns)]
