@@ -22,6 +22,7 @@ from world import NotYet, TookTooLong
 
 WARM_SECONDS = 14  # in which each key is read once
 APART_SECONDS = 15  # between two events, and between an event and each end of the outage
+SERIES_SECONDS = ROUTE_SECONDS + 5  # from a repair to the next event of a series
 LEAVE_SECONDS = 35  # `leave_time`, as `init` writes it
 RESTART_AT_SECONDS = 70
 SETTLE_SECONDS = 12
@@ -40,8 +41,9 @@ def plan(row):
     for index, event in enumerate(row.events, has_outage):
         leave = count_leave_seconds(row, event)
         is_late = "one-bridge" in row.options and event.host and has_outage + len(row.events) > 1
-        steps.append((index * APART_SECONDS + (leave if is_late else 0), event))
-        end = max(end, index * APART_SECONDS + leave + event.seconds)
+        start = end + SERIES_SECONDS if steps and "series" in row.options else index * APART_SECONDS
+        steps.append((start + (leave if is_late else 0), event))
+        end = max(end, start + leave + event.seconds)
     if has_outage:
         site = row.events[0].site if row.events else "us"
         steps.append((0, rows.Event("path", "cut", row.origins[0] if site == "us" else site, 0, end + APART_SECONDS)))
@@ -101,7 +103,7 @@ class Play:
         time.sleep(WARM_SECONDS)  # a fixed time, so that the servers' cached routes have the same age in each run
         if not self.is_flowing() and not self.wait(self.is_flowing, 2 * ROUTE_SECONDS):
             raise TookTooLong(f"before the event, {Record(self.seen).find_stopped_flows()} do not flow")
-        with concurrent.futures.ThreadPoolExecutor() as pool:
+        with concurrent.futures.ThreadPoolExecutor(len(world.row.events) + 2) as pool:
             self.seen["events"] = list(pool.map(lambda step: self.perform(*step), plan(world.row)))
         # Harm can begin when a route ends that was cached before the fault, and no event marks its absence.
         struck = max((event["struck"] for event in self.seen["events"]), default=world.now())

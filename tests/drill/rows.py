@@ -22,7 +22,7 @@ PRODUCT = {
     "clock": [(("move",), (*SITES, "hub"), ONE + ALL)],
     "policy": [(("edit", "add"), (*SITES, "hub"), ALL)],
 }
-OPTIONS = ("outage", "restart", "tight", "fast", "nodes", "two-hubs", "one-hub", "one-bridge", "plain", "no-eu", "no-ap")
+OPTIONS = ("series", "outage", "restart", "tight", "fast", "nodes", "two-hubs", "one-hub", "one-bridge", "plain", "no-eu", "no-ap")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -90,8 +90,8 @@ def parse(name):
         events.append(Event(who, what, *places[place], int(seconds)))
     if unknown := set(options) - set(OPTIONS):
         raise ValueError(f"{min(unknown)} is none of the options {', '.join(OPTIONS)}")
-    if len(events) > 2 or (len(events) == 2 and not are_unrelated(*events)):
-        raise ValueError("a row has one event, or two unrelated ones")
+    if "series" not in options and (len(events) > 2 or (len(events) == 2 and not are_unrelated(*events))):
+        raise ValueError("a row has one event, or two unrelated ones, unless it is a /series")
     row = Row(tuple(events), frozenset(options))
     if not row.origins or not all(any(map(event.concerns, row.origins)) for event in events):
         raise ValueError(f"{name} leaves out a site that it needs")
@@ -122,4 +122,7 @@ def list_promise():
     """The events of the promise in docs/concepts/topics.md, at up to 200 publications a second, with and without `keep`, beside servers and nodes."""
     restarts = [f"bridge-{what}-{site}1-2" for what in ("stop", "kill") for site in ("eu", "us")]
     names = [*restarts, "bridge-drain-eu1-5", *(f"{name}/one-bridge" for name in (*restarts, "path-kill-eu-10", "path-kill-eu-40"))]
+    # In a series, each event meets the state that the earlier ones have left. Each one hits the bridge that carries by then.
+    names += ["bridge-stop-eu1-2+bridge-stop-us1-2+bridge-kill-eu2-2+bridge-kill-us2-2+bridge-drain-eu1-5/series",
+              "+".join([*restarts, "path-kill-eu-10", restarts[0]]) + "/series/one-bridge"]
     return [parse(f"{name}/fast/no-ap{options}") for options in ("", "/plain", "/nodes", "/nodes/plain") for name in names]
