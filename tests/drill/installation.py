@@ -21,7 +21,7 @@ from world import World, await_that, free_port, program, programs_folder
 PARTNER = {"us": "eu", "eu": "us"}
 SHARES = "--import 'NAMES.*' --export 'NAMES.*' --import-topic 'news.*' --export-topic 'news.*'"
 LINK_PORT = 9443
-FIRST_GROUP = 40000
+GROUPS = range(40000, 40200)
 SETUP_SECONDS = 120
 
 
@@ -37,9 +37,11 @@ class Network(World):
         self.frozen, self.mounts = [], []
 
     def start(self):
+        marks = ", ".join(f"{group} : {group}" for group in GROUPS)
         run("ip", "link", "set", "lo", "up")
         run("nft", "add table ip drill; add chain ip drill out { type filter hook output priority 0; }; "
-                   "add chain ip drill in { type filter hook input priority 0; }")
+                   "add chain ip drill in { type filter hook input priority 0; }; "
+                   f"add rule ip drill out ct state new ct mark set meta skgid map {{ {marks} }}")
         run("mount", "--bind", self.write("hosts", ""), "/etc/hosts")
         run("mount", "--bind", self.write("nsswitch.conf", "hosts: files\n"), "/etc/nsswitch.conf")
 
@@ -52,11 +54,10 @@ class Network(World):
         super().close()
 
     def enrol(self, process):
-        process.group = FIRST_GROUP + len(self.processes)
+        process.group = GROUPS[len(self.processes)]
         self.set_clock(process, 0)
         process.wrapper = ["setpriv", f"--regid={process.group}", "--clear-groups", "env", f"MPREG_CLOCK_FILE={self.path(process.name + '.clock')}",
                            f"LD_PRELOAD={programs_folder()}/tests/ordinary_events.so"]
-        run("nft", f"add rule ip drill out ct state new meta skgid {process.group} ct mark set {process.group}")
         return process
 
     def ask(self, bridge, *arguments):

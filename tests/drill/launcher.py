@@ -90,7 +90,6 @@ def serve(listener):
 
 
 if __name__ == "__main__":
-    signal.signal(signal.SIGINT, signal.SIG_IGN)  # the rows end their processes first
     preload()
     with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as requests:
         requests.bind(sys.argv[1])

@@ -50,7 +50,7 @@ def make_parser():
     parser.add_argument("--list", action="store_true", help="list the names")
     parser.add_argument("--programs", default="build", metavar="FOLDER", help="default: build")
     parser.add_argument("--records", type=pathlib.Path, metavar="FOLDER", help="for records and logs (default: log/drill in --programs)")
-    parser.add_argument("--jobs", type=positive, help="runs at once (default: 3 for each CPU; 2 with --promise)")
+    parser.add_argument("--jobs", type=positive, help="the most runs at once (default: 6 for each CPU; 2 with --promise)")
     return parser
 
 
@@ -166,7 +166,7 @@ def main():
     if not options.judge:
         print("servers and clients:", "MPREG's own" if os.environ.get("REFERENCE") else "stand-ins", flush=True)
     chosen.sort(key=lambda row: -sum(event.seconds for event in getattr(row, "events", ())))  # so that no long row runs alone at the end
-    jobs = 1 if options.judge else options.jobs or (12 if options.short else os.cpu_count() * (2 if options.promise else 3))
+    jobs = 1 if options.judge else options.jobs or (12 if options.short else os.cpu_count() * (2 if options.promise else 6))
     runner = Runner(options.programs, options.records or pathlib.Path(options.programs, "log/drill"), jobs, options.short)
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool, contextlib.closing(runner):
         results = list(pool.map(lambda row: report(runner, row, options), chosen))

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Starts each run in namespaces of its own, as many at once as the machine has CPU for."""
+import contextlib
 import os
 import pathlib
 import subprocess
@@ -11,7 +12,8 @@ import time
 from servers import REFERENCE, reference_script
 
 HERE = pathlib.Path(__file__).parent
-GAP_SECONDS = 8  # between two starts, since a setup costs more CPU than a minute of traffic
+GAP_SECONDS = 3  # between two starts
+WAITING_MAX = 10  # processes that wait for a CPU, on average. With more, no further row starts
 
 
 class Broken(Exception):
@@ -22,13 +24,23 @@ class Starved(Exception):
     """A run has missed a deadline while it had too little CPU."""
 
 
+def read_waits(sessions):
+    """For how many seconds each process of these sessions has waited for a CPU."""
+    waits = {}
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(OSError):
+            if os.getsid(int(pid)) in sessions:
+                waits[pid] = int(pathlib.Path(f"/proc/{pid}/schedstat").read_bytes().split()[1]) / 1e9
+    return waits
+
+
 class Runner:
     def __init__(self, programs, folder, jobs, is_short):
         self.programs, self.folder, self.is_short = os.path.abspath(programs), folder, is_short
         self.places, self.gate = threading.Semaphore(jobs), threading.Lock()
         self.scratch = tempfile.TemporaryDirectory(prefix="mpreg-drill.")
         self.socket = os.path.join(self.scratch.name, "launcher")
-        self.launcher, self.children, self.is_closed, self.next_start = None, [], False, 0
+        self.launcher, self.children, self.is_closed = None, [], False
 
     def close(self):
         self.is_closed = True
@@ -48,7 +60,7 @@ class Runner:
         clock = pathlib.Path(self.scratch.name, "clock").resolve()
         clock.write_bytes(bytes(16))
         self.launcher = subprocess.Popen([*python, HERE / "launcher.py", self.socket], stdin=subprocess.PIPE, stdout=subprocess.PIPE, env={
-            **environment, "MPREG_CLOCK_FILE": str(clock), "LD_PRELOAD": f"{self.programs}/tests/ordinary_events.so"})
+            **environment, "MPREG_CLOCK_FILE": str(clock), "LD_PRELOAD": f"{self.programs}/tests/ordinary_events.so"}, start_new_session=True)
         self.launcher.stdout.readline()
 
     def execute(self, name, script, *arguments, **environment):
@@ -58,7 +70,7 @@ class Runner:
         self.folder.mkdir(parents=True, exist_ok=True)
         with self.path(name, ".log").open("w") as log:
             child = subprocess.Popen(["unshare", "--net", "--mount", sys.executable, HERE / script, *arguments], stdout=subprocess.PIPE, stderr=log,
-                                     env={**os.environ, "INTEGRATION_PROGRAMS": self.programs, **environment})
+                                     env={**os.environ, "INTEGRATION_PROGRAMS": self.programs, "OPENSSL_CONF": str(HERE / "openssl.cnf"), **environment})
         self.children.append(child)
         output = child.communicate()[0]
         if child.returncode == os.EX_TEMPFAIL:
@@ -71,12 +83,21 @@ class Runner:
         with self.places:
             return self.execute(name, "verdict.py", *name.split("/"), DRILL_SLACK_SECONDS="10" if self.is_short else "0")
 
+    def await_cpu(self):
+        """Wait until the running rows leave CPU time for one more. So their number follows what else the machine does."""
+        sessions = os.getsid(0), self.launcher.pid
+        while not self.is_closed:
+            before = read_waits(sessions)
+            time.sleep(GAP_SECONDS)  # the length of the measurement
+            waited = sum(wait - before.get(pid, 0) for pid, wait in read_waits(sessions).items())
+            if waited < WAITING_MAX * GAP_SECONDS or all(child.returncode is not None for child in self.children):
+                return
+
     def play(self, row):
         with self.places:
             with self.gate:
-                if not self.is_closed:
-                    if not self.launcher:
-                        self.start_launcher()
-                    time.sleep(max(0, self.next_start - time.monotonic()))  # the rate of starts
-                    self.next_start = time.monotonic() + GAP_SECONDS
+                if not self.launcher and not self.is_closed:
+                    self.start_launcher()
+                elif self.launcher and not self.is_short:
+                    self.await_cpu()
             self.execute(row, "play.py", str(row), self.path(row, ".json.gz"), DRILL_LAUNCHER=self.socket, DRILL_SETUP_NICENESS="0" if self.is_short else "3")
