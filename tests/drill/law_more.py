@@ -45,11 +45,37 @@ def count_under_way(record, flow):
     return UNDER_WAY_SECONDS * CLIENT_COUNT * rate * len(record.events_of(flow))
 
 
+def dooms_call(event, call, option):
+    """Whether the event leaves this call no way to an answer, also in the run with that option."""
+    is_gone = event.what in ("stop", "kill", "move", "edit")
+    if not event.struck <= call["began"] <= event.struck + event.seconds - (0 if is_gone else flows.CALL_SECONDS + 2):
+        return False
+    if event.what == "edit":
+        return (event.who, name_of(call["flow"])) in (("server", flows.WRITE), ("policy", flows.READ))
+    if event.host:
+        return event.what == "cut" and event.who == "server" and call["by"] == f"{event.site}-caller-{event.host}"
+    has_cache = name_of(call["flow"]) == flows.READ and option != "plain" and event.site != "us"
+    return event.who in ("server", "bridge", "hub") and event.what != "add" and not has_cache
+
+
+def count_doomed(record, flow, harm, option):
+    """How much of the avoidable harm a second run is sure to have too, or `cached-route` to excuse."""
+    events = [event for event in record.events_of(flow) if event.site != "hub" or "two-hubs" not in record.row.options]
+    if name_of(flow) in flows.READERS:
+        times = [at for at in harm[flow] if any((event.who, event.site, event.host) == ("bridge", origin_of(flow), 0) and event.what in ("kill", "move")
+                                                and event.struck < at < event.struck + event.seconds for event in events)]
+    else:
+        times = [call["began"] for call in list_failed_calls(record, flow) if any(dooms_call(event, call, option) for event in events)]
+    doomed = count_avoidable(record, {flow: times}, option)[flow]
+    return doomed + count_cached_refusals(record, flow) if doomed else 0
+
+
 def list_lesser_rows(record):
     """The second runs that this record needs, by option. None is needed for harm that no run could undercut by enough."""
     harm, lesser = list_harm(record), {}
     for option in ("plain", "one-bridge", "one-hub"):
-        harmed = {origin_of(flow) for flow, count in count_avoidable(record, harm, option).items() if count > count_under_way(record, flow)}
+        harmed = {origin_of(flow) for flow, count in count_avoidable(record, harm, option).items()
+                  if count - count_doomed(record, flow, harm, option) > count_under_way(record, flow)}
         if harmed and option not in record.row.options and (option != "one-hub" or ("ap" in harmed and "two-hubs" in record.row.options)):
             lesser[option] = record.row.changed(option)
             for origin in set(record.row.origins) - harmed:  # an unharmed origin without an event would only cost CPU
