@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The product of events, the names of rows, and the draw. A name such as host-kill-us1-20/outage says all that a row does."""
+import collections
 import dataclasses
+import itertools
 import random
 import re
 
@@ -98,24 +100,49 @@ def parse(name):
     return row
 
 
-def draw_event(chance, seconds):
-    """Each pair of who and what is equally likely, however many places it has."""
-    who, what = chance.choice(sorted({kind[:2] for who in PRODUCT for kind in list_kinds(who)}))
-    return Event(*chance.choice([kind for kind in list_kinds(who) if kind[1] == what]), chance.choice(seconds))
+def classify(who, what, site, host):
+    """The class of an event in a draw. Both origins are one side, and the loss of all servers or bridges differs from the loss of one."""
+    return who, what, "eu" if site == "ap" else site, not host and who in ("server", "bridge", "hub")
+
+
+def deal(chance):
+    """Yields kinds of events without end, one of each class before any class repeats. Host 2 is rarer, since its bridge is idle."""
+    classes = collections.defaultdict(list)
+    for who in PRODUCT:
+        for kind in list_kinds(who):
+            classes[classify(*kind)] += [kind] * (1 if kind[3] == 2 else 2)
+    while True:
+        yield from map(chance.choice, chance.sample([*classes.values()], len(classes)))
+
+
+def draw_seconds(chance, who, what, _, host):
+    """A long event costs the most CPU, so it is likeliest where harm or an alert can last."""
+    is_light = who == "publisher" or what == "add"
+    return chance.choices(SECONDS, (9, 8, 2, 1) if is_light else (2, 2, 2, 14) if what == "edit" else (6, 6, 6, 2) if host else (6, 6, 3, 5))[0]
 
 
 def draw(seed, count, event_count=1):
     """A larger count gives the same rows first. Two events both last 150 s, so that their harm is lasting and overlaps."""
     chance, rows = random.Random(seed), {}
+    kinds = deal(chance)
     while len(rows) < count:
-        events = tuple(draw_event(chance, SECONDS if event_count == 1 else SECONDS[-1:]) for _ in range(event_count))
+        events = tuple(Event(*kind, draw_seconds(chance, *kind) if event_count == 1 else SECONDS[-1]) for kind in itertools.islice(kinds, event_count))
         if event_count == 2 and not are_unrelated(*events):
             continue
-        shares = {"outage": 0.3 * (event_count == 1 and events[0].who != "path"), "tight": 0.2,
+        outage = {"path": 0, "disk": 0.7, "clock": 0.7}.get(events[0].who, 0.25)  # disks and clocks matter most to a backlog
+        shares = {"outage": outage * (event_count == 1), "tight": 0.2,
                   "two-hubs": 0.4 * any(event.site in ("hub", "ap") for event in events),
                   "restart": 0.5 * all(event.seconds == SECONDS[-1] and not (event.site == "us" and event.hits_bridges) for event in events)}
         rows[Row(events, frozenset(option for option, share in shares.items() if chance.random() < share))] = None
     return list(rows)
+
+
+def make_lean(drawn):
+    """Leave an origin that no event needs out of four rows in five. The fifth still shows whether a fault spreads to the other partner."""
+    def thin(index, row):
+        spare = [origin for origin in row.origins if not any(event.concerns(origin) and event.site != "us" for event in row.events)]
+        return row.changed(f"no-{spare[0 if index % 5 == 1 else -1]}") if spare and index % 5 else row
+    return [*itertools.starmap(thin, enumerate(drawn))]
 
 
 def list_promise():

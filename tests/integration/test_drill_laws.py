@@ -289,6 +289,15 @@ class DrillRowsTest(unittest.TestCase):
         for row in (*rows.draw(7, 300), *rows.draw(7, 50, 2), *rows.list_promise(), *judge.read_known_failures()):
             self.assertEqual(rows.parse(str(row)), row)
 
+    def test_a_hundred_rows_have_each_class_of_event(self):
+        drawn = {rows.classify(event.who, event.what, event.site, event.host) for row in rows.draw(7, 100) for event in row.events}
+        self.assertEqual(drawn, {rows.classify(*kind) for who in rows.PRODUCT for kind in rows.list_kinds(who)})
+
+    def test_a_lean_draw_has_the_same_events_and_the_sites_that_they_need(self):
+        lean = rows.make_lean(rows.draw(7, 100))
+        self.assertEqual([rows.parse(str(row)).events for row in lean], [row.events for row in rows.draw(7, 100)])
+        self.assertEqual(sum(len(row.origins) == 2 for row in lean), 20)
+
     def test_a_wrong_name_is_refused(self):
         for name in ("host-drain-us1-5", "host-kill-us1", "none/outag", "host-kill-us1-5+bridge-stop-us1-5", "hub-kill-hub-5/no-ap"):
             with self.subTest(name), self.assertRaises(ValueError):
