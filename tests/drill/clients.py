@@ -72,10 +72,10 @@ async def close(client):
 
 
 async def ticks(rate):
-    """Missed ticks are skipped, so a client never exceeds its rate."""
+    """Missed ticks are skipped, so a client never exceeds its rate. Two hosts take turns, so that a short fault cannot lie between their ticks."""
     number = -1
     while not stopping.is_set():
-        now = time.monotonic() - CONFIG["epoch"]
+        now = time.monotonic() - CONFIG["epoch"] - CONFIG["host"] % 2 / (2 * rate)
         number = max(number, int(now * rate)) + 1
         await asyncio.sleep(number / rate - now)
         yield number

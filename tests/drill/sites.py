@@ -191,7 +191,7 @@ class Sites(Network):
         topics = [f"{origin}.{topic}" for origin in self.row.origins for topic, hosts in flows.READERS.items() if (like or host) in hosts]
         return self.place(Script(self, name, "tests/drill/clients.py", json.dumps({
             "name": name, "role": role, "site": site, "url": self.find("server", site, host)[0].url, "topics": topics, "origins": self.row.origins,
-            "rate": flows.publication_rate(self.row, site), "epoch": self.epoch, "notes": self.notes_file})), role, site, host).start()
+            "host": host, "rate": flows.publication_rate(self.row, site), "epoch": self.epoch, "notes": self.notes_file})), role, site, host).start()
 
     def add_bridge(self, site, host):
         bridge = self.place(Host(self, f"{site}-{host}"), "bridge", site, host)
