@@ -15,6 +15,7 @@ UNREAD_SECONDS = 300  # after which a kept topic without a subscriber is harm
 START_SECONDS = 15  # that a new process has to find the harm again
 LATE_SECONDS = 5
 PAGING = ("error", "critical")
+ENDING_SECONDS = 60  # in which an alert must end, once its fault is repaired and all flows again
 OURS = {"cluster", "bridge"}
 
 
@@ -177,6 +178,19 @@ def check_pages(record, attempts, ruling):
                 ruling.breach("3:false-page", f"{sample['bridge']} fires {alert['rule']} ({alert['severity']}) for {alert['subject']} at {sample['at']:.0f} s")
 
 
+def list_open_alerts(sample):
+    """The firing alerts that speak of the present. `publications-lost` reports the last 5 minutes."""
+    return [alert for alert in sample["alerts"] if alert["fired_at"] and alert["state"] != "resolved" and alert["rule"] != "publications-lost"]
+
+
+def check_endings(record, attempts, ruling):
+    calm = max([0, *(event.ended for event in record.events),
+                *(began if done == math.inf else done for own in attempts.values() for began, done in own if done - began > LATE_SECONDS)])
+    for sample in {sample["bridge"]: sample for sample in record.samples}.values():
+        for alert in list_open_alerts(sample) if sample["at"] > calm + ENDING_SECONDS else ():
+            ruling.breach("3:endless", f"{sample['bridge']} still fires {alert['rule']} for {alert['subject']}, {sample['at'] - calm:.0f} s after the harm")
+
+
 def check_samples(record, ruling):
     """A bridge that does not answer names nothing. Only an event that stops or freezes it explains that."""
     first = min(note["at"] for note in record.notes["publishing"])
@@ -194,3 +208,4 @@ def judge(record, ruling):
     attempts = list_attempts(record)
     check_naming(record, attempts, ruling)
     check_pages(record, attempts, ruling)
+    check_endings(record, attempts, ruling)

@@ -44,7 +44,7 @@ class Observer:
         return {"at": self.world.now(), "bridge": bridge.name, "site": bridge.site, "process": process, "verdict": findings["verdict"],
                 "findings": [pick(finding, "id bridge subject link severity explained_by party party_link function cause")
                              for finding in findings["findings"] if finding["severity"] != "note"],
-                "alerts": [pick(alert, "id rule subject severity state fired_at") for alert in get("/v1/alerts")["alerts"]],
+                "alerts": [pick(alert, "id rule subject severity state fired_at message") for alert in get("/v1/alerts")["alerts"]],
                 "links": [summarize_link(link) for link in get("/v1/topics")["links"]]}
 
     def sample(self, site=None):

@@ -13,6 +13,7 @@ import traceback
 
 import events
 import flows
+import law_verdict
 import rows
 from observer import Observer
 from record import STARVED_SECONDS, Record
@@ -76,6 +77,10 @@ class Play:
                 raise NotYet(f"{bridge.name}: {verdict['text']}")
         return True
 
+    def is_calm(self):
+        latest = {sample["bridge"]: sample for sample in self.observer.samples}
+        return self.is_flowing() and not any(map(law_verdict.list_open_alerts, latest.values()))
+
     def is_confirmed(self):
         return not any(books["waiting"] for sample in self.observer.sample() for link in sample["links"] for books in link["books"].values())
 
@@ -108,7 +113,8 @@ class Play:
         # Harm can begin when a route ends that was cached before the fault, and no event marks its absence.
         struck = max((event["struck"] for event in self.seen["events"]), default=world.now())
         time.sleep(max(SETTLE_SECONDS, struck + ROUTE_SECONDS - world.now()))
-        self.wait(self.is_flowing, RECOVERY_SECONDS)
+        if (self.is_flowing() or self.wait(self.is_flowing, RECOVERY_SECONDS)) and not self.is_calm():
+            self.wait(self.is_calm, law_verdict.ENDING_SECONDS)
         self.seen["exited"] = [process.name for process in world.find() if not process.is_running() and not process.name.endswith("-3")]
         events.terminate(world.find("publisher") + world.find("caller"))
         self.wait(self.is_confirmed, CONFIRM_SECONDS)

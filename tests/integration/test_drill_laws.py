@@ -20,9 +20,9 @@ LIVE, KEPT, SHARED, WRITE, READ = "eu.news.flash", "eu.orders.new", "eu.stock.mo
 class Story:
     """A run without harm, until a test changes it. Each client acts every 2 s, and a message's number is its time."""
 
-    def __init__(self, name):
+    def __init__(self, name, after=40):
         events = rows.parse(name).events
-        end = BEGAN + max((event.seconds for event in events), default=0) + 40
+        end = BEGAN + max((event.seconds for event in events), default=0) + after
         self.notes, self.samples = [], []
         self.seen = {"row": name, "wall_epoch": 0, "stopped": end - 2, "stalls": [], "exited": [], "executed": [], "samples": self.samples,
                      "events": [{"event": str(event), "began": BEGAN, "struck": BEGAN, "ended": BEGAN + event.seconds} for event in events]}
@@ -274,6 +274,12 @@ class DrillVerdictTest(LawCase):
     def test_an_unread_backlog_is_harm_after_five_minutes(self):
         self.check(Story("subscriber-kill-us1-150").leave(170, (KEPT, "ap.orders.new")))
         self.check(Story("subscriber-kill-us1-330").leave(350, (KEPT, "ap.orders.new")), "3:unnamed")
+
+    def test_an_alert_ends_after_the_harm(self):
+        story = Story("path-cut-eu1-70", after=80).alert("warning")
+        self.check(story, "3:endless")
+        self.check(story.show(140, alerts=[]))
+        self.check(story.alert("warning").harm(WRITE, 118, 120))
 
     def test_without_harm_nothing_pages(self):
         self.check(Story("path-cut-eu1-150").alert("critical"), "3:false-page")
