@@ -16,6 +16,7 @@ START_SECONDS = 15  # that a new process has to find the harm again
 LATE_SECONDS = 5
 PAGING = ("error", "critical")
 ENDING_SECONDS = 60  # in which an alert must end, once its fault is repaired and all flows again
+LOOKING_BACK = ("publications-lost", "function-failing", "function-slow", "failures")  # alerts about the last 5 minutes
 OURS = {"cluster", "bridge"}
 
 
@@ -179,8 +180,8 @@ def check_pages(record, attempts, ruling):
 
 
 def list_open_alerts(sample):
-    """The firing alerts that speak of the present. `publications-lost` reports the last 5 minutes."""
-    return [alert for alert in sample["alerts"] if alert["fired_at"] and alert["state"] != "resolved" and alert["rule"] != "publications-lost"]
+    """The firing alerts that speak of the present."""
+    return [alert for alert in sample["alerts"] if alert["fired_at"] and alert["state"] != "resolved" and alert["rule"] not in LOOKING_BACK]
 
 
 def check_endings(record, attempts, ruling):
