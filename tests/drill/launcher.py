@@ -51,6 +51,7 @@ def become(request):
         os.dup2(log, 2)
         if LIBC.setns(os.open(request["network"], os.O_RDONLY), 0):
             raise OSError(ctypes.get_errno(), "setns")
+        os.setsid()  # Linux shares the CPU among sessions, so in one session all servers would get as much as one compiler
         os.setpriority(os.PRIO_PROCESS, 0, request["nice"])
         os.setgid(request["group"])
         os.chdir(os.path.dirname(request["log"]))

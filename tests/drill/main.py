@@ -51,7 +51,7 @@ def make_parser():
     parser.add_argument("--list", action="store_true", help="list the names")
     parser.add_argument("--programs", default="build", metavar="FOLDER", help="default: build")
     parser.add_argument("--records", type=pathlib.Path, metavar="FOLDER", help="for records and logs (default: log/drill in --programs)")
-    parser.add_argument("--jobs", type=positive, help="the most runs at once (default: 6 for each CPU; 2 with --promise)")
+    parser.add_argument("--jobs", type=positive, help="the most runs at once (default: 5 for each CPU; 2 with --promise)")
     return parser
 
 
@@ -163,12 +163,12 @@ def main():
         options.laws = "13"
     if any(str(row).startswith("upgrade/") for row in chosen):
         subprocess.run(["script/released", "--build", RELEASE], stdout=subprocess.DEVNULL, check=True)
-    for number in (signal.SIGINT, signal.SIGTERM):
+    for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda *_: sys.exit("interrupted; --resume goes on with the saved records"))
     if not options.judge:
         print("servers and clients:", "MPREG's own" if os.environ.get("REFERENCE") else "stand-ins", flush=True)
     chosen.sort(key=lambda row: -sum(event.seconds for event in getattr(row, "events", ())))  # so that no long row runs alone at the end
-    jobs = 1 if options.judge else options.jobs or (12 if options.short else os.cpu_count() * (2 if options.promise else 6))
+    jobs = 1 if options.judge else options.jobs or (12 if options.short else os.cpu_count() * (2 if options.promise else 5))
     runner = Runner(options.programs, options.records or pathlib.Path(options.programs, "log/drill"), jobs, options.short)
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool, contextlib.closing(runner):
         results = list(pool.map(lambda row: report(runner, row, options), chosen))

@@ -24,12 +24,12 @@ class Starved(Exception):
     """A run has missed a deadline while it had too little CPU."""
 
 
-def read_waits(sessions):
-    """For how many seconds each process of these sessions has waited for a CPU."""
+def read_waits(parents):
+    """For how many seconds each child of these processes has waited for a CPU."""
     waits = {}
     for pid in filter(str.isdigit, os.listdir("/proc")):
         with contextlib.suppress(OSError):
-            if os.getsid(int(pid)) in sessions:
+            if int(pathlib.Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()[1]) in parents:
                 waits[pid] = int(pathlib.Path(f"/proc/{pid}/schedstat").read_bytes().split()[1]) / 1e9
     return waits
 
@@ -85,12 +85,12 @@ class Runner:
 
     def await_cpu(self):
         """Wait until the running rows leave CPU time for one more. So their number follows what else the machine does."""
-        sessions = os.getsid(0), self.launcher.pid
         while not self.is_closed:
-            before = read_waits(sessions)
+            parents = {self.launcher.pid, *(child.pid for child in self.children if child.returncode is None)}
+            before = read_waits(parents)
             time.sleep(GAP_SECONDS)  # the length of the measurement
-            waited = sum(wait - before.get(pid, 0) for pid, wait in read_waits(sessions).items())
-            if waited < WAITING_MAX * GAP_SECONDS or all(child.returncode is not None for child in self.children):
+            waited = sum(wait - before.get(pid, 0) for pid, wait in read_waits(parents).items())
+            if waited < WAITING_MAX * GAP_SECONDS or len(parents) == 1:
                 return
 
     def play(self, row):
