@@ -45,6 +45,10 @@ struct sibling_request {
 MUST_CHECK bool sibling_channel_open(
     struct sibling_channel *channel, struct runtime *runtime, struct reason *reason);
 
+/* Merge the blocks and silences in a message of the sibling `via`, and answer its request. */
+void sibling_channel_serve(const struct sibling_channel *channel, const json_t *message,
+    const char *via, struct http_response *response);
+
 /* After each step of the bridge: continue the answers that are due. */
 void sibling_channel_notice(struct sibling_channel *channel, struct instant now);
 

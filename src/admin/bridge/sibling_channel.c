@@ -124,8 +124,9 @@ free_answer(struct sibling_channel *channel, struct sibling_answer *answer)
     mem_give(&channel->mem, answer, sizeof(*answer));
 }
 
-static void
-begin_answer(struct sibling_channel *channel, struct ws_conn *conn, const json_t *message)
+void
+sibling_channel_serve(const struct sibling_channel *channel, const json_t *message, const char *via,
+    struct http_response *response)
 {
     const struct http_request request = {
         .method = json_is_true(json_object_get(message, "post")) ? HTTP_POST : HTTP_GET,
@@ -135,8 +136,16 @@ begin_answer(struct sibling_channel *channel, struct ws_conn *conn, const json_t
         .peer = admin_get_text(message, "address"),
         .client_name = admin_get_span(message, "certificate"),
         .token_name = admin_get_text(message, "token"),
-        .via = tls_session_sibling(ws_conn_session(conn)),
+        .via = via,
     };
+    channel->on_blocks(channel->admin, json_object_get(message, "blocks"), via);
+    channel->on_silences(channel->admin, json_object_get(message, "silences"), via);
+    channel->serve(channel->admin, &request, response);
+}
+
+static void
+begin_answer(struct sibling_channel *channel, struct ws_conn *conn, const json_t *message)
+{
     /* A member of the cluster could lead the connection to another sibling than the one that was meant. */
     bool is_for_us = strcmp(admin_get_text(message, "to"), channel->url) == 0;
     struct sibling_answer *answer = is_for_us ? mem_take(&channel->mem, sizeof(*answer)) : NULL;
@@ -147,9 +156,7 @@ begin_answer(struct sibling_channel *channel, struct ws_conn *conn, const json_t
     }
     struct http_response response = { .status = 200, .body = &answer->body };
     buf_init(&answer->body, &channel->mem, SIBLING_ANSWER_SIZE_MAX);
-    channel->on_blocks(channel->admin, json_object_get(message, "blocks"), request.via);
-    channel->on_silences(channel->admin, json_object_get(message, "silences"), request.via);
-    channel->serve(channel->admin, &request, &response);
+    sibling_channel_serve(channel, message, tls_session_sibling(ws_conn_session(conn)), &response);
     answer->conn = conn;
     answer->stream = response.stream;
     ws_conn_set_user(conn, answer);
