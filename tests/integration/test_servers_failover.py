@@ -13,12 +13,17 @@ from concurrent.futures import ThreadPoolExecutor
 import mpreg
 from browser import Browser
 from servers import REFERENCE, ROUTE_SECONDS, Server, ServerFederations
-from world import NotYet, await_that, free_port
+from world import NotYet, await_that, children_of, free_port
 
 RULES = """\
 export: {rules: [{id: jobs, match: {function: "job.{op}"}, set: {function: "OWN.{op}"}, action: accept}]}
 import: {rules: [{id: far, match: {function: "FAR.*"}, action: accept}]}
 """
+
+
+def has_handover_child(bridge):
+    """A running bridge's own child opens its access log, and is not meant."""
+    return bool(set(bridge.children_left()) - set(children_of(bridge.popen.pid)))
 
 
 class Pairs(ServerFederations):
@@ -221,7 +226,7 @@ class OnlyBridgeTest(BetweenServers):
         self.assertIn("has not returned", answers[0]["error"])
         self.assertIs(answers[0]["details"]["executed"], False)
         self.assertEqual(self.world.executed(self.world.eu), executed)
-        await_that("the child ends", lambda: not bridge.children_left())
+        await_that("the child ends", lambda: not has_handover_child(bridge))
 
     def test_restarts_under_load_fail_no_call(self):
         near, _ = self.begin(1)
@@ -261,7 +266,7 @@ class OnlyBridgeTest(BetweenServers):
         near, _ = self.begin(1)
         self.assertEqual(near.stop(), 0)
         self.assert_call_waits_for_start(near)
-        await_that("the child ends", lambda: not near.children_left())
+        await_that("the child ends", lambda: not has_handover_child(near))
 
     def test_a_cached_route_to_a_hidden_import_waits_for_the_only_near_bridge(self):
         near, _ = self.begin(1)
@@ -311,7 +316,7 @@ class OnlyBridgeTest(BetweenServers):
         name, = (name for inode, name in re.findall(r"(\d+) @(\S+)", pathlib.Path("/proc/net/unix").read_text()) if int(inode) in inodes)
         near.start().await_fact("peer.inherited")
         self.assertIsNone(self.world.us.call("eu.same", None))
-        await_that("the child ends", lambda: not near.children_left())
+        await_that("the child ends", lambda: not has_handover_child(near))
         with socket.socket(socket.AF_UNIX) as occupant:
             occupant.bind("\0" + name)
             self.assertEqual((near.stop(), near.children_left()), (0, []))

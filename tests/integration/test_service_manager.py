@@ -9,6 +9,7 @@ import subprocess
 import sys
 import unittest
 from functools import partial
+from pathlib import Path
 
 from world import PATIENCE_SECONDS, Member, World, await_that, free_port, program
 
@@ -109,4 +110,4 @@ class ServiceTest(unittest.TestCase):
                 self.start(member, 0, (sys.executable, "-c", WITH_A_DEAD_CHILD))
                 await_that("it serves", partial(member.get, "/healthz"))
                 with open(f"/proc/{member.popen.pid}/task/{member.popen.pid}/children", encoding="utf-8") as children:
-                    self.assertEqual(children.read(), "")
+                    self.assertIn([Path(f"/proc/{pid}/comm").read_text() for pid in children.read().split()], ([], ["mpreg-log-open\n"]))
