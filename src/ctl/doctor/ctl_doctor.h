@@ -20,6 +20,7 @@
 enum doctor_state {
     DOCTOR_OK = 0,
     DOCTOR_SKIPPED, /* it cannot be known, or not yet; `help` says from when on */
+    DOCTOR_NOTE,    /* advice: always shown, but "ok" for scripts and the exit code */
     DOCTOR_WARNING, /* it works, but not as it should, or not for long */
     DOCTOR_FAULT,
 };
@@ -87,7 +88,7 @@ bool doctor_link_is_closed(const json_t *link);
 /* Reads the configuration. false: there is none to go on with. */
 MUST_CHECK bool doctor_look_at_files(struct doctor *doctor);
 
-/* Whether the bridge's user can read its files. */
+/* Whether the bridge's user can read its files, and the authority's key. */
 void doctor_look_at_access(struct doctor *doctor);
 
 /* Finds out whether the bridge runs. */

@@ -18,6 +18,7 @@ state_name(enum doctor_state state)
 {
     switch (state) {
     case DOCTOR_OK:
+    case DOCTOR_NOTE:
         return "ok";
     case DOCTOR_SKIPPED:
         return "skipped";
@@ -43,7 +44,7 @@ print_finding(struct doctor *doctor, enum doctor_state state, const char *what, 
         (void)printf("%s\n", doctor->group);
         doctor->group_is_printed = true;
     }
-    ctl_print_wrapped(11, "  %-8s %s", state_name(state), what);
+    ctl_print_wrapped(11, "  %-8s %s", state == DOCTOR_NOTE ? "note" : state_name(state), what);
     if (help != NULL) {
         ctl_print_wrapped(13, "           > %s", help);
     }
@@ -61,7 +62,7 @@ doctor_find(
     va_end(arguments);
     doctor->warnings += state == DOCTOR_WARNING ? 1 : 0;
     doctor->faults += state == DOCTOR_FAULT ? 1 : 0;
-    if (doctor->hides_passed && state < DOCTOR_WARNING) {
+    if (doctor->hides_passed && state < DOCTOR_NOTE) {
         doctor->hidden_count++;
         return;
     }

@@ -114,6 +114,17 @@ try_file(struct doctor *doctor, const char *user, const char *path)
     }
 }
 
+static void
+try_authority_key(struct doctor *doctor, const char *user, const char *config_file)
+{
+    const struct ctl_path key = ctl_path_beside(config_file, "authority/ca.key");
+    if (faccessat(AT_FDCWD, key.text, R_OK, AT_EACCESS) == 0) {
+        doctor_find(doctor, DOCTOR_NOTE,
+            "only mpregctl needs it; see docs/tasks/certificates.md#keep-the-authoritys-key",
+            "a bridge that runs here as %s can read the authority's key, %s", user, key.text);
+    }
+}
+
 void
 doctor_look_at_access(struct doctor *doctor)
 {
@@ -124,6 +135,7 @@ doctor_look_at_access(struct doctor *doctor)
         doctor_find(doctor, DOCTOR_FAULT, NULL, "there is no user %s", name);
     }
     if (found == NULL || found->pw_uid == geteuid()) {
+        try_authority_key(doctor, "your user", doctor->path);
         return;
     }
     const struct passwd user = *found;
@@ -145,6 +157,7 @@ doctor_look_at_access(struct doctor *doctor)
         if (doctor->faults == faults) {
             doctor_find(doctor, DOCTOR_OK, NULL, "the user %s can read all files", name);
         }
+        try_authority_key(doctor, name, config_file == NULL ? doctor->path : config_file);
     }
     CHECK(seteuid(own_user) == 0 && setegid(own_group) == 0);
     free(config_file);
