@@ -108,7 +108,8 @@ on_written(void *self)
     if (fallback->error != 0) {
         LOG_ERROR(fallback->admin->admin.log, "config.fallback_not_saved",
             LOG_TEXT("file", fallback->file), LOG_TEXT("reason", strerror(fallback->error)),
-            LOG_TEXT("advice", "correct MPREG_FALLBACK_DIR or free space there, then reload"));
+            LOG_TEXT("advice",
+                "free space there and reload, or correct MPREG_FALLBACK_DIR and restart"));
     }
 }
 

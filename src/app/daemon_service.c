@@ -31,15 +31,25 @@ daemon_service_has_journal(void)
     return strcmp(own.text, journal) == 0;
 }
 
+struct reason
+daemon_service_runtime_folder(void)
+{
+    struct reason folder = { "" };
+    const char *folders = getenv("RUNTIME_DIRECTORY");
+    if (folders != NULL && folders[0] == '/') {
+        reason_set(&folder, "%.*s", (int)strcspn(folders, ":"), folders);
+    }
+    return folder;
+}
+
 static FILE *
 open_outcome(const char *mode)
 {
-    struct reason path;
-    const char *folders = getenv("RUNTIME_DIRECTORY");
-    if (folders == NULL || folders[0] != '/') {
+    struct reason path = daemon_service_runtime_folder();
+    if (path.text[0] == '\0') {
         return NULL;
     }
-    reason_set(&path, "%.*s/reload", (int)strcspn(folders, ":"), folders);
+    reason_add(&path, "/reload");
     return fopen(path.text, mode);
 }
 

@@ -13,6 +13,9 @@
 /* Whether standard error leads to the journal. */
 bool daemon_service_has_journal(void);
 
+/* The folder for the outcome of a reload. Empty: the service manager has given none. */
+struct reason daemon_service_runtime_folder(void);
+
 /* An observer of the reloader, which is also its owner. */
 void daemon_service_note_reload(void *reloader);
 

@@ -8,6 +8,7 @@
 
 #include "admin/bridge/admin_bridge.h"
 #include "admin/state/admin_state.h"
+#include "app/bridge_confinement.h"
 #include "app/bridge_handover.h"
 #include "app/bridge_settings.h"
 #include "app/daemon.h"
@@ -298,6 +299,11 @@ serve(const struct config_bridge *config, const char *path, struct tls_context *
 {
     static struct daemon daemon;
     const struct daemon_config begin = bridge_settings_of_daemon(config);
+    struct reason reason;
+    if (!bridge_confinement_begin(config, path, fallback, &reason)) {
+        daemon_complain(PROGRAM, reason.text);
+        return APP_FAILED;
+    }
     if (!daemon_init(&daemon, PROGRAM, &begin)) {
         return APP_FAILED;
     }
@@ -305,6 +311,7 @@ serve(const struct config_bridge *config, const char *path, struct tls_context *
     bridge_handover_begin(&handover, &daemon, config);
     int code = open_and_run(&daemon, config, path, tls, fallback);
     daemon_destroy(&daemon);
+    bridge_confinement_end();
     bridge_handover_end(&handover, config);
     return code;
 }

@@ -178,6 +178,8 @@ static const struct yaml_key file_keys[] = {
     YAML_GROUP(struct config_bridge, access_log, &access_log_shape, "access_log"),
     YAML_BOOLEAN(struct config_bridge, error_messages, "error_messages", .fallback = "true",
         .omit_absent = true, .on_reload = YAML_LIVE),
+    YAML_BOOLEAN(struct config_bridge, confine, "confine", .fallback = "true", .omit_absent = true,
+        .on_reload = YAML_RESTART),
     YAML_GROUP(struct config_bridge, log, &config_log_shape, "log"),
     YAML_SIZE(struct config_bridge, live.memory_max, "memory_max",
         .fallback = CONFIG_MEMORY_DEFAULT_TEXT, .min = CONFIG_MEMORY_MIN, .on_reload = YAML_LIVE),

@@ -128,6 +128,7 @@ struct config_bridge {
     uint64_t state_max;
     struct config_access_log access_log;
     bool error_messages; /* the ledger keeps one for each type of error */
+    bool confine;
     /* Made by the loader. */
     struct yaml_doc *doc; /* what everything borrows from */
     struct config_peers peers;

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "host/system/log_opener.h"
 #include "state/state_sync.h"
 
 #define BUFFER_SIZE ((size_t)4 * 1024 * 1024)
@@ -61,9 +62,8 @@ follow_path(struct line_file *file, const char *path)
     close_file(file);
     file->is_torn = false;
     /* Under systemd the standard output is a socket, which cannot be opened. */
-    file->descriptor = strcmp(path, "/dev/stdout") == 0
-                           ? fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0)
-                           : open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOCTTY, 0640);
+    file->descriptor = strcmp(path, "/dev/stdout") == 0 ? fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0)
+                                                        : log_opener_open(path);
     return file->descriptor >= 0;
 }
 
@@ -170,6 +170,7 @@ line_file_free(struct line_file *file)
 void
 line_file_move(struct line_file *file, const char *path)
 {
+    log_opener_announce(path);
     state_sync_lock(&file->sync);
     (void)snprintf(file->path, sizeof(file->path), "%s", path);
     state_sync_unlock(&file->sync);

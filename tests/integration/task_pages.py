@@ -20,6 +20,7 @@ AFTER_A_TUTORIAL = (
     ("tasks/upgrade.md", "Upgrade"),
 )
 ELSEWHERE = {
+    ("tasks/backup.md", "Encrypt a backup"): "tests/integration/test_confinement.py",
     ("tasks/backup.md", "Move to another host"): "tests/integration/test_backup.py",
     ("tasks/certificates.md", "Replace the authority"): "tests/integration/test_years.py",
     ("tasks/hub.md", "Add a second hub"): "tests/integration/test_hub_page.py",

@@ -293,6 +293,7 @@ class PageTest(SharedTest):
         self.browser.await_text("eu is suspended")
         self.show("cluster")
         await_that("the map marks it", lambda: "eu: down" in self.browser.run("return document.querySelector('.map')?.textContent ?? ''"))
+        self.assertRegex(self.browser.text("main"), "This bridge is (partly )?confined")
 
     def test_a_blocked_federation_without_a_link_is_shown(self):
         bridge = self.world.us_bridge

@@ -5,6 +5,7 @@
 #include "admin/bridge/admin_link_stats.h"
 #include "admin/state/admin_state.h"
 #include "config/policy_store.h"
+#include "host/system/confinement.h"
 
 /* ---- Readiness ---- */
 
@@ -73,6 +74,15 @@ admin_bridge_serve_rollout(void *self, const struct admin_call *call)
 
 /* ---- Status ---- */
 
+static json_t *
+describe_confinement(void)
+{
+    const struct confinement_status *status = confinement_status();
+    return json_pack("{s:b,s:b,s:b,s:o}", "enabled", status->is_enabled, "seccomp",
+        status->has_seccomp, "landlock", status->has_landlock, "reason",
+        admin_string_or_null(status->reason.text));
+}
+
 void
 admin_bridge_serve_status(void *self, const struct admin_call *call)
 {
@@ -128,6 +138,7 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
     (void)json_object_set_new(status, "functions_stale", admin_u64(stale));
     (void)json_object_set_new(status, "memory", admin_memory(stats.memory_used, stats.memory_peak));
     (void)json_object_set_new(status, "state", admin_state_describe(admin));
+    (void)json_object_set_new(status, "confinement", describe_confinement());
     if (!admin_bridge_counters_add_json(status, &stats.counters)) {
         json_decref(status);
         status = NULL;

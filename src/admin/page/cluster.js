@@ -18,7 +18,7 @@ async function federations() {
 /** @param {string[]} _ @param {any} status */
 export async function load(_, status) {
   const [past, paths] = await Promise.all([history(""), status.bridge === undefined ? null : federations()]);
-  return { past, paths, cluster: status.cluster };
+  return { past, paths, cluster: status.cluster, confinement: status.confinement };
 }
 
 /** Columns by distance from us. @param {{ federation: string, paths: string[][] }} ways */
@@ -79,8 +79,14 @@ function charts(past) {
     chart("Nodes known", past, [{ name: "", tone: "one", values: series.nodes ?? [] }], count));
 }
 
+/** @param {{ enabled: boolean, seccomp: boolean, landlock: boolean, reason: string | null }} confinement */
+function describeConfinement({ enabled, seccomp, landlock, reason }) {
+  return seccomp && landlock ? "This bridge is confined: it starts no program, and writes only its state and logs."
+    : `This bridge is ${seccomp || landlock ? "partly" : "not"} confined (${enabled ? reason : "the key confine is false"}).`;
+}
+
 /** @param {any} data */
-export function draw({ past, paths, cluster }) {
+export function draw({ past, paths, cluster, confinement }) {
   const nodes = cluster.nodes.map((/** @type {any} */ node) => row(node.url, [node.url, badge(node.silent ? "silent" : node.state),
     time(node.status_at), node.clock_offset_seconds === null ? "–" : duration(Math.abs(node.clock_offset_seconds))]));
   const missing = cluster.missing_seeds.map((/** @type {any} */ seed) => row(seed.url, [seed.url, badge("missing", "bad"), "never",
@@ -91,5 +97,6 @@ export function draw({ past, paths, cluster }) {
     charts(past),
     paths !== null && [h("h3", {}, "Federations"), paths.paths.length > 0 ? map(paths)
       : h("p", { class: "empty" }, "No link is configured.")],
+    confinement !== undefined && [h("h3", {}, "Confinement"), h("p", {}, describeConfinement(confinement))],
   ];
 }

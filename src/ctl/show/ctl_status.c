@@ -96,6 +96,24 @@ print_state(const json_t *state)
     }
 }
 
+/* NULL: a node, or a bridge before 0.7.0. */
+static void
+print_confinement(const json_t *confinement)
+{
+    if (confinement == NULL) {
+        return;
+    }
+    bool has_seccomp = ctl_flag(confinement, "seccomp");
+    bool has_landlock = ctl_flag(confinement, "landlock");
+    if (has_seccomp && has_landlock) {
+        ctl_print_line("confined   yes, by seccomp and Landlock");
+    } else {
+        ctl_print_line("confined   %s; %s", has_seccomp || has_landlock ? "partly" : "no",
+            ctl_flag(confinement, "enabled") ? ctl_text(confinement, "reason")
+                                             : "the key confine is false");
+    }
+}
+
 static void
 print_nodes(const json_t *status)
 {
@@ -147,6 +165,7 @@ print_status(const json_t *status)
             ctl_text(status, "blocks_unconfirmed_by"));
     }
     print_state(ctl_at(status, "state"));
+    print_confinement(ctl_at(status, "confinement"));
     print_nodes(status);
 }
 
