@@ -6,9 +6,8 @@
 # configuration and the version of clang-tidy. Exit 77: no files are given and the history is missing.
 set -u -o pipefail
 cd "$(dirname "$0")/.." || exit 1
-since=871f0da # the last release: CI has checked the files that are unchanged since
+since=8800ab9c # this check has passed there in CI
 since=${CHANGED_SINCE:-$since}
-conversion=2d033ec3 # it only replaced the registration in each C test; checking them all again takes ten minutes
 # The analyzer's default of 225,000 steps for each function takes six times as long, which CI cannot afford.
 flags=(-xc -std=c17 -D_GNU_SOURCE -Isrc -I. -Ibuild/tidy -Xclang -analyzer-config -Xclang max-nodes=30000)
 cache=${XDG_CACHE_HOME:-${HOME:-$PWD/build}/.cache}/mpreg-bridge/tidy
@@ -26,18 +25,10 @@ check_file() {
     [ -z "$key" ] || touch "$cache/$key"
 }
 
-list_changed() { # list_changed FROM [TO] [OPTION…]
-    "${git[@]}" diff --find-renames -l0 --no-ext-diff --no-color --no-prefix -U0 \
-        -I '^#include ' -I '^#(ifndef|define) [A-Z_]+_H$' "$@" -- '*.[ch]' | sed -n 's/^+++ //p'
-}
-
 list_unchecked() {
     "${git[@]}" ls-files --others --exclude-standard -- '*.[ch]' || return
-    if "${git[@]}" merge-base --is-ancestor "$since" "$conversion^" 2>/dev/null; then
-        list_changed "$since" "$conversion^" && list_changed "$conversion^" "$conversion" --diff-filter=A && list_changed "$conversion"
-    else
-        list_changed "$since"
-    fi
+    "${git[@]}" diff --find-renames -l0 --no-ext-diff --no-color --no-prefix -U0 \
+        -I '^#include ' -I '^#(ifndef|define) [A-Z_]+_H$' "$since" -- '*.[ch]' | sed -n 's/^+++ //p'
 }
 
 # xargs calls this script again for each file.
