@@ -34,6 +34,8 @@ awk -v anyone="$anyone" -v mem="$mem" '
     END {
         for (pair in wanted) {
             split(pair, part, " ")
+            # _FORTIFY_SOURCE turns memcpy into __memcpy_chk, which is as pure.
+            if (part[2] ~ /^__.*_chk$/) part[2] = substr(part[2], 3, length(part[2]) - 6)
             if (part[2] in defined || part[2] in allowed) continue
             if (part[2] in allocator && part[1] ~ /libbase\.a\(mem\.c\.o\)$/) continue
             if (part[2] == "vsnprintf" && part[1] ~ /libbase\.a\(reason\.c\.o\)$/) continue
