@@ -4,13 +4,17 @@
 #   cmake --preset release && cmake --build --preset release
 #
 # The presets take Ninja, which script/bootstrap installs; without it add -G "Unix Makefiles" to the first.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.20)
 project(mpreg-bridge VERSION 0.7.0 LANGUAGES C
     DESCRIPTION "Gateway between federations of MPREG clusters")
 
 option(MPREG_IPO "Optimise the programs as a whole (LTO)" OFF)
 option(MPREG_PROFILE "Optimise by the profile of a training run (gcc; cmake/profile.cmake)" OFF)
 option(MPREG_FUZZ "Build the fuzz targets too (clang)" OFF)
+option(MPREG_FUZZ_COMPARISONS "Show the fuzzer the operands of comparisons, which slows all programs of the build" OFF)
+option(MPREG_HARDEN "Release builds: _FORTIFY_SOURCE, and protection of the stack and the control flow" ON)
+option(MPREG_DEBUG_INFO "Release builds: debug information" ON)
+option(MPREG_FAT_OBJECTS "With MPREG_IPO: also write machine code, so that tools and tests link quickly" ON)
 set(MPREG_SANITIZE "" CACHE STRING "Sanitizers, as in -fsanitize=: address,undefined or thread")
 
 include(GNUInstallDirs)
@@ -39,7 +43,7 @@ house_add_pure_room(bridge/topics bridge/cache bridge/siblings)
 house_add_pure_room(bridge/services bridge/siblings)
 house_add_pure_room(bridge/control bridge/calls bridge/topics bridge/services)
 
-house_add_room(host/system base PkgConfig::libuv)
+house_add_room(host/system base PkgConfig::libuv pthread rt ${CMAKE_DL_LIBS})
 house_add_room(host/tls host/system base PkgConfig::openssl)
 house_add_room(host/ws host/tls host/system)
 house_add_room(host/http host/ws PkgConfig::libcurl)

@@ -7,13 +7,25 @@ if(NOT CMAKE_BUILD_TYPE)
     set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, Quick, Debug or Sanitize" FORCE)
 endif()
 # assert() stays on everywhere: what is shipped is what was tested.
-set(CMAKE_C_FLAGS_RELEASE "-O2 -g")
+set(CMAKE_C_FLAGS_RELEASE "-O2")
+# The profile-guided build is for packages, which are stripped. The debug information of fat objects would name the build folder.
+if(MPREG_DEBUG_INFO AND NOT MPREG_PROFILE)
+    string(APPEND CMAKE_C_FLAGS_RELEASE " -g")
+endif()
 set(CMAKE_C_FLAGS_QUICK "-O1")
 set(CMAKE_C_FLAGS_DEBUG "-O0 -g3")
 set(CMAKE_C_FLAGS_SANITIZE "-O1 -g1 -fno-omit-frame-pointer")
 
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wstrict-prototypes
     -Wmissing-prototypes -Wswitch-enum -Wcast-qual -Wvla)
+
+# Warnings are errors with the compilers of CI. Another compiler may have new warnings, and must not stop a user's build.
+if(NOT DEFINED CMAKE_COMPILE_WARNING_AS_ERROR AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+    execute_process(COMMAND "${CMAKE_C_COMPILER}" --version OUTPUT_VARIABLE compiler_version)
+    if(compiler_version MATCHES "Debian (12\\.2|clang version 14)\\.")
+        set(CMAKE_COMPILE_WARNING_AS_ERROR ON)
+    endif()
+endif()
 
 # Links live inside their items (base/list.h), and gcc 12 has been seen to keep a list's head in a register over
 # list_remove(): a loop that empties a list never ended (docs/adr/0015-no-strict-aliasing.md).
@@ -30,11 +42,34 @@ add_compile_options("-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=")
 # Symbols are bound at the start anyway (-z now), so a call into a library need not pass a stub.
 add_compile_options(-fno-plt)
 
-# By hand, since CMake would give the layers' archives -fPIC, which keeps gcc from inlining across functions.
-add_compile_options(-fPIE)
-add_link_options(-pie -Wl,--as-needed -Wl,-z,relro -Wl,-z,now -Wl,-z,noexecstack)
+if(MPREG_SANITIZE MATCHES "address" AND NOT MPREG_FUZZ_COMPARISONS)
+    # The tests start thousands of programs, and each would relocate 100,000 pointers in the tables of the sanitizers.
+    add_compile_options(-fno-pie)
+    add_link_options(-no-pie)
+else()
+    # By hand, since CMake would give the layers' archives -fPIC, which keeps gcc from inlining across functions.
+    add_compile_options(-fPIE)
+    add_link_options(-pie)
+endif()
+add_link_options(-Wl,--as-needed -Wl,-z,relro -Wl,-z,now -Wl,-z,noexecstack)
 if(NOT MPREG_SANITIZE)
     add_compile_options(-fstack-protector-strong)
+endif()
+
+if(MPREG_HARDEN AND CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT MPREG_SANITIZE)
+    # A packager may ask for a higher level.
+    if(NOT CMAKE_C_FLAGS MATCHES "_FORTIFY_SOURCE=3")
+        add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+    endif()
+    include(CheckCCompilerFlag)
+    foreach(flag IN ITEMS -fstack-clash-protection -fcf-protection=full -mbranch-protection=standard)
+        string(MAKE_C_IDENTIFIER "HAS${flag}" has_flag)
+        check_c_compiler_flag("-Werror ${flag}" ${has_flag})
+        if(${has_flag})
+            add_compile_options(${flag})
+            add_link_options(${flag})
+        endif()
+    endforeach()
 endif()
 
 if(MPREG_SANITIZE)
@@ -48,12 +83,15 @@ if((MPREG_SANITIZE AND CMAKE_C_COMPILER_ID STREQUAL "Clang") OR (CMAKE_BUILD_TYP
     find_program(LLD_PROGRAM ld.lld)
     mark_as_advanced(LLD_PROGRAM)
     if(LLD_PROGRAM)
-        add_link_options(-fuse-ld=lld)
+        add_link_options(-fuse-ld=lld -Wl,-O0,--threads=1)
     endif()
 endif()
 if(MPREG_FUZZ)
     # The measured stack depth varies with the stack's address, and `script/fuzz --same` must repeat itself.
     add_compile_options(-fsanitize=fuzzer-no-link -fno-sanitize-coverage=stack-depth)
+    if(NOT MPREG_FUZZ_COMPARISONS)
+        add_compile_options(-fno-sanitize-coverage=trace-cmp)
+    endif()
 endif()
 
 # The quick build does not use ccache. script/test may install it after the demo has built, and the new command lines would compile
@@ -83,7 +121,7 @@ function(flags_ipo_code target)
         return()
     endif()
     if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
-        target_compile_options(${target} PRIVATE -flto=auto -ffat-lto-objects -Wno-error=maybe-uninitialized)
+        target_compile_options(${target} PRIVATE -flto=auto $<$<BOOL:${MPREG_FAT_OBJECTS}>:-ffat-lto-objects> -Wno-error=maybe-uninitialized)
     else()
         set_property(TARGET ${target} PROPERTY INTERPROCEDURAL_OPTIMIZATION ON)
     endif()
@@ -99,18 +137,14 @@ endfunction()
 # For programs that nobody waits for. clang's archives hold intermediate code alone, so they must be linked by the
 # optimiser too.
 function(flags_ipo_quick_link target)
-    if(ipo_works AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+    if(ipo_works AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND MPREG_FAT_OBJECTS)
         target_link_options(${target} PRIVATE -fno-lto)
     else()
         flags_ipo_code(${target})
     endif()
 endfunction()
 
-# The layers that touch the system, and the programs. The pure layers go without _FORTIFY_SOURCE: it turns
-# memcpy into __memcpy_chk, which the purity check refuses.
+# The layers that touch the system, and the programs.
 function(flags_system_code target)
     target_compile_definitions(${target} PRIVATE _GNU_SOURCE)
-    if(CMAKE_BUILD_TYPE STREQUAL "Release")
-        target_compile_options(${target} PRIVATE -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
-    endif()
 endfunction()

@@ -22,7 +22,7 @@ COPY tests/bench/training tests/bench/training
 COPY tests/support tests/support
 COPY tools/layers.txt tools/layers.txt
 # The compile commands are those of the Debian packages; tests/package/image_build.py checks that.
-RUN cmake --preset release -DMPREG_PROFILE=ON -DBUILD_TESTING=OFF -DCMAKE_COMPILE_WARNING_AS_ERROR=OFF \
+RUN cmake --preset release -DMPREG_PROFILE=ON -DBUILD_TESTING=OFF \
     && cmake --build --preset release -j "$(nproc)" \
     && DESTDIR=/image cmake --install build --prefix /usr/local --strip
 

@@ -14,7 +14,7 @@ fault() {
 }
 
 if [ "${1:-}" != --no-build ]; then
-    if ! output=$( (cmake --preset asan && cmake --build --preset fuzz -j "$(nproc)") 2>&1); then
+    if ! output=$( (cmake --preset asan && cmake --build --preset asan --target fuzz -j "$(nproc)") 2>&1); then
         echo "$output"
         echo "0 passed, 1 failed"
         exit 1

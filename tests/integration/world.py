@@ -50,9 +50,11 @@ class NotYet(Exception):
 
 def await_that(what, probe, seconds=None):
     """probe()'s first result that is true. Exceptions of the network count as not yet."""
-    deadline = time.monotonic() + (seconds or PATIENCE_SECONDS)
+    began = time.monotonic()
+    deadline = began + (seconds or PATIENCE_SECONDS)
     seen = None
     while True:
+        asked = time.monotonic()
         try:
             seen = probe()
             if seen:
@@ -61,7 +63,8 @@ def await_that(what, probe, seconds=None):
             seen = error
         if time.monotonic() > deadline:
             raise TookTooLong(f"not seen in time: {what}; last: {seen!r}")
-        time.sleep(0.02)
+        # In a long wait, a costly probe runs less often. One that starts mpregctl would otherwise occupy a core.
+        time.sleep(max(0.02, min(4 * (time.monotonic() - asked), (asked - began) / 2, 0.4)))
 
 
 taken_ports = set()
