@@ -17,6 +17,7 @@ LATE_SECONDS = 5
 PAGING = ("error", "critical")
 ENDING_SECONDS = 60  # in which an alert must end, once its fault is repaired and all flows again
 LOOKING_BACK = ("publications-lost", "function-failing", "function-slow", "failures")  # alerts about the last 5 minutes
+ORIGINS = {"eu": "eu", "ap": "ap", "hub": "ap", "spare": "ap"}  # whose traffic a site carries
 OURS = {"cluster", "bridge"}
 
 
@@ -54,11 +55,21 @@ def is_lasting(attempts, now, seconds):
             and not any(now - seconds < done < now + LATE_SECONDS for _, done in attempts))
 
 
+def is_about(alert, flow):
+    """Whether an alert of us can stand for this flow's harm. A subject is LINK, LINK:DIRECTION:FUNCTION, or a member of the cluster."""
+    if re.match("cluster|member|server|offers", alert["rule"]):
+        return True
+    link, *parts = alert["subject"].split(":")
+    kinds = "topics|publications|backlog" if name_of(flow) in flows.READERS else "function|failures"
+    return (ORIGINS.get(link.partition("~")[0]) == origin_of(flow) and bool(re.search(f"link-down|unreachable|{kinds}", alert["rule"]))
+            and all(part == flow for part in parts if name_of(part) in (flows.WRITE, flows.READ, *flows.READERS)))
+
+
 def has_harm(attempts, sample, alert):
     """Whether anything that the alert may be about has failed or was late just before."""
     now, since = sample["at"], sample["at"] - CALM_SECONDS
     site = re.split("[:~]", alert["subject"])[0] if sample["site"] == "us" else sample["site"]
-    origin = {"eu": "eu", "ap": "ap", "hub": "ap", "spare": "ap"}.get(site)
+    origin = ORIGINS.get(site)
     return any(began < now and (began + flows.CALL_SECONDS if done == math.inf else done) > since and done - began > LATE_SECONDS
                for (flow, _), own in attempts.items() if origin in (None, origin_of(flow)) for began, done in own)
 
@@ -132,7 +143,7 @@ def list_omissions(record, attempts, sample):
         else:
             omission = ("3:hidden", sample["verdict"]["text"]) if is_hidden(sample, flow) else find_omission(record, sample, flow)
             if not omission and client != "nobody" and not any(
-                    alert["state"] != "resolved" for other in near if other["site"] == "us" for alert in other["alerts"]):
+                    alert["state"] != "resolved" and is_about(alert, flow) for other in near if other["site"] == "us" for alert in other["alerts"]):
                 omission = "3:no-alert", sample["verdict"]["text"]
         if omission:
             omissions[omission[0]] = f"{flow} is harmed, and {sample['bridge']} says at {now:.0f} s: {omission[1]}"

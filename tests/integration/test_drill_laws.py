@@ -91,11 +91,12 @@ class Story:
                 sample.update(fields)
         return self
 
-    def alert(self, severity, fired_at="now"):
-        return self.show(80, alerts=[{"id": "1", "rule": "link-down", "subject": "eu", "severity": severity, "state": "pending", "fired_at": fired_at}])
+    def alert(self, severity, fired_at="now", rule="link-down", subjects=("eu",)):
+        return self.show(80, alerts=[{"id": "1", "rule": rule, "subject": subject, "severity": severity, "state": "pending", "fired_at": fired_at}
+                                     for subject in subjects])
 
     def blame(self, party, link="eu", text=""):
-        return self.show(verdict={"state": "failed", "party": party, "link": link, "text": text}).alert("warning", None)
+        return self.show(verdict={"state": "failed", "party": party, "link": link, "text": text}).alert("warning", None, subjects=("eu", "hub"))
 
     def record(self):
         return record.Record({**self.seen, "notes": sorted(self.notes, key=lambda note: note["at"])})
@@ -246,6 +247,13 @@ class DrillVerdictTest(LawCase):
         self.check(story.blame("partner_cluster", "hub"), "3:wrong-party")
         self.check(story.blame("partner_cluster"))
         self.check(story.show(alerts=[]), "3:no-alert")
+
+    def test_the_alert_is_about_the_harmed_flow(self):
+        story = Story("server-edit-eu-80").harm(WRITE, 20, 100).blame("partner_cluster")
+        self.check(story.alert("warning", None, "function-failing", [f"eu:import:{WRITE}"]))
+        for rule, subject in (("function-failing", f"eu:import:{READ}"), ("link-down", "hub"), ("publications-lost", "eu"), ("siblings-differ", "eu")):
+            with self.subTest(rule):
+                self.check(story.alert("warning", None, rule, [subject]), "3:no-alert")
 
     def test_brief_harm_needs_no_name(self):
         self.check(Story("server-edit-eu-50").harm(WRITE, 20, 70))
