@@ -226,7 +226,10 @@ def check_promise(record, flow, missed, ruling):
 
 # ---- Calls and service records
 
-def may_fail(event, call):
+def may_fail(record, event, call):
+    """A sibling covers planned work on one bridge. Disabling a link ends only the calls that are open on it."""
+    if event.who in ("bridge", "hub") and event.what in ("stop", "move", "edit") and not record.takes_all_bridges(event):
+        return event.what == "edit" and event.began <= call["at"] and call["began"] <= event.struck
     is_harmless = event.who in ("publisher", "subscriber", "disk") or event.what == "drain" or (event.what == "add" and event.who != "server")
     return not is_harmless and event.began <= call["at"] and call["began"] <= event.ended + REDIAL_SECONDS + ROUTE_SECONDS
 
@@ -263,7 +266,7 @@ def check_calls(record, ruling):
         count = runs[f"{call['flow']} {json.dumps([call['by'], call['number']])}"]
         if call["error"] == "wrong answer" or (name_of(call["flow"]) == flows.WRITE and (count > 1 or not (count or call["error"]))):
             ruling.breach("1:wrong-call", f"call {call['number']} of {call['flow']} ran {count} times, and ended with {call['error'] or 'success'}")
-        elif call["error"] and not any(may_fail(event, call) for event in record.events_of(call["flow"])):
+        elif call["error"] and not any(may_fail(record, event, call) for event in record.events_of(call["flow"])):
             ruling.breach("1:call-failed", f"{call['flow']} failed at {call['at']:.0f} s, which no event explains: {call['error']}")
 
 

@@ -167,6 +167,11 @@ class DrillBooksTest(LawCase):
         self.check(Story("path-cut-eu-50").harm(LIVE, 10, 40).count(LIVE, uncertain=1000), "1:live-lost", "1:false-doubt")
         self.check(Story("bridge-kill-us1-5").receive(KEPT, 2, 25).gap(20, 25), "1:doubled", "1:false-doubt")
 
+    def test_planned_work_on_one_of_two_bridges_fails_no_new_call(self):
+        for name in ("bridge-edit-us1-5", "bridge-stop-eu1-5"):
+            self.check(Story(name).harm(WRITE, 22, 24), "1:call-failed")
+            self.check(Story(f"{name}/one-bridge").harm(WRITE, 22, 24))
+
     def test_the_books_must_exist_and_settle(self):
         story = Story("none").count(KEPT, waiting=1)
         self.check(story, "1:unsettled")
