@@ -224,6 +224,17 @@ def check_promise(record, flow, missed, ruling):
             ruling.breach("1:reordered", f"{subscriber} got {swaps[0][1][1]} of {flow} after {swaps[0][0][1]}")
 
 
+def check_takeover(record, flow, ruling):
+    """While only one bridge of a site is down, its sibling carries. Law 2 cannot see a delay, nor compare with a single bridge that is down."""
+    events = record.events_of(flow)
+    for event in events:
+        if event.who in ("bridge", "hub") and event.what in ("stop", "kill", "move") and not record.takes_all_bridges(event):
+            since = max([event.struck, *(other.ended for other in events if other != event and other.began < event.ended)]) + ROUTE_SECONDS
+            if late := [publication for publication in record.publications[flow].values() if publication.is_acknowledged and since < publication.at < event.ended
+                        and all(times[0] > publication.at + REDIAL_SECONDS for times in publication.arrivals.values())]:
+                ruling.breach("1:no-takeover", f"{describe(late)} were late or lost beside a running sibling")
+
+
 # ---- Calls and service records
 
 def may_fail(record, event, call):
@@ -293,6 +304,7 @@ def judge(record, ruling):
         missed = list_missed(record, flow, ruling)
         check_books(record, flow, missed, ruling)
         check_promise(record, flow, missed, ruling)
+        check_takeover(record, flow, ruling)
     for origin in record.row.origins:
         check_importers(record, origin, ruling)
         check_rates(record, origin, ruling)

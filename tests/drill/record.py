@@ -84,7 +84,8 @@ class Record:
         return [event for event in self.events if event.concerns(origin_of(flow))]
 
     def takes_all_bridges(self, event):
-        return not event.host or "one-bridge" in self.row.options
+        return not event.host or "one-bridge" in self.row.options or any(
+            (other.who, other.site, other.host) == (event.who, event.site, 3 - event.host) and other.began < event.began < other.ended for other in self.events)
 
     def list_absences(self, subscriber):
         """(from, until) of each time without a subscription, or on a frozen host."""

@@ -73,6 +73,8 @@ def list_kinds(who):
 
 def are_unrelated(first, second):
     """Neither acts on a process that the other has taken away."""
+    if first.who == second.who and first.who in ("bridge", "hub"):
+        return first.site == second.site and {first.host, second.host} == {1, 2}
     return first.who != second.who and (first.site != second.site or {first.what, second.what} == {"edit"})
 
 

@@ -172,6 +172,11 @@ class DrillBooksTest(LawCase):
             self.check(Story(name).harm(WRITE, 22, 24), "1:call-failed")
             self.check(Story(f"{name}/one-bridge").harm(WRITE, 22, 24))
 
+    def test_a_bridge_carries_without_its_sibling(self):
+        name = "bridge-kill-us2-90+bridge-stop-us1-5"
+        self.check(Story(name).harm(LIVE, 20, 30).count(LIVE, lost=10))
+        self.check(Story(name).harm(LIVE, 20, 80).count(LIVE, lost=60), "1:no-takeover")
+
     def test_the_books_must_exist_and_settle(self):
         story = Story("none").count(KEPT, waiting=1)
         self.check(story, "1:unsettled")
