@@ -228,7 +228,7 @@ def check_takeover(record, flow, ruling):
     """While only one bridge of a site is down, its sibling carries. Law 2 cannot see a delay, nor compare with a single bridge that is down."""
     events = record.events_of(flow)
     for event in events:
-        if event.who in ("bridge", "hub") and event.what in ("stop", "kill", "move") and not record.takes_all_bridges(event):
+        if event.who in ("bridge", "hub") and event.what != "add" and not record.takes_all_bridges(event):
             since = max([event.struck, *(other.ended for other in events if other != event and other.began < event.ended)]) + ROUTE_SECONDS
             if late := [publication for publication in record.publications[flow].values() if publication.is_acknowledged and since < publication.at < event.ended
                         and all(times[0] > publication.at + REDIAL_SECONDS for times in publication.arrivals.values())]:
