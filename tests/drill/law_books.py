@@ -129,6 +129,21 @@ def check_books(record, flow, missed, ruling):
                 ruling.breach("1:unbalanced", f"the books of {flow} on {bridge} are {dict(own)}")
 
 
+def check_accepted(record, flow, ruling):
+    """No exporter accepts more than was published. One that was with its source throughout accepts what arrived, and with `keep` all."""
+    sent, origin = record.publications[flow].values(), origin_of(flow)
+    for (site, partner), siblings in read_books(record, flow).items():
+        events = [event for event in record.events if event.site == site and (event.hits_bridges or event.who in ("server", "clock"))]
+        takes_all = site == origin and record.is_kept(flow) and not events
+        due = sum(bool(publication.arrivals) or (takes_all and publication.is_acknowledged) for publication in sent)
+        copies = REDIAL_SECONDS * 2 * flows.publication_rate(record.row, origin) if site != origin and events and find_reason_for_copies(record, flow) else 0
+        for bridge, own in siblings.items():
+            was_away = any(event.hits_bridges and bridge.startswith(f"{site}-{event.host or ''}") for event in events)
+            has_other_way = origin == "ap" and "two-hubs" in record.row.options
+            if not (0 if was_away or has_other_way else due) <= own["accepted"] <= len(sent) + copies:
+                ruling.breach("1:miscounted", f"{bridge} has accepted {own['accepted']} of {flow} for {partner}; {len(sent)} were published, and {due} are due")
+
+
 def check_importers(record, origin, ruling):
     """An importer's results are for a whole link."""
     lost = max((own[0] for own in read_imports(record, origin)), default=0)
@@ -303,6 +318,7 @@ def judge(record, ruling):
     for flow in sorted(record.publications):
         missed = list_missed(record, flow, ruling)
         check_books(record, flow, missed, ruling)
+        check_accepted(record, flow, ruling)
         check_promise(record, flow, missed, ruling)
         check_takeover(record, flow, ruling)
     for origin in record.row.origins:

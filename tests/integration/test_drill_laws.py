@@ -23,7 +23,7 @@ class Story:
     def __init__(self, name, after=40):
         events = rows.parse(name).events
         end = BEGAN + max((event.seconds for event in events), default=0) + after
-        self.notes, self.samples = [], []
+        self.notes, self.samples, self.total = [], [], 2 * len(range(0, end, 2))
         self.seen = {"row": name, "wall_epoch": 0, "stopped": end - 2, "stalls": [], "exited": [], "executed": [], "samples": self.samples,
                      "events": [{"event": str(event), "began": BEGAN, "struck": BEGAN, "ended": BEGAN + event.seconds} for event in events]}
         for host in (1, 2):
@@ -37,7 +37,7 @@ class Story:
                 self.samples.append({"at": at, "bridge": bridge, "site": bridge[:2], "process": bridge, "findings": [], "alerts": [], "links": [link, {**link, "name": f"{far}~2"}],
                                      "verdict": {"state": "ok", "text": "", "party": None, "link": None}})
         self.samples.insert(0, {**self.samples[1], "links": [
-            {**link, "federation": "us", "books": {flows.rule_id(topic): collections.Counter(accepted=0) for topic in flows.READERS}}]})
+            {**link, "federation": "us", "books": {flows.rule_id(topic): collections.Counter(accepted=self.total, delivered=self.total) for topic in flows.READERS}}]})
         self.samples[1:1] = [{**self.samples[0], "at": at, "bridge": "ap-1", "site": "ap", "process": "ap-1"} for at in range(0, end, 20)]
 
     def note(self, kind, by, at, **fields):
@@ -77,7 +77,7 @@ class Story:
     def count(self, flow, **counts):
         for sample in self.samples[-2:]:
             sample["links"][0]["books"][flows.rule_id(flow[3:])] = {
-                "accepted": sum(counts.values()), **dict.fromkeys(("delivered", "waiting", "lost", "uncertain", "released"), 0), **counts}
+                "accepted": self.total, "delivered": self.total - sum(counts.values()), **dict.fromkeys(("waiting", "lost", "uncertain", "released"), 0), **counts}
         return self
 
     def gap(self, *times):
@@ -119,7 +119,7 @@ class DrillBooksTest(LawCase):
 
     def test_the_count_must_be_exact_and_siblings_do_not_add_up(self):
         for counts, kinds in (({"lost": 20}, []), ({"lost": 19}, ["1:uncounted"]), ({"lost": 21}, ["1:false-loss"]), ({"uncertain": 30}, []),
-                              ({"released": 20}, ["1:uncounted"]), ({"lost": 20, "accepted": 21}, ["1:unbalanced"])):
+                              ({"released": 20}, ["1:uncounted"]), ({"lost": 20, "delivered": 21}, ["1:unbalanced"])):
             with self.subTest(counts):
                 self.check(Story("path-cut-eu-50").harm(LIVE, 20, 40).count(LIVE, **counts), *kinds)
 
@@ -129,6 +129,12 @@ class DrillBooksTest(LawCase):
             link.update(import_lost=2, import_dropped={LIVE: 4})
         self.check(story.show(25, process="next"), "1:false-loss")
         self.check(story.harm(LIVE, 20, 24))
+
+    def test_accepted_is_what_was_published(self):
+        for name, count, kinds in (("path-cut-eu-20", 80, []), ("path-cut-eu-20", 79, ["1:miscounted"]), ("bridge-stop-eu1-20", 60, ["1:miscounted"]),
+                                   ("bridge-stop-eu-20", 60, []), ("bridge-stop-eu-20", 81, ["1:miscounted"])):
+            with self.subTest(name, count=count):
+                self.check(Story(name).count(KEPT, accepted=count, delivered=count), *kinds)
 
     def test_a_gap_must_cover_the_loss(self):
         self.check(Story("bridge-kill-eu-20").harm(KEPT, 20, 44).gap(19, 43))
