@@ -6,6 +6,7 @@ import math
 import re
 
 import flows
+from law_books import ROUTE_SECONDS
 from record import name_of, origin_of
 
 LASTING_SECONDS = 60
@@ -130,7 +131,14 @@ def is_hidden(sample, flow):
     return bool(own) and flow not in sample["verdict"]["text"] and all(is_foreign(finding["explained_by"]) for finding in own)
 
 
-def list_omissions(record, attempts, sample):
+def is_cached_refusal(record, flow, client, now):
+    """Whether all is repaired, and the caller's server still answers "not found" by itself."""
+    repaired = max((event.ended for event in record.events_of(flow)), default=math.inf)
+    return repaired < now < repaired + ROUTE_SECONDS and any(
+        (call["flow"], call["by"]) == (flow, client) and now < call["began"] and "Command not found" in (call["error"] or "") for call in record.notes["called"])
+
+
+def list_omissions(record, attempts, sample, ruling):
     """Where only one publisher is cut off, its own side may name that."""
     now, omissions = sample["at"], {}
     near = [other for other in record.samples if abs(other["at"] - now) <= 2 * LATE_SECONDS]
@@ -145,7 +153,9 @@ def list_omissions(record, attempts, sample):
             if not omission and client != "nobody" and not any(
                     alert["state"] != "resolved" and is_about(alert, flow) for other in near if other["site"] == "us" for alert in other["alerts"]):
                 omission = "3:no-alert", sample["verdict"]["text"]
-        if omission:
+        if omission and is_cached_refusal(record, flow, client, now):
+            ruling.excuse("cached-route")
+        elif omission:
             omissions[omission[0]] = f"{flow} is harmed, and {sample['bridge']} says at {now:.0f} s: {omission[1]}"
     return omissions
 
@@ -162,7 +172,7 @@ def check_naming(record, attempts, ruling):
         if sample["site"] == "us":
             processes[sample["process"]].append(sample)
     for samples in processes.values():
-        omissions = [list_omissions(record, attempts, sample) for sample in samples if sample["at"] >= samples[0]["at"] + START_SECONDS]
+        omissions = [list_omissions(record, attempts, sample, ruling) for sample in samples if sample["at"] >= samples[0]["at"] + START_SECONDS]
         for kind, text in {kind: text for one, other in itertools.pairwise(omissions) for kind, text in other.items() if kind in one}.items():
             ruling.breach(kind, text)
 

@@ -13,7 +13,7 @@ EXCEPTIONS = {
     "separated": "siblings that cannot reach each other cannot know that the other one serves",
     "no-way": "while all paths are cut, and until the next dial, no installation passes a write or a live publication",
     "under-way": "what is under way at an event fails or not by chance",
-    "cached-route": 'a server keeps a route or "not found" for 30 s, and their age at a repair differs between two runs',
+    "cached-route": 'a server keeps a route or "not found" for 30 s, which no bridge sees, and their age at a repair differs between two runs',
     "unseen-clients": "the clients of a failed server reach no bridge, so its site must assume that they are harmed",
     "no-foresight": "a bridge cannot know that its full disk will be freed before it is needed",
 }

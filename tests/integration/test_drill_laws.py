@@ -271,6 +271,11 @@ class DrillVerdictTest(LawCase):
             with self.subTest(rule):
                 self.check(story.alert("warning", None, rule, [subject]), "3:no-alert")
 
+    def test_an_alert_may_end_before_a_cached_refusal(self):
+        story = Story("server-stop-eu-70").blame("partner_cluster").show(95, alerts=[])
+        self.check(story.harm(WRITE, 20, 116), "3:no-alert")
+        self.assertIn("cached-route", self.check(story.harm(WRITE, 20, 116, "Command not found")))
+
     def test_brief_harm_needs_no_name(self):
         self.check(Story("server-edit-eu-50").harm(WRITE, 20, 70))
 
