@@ -89,6 +89,12 @@ def count_cached_refusals(record, flow):
                                                             for event in record.events_of(flow)) for call in list_failed_calls(record, flow))
 
 
+def count_unread(record, flow):
+    """Publications that no subscriber got, and for which law 1 makes an exception."""
+    missed = law_books.list_missed(record, flow, Ruling())
+    return sum(publication.is_acknowledged and not publication.arrivals and publication not in missed for publication in record.publications[flow].values())
+
+
 def judge(record, lesser_records, ruling):
     harm = list_harm(record)
     ruling.excuse("no-way", sum(map(len, harm.values())) - sum(count_avoidable(record, harm, "one-bridge").values()))
@@ -96,6 +102,8 @@ def judge(record, lesser_records, ruling):
         other = count_avoidable(lesser, list_harm(lesser), option)
         for flow, count in sorted(count_avoidable(record, harm, option).items()):
             excess, allowed, is_topic = count - other.get(flow, 0), count_under_way(record, flow), name_of(flow) in flows.READERS
+            if is_topic and option == "plain" and record.is_kept(flow):
+                excess -= max(0, count_unread(lesser, flow) - count_unread(record, flow))  # excused without `keep`, but just as lost
             if excess <= allowed:
                 ruling.excuse("under-way", max(excess, 0))
             elif other.get(flow) and excess - count_cached_refusals(record, flow) + count_cached_refusals(lesser, flow) <= allowed:

@@ -249,6 +249,10 @@ class DrillMoreTest(LawCase):
     def test_a_reported_loss_is_still_worse(self):
         self.check(Story("bridge-kill-eu-20").harm(KEPT, 20, 40).gap(19, 41), "2:keep-loses", lesser={"plain": Story("bridge-kill-eu-20/plain")})
 
+    def test_keep_is_not_worse_for_a_loss_that_is_excused_without_it(self):
+        lesser = {"plain": Story("subscriber-stop-us1-20/plain").leave(40, ())}
+        self.check(Story("subscriber-stop-us1-20").leave(40, ()), "1:uncounted", "1:kept-lost", lesser=lesser)
+
     def test_only_not_found_is_cached(self):
         lesser = {"plain": Story("server-stop-eu-20/plain").harm(READ, 20, 42)}
         self.assertEqual(self.check(Story("server-stop-eu-20").harm(READ, 20, 60, "Command not found"), lesser=lesser), {"cached-route": 18})
