@@ -11,6 +11,7 @@ from record import CLOCK_STEP_SECONDS, name_of, origin_of
 
 MARGIN_SECONDS = 1
 REDIAL_SECONDS = 10
+HICCUP_SECONDS = 5
 LOG_SECONDS = 30  # for which a live publication waits
 COLUMNS = ("accepted", "delivered", "waiting", "lost", "uncertain", "released")
 REFRESH_SECONDS = 60
@@ -163,6 +164,11 @@ def check_rates(record, origin, ruling):
 
 # ---- The promise of docs/concepts/topics.md
 
+def is_hiccup(event):
+    """A silence that is shorter than each timer of a server. It changes no cached route, so its harm must end with it."""
+    return event.seconds <= HICCUP_SECONDS and (event.who == "path" or event.what in ("freeze", "cut"))
+
+
 def may_lose(record, event, flow):
     """Whether the table allows this event to lose publications of this flow."""
     is_origin, is_whole = event.site == origin_of(flow), record.takes_all_bridges(event)
@@ -197,6 +203,8 @@ def find_start(record, event, flow):
 
 def can_reach(record, event, publication):
     """A kept publication that was taken before the fault is safe on a disk, and a failed server stops only its own publisher."""
+    if is_hiccup(event) and len(record.events_of(publication.flow)) == 1 and publication.at > event.ended + 2 * MARGIN_SECONDS:
+        return False
     if not record.is_kept(publication.flow):
         return find_start(record, event, publication.flow) <= publication.at <= event.ended + ROUTE_SECONDS
     is_whole = not event.host or (event.hits_bridges and record.takes_all_bridges(event))
@@ -256,6 +264,8 @@ def may_fail(record, event, call):
     """A sibling covers planned work on one bridge. Disabling a link ends only the calls that are open on it."""
     if event.who in ("bridge", "hub") and event.what in ("stop", "move", "edit") and not record.takes_all_bridges(event):
         return event.what == "edit" and event.began <= call["at"] and call["began"] <= event.struck
+    if is_hiccup(event) and len(record.events_of(call["flow"])) == 1:
+        return event.began <= call["at"] and call["began"] <= event.ended
     is_harmless = event.who in ("publisher", "subscriber", "disk") or event.what == "drain" or (event.what == "add" and event.who != "server")
     return not is_harmless and event.began <= call["at"] and call["began"] <= event.ended + REDIAL_SECONDS + ROUTE_SECONDS
 

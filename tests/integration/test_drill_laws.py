@@ -136,6 +136,10 @@ class DrillBooksTest(LawCase):
             with self.subTest(name, count=count):
                 self.check(Story(name).count(KEPT, accepted=count, delivered=count), *kinds)
 
+    def test_the_harm_of_a_brief_silence_ends_with_it(self):
+        self.check(Story("bridge-freeze-us1-5").harm(WRITE, 20, 26).harm(LIVE, 20, 26).count(LIVE, lost=6))
+        self.check(Story("bridge-freeze-us1-5").harm(WRITE, 20, 28).harm(LIVE, 20, 30).count(LIVE, lost=10), "1:call-failed", "1:live-lost")
+
     def test_a_gap_must_cover_the_loss(self):
         self.check(Story("bridge-kill-eu-20").harm(KEPT, 20, 44).gap(19, 43))
         self.check(Story("bridge-kill-eu-20").harm(KEPT, 20, 44).gap(19, 40), "1:uncounted")
@@ -212,7 +216,7 @@ class DrillBooksTest(LawCase):
         self.check(story, "1:wrong-call")
 
     def test_traffic_returns(self):
-        self.check(Story("path-cut-eu-5").harm(WRITE, 20, 99), "1:no-recovery")
+        self.check(Story("path-cut-eu-20").harm(WRITE, 20, 99), "1:no-recovery")
 
     def test_service_records_come_and_go(self):
         def listing(*names):
