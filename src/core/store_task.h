@@ -14,6 +14,9 @@
 /* The most blocks that one task writes, and that it reads. */
 #define STORE_BLOCKS_MAX 1024u
 
+/* The key of the file that all backlogs share for their newest records. */
+#define STORE_JOURNAL_KEY UINT64_C(0)
+
 struct store_block {
     uint64_t end; /* its key in the file: the number after its last record */
     struct span bytes;

@@ -28,7 +28,7 @@
 /* Above a block with the largest publication. */
 #define ROW_SIZE_MAX ((size_t)32 * 1024 * 1024)
 
-/* A file that is rebuilt commits after this many rows, so that its journal stays short. */
+/* A file that is rebuilt commits after this many rows, so that its WAL stays short. */
 #define REBUILD_BATCH_COUNT 256u
 
 /* A larger file is rebuilt only at a start, since all backlogs wait for the store meanwhile. */
@@ -37,7 +37,7 @@
 /* The suffix of a file that is being rebuilt. */
 #define REBUILT ".new"
 
-/* Further files are opened in turn. */
+/* Further files are opened in turn. The journal keeps the first slot. */
 #define OPEN_FILES_MAX 16u
 
 /* One task deletes at most so many blocks, and returns at most so many pages of 16 KiB to the file system. */
@@ -86,7 +86,11 @@ static struct path
 path_of(const struct keep_db *db, uint64_t key, const char *suffix)
 {
     struct path path;
-    (void)snprintf(path.text, sizeof(path.text), "%s/%016" PRIx64 ".db%s", db->folder, key, suffix);
+    char name[KEY_DIGITS + sizeof(".db")] = KEEP_DB_JOURNAL;
+    if (key != STORE_JOURNAL_KEY) {
+        (void)snprintf(name, sizeof(name), "%016" PRIx64 ".db", key);
+    }
+    (void)snprintf(path.text, sizeof(path.text), "%s/%s%s", db->folder, name, suffix);
     return path;
 }
 
@@ -176,7 +180,7 @@ sync_folder(const char *path)
     return descriptor >= 0 && close(descriptor) == 0 && done;
 }
 
-/* SQLite gives the journal the mode of its file. */
+/* SQLite gives the WAL the mode of its file. */
 static bool
 create_private(struct keep_db *db, uint64_t key, const char *suffix)
 {
@@ -237,13 +241,16 @@ open_file(struct keep_db *db, uint64_t key)
             return file;
         }
     }
-    file = file != NULL ? file : &db->files[db->next_slot++ % OPEN_FILES_MAX];
+    if (file == NULL) {
+        file =
+            &db->files[key == STORE_JOURNAL_KEY ? 0 : 1 + db->next_slot++ % (OPEN_FILES_MAX - 1)];
+    }
     close_file(file);
     file->key = key;
     return connect_file(db, file, "") ? file : NULL;
 }
 
-/* The journal goes first, so that it never meets a new file. */
+/* The WAL goes first, so that it never meets a new file. */
 static bool
 erase(struct keep_db *db, uint64_t key)
 {
@@ -643,11 +650,11 @@ keep_db_list(struct keep_db *db, keep_db_found *found, void *owner, struct reaso
     bool done = true;
     while (done && folder != NULL && (entry = readdir(folder)) != NULL) {
         const struct span name = span_from_text(entry->d_name);
-        uint64_t key;
+        uint64_t key = STORE_JOURNAL_KEY;
         db->result.fault.text[0] = '\0';
-        if (name.size > KEY_DIGITS && span_is(span_after(name, KEY_DIGITS), ".db") &&
-            ascii_read_hex(span_part(name, 0, KEY_DIGITS), &key) &&
-            !list_file(db, key, found, owner)) {
+        bool is_backlog = name.size > KEY_DIGITS && span_is(span_after(name, KEY_DIGITS), ".db") &&
+                          ascii_read_hex(span_part(name, 0, KEY_DIGITS), &key);
+        if ((is_backlog || span_is(name, KEEP_DB_JOURNAL)) && !list_file(db, key, found, owner)) {
             reason_set(reason,
                 "%s. The file was not changed. To start without its publications, move it away",
                 db->result.fault.text);

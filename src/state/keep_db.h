@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * keep_db.h - the store of core/store_task.h: one SQLite file for each backlog, in the folder `keep` of state_dir
+ * keep_db.h - the store of core/store_task.h: one SQLite file for each backlog and one for their journal, in the folder `keep` of state_dir
  * (docs/internals/keep.md). All functions block, and one thread at a time may call them.
  */
 #ifndef STATE_KEEP_DB_H
@@ -8,7 +8,8 @@
 
 #include "core/store_task.h"
 
-#define KEEP_DB_FOLDER "keep"
+#define KEEP_DB_FOLDER  "keep"
+#define KEEP_DB_JOURNAL "journal.db"
 
 /* Of the tables, and of the summaries and blocks in them. */
 #define KEEP_DB_VERSION 1

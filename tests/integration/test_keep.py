@@ -197,8 +197,8 @@ class KeepTest(unittest.TestCase):
         name = self.files()[0]
         os.rename(name, name + ".aside-1")
         self.near.start().await_fact("bridge.ready")
-        await_that("the rule has a new file", lambda: name in self.files())
         self.assertEqual(self.near.stop(), 0)
+        self.assertIn(name, self.files())
         os.rename(name + ".aside-1", name)
         self.near.start()
         subscriber = self.subscribe()
@@ -243,7 +243,9 @@ class KeepTest(unittest.TestCase):
         self.assertEqual(self.far.stop(), 0)
         self.publish(range(5))
         self.await_backlog(waiting=5)
-        before = set(self.files())
+        self.restart()
+        before = {name for name in self.files() if "journal" not in os.path.basename(name)}
+        self.assertTrue(before)
         config.write_text(config.read_text().replace("federation: eu,", "federation: ap,"))
         self.assertEqual(self.ctl("reload").returncode, 0)
         self.near.await_fact("keep.discarded", count=5)

@@ -3,10 +3,10 @@
 #include "tests/sim/sim_disk.h"
 
 #include "base/minmax.h"
-#include "bridge/topics/keep/keep_view.h"
+#include "bridge/topics/keep/keep_journal.h"
 
 #define TASK_MAX_NS (20 * MS_NS)
-#define FILES_MAX   (4 * SIM_LINKS_MAX)
+#define FILES_MAX   (4 * SIM_LINKS_MAX + 1)
 
 struct row {
     struct list in_file; /* in the order of `end` */
@@ -30,6 +30,7 @@ struct sim_disk {
     struct arena task_memory;
     uint64_t done_at; /* 0: no task is under way */
     struct store_block read_blocks[STORE_BLOCKS_MAX];
+    struct store_result result; /* of a start */
 };
 
 static void
@@ -149,6 +150,16 @@ begin_task(struct sim_world *world, struct sim_disk *disk, const struct store_ta
         disk->fault == SIM_DISK_HANGS ? disk->fault_until : 0);
 }
 
+/* A start reads without faults. */
+static const struct store_result *
+read_at_start(void *owner, const struct store_task *task)
+{
+    struct sim_disk *disk = owner;
+    disk->task = *task;
+    disk->result = run_task(disk, UINT64_MAX);
+    return &disk->result;
+}
+
 static void
 mount(struct sim_world *world, struct sim_host *host)
 {
@@ -173,6 +184,8 @@ mount(struct sim_world *world, struct sim_host *host)
             bridge_restore_stream(host->bridge, disk->files[i].key, disk->files[i].summary, NULL);
         CHECK(is_restored);
     }
+    bool has_memory = bridge_restore_journal(host->bridge, read_at_start, disk);
+    CHECK(has_memory);
 }
 
 const struct actions *
@@ -227,13 +240,27 @@ sim_disk_damage(struct sim_world *world, struct sim_host *host)
     }
 }
 
+/* A row of the journal has summaries too, which a backlog's own file keeps apart from its rows. */
+static size_t
+records_size(struct span row)
+{
+    struct cursor cursor = cursor_over(row);
+    struct journal_entry entry;
+    size_t size = 0;
+    while (keep_journal_decode_entry(&cursor, &entry)) {
+        size += entry.blocks.size;
+    }
+    return size;
+}
+
 size_t
 sim_disk_size(const struct sim_host *host)
 {
     size_t size = 0;
     for (size_t i = 0; i < FILES_MAX; i++) {
         LIST_EACH (const struct row, row, &host->disk->files[i].rows, in_file) {
-            size += row->block.bytes.size;
+            size += host->disk->files[i].key == STORE_JOURNAL_KEY ? records_size(row->block.bytes)
+                                                                  : row->block.bytes.size;
         }
     }
     return size;

@@ -355,7 +355,7 @@ static inline void
 rig_finish_store_task(struct bridge *bridge)
 {
     const struct store_task *task = &bridge_keep(bridge)->task;
-    if (bridge_keep(bridge)->tasked != NULL) {
+    if (bridge_keep(bridge)->has_task) {
         bridge_finish_store_task(bridge, &(struct store_result){ .is_erased = task->erases,
                                              .is_written = task->summary.size > 0,
                                              .is_read = task->read_size > 0 });

@@ -11,6 +11,12 @@ restore(void *bridge, uint64_t key, struct span summary, const char *fault)
     return bridge_restore_stream(bridge, key, summary, fault);
 }
 
+static const struct store_result *
+run_at_once(void *db, const struct store_task *task)
+{
+    return keep_db_run(db, task);
+}
+
 bool
 backlog_store_open(struct backlog_store *store, struct bridge *bridge, const char *state_directory,
     const struct beside *beside, struct reason *reason)
@@ -23,7 +29,14 @@ backlog_store_open(struct backlog_store *store, struct bridge *bridge, const cha
         return false;
     }
     bridge_use_store(bridge);
-    return keep_db_list(store->db, restore, bridge, reason);
+    if (!keep_db_list(store->db, restore, bridge, reason)) {
+        return false;
+    }
+    if (!bridge_restore_journal(bridge, run_at_once, store->db)) {
+        reason_set(reason, "no memory for the backlogs in state_dir; raise memory_max");
+        return false;
+    }
+    return true;
 }
 
 static void

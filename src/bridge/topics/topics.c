@@ -24,8 +24,6 @@
 #include "core/member/topics/barrier.h"
 #include "core/member/topics/publication_hold.h"
 
-/* Each review expires replies and watches the links. A missed one shows a stall of this process. */
-#define REVIEW_NS SEC_NS
 /* The least time between two reviews, for each so many links. */
 #define REVIEW_PAUSE_NS    (10 * MS_NS)
 #define REVIEW_PAUSE_LINKS 64u
@@ -319,7 +317,7 @@ review(struct bridge *bridge)
     }
     checkpoints_share(bridge);
     topics->reviewed_at = now;
-    due = instant_earlier(due, instant_after(now, is_done ? REVIEW_NS : RETRY_NS));
+    due = instant_earlier(due, instant_after(now, is_done ? TOPICS_REVIEW_NS : RETRY_NS));
     topics->due = instant_earlier(topics->due, due);
 }
 

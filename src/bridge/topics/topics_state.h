@@ -12,6 +12,9 @@
 #include "core/member/topics/feeds.h"
 #include "core/member/topics/subscribers.h"
 
+/* Work that no event causes is done this often: expiry, confirmations, notes to siblings, retries. A missed review shows a stall of this process. */
+#define TOPICS_REVIEW_NS SEC_NS
+
 struct topic_rule {
     struct span id;
     struct text_list matched;   /* policy_rule_topics(); empty for a rule that rejects */

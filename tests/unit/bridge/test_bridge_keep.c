@@ -204,7 +204,7 @@ TEST(a_link_can_go_while_the_store_has_its_task)
     open_with_backlog(ALL, "");
     rig.store_hangs = true;
     publish("xx");
-    while (bridge_keep(us())->tasked == NULL || bridge_keep(us())->task.block_count == 0) {
+    while (!bridge_keep(us())->has_task || bridge_keep(us())->task.block_count == 0) {
         rig_finish_store_task(us());
         pass(200 * MS_NS);
     }
@@ -385,7 +385,7 @@ TEST_LOOP(a_stop_waits_while_the_disk_makes_progress, 0, 2)
         rig_pass(&rig, 2 * SEC_NS);
     }
     ck_assert(rig.bridges[US].finished);
-    ck_assert((bridge_keep(us())->tasked == NULL) == (_i == 0));
+    ck_assert(bridge_keep(us())->has_task == (_i == 1));
 }
 
 TEST(a_backlog_catches_up_until_its_old_publications_are_confirmed)

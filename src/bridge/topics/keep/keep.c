@@ -10,8 +10,6 @@
 #include "bridge/topics/streams/streams.h"
 #include "bridge/topics/topics.h"
 
-#define REVIEW_NS SEC_NS
-
 /* The limits of one backlog's window in memory. The streams of a bridge share keep_store_memory_max(). */
 #define WINDOW_SIZE_MIN ((size_t)256 * 1024)
 #define WINDOW_SIZE_MAX ((size_t)8 * 1024 * 1024)
@@ -57,7 +55,7 @@ keep_detach_link(struct bridge *bridge, struct link *link)
     }
     LIST_EACH (struct kept_stream, stream, &link->topics.former_kept, in_link) {
         list_remove(&stream->in_link);
-        keep_save_within(bridge, stream, 0); /* the end of that task frees it */
+        bridge->keep.store_due = bridge->now.mono; /* the store frees it */
     }
 }
 
@@ -89,10 +87,7 @@ static struct kept_stream *
 ensure_stream(struct bridge *bridge, struct link *link, struct span rule_id)
 {
     uint64_t key = key_of(link, id_of(rule_id));
-    struct kept_stream *found = NULL;
-    LIST_EACH (struct kept_stream, stream, &bridge->keep.streams, in_all) {
-        found = stream->key == key ? stream : found;
-    }
+    struct kept_stream *found = keep_store_find(bridge, key);
     if (found == NULL) {
         found = keep_store_create(bridge, key, id_of(rule_id), rule_id);
     }
@@ -128,7 +123,7 @@ follow_rules(struct bridge *bridge, struct link *link)
         if (rule->kept->reader.unconfirmed_count == 0) {
             rule->kept->queue = streams_queue_of_rule(i);
         }
-        keep_save_within(bridge, rule->kept, REVIEW_NS);
+        keep_save_within(bridge, rule->kept, TOPICS_REVIEW_NS);
     }
     return is_whole;
 }
@@ -156,7 +151,7 @@ keep_follow_policies(struct bridge *bridge)
 {
     struct bridge_keep *keep = &bridge->keep;
     bool is_whole = true;
-    size_t count = 1;
+    keep->stream_count = 0;
     LIST_EACH (struct kept_stream, stream, &keep->streams, in_all) {
         stream->rule = POLICY_NO_RULE;
         if (stream->link != NULL && link_is_removed(stream->link)) {
@@ -176,11 +171,11 @@ keep_follow_policies(struct bridge *bridge)
         if (stream->link == NULL && !stream->is_removed) {
             remove_stream(bridge, stream);
         }
-        count += !stream->is_removed;
+        keep->stream_count += !stream->is_removed;
     }
     LIST_EACH (struct kept_stream, stream, &keep->streams, in_all) {
-        stream->spool.window_size_max = (size_t)max_u64(
-            WINDOW_SIZE_MIN, min_u64(WINDOW_SIZE_MAX, keep_store_memory_max(bridge) / count));
+        stream->spool.window_size_max = (size_t)max_u64(WINDOW_SIZE_MIN,
+            min_u64(WINDOW_SIZE_MAX, keep_store_memory_max(bridge) / (keep->stream_count + 1)));
         keep->due = bridge->now.mono;
     }
     keep->reviewed_at.ns = 0; /* a new stream learns its consent in this step */
@@ -333,6 +328,7 @@ review(struct bridge *bridge)
             yields = yields || stream->yields_since.ns != 0;
             if (stream->rule == POLICY_NO_RULE && stream->books.waiting == 0) {
                 remove_stream(bridge, stream);
+                bridge->keep.stream_count--;
             }
         }
         link->topics.yields = yields;
@@ -352,13 +348,13 @@ keep_step(struct bridge *bridge)
         return;
     }
     if (bridge->topics.policies_changed) {
-        keep->due = instant_after(bridge->now.mono, REVIEW_NS);
+        keep->due = instant_after(bridge->now.mono, TOPICS_REVIEW_NS);
         return;
     }
-    if (instant_between(keep->reviewed_at, bridge->now.mono) >= REVIEW_NS) {
+    if (instant_between(keep->reviewed_at, bridge->now.mono) >= TOPICS_REVIEW_NS) {
         review(bridge);
     }
-    keep_wake_at(bridge, instant_after(keep->reviewed_at, REVIEW_NS));
+    keep_wake_at(bridge, instant_after(keep->reviewed_at, TOPICS_REVIEW_NS));
     BRIDGE_EACH_LINK (bridge, link) {
         LINK_EACH_KEPT (link, stream) {
             keep_gaps_review(bridge, stream);
@@ -372,7 +368,7 @@ struct instant
 keep_deadline(const struct bridge *bridge)
 {
     const struct bridge_keep *keep = &bridge->keep;
-    return keep->tasked != NULL ? keep->due : instant_earlier(keep->due, keep->store_due);
+    return keep->has_task ? keep->due : instant_earlier(keep->due, keep->store_due);
 }
 
 /* ---- For operators ---- */

@@ -8,7 +8,9 @@
  *   keep_consent.c   whether a rule keeps
  *   keep_sender.c    the session that reads a backlog: policy, pace and the window of unconfirmed publications
  *   keep_gaps.c      times in which this bridge stored nothing, and whether a sibling did
+ *   keep_restore.c   reading the files and the journal at a start
  *   keep_store.c     the tasks of the disk
+ *   keep_journal.c   the file that all backlogs share          keep_summary.c  a backlog's state as bytes
  *   keep_preview.c   what another policy would discard
  *   keep_marks.c     finding the partner's positions in a backlog
  *   keep_books.c     what becomes of a record                  spool.c  records and blocks
@@ -123,27 +125,48 @@ struct kept_stream {
     bool was_closed; /* the previous process has saved all, and has exited */
     bool is_removed;
     bool needs_erasing;
-    bool owns_file;          /* else a file with its key may be one that the start could not read */
-    uint64_t saved_end;      /* the number after the last record on disk */
-    struct instant save_at;  /* INSTANT_NEVER: the disk is up to date */
+    bool owns_file;     /* else a file with its key may be one that the start could not read */
+    uint64_t saved_end; /* the number after the last record in its file */
+    struct spool_place saved_head; /* as its file has it */
+    struct instant file_at;  /* when its file is to be written; INSTANT_NEVER: there is no need */
     struct instant retry_at; /* after a fault, no task begins sooner */
     struct instant starved_since; /* .ns 0: the reader does not wait for the disk */
     struct reason fault;          /* of the last task; empty: none */
+    /* keep_journal.c */
+    struct instant save_at; /* when it needs its next entry; INSTANT_NEVER: the last one holds */
+    struct spool_place
+        journaled; /* the journal has its unsaved records before this place, from this offset on: */
+    uint64_t journal_since; /* UINT64_MAX: it has no entry */
+    uint64_t
+        closed_stamp; /* of the summary in its file at the start, if an exit had written that; else 0 */
     /* For operators, each second: */
     uint64_t reviewed_waiting;
     uint64_t peak_waiting; /* since it was last live */
     uint64_t drain_rate;   /* by so many publications a second the backlog shrinks */
 };
 
+/* Offsets count the bytes of all rows since the file's creation. */
+struct keep_journal {
+    uint64_t first;          /* no backlog needs the rows before it */
+    uint64_t next_first;     /* likewise, once the task under way has succeeded */
+    uint64_t end;            /* 0: there is no file */
+    uint64_t restored_stamp; /* of its last write by the previous process */
+    struct instant written_at;
+    struct instant retry_at;
+    struct reason fault; /* of the last task; empty: none */
+};
+
 struct bridge_keep {
     bool has_store;
     struct list streams;
-    size_t window_size_max; /* of each backlog */
-    struct instant due;     /* of keep_step() */
+    uint32_t stream_count; /* without those that are removed */
+    struct instant due;    /* of keep_step() */
     struct instant reviewed_at;
     struct instant store_due; /* no stream needs a task sooner */
+    struct keep_journal journal;
     struct store_task task;
-    struct kept_stream *tasked; /* NULL: no task is under way */
+    bool has_task;
+    struct kept_stream *tasked; /* NULL: the task is the journal's */
     struct instant tasked_at;
     struct arena task_memory;
     uint32_t damaged_files; /* that the start has found */

@@ -5,9 +5,6 @@
 #include "base/minmax.h"
 #include "bridge/topics/streams/streams.h"
 
-/* A head that is saved late costs only a search after a restart. */
-#define HEAD_SAVE_NS SEC_NS
-
 /* The limits spare records that are sent, while the partner has confirmed something within this time. */
 #define CONFIRMATION_WAIT_NS (5 * SEC_NS)
 
@@ -156,7 +153,8 @@ keep_advance(struct bridge *bridge, struct kept_stream *stream)
     if (spool->head.place.number == first) {
         return;
     }
-    keep_save_within(bridge, stream, HEAD_SAVE_NS);
+    /* A head that is saved late costs only a search after a restart. */
+    keep_save_within(bridge, stream, TOPICS_REVIEW_NS);
     if (spool_window_end(spool).number < spool_stored_end(spool).number) {
         bridge->keep.store_due = bridge->now.mono; /* the window may take more from the disk */
     }

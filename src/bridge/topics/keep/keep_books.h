@@ -11,6 +11,12 @@
 /* The stream's summary is to be saved within `delay_ns`. */
 void keep_save_within(struct bridge *bridge, struct kept_stream *stream, uint64_t delay_ns);
 
+static inline bool
+keep_is_exiting(const struct bridge_keep *keep)
+{
+    return keep->exit_by.ns != 0;
+}
+
 /* keep_step() has work by then. */
 static inline void
 keep_wake_at(struct bridge *bridge, struct instant at)

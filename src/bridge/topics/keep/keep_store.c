@@ -2,17 +2,17 @@
 /* keep_store.c - see keep_store.h. */
 #include "bridge/topics/keep/keep_store.h"
 
-#include "base/cursor.h"
 #include "base/minmax.h"
-#include "bridge/topics/keep/keep_gaps.h"
+#include "bridge/topics/keep/keep_journal.h"
 #include "bridge/topics/keep/keep_marks.h"
+#include "bridge/topics/keep/keep_summary.h"
 
 /* A record is saved after this time, unless it is confirmed by then. A tail of SAVE_SIZE is saved at once. */
 #define SAVE_NS   (100 * MS_NS)
 #define SAVE_SIZE ((size_t)1024 * 1024)
 
-/* The gap after a KILL begins at the last summary, so a quiet stream saves one this often. */
-#define HEARTBEAT_NS (5 * SEC_NS)
+/* A file is written to delete blocks once they have this size. Each backlog also gets so much memory for the blocks that it fills. */
+#define BLOCKS_SIZE ((size_t)128 * 1024)
 
 /* The most bytes that one task of the store writes and reads. */
 #define WRITE_SIZE_MAX ((size_t)4 * 1024 * 1024)
@@ -21,13 +21,10 @@
 #define MEMORY_MAX     ((size_t)24 * 1024 * 1024)
 #define MEMORY_DIVISOR 8u /* of memory_max */
 
-#define RETRY_NS SEC_NS
-#define SLOW_NS  (5 * SEC_NS)
+#define SLOW_NS (5 * SEC_NS)
 
 /* The exit waits this long for the next successful write. */
 #define EXIT_NS (3 * SEC_NS)
-
-#define SAVED_SUMMARY_MAX ((size_t)4096)
 
 size_t
 keep_store_memory_max(const struct bridge *bridge)
@@ -50,13 +47,25 @@ keep_store_create(struct bridge *bridge, uint64_t key, uint64_t id, struct span 
     stream->rule = POLICY_NO_RULE;
     stream->queue = 1;
     stream->needs_erasing = true; /* the start may have left a file that it could not read */
-    stream->save_at = INSTANT_NEVER;
+    stream->file_at = INSTANT_NEVER;
+    stream->journal_since = UINT64_MAX;
     stream->rule_id = mem_copy(&bridge->mem, rule_id);
     if (stream->rule_id.size != rule_id.size) {
         keep_store_free(bridge, stream);
         return NULL;
     }
     return stream;
+}
+
+struct kept_stream *
+keep_store_find(const struct bridge *bridge, uint64_t key)
+{
+    LIST_EACH (struct kept_stream, stream, &bridge->keep.streams, in_all) {
+        if (stream->key == key) {
+            return stream;
+        }
+    }
+    return NULL;
 }
 
 void
@@ -70,131 +79,58 @@ keep_store_free(struct bridge *bridge, struct kept_stream *stream)
     mem_give(&bridge->mem, stream, sizeof(*stream));
 }
 
-/* ---- The summary. It is a format on disk, so a change needs a new KEEP_DB_VERSION. ---- */
+/* ---- Arrivals and time ---- */
 
-/* With `is_last`, the process exits and this task has its last blocks. */
 static void
-encode_summary(struct buf *out, const struct kept_stream *stream, uint64_t now, bool is_last)
+file_within(struct bridge *bridge, struct kept_stream *stream, uint64_t delay_ns)
 {
-    const struct spool *spool = &stream->spool;
-    const uint64_t numbers[] = { stream->id, stream->age_max_ns, stream->size_max,
-        stream->consent_ns, spool->head.place.number, spool->head.place.offset, spool->next.number,
-        spool->next.offset, spool->newest_stamp, now };
-    for (size_t i = 0; i < COUNT_OF(numbers); i++) {
-        buf_add_u64(out, numbers[i]);
-    }
-    buf_add_u8(out, is_last);
-    buf_add_u8(out, (uint8_t)stream->gap_count);
-    for (uint32_t i = 0; i < stream->gap_count; i++) {
-        buf_add_u64(out, stream->gaps[i].from);
-        buf_add_u64(out, stream->gaps[i].until);
-        buf_add_u8(out, stream->gaps[i].is_reported);
-    }
-    buf_add(out, stream->rule_id);
+    stream->file_at = instant_earlier(stream->file_at, instant_after(bridge->now.mono, delay_ns));
+    bridge->keep.store_due = instant_earlier(bridge->keep.store_due, stream->file_at);
 }
 
-static struct spool_place
-read_place(struct cursor *cursor)
-{
-    uint64_t number = cursor_u64(cursor);
-    return (struct spool_place){ number, cursor_u64(cursor) };
-}
-
-/* `saved` gets all but the lists and the backlog's blocks. false: the summary is invalid. */
+/* Whether the block is for the backlog's own file. NULL is not. */
 static bool
-decode_summary(struct span summary, struct kept_stream *saved, uint64_t *saved_at)
+is_for_file(
+    const struct bridge_keep *keep, const struct spool *spool, const struct spool_block *block)
 {
-    struct cursor cursor = cursor_over(summary);
-    saved->id = cursor_u64(&cursor);
-    saved->age_max_ns = cursor_u64(&cursor);
-    saved->size_max = cursor_u64(&cursor);
-    saved->consent_ns = cursor_u64(&cursor);
-    saved->spool.head.place = read_place(&cursor);
-    saved->spool.next = read_place(&cursor);
-    saved->spool.newest_stamp = cursor_u64(&cursor);
-    *saved_at = cursor_u64(&cursor);
-    saved->was_closed = cursor_u8(&cursor) != 0;
-    saved->gap_count = cursor_u8(&cursor);
-    for (uint32_t i = 0; i < saved->gap_count && i < KEEP_GAPS_MAX; i++) {
-        saved->gaps[i].from = cursor_u64(&cursor);
-        saved->gaps[i].until = cursor_u64(&cursor);
-        saved->gaps[i].is_reported = cursor_u8(&cursor) != 0;
-    }
-    saved->rule_id = cursor.rest;
-    return !cursor.failed && saved->gap_count <= KEEP_GAPS_MAX && saved->rule_id.size > 0 &&
-           saved->spool.head.place.number <= saved->spool.next.number &&
-           saved->spool.head.place.offset <= saved->spool.next.offset;
+    return block != NULL && (!spool_is_open(spool, block) || keep_journal_is_ending(keep));
 }
 
-void
-bridge_use_store(struct bridge *bridge)
+static bool
+has_blocks_for_file(const struct bridge_keep *keep, const struct spool *spool)
 {
-    bridge->keep.has_store = true;
+    return is_for_file(keep, spool, LIST_FIRST(struct spool_block, &spool->unsaved, in_unsaved));
 }
 
-bool
-bridge_restore_stream(struct bridge *bridge, uint64_t key, struct span summary, const char *fault)
+/* The part of its tail that counts against keep_store_memory_max(). */
+static size_t
+excess_of(const struct kept_stream *stream)
 {
-    struct kept_stream saved = { .key = key };
-    uint64_t saved_at = 0;
-    bool is_valid = decode_summary(summary, &saved, &saved_at);
-    if (!is_valid || fault != NULL) {
-        bridge->keep.damaged_files++;
-        LOG_ERROR(bridge->log, "keep.damaged",
-            LOG_TEXT("reason", fault != NULL ? fault : "the summary of a backlog is invalid"),
-            LOG_TEXT("backlog", is_valid ? "rebuilt from its intact parts" : "not restored"),
-            LOG_TEXT("advice", "check the disk of state_dir"));
-    }
-    if (!is_valid) {
-        return true;
-    }
-    struct kept_stream *stream = keep_store_create(bridge, key, saved.id, saved.rule_id);
-    if (stream == NULL) {
-        return false;
-    }
-    spool_init(&stream->spool, &bridge->mem, saved.spool.head.place, saved.spool.next);
-    stream->spool.newest_stamp = saved.spool.newest_stamp;
-    stream->age_max_ns = saved.age_max_ns;
-    stream->size_max = saved.size_max;
-    stream->consent_ns = stream->heard_consent_ns = saved.consent_ns;
-    stream->consent_stamp = saved.consent_ns > 0;
-    stream->needs_erasing = false;
-    stream->saved_end = saved.spool.next.number;
-    stream->books.waiting = saved.spool.next.number - saved.spool.head.place.number;
-    stream->books.accepted = stream->restored_count = stream->books.waiting;
-    stream->restored_stamp = saved_at;
-    stream->owns_file = true;
-    for (uint32_t i = 0; i < saved.gap_count; i++) {
-        keep_gaps_add(stream, saved.gaps[i]);
-    }
-    /* A handover closes only the gap of this start, so it must not have joined an earlier one. */
-    uint32_t gap_count = stream->gap_count;
-    keep_gaps_add(
-        stream, (struct keep_gap){ .from = saved_at, .is_reported = saved.consent_ns == 0 });
-    stream->was_closed = saved.was_closed && stream->gap_count > gap_count;
-    return true;
+    return (size_t)max_u64(stream->spool.tail_size, BLOCKS_SIZE) - BLOCKS_SIZE;
 }
-
-/* ---- Memory ---- */
 
 void
 keep_store_note_append(struct bridge *bridge, struct kept_stream *stream, size_t tail_size)
 {
     bool is_urgent = stream->spool.tail_size >= SAVE_SIZE;
-    keep_save_within(bridge, stream, is_urgent || bridge->left ? 0 : SAVE_NS);
+    keep_save_within(bridge, stream, bridge->left ? 0 : SAVE_NS);
+    if (has_blocks_for_file(&bridge->keep, &stream->spool)) {
+        file_within(bridge, stream, is_urgent || bridge->left ? 0 : SAVE_NS);
+    }
     /* Most records fit into memory that the tail already has. */
-    if (stream->spool.tail_size <= tail_size) {
+    if (stream->spool.tail_size <= max_u64(tail_size, BLOCKS_SIZE)) {
         return;
     }
     size_t total = 0;
     struct kept_stream *longest = stream;
     LIST_EACH (struct kept_stream, each, &bridge->keep.streams, in_all) {
-        total += each->spool.tail_size;
+        total += excess_of(each);
         longest = each->spool.tail_size > longest->spool.tail_size ? each : longest;
     }
-    size_t others = total - longest->spool.tail_size;
+    size_t others = total - excess_of(longest);
     uint64_t count = 1;
-    while (count > 0 && others + longest->spool.tail_size > keep_store_memory_max(bridge)) {
+    while (count > 0 && excess_of(longest) > 0 &&
+           others + excess_of(longest) > keep_store_memory_max(bridge)) {
         count = spool_give_up_tail(&longest->spool);
         keep_count_unread(bridge, longest, count, TOPIC_DISK_FAILED);
     }
@@ -206,6 +142,16 @@ give_up_stored(struct bridge *bridge, struct kept_stream *stream)
     keep_count_unread(bridge, stream, spool_give_up_stored(&stream->spool), TOPIC_DISK_FAILED);
 }
 
+/* Whether the head has passed several blocks of the file, or all of them. */
+static bool
+has_garbage(const struct kept_stream *stream)
+{
+    const struct spool_place head = stream->spool.head.place;
+    return stream->saved_head.number < stream->saved_end &&
+           (head.number >= stream->saved_end ||
+               head.offset - stream->saved_head.offset >= BLOCKS_SIZE);
+}
+
 void
 keep_store_review(struct bridge *bridge, struct kept_stream *stream)
 {
@@ -215,8 +161,10 @@ keep_store_review(struct bridge *bridge, struct kept_stream *stream)
         keep_advance(bridge, stream);
         stream->starved_since.ns = 0;
     }
-    if (stream->consent_ns > 0) {
-        keep_save_within(bridge, stream, HEARTBEAT_NS);
+    /* Only a write shows that a fault has ended. */
+    if (has_garbage(stream) || stream->fault.text[0] != '\0' ||
+        has_blocks_for_file(&bridge->keep, &stream->spool)) {
+        file_within(bridge, stream, TOPICS_REVIEW_NS);
     }
     bridge->keep.store_due = bridge->now.mono;
 }
@@ -232,22 +180,27 @@ needs_reading(const struct kept_stream *stream)
 }
 
 static struct instant
-task_due(const struct kept_stream *stream)
+task_due(const struct bridge_keep *keep, const struct kept_stream *stream)
 {
-    return (struct instant){ max_u64(
-        needs_reading(stream) ? 0 : stream->save_at.ns, stream->retry_at.ns) };
+    bool is_exiting = keep_is_exiting(keep);
+    bool is_urgent =
+        (stream->needs_erasing && stream->owns_file) || (needs_reading(stream) && !is_exiting);
+    if (!is_urgent && is_exiting && !keep_journal_is_ending(keep) &&
+        !keep_journal_is_bypassed(stream)) {
+        return INSTANT_NEVER;
+    }
+    return (struct instant){ max_u64(is_urgent ? 0 : stream->file_at.ns, stream->retry_at.ns) };
 }
 
-/* Copy the oldest unsaved blocks into the task. false: no memory. */
+/* Copy the oldest unsaved blocks into the task. *end becomes the end of the last one. false: no memory. */
 static bool
-add_blocks(struct bridge_keep *keep, struct spool *spool, bool *has_all)
+add_blocks(struct bridge_keep *keep, struct spool *spool, struct spool_place *end)
 {
     uint32_t count = 0;
     size_t size = 0;
-    *has_all = true;
     LIST_EACH (const struct spool_block, block, &spool->unsaved, in_unsaved) {
-        *has_all = count < STORE_BLOCKS_MAX && size < WRITE_SIZE_MAX;
-        if (!*has_all) {
+        if (count == STORE_BLOCKS_MAX || size >= WRITE_SIZE_MAX ||
+            !is_for_file(keep, spool, block)) {
             break;
         }
         count++;
@@ -261,6 +214,7 @@ add_blocks(struct bridge_keep *keep, struct spool *spool, bool *has_all)
         }
         struct store_block *copy = &blocks[keep->task.block_count++];
         block->is_sealed = true;
+        *end = block->end;
         copy->end = block->end.number;
         copy->bytes = arena_copy(&keep->task_memory, buf_span(&block->bytes));
         blocks = copy->bytes.data == NULL ? NULL : blocks;
@@ -273,19 +227,22 @@ static bool
 add_writing(struct bridge *bridge, struct kept_stream *stream)
 {
     struct bridge_keep *keep = &bridge->keep;
+    struct spool *spool = &stream->spool;
+    struct spool_place end = spool->head.place;
     struct buf summary;
-    bool has_all;
-    if (!add_blocks(keep, &stream->spool, &has_all)) {
+    if (!add_blocks(keep, spool, &end)) {
         return false;
     }
-    buf_init(&summary, &bridge->mem, SAVED_SUMMARY_MAX);
-    encode_summary(&summary, stream, keep_now(bridge), has_all && keep->exit_by.ns != 0);
+    const struct spool_cursor rest = spool_seek_unsaved(spool, end);
+    buf_init(&summary, &bridge->mem, KEEP_SUMMARY_SIZE_MAX);
+    keep_summary_encode(&summary, bridge, stream, rest, keep_journal_is_ending(keep));
     keep->task.summary =
         summary.overflowed ? SPAN_NONE : arena_copy(&keep->task_memory, buf_span(&summary));
-    keep->task.first = stream->spool.head.place.number;
+    keep->task.first = spool->head.place.number;
     buf_destroy(&summary);
-    if (has_all && keep->task.summary.data != NULL) {
-        stream->save_at = INSTANT_NEVER;
+    if (keep->task.summary.data != NULL) {
+        stream->saved_head = spool->head.place;
+        stream->file_at = is_for_file(keep, spool, rest.block) ? stream->file_at : INSTANT_NEVER;
     }
     return keep->task.summary.data != NULL;
 }
@@ -308,38 +265,74 @@ compose_task(struct bridge *bridge, struct kept_stream *stream)
         task->read_until = spool_stored_end(spool).number;
         task->read_size = (size_t)min_u64(READ_SIZE_MAX, spool->window_size_max / 4);
     }
-    if (stream->is_removed) {
-        stream->save_at = INSTANT_NEVER;
-        return true;
-    }
-    return !(task->erases || instant_reached(stream->save_at, bridge->now.mono)) ||
-           add_writing(bridge, stream);
+    stream->file_at = stream->is_removed ? INSTANT_NEVER : stream->file_at;
+    return !instant_reached(stream->file_at, bridge->now.mono) || add_writing(bridge, stream);
 }
 
-const struct store_task *
-bridge_take_store_task(struct bridge *bridge)
+/* Whether a removed stream has left nothing on disk, and no link shows its books. */
+static bool
+is_forgotten(const struct kept_stream *stream)
+{
+    return stream->is_removed && list_empty(&stream->in_link) &&
+           stream->journal_since == UINT64_MAX && !(stream->needs_erasing && stream->owns_file);
+}
+
+/* false: no backlog has a task now. */
+static bool
+take_file_task(struct bridge *bridge)
 {
     struct bridge_keep *keep = &bridge->keep;
-    if (keep->tasked != NULL || !instant_reached(keep->store_due, bridge->now.mono)) {
-        return NULL;
-    }
-    keep->store_due = INSTANT_NEVER;
     LIST_EACH (struct kept_stream, stream, &keep->streams, in_all) {
-        bool is_due = instant_reached(task_due(stream), bridge->now.mono);
+        if (is_forgotten(stream)) {
+            keep_store_free(bridge, stream);
+            continue;
+        }
+        bool is_due = instant_reached(task_due(keep, stream), bridge->now.mono);
         if (is_due && compose_task(bridge, stream)) {
             list_move(&keep->streams, &stream->in_all); /* the streams take turns */
             keep->tasked = stream;
-            keep->tasked_at = bridge->now.mono;
-            return &keep->task;
+            return true;
         }
         if (is_due) {
             arena_destroy(&keep->task_memory);
             stream->needs_erasing = keep->task.erases;
-            stream->retry_at = instant_after(bridge->now.mono, RETRY_NS);
+            stream->retry_at = instant_after(bridge->now.mono, TOPICS_REVIEW_NS);
         }
-        keep->store_due = instant_earlier(keep->store_due, task_due(stream));
+        keep->store_due = instant_earlier(keep->store_due, task_due(keep, stream));
     }
-    return NULL;
+    return false;
+}
+
+/* false: the journal has no task now. */
+static bool
+take_journal_task(struct bridge *bridge)
+{
+    struct bridge_keep *keep = &bridge->keep;
+    if (instant_reached(keep_journal_due(bridge), bridge->now.mono)) {
+        if (keep_journal_compose(bridge)) {
+            return true;
+        }
+        keep_journal_finish(bridge, &(struct store_result){ .is_written = false });
+        arena_destroy(&keep->task_memory);
+    }
+    keep->store_due = instant_earlier(keep->store_due, keep_journal_due(bridge));
+    return false;
+}
+
+/* The journal and the files take turns, so a new record waits for one file at most. */
+const struct store_task *
+bridge_take_store_task(struct bridge *bridge)
+{
+    struct bridge_keep *keep = &bridge->keep;
+    if (keep->has_task || !instant_reached(keep->store_due, bridge->now.mono)) {
+        return NULL;
+    }
+    keep->store_due = INSTANT_NEVER;
+    keep->tasked_at = bridge->now.mono;
+    keep->has_task = keep->task.key == STORE_JOURNAL_KEY
+                         ? take_file_task(bridge) || take_journal_task(bridge)
+                         : take_journal_task(bridge) || take_file_task(bridge);
+    return keep->has_task ? &keep->task : NULL;
 }
 
 /* ---- Finishing a task ---- */
@@ -363,74 +356,92 @@ load_blocks(struct bridge *bridge, struct kept_stream *stream, const struct stor
         give_up_stored(bridge, stream);
     }
     if (spool_window_end(spool).number == task->read_from) {
-        stream->retry_at = instant_after(bridge->now.mono, RETRY_NS);
+        stream->retry_at = instant_after(bridge->now.mono, TOPICS_REVIEW_NS);
     }
 }
 
 static void
-note_fault(struct bridge *bridge, struct kept_stream *stream, const struct store_result *result)
+note_fault(struct bridge *bridge, struct reason *fault, struct span rule_id,
+    const struct store_result *result)
 {
-    bool had_fault = stream->fault.text[0] != '\0';
+    bool had_fault = fault->text[0] != '\0';
     bool has_fault = result->fault.text[0] != '\0';
     if (has_fault && !had_fault) {
-        LOG_ERROR(bridge->log, "keep.not_stored", LOG_SPAN("rule", stream->rule_id),
+        LOG_ERROR(bridge->log, "keep.not_stored", LOG_SPAN("rule", rule_id),
             LOG_TEXT("reason", result->fault.text),
             LOG_TEXT("advice", "live publications still pass, but an outage would lose them"));
     } else if (had_fault && !has_fault && result->is_written) {
-        LOG_INFO(bridge->log, "keep.stored_again", LOG_SPAN("rule", stream->rule_id));
+        LOG_INFO(bridge->log, "keep.stored_again", LOG_SPAN("rule", rule_id));
     }
     if (has_fault || result->is_written) {
-        stream->fault = result->fault;
+        *fault = result->fault;
     }
+}
+
+static void
+finish_file_task(
+    struct bridge *bridge, struct kept_stream *stream, const struct store_result *result)
+{
+    struct bridge_keep *keep = &bridge->keep;
+    const struct store_task *task = &keep->task;
+    bool misses_erasing = task->erases && !result->is_erased;
+    note_fault(bridge, &stream->fault, stream->rule_id, result);
+    if (result->is_read) {
+        load_blocks(bridge, stream, result);
+    } else if (task->read_size > 0 || misses_erasing) {
+        stream->retry_at = instant_after(bridge->now.mono, TOPICS_REVIEW_NS);
+    }
+    stream->needs_erasing = stream->needs_erasing || misses_erasing;
+    stream->owns_file = stream->owns_file || result->is_erased;
+    stream->saved_end = result->is_erased ? 0 : stream->saved_end;
+    if (result->is_written && task->block_count > 0) {
+        stream->saved_end = task->blocks[task->block_count - 1].end;
+        spool_note_saved(&stream->spool, stream->saved_end);
+        if (!keep_journal_is_ending(keep)) {
+            keep_save_within(bridge, stream, keep_is_exiting(keep) ? 0 : SAVE_NS / 2);
+        }
+    }
+    /* A disk that is full can still be read, so a failed write delays only the next write. */
+    if (task->summary.size > 0 && !result->is_written) {
+        stream->file_at = instant_after(bridge->now.mono, TOPICS_REVIEW_NS);
+    } else if (result->has_garbage && !keep_is_exiting(keep)) {
+        file_within(bridge, stream, SAVE_NS);
+    }
+    keep->due = task->read_size > 0 ? bridge->now.mono : keep->due;
+    keep_advance(bridge, stream);
 }
 
 void
 bridge_finish_store_task(struct bridge *bridge, const struct store_result *result)
 {
     struct bridge_keep *keep = &bridge->keep;
-    const struct store_task *task = &keep->task;
-    struct kept_stream *stream = keep->tasked;
-    bool misses_erasing = task->erases && !result->is_erased;
-    CHECK(stream != NULL);
-    note_fault(bridge, stream, result);
-    if (result->is_read) {
-        load_blocks(bridge, stream, result);
-    } else if (task->read_size > 0) {
-        stream->retry_at = instant_after(bridge->now.mono, RETRY_NS);
+    CHECK(keep->has_task);
+    if (keep->tasked != NULL) {
+        finish_file_task(bridge, keep->tasked, result);
+    } else {
+        note_fault(bridge, &keep->journal.fault, SPAN("*"), result);
+        keep_journal_finish(bridge, result);
     }
-    stream->owns_file = stream->owns_file || result->is_erased;
-    stream->saved_end = result->is_erased ? 0 : stream->saved_end;
-    if (result->is_written && task->block_count > 0) {
-        stream->saved_end = task->blocks[task->block_count - 1].end;
-        spool_note_saved(&stream->spool, stream->saved_end);
-    }
-    /* A disk that is full can still be read, so a failed write delays only the next write. */
-    if (misses_erasing || (task->summary.size > 0 && !result->is_written)) {
-        stream->needs_erasing = stream->needs_erasing || misses_erasing;
-        stream->save_at = instant_after(bridge->now.mono, RETRY_NS);
-    } else if (result->has_garbage && keep->exit_by.ns == 0) {
-        keep_save_within(bridge, stream, SAVE_NS);
-    }
-    if (keep->exit_by.ns != 0 && result->is_written && !misses_erasing) {
+    if (keep_is_exiting(keep) && result->is_written &&
+        (keep->tasked != NULL || result->fault.text[0] == '\0')) {
         keep->exit_by = instant_after(bridge->now.mono, EXIT_NS);
     }
     arena_destroy(&keep->task_memory);
+    keep->has_task = false;
     keep->tasked = NULL;
-    keep->store_due = keep->due = bridge->now.mono;
-    keep_advance(bridge, stream);
-    if (stream->is_removed && !stream->needs_erasing && list_empty(&stream->in_link)) {
-        keep_store_free(bridge, stream);
-    }
+    keep->store_due = bridge->now.mono;
 }
 
 const char *
 keep_disk_fault(
     const struct bridge_keep *keep, const struct kept_stream *stream, struct instant now)
 {
-    if (keep->tasked != NULL && instant_between(keep->tasked_at, now) > SLOW_NS) {
+    if (keep->has_task && instant_between(keep->tasked_at, now) > SLOW_NS) {
         return "the disk has not answered for more than 5 s";
     }
-    return stream->fault.text[0] == '\0' ? NULL : stream->fault.text;
+    const char *fault =
+        stream->fault.text[0] != '\0' ? stream->fault.text : keep->journal.fault.text;
+    return fault[0] == '\0' ? NULL : fault;
 }
 
 /* ---- The exit ---- */
@@ -439,8 +450,9 @@ static void
 report_unsaved(const struct bridge *bridge, const struct kept_stream *stream)
 {
     uint64_t count = 0;
-    LIST_EACH (const struct spool_block, block, &stream->spool.unsaved, in_unsaved) {
-        count += block->end.number - max_u64(block->start.number, stream->spool.head.place.number);
+    for (struct spool_cursor rest = spool_seek_unsaved(&stream->spool, stream->journaled);
+         rest.block != NULL; rest = spool_seek_unsaved(&stream->spool, rest.block->end)) {
+        count += rest.block->end.number - rest.place.number;
     }
     if (count > 0) {
         LOG_WARN(bridge->log, "keep.abandoned", LOG_SPAN("rule", stream->rule_id),
@@ -452,15 +464,17 @@ bool
 keep_may_exit(struct bridge *bridge)
 {
     struct bridge_keep *keep = &bridge->keep;
-    bool is_first = keep->exit_by.ns == 0;
-    bool is_saved = keep->tasked == NULL;
+    bool is_first = !keep_is_exiting(keep);
+    bool is_saved = !keep->has_task;
     keep->exit_by = is_first ? instant_after(bridge->now.mono, EXIT_NS) : keep->exit_by;
     LIST_EACH (struct kept_stream, stream, &keep->streams, in_all) {
         if (is_first) {
             keep_save_within(bridge, stream, 0);
+            file_within(bridge, stream, 0);
         }
-        is_saved = is_saved && stream->save_at.ns == INSTANT_NEVER.ns;
+        is_saved = is_saved && task_due(keep, stream).ns == INSTANT_NEVER.ns;
     }
+    is_saved = is_saved && keep_journal_due(bridge).ns == INSTANT_NEVER.ns;
     if (!is_saved && !instant_reached(keep->exit_by, bridge->now.mono)) {
         return false;
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* keep_store.h - the life of a kept stream on disk: its summary, and the tasks that save and load its blocks. keep.h has the host's part. */
+/* keep_store.h - the life of a kept stream on disk: the tasks that save and load its blocks. keep_view.h has the host's part. */
 #ifndef BRIDGE_TOPICS_KEEP_KEEP_STORE_H
 #define BRIDGE_TOPICS_KEEP_KEEP_STORE_H
 
@@ -8,6 +8,10 @@
 /* A stream without a link or records. NULL: no memory. */
 MUST_CHECK struct kept_stream *keep_store_create(
     struct bridge *bridge, uint64_t key, uint64_t id, struct span rule_id);
+
+/* NULL: no stream has this key. */
+struct kept_stream *keep_store_find(const struct bridge *bridge, uint64_t key);
+
 void keep_store_free(struct bridge *bridge, struct kept_stream *stream);
 
 /* A record was appended to a tail of `tail_size` bytes: have it saved, and bound the memory of what is not saved yet. */

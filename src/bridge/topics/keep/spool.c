@@ -16,8 +16,8 @@
 
 #define BIRTH_SIZE (3 * sizeof(uint64_t))
 
-/* A block with one record may be larger. */
-#define BLOCK_SIZE ((size_t)64 * 1024)
+/* A row of the store wastes up to half a page of 16 KiB. So a block takes records until it has this size, which bounds the waste by 15 %. */
+#define BLOCK_FULL_SIZE ((size_t)56 * 1024)
 
 /* The addresses of a publication's texts, in the order of a record. */
 #define TEXTS_OF(publication_)                                                                     \
@@ -185,23 +185,19 @@ add_record(struct spool_block *block, const struct publication *publication, uin
     return true;
 }
 
-/* The newest block, if it takes `size` more bytes. Else NULL. */
+/* The newest block, if it takes another record. Else NULL. */
 static struct spool_block *
-open_block(const struct spool *spool, size_t size)
+open_block(const struct spool *spool)
 {
     struct spool_block *block = last_of(list_empty(&spool->tail) ? &spool->window : &spool->tail);
-    return block != NULL && !block->is_sealed && block->end.number == spool->next.number &&
-                   block->bytes.size + size <= BLOCK_SIZE &&
-                   block->end.number - block->start.number < SPOOL_BLOCK_RECORDS
-               ? block
-               : NULL;
+    return block != NULL && spool_is_open(spool, block) ? block : NULL;
 }
 
 bool
 spool_append(struct spool *spool, const struct publication *publication)
 {
     uint64_t stamp = max_u64(publication->stamp, spool->newest_stamp + 1);
-    struct spool_block *open = open_block(spool, record_size(publication));
+    struct spool_block *open = open_block(spool);
     struct spool_block *block = open != NULL ? open : create_block(spool, spool->next, spool->next);
     size_t former_size = open == NULL ? 0 : memory_of(open);
     if (block == NULL || !add_record(block, publication, stamp)) {
@@ -211,10 +207,11 @@ spool_append(struct spool *spool, const struct publication *publication)
         return false;
     }
     if (open == NULL) {
-        block->is_sealed = false;
         list_push(&spool->tail, &block->in_order);
         list_push(&spool->unsaved, &block->in_unsaved);
     }
+    block->is_sealed = block->bytes.size >= BLOCK_FULL_SIZE ||
+                       block->end.number - block->start.number == SPOOL_BLOCK_RECORDS;
     spool->next = block->end;
     spool->newest_stamp = stamp;
     if (list_empty(&spool->tail)) {
@@ -474,6 +471,51 @@ spool_give_up_tail(struct spool *spool)
         return count;
     }
     return 0;
+}
+
+struct spool_cursor
+spool_seek_unsaved(const struct spool *spool, struct spool_place from)
+{
+    from = from.number < spool->head.place.number ? spool->head.place : from;
+    LIST_EACH (struct spool_block, block, &spool->unsaved, in_unsaved) {
+        if (block->end.number > from.number) {
+            return (struct spool_cursor){ block,
+                block->start.number > from.number ? block->start : from };
+        }
+    }
+    return (struct spool_cursor){ .place = spool->next };
+}
+
+void
+spool_encode_rest(struct buf *out, struct spool_cursor cursor)
+{
+    const struct span records = bytes_at(cursor.block, cursor.place);
+    buf_add_u32(out, (uint32_t)(BLOCK_HEAD_SIZE + records.size));
+    buf_add_u64(out, cursor.place.number);
+    buf_add_u64(out, cursor.place.offset);
+    buf_add(out, records);
+}
+
+bool
+spool_restore(struct spool *spool, struct span bytes)
+{
+    struct spool_place place;
+    struct spool_place end;
+    struct spool_record record;
+    if (!check_block(bytes, &place, &end)) {
+        return true;
+    }
+    for (bytes = span_after(bytes, BLOCK_HEAD_SIZE); decode_record(bytes, &record);
+         bytes = span_after(bytes, record.size)) {
+        if (spool_place_follows(place, spool->next)) {
+            spool->next = place;
+            if (!spool_append(spool, &record.publication)) {
+                return false;
+            }
+        }
+        place = (struct spool_place){ place.number + 1, place.offset + record.size };
+    }
+    return true;
 }
 
 void

@@ -23,9 +23,18 @@ struct spool_place {
     uint64_t offset;
 };
 
+/* Whether `place` is `other`, or can lie after it in one backlog. */
+static inline bool
+spool_place_follows(struct spool_place place, struct spool_place other)
+{
+    return place.number == other.number
+               ? place.offset == other.offset
+               : place.number > other.number && place.offset > other.offset;
+}
+
 struct spool_block {
     struct list in_order;   /* in the window or the tail */
-    struct list in_unsaved; /* until the store has it */
+    struct list in_unsaved; /* until the backlog's file has it */
     struct spool_place start;
     struct spool_place end;
     struct buf bytes; /* empty: its records are lost, and were counted */
@@ -75,6 +84,13 @@ spool_size(const struct spool *spool)
     return spool->next.offset - spool->head.place.offset;
 }
 
+/* Whether the block may still grow. */
+static inline bool
+spool_is_open(const struct spool *spool, const struct spool_block *block)
+{
+    return !block->is_sealed && block->end.number == spool->next.number;
+}
+
 /* The record gets a stamp above all others. false: no memory. */
 MUST_CHECK bool spool_append(struct spool *spool, const struct publication *publication);
 
@@ -118,6 +134,15 @@ uint64_t spool_give_up_stored(struct spool *spool);
 
 /* Give up the oldest block of the tail. Returns the number of its records; 0: there is none. */
 uint64_t spool_give_up_tail(struct spool *spool);
+
+/* The first unsaved record at or after `from` that is not before the head. .block NULL: there is none, and the place is the end. */
+struct spool_cursor spool_seek_unsaved(const struct spool *spool, struct spool_place from);
+
+/* Add a u32 size, and a block with the records from the cursor to the end of its own block. */
+void spool_encode_rest(struct buf *out, struct spool_cursor cursor);
+
+/* At a start: append the records of such a block that are new. Those that it skips over count as being on disk. false: no memory. */
+MUST_CHECK bool spool_restore(struct spool *spool, struct span bytes);
 
 /* The store has the blocks that end at or before this number. Those of the tail leave the memory. */
 void spool_note_saved(struct spool *spool, uint64_t end);
