@@ -349,6 +349,14 @@ enum policy_topic_side {
 MUST_CHECK bool policy_rule_topics(const struct policy *section, enum policy_direction direction,
     uint32_t rule, enum policy_topic_side side, struct arena *arena, struct text_list *patterns);
 
+/*
+ * The same for the names that the rule matches and turns into a topic of the subscription pattern `wanted`. They cover no more
+ * than those of POLICY_TOPICS_MATCHED.
+ */
+MUST_CHECK bool policy_rule_topics_for(const struct policy *section,
+    enum policy_direction direction, uint32_t rule, struct span wanted, struct arena *arena,
+    struct text_list *patterns);
+
 /* The first time after `at` when a rule that matches the advertisement begins or ends; else POLICY_VALID_FOR_EVER. */
 struct wall policy_next_change(const struct policy *policy, enum policy_direction direction,
     const struct advertisement *advertisement, struct wall at);

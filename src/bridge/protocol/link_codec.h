@@ -426,6 +426,8 @@ struct link_publish {
         hops_left; /* links that it may cross, this one included; 0 without a path: the default */
     struct link_birth birth;
     uint64_t age_ms; /* how long it has waited on its way; without birth.stamp, 0 for up to 30 s */
+    uint64_t
+        passed_over; /* kept publications before it that the sender has let go, since nobody had asked for them */
 };
 
 /* A publication that the sender has held on standby, without its content. */

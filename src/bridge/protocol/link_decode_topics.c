@@ -106,7 +106,7 @@ link_decode_publish(struct span payload, struct arena *arena, struct link_publis
     uint32_t fields_size = cursor_u32(&cursor);
     uint32_t headers_size = cursor_u32(&cursor);
     struct fields fields;
-    read_fields(&fields, cursor_bytes(&cursor, fields_size), TAGS_TO(LINK_TAG_PUBLISH_BIRTH),
+    read_fields(&fields, cursor_bytes(&cursor, fields_size), TAGS_TO(LINK_TAG_PUBLISH_PASSED_OVER),
         TAG_BIT(LINK_TAG_PUBLISH_PATH) | TAG_BIT(LINK_TAG_PUBLISH_AVOID));
     publish->headers = cursor_bytes(&cursor, headers_size);
     publish->payload = cursor.rest;
@@ -115,6 +115,7 @@ link_decode_publish(struct span payload, struct arena *arena, struct link_publis
         publish->term = take_u64(&fields, LINK_TAG_PUBLISH_TERM);
         publish->topic = take_name(&fields, LINK_TAG_PUBLISH_TOPIC);
         publish->age_ms = optional_u64(&fields, LINK_TAG_PUBLISH_AGE);
+        publish->passed_over = optional_u64(&fields, LINK_TAG_PUBLISH_PASSED_OVER);
         take_route(&fields, arena, publish);
     }
     publish->message_id = take_bytes(&fields, LINK_TAG_PUBLISH_MESSAGE_ID, NAME_SIZE_MAX);

@@ -566,6 +566,7 @@ link_encode_publish_head(struct buf *out, const struct link_publish *publish)
         buf_add_u64(out, publish->birth.stamp);
     }
     add_optional_u64(out, LINK_TAG_PUBLISH_AGE, publish->age_ms);
+    add_optional_u64(out, LINK_TAG_PUBLISH_PASSED_OVER, publish->passed_over);
     buf_put_u32(out, start + LINK_FRAME_HEADER_SIZE, (uint32_t)(out->size - fields_at));
     end_frame(out, start, publish->headers.size + publish->payload.size);
 }

@@ -123,6 +123,7 @@ enum link_tag_publish {
     LINK_TAG_PUBLISH_AGE,
     LINK_TAG_PUBLISH_AVOID, /* repeated */
     LINK_TAG_PUBLISH_BIRTH, /* two u64 */
+    LINK_TAG_PUBLISH_PASSED_OVER,
 };
 
 #define LINK_POSITION_SIZE ((size_t)32)

@@ -48,6 +48,12 @@ struct call_limit {
     uint32_t generation;                      /* of the newest policy that has the rule */
     bool forgotten;                           /* nobody finds it any more; it waits for its calls */
     struct token_bucket bucket;               /* limits.rate > 0 */
+    /* For delayed publications (topic_admit()), as times of the rate: */
+    struct rate_arrears {
+        uint64_t unused_ns; /* in which the bucket was full */
+        uint64_t delay_ns;  /* the longest since it was last full */
+        uint64_t taken_ns;  /* by those that have passed without a token since then */
+    } arrears;
     struct mem *mem;
     struct list in_list;
 };

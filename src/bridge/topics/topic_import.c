@@ -23,9 +23,6 @@
 /* Servers keep a message for an hour from its timestamp, so one that is further ahead becomes the present. */
 #define TIMESTAMP_AHEAD_MAX_NS (60 * SEC_NS)
 
-/* A publication may wait 30 s at its origin, and as long at hubs. An older one needs the consent of `keep`. */
-#define TRANSIT_AGE_MAX_NS (2 * PUBLICATION_WAIT_MAX_NS)
-
 /* The values of a message's envelope, besides those of its payload and headers. */
 #define ENVELOPE_TOKENS 128u
 
@@ -295,6 +292,10 @@ distribute(struct bridge *bridge, const struct crossing *crossing, struct link_p
     if (is_request && reply_to.size == 0) {
         return TOPIC_NO_MEMORY;
     }
+    if (origin == NULL && link_position_is_kept(&publish->position)) {
+        stream_receiver_note_fed(&crossing->session->link->topics.carrier->receiver,
+            publish->position.stream, publish->topic);
+    }
     enum topic_result beyond =
         origin == NULL ? TOPIC_NO_INTEREST : pass_on(bridge, crossing, publish, origin);
     enum topic_result here = receivers->count == 0
@@ -332,7 +333,9 @@ import_publication(struct bridge *bridge, struct link_publish *publish, struct c
     result = add_subscribers(bridge, &receivers, publish->topic);
     result = result == TOPIC_NO_INTEREST && origin != NULL ? TOPIC_PASSED : result;
     result = result == TOPIC_PASSED && is_expired ? TOPIC_EXPIRED : result;
-    result = result == TOPIC_PASSED ? topic_admit(bridge, crossing) : result;
+    result = result == TOPIC_PASSED
+                 ? topic_admit(bridge, crossing, publish->timestamp, publish->birth.stamp)
+                 : result;
     result = result == TOPIC_PASSED ? check_message(bridge, publish) : result;
     return result == TOPIC_PASSED ? distribute(bridge, crossing, publish, &receivers, origin)
                                   : result;
@@ -397,6 +400,8 @@ import_frame(struct bridge *bridge, struct session *session, const struct link_p
         .size = publish->payload.size + publish->headers.size,
     };
     work_scheduler_note_call(&bridge->scheduler);
+    session->topics.counters[POLICY_IMPORT].passed_over +=
+        min_u64(publish->passed_over, UINT32_MAX);
     enum topic_result result = publish->answers != 0 ? import_reply(bridge, &renamed, &crossing)
                                : publish->topic.size > 0
                                    ? import_publication(bridge, &renamed, &crossing)

@@ -85,6 +85,7 @@ topics_init_link(struct bridge *bridge, struct link *link)
 {
     struct link_topics *topics = &link->topics;
     arena_init(&topics->rule_memory, &bridge->mem);
+    arena_init(&topics->wanted_memory, &bridge->mem);
     topic_side_init(bridge, &topics->sides[POLICY_EXPORT]);
     topic_side_init(bridge, &topics->sides[POLICY_IMPORT]);
     call_limits_init(&topics->limits, &bridge->mem, bridge->hash_key);
@@ -117,6 +118,7 @@ topics_destroy_link(struct bridge *bridge, struct link *link)
     topic_side_destroy(bridge, &topics->sides[POLICY_EXPORT]);
     topic_side_destroy(bridge, &topics->sides[POLICY_IMPORT]);
     arena_destroy(&topics->rule_memory);
+    arena_destroy(&topics->wanted_memory);
 }
 
 static void
@@ -357,9 +359,7 @@ struct instant
 topics_session_deadline(const struct session *session)
 {
     const struct carrier *carrier = carrier_on(session);
-    return carrier == NULL || carrier->receiver.queue.retry_at.ns == 0
-               ? INSTANT_NEVER
-               : carrier->receiver.queue.retry_at;
+    return carrier == NULL ? INSTANT_NEVER : stream_receiver_deadline(&carrier->receiver);
 }
 
 /* ---- Draining and stopping ---- */

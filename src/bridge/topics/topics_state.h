@@ -20,8 +20,10 @@ struct topic_rule {
     struct text_list matched;   /* policy_rule_topics(); empty for a rule that rejects */
     struct text_list resulting; /* likewise, after a rename */
     uint32_t subscribers;       /* of an import rule: subscriptions that overlap `resulting` */
-    struct topic_use use;       /* since the start; a rule keeps it over a reload */
-    struct stream *stream;      /* of an export rule; NULL until its first publication */
+    struct text_list
+        wanted;            /* of an import rule with `keep`: the part of `matched` that they read */
+    struct topic_use use;  /* since the start; a rule keeps it over a reload */
+    struct stream *stream; /* of an export rule; NULL until its first publication */
     struct policy_keep keep;
     struct kept_stream *kept; /* of an export rule with `keep`, if there is a store */
     bool passes_through;      /* of an export rule with `transit` */
@@ -110,6 +112,11 @@ struct stream_receiver {
     uint32_t unfenced_kept; /* of those, the ones of streams with `keep` */
     size_t unfenced_size;
     uint32_t fenced_kept; /* kept publications before a fence whose checkpoint is not sent yet */
+    struct instant
+        confirms_at; /* the checkpoint of an answered fence waits until then; .ns 0: none waits */
+    struct buf
+        fed_kept; /* the streams and topics of the unconfirmed kept publications, see stream_receiver_note_fed() */
+    size_t fed_fenced_size; /* of those before the last fence */
     enum kept_intake intake;
     uint32_t
         repeat_count; /* terms with KEPT_REPEATED since a kept publication was last confirmed */
@@ -202,6 +209,8 @@ struct carrier {
 struct link_topics {
     uint32_t policy_number; /* rib_policy_number() of the rules */
     struct arena rule_memory;
+    struct arena wanted_memory; /* of topic_rule.wanted */
+    bool knows_wanted;          /* no subscription or rule has changed since those were derived */
     struct topic_side sides[2]; /* by enum policy_direction */
     struct call_limits limits;
     struct carrier *carrier;           /* NULL: the link imports no topics */

@@ -77,6 +77,7 @@ ensure_carrier(struct bridge *bridge, struct span federation)
     if (carrier == NULL) {
         return NULL;
     }
+    buf_init(&carrier->receiver.fed_kept, &bridge->mem, SIZE_MAX / 2);
     carrier->id = link_origin_id(federation);
     carrier->able_since = INSTANT_NEVER;
     carrier->vacant_since = INSTANT_NEVER;

@@ -2,6 +2,7 @@
 /* stream_receiver.c - see stream_receiver.h. */
 #include "bridge/topics/carrier/stream_receiver.h"
 
+#include "base/cursor.h"
 #include "bridge/topics/streams/checkpoints.h"
 #include "bridge/topics/streams/stream_gaps.h"
 #include "bridge/topics/topics.h"
@@ -19,10 +20,13 @@
 /* A server that fails on the same kept publications more often loses them, or it would stop their stream for ever. */
 #define REPEATS_MAX 3u
 
-/* Two carriers overwrite each other's checkpoint no more often. */
-#define OVERWRITE_PAUSE_NS SEC_NS
+/*
+ * A subscriber that leaves drops what it has not read, and the news of it can follow the answer to a fence. So kept publications
+ * are confirmed this long after that answer, or when the next batch is complete.
+ */
+#define DEPARTURE_NS (250 * MS_NS)
 
-/* Another term's closed checkpoint is overwritten sooner, since a successor would continue there and repeat what we have fed. */
+/* Another term's closed checkpoint is overwritten before the next review, since a successor would continue there and repeat what we have fed. */
 #define CLOSED_OVERWRITE_PAUSE_NS (20 * MS_NS)
 
 /* No log has a publication that is so much older than the newest. */
@@ -38,6 +42,7 @@ void
 stream_receiver_destroy(struct bridge *bridge, struct stream_receiver *receiver)
 {
     mem_give_copy(&bridge->mem, receiver->origins);
+    buf_destroy(&receiver->fed_kept);
     positions_destroy(&receiver->taken, &bridge->mem);
     positions_destroy(&receiver->fenced, &bridge->mem);
     import_queue_clear(&receiver->queue, &bridge->mem);
@@ -84,7 +89,9 @@ stream_receiver_begin(
     }
     import_queue_clear(&receiver->queue, &bridge->mem);
     mem_give_copy(&bridge->mem, receiver->origins);
+    buf_reset(&receiver->fed_kept);
     *receiver = (struct stream_receiver){
+        .fed_kept = receiver->fed_kept,
         .is_tracked = link_session_has_streams(&session->protocol),
         .generation = session_generation(session),
         .own = { .term = checkpoints_draw_term(bridge), .state = LINK_TERM_OPEN },
@@ -133,6 +140,81 @@ stream_receiver_repeat_kept(struct bridge *bridge, struct stream_receiver *recei
     return receiver->intake == KEPT_REPEATED;
 }
 
+/* Set this kept stream, or with LINK_ALL_STREAMS each one, back to its confirmed positions. */
+static void
+forget_unconfirmed_kept(struct positions *taken, const struct positions *confirmed, uint64_t stream)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < taken->count; i++) {
+        const struct link_position position = taken->items[i];
+        uint32_t index = positions_seek(confirmed, position.source, position.stream);
+        if (!link_position_is_kept(&position) ||
+            (stream != LINK_ALL_STREAMS && position.stream != stream)) {
+            taken->items[count++] = position;
+        } else if (index < confirmed->count &&
+                   !link_position_sorts_before(&position, &confirmed->items[index])) {
+            taken->items[count++] = confirmed->items[index];
+        }
+    }
+    taken->count = count;
+}
+
+/* An entry is the u64 of the stream, a u32 size and the topic. KEPT_TAKEN_MAX bounds their number. */
+void
+stream_receiver_note_fed(struct stream_receiver *receiver, uint64_t stream, struct span topic)
+{
+    size_t size = sizeof(uint64_t) + sizeof(uint32_t) + topic.size;
+    uint8_t *entry = receiver->is_tracked ? buf_reserve(&receiver->fed_kept, size) : NULL;
+    if (entry != NULL) {
+        memcpy(buf_store(buf_store(entry, stream, sizeof(uint64_t)), topic.size, sizeof(uint32_t)),
+            topic.data, topic.size);
+        buf_commit(&receiver->fed_kept, size);
+    }
+}
+
+static bool
+is_still_read(struct bridge *bridge, const struct stream_receiver *receiver, uint64_t stream)
+{
+    for (struct cursor fed = cursor_over(buf_span(&receiver->fed_kept)); fed.rest.size > 0;) {
+        bool is_of_stream = cursor_u64(&fed) == stream;
+        const struct span topic = cursor_bytes(&fed, cursor_u32(&fed));
+        if (is_of_stream && subscriptions_match(&bridge->topics.subscribers.table, topic) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void
+stream_receiver_note_departure(struct bridge *bridge, struct carrier *carrier)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    uint64_t previous = LINK_ALL_STREAMS;
+    if (carrier->session == NULL || carrier->checkpoint->is.term != receiver->own.term) {
+        return;
+    }
+    for (struct cursor fed = cursor_over(buf_span(&receiver->fed_kept)); fed.rest.size > 0;) {
+        uint64_t stream = cursor_u64(&fed);
+        (void)cursor_bytes(&fed, cursor_u32(&fed));
+        if (stream != previous && !is_still_read(bridge, receiver, stream)) {
+            forget_unconfirmed_kept(&receiver->taken, &carrier->checkpoint->positions, stream);
+            forget_unconfirmed_kept(&receiver->fenced, &carrier->checkpoint->positions, stream);
+            import_queue_clear(&receiver->queue, &bridge->mem);
+            stream_receiver_refuse_kept(receiver);
+            topics_wake(bridge);
+        }
+        previous = stream;
+    }
+}
+
+struct instant
+stream_receiver_deadline(const struct stream_receiver *receiver)
+{
+    return instant_earlier(
+        receiver->queue.retry_at.ns == 0 ? INSTANT_NEVER : receiver->queue.retry_at,
+        receiver->confirms_at.ns == 0 ? INSTANT_NEVER : receiver->confirms_at);
+}
+
 bool
 stream_receiver_take(
     struct bridge *bridge, struct carrier *carrier, const struct link_publish *publish)
@@ -158,29 +240,10 @@ begin_fence(struct bridge *bridge, struct carrier *carrier)
         receiver->is_fencing = true;
         receiver->unfenced_count = 0;
         receiver->fenced_kept += receiver->unfenced_kept;
+        receiver->fed_fenced_size = receiver->fed_kept.size;
         receiver->unfenced_kept = 0;
         receiver->unfenced_size = 0;
         feeds_fence(bridge->member, &carrier->session->topics.feed);
-    }
-}
-
-static void
-finish_fence(struct bridge *bridge, struct carrier *carrier)
-{
-    struct stream_receiver *receiver = &carrier->receiver;
-    struct session *session = carrier->session;
-    if (receiver->intake == KEPT_REPEATED) {
-        return;
-    }
-    if (receiver->is_fencing && feeds_are_fenced(&session->topics.feed) &&
-        write_checkpoint(bridge, receiver, session, &receiver->fenced)) {
-        receiver->is_fencing = false;
-        (void)checkpoints_send(bridge, session); /* else the next review does */
-    }
-    if (!receiver->is_fencing && receiver->fenced_kept > 0 &&
-        link_session_is_greeted(&session->protocol) && checkpoints_send(bridge, session)) {
-        receiver->fenced_kept = 0;
-        receiver->repeat_count = 0;
     }
 }
 
@@ -192,6 +255,46 @@ has_batch(const struct carrier *carrier)
     return receiver->unfenced_count >= BATCH_COUNT + 4 * receiver->taken.count ||
            receiver->unfenced_size >= BATCH_SIZE || receiver->unfenced_kept >= KEPT_BATCH_COUNT ||
            (receiver->unfenced_count > 0 && carrier->session->protocol.far_drains);
+}
+
+/* The fence is answered. true: its checkpoint waits for DEPARTURE_NS. */
+static bool
+awaits_departures(const struct bridge *bridge, struct carrier *carrier)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    const struct instant until = receiver->confirms_at.ns != 0
+                                     ? receiver->confirms_at
+                                     : instant_after(bridge->now.mono, DEPARTURE_NS);
+    bool waits = receiver->fed_fenced_size > 0 && !has_batch(carrier) &&
+                 stream_receiver_may_take_kept(receiver) &&
+                 !carrier->session->protocol.far_drains &&
+                 !instant_reached(until, bridge->now.mono);
+    receiver->confirms_at.ns = waits ? until.ns : 0;
+    return waits;
+}
+
+static void
+finish_fence(struct bridge *bridge, struct carrier *carrier)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    struct session *session = carrier->session;
+    if (receiver->intake == KEPT_REPEATED) {
+        receiver->confirms_at.ns = 0;
+        return;
+    }
+    if (receiver->is_fencing && feeds_are_fenced(&session->topics.feed) &&
+        !awaits_departures(bridge, carrier) &&
+        write_checkpoint(bridge, receiver, session, &receiver->fenced)) {
+        receiver->is_fencing = false;
+        buf_drop(&receiver->fed_kept, receiver->fed_fenced_size);
+        receiver->fed_fenced_size = 0;
+        (void)checkpoints_send(bridge, session); /* else the next review does */
+    }
+    if (!receiver->is_fencing && receiver->fenced_kept > 0 &&
+        link_session_is_greeted(&session->protocol) && checkpoints_send(bridge, session)) {
+        receiver->fenced_kept = 0;
+        receiver->repeat_count = 0;
+    }
 }
 
 void
@@ -228,8 +331,7 @@ rewrite_pause_ns(const struct stream_receiver *receiver, const struct checkpoint
     if (checkpoint->is.term == receiver->own.term) {
         return CHECKPOINT_REFRESH_NS;
     }
-    return checkpoint->is.state == LINK_TERM_CLOSED ? CLOSED_OVERWRITE_PAUSE_NS
-                                                    : OVERWRITE_PAUSE_NS;
+    return checkpoint->is.state == LINK_TERM_CLOSED ? CLOSED_OVERWRITE_PAUSE_NS : TOPICS_REVIEW_NS;
 }
 
 void
@@ -276,6 +378,7 @@ stream_receiver_close(struct bridge *bridge, struct carrier *carrier, struct ins
         return;
     }
     receiver->closes_by = deadline;
+    receiver->confirms_at.ns = 0;
     import_queue_clear(&receiver->queue, &bridge->mem);
     if (receiver->is_tracked) {
         feeds_fence(bridge->member, &carrier->session->topics.feed);
@@ -287,24 +390,6 @@ stream_receiver_may_end(const struct bridge *bridge, const struct carrier *carri
 {
     return !carrier->receiver.is_tracked || feeds_are_fenced(&carrier->session->topics.feed) ||
            instant_reached(carrier->receiver.closes_by, bridge->now.mono);
-}
-
-/* Set the kept streams back to their confirmed positions. */
-static void
-forget_unconfirmed_kept(struct positions *taken, const struct positions *confirmed)
-{
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < taken->count; i++) {
-        const struct link_position position = taken->items[i];
-        uint32_t index = positions_seek(confirmed, position.source, position.stream);
-        if (!link_position_is_kept(&position)) {
-            taken->items[count++] = position;
-        } else if (index < confirmed->count &&
-                   !link_position_sorts_before(&position, &confirmed->items[index])) {
-            taken->items[count++] = confirmed->items[index];
-        }
-    }
-    taken->count = count;
 }
 
 void
@@ -322,7 +407,8 @@ stream_receiver_end(struct bridge *bridge, struct carrier *carrier, bool has_suc
     /* A carrier that has been replaced must not overwrite its successor. Without memory the term stays open, which doubles nothing. */
     if (receiver->is_tracked && checkpoint_of(session)->is.term == receiver->own.term) {
         if (receiver->intake == KEPT_REPEATED) {
-            forget_unconfirmed_kept(&receiver->taken, &checkpoint_of(session)->positions);
+            forget_unconfirmed_kept(
+                &receiver->taken, &checkpoint_of(session)->positions, LINK_ALL_STREAMS);
         }
         receiver->own.state = LINK_TERM_CLOSED;
         (void)write_checkpoint(bridge, receiver, session, &receiver->taken);

@@ -32,6 +32,15 @@ void stream_receiver_refuse_kept(struct stream_receiver *receiver);
 /* A member has missed kept publications. true: the term ends, and the next one brings all unconfirmed ones again. */
 bool stream_receiver_repeat_kept(struct bridge *bridge, struct stream_receiver *receiver);
 
+/* A kept publication has gone to the subscribers of this topic, and to nobody beyond the hub. */
+void stream_receiver_note_fed(struct stream_receiver *receiver, uint64_t stream, struct span topic);
+
+/* A subscription has ended. A kept stream whose unconfirmed publications have no subscriber left brings them again in the next term. */
+void stream_receiver_note_departure(struct bridge *bridge, struct carrier *carrier);
+
+/* When topic_import_poll() has work without an event. */
+struct instant stream_receiver_deadline(const struct stream_receiver *receiver);
+
 /* The functions below are for a carrier that has a session. */
 
 /* A publication of the term is about to be judged and fed. false: no memory, so it must not be fed. */

@@ -290,7 +290,7 @@ keep_accept(
         return true;
     }
     stream->books.waiting++;
-    stream->reader.credit += stream->reader.credit < LINK_KEPT_UNCONFIRMED_MAX;
+    stream->reader.credit++;
     keep_store_note_append(bridge, stream, tail_size);
     flush_stream(bridge, stream);
     if (spool_size(&stream->spool) > stream->size_max) {

@@ -11,6 +11,7 @@
  *   keep_restore.c   reading the files and the journal at a start
  *   keep_store.c     the tasks of the disk
  *   keep_journal.c   the file that all backlogs share          keep_summary.c  a backlog's state as bytes
+ *   keep_demand.c    whether the partner wants any record of a backlog
  *   keep_preview.c   what another policy would discard
  *   keep_marks.c     finding the partner's positions in a backlog
  *   keep_books.c     what becomes of a record                  spool.c  records and blocks
@@ -48,7 +49,18 @@ struct keep_reader {
     struct instant confirmed_at; /* or when the first unconfirmed one was sent */
     struct instant wanted_since; /* INSTANT_NEVER: the partner has no subscriber */
     struct instant paced_until;
-    uint32_t credit; /* old publications that may leave without a pause: one for each new one */
+    uint64_t credit; /* publications that may leave without a pause: one for each new one */
+};
+
+/* The search for a record that the partner wants. Only keep_demand.c writes it. */
+struct keep_demand {
+    uint64_t digest; /* of the patterns and the policy for which it holds */
+    uint64_t number; /* no record between the reader and this one is wanted */
+    enum keep_demand_state {
+        DEMAND_NONE = 0,
+        DEMAND_ON_DISK, /* the store has to read that record */
+        DEMAND_FOUND,   /* it is wanted */
+    } state;
 };
 
 /* The oldest publication that any sibling has for a stream. The stamps are by our clock. */
@@ -97,6 +109,8 @@ struct kept_stream {
     uint64_t break_term;   /* the last break that a reader has met, and `sent_end` at that time: */
     uint64_t doubtful_end; /* the partner may have the records before it without a confirmation */
     struct keep_reader reader;
+    struct keep_demand demand;
+    uint64_t passed_over; /* for the next struct link_publish */
     /* keep_marks.c */
     struct keep_mark *marks; /* sorted by source */
     uint32_t mark_count;

@@ -3,6 +3,7 @@
 #include "bridge/topics/keep/keep_sender.h"
 
 #include "base/minmax.h"
+#include "bridge/topics/keep/keep_demand.h"
 #include "bridge/topics/keep/keep_gaps.h"
 #include "bridge/topics/keep/keep_marks.h"
 #include "bridge/topics/rules/interest.h"
@@ -40,6 +41,7 @@ void
 keep_sender_reset(struct kept_stream *stream)
 {
     stream->reader = (struct keep_reader){ .wanted_since = INSTANT_NEVER };
+    stream->demand = (struct keep_demand){ .state = DEMAND_NONE };
     stream->spool.sending = stream->spool.head;
     stream->starved_since.ns = 0;
 }
@@ -161,18 +163,29 @@ is_within_rate(struct bridge *bridge, const struct crossing *crossing)
     return wait_ns == 0;
 }
 
-/* Whether an old publication may leave now. If so, it has used its turn. */
+/* Whether an old publication waits for the further subscribers of a site that has returned. */
 static bool
-take_turn(struct bridge *bridge, struct keep_reader *reader, uint64_t interval_ns)
+awaits_subscribers(struct bridge *bridge, struct keep_reader *reader, uint64_t age_ns)
 {
-    struct instant now = bridge->now.mono;
-    struct instant start = instant_after(reader->wanted_since, SUBSCRIBERS_WAIT_NS);
-    if (!instant_reached(start, now)) {
-        keep_wake_at(bridge, start);
+    reader->wanted_since = instant_earlier(reader->wanted_since, bridge->now.mono);
+    const struct instant start = instant_after(reader->wanted_since, SUBSCRIBERS_WAIT_NS);
+    if (age_ns <= PUBLICATION_WAIT_MAX_NS || instant_reached(start, bridge->now.mono)) {
         return false;
     }
-    if (reader->credit > 0) {
-        reader->credit--;
+    reader->credit = 0;
+    keep_wake_at(bridge, start);
+    return true;
+}
+
+/* Whether the partner's keep.rate lets a publication leave now. If so, it has used its turn. `consent` may be NULL. */
+static bool
+take_turn(struct bridge *bridge, struct keep_reader *reader, const struct link_consent *consent,
+    uint64_t age_ns)
+{
+    struct instant now = bridge->now.mono;
+    /* The pause of a takeover is no outage, and is made up for at once. */
+    if (reader->credit > 0 || consent == NULL || age_ns <= SUBSCRIBERS_WAIT_NS) {
+        reader->credit -= reader->credit > 0;
         return true;
     }
     if (instant_between(now, reader->paced_until) > BURST_NS) {
@@ -182,7 +195,7 @@ take_turn(struct bridge *bridge, struct keep_reader *reader, uint64_t interval_n
     /* A step that comes late may make up for one burst. */
     const struct instant since = { max_u64(
         reader->paced_until.ns, now.ns - min_u64(now.ns, BURST_NS)) };
-    reader->paced_until = instant_after(since, interval_ns);
+    reader->paced_until = instant_after(since, consent->interval_ns);
     return true;
 }
 
@@ -221,6 +234,7 @@ offer_record(struct bridge *bridge, const struct kept_stream *stream,
         .payload = publication->payload,
         .position = { publication->source, stream->id, publication->digest, publication->stamp },
         .age_ms = age_ns > PUBLICATION_WAIT_MAX_NS ? age_ns / MS_NS : 0,
+        .passed_over = stream->passed_over,
     };
     struct link_way_names names;
     provenance_write(bridge, session, publication, age_ns, &names, &frame);
@@ -242,6 +256,7 @@ note_sent(struct bridge *bridge, struct kept_stream *stream, const struct spool_
 {
     struct keep_reader *reader = &stream->reader;
     reader->confirmed_at = reader->unconfirmed_count == 0 ? bridge->now.mono : reader->confirmed_at;
+    stream->passed_over = 0;
     reader->unconfirmed_count++;
     reader->unconfirmed_size += record->size;
     spool_pass(&stream->spool.sending, record);
@@ -264,7 +279,7 @@ send_wanted(struct bridge *bridge, struct kept_stream *stream, const struct cros
     bool is_old = age_ns > PUBLICATION_WAIT_MAX_NS;
     enum topic_result result = check_record(stream, crossing, record, consent, age_ns);
     result = result == TOPIC_PASSED ? streams_check_session(bridge, crossing) : result;
-    reader->wanted_since = instant_earlier(reader->wanted_since, bridge->now.mono);
+    bool is_early = awaits_subscribers(bridge, reader, age_ns);
     stream->state = is_old ? KEEP_CATCHING_UP : KEEP_LIVE;
     if (result != TOPIC_PASSED) {
         keep_settle(bridge, stream, record, result);
@@ -272,14 +287,36 @@ send_wanted(struct bridge *bridge, struct kept_stream *stream, const struct cros
     }
     if (is_after_closing(reader->session, record, is_old) || has_predecessor(stream, record) ||
         !keep_gaps_admit(bridge, stream, record->publication.stamp) ||
-        !is_within_rate(bridge, crossing) ||
-        (is_old && consent != NULL && !take_turn(bridge, reader, consent->interval_ns)) ||
+        !is_within_rate(bridge, crossing) || is_early ||
+        !take_turn(bridge, reader, consent, age_ns) ||
         !offer_record(bridge, stream, crossing, &record->publication, age_ns)) {
         return OUTCOME_WAITS;
     }
-    (void)topic_admit(bridge, crossing); /* size and rate were checked above */
+    (void)topic_admit(
+        bridge, crossing, (struct wall){ 0 }, 0); /* size and rate were checked above */
     note_sent(bridge, stream, record);
     return OUTCOME_SENT;
+}
+
+/* The policy accepts the record, but the partner has no subscriber for it. */
+static enum outcome
+pass_over(struct bridge *bridge, struct kept_stream *stream, const struct crossing *crossing,
+    const struct spool_record *record)
+{
+    struct keep_reader *reader = &stream->reader;
+    uint64_t age_ns = keep_age_of(stream, record, bridge->now);
+    bool is_read = has_subscriber(stream, crossing);
+    bool has_consent = find_consent(reader->session, crossing->verdict.out.identity.name) != NULL;
+    reader->wanted_since = is_read ? reader->wanted_since : INSTANT_NEVER;
+    if (!is_read || (has_consent && (awaits_subscribers(bridge, reader, age_ns) ||
+                                        !keep_demand_exists(bridge, stream, record->number)))) {
+        stream->state = KEEP_NO_SUBSCRIBER;
+        return OUTCOME_WAITS;
+    }
+    stream->passed_over += has_consent;
+    reader->session->topics.counters[POLICY_EXPORT].passed_over += has_consent;
+    keep_settle(bridge, stream, record, TOPIC_NO_INTEREST);
+    return OUTCOME_SETTLED;
 }
 
 /* The reader cannot go on without the disk. */
@@ -312,17 +349,12 @@ send_record(struct bridge *bridge, struct kept_stream *stream, const struct spoo
     if (result == TOPIC_NO_MEMORY) {
         return OUTCOME_WAITS;
     }
-    if (result == TOPIC_PASSED &&
-        interest_wants(&crossing.session->topics, crossing.verdict.out.identity.name)) {
-        return send_wanted(bridge, stream, &crossing, record);
+    if (result == TOPIC_PASSED) {
+        return interest_wants(&crossing.session->topics, crossing.verdict.out.identity.name)
+                   ? send_wanted(bridge, stream, &crossing, record)
+                   : pass_over(bridge, stream, &crossing, record);
     }
-    if (result == TOPIC_PASSED && !has_subscriber(stream, &crossing)) {
-        stream->reader.wanted_since = INSTANT_NEVER;
-        stream->reader.credit = 0;
-        stream->state = KEEP_NO_SUBSCRIBER;
-        return OUTCOME_WAITS;
-    }
-    keep_settle(bridge, stream, record, result == TOPIC_PASSED ? TOPIC_NO_INTEREST : result);
+    keep_settle(bridge, stream, record, result);
     return OUTCOME_SETTLED;
 }
 
@@ -381,6 +413,10 @@ keep_sender_run(struct bridge *bridge, struct kept_stream *stream)
                         ? KEEP_NO_CARRIER
                     : stream->yields_since.ns != 0 ? KEEP_YIELDING
                                                    : stream->state;
+    stream->reader.credit =
+        stream->state > KEEP_CATCHING_UP
+            ? 0
+            : min_u64(stream->reader.credit, spool->next.number - spool->sending.place.number);
     return has_sent;
 }
 

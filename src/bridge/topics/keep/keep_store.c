@@ -3,6 +3,7 @@
 #include "bridge/topics/keep/keep_store.h"
 
 #include "base/minmax.h"
+#include "bridge/topics/keep/keep_demand.h"
 #include "bridge/topics/keep/keep_journal.h"
 #include "bridge/topics/keep/keep_marks.h"
 #include "bridge/topics/keep/keep_summary.h"
@@ -183,8 +184,8 @@ static struct instant
 task_due(const struct bridge_keep *keep, const struct kept_stream *stream)
 {
     bool is_exiting = keep_is_exiting(keep);
-    bool is_urgent =
-        (stream->needs_erasing && stream->owns_file) || (needs_reading(stream) && !is_exiting);
+    bool is_urgent = (stream->needs_erasing && stream->owns_file) ||
+                     ((needs_reading(stream) || keep_demand_awaits_disk(stream)) && !is_exiting);
     if (!is_urgent && is_exiting && !keep_journal_is_ending(keep) &&
         !keep_journal_is_bypassed(stream)) {
         return INSTANT_NEVER;
@@ -264,6 +265,10 @@ compose_task(struct bridge *bridge, struct kept_stream *stream)
         task->read_from = spool_window_end(spool).number;
         task->read_until = spool_stored_end(spool).number;
         task->read_size = (size_t)min_u64(READ_SIZE_MAX, spool->window_size_max / 4);
+    } else if (keep_demand_awaits_disk(stream)) {
+        task->read_from = stream->demand.number;
+        task->read_until = spool->next.number;
+        task->read_size = READ_SIZE_MAX;
     }
     stream->file_at = stream->is_removed ? INSTANT_NEVER : stream->file_at;
     return !instant_reached(stream->file_at, bridge->now.mono) || add_writing(bridge, stream);
@@ -344,8 +349,8 @@ load_blocks(struct bridge *bridge, struct kept_stream *stream, const struct stor
     struct spool *spool = &stream->spool;
     enum spool_load_result loaded = SPOOL_LOADED;
     uint64_t lost = 0;
-    if (spool_window_end(spool).number != task->read_from) {
-        return; /* it was dropped meanwhile */
+    if (spool_window_end(spool).number != task->read_from || !needs_reading(stream)) {
+        return; /* it was dropped meanwhile, or read only for a search */
     }
     for (uint32_t i = 0; i < result->block_count && loaded != SPOOL_LOAD_NO_MEMORY; i++) {
         loaded = spool_load(spool, result->blocks[i].bytes, &lost);
@@ -387,6 +392,7 @@ finish_file_task(
     bool misses_erasing = task->erases && !result->is_erased;
     note_fault(bridge, &stream->fault, stream->rule_id, result);
     if (result->is_read) {
+        keep_demand_continue(bridge, stream, task->read_from, result);
         load_blocks(bridge, stream, result);
     } else if (task->read_size > 0 || misses_erasing) {
         stream->retry_at = instant_after(bridge->now.mono, TOPICS_REVIEW_NS);

@@ -361,6 +361,48 @@ spool_advance(struct spool *spool)
     }
 }
 
+/* ---- Searching ---- */
+
+bool
+spool_search_block(struct span bytes, uint64_t *from, spool_test *test, void *owner)
+{
+    struct cursor cursor = cursor_over(bytes);
+    struct spool_record record = { .number = cursor_u64(&cursor) };
+    (void)cursor_u64(&cursor);
+    for (; record.number < *from && !cursor.failed; record.number++) {
+        (void)cursor_bytes(
+            &cursor, max_u64(cursor_u32(&cursor), sizeof(uint32_t)) - sizeof(uint32_t));
+    }
+    for (; !cursor.failed && decode_record(cursor.rest, &record); record.number++) {
+        *from = record.number;
+        if (test(owner, &record)) {
+            return true;
+        }
+        (void)cursor_bytes(&cursor, record.size);
+        ++*from;
+    }
+    return false;
+}
+
+bool
+spool_search(const struct spool *spool, uint64_t *from, spool_test *test, void *owner)
+{
+    const struct list *const lists[] = { &spool->window, &spool->tail };
+    for (size_t i = 0; i < COUNT_OF(lists) && *from < spool->next.number; i++) {
+        LIST_EACH (const struct spool_block, block, lists[i], in_order) {
+            if (block->start.number > *from) {
+                return false;
+            }
+            if (block->end.number > *from &&
+                spool_search_block(buf_span(&block->bytes), from, test, owner)) {
+                return true;
+            }
+            *from = max_u64(*from, block->end.number);
+        }
+    }
+    return false;
+}
+
 /* ---- The disk ---- */
 
 struct spool_place

@@ -115,6 +115,16 @@ void spool_advance(struct spool *spool);
 
 struct spool_place spool_window_end(const struct spool *spool);
 
+/* ---- Searching ---- */
+
+typedef bool spool_test(void *owner, const struct spool_record *record);
+
+/* Move *from, a number, to the next record in memory that passes the test. false: it has reached the end, or one that is only on disk. */
+bool spool_search(const struct spool *spool, uint64_t *from, spool_test *test, void *owner);
+
+/* The same within the bytes of a block, which may be invalid. */
+bool spool_search_block(struct span bytes, uint64_t *from, spool_test *test, void *owner);
+
 /* ---- The disk ---- */
 
 /* The end of the records that follow the window and are only on disk. It is the window's end if there are none. */

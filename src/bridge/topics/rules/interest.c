@@ -6,6 +6,7 @@
 #include "bridge/cache/purges.h"
 #include "bridge/topics/carrier/stream_receiver.h"
 #include "bridge/topics/rules/pattern_set.h"
+#include "bridge/topics/rules/wanted_topics.h"
 #include "bridge/topics/streams/stream_gaps.h"
 #include "bridge/topics/topics.h"
 #include "bridge/topics/transit/transit_demand.h"
@@ -57,7 +58,8 @@ count_on_link(
             continue;
         }
         rule->subscribers = comes ? rule->subscribers + 1 : rule->subscribers - 1;
-        if (rule->subscribers == (comes ? 1u : 0u)) {
+        if (rule->subscribers == (comes ? 1u : 0u) || rule->keep.for_ns > 0) {
+            link->topics.knows_wanted = false;
             topics_wake(bridge);
         }
     }
@@ -94,6 +96,11 @@ interest_notice(struct bridge *bridge, enum item_change change, const struct ite
     count_on_links(bridge, item, false);
     subscribers_notice(subscribers, change, item, &scratch, bridge->log);
     count_on_links(bridge, item, true);
+    if (change != ITEM_COMES) {
+        LIST_EACH (struct carrier, carrier, &bridge->topics.carriers, in_all) {
+            stream_receiver_note_departure(bridge, carrier);
+        }
+    }
 }
 
 static void
@@ -182,11 +189,13 @@ collect_wanted(const struct bridge *bridge, struct link *link, struct pattern_se
 {
     const struct topic_side *imports = &link->topics.sides[POLICY_IMPORT];
     link->topics.is_passed_on = transit_demands_partner(bridge, link);
+    wanted_topics_derive(bridge, link);
     for (uint32_t i = 0; i < imports->rule_count; i++) {
         struct topic_rule *rule = &imports->rules[i];
-        if (rule->subscribers > 0 ||
-            (link->topics.is_passed_on && transit_demands_rule(bridge, rule))) {
+        if (link->topics.is_passed_on && transit_demands_rule(bridge, rule)) {
             pattern_set_add(set, &rule->matched);
+        } else if (rule->subscribers > 0) {
+            pattern_set_add(set, &rule->wanted);
         }
     }
 }

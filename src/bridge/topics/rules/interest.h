@@ -4,7 +4,7 @@
  *
  * A server remembers for 30 s where a topic goes, also "nowhere". So the bridge always subscribes to all that its export rules
  * could accept, and a far subscriber waits only for the link. The importing bridge asks for the patterns of those import rules
- * whose topics have a subscriber, so no subscriber's pattern leaves the cluster. A bridge that does not carry sends
+ * whose topics have a subscriber; a rule with `keep` asks for less (wanted_topics.h). A bridge that does not carry sends
  * the patterns too, so that each exporter knows what to log.
  */
 #ifndef BRIDGE_TOPICS_RULES_INTEREST_H

@@ -2,6 +2,7 @@
 /* topic_rules.c - see topic_rules.h. */
 #include "bridge/topics/rules/topic_rules.h"
 
+#include "base/minmax.h"
 #include "bridge/topics/rules/provenance.h"
 
 #define WARN_PAUSE_NS (10 * SEC_NS)
@@ -87,6 +88,7 @@ load_side(struct topic_side *side, const struct policy *section, enum policy_dir
                     section, direction, i, POLICY_TOPICS_MATCHED, arena, &rule->matched) &&
                 policy_rule_topics(
                     section, direction, i, POLICY_TOPICS_RESULTING, arena, &rule->resulting);
+        rule->wanted = rule->matched;
         rule->keep = policy_rule_keep(section, direction, i);
         rule->use = former_use(side, i, rule->id);
         rule->passes_through = direction == POLICY_EXPORT && policy_rule_passes_through(section, i);
@@ -111,6 +113,7 @@ topic_rules_load(struct bridge *bridge, struct link *link)
     bool has_import = load_side(&topics->sides[POLICY_IMPORT], section, POLICY_IMPORT, &arena);
     arena_destroy(&topics->rule_memory);
     topics->rule_memory = arena;
+    topics->knows_wanted = false;
     bool whole = has_export && has_import &&
                  call_limits_replace(&topics->limits, section, topics->limits.generation + 1);
     if (whole) {
@@ -240,30 +243,61 @@ topic_find_rule(struct bridge *bridge, const struct crossing *crossing, struct s
     return is_found ? verdict.rule : POLICY_NO_RULE;
 }
 
-enum topic_result
-topic_admit(struct bridge *bridge, const struct crossing *crossing)
-{
-    struct call_limits *limits = &crossing->session->link->topics.limits;
-    const struct call_rule rule = { crossing->direction, crossing->verdict.rule_id,
-        limits->generation };
-    struct call_limit *limit;
-    enum call_limit_result result =
-        call_limits_admit(limits, &rule, crossing->size, bridge->now.mono, &limit);
-    if (result != CALL_LIMIT_OK) {
-        return result == CALL_LIMIT_ARGS ? TOPIC_TOO_LARGE : TOPIC_RATE_LIMITED;
-    }
-    call_limit_release(limit);
-    return TOPIC_PASSED;
-}
-
 /* NULL: the crossing's rule has no limits. */
-static const struct call_limit *
+static struct call_limit *
 find_limit(const struct crossing *crossing)
 {
     const struct call_limits *limits = &crossing->session->link->topics.limits;
     return limits->by_rule.count == 0
                ? NULL
                : call_limits_find(limits, crossing->direction, crossing->verdict.rule_id);
+}
+
+/* 0: the time shows no delay, or is of a clock that is plainly wrong. */
+static uint64_t
+delay_since(const struct bridge *bridge, struct wall time)
+{
+    uint64_t delay_ns = time.ns < 0 ? 0 : wall_between(time, bridge->now.wall);
+    return delay_ns < STAMP_MARGIN_NS || delay_ns > 4 * TRANSIT_AGE_MAX_NS ? 0 : delay_ns;
+}
+
+/* The sender chooses the times. But only unused rate is given, so the average never exceeds the limit. */
+static bool
+take_arrears(struct call_limit *limit, uint64_t delay_ns)
+{
+    struct rate_arrears *arrears = &limit->arrears;
+    uint64_t step_ns = limit->bucket.step_ns + (limit->bucket.step_rest > 0);
+    arrears->delay_ns = max_u64(arrears->delay_ns, delay_ns);
+    if (step_ns > min_u64(arrears->unused_ns, arrears->delay_ns - arrears->taken_ns)) {
+        return false;
+    }
+    arrears->unused_ns -= step_ns;
+    arrears->taken_ns += step_ns;
+    return true;
+}
+
+enum topic_result
+topic_admit(const struct bridge *bridge, const struct crossing *crossing, struct wall timestamp,
+    uint64_t stamp)
+{
+    struct call_limit *limit = find_limit(crossing);
+    if (topic_exceeds_size(crossing)) {
+        return TOPIC_TOO_LARGE;
+    }
+    if (limit == NULL || limit->limits.rate == 0) {
+        return TOPIC_PASSED;
+    }
+    uint64_t full_ns = instant_between(limit->bucket.full_at, bridge->now.mono);
+    if (full_ns > 0) {
+        limit->arrears = (struct rate_arrears){
+            .unused_ns = min_u64(limit->arrears.unused_ns + full_ns, TRANSIT_AGE_MAX_NS)
+        };
+    }
+    return token_bucket_take(&limit->bucket, bridge->now.mono) ||
+                   take_arrears(limit, max_u64(delay_since(bridge, timestamp),
+                                           delay_since(bridge, (struct wall){ (int64_t)stamp })))
+               ? TOPIC_PASSED
+               : TOPIC_RATE_LIMITED;
 }
 
 bool

@@ -5,6 +5,9 @@
 
 #include "bridge/topics/rules/replies.h"
 
+/* A publication may wait 30 s at its origin, and as long at hubs. An older one needs the consent of `keep`. */
+#define TRANSIT_AGE_MAX_NS (2 * PUBLICATION_WAIT_MAX_NS)
+
 /* One publication on one session. */
 struct crossing {
     struct session *session;
@@ -34,8 +37,12 @@ enum topic_result topic_judge(struct bridge *bridge, struct crossing *crossing);
 uint32_t topic_find_rule(
     struct bridge *bridge, const struct crossing *crossing, struct span *rule_id);
 
-/* Hold an accepted publication to its rule's limits. The sessions of a link share them. */
-enum topic_result topic_admit(struct bridge *bridge, const struct crossing *crossing);
+/*
+ * Hold an accepted publication to its rule's limits. The sessions of a link share them. Delayed publications come as a burst, and
+ * may use the rate that was unused meanwhile. The publisher's timestamp shows the delay, or the stamp of the first bridge, which may be 0.
+ */
+enum topic_result topic_admit(const struct bridge *bridge, const struct crossing *crossing,
+    struct wall timestamp, uint64_t stamp);
 
 /* Whether topic_admit() would refuse the publication for its size. */
 bool topic_exceeds_size(const struct crossing *crossing);

@@ -356,8 +356,10 @@ streams_accept(
         streams_follow_policy(bridge, link);
         book_arrival(link, stream);
         result = streams_is_disabled(link) ? TOPIC_LINK_DOWN : arrival->prepared;
-        result = result == TOPIC_PASSED && !arrival->is_admitted ? topic_admit(bridge, crossing)
-                                                                 : result;
+        result = result == TOPIC_PASSED && !arrival->is_admitted
+                     ? topic_admit(bridge, crossing, arrival->borrowed.timestamp,
+                           arrival->borrowed.birth.stamp)
+                     : result;
         result = result == TOPIC_PASSED ? append(bridge, arrival, crossing, stream) : result;
         if (result == TOPIC_PASSED) {
             return true;

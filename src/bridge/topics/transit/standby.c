@@ -238,7 +238,10 @@ hold(struct bridge *bridge, struct stream_arrival *arrival, const struct crossin
     const struct session *session = streams_counting_session(link);
     enum topic_result result = streams_is_disabled(link) ? TOPIC_LINK_DOWN : arrival->prepared;
     bool is_kept = keep_stream_for(bridge, crossing) != NULL;
-    result = result == TOPIC_PASSED && !is_kept ? topic_admit(bridge, crossing) : result;
+    result = result == TOPIC_PASSED && !is_kept
+                 ? topic_admit(
+                       bridge, crossing, arrival->borrowed.timestamp, arrival->borrowed.birth.stamp)
+                 : result;
     if (result != TOPIC_PASSED) {
         return result;
     }

@@ -164,3 +164,9 @@ subscription_overlaps(const struct subscription *subscription, struct span patte
     }
     return overlaps;
 }
+
+struct span
+subscription_pattern(const struct subscription *subscription, uint32_t index)
+{
+    return subscription->patterns[index].text;
+}

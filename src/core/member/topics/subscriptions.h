@@ -54,4 +54,7 @@ bool subscription_wants(const struct subscription *subscription, struct span top
 /* Whether some topic matches both `pattern` and a pattern of the subscription. */
 bool subscription_overlaps(const struct subscription *subscription, struct span pattern);
 
+/* `index` is below pattern_count. */
+struct span subscription_pattern(const struct subscription *subscription, uint32_t index);
+
 #endif

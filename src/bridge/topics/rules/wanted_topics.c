@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* wanted_topics.c - see wanted_topics.h. */
+#include "bridge/topics/rules/wanted_topics.h"
+
+#include "bridge/topics/rules/pattern_set.h"
+
+/* The narrowed patterns of a link take at most half of an INTEREST, which leaves room for its other rules. */
+#define COUNT_MAX      (LINK_INTEREST_COUNT_MAX / 2)
+#define TOTAL_SIZE_MAX (LINK_INTEREST_SIZE_MAX / 2)
+
+/* The distinct patterns of the subscriptions that overlap the rule. */
+static void
+collect_subscribed(
+    const struct bridge *bridge, const struct topic_rule *rule, struct pattern_set *set)
+{
+    LIST_EACH (
+        const struct subscription, subscription, &bridge->topics.subscribers.table.all, link) {
+        for (uint32_t i = 0; i < subscription->pattern_count && !set->is_all; i++) {
+            const struct span pattern = subscription_pattern(subscription, i);
+            pattern_set_add(
+                set, &(struct text_list){ &pattern, patterns_overlap(&rule->resulting, pattern) });
+        }
+    }
+}
+
+/* false: no memory. */
+static bool
+narrow_rule(const struct bridge *bridge, struct link *link, uint32_t index, struct pattern_set *set)
+{
+    const struct topic_rule *rule = &link->topics.sides[POLICY_IMPORT].rules[index];
+    const struct policy *section = policy_section(link_policy(bridge, link), POLICY_TOPICS);
+    struct pattern_set subscribed = { .size = 0 };
+    struct text_list narrowed;
+    collect_subscribed(bridge, rule, &subscribed);
+    for (uint32_t i = 0; i < subscribed.list.count && !set->is_all; i++) {
+        if (!policy_rule_topics_for(section, POLICY_IMPORT, index, subscribed.items[i],
+                &link->topics.wanted_memory, &narrowed)) {
+            return false;
+        }
+        for (uint32_t k = 0; k < narrowed.count; k++) {
+            bool is_read =
+                rule->renames || pubsub_patterns_overlap(narrowed.items[k], subscribed.items[i]);
+            pattern_set_add(set, &(struct text_list){ &narrowed.items[k], is_read });
+        }
+    }
+    return true;
+}
+
+void
+wanted_topics_derive(const struct bridge *bridge, struct link *link)
+{
+    struct link_topics *topics = &link->topics;
+    const struct topic_side *imports = &topics->sides[POLICY_IMPORT];
+    uint32_t count = 0;
+    size_t size = 0;
+    if (topics->knows_wanted ||
+        topics->policy_number != rib_policy_number(bridge->rib, link->index)) {
+        return;
+    }
+    topics->knows_wanted = true;
+    arena_destroy(&topics->wanted_memory);
+    for (uint32_t i = 0; i < imports->rule_count; i++) {
+        struct topic_rule *rule = &imports->rules[i];
+        rule->wanted = rule->matched;
+        if (rule->keep.for_ns == 0 || rule->subscribers == 0) {
+            continue;
+        }
+        struct pattern_set set = { .size = 0 };
+        bool fits = narrow_rule(bridge, link, i, &set) && !set.is_all &&
+                    count + set.list.count <= COUNT_MAX && size + set.size <= TOTAL_SIZE_MAX;
+        struct span *items =
+            fits ? arena_take(&topics->wanted_memory, set.list.count * sizeof(*items)) : NULL;
+        if (items != NULL) {
+            memcpy(items, set.items, set.list.count * sizeof(*items));
+            rule->wanted = (struct text_list){ items, set.list.count };
+            count += set.list.count;
+            size += set.size;
+        }
+    }
+}

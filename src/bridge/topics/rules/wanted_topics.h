@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * wanted_topics.h - the topics of each import rule with `keep` that have a subscriber, by their names on the link.
+ *
+ * The partner lets go of what is asked for. So such a rule must not ask for all its topics when only one has a subscriber.
+ */
+#ifndef BRIDGE_TOPICS_RULES_WANTED_TOPICS_H
+#define BRIDGE_TOPICS_RULES_WANTED_TOPICS_H
+
+#include "bridge/state/bridge_state.h"
+
+/* Bring topic_rule.wanted of the link's import rules up to date. With too many subscriptions, or no memory, it is the whole rule. */
+void wanted_topics_derive(const struct bridge *bridge, struct link *link);
+
+#endif
