@@ -75,7 +75,7 @@ add_process(struct sim_books *books, const struct sim_host *host)
         sums->accepted += streams->books.accepted;
         sums->delivered += streams->books.results[TOPIC_PASSED];
         sums->waiting = streams->books.waiting;
-        sums->gaps += streams->gap.from.ns != 0;
+        sums->gaps += streams->gap_count > 0;
         /* A process counts again what it finds on disk, so only the losses of backlogs can be added up. */
         const struct stream_books kept =
             keep_books_of(bridge_link_topics(host->bridge, link), SPAN_NONE);

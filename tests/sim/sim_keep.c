@@ -165,7 +165,7 @@ has_unfillable_gap(const struct episode *episode)
         bool is_linked = false;
         for (uint32_t link = 0; host->alive && link < host->bridge_config.link_count; link++) {
             if (host->link_far[link] == episode->target->federation) {
-                const struct stream_gap *gap = &bridge_link_topics(host->bridge, link)->streams.gap;
+                const struct stream_gap *gap = newest_gap(bridge_link_topics(host->bridge, link));
                 is_linked = is_linked || bridge_link_stats(host->bridge, link).state == LINK_UP;
                 has_gap =
                     has_gap || (gap->from.ns != 0 && wall_between(gap->noticed_at,

@@ -30,4 +30,12 @@ bridge_origins(const struct bridge *bridge)
     return &bridge->topics.transit.origins;
 }
 
+/* All zeros: the link has none. */
+static inline const struct stream_gap *
+newest_gap(const struct link_topics *topics)
+{
+    static const struct stream_gap none = { .from.ns = 0 };
+    return topics->streams.gap_count == 0 ? &none : &topics->streams.gaps[0];
+}
+
 #endif

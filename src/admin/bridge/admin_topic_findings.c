@@ -164,19 +164,36 @@ is_intended(struct admin_bridge *admin, const struct admin_link *link, const str
     return has_stayed;
 }
 
+/* The newest recent gap that raises a finding, or NULL. One with an alert comes first. */
+static const struct stream_gap *
+find_gap(const struct admin_link *link)
+{
+    const struct topics_view topics = admin_topics_of(link);
+    const struct stream_gap *found = NULL;
+    for (uint32_t i = 0; i < topics.gap_count; i++) {
+        const struct stream_gap *gap = &topics.gaps[i];
+        if (gap->cause != GAP_CUT_OFF && gap->cause != GAP_NEW_TOPICS &&
+            wall_between(gap->noticed_at, link->now.wall) < ADMIN_TOPICS_LOSS_NS &&
+            (found == NULL || (found->cause == GAP_MEMBER_DOWN && gap->cause != GAP_MEMBER_DOWN))) {
+            found = gap;
+        }
+    }
+    return found;
+}
+
 static void
 check_gap(struct admin_bridge *admin, const struct admin_link *link)
 {
-    const struct stream_gap gap = admin_topics_of(link).gap;
-    if (gap.from.ns == 0 || gap.cause == GAP_CUT_OFF ||
-        wall_between(gap.noticed_at, link->now.wall) >= ADMIN_TOPICS_LOSS_NS) {
+    const struct stream_gap *found = find_gap(link);
+    if (found == NULL) {
         return;
     }
+    const struct stream_gap gap = *found;
     json_t *times =
         json_pack("{s:o,s:o}", "from", admin_time(gap.from), "until", admin_time(gap.until));
     struct reason cause;
     reason_set(&cause, "link %.*s: %s, so publications between %s and %s may be missing",
-        SPAN_ARGS(link->stats.name), stream_gap_text(gap.cause), admin_get_text(times, "from"),
+        SPAN_ARGS(link->stats.name), stream_gap_text(&gap).text, admin_get_text(times, "from"),
         admin_get_text(times, "until"));
     const struct finding finding = {
         .kind = FINDING_PUBLICATIONS_LOST,
@@ -184,13 +201,18 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
         .link = link->stats.name,
         .cause = cause.text,
         .remedy =
-            gap.cause == GAP_NEW_WAY
+            gap.cause >= GAP_MEMBER_DOWN
+                ? "have that member's clients publish those of this time again"
+            : gap.cause == GAP_NEW_WAY
                 ? "have them published again; the former way was slow, or passes other topics"
             : gap.cause == GAP_BESIDE_SIBLING
                 ? "have them published again; let the partner hold a session with each sibling "
                   "(max_bridges), and restart siblings one at a time"
                 : "run two bridges, or restart with TERM and a handover (docs/concepts/topics.md)",
-        .alert_delay_s = CLUSTER_CHECK_S,
+        /* A restart of a server is routine, so only a series of them alerts. */
+        .alert_delay_s = gap.cause == GAP_MEMBER_DOWN
+                             ? (uint32_t)(3 * ADMIN_TOPICS_LOSS_NS / SEC_NS)
+                             : CLUSTER_CHECK_S,
         .alert_message = cause.text,
         .has_ended = true,
     };

@@ -42,6 +42,7 @@ admin_topic_counters(const struct admin_link *link, enum policy_direction direct
         const struct topic_counters *part =
             &bridge_view_session_topics(link->admin->bridge, id).counters[direction];
         sums.bytes += part->bytes;
+        sums.passed_over += part->passed_over;
         for (size_t i = 0; i < TOPIC_RESULT_COUNT; i++) {
             sums.results[i] += part->results[i];
         }

@@ -211,16 +211,30 @@ describe_backlogs(const struct admin_link *link)
 }
 
 static json_t *
+describe_gaps(const struct admin_link *link)
+{
+    const struct topics_view topics = admin_topics_of(link);
+    json_t *gaps = json_array();
+    for (uint32_t i = 0; i < topics.gap_count; i++) {
+        const struct stream_gap *gap = &topics.gaps[i];
+        (void)json_array_append_new(
+            gaps, json_pack("{s:o,s:o,s:o,s:o}", "reason", admin_string(stream_gap_text(gap).text),
+                      "from", admin_time(gap->from), "until", admin_time(gap->until), "members",
+                      admin_string_or_null(gap->members.text)));
+    }
+    return gaps;
+}
+
+static json_t *
 describe_streams(const struct admin_link *link)
 {
-    const struct stream_gap gap = admin_topics_of(link).gap;
+    json_t *gaps = describe_gaps(link);
     const struct stream_tally tally = tally_with_earlier(link);
     json_t *json = describe_books(&tally);
     (void)json_object_set_new(json, "backlogs", describe_backlogs(link));
-    (void)json_object_set_new(json, "gap",
-        gap.from.ns == 0 ? json_null()
-                         : json_pack("{s:s,s:o,s:o}", "reason", stream_gap_text(gap.cause), "from",
-                               admin_time(gap.from), "until", admin_time(gap.until)));
+    (void)json_object_set(
+        json, "gap", json_array_size(gaps) == 0 ? json_null() : json_array_get(gaps, 0));
+    (void)json_object_set_new(json, "gaps", gaps);
     return json;
 }
 
@@ -238,10 +252,11 @@ describe_side(const struct admin_link *link, enum policy_direction direction)
     ADMIN_EACH_PART (link, id) {
         queued += bridge_topics_queued(bridge, id, direction);
     }
-    return json_pack("{s:b,s:o,s:o,s:o,s:o,s:o,s:o}", "accepts", side.accepts, "obstacle",
+    return json_pack("{s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "accepts", side.accepts, "obstacle",
         admin_topics_obstacle(link, direction), "losses", admin_topics_losses(link, direction),
         "results", admin_counts(counters.results, TOPIC_RESULT_COUNT, topic_result_name), "lost",
-        admin_u64(lost), "bytes", admin_u64(counters.bytes), "queued_bytes", admin_u64(queued));
+        admin_u64(lost), "bytes", admin_u64(counters.bytes), "queued_bytes", admin_u64(queued),
+        "passed_over", admin_u64(counters.passed_over));
 }
 
 json_t *

@@ -20,6 +20,7 @@
     ROW(MARKS, "mpreg.bridge.marks")   /* the last deliveries of its former route */               \
     ROW(SAMPLE, "mpreg.bridge.sample") /* a topic that a route on standby has */                   \
     /* The subject is our federation. */                                                           \
+    ROW(LAPSE, "mpreg.bridge.lapse")     /* whether a member has sent to a sibling */              \
     ROW(TRANSIT, "mpreg.bridge.transit") /* a hub bridge's routes and demand */                    \
     ROW(RELAY, "mpreg.bridge.relay")     /* a publication in transit */
 

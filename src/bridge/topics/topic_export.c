@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* topic_export.c - what members publish to the bridge: publications and replies of our cluster, and the notes and relays of siblings. */
 #include "bridge/cache/purges.h"
+#include "bridge/topics/coverage/lapses.h"
 #include "bridge/topics/origins/origin_marks.h"
 #include "bridge/topics/origins/origin_samples.h"
 #include "bridge/topics/rules/provenance.h"
@@ -53,6 +54,9 @@ receive_note(struct bridge *bridge, const struct sibling_note *note)
         break;
     case SIBLING_NOTE_GAP:
         stream_gaps_receive_note(bridge, note);
+        break;
+    case SIBLING_NOTE_LAPSE:
+        lapses_receive_note(bridge, note);
         break;
     case SIBLING_NOTE_BACKLOGS:
         keep_receive_note(bridge, note);
@@ -119,5 +123,6 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
         return;
     }
     streams_identify(bridge, borrowed, publication->headers.correlation_id);
+    coverage_note_publication(bridge, borrowed->source);
     (void)topic_route(bridge, &arrival, is_purge);
 }

@@ -5,6 +5,8 @@
 #include "bridge/cache/purges.h"
 #include "bridge/topics/carrier/carriers.h"
 #include "bridge/topics/carrier/stream_receiver.h"
+#include "bridge/topics/coverage/gap_list.h"
+#include "bridge/topics/coverage/lapses.h"
 #include "bridge/topics/origins/origin_election.h"
 #include "bridge/topics/origins/origin_offers.h"
 #include "bridge/topics/origins/origin_samples.h"
@@ -55,6 +57,7 @@ topics_init_bridge(struct bridge *bridge)
     list_init(&bridge->topics.transit.siblings);
     arena_init(&bridge->topics.transit.demand_memory, &bridge->mem);
     bridge->topics.transit.ways_version = 1;
+    coverage_init(bridge);
     origins_init(bridge);
     carriers_init(bridge);
     checkpoints_init(bridge);
@@ -71,6 +74,7 @@ topics_destroy_bridge(struct bridge *bridge)
     topic_headers_destroy(bridge);
     transit_siblings_destroy(bridge);
     arena_destroy(&bridge->topics.transit.demand_memory);
+    coverage_destroy(bridge);
     origins_destroy(bridge);
     carriers_destroy(bridge);
     checkpoints_destroy(bridge);
@@ -112,6 +116,7 @@ topics_destroy_link(struct bridge *bridge, struct link *link)
                     checkpoints_assign(bridge, link, POLICY_IMPORT, false);
     CHECK(assigned);
     keep_detach_link(bridge, link);
+    gap_list_destroy(bridge, link);
     standby_destroy(bridge, link);
     stream_log_destroy(&topics->streams.log);
     call_limits_destroy(&topics->limits);
@@ -235,8 +240,10 @@ review_session(struct bridge *bridge, struct session *session)
     /* A session that closes is polled again at its deadline. */
     if (reader->is_closing && !instant_reached(reader->closes_by, bridge->now.mono)) {
         topics_review_by(bridge, reader->closes_by);
-    } else if (reader->is_closing && link_session_is_greeted(&session->protocol) &&
-               bridge->topics.reviewed_at.ns < reader->closes_by.ns) {
+    } else if (session->protocol.drains && link_session_is_greeted(&session->protocol) &&
+               bridge->topics.reviewed_at.ns <
+                   (reader->is_closing ? reader->closes_by : topics_needed_until(bridge, session))
+                       .ns) {
         work_scheduler_request_full_pass(&bridge->scheduler);
     }
     /* An exporter needs the checkpoint of a term before the INTEREST that names it. */
@@ -314,6 +321,7 @@ review(struct bridge *bridge)
         streams_review(bridge, link);
     }
     stream_gaps_review(bridge);
+    lapses_review(bridge);
     BRIDGE_EACH_SESSION (bridge, session) {
         is_done = review_session(bridge, session) && is_done;
     }
@@ -364,6 +372,14 @@ topics_session_deadline(const struct session *session)
 
 /* ---- Draining and stopping ---- */
 
+struct instant
+topics_needed_until(const struct bridge *bridge, const struct session *session)
+{
+    return session->topics.reader.term == 0 || bridge->stopping
+               ? (struct instant){ 0 }
+               : bridge->topics.coverage.needed_until;
+}
+
 bool
 topics_close_session(struct bridge *bridge, struct session *session)
 {
@@ -371,6 +387,10 @@ topics_close_session(struct bridge *bridge, struct session *session)
     const struct stream_reader *reader = &session->topics.reader;
     if (!link_session_is_greeted(protocol) || !link_session_has_topics(protocol)) {
         return link_session_is_flushed(protocol);
+    }
+    if (!reader->is_closing &&
+        !instant_reached(topics_needed_until(bridge, session), bridge->now.mono)) {
+        return false;
     }
     if (!reader->is_closing && protocol->drains) {
         bool is_last = bridge->stopping && link_session_has_streams(protocol);

@@ -12,9 +12,13 @@
  *
  * streams/ (docs/internals/streams.md)
  *   streams.c        what enters and leaves a link's log   stream_log.c   the log
- *   stream_terms.c   following checkpoints and terms       stream_gaps.c  times without an exporter
+ *   stream_terms.c   following checkpoints and terms       stream_gaps.c  the time between two processes
  *   stream_sender.c  a session that reads the log          positions.c    a set of positions
  *   checkpoints.c    the newest checkpoint, and how it spreads
+ *
+ * coverage/
+ *   coverage.c  since when each member sends to this bridge   lapses.c  whether a sibling has the rest
+ *   gap_list.c  the reported gaps
  *
  * carrier/
  *   carriers.c         which bridge of our cluster takes a partner's publications, over which link
@@ -98,6 +102,9 @@ topics_has_exports(const struct bridge *bridge)
 {
     return bridge->topics.exporting_count > 0;
 }
+
+/* A drain keeps the session until then, since the servers do not send all publications to a sibling yet. */
+struct instant topics_needed_until(const struct bridge *bridge, const struct session *session);
 
 /* Whether the bridge subscribes to anything in its cluster. */
 static inline bool

@@ -15,6 +15,9 @@
 /* Work that no event causes is done this often: expiry, confirmations, notes to siblings, retries. A missed review shows a stall of this process. */
 #define TOPICS_REVIEW_NS SEC_NS
 
+/* Siblings send and answer notes in each review, so all have been heard within this time. */
+#define SIBLINGS_HEARD_NS (5 * TOPICS_REVIEW_NS / 2)
+
 struct topic_rule {
     struct span id;
     struct text_list matched;   /* policy_rule_topics(); empty for a rule that rejects */
@@ -140,21 +143,44 @@ enum former_exit {
     FORMER_EXIT_ABRUPT,
 };
 
-/* What tells a gap (stream_gaps.h). */
+/* A time in which members have not sent their publications to this bridge, or may not have. */
+struct lapse {
+    struct instant from;
+    struct instant until; /* may lie ahead, by the servers' cached routes */
+    enum gap_cause cause;
+    struct gap_members members;
+};
+
+/* What the members' catalogs have shown of our previous process's subscription. */
+enum former_subscription {
+    FORMER_UNSEEN = 0,
+    FORMER_COVERS_ALL,
+    FORMER_LACKS_TOPICS,
+};
+
+/* What tells a gap (coverage/). */
 struct coverage {
     struct instant known_at;    /* when the process came to know its cluster */
     struct instant answered_by; /* the siblings have answered the last question by then */
     bool has_new_sibling;       /* the siblings have yet to hear of entries that were left to us */
     enum former_exit former_exit;
-    struct wall cut_from; /* .ns 0: the bridge is not cut off */
+    enum former_subscription former_subscription;
+    struct list sources; /* of struct source; the oldest first */
+    struct map sources_by_id;
+    bool awaits_siblings; /* nothing leaves until they have answered whether they lack the same */
+    struct lapse left;    /* that the links with `leaves_lapse` leave to a sibling */
+    struct instant needed_until; /* a sibling leaves a lapse to this bridge */
 };
 
 /* The exports of one link. Only streams.c writes it, but for the log's readers and the gaps. */
 struct link_streams {
     struct stream_log log;
     struct stream_books books; /* of all streams, also of rules that are gone */
-    struct stream_gap gap;
-    uint64_t abandoned; /* publications that were lost or uncertain at the exit */
+    struct stream_gap *gaps;   /* NULL, or room for GAPS_MAX; the newest first */
+    uint32_t gap_count;
+    bool leaves_lapse; /* it sends nothing, since a sibling should send the time of coverage.left */
+    struct instant serves_since; /* the partner has asked this link meanwhile; .ns 0: it has not */
+    uint64_t abandoned;          /* publications that were lost or uncertain at the exit */
     /* The log lacks older publications. UINT64_MAX: those before the start. 0: they are delivered, counted or reported. */
     uint64_t lacks_until;
     struct instant left_until;  /* a sibling has exited then, and has left older entries to us */

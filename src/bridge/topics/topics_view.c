@@ -13,7 +13,8 @@ bridge_view_topics(const struct bridge *bridge, uint32_t link)
     const struct link_topics *topics = &bridge_link(bridge, link)->topics;
     struct topics_view view = {
         .needs_carrier = topics->carrier != NULL,
-        .gap = topics->streams.gap,
+        .gaps = topics->streams.gaps,
+        .gap_count = topics->streams.gap_count,
         .abandoned = topics->streams.abandoned,
         .standby_count = topics->standby.count,
     };

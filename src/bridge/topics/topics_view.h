@@ -7,6 +7,7 @@
 #ifndef BRIDGE_TOPICS_TOPICS_VIEW_H
 #define BRIDGE_TOPICS_TOPICS_VIEW_H
 
+#include "base/reason.h"
 #include "bridge/protocol/link_codec.h"
 #include "bridge/topics/topic_results.h"
 #include "core/limits.h"
@@ -31,17 +32,29 @@ struct topic_counters {
 
 enum gap_cause {
     GAP_NO_EXPORTER = 0,
-    GAP_CUT_OFF,        /* the bridge ran, but no member answered it */
+    GAP_CUT_OFF,        /* a member that is not known as a publisher did not send to the bridge */
     GAP_BESIDE_SIBLING, /* a sibling may have had the publications, but has not sent them */
     GAP_NEW_WAY,        /* the link's standby did not reach back to the partner's former way */
+    GAP_NEW_TOPICS,     /* the servers' cached routes lacked topics that a policy had added */
+    GAP_MEMBER_DOWN,    /* a publishing member has failed or started */
+    GAP_MEMBER_APART,   /* it ran all the time, without a connection to the bridge */
+};
+
+/* A link shows so many gaps. */
+#define GAPS_MAX 8u
+
+/* URLs, separated by ", ". The last is "..." if they do not fit. Empty: the whole cluster. */
+struct gap_members {
+    char text[160];
 };
 
 /* A time in which the partner may have missed publications that are in no books. */
 struct stream_gap {
-    struct wall from; /* the last publication that the partner got; .ns 0: there was no gap */
+    struct wall from; /* nothing is missing before it; .ns 0: there was no gap */
     struct wall until;
     struct wall noticed_at;
     enum gap_cause cause;
+    struct gap_members members;
 };
 
 /* The books of one or more streams, with the size and the age of what waits in them. */
@@ -57,13 +70,14 @@ struct topics_view {
     struct topic_side_view {
         uint32_t rule_count;
         size_t recent_count;
-        bool accepts;        /* some rule does */
-        bool passes_through; /* some rule has `transit` */
-    } sides[2];              /* by enum policy_direction */
-    bool needs_carrier;      /* the link imports topics */
-    struct stream_gap gap;   /* the last */
-    uint64_t abandoned;      /* publications that were lost or uncertain at the exit */
-    uint32_t standby_count;  /* publications that wait for the partner to choose this link */
+        bool accepts;              /* some rule does */
+        bool passes_through;       /* some rule has `transit` */
+    } sides[2];                    /* by enum policy_direction */
+    bool needs_carrier;            /* the link imports topics */
+    const struct stream_gap *gaps; /* the newest first */
+    uint32_t gap_count;
+    uint64_t abandoned;     /* publications that were lost or uncertain at the exit */
+    uint32_t standby_count; /* publications that wait for the partner to choose this link */
 };
 struct topics_view bridge_view_topics(const struct bridge *bridge, uint32_t link);
 
@@ -118,6 +132,9 @@ uint32_t bridge_carrying_session(const struct bridge *bridge, uint32_t link);
 /* The URL of the sibling that imports them, or empty. */
 struct span bridge_carrying_sibling(const struct bridge *bridge, uint32_t link);
 
+/* For how long a sibling may still get publications that the servers do not send to this bridge; 0: it can take over. */
+uint64_t bridge_topics_unready_ns(const struct bridge *bridge, struct instant now);
+
 /* ---- Sessions ---- */
 
 struct session_topics_view {
@@ -142,7 +159,7 @@ const char *topic_result_name(uint32_t result);
 const char *topic_result_text(enum topic_result result);
 
 /* "no exporting bridge was connected" */
-const char *stream_gap_text(enum gap_cause cause);
+struct reason stream_gap_text(const struct stream_gap *gap);
 
 /* ---- Reports to the room ---- */
 
@@ -152,7 +169,7 @@ void bridge_report_new_partner(struct bridge *bridge, uint32_t link);
 /* Before the first step: the previous process has exported over the link. `crashed_at` is when it last ran, or 0 after an orderly stop. */
 void bridge_report_former_exit(struct bridge *bridge, uint32_t link, struct wall crashed_at);
 
-/* Before the first step: the last gap that an earlier process has reported for the link. */
+/* Before the first step: a gap that an earlier process has reported for the link; the oldest first. */
 void bridge_restore_gap(struct bridge *bridge, uint32_t link, struct stream_gap gap);
 
 /* Let the partner know whether its publications are lost or stopped here, which it cannot see itself. */

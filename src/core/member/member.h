@@ -33,6 +33,7 @@
 #include "core/member/peers/isolation.h"
 #include "core/member/peers/member_check.h"
 #include "core/member/peers/peer.h"
+#include "core/member/topics/sending.h"
 #include "core/wire/delta.h"
 #include "core/wire/fabric.h"
 #include "core/wire/rpc.h"
@@ -168,6 +169,10 @@ struct member_events {
     /* A peer sent a publication; it dies with the step. May be left empty. */
     void (*published)(
         void *owner, const struct fabric_publication *publication, struct span from_url);
+    /* A server or node begins or ceases to send its publications. It must not call the member. May be left empty. */
+    void (*sending_changed)(void *owner, const struct sending_event *event);
+    /* A peer lists a subscription that our previous process has advertised. May be left empty. */
+    void (*former_subscription)(void *owner, const struct catalog_item *item);
 };
 
 /* What this process offers. Texts are copied. `context` comes back with each call for it. */

@@ -235,11 +235,14 @@ static void
 take_fabric(
     struct member *member, struct peer *peer, const struct fabric *fabric, struct span message)
 {
-    if (!peer->has_sent && peer->state == PEER_BORROWED) {
-        accept_large_messages(member, peer);
-        member->describe |= member_runs_bridge(member); /* which ends the invitation */
+    if (!peer->is_sender_noted) {
+        if (!peer->has_sent && peer->state == PEER_BORROWED) {
+            accept_large_messages(member, peer);
+            member->describe |= member_runs_bridge(member); /* which ends the invitation */
+        }
+        peer->has_sent = true;
+        sending_note_message(member, peer);
     }
-    peer->has_sent = true;
     /* Publications leave half of the handover's space to calls. */
     bool waits = fabric->kind == FABRIC_PUBLICATION
                      ? member->defers_publications && member->deferred_size < DEFERRED_SIZE_MAX / 2
@@ -284,6 +287,9 @@ handle(struct member *member, struct peer *peer, const struct received *received
         break;
     case PEER_GOSSIPS:
         peer->has_sent = true;
+        if (!peer->is_sender_noted) {
+            sending_note_message(member, peer);
+        }
         member_gossip(member, peer, &received->envelope, &received->gossip);
         break;
     case PEER_CALLS:

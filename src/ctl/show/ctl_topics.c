@@ -282,6 +282,19 @@ add_stream_rows(json_t *rows, const json_t *link, const char *list)
     }
 }
 
+/* A bridge before 0.7.0 has only the newest. */
+static void
+print_gaps(const json_t *link)
+{
+    const json_t *gap = ctl_at(link, "streams.gap");
+    for (size_t i = 1; json_is_object(gap);
+         gap = json_array_get(ctl_at(link, "streams.gaps"), i++)) {
+        ctl_print_line("%s: %s; publications between %s and %s may be missing",
+            ctl_text(link, "name"), ctl_text(gap, "reason"), ctl_text(gap, "from"),
+            ctl_text(gap, "until"));
+    }
+}
+
 /* The books of each export rule that has accepted a publication, those of backlogs without a rule, and the gaps. */
 static void
 print_streams(const json_t *links)
@@ -296,10 +309,18 @@ print_streams(const json_t *links)
     ctl_print_rows(rows, stream_columns, true);
     json_decref(rows);
     CTL_EACH (link, links) {
-        if (is_shown(links, link_at, 0) && json_is_object(ctl_at(link, "streams.gap"))) {
-            ctl_print_line("%s: %s; publications between %s and %s may be missing",
-                ctl_text(link, "name"), ctl_text(link, "streams.gap.reason"),
-                ctl_text(link, "streams.gap.from"), ctl_text(link, "streams.gap.until"));
+        if (is_shown(links, link_at, 0)) {
+            print_gaps(link);
+        }
+        for (size_t i = 0; i < COUNT_OF(directions); i++) {
+            json_int_t count =
+                json_integer_value(ctl_at(ctl_at(link, directions[i]), "passed_over"));
+            if (count > 0) {
+                ctl_print_line("%s: %" JSON_INTEGER_FORMAT
+                               " kept publications reached no subscriber %s, while other topics of "
+                               "their export rule had one",
+                    ctl_text(link, "name"), count, i == 0 ? "there" : "here");
+            }
         }
     }
 }

@@ -472,7 +472,7 @@ TEST(a_new_process_reports_a_gap_since_the_last_delivery)
     const struct wall last = confirm_before_start();
     begin_term(3, true);
     pass(2 * SEC_NS);
-    const struct stream_gap *gap = &bridge_link_topics(us(), TO_EU)->streams.gap;
+    const struct stream_gap *gap = newest_gap(bridge_link_topics(us(), TO_EU));
     ck_assert_int_eq(gap->from.ns, last.ns);
     ck_assert_int_eq(gap->until.ns, us()->topics.joined_at.ns);
 }
@@ -488,7 +488,7 @@ TEST_LOOP(a_subscriber_that_has_got_nothing_yet_has_a_gap_too, 0, 2)
         .positions = &told_position };
     begin_term(3, true);
     pass(2 * SEC_NS);
-    ck_assert_int_eq(bridge_link_topics(us(), TO_EU)->streams.gap.from.ns != 0, _i == 0);
+    ck_assert_int_eq(newest_gap(bridge_link_topics(us(), TO_EU))->from.ns != 0, _i == 0);
 }
 
 /* In row 0 the sibling answers the question of a third bridge, and in row 1 ours. */
@@ -506,7 +506,7 @@ TEST_LOOP(a_sibling_closes_a_gap_only_by_its_answer, 0, 2)
     begin_term(3, true);
     pass(2 * SEC_NS);
     ck_assert(!says_degraded());
-    ck_assert_int_eq(bridge_link_topics(us(), TO_EU)->streams.gap.from.ns, _i == 0 ? last.ns : 0);
+    ck_assert_int_eq(newest_gap(bridge_link_topics(us(), TO_EU))->from.ns, _i == 0 ? last.ns : 0);
 }
 
 TEST(what_a_restarted_sibling_lacks_is_not_counted_as_delivered)
@@ -544,7 +544,7 @@ TEST_LOOP(what_the_previous_process_has_left_to_a_sibling_opens_a_gap, 0, 2)
     const struct wall last = confirm_before_start();
     begin_term(3, true);
     pass(2 * SEC_NS);
-    ck_assert_int_eq(bridge_link_topics(us(), TO_EU)->streams.gap.from.ns, _i == 0 ? last.ns : 0);
+    ck_assert_int_eq(newest_gap(bridge_link_topics(us(), TO_EU))->from.ns, _i == 0 ? last.ns : 0);
 }
 
 /* In row 0 the sibling falls silent, and in row 1 it goes on asking until our own entry is old. */
@@ -581,7 +581,7 @@ TEST(the_position_of_one_stream_closes_no_gap)
     begin_term(3, true);
     pass(2 * SEC_NS);
     ck_assert_int_eq(
-        bridge_link_topics(us(), TO_EU)->streams.gap.until.ns, us()->topics.joined_at.ns);
+        newest_gap(bridge_link_topics(us(), TO_EU))->until.ns, us()->topics.joined_at.ns);
 }
 
 /* A bridge beside a sibling counts no loss before it has heard what the partner wants. */
@@ -597,7 +597,7 @@ TEST(publications_that_expire_before_the_first_interest_are_in_the_gap)
     (void)confirm_before_start();
     begin_term(3, true);
     pass(2 * SEC_NS);
-    ck_assert_int_eq(bridge_link_topics(us(), TO_EU)->streams.gap.until.ns, published.ns);
+    ck_assert_int_eq(newest_gap(bridge_link_topics(us(), TO_EU))->until.ns, published.ns);
 }
 
 TEST(a_bridge_that_was_cut_off_reports_a_gap)
@@ -610,7 +610,7 @@ TEST(a_bridge_that_was_cut_off_reports_a_gap)
     stream_gaps_review(us());
     us()->health.is_cut_off = false;
     pass(2 * SEC_NS);
-    const struct stream_gap *gap = &bridge_link_topics(us(), TO_EU)->streams.gap;
+    const struct stream_gap *gap = newest_gap(bridge_link_topics(us(), TO_EU));
     ck_assert(gap->cause == GAP_CUT_OFF && gap->from.ns == last.ns && gap->until.ns > last.ns);
 }
 

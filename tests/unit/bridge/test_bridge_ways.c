@@ -325,7 +325,7 @@ TEST_LOOP(a_standby_sends_what_follows_the_former_way_or_reports_a_gap, 0, 4)
     ck_assert_uint_eq(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_SAMPLE, &frame), 1);
     tell_use(TO_EU, "us", LINK_ORIGIN_TAKEN, stamps[rows[_i].former_end]);
     ck_assert_str_eq(exported(TO_EU), rows[_i].exported);
-    const struct stream_gap *gap = &bridge_link_topics(us(), TO_EU)->streams.gap;
+    const struct stream_gap *gap = newest_gap(bridge_link_topics(us(), TO_EU));
     ck_assert_int_eq(gap->from.ns != 0 && gap->cause == GAP_NEW_WAY, rows[_i].has_gap);
 }
 
@@ -348,7 +348,7 @@ TEST(what_a_standby_could_not_hold_is_a_gap)
     uint64_t former_end = publish("1");
     (void)publish("2");
     tell_use(TO_EU, "us", LINK_ORIGIN_TAKEN, former_end);
-    ck_assert_int_eq(bridge_link_topics(us(), TO_EU)->streams.gap.from.ns, (int64_t)former_end);
+    ck_assert_int_eq(newest_gap(bridge_link_topics(us(), TO_EU))->from.ns, (int64_t)former_end);
 }
 
 TEST_LOOP(a_hub_passes_on_only_what_its_way_allows, 0, 5)

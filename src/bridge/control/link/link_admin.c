@@ -184,6 +184,7 @@ drain(struct bridge *bridge, struct session *session)
     struct instant *until = &session->link->admin.drain_until;
     set_state(session, LINK_ADMIN_DRAINING);
     until->ns = max_u64(until->ns, last_deadline(bridge, session).ns);
+    until->ns = max_u64(until->ns, topics_needed_until(bridge, session).ns + BRIDGE_DRAIN_NS);
     link_session_drain(&session->protocol, &bridge->actions);
     table_receiver_clear(bridge, session, PRUNE_OPERATOR);
 }

@@ -14,6 +14,8 @@
 #include "bridge/services/service_lists.h"
 #include "bridge/services/services.h"
 #include "bridge/siblings/sibling_offers.h"
+#include "bridge/topics/coverage/coverage.h"
+#include "bridge/topics/rules/interest.h"
 #include "bridge/topics/topics.h"
 #include "core/wire/envelope.h"
 #include "core/wire/function_share.h"
@@ -441,5 +443,7 @@ cluster_port_events(struct bridge *bridge)
         .catalog = { .owner = bridge, .changed = changed },
         .items = { .owner = bridge, .changed = item_changed },
         .published = topic_export,
+        .sending_changed = coverage_note_sending,
+        .former_subscription = interest_note_former,
     };
 }

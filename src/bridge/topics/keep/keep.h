@@ -221,6 +221,9 @@ void keep_detach_link(struct bridge *bridge, struct link *link);
 /* All links have their new rules. false: no memory. */
 MUST_CHECK bool keep_follow_policies(struct bridge *bridge);
 
+/* Whether some backlog of the link keeps. */
+bool keep_has_consent(const struct link *link);
+
 /* The stream that would take an accepted publication now, or NULL. */
 struct kept_stream *keep_stream_for(const struct bridge *bridge, const struct crossing *crossing);
 
@@ -230,6 +233,9 @@ bool keep_accept(
 
 /* A sibling's relays are missing after this stamp, so the link's backlogs of transit rules have a gap. */
 void keep_note_missed_relays(struct bridge *bridge, struct link *link, uint64_t since);
+
+/* A sibling has publications of this time that the link's backlogs lack. */
+void keep_note_lapse(struct bridge *bridge, struct link *link, struct keep_gap gap);
 
 /* Once a step, after the review of topics. */
 void keep_step(struct bridge *bridge);

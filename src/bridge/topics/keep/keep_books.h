@@ -24,9 +24,6 @@ keep_wake_at(struct bridge *bridge, struct instant at)
     bridge->keep.due = instant_earlier(bridge->keep.due, at);
 }
 
-/* Each sibling sends a note each second, so all have been heard within this time. */
-#define KEEP_HEARING_NS (2500 * MS_NS)
-
 static inline bool
 keep_is_sending(const struct kept_stream *stream)
 {

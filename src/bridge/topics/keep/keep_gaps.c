@@ -5,15 +5,11 @@
 #include "base/cursor.h"
 #include "base/minmax.h"
 #include "bridge/siblings/sibling_notes.h"
+#include "bridge/topics/coverage/coverage.h"
 #include "bridge/topics/streams/stream_gaps.h"
 
 /* A partner that has not changed to the sibling by then cannot reach it. */
 #define YIELD_NS (20 * SEC_NS)
-
-#define HANDOVER_POLL_NS (50 * MS_NS)
-
-/* A bridge defers at most this long after a silent path to a server has failed. */
-#define DEFERRAL_LAG_NS (60 * SEC_NS)
 
 void
 keep_gaps_add(struct kept_stream *stream, struct keep_gap gap)
@@ -25,7 +21,7 @@ keep_gaps_add(struct kept_stream *stream, struct keep_gap gap)
         return;
     }
     last->from = min_u64(last->from, gap.from);
-    last->until = last->until == 0 ? 0 : gap.until;
+    last->until = last->until == 0 || gap.until == 0 ? 0 : max_u64(last->until, gap.until);
     last->is_reported = last->is_reported && gap.is_reported;
 }
 
@@ -53,7 +49,7 @@ static bool
 is_heard(const struct bridge *bridge, const struct keep_sibling *sibling)
 {
     return sibling->heard_at.ns != 0 &&
-           instant_between(sibling->heard_at, bridge->now.mono) < KEEP_HEARING_NS;
+           instant_between(sibling->heard_at, bridge->now.mono) < SIBLINGS_HEARD_NS;
 }
 
 /* A gap of an earlier process is long past, but a sibling may yet say that it can fill it. */
@@ -61,15 +57,15 @@ static bool
 awaits_first_note(const struct bridge *bridge, const struct kept_stream *stream)
 {
     return stream->sibling.heard_at.ns == 0 && bridge->topics.has_met_sibling &&
-           instant_between(bridge->topics.coverage.known_at, bridge->now.mono) < KEEP_HEARING_NS;
+           instant_between(bridge->topics.coverage.known_at, bridge->now.mono) < SIBLINGS_HEARD_NS;
 }
 
-/* Whether the notes of all siblings are from after the gap. */
+/* Whether the notes of all siblings are from after the gap. An end that lies far ahead shows a step of the clock. */
 static bool
 is_past(const struct bridge *bridge, const struct keep_gap *gap)
 {
-    return gap->until != 0 &&
-           (keep_now(bridge) >= gap->until + KEEP_HEARING_NS || keep_now(bridge) < gap->until);
+    return gap->until != 0 && (keep_now(bridge) >= gap->until + SIBLINGS_HEARD_NS ||
+                                  keep_now(bridge) + 2 * ROUTE_CACHE_NS < gap->until);
 }
 
 /* Members hear of a new process a moment after it has joined, so it may still miss publications until then. */
@@ -122,7 +118,7 @@ end_start_gap(struct bridge *bridge, struct kept_stream *stream)
     struct keep_gap *gap = &stream->gaps[stream->gap_count - 1];
     uint64_t known_ns = instant_between(bridge->topics.coverage.known_at, bridge->now.mono);
     if (stream->was_closed && !stream_gaps_knows_handover(bridge)) {
-        keep_wake_at(bridge, instant_after(bridge->now.mono, HANDOVER_POLL_NS));
+        keep_wake_at(bridge, instant_after(bridge->topics.coverage.known_at, TOPICS_REVIEW_NS));
         return;
     }
     gap->until = max_u64(keep_now(bridge) - min_u64(keep_now(bridge), known_ns), gap->from + 1);
@@ -133,6 +129,19 @@ end_start_gap(struct bridge *bridge, struct kept_stream *stream)
     }
     stream->was_closed = false;
     keep_save_within(bridge, stream, SEC_NS);
+}
+
+void
+keep_note_lapse(struct bridge *bridge, struct link *link, struct keep_gap gap)
+{
+    LINK_EACH_KEPT (link, stream) {
+        if (stream->gap_count > 0 && stream->gaps[stream->gap_count - 1].until == 0) {
+            end_start_gap(bridge, stream);
+        }
+        keep_gaps_add(stream, gap);
+        stream->last_gap = stream->gaps[stream->gap_count - 1];
+        keep_save_within(bridge, stream, SEC_NS);
+    }
 }
 
 /* Yielding also ends with a new position (keep_marks.c). It outlasts a change of term, since siblings that all yield would take turns for ever. */
@@ -165,13 +174,6 @@ keep_gaps_review(struct bridge *bridge, struct kept_stream *stream)
         if (is_past(bridge, &stream->gaps[stream->gap_count - 1])) {
             report(bridge, stream, &stream->gaps[i]);
         }
-    }
-    /* A deferral does not show that anything was missed, so its gap only lets a sibling go first. */
-    if (bridge->health.defers && stream->consent_ns > 0) {
-        uint64_t now = keep_now(bridge);
-        uint64_t from = max_u64(now - min_u64(now, DEFERRAL_LAG_NS), stream->last_gap.until + 1);
-        keep_gaps_add(stream, (struct keep_gap){ min_u64(from, now), now, true });
-        keep_save_within(bridge, stream, SEC_NS);
     }
     while (stream->gap_count > 0 && is_past(bridge, &stream->gaps[0]) &&
            (keep_age_of_gap(stream, &stream->gaps[0], bridge->now) > keep_age_max_ns(stream) ||
@@ -227,8 +229,8 @@ oldest_stamp(const struct kept_stream *stream)
 static bool
 is_about_to_skip(const struct bridge *bridge, const struct kept_stream *stream)
 {
-    return stream->yields_since.ns != 0 && stream->gap_count > 0 && !stream->gaps[0].is_reported &&
-           instant_between(stream->yields_since, bridge->now.mono) > YIELD_NS - KEEP_HEARING_NS;
+    return stream->yields_since.ns != 0 && stream->gap_count > 0 &&
+           instant_between(stream->yields_since, bridge->now.mono) > YIELD_NS - SIBLINGS_HEARD_NS;
 }
 
 void
@@ -314,7 +316,7 @@ hear_of_stream(struct bridge *bridge, struct kept_stream *stream, struct cursor 
     note_sibling(bridge, &stream->sibling, heard);
     report_common_gaps(bridge, stream, heard.last_gap);
     if (is_sending) {
-        stream->kept_elsewhere_until = instant_after(bridge->now.mono, KEEP_HEARING_NS);
+        stream->kept_elsewhere_until = instant_after(bridge->now.mono, SIBLINGS_HEARD_NS);
         stream->kept_elsewhere_since = heard.last_gap.until;
     }
     if (hearsay.consent_stamp >= stream->hearsay.consent_stamp) {

@@ -13,7 +13,7 @@
 /* Note a gap. It joins the last one if they touch, or if there are too many. */
 void keep_gaps_add(struct kept_stream *stream, struct keep_gap gap);
 
-/* Once a second: end the gap of the start, note a deferral, and forget gaps that no sibling can fill. */
+/* Once a second: end the gap of the start, and forget gaps that no sibling can fill. */
 void keep_gaps_review(struct bridge *bridge, struct kept_stream *stream);
 
 /* Whether the reader may send the record with this stamp. */

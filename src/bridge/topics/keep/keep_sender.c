@@ -3,6 +3,7 @@
 #include "bridge/topics/keep/keep_sender.h"
 
 #include "base/minmax.h"
+#include "bridge/topics/coverage/lapses.h"
 #include "bridge/topics/keep/keep_demand.h"
 #include "bridge/topics/keep/keep_gaps.h"
 #include "bridge/topics/keep/keep_marks.h"
@@ -388,7 +389,8 @@ keep_sender_run(struct bridge *bridge, struct kept_stream *stream)
     struct spool_record record;
     bool has_sent = false;
     follow_term(stream);
-    bool may_send = keep_marks_follow(bridge, stream) && stream->reader.session != NULL;
+    bool may_send = keep_marks_follow(bridge, stream) && stream->reader.session != NULL &&
+                    lapses_allow_sending(bridge, stream->link);
     while (may_send && has_room(stream)) {
         if (!spool_peek(spool, &spool->sending, &record)) {
             note_end_of_window(bridge, stream);

@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "bridge/cache/purges.h"
 #include "bridge/topics/carrier/stream_receiver.h"
+#include "bridge/topics/coverage/lapses.h"
 #include "bridge/topics/rules/pattern_set.h"
 #include "bridge/topics/rules/wanted_topics.h"
 #include "bridge/topics/streams/stream_gaps.h"
@@ -13,13 +14,97 @@
 
 /* ---- Our subscription ---- */
 
+/* Whether an export rule can accept publications of our own cluster. */
+static bool
+admits_own(const struct bridge *bridge, const struct link *link, uint32_t rule)
+{
+    return link->topics.policy_number != rib_policy_number(bridge->rib, link->index) ||
+           policy_rule_admits_path(policy_section(link_policy(bridge, link), POLICY_TOPICS),
+               POLICY_EXPORT, rule, &(struct text_list){ &bridge->config.federation, 1 });
+}
+
+/* Empty: no memory. */
+static struct span
+subscription_id(struct bridge *bridge)
+{
+    return ARENA_JOIN(
+        &bridge->arena, SPAN(FEED_ID_PREFIX), bridge->config.member.url, SPAN("/exports"));
+}
+
+/* Whether an export rule of the link has a pattern that a subscription of ours lacks. */
+static bool
+adds_topics(
+    const struct bridge *bridge, const struct link *link, const struct text_list *subscribed)
+{
+    const struct topic_side *exports = &link->topics.sides[POLICY_EXPORT];
+    for (uint32_t i = 0; i < exports->rule_count && !text_list_has(subscribed, SPAN("#")); i++) {
+        const struct topic_rule *rule = &exports->rules[i];
+        for (uint32_t k = 0; k < rule->matched.count; k++) {
+            const struct span pattern = rule->matched.items[k];
+            /* Read as a topic, a pattern matches those that cover it. Only `*` would wrongly take a `#`. */
+            bool is_covered = text_list_has(subscribed, pattern);
+            for (uint32_t n = 0; n < subscribed->count && !is_covered; n++) {
+                const struct span wider = subscribed->items[n];
+                is_covered = (span_find(wider, '*') == wider.size ||
+                                 span_find(pattern, '#') == pattern.size) &&
+                             pubsub_topic_matches(wider, pattern, false);
+            }
+            if (!is_covered && (!rule->passes_through || admits_own(bridge, link, i))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Without memory, none. */
+static struct text_list
+read_patterns(struct bridge *bridge, const struct catalog_item *item)
+{
+    struct message_scratch scratch = { .tape = &bridge->tape, .arena = &bridge->arena };
+    struct text_list patterns;
+    return item_read_list(item, "patterns", &scratch, &patterns) ? patterns
+                                                                 : (struct text_list){ .count = 0 };
+}
+
+void
+interest_note_former(void *owner, const struct catalog_item *item)
+{
+    struct bridge *bridge = owner;
+    enum former_subscription *former = &bridge->topics.coverage.former_subscription;
+    if (*former != FORMER_UNSEEN || !span_equal(item->key.name, subscription_id(bridge))) {
+        return;
+    }
+    const struct text_list patterns = read_patterns(bridge, item);
+    *former = FORMER_COVERS_ALL;
+    BRIDGE_EACH_LINK (bridge, link) {
+        *former = adds_topics(bridge, link, &patterns) ? FORMER_LACKS_TOPICS : *former;
+    }
+}
+
+/* Before the subscription is renewed. */
+static void
+report_new_topics(struct bridge *bridge)
+{
+    const struct item *own =
+        items_find(member_items(bridge->member), &(struct item_key){ .kind = ITEM_TOPIC,
+                                                     .name = subscription_id(bridge),
+                                                     .node_id = bridge->config.member.url });
+    const struct text_list patterns =
+        own == NULL ? (struct text_list){ .count = 0 } : read_patterns(bridge, &own->is);
+    BRIDGE_EACH_LINK (bridge, link) {
+        if (adds_topics(bridge, link, &patterns)) {
+            lapses_note_new_topics(bridge, link);
+        }
+    }
+}
+
 /* Advertise these patterns unless they are unchanged, or withdraw the subscription if there are none. false: no memory. */
 static bool
 advertise(struct bridge *bridge, const struct text_list *patterns)
 {
     uint64_t *digest = &bridge->topics.subscription_digest;
-    struct span id = ARENA_JOIN(
-        &bridge->arena, SPAN(FEED_ID_PREFIX), bridge->config.member.url, SPAN("/exports"));
+    struct span id = subscription_id(bridge);
     if (id.size == 0) {
         return false;
     }
@@ -116,15 +201,6 @@ follow_subscribers(struct bridge *bridge)
     }
 }
 
-/* Whether an export rule can accept publications of our own cluster. */
-static bool
-admits_own(const struct bridge *bridge, const struct link *link, uint32_t rule)
-{
-    return link->topics.policy_number != rib_policy_number(bridge->rib, link->index) ||
-           policy_rule_admits_path(policy_section(link_policy(bridge, link), POLICY_TOPICS),
-               POLICY_EXPORT, rule, &(struct text_list){ &bridge->config.federation, 1 });
-}
-
 bool
 interest_subscribe(struct bridge *bridge)
 {
@@ -156,6 +232,9 @@ interest_subscribe(struct bridge *bridge)
     }
     if (!topics->follows_subscribers) {
         follow_subscribers(bridge);
+    }
+    if (topics->knows_cluster && member_has_servers(bridge->member)) {
+        report_new_topics(bridge);
     }
     return advertise(bridge, &set.list);
 }
@@ -224,6 +303,7 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
         .exports = session->link->topics.sides[POLICY_EXPORT].accepts && has_joined,
         .imports = imports->accepts,
         .degraded = bridge->health.defers || session->link->topics.yields ||
+                    session->link->topics.streams.leaves_lapse ||
                     stream_gaps_prefers_sibling(bridge, session->link),
         .export_fails = session->link->topics.export_fails,
         .passes_on = imports->accepts && transit_is_used(&bridge->topics.transit) &&

@@ -15,6 +15,9 @@
 /* Policies have changed: renew our subscription, and begin to follow the cluster's if a link needs them. false: no memory. */
 MUST_CHECK bool interest_subscribe(struct bridge *bridge);
 
+/* member_events.former_subscription */
+void interest_note_former(void *owner, const struct catalog_item *item);
+
 /* The link has new rules. */
 void interest_count_subscribers(struct bridge *bridge, struct link *link);
 

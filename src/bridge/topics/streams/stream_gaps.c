@@ -4,6 +4,8 @@
 
 #include "base/cursor.h"
 #include "base/minmax.h"
+#include "bridge/topics/coverage/coverage.h"
+#include "bridge/topics/coverage/gap_list.h"
 #include "bridge/topics/rules/interest.h"
 #include "bridge/topics/streams/stream_exporters.h"
 #include "bridge/topics/topics.h"
@@ -17,40 +19,27 @@ enum note_kind {
     NOTE_LEFT,   /* the sender still has such an entry, of this age */
 };
 
-/* A node says within this time that it has held publications, on a connection that it may have to open. A sibling answers in it too. */
-#define HANDOVER_NS SEC_NS
-
 /* A first term waits for a sibling until its own oldest entry has this age, which leaves time to send the log. */
 #define WAITING_AGE_MAX_NS (PUBLICATION_WAIT_MAX_NS * 2 / 3)
-
-const char *
-stream_gap_text(enum gap_cause cause)
-{
-    return cause == GAP_NEW_WAY
-               ? "the partner has changed to this way after its standby had run out"
-           : cause == GAP_BESIDE_SIBLING
-               ? "this bridge was away, and no sibling has sent in its place"
-               : "no exporting bridge was connected";
-}
 
 void
 stream_gaps_report(struct bridge *bridge, struct link *link, struct wall from, struct wall until,
     enum gap_cause cause)
 {
-    link->topics.streams.gap = (struct stream_gap){ from, until, bridge->now.wall, cause };
-    LOG_WARN(bridge->log, "topics.gap", LOG_SPAN("link", link_name(link)),
-        LOG_U64("from_ms", (uint64_t)from.ns / MS_NS),
-        LOG_U64("until_ms", (uint64_t)until.ns / MS_NS),
-        LOG_TEXT("reason", stream_gap_text(cause)));
+    const struct wall start = coverage_wall_of(bridge, coverage_start(bridge));
+    bool is_of_start =
+        from.ns <= bridge->topics.joined_at.ns && until.ns >= bridge->topics.joined_at.ns;
+    gap_list_report(bridge, link,
+        (struct stream_gap){ .from = from,
+            .until = is_of_start && start.ns > until.ns ? start : until,
+            .cause = cause });
 }
-
-/* ---- Between two processes ---- */
 
 bool
 stream_gaps_knows_handover(const struct bridge *bridge)
 {
-    /* An inherited server is connected at once, before the nodes and siblings are known. */
-    return instant_between(bridge->topics.coverage.known_at, bridge->now.mono) >= HANDOVER_NS;
+    /* An inherited server is connected at once, before the nodes and siblings are known. A node may have to open a connection. */
+    return instant_between(bridge->topics.coverage.known_at, bridge->now.mono) >= TOPICS_REVIEW_NS;
 }
 
 bool
@@ -79,12 +68,6 @@ bridge_report_former_exit(struct bridge *bridge, uint32_t link, struct wall cras
     /* Its log had publications up to this age. */
     bridge_link(bridge, link)->topics.streams.resumed_stamp =
         stamp - min_u64(stamp, PUBLICATION_WAIT_MAX_NS);
-}
-
-void
-bridge_restore_gap(struct bridge *bridge, uint32_t link, struct stream_gap gap)
-{
-    bridge_link(bridge, link)->topics.streams.gap = gap;
 }
 
 /* Members say whether they have held publications. A hub may have none, and then learns of a KILL from its origins. */
@@ -214,7 +197,7 @@ ask_siblings(struct bridge *bridge, const struct link *link)
     uint64_t until = link->topics.streams.lacks_until;
     (void)send_note(bridge, link, NOTE_LACKS, until,
         wall_between((struct wall){ (int64_t)until }, bridge->now.wall));
-    bridge->topics.coverage.answered_by = instant_after(bridge->now.mono, HANDOVER_NS);
+    bridge->topics.coverage.answered_by = instant_after(bridge->now.mono, TOPICS_REVIEW_NS);
 }
 
 void
@@ -284,7 +267,8 @@ answer_lack(struct bridge *bridge, struct link *link, uint64_t token, uint64_t a
         streams->skipped_until.ns = max_u64(streams->skipped_until.ns, until.ns);
     }
     /* A partner does not change to a session that is degraded too. */
-    bool is_degraded = streams->lacks_until != 0 || bridge->health.defers || link->topics.yields;
+    bool is_degraded = streams->lacks_until != 0 || streams->leaves_lapse ||
+                       bridge->health.defers || link->topics.yields;
     LINK_EACH_SESSION (link, session) {
         if (!is_degraded && session_is_established(session) && session_is_enabled(session)) {
             (void)send_note(bridge, link, NOTE_WAIT, token, 0);
@@ -307,7 +291,7 @@ take_note(struct bridge *bridge, struct link *link, struct cursor cursor)
     if (kind == NOTE_LACKS) {
         answer_lack(bridge, link, token, age_ns);
     } else if (kind == NOTE_WAIT && token == streams->lacks_until) {
-        streams->waits_until = instant_after(bridge->now.mono, 3 * HANDOVER_NS);
+        streams->waits_until = instant_after(bridge->now.mono, 3 * TOPICS_REVIEW_NS);
     } else if (kind == NOTE_LEAVES) {
         streams->left_until = bridge->now.mono;
     } else if (kind == NOTE_COVERED && token == streams->lacks_until) {
@@ -315,7 +299,7 @@ take_note(struct bridge *bridge, struct link *link, struct cursor cursor)
         topics_wake(bridge);
     } else if (kind == NOTE_LEFT &&
                age_ns > instant_between(bridge->started_at, bridge->now.mono) &&
-               streams->gap.noticed_at.ns < bridge->topics.joined_at.ns) {
+               gap_list_newest(&link->topics).noticed_at.ns < bridge->topics.joined_at.ns) {
         /* The handover closes a gap that ends exactly at the join, so this one ends later. */
         streams->lacks_until = wall_between((struct wall){ 0 }, bridge->now.wall) + 1;
         ask_siblings(bridge, link);
@@ -335,29 +319,6 @@ stream_gaps_receive_note(struct bridge *bridge, const struct sibling_note *note)
     }
 }
 
-/* ---- Within one process ---- */
-
-/* The cluster may have been down as a whole, and then nothing was published. So this gap raises no alert. */
-static void
-follow_cut(struct bridge *bridge)
-{
-    struct coverage *coverage = &bridge->topics.coverage;
-    if (bridge->health.is_cut_off && coverage->cut_from.ns == 0) {
-        coverage->cut_from.ns =
-            (int64_t)max_u64(bridge->topics.stamp, (uint64_t)bridge->topics.joined_at.ns);
-    }
-    if (bridge->health.is_cut_off || coverage->cut_from.ns == 0) {
-        return;
-    }
-    BRIDGE_EACH_LINK (bridge, link) {
-        if (link->topics.sides[POLICY_EXPORT].accepts &&
-            !streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS)) {
-            stream_gaps_report(bridge, link, coverage->cut_from, bridge->now.wall, GAP_CUT_OFF);
-        }
-    }
-    coverage->cut_from.ns = 0;
-}
-
 void
 stream_gaps_review(struct bridge *bridge)
 {
@@ -365,7 +326,6 @@ stream_gaps_review(struct bridge *bridge)
     if (!bridge->topics.knows_cluster || bridge->topics.exporting_count == 0) {
         return;
     }
-    follow_cut(bridge);
     bool is_answered = instant_reached(coverage->answered_by, bridge->now.mono);
     bool has_told = true;
     BRIDGE_EACH_LINK (bridge, link) {

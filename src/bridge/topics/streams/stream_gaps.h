@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* stream_gaps.h - times in which no exporting bridge was connected to the cluster (docs/internals/streams.md). */
+/* stream_gaps.h - the time between two processes, and whether a handover or a sibling covers it (docs/internals/streams.md). */
 #ifndef BRIDGE_TOPICS_STREAMS_STREAM_GAPS_H
 #define BRIDGE_TOPICS_STREAMS_STREAM_GAPS_H
 
 #include "bridge/siblings/sibling_notes.h"
 
-/* No exporting bridge has logged what was published between these times. */
+/* No exporting bridge has logged what was published between these times. If they include our start, the gap lasts until coverage_start(). */
 void stream_gaps_report(struct bridge *bridge, struct link *link, struct wall from,
     struct wall until, enum gap_cause cause);
 

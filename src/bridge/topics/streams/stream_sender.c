@@ -3,6 +3,7 @@
 #include "bridge/topics/streams/stream_sender.h"
 
 #include "base/minmax.h"
+#include "bridge/topics/coverage/lapses.h"
 #include "bridge/topics/rules/interest.h"
 #include "bridge/topics/rules/provenance.h"
 #include "bridge/topics/rules/replies.h"
@@ -234,7 +235,7 @@ fill_lane(struct bridge *bridge, struct session *session)
     bool has_sent = false;
     /* Until the rules of a new policy are loaded, nothing can be judged. */
     if (session->topics.reader.term == 0 || !link_session_is_greeted(&session->protocol) ||
-        list_empty(&log_of(session)->busy) ||
+        list_empty(&log_of(session)->busy) || !lapses_allow_sending(bridge, link) ||
         link->topics.policy_number != rib_policy_number(bridge->rib, link->index)) {
         return false;
     }

@@ -3,6 +3,7 @@
 #include "bridge/topics/streams/streams.h"
 
 #include "base/minmax.h"
+#include "bridge/topics/coverage/coverage.h"
 #include "bridge/topics/rules/interest.h"
 #include "bridge/topics/rules/provenance.h"
 #include "bridge/topics/streams/stream_gaps.h"
@@ -228,7 +229,6 @@ streams_drop(struct bridge *bridge, struct link *link, struct stream_entry *entr
 void
 streams_identify(struct bridge *bridge, struct publication *publication, struct span correlation_id)
 {
-    struct bridge_topics *topics = &bridge->topics;
     const struct span payload = publication->payload;
     uint64_t digest = (uint64_t)publication->timestamp.ns + payload.size;
     digest = hash_fold(&open_key, digest, correlation_id);
@@ -236,7 +236,7 @@ streams_identify(struct bridge *bridge, struct publication *publication, struct 
     publication->digest =
         hash_fold(&open_key, digest, span_part(payload, 0, min_u64(payload.size, DIGESTED_SIZE)));
     publication->is_unique = !span_equal(correlation_id, publication->message_id);
-    publication->source = hash_fold(&open_key, topics->source_seed, publication->node_id) | 1;
+    publication->source = coverage_source_id(bridge, publication->node_id);
     streams_stamp(bridge, publication);
 }
 

@@ -399,6 +399,7 @@ take_unawaited_response(
             relay_response(member, peer, response);
         }
     } else if (purpose == ECHO_CHECK) {
+        sending_note_echo(member, peer);
         member_check_note_echo(member, peer);
     } else if (purpose == ECHO_BARRIER) {
         barrier_note_echo(member, peer_text_span(&peer->url));

@@ -129,6 +129,10 @@ hear_own_item(struct member *member, const struct peer *peer, const struct catal
         item->advertised_at.ns <= member->advertised_last.ns + MEMBER_ECHO_ROUNDING_NS) {
         member_note_leftover_item(member, peer, item);
     }
+    if (item->key.kind == ITEM_TOPIC && member->events.former_subscription != NULL &&
+        item->advertised_at.ns < member->started_wall.ns - MEMBER_ECHO_ROUNDING_NS) {
+        member->events.former_subscription(member->events.owner, item);
+    }
     struct wall told = own == NULL ? member->advertised_last : own->is.advertised_at;
     if (item->advertised_at.ns <= told.ns + MEMBER_ECHO_ROUNDING_NS) {
         return;

@@ -61,3 +61,13 @@ dead_subscriptions_remove(struct member *member, const struct peer *peer, bool h
         }
     }
 }
+
+uint64_t
+server_uptime_ns(const struct member *member, const struct peer *peer)
+{
+    uint64_t start_ms = read_start_ms(peer_text_span(&peer->instance_id));
+    uint64_t now_ms =
+        wall_between((struct wall){ 0 }, member_clock_of(member, peer_text_span(&peer->url))) /
+        MS_NS;
+    return start_ms == 0 || start_ms > now_ms ? 0 : (now_ms - start_ms) * MS_NS;
+}

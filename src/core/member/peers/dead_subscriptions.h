@@ -16,4 +16,7 @@ bool dead_subscriptions_include(const struct member *member, const struct catalo
 /* A member has connected. Remove its dead subscriptions; if it `has_restarted` since we met it last, all of them. */
 void dead_subscriptions_remove(struct member *member, const struct peer *peer, bool has_restarted);
 
+/* For how long the server on this connection has run, by its instance_id. 0: unknown. */
+uint64_t server_uptime_ns(const struct member *member, const struct peer *peer);
+
 #endif

@@ -512,6 +512,7 @@ member_closed(struct member *member, const struct event *event)
         }
         return;
     }
+    sending_note_closed(member, peer);
     member->events.client_gone(member->events.owner, event->conn);
     member_dial_fail(member, peer->dial_ticket, DIAL_END_CLOSED, event->reason);
     struct roster_node *node =

@@ -111,6 +111,8 @@ struct peer {
     bool extended;                /* likewise */
     /* member_receive.c */
     bool has_sent; /* gossip, a call or an answer has come on it */
+    /* sending.c */
+    bool is_sender_noted;
     /* member_calls.c */
     struct peer_load load;
     struct congestion *congestion; /* calls sent while `congested`; or NULL */

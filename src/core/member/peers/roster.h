@@ -20,6 +20,7 @@
 #include "core/member/peers/presence.h"
 #include "core/member/peers/stop_notice.h"
 #include "core/member/server/echo.h"
+#include "core/member/topics/sending.h"
 #include "core/wire/status.h"
 
 /*
@@ -77,6 +78,7 @@ struct roster_node {
     struct presence presence;
     struct roster_clock clock;
     struct member_check check;
+    struct sending sending;
     struct echo_track echoes[ECHO_PURPOSE_COUNT];
     uint64_t barrier;                   /* the newest that it was connected for (barrier.h) */
     uint64_t instance_digest;           /* of the process that we met last; 0: none */

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* coverage.c - see coverage.h. */
+#include "bridge/topics/coverage/coverage.h"
+
+#include "base/minmax.h"
+#include "bridge/topics/topics.h"
+
+void
+coverage_init(struct bridge *bridge)
+{
+    list_init(&bridge->topics.coverage.sources);
+    map_init_by_number(
+        &bridge->topics.coverage.sources_by_id, &bridge->mem, offsetof(struct source, id));
+}
+
+static void
+free_source(struct bridge *bridge, struct source *source)
+{
+    map_remove(&bridge->topics.coverage.sources_by_id, source->id >> 1, &source->id);
+    list_remove(&source->in_all);
+    mem_give(&bridge->mem, source, sizeof(*source) + source->url.size);
+}
+
+void
+coverage_destroy(struct bridge *bridge)
+{
+    EACH_SOURCE (bridge, source) {
+        free_source(bridge, source);
+    }
+    map_destroy(&bridge->topics.coverage.sources_by_id);
+}
+
+struct source *
+coverage_find(const struct bridge *bridge, uint64_t id)
+{
+    return map_find(&bridge->topics.coverage.sources_by_id, id >> 1, &id);
+}
+
+/* Members that have gone are forgotten only when there are too many. NULL: no memory. */
+static struct source *
+create_source(struct bridge *bridge, struct span url)
+{
+    struct coverage *coverage = &bridge->topics.coverage;
+    EACH_SOURCE (bridge, old) {
+        if (coverage->sources_by_id.count >= MEMBER_NODES_MAX && old->state != SENDING_BEGINS) {
+            free_source(bridge, old);
+        }
+    }
+    struct source *source = mem_take(&bridge->mem, sizeof(*source) + url.size);
+    if (source == NULL) {
+        return NULL;
+    }
+    struct packer packer = pack_into(source + 1, url.size);
+    source->url = pack_text(&packer, url);
+    source->id = coverage_source_id(bridge, url);
+    source->state = SENDING_ENDS;
+    if (!map_insert(&coverage->sources_by_id, source->id >> 1, source)) {
+        mem_give(&bridge->mem, source, sizeof(*source) + url.size);
+        return NULL;
+    }
+    list_push(&coverage->sources, &source->in_all);
+    return source;
+}
+
+/* A server whose catalog has kept our subscription has kept its routes too. */
+struct instant
+coverage_start_of(const struct bridge *bridge, const struct source *source)
+{
+    enum former_subscription former = bridge->topics.coverage.former_subscription;
+    if (source->is_server &&
+        (former == FORMER_LACKS_TOPICS || (former == FORMER_UNSEEN && !source->has_held))) {
+        return instant_after(source->met_at, ROUTE_CACHE_NS);
+    }
+    return source->has_held ? bridge->started_at : source->met_at;
+}
+
+struct instant
+coverage_start(const struct bridge *bridge)
+{
+    uint64_t latest = 0;
+    EACH_SOURCE (bridge, source) {
+        latest =
+            source->met_at.ns == 0 ? latest : max_u64(latest, coverage_start_of(bridge, source).ns);
+    }
+    return (struct instant){ latest };
+}
+
+/* Servers name each other slowly, so a start meets them over many seconds. */
+static bool
+is_met_at_start(
+    const struct bridge *bridge, const struct source *source, const struct sending_event *event)
+{
+    uint64_t known_ns = instant_between(bridge->topics.coverage.known_at, bridge->now.mono);
+    return source->instance == 0 && (!bridge->topics.knows_cluster ||
+                                        (known_ns < ROUTE_CACHE_NS && event->uptime_ns > known_ns));
+}
+
+static void
+note_beginning(struct bridge *bridge, struct source *source, const struct sending_event *event)
+{
+    struct instant now = bridge->now.mono;
+    uint64_t instance = hash_bytes(&bridge->hash_key, event->instance_id) | 1;
+    bool has_routes = !event->is_server;
+    source->has_restarted = instance != source->instance;
+    if (is_met_at_start(bridge, source, event) || source->lapse == LAPSE_OF_START) {
+        source->lapse = LAPSE_OF_START;
+        source->lapsed_at = bridge->started_at;
+        source->met_at = now;
+        source->has_held = event->has_held;
+    } else if (source->state == SENDING_BREAKS) {
+        source->lapse = LAPSE_OF_BREAK;
+        has_routes |= !source->has_restarted &&
+                      instant_between(source->lapsed_at, now) < MEMBER_TTL_NS - MEMBER_REFRESH_NS;
+        bridge->topics.coverage.awaits_siblings |= bridge->topics.has_met_sibling;
+    } else {
+        source->lapse = event->is_server ? LAPSE_OF_SERVER : LAPSE_NONE;
+        source->lapsed_at.ns =
+            max_u64(now.ns - min_u64(now.ns, event->uptime_ns), bridge->started_at.ns);
+    }
+    source->instance = instance;
+    source->is_server = event->is_server;
+    source->covered_since.ns = max_u64(source->covered_since.ns,
+        now.ns + (has_routes || source->lapse == LAPSE_OF_START ? 0 : ROUTE_CACHE_NS));
+}
+
+/* The connections of a start are still being replaced, and those of a stop end anyway. Both times belong to the gap between two processes. */
+static void
+note_break(struct source *source, const struct sending_event *event)
+{
+    source->lapsed_at = source->lapse == LAPSE_NONE ? event->proved_at : source->lapsed_at;
+    source->lapse = source->lapse == LAPSE_OF_START ? LAPSE_OF_START : LAPSE_ONGOING;
+}
+
+void
+coverage_note_sending(void *owner, const struct sending_event *event)
+{
+    struct bridge *bridge = owner;
+    struct source *source = coverage_find(bridge, coverage_source_id(bridge, event->node_id));
+    source = source != NULL ? source : create_source(bridge, event->node_id);
+    if (source == NULL || bridge->stop.phase > STOP_WITHDRAWING) {
+        return;
+    }
+    if (event->change == SENDING_BEGINS) {
+        note_beginning(bridge, source, event);
+    } else if (event->change == SENDING_BREAKS) {
+        note_break(source, event);
+    }
+    source->state = event->change;
+    source->changed_at = bridge->now.mono;
+    source->decided_by.ns = 0;
+    source->answer = ANSWER_NONE;
+    if (topics_has_exports(bridge)) {
+        topics_wake(bridge);
+    } else if (!bridge->topics.policies_changed) {
+        source->lapse = LAPSE_NONE;
+    }
+}
+
+void
+coverage_note_publication(struct bridge *bridge, uint64_t id)
+{
+    struct source *source = coverage_find(bridge, id);
+    if (source != NULL) {
+        source->last_published_at = bridge->now.mono;
+        source->first_published_at =
+            source->first_published_at.ns == 0 ? bridge->now.mono : source->first_published_at;
+    }
+}

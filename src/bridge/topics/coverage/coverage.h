@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * coverage.h - since when each server and node of our cluster sends all its exported publications to this bridge (docs/internals/streams.md).
+ *
+ * Any other time is a *lapse* of that source. lapses.h decides what becomes of it.
+ */
+#ifndef BRIDGE_TOPICS_COVERAGE_COVERAGE_H
+#define BRIDGE_TOPICS_COVERAGE_COVERAGE_H
+
+#include "bridge/state/bridge_state.h"
+
+/* A server remembers for 30 s where a topic goes, and needs a moment to read our subscription. */
+#define ROUTE_CACHE_NS (31 * SEC_NS)
+
+enum lapse_kind {
+    LAPSE_NONE = 0,
+    LAPSE_OF_START,  /* this process has met the source for the first time */
+    LAPSE_OF_SERVER, /* the server is new. That matters only once it publishes */
+    LAPSE_ONGOING,   /* the source has ceased to send */
+    LAPSE_OF_BREAK,  /* and has begun again */
+};
+
+struct source {
+    struct list in_all;
+    uint64_t id;       /* as in struct link_position */
+    struct span url;   /* behind the struct */
+    uint64_t instance; /* a hash */
+    enum sending_change state;
+    bool is_server;
+    bool has_held;
+    bool has_restarted;                /* during its lapse */
+    struct instant met_at;             /* .ns 0: it was not there at our start */
+    struct instant changed_at;         /* of `state` */
+    struct instant lapsed_at;          /* the beginning of its last lapse */
+    struct instant covered_since;      /* the end, which may lie ahead */
+    struct instant first_published_at; /* .ns 0: never */
+    struct instant last_published_at;
+    enum lapse_kind lapse; /* that is not decided yet */
+    /* lapses.c */
+    struct instant decided_by; /* .ns 0: the siblings are not asked yet */
+    enum lapse_answer {
+        ANSWER_NONE = 0, /* no sibling can be reached, or it is of 0.6.0 or older */
+        ANSWER_LACKS_IT_TOO,
+        ANSWER_HAS_IT,
+    } answer;
+};
+
+#define EACH_SOURCE(bridge_, source_)                                                              \
+    LIST_EACH (struct source, source_, &(bridge_)->topics.coverage.sources, in_all)
+
+void coverage_init(struct bridge *bridge);
+void coverage_destroy(struct bridge *bridge);
+
+static inline uint64_t
+coverage_source_id(const struct bridge *bridge, struct span node_id)
+{
+    return hash_fold(&(struct hash_key){ .k0 = 0 }, bridge->topics.source_seed, node_id) | 1;
+}
+
+/* NULL: the member has not sent anything. */
+struct source *coverage_find(const struct bridge *bridge, uint64_t id);
+
+/* member_events.sending_changed */
+void coverage_note_sending(void *owner, const struct sending_event *event);
+
+void coverage_note_publication(struct bridge *bridge, uint64_t id);
+
+/* From when on a source that was met at the start sends all topics. */
+struct instant coverage_start_of(const struct bridge *bridge, const struct source *source);
+
+/* The latest such time of all those sources. */
+struct instant coverage_start(const struct bridge *bridge);
+
+/* The instant by the present wall clock. */
+static inline struct wall
+coverage_wall_of(const struct bridge *bridge, struct instant at)
+{
+    return (struct wall){ bridge->now.wall.ns + ((int64_t)at.ns - (int64_t)bridge->now.mono.ns) };
+}
+
+#endif

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * lapses.h - what becomes of a time in which a member has not sent to this bridge (docs/internals/streams.md).
+ *
+ *     lapse --> ask the siblings --+-- they lack it too --> a gap
+ *                                  +-- else --> leave it to them --+-- the partner changes to a sibling: nothing is lost
+ *                                                                  +-- it stays with this bridge --> a gap
+ */
+#ifndef BRIDGE_TOPICS_COVERAGE_LAPSES_H
+#define BRIDGE_TOPICS_COVERAGE_LAPSES_H
+
+#include "bridge/siblings/sibling_notes.h"
+#include "bridge/topics/coverage/coverage.h"
+
+/* In each review of the topics. */
+void lapses_review(struct bridge *bridge);
+
+/* A sibling's question, or its answer. */
+void lapses_receive_note(struct bridge *bridge, const struct sibling_note *note);
+
+/* The link's rules add topics to our subscription, which the servers' cached routes lack. */
+void lapses_note_new_topics(struct bridge *bridge, struct link *link);
+
+/* Whether the link may send. The position of a publication after a lapse would cover the sibling's copies of those in it. */
+static inline bool
+lapses_allow_sending(const struct bridge *bridge, const struct link *link)
+{
+    return !bridge->topics.coverage.awaits_siblings && !link->topics.streams.leaves_lapse;
+}
+
+#endif

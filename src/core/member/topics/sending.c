@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* sending.c - see sending.h. */
+#include "core/member/topics/sending.h"
+
+#include "core/member/member_state.h"
+#include "core/member/peers/dead_subscriptions.h"
+
+/* NULL: the peer is no server or node of our cluster, or nobody follows them. */
+static struct roster_node *
+find_publisher(const struct member *member, const struct peer *peer)
+{
+    struct roster_node *node = member->events.sending_changed == NULL || peer->url.size == 0
+                                   ? NULL
+                                   : roster_find(&member->roster, peer_text_span(&peer->url));
+    return node != NULL && !node->status.has_coverage &&
+                   span_equal(peer_text_span(&node->cluster_id), member->config.cluster_id)
+               ? node
+               : NULL;
+}
+
+/* A borrowed connection may not name its instance, so that comes from the member's own. */
+static void
+tell(const struct member *member, const struct roster_node *node, enum sending_change change)
+{
+    const struct span url = peer_text_span(&node->url);
+    const struct peer *peer = member_peer(member, node->sending.conn);
+    peer = peer != NULL && peer->instance_id.size > 0 ? peer : member_peer_of(member, url);
+    const struct sending_event event = {
+        .change = change,
+        .node_id = url,
+        .instance_id = peer == NULL ? SPAN_NONE : peer_text_span(&peer->instance_id),
+        .proved_at = node->sending.proved_at,
+        .uptime_ns = peer == NULL ? 0 : server_uptime_ns(member, peer),
+        .is_server = node->status.is_server,
+        .has_held = node->stop.has_held_for_us,
+    };
+    member->events.sending_changed(member->events.owner, &event);
+}
+
+static void
+end(struct member *member, struct roster_node *node)
+{
+    const struct span url = peer_text_span(&node->url);
+    /* A bridge before 0.5.0 looks like a node until its descriptor has come. */
+    bool is_orderly = node->stop.state != STOP_RUNNING || node->presence.departed_until.ns != 0 ||
+                      member_is_bridge(member, url);
+    tell(member, node, is_orderly ? SENDING_ENDS : SENDING_BREAKS);
+    node->sending = (struct sending){ .conn = CONN_NONE };
+    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
+        struct peer *peer = member->peers[slot];
+        if (peer != NULL && span_equal(peer_text_span(&peer->url), url)) {
+            peer->is_sender_noted = false;
+        }
+    }
+}
+
+static void
+move_to(struct member *member, struct roster_node *node, const struct peer *peer)
+{
+    bool begins = node->sending.conn.v == 0;
+    node->sending.conn = peer->conn;
+    node->sending.since = member->now->mono;
+    if (begins) {
+        node->sending.proved_at = member->now->mono;
+        tell(member, node, SENDING_BEGINS);
+    }
+}
+
+static bool
+is_of_other_process(const struct peer *a, const struct peer *b)
+{
+    return a->instance_id.size > 0 && b->instance_id.size > 0 &&
+           !span_equal(peer_text_span(&a->instance_id), peer_text_span(&b->instance_id));
+}
+
+void
+sending_note_message(struct member *member, struct peer *peer)
+{
+    struct roster_node *node = find_publisher(member, peer);
+    const struct peer *former = node == NULL ? NULL : member_peer(member, node->sending.conn);
+    /* A member that gives up a silent connection loses what is in it, also if we have not seen its end. */
+    if (former != NULL && former != peer &&
+        (is_of_other_process(former, peer) ||
+            member_check_result(member, node) == MEMBER_CHECK_SILENT)) {
+        end(member, node);
+        former = NULL;
+    }
+    peer->is_sender_noted = true;
+    if (node != NULL && (former == NULL || former->dialed || !peer->dialed)) {
+        move_to(member, node, peer);
+    }
+}
+
+void
+sending_note_echo(struct member *member, const struct peer *peer)
+{
+    struct roster_node *node = find_publisher(member, peer);
+    const struct peer *former = node == NULL ? NULL : member_peer(member, node->sending.conn);
+    if (former == NULL) {
+        return;
+    }
+    const struct echo_track *track = &node->echoes[ECHO_CHECK];
+    if (echo_is_open(track) || track->asked_at.ns <= node->sending.since.ns) {
+        return;
+    }
+    bool is_unsubscribed = node->check.lists_subscription &&
+                           member_check_result(member, node) == MEMBER_CHECK_NOT_LISTED;
+    if (is_unsubscribed || (node->status.is_server && peer->dialed && !former->dialed)) {
+        end(member, node);
+    }
+    if (is_unsubscribed || (node->status.is_server && former != peer)) {
+        move_to(member, node, peer);
+    }
+    node->sending.proved_at = track->asked_at;
+}
+
+void
+sending_note_closed(struct member *member, const struct peer *peer)
+{
+    struct roster_node *node = find_publisher(member, peer);
+    if (node != NULL && conn_equal(node->sending.conn, peer->conn)) {
+        end(member, node);
+    }
+}
+
+struct instant
+sending_proved_at(const struct member *member, struct span node_id)
+{
+    const struct roster_node *node = roster_find(&member->roster, node_id);
+    return node == NULL ? (struct instant){ 0 } : node->sending.proved_at;
+}

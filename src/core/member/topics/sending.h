@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * sending.h - whether a server or node has a working connection for its publications to us. Only sending.c writes this state.
+ *
+ * A member sends gossip, answers and publications on one connection: its own if it has one, else ours. It repeats nothing when that
+ * connection breaks. The answer to an echo proves that all has arrived which the member had sent before the question.
+ */
+#ifndef CORE_MEMBER_TOPICS_SENDING_H
+#define CORE_MEMBER_TOPICS_SENDING_H
+
+#include "core/io.h"
+
+struct member;
+struct peer;
+
+struct sending {
+    struct conn_id conn; /* CONN_NONE: the member does not send */
+    struct instant since;
+    struct instant proved_at;
+};
+
+enum sending_change {
+    SENDING_BEGINS = 0,
+    SENDING_BREAKS,
+    SENDING_ENDS, /* the member has stopped in order */
+};
+
+struct sending_event {
+    enum sending_change change;
+    struct span node_id;
+    struct span instance_id;
+    struct instant proved_at; /* BREAKS: later publications may be missing */
+    uint64_t uptime_ns;       /* of a server; 0: unknown */
+    bool is_server;
+    bool has_held; /* it has kept its publications since our previous process */
+};
+
+/* Up to when the member's publications have arrived. .ns 0: it does not send. */
+struct instant sending_proved_at(const struct member *member, struct span node_id);
+
+/* ---- For the member ---- */
+
+/* Gossip or a fabric message has come on a connection without `is_sender_noted`. */
+void sending_note_message(struct member *member, struct peer *peer);
+
+/* The answer to a check's echo has come, and the check has not noted it yet. */
+void sending_note_echo(struct member *member, const struct peer *peer);
+
+void sending_note_closed(struct member *member, const struct peer *peer);
+
+#endif
