@@ -79,7 +79,7 @@ service:
   spec: {}
 
 # For state_dir. Without a volume, a replaced pod forgets disabled links, audit records and history. Fixed after the install.
-# The backlogs of rules with keep are on this volume too: add each keep.size, for each partner, and 20 %.
+# The backlogs of rules with keep are on this volume too: add each keep.size, for each partner, and 20 %. The chart warns if they do not fit.
 persistence:
   enabled: true
   size: 1Gi

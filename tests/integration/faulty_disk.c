@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * faulty_disk.c - preloaded into a bridge: writes below the folder MPREG_FAULTY_DISK fail or hang while a file exists that has
- * the folder's name and the suffix .full, .readonly or .slow. With .nfs, the folder seems to be on NFS.
+ * the folder's name and the suffix .full, .readonly or .slow. With .nfs, the folder seems to be on NFS. With .sync, each sync takes 5 ms more.
  */
 #include <errno.h>
 #include <limits.h>
@@ -86,4 +86,29 @@ faulty_statfs(const char *path, struct statfs *status)
         status->f_type = NFS_SUPER_MAGIC;
     }
     return result;
+}
+
+int slow_fsync(int descriptor) __asm__("fsync");
+int slow_fdatasync(int descriptor) __asm__("fdatasync");
+
+static int
+sync_slowly(long call, int descriptor)
+{
+    const char *folder = getenv("MPREG_FAULTY_DISK");
+    if (folder != NULL && has_fault(folder, "sync")) {
+        (void)usleep(5000);
+    }
+    return (int)syscall(call, descriptor);
+}
+
+int
+slow_fsync(int descriptor)
+{
+    return sync_slowly(SYS_fsync, descriptor);
+}
+
+int
+slow_fdatasync(int descriptor)
+{
+    return sync_slowly(SYS_fdatasync, descriptor);
 }

@@ -4,6 +4,7 @@ import glob
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import unittest
@@ -208,7 +209,7 @@ class KeepTest(unittest.TestCase):
     def test_findings_name_a_full_backlog_and_what_a_stop_has_lost(self):
         self.begin(servers=False)
         self.subscribe()
-        self.world.await_interest("orders.#")
+        self.world.await_interest("orders.new")
         self.assertEqual(self.far.stop(), 0)
         self.world.write_policies(RULES.replace("for: 1h", "for: 1h, size: 1MiB").replace(
             "rules: [", "rules: [{id: live, match: {topic: orders.live}, action: accept}, "))
@@ -285,6 +286,77 @@ class KeepTest(unittest.TestCase):
         self.world.write_policies(RULES)
         self.world.reload(self.far)
         self.subscribe().await_count(20)
+
+    def test_another_topics_subscriber_empties_no_backlog(self):
+        """The backlog is longer than its window, so the wanted publication is found on disk."""
+        self.begin(servers=False)
+        self.publish(range(100), padding=100_000)
+        self.assertEqual(pubsub.flood(self.world.us[0], "orders.paid", [1]), 1)
+        self.publish(range(100, 110), padding=100_000)
+        self.await_backlog(waiting=111)
+        self.restart()
+        self.addCleanup(pubsub.Subscriber(self.world.eu[0], "orders.test").close)
+        self.world.await_interest("orders.test")
+        self.await_backlog(waiting=111, state="no_subscriber")
+        paid = pubsub.Subscriber(self.world.eu[0], "orders.paid")
+        self.addCleanup(paid.close)
+        paid.await_count(1)
+        self.await_backlog(waiting=10)
+        self.expect_books(delivered=1, released=100)
+        self.assertIn("eu: 100 kept publications reached no subscriber there", self.ctl("topics").stdout)
+        self.assertIn("us: 100 kept publications reached no subscriber here",
+                      self.world.ctl("--admin", self.far.admin_url, "--token-file", self.world.token_file, "topics").stdout)
+        self.subscribe().await_count(10)
+
+    def test_many_backlogs_share_the_journal_across_a_stop_and_a_kill(self):
+        def waiting():
+            return sum(one["waiting"] for one in topics(self.near)["streams"]["backlogs"])
+
+        def publish(numbers):
+            for rule in range(40):
+                pubsub.flood(self.world.us[0], f"orders.r{rule}", ([rule, n, "x" * (40_000 if rule == 0 else 0)] for n in numbers))
+            await_that("all wait", lambda: waiting() == 40 * numbers.stop)
+
+        self.begin(servers=False)
+        self.world.write_policies(RULES.replace("export: {rules: [", "export: {rules: [" + "".join(
+            f"{{id: r{n}, match: {{topic: orders.r{n}}}, keep: {{for: 1h}}, action: accept}}, " for n in range(40))))
+        self.world.reload(self.near)
+        publish(range(3))
+        self.assertEqual(self.near.stop(), 0)
+        self.assertLessEqual(len(self.files()), 2, "the journal, and the only backlog with a full block")
+        self.near.start()
+        self.world.await_whole()
+        publish(range(3, 7))
+        journal = pathlib.Path(self.world.path("us-1-state/keep/journal.db-wal"))
+        await_that("the last one is on disk", lambda: any(re.search(rb"\[39, ?6,", pathlib.Path(name).read_bytes()) for name in self.files()))
+        written = journal.stat().st_mtime_ns
+        await_that("the next write has begun", lambda: journal.stat().st_mtime_ns > written + 10**9)
+        self.assertIsNone(topics(self.near)["streams"]["gap"])
+        self.near.kill()
+        self.near.start()
+        subscriber = pubsub.Subscriber(self.world.eu[0], "orders.#")
+        self.addCleanup(subscriber.close)
+        subscriber.await_count(280)
+        self.assertEqual(sorted((payload[:2] for payload in subscriber.payloads()), key=lambda pair: pair[0]),
+                         [[rule, n] for rule in range(40) for n in range(7)])
+
+    def test_a_journal_that_an_exit_has_outdated_is_ignored(self):
+        """As after a crash, a run of 0.6.0, which does not know the journal, and another upgrade."""
+        self.begin(servers=False)
+        self.publish(range(20))
+        await_that("the last one is on disk", lambda: any(b"[19," in pathlib.Path(name).read_bytes() for name in self.files()))
+        self.near.kill()
+        folder = self.world.path("us-1-state/keep")
+        os.rename(folder, folder + "-old")
+        self.near.start().await_fact("bridge.ready")
+        self.world.await_whole()
+        await_that("the partner consents", lambda: self.backlog()["state"] != "no_consent")
+        self.publish(range(3))
+        self.await_backlog(waiting=3)
+        self.assertEqual(self.near.stop(), 0)
+        shutil.copytree(folder + "-old", folder, dirs_exist_ok=True)
+        self.near.start().await_fact("bridge.ready")
+        self.await_backlog(waiting=3)
 
     def test_a_full_disk_stops_no_live_publication(self):
         self.begin(servers=False)

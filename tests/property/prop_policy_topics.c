@@ -98,6 +98,36 @@ covers(struct scene *scene, const struct policy *section, enum policy_topic_side
     return false;
 }
 
+/* A subscription that wants `made` asks for `name`. It is `made` with wildcards in place of some segments, and between them. */
+static bool
+is_asked_for(struct scene *scene, const struct policy *section, struct span name, struct span made)
+{
+    static const char *const wildcards[] = { "*.", "#.", "#.*." };
+    struct text_list patterns;
+    struct buf text;
+    bool is_asked = false;
+    buf_init(&text, &scene->mem, 4096);
+    for (size_t at = 0; at <= made.size; at += span_find(span_after(made, at), '.') + 1) {
+        if (prng_below(&scene->prng, 3) == 0) {
+            buf_add_text(&text, PICK(scene, wildcards));
+        } else {
+            buf_add(&text, span_part(made, at, span_find(span_after(made, at), '.')));
+            buf_add_text(&text, prng_below(&scene->prng, 6) == 0 ? ".#." : ".");
+        }
+    }
+    const struct span wanted = span_from(text.data, text.size - 1);
+    CHECK(policy_rule_topics_for(section, POLICY_EXPORT, 0, wanted, &scene->arena, &patterns));
+    for (uint32_t i = 0; i < patterns.count; i++) {
+        is_asked = is_asked || pubsub_topic_matches(patterns.items[i], name, false);
+    }
+    if (!is_asked) {
+        printf("'%.*s' wants '%.*s', but does not ask for '%.*s'\n", SPAN_ARGS(wanted),
+            SPAN_ARGS(made), SPAN_ARGS(name));
+    }
+    buf_destroy(&text);
+    return is_asked;
+}
+
 static bool
 is_reserved(struct span name)
 {
@@ -137,6 +167,7 @@ one_rule_is_covered(struct scene *scene)
         if (right && verdict.action == POLICY_ACCEPT) {
             scene->accepted_count++;
             right = covers(scene, section, POLICY_TOPICS_RESULTING, verdict.out.identity.name) &&
+                    is_asked_for(scene, section, name, verdict.out.identity.name) &&
                     !is_reserved(name) && !is_reserved(verdict.out.identity.name);
         }
     }

@@ -7,6 +7,38 @@
 {{- end }}
 {{- end }}
 
+{{/* The bytes of a size such as 1Gi, 1.5GiB or 500MB; 0 for other text. */}}
+{{- define "mpreg.bytes" -}}
+{{- $text := kindIs "string" . | ternary . (int64 .) | toString }}
+{{- $bytes := regexFind "^[0-9.]+" $text | float64 }}
+{{- range until (get (dict "K" 1 "M" 2 "G" 3 "T" 4 "P" 5) (regexFind "[KMGTP]" (upper $text)) | int) }}
+{{- $bytes = mulf $bytes (contains "i" $text | ternary 1024 1000) }}
+{{- end }}
+{{- int64 $bytes }}
+{{- end }}
+
+{{/* A line if the backlogs of the policies do not fit on the volume. A policy counts once for each link that it names, so a pattern counts too little. */}}
+{{- define "mpreg.volumeWarning" -}}
+{{- $needed := 0 }}
+{{- range $text := include "mpreg.files" . | fromJson }}
+{{- $policy := contains "keep" (toString $text) | ternary (toString $text) "{}" | fromYaml }}
+{{- if include "mpreg.presentKeys" (list $policy (list "topics.export.rules")) }}
+{{- $links := kindIs "slice" $policy.links | ternary $policy.links (list 1) | len }}
+{{- range kindIs "slice" $policy.topics.export.rules | ternary $policy.topics.export.rules list }}
+{{- if include "mpreg.presentKeys" (list . (list "keep.for")) }}
+{{- $needed = div (include "mpreg.bytes" (.keep.size | default "1GiB") | mul 6) 5 | add 4194304 | mul $links | add $needed }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- $total := include "mpreg.bytes" ((include "mpreg.config" . | fromJson).state_max | default "256MiB") | add $needed }}
+{{- if and $needed (not .Values.persistence.enabled) }}
+warning: persistence.enabled is false, so a replaced pod loses the backlogs of the rules with keep
+{{- else if and $needed (gt $total (include "mpreg.bytes" .Values.persistence.size | int64)) }}
+warning: the volume of {{ .Values.persistence.size }} fills before the backlogs do: install with persistence.size={{ divf $total 1073741824 | ceil }}Gi or more, or lower keep.size
+{{- end }}
+{{- end }}
+
 {{/* A line for each value that has no effect, or may have changed. They are no errors, since the chart of 0.4.0 took most of them. */}}
 {{- define "mpreg.warnings" -}}
 {{- $values := .Values }}
@@ -51,4 +83,5 @@ warning: {{ $key }} is ignored: {{ $reason }}
 {{- range splitList " " $numbers | compact }}
 warning: {{ . }} must be text, but Helm has read it as a number, which turns 010 into 8 and 1.0 into 1: put it in quotes
 {{- end }}
+{{- include "mpreg.volumeWarning" . }}
 {{- end }}

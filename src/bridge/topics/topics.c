@@ -224,10 +224,23 @@ follow_policies(struct bridge *bridge)
     return interest_subscribe(bridge) && whole;
 }
 
+/* A hub may have no servers or nodes. Its siblings are then its whole cluster, and it goes on without them. */
+static bool
+has_cluster(const struct bridge *bridge)
+{
+    struct member_known provider;
+    return member_ready(bridge->member) ||
+           (bridge->topics.transit.has_rules &&
+               !cluster_verdict_rounds(bridge->member)->had_member &&
+               !member_next_known(bridge->member, &(size_t){ 0 }, &provider) &&
+               (bridge->topics.knows_cluster ||
+                   instant_between(bridge->started_at, bridge->now.mono) > 2 * SIBLINGS_WAIT_NS));
+}
+
 static bool
 has_joined(const struct bridge *bridge)
 {
-    return member_ready(bridge->member) && !bridge->health.is_cut_off;
+    return has_cluster(bridge) && !bridge->health.is_cut_off;
 }
 
 /* false: something has to wait. */
@@ -271,7 +284,7 @@ watch_joining(struct bridge *bridge)
 {
     struct bridge_topics *topics = &bridge->topics;
     struct instant now = bridge->now.mono;
-    if (!member_ready(bridge->member)) {
+    if (!has_cluster(bridge)) {
         topics->siblings_awaited_until = INSTANT_NEVER;
         return;
     }

@@ -50,7 +50,7 @@ struct hop {
     bool is_held; /* it is a bridge that restarts, and stands for nobody else */
 };
 
-struct sending {
+struct outgoing {
     struct node *node;
     const struct fabric_headers *passed_on; /* NULL: it was published here */
     bool cluster_has_it;                    /* it came from a node of our cluster */
@@ -61,7 +61,7 @@ struct sending {
 };
 
 static void
-note_drop(struct sending *sending, const struct hop *hop, enum topics_drop drop)
+note_drop(struct outgoing *sending, const struct hop *hop, enum topics_drop drop)
 {
     struct span node_id = hop->node_id;
     struct node *node = sending->node;
@@ -87,7 +87,7 @@ is_same_hop(const struct hop *a, const struct hop *b)
 }
 
 static void
-add_hop(struct sending *sending, const struct node_key *to, bool has_client)
+add_hop(struct outgoing *sending, const struct node_key *to, bool has_client)
 {
     struct node *node = sending->node;
     const struct fabric_headers *passed_on = sending->passed_on;
@@ -137,7 +137,7 @@ can_be_scanned(struct node *node, struct span message)
 
 /* .data NULL: it is too large. */
 static struct span
-compose(struct sending *sending, bool relays)
+compose(struct outgoing *sending, bool relays)
 {
     struct node *node = sending->node;
     if (sending->messages[relays].data == NULL) {
@@ -153,7 +153,7 @@ compose(struct sending *sending, bool relays)
 }
 
 static void
-send_to(struct sending *sending, const struct hop *hop)
+send_to(struct outgoing *sending, const struct hop *hop)
 {
     struct node *node = sending->node;
     if (!sending->publication.published.portable) {
@@ -192,7 +192,7 @@ send_to(struct sending *sending, const struct hop *hop)
 
 /* `sending` is a copy: its paths point into this frame. */
 static struct span
-send_to_all(struct sending sending)
+send_to_all(struct outgoing sending)
 {
     struct node *node = sending.node;
     struct fabric_headers *headers = &sending.publication.headers;
@@ -225,7 +225,7 @@ topics_send(struct node *node, const struct pubsub_publish *published)
         .correlation_id = member_unique(node->member, &node->arena),
         .source_cluster = node->config.member.cluster_id,
     };
-    return send_to_all((struct sending){ .node = node, .publication = { headers, *published } });
+    return send_to_all((struct outgoing){ .node = node, .publication = { headers, *published } });
 }
 
 /* Receiving. */
@@ -289,7 +289,7 @@ topics_receive(void *owner, const struct fabric_publication *publication, struct
     if (member_hop_budget(node->member, &headers) >= headers.routing_path.count &&
         is_first(node, publication, DUTY_RELAY)) {
         struct span peer_cluster = member_source_cluster(node->member, from_url, SPAN_NONE);
-        (void)send_to_all((struct sending){
+        (void)send_to_all((struct outgoing){
             .node = node,
             .passed_on = &headers,
             .cluster_has_it = span_equal(peer_cluster, own->cluster_id),

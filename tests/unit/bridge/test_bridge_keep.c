@@ -138,6 +138,39 @@ TEST(a_renamed_rule_drains_past_an_unwanted_topic_and_keeps_its_books)
     expect_books(2, 1, TOPIC_NO_INTEREST, 1);
 }
 
+TEST(a_backlog_waits_until_somebody_wants_a_topic_that_waits_in_it)
+{
+    open_with_backlog(ALL, "xx");
+    tell_interest("a.y");
+    publish("x");
+    expect_books(0, 3, TOPIC_NO_INTEREST, 0);
+    publish("yx");
+    ck_assert_uint_eq(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_PUBLISH, &frame), 1);
+    ck_assert_uint_eq(frame.publish.passed_over, 3);
+    confirm_all();
+    expect_books(1, 1, TOPIC_NO_INTEREST, 3);
+    tell_interest("a.x");
+    ck_assert_str_eq(exported(), "yx");
+}
+
+TEST(a_young_backlog_leaves_at_the_rate_of_the_consent_too)
+{
+    const struct link_consent consent = { SPAN("a.#"), 3600 * SEC_NS, SEC_NS };
+    open_with_backlog(ALL, "abcdef");
+    pass(10 * SEC_NS);
+    rig_far_interest(&rig, far[TO_EU],
+        (struct link_interest){ .term = told.term,
+            .imports = true,
+            .knows_subscribers = true,
+            .patterns = LIST(T("a.#")),
+            .consents = &consent,
+            .consent_count = 1 });
+    pass(1500 * MS_NS);
+    ck_assert_str_eq(exported(), "ab");
+    publish("gh");
+    ck_assert_str_eq(exported(), "abcd");
+}
+
 /* The echoes of pass() make a round trip of up to 100 ms. */
 TEST(a_long_path_has_a_larger_window)
 {

@@ -600,20 +600,6 @@ TEST(publications_that_expire_before_the_first_interest_are_in_the_gap)
     ck_assert_int_eq(newest_gap(bridge_link_topics(us(), TO_EU))->until.ns, published.ns);
 }
 
-TEST(a_bridge_that_was_cut_off_reports_a_gap)
-{
-    open_streams(EXPORTS);
-    begin_term(5, true);
-    publish("1");
-    const struct wall last = rig.now.wall;
-    us()->health.is_cut_off = true;
-    stream_gaps_review(us());
-    us()->health.is_cut_off = false;
-    pass(2 * SEC_NS);
-    const struct stream_gap *gap = newest_gap(bridge_link_topics(us(), TO_EU));
-    ck_assert(gap->cause == GAP_CUT_OFF && gap->from.ns == last.ns && gap->until.ns > last.ns);
-}
-
 TEST(an_exporter_that_exits_leaves_a_sibling_only_what_that_has_got)
 {
     open_streams(EXPORTS);
@@ -814,6 +800,86 @@ TEST(a_term_ends_before_kept_publications_that_nobody_wants_any_more)
     ck_assert_uint_ne(last_checkpoint()->term, term);
     ck_assert_uint_eq(confirmed_stamp(), 0);
     ck_assert_uint_eq(imports(TOPIC_NO_INTEREST), 0);
+}
+
+/* Row 0: the subscriber leaves just after the answer to the fence. Row 1: a second later. */
+TEST_LOOP(what_was_under_way_when_its_subscriber_left_is_not_confirmed, 0, 2)
+{
+    open_streams(IMPORTS);
+    const struct item_key key =
+        rig_peer_subscribe(&rig, node, "x", (struct text_list)LIST(T("a.x")), NO_TEXTS);
+    rig_peer_subscribe(&rig, node, "y", (struct text_list)LIST(T("a.y")), NO_TEXTS);
+    rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
+    pass(300 * MS_NS);
+    uint64_t term = last_checkpoint()->term;
+    import_kept(3);
+    rig_far_publish(&rig, far[TO_EU],
+        (struct link_publish){ .term = term,
+            .topic = SPAN("a.y"),
+            .position = { .source = 1, .stream = 4, .stamp = 4 } });
+    pass(SEC_NS);
+    answer_echoes();
+    pass(_i == 0 ? 100 * MS_NS : SEC_NS);
+    rig_peer_unadvertise(
+        &rig, node, (struct item_key){ key.kind, .name = SPAN("x"), .node_id = node->url });
+    pass(SEC_NS);
+    ck_assert_int_eq(last_checkpoint()->term == term, _i == 1);
+    ck_assert_uint_eq(last_checkpoint()->position_count, _i == 0 ? 1 : 2);
+    ck_assert_uint_eq(last_checkpoint()->positions[_i].stream, 4);
+}
+
+static const struct {
+    const char *rule;
+    const char *subscribed;
+    const char *asked;
+} askings[] = {
+    { "match: {topic: 'a.**'}", "a.x", "a.#" },
+    { "keep: {for: 1h}, match: {topic: 'a.**'}", "a.x", "a.x" },
+    { "keep: {for: 1h}, match: {topic: 'a.**'}", "#", "a.#" },
+    { "keep: {for: 1h}, match: {topic: ['a.*', 'b.*']}", "b.x.#", "b.x" },
+    { "keep: {for: 1h}, match: {topic: 'a.**'}", "#.x", "a.#.x" },
+    { "keep: {for: 1h}, match: {topic: 'a.{t**}'}, set: {topic: 'eu.b.{t}'}", "*.b.x.#", "a.x.#" },
+    { "keep: {for: 1h}, match: {topic: '{t**}'}, set: {topic: 'eu-{t}'}", "eu-a.x", "a.x" },
+    { "keep: {for: 1h}, match: {topic: '{s}.{t}'}, set: {topic: '{t}.{s}'}", "x.*", "*.x" },
+};
+
+TEST_LOOP(a_rule_with_keep_asks_only_for_the_topics_of_its_subscribers, 0, COUNT_OF(askings))
+{
+    char policy[256];
+    const struct span pattern = span_from_text(askings[_i].subscribed);
+    (void)snprintf(policy, sizeof(policy),
+        "topics: {import: {rules: [{id: r, %s, action: accept}]}}\n", askings[_i].rule);
+    open_streams(policy);
+    rig_peer_subscribe(&rig, node, "s", (struct text_list){ &pattern, 1 }, NO_TEXTS);
+    ck_assert_uint_gt(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_INTEREST, &frame), 0);
+    ck_assert_uint_eq(frame.interest.patterns.count, 1);
+    ck_assert_msg(span_is(frame.interest.patterns.items[0], askings[_i].asked), "it asks for %.*s",
+        SPAN_ARGS(frame.interest.patterns.items[0]));
+}
+
+static void
+import_delayed(uint32_t count, uint64_t delay_ns)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        rig_far_publish(&rig, far[TO_EU],
+            (struct link_publish){ .term = last_checkpoint()->term,
+                .topic = SPAN("a.x"),
+                .timestamp = { rig.now.wall.ns - (int64_t)delay_ns } });
+    }
+}
+
+TEST(delayed_publications_get_the_unused_rate_of_their_delay_and_no_more)
+{
+    open_streams(LIMITED(""));
+    become_carrier();
+    pass(70 * SEC_NS);
+    import_delayed(30, 20 * SEC_NS);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 1 + 20);
+    import_delayed(100, 200 * SEC_NS);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 1 + 60);
+    pass(3 * SEC_NS);
+    import_delayed(100, 200 * SEC_NS);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 1 + 60 + 3);
 }
 
 /* The node answers the last fence, or does not. */

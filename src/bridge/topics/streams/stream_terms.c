@@ -175,6 +175,20 @@ note_untracked(struct bridge *bridge, struct link *link)
     }
 }
 
+/* Drop the entries that have this age. */
+static void
+expire(struct bridge *bridge, struct link *link, uint64_t age_max_ns)
+{
+    enum topic_result cause = streams_active_readers(link) == 0 ? TOPIC_LINK_DOWN : TOPIC_EXPIRED;
+    LIST_EACH (struct stream_entry, entry, &link->topics.streams.log.entries, in_log) {
+        uint64_t age_ns = instant_between(entry->publication->arrived_at, bridge->now.mono);
+        if (age_ns < age_max_ns) {
+            break;
+        }
+        streams_drop(bridge, link, entry, cause, age_ns);
+    }
+}
+
 bool
 streams_begin_term(struct bridge *bridge, struct session *session)
 {
@@ -197,6 +211,7 @@ streams_begin_term(struct bridge *bridge, struct session *session)
         stream_gaps_awaits_sibling(bridge, link)) {
         return false;
     }
+    expire(bridge, link, PUBLICATION_WAIT_MAX_NS + TOPICS_REVIEW_NS);
     if (streams->served_term == 0) {
         stream_gaps_note_first_term(bridge, session);
     }
@@ -216,7 +231,6 @@ void
 streams_review(struct bridge *bridge, struct link *link)
 {
     uint32_t readers = streams_active_readers(link);
-    bool drops_all = streams_is_disabled(link);
     LINK_EACH_SESSION (link, session) {
         if ((readers >> session_id_number(session->id) & 1) != 0 &&
             !link_session_has_streams(&session->protocol)) {
@@ -225,13 +239,12 @@ streams_review(struct bridge *bridge, struct link *link)
     }
     (void)streams_follow_checkpoint(bridge, link, false);
     standby_expire(bridge, link, bridge->now.mono);
-    LIST_EACH (struct stream_entry, entry, &link->topics.streams.log.entries, in_log) {
-        uint64_t age_ns = instant_between(entry->publication->arrived_at, bridge->now.mono);
-        if (age_ns < PUBLICATION_WAIT_MAX_NS && !drops_all) {
-            break;
-        }
-        streams_drop(bridge, link, entry, readers == 0 ? TOPIC_LINK_DOWN : TOPIC_EXPIRED, age_ns);
-    }
+    /* A sibling may send an entry in its last moment, and the news of that takes a while. */
+    bool awaits_news = link->topics.streams.log.readers == 0 && bridge->topics.has_met_sibling;
+    expire(bridge, link,
+        streams_is_disabled(link)
+            ? 0
+            : PUBLICATION_WAIT_MAX_NS + (awaits_news ? SIBLINGS_HEARD_NS : 0));
 }
 
 void

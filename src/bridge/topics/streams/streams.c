@@ -204,6 +204,18 @@ streams_confirm(struct bridge *bridge, struct link *link, struct stream_entry *e
     }
 }
 
+/* An exporter sends into a broken connection until it notices, and a session that resumes delivers that. */
+static bool
+may_be_sent_elsewhere(
+    const struct bridge *bridge, const struct link *link, const struct stream_entry *entry)
+{
+    return !streams_is_disabled(link) &&
+           streams_is_served_elsewhere(bridge, link,
+               instant_between(entry->publication->arrived_at, bridge->now.mono) +
+                   TERM_SILENCE_NS) &&
+           link->topics.checkpoints[POLICY_EXPORT]->is.state == LINK_TERM_OPEN;
+}
+
 void
 streams_drop(struct bridge *bridge, struct link *link, struct stream_entry *entry,
     enum topic_result cause, uint64_t age_ns)
@@ -215,7 +227,11 @@ streams_drop(struct bridge *bridge, struct link *link, struct stream_entry *entr
         result = TOPIC_NOT_CARRIER;
     } else if (entry->is_sent) {
         result = TOPIC_UNCERTAIN;
-    } else if (interest_of_link(bridge, link, entry->name) != INTEREST_WANTED) {
+    } else if (interest_of_link(bridge, link, entry->name) == INTEREST_WANTED) {
+        result = result == TOPIC_LINK_DOWN && may_be_sent_elsewhere(bridge, link, entry)
+                     ? TOPIC_UNCERTAIN
+                     : result;
+    } else {
         result = TOPIC_NO_INTEREST;
         if (interest_is_unknown(link)) {
             stream_gaps_note_uncounted(link, entry);

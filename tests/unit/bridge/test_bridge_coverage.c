@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_bridge_coverage.c - times in which a member has not sent to an exporter: gaps, and what is left to a sibling. */
+#include <inttypes.h>
+
+#include "bridge/topics/coverage/coverage.h"
+#include "bridge/topics/coverage/gap_list.h"
+#include "tests/support/check_failed.h"
+#include "tests/support/test.h"
+#include "tests/support/topic_world.h"
+#include "tests/support/topics_inside.h"
+
+TEST_FIXTURE(set_up, tear_down)
+
+#define SERVER "ws://us-server:1"
+#define EXPORTS(topics)                                                                            \
+    "topics: {export: {rules: [{id: all, match: {topic: " topics "}, action: accept}]}}\n"
+
+static struct rig_peer *sibling;
+
+/* With `is_ours`, the partner takes the publications from this bridge. */
+static void
+begin_term(uint64_t term, bool is_ours)
+{
+    rig_far_send(&rig, far[TO_EU],
+        &(struct link_frame){ .type = LINK_FRAME_CHECKPOINT,
+            .checkpoint = {
+                .epoch = term, .term = term, .revision = 1, .state = LINK_TERM_OPEN } });
+    rig_far_interest(&rig, far[TO_EU],
+        (struct link_interest){ .term = is_ours ? term : 0,
+            .imports = true,
+            .knows_subscribers = true,
+            .patterns = LIST(T("#")) });
+}
+
+static void
+publish(const struct rig_peer *member)
+{
+    rig_peer_publish(
+        &rig, member, (struct fabric_publication){ .published = { .topic = SPAN("a.x") } });
+}
+
+static void
+open_exporter(void)
+{
+    far_features = LINK_FEATURE_STREAMS;
+    open_world(EXPORTS("'a.*'"));
+    pass(4 * SEC_NS);
+    begin_term(1, true);
+    pass(2 * SEC_NS);
+}
+
+static void
+add_sibling(void)
+{
+    static const struct span bridge = T(MEMBER_CAPABILITY_BRIDGE);
+    rig.peers_read_long_versions = true;
+    sibling = rig_peer_join(&rig, US, "ws://us-0:1");
+    pass(SEC_NS);
+    const struct node_descriptor descriptor = { .key = { .cluster_id = SPAN("us"),
+                                                    .node_id = sibling->url },
+        .scope = SPAN("zone"),
+        .capabilities = { &bridge, 1 },
+        .advertised_at = rig.now.wall,
+        .ttl_ns = 3600 * SEC_NS };
+    rig_peer_gossip(&rig, sibling, &(struct delta){ .nodes = &descriptor, .node_count = 1 });
+    us()->topics.has_met_sibling = true;
+    pass(SEC_NS);
+}
+
+/* The node's connection breaks, and it opens another after that time. */
+static void
+interrupt(uint64_t duration_ns)
+{
+    rig_disconnect(&rig, node->conn, SPAN("reset"));
+    rig_run(&rig);
+    rig_pass(&rig, duration_ns);
+    node->conn = rig_client_connect(&rig, US);
+    rig_peer_status(&rig, node);
+    rig_peer_describe(&rig, node);
+}
+
+static const struct stream_gap *
+gap(void)
+{
+    return newest_gap(bridge_link_topics(us(), TO_EU));
+}
+
+static uint32_t
+exported_count(void)
+{
+    return rig_far_heard(&rig, far[TO_EU], LINK_FRAME_PUBLISH, &frame);
+}
+
+static void
+send_note(const char *text)
+{
+    rig_peer_publish(&rig, sibling,
+        (struct fabric_publication){ .published = { .topic = SPAN("mpreg.bridge.lapse"),
+                                         .publisher = SPAN("us"),
+                                         .payload = span_from_text(text) } });
+}
+
+/* The last note about a lapse that the sibling has got. Its third character is the answer. */
+static char *
+last_note(void)
+{
+    static char text[96];
+    text[0] = '\0';
+    for (uint32_t i = 0; i < rig.conns[sibling->conn].inbox_count; i++) {
+        struct fabric_publication note;
+        if (rig_read_publication(&rig, rig.conns[sibling->conn].inbox[i], &note) &&
+            span_is(note.published.topic, "mpreg.bridge.lapse")) {
+            (void)snprintf(text, sizeof(text), "%.*s", SPAN_ARGS(note.published.payload));
+        }
+    }
+    ck_assert_str_ne(text, "");
+    return text;
+}
+
+static void
+answer(enum lapse_answer word)
+{
+    char *text = last_note();
+    text[2] = (char)('0' + word);
+    send_note(text);
+}
+
+/* Row 0: the node has published before. */
+TEST_LOOP(a_member_that_was_cut_off_leaves_a_gap_with_its_name, 0, 2)
+{
+    open_exporter();
+    if (_i == 0) {
+        publish(node);
+    }
+    const struct wall last = rig.now.wall;
+    interrupt(2 * SEC_NS);
+    ck_assert_int_eq(gap()->cause, _i == 0 ? GAP_MEMBER_APART : GAP_CUT_OFF);
+    ck_assert_str_eq(gap()->members.text, "ws://us-node:1");
+    ck_assert_int_le(gap()->from.ns, last.ns);
+    ck_assert_int_eq(gap()->until.ns, rig.now.wall.ns);
+    ck_assert_uint_eq(bridge_view_topics(us(), TO_EU).gap_count, 1);
+    ck_assert_uint_eq(bridge_view_topics(us(), TO_AP).gap_count, 0);
+}
+
+/* Row 0: it says GOODBYE. Row 1: it crashes. */
+TEST_LOOP(a_member_that_does_not_return_leaves_a_gap_only_by_a_crash, 0, 2)
+{
+    open_exporter();
+    publish(node);
+    if (_i == 0) {
+        rig_peer_leave(&rig, node);
+    } else {
+        rig_disconnect(&rig, node->conn, SPAN("reset"));
+    }
+    rig_pass(&rig, 2 * SEC_NS);
+    ck_assert_int_eq(gap()->from.ns != 0, _i == 1);
+}
+
+TEST(a_new_server_has_a_gap_for_its_cached_routes_once_it_publishes)
+{
+    open_exporter();
+    add_server(SERVER);
+    rig_peer_describe(&rig, &server);
+    const struct wall met = rig.now.wall;
+    pass(2 * SEC_NS);
+    ck_assert_int_eq(gap()->from.ns, 0);
+    publish(&server);
+    pass(SEC_NS);
+    ck_assert_str_eq(gap()->members.text, SERVER);
+    ck_assert_int_ge(gap()->until.ns, wall_after(met, 30 * SEC_NS).ns);
+}
+
+static const struct {
+    const char *policy;
+    bool has_gap;
+} edits[] = { { EXPORTS("a.x"), false }, { EXPORTS("['a.*', b]"), true },
+    { EXPORTS("'a.**'"), true } };
+
+TEST_LOOP(topics_that_a_policy_adds_have_a_gap_beside_servers, 0, COUNT_OF(edits))
+{
+    open_exporter();
+    add_server(SERVER);
+    reload(edits[_i].policy);
+    ck_assert_int_eq(gap()->cause == GAP_NEW_TOPICS, edits[_i].has_gap);
+}
+
+static const struct {
+    enum lapse_answer answer;
+    bool partner_changes;
+    enum gap_cause cause; /* GAP_NO_EXPORTER: there is no gap */
+} lapses[] = {
+    { ANSWER_HAS_IT, true, GAP_NO_EXPORTER },
+    { ANSWER_NONE, true, GAP_NO_EXPORTER },
+    { ANSWER_HAS_IT, false, GAP_BESIDE_SIBLING },
+    { ANSWER_LACKS_IT_TOO, false, GAP_MEMBER_APART },
+    { ANSWER_NONE, false, GAP_MEMBER_APART },
+};
+
+TEST_LOOP(nothing_passes_a_lapse_until_a_sibling_sends_or_a_gap_is_reported, 0, COUNT_OF(lapses))
+{
+    open_exporter();
+    add_sibling();
+    interrupt(0);
+    publish(node);
+    ck_assert_uint_eq(exported_count(), 0);
+    if (lapses[_i].answer == ANSWER_NONE) {
+        pass(3 * SEC_NS);
+    } else {
+        answer(lapses[_i].answer);
+    }
+    ck_assert_uint_gt(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_INTEREST, &frame), 0);
+    ck_assert_int_eq(frame.interest.degraded, lapses[_i].answer != ANSWER_LACKS_IT_TOO);
+    if (lapses[_i].partner_changes) {
+        begin_term(2, false);
+    }
+    pass(5 * SEC_NS);
+    ck_assert_int_eq(gap()->from.ns == 0, lapses[_i].partner_changes);
+    ck_assert_int_eq(gap()->cause, lapses[_i].cause);
+    ck_assert_uint_eq(exported_count(), !lapses[_i].partner_changes);
+    ck_assert_uint_gt(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_INTEREST, &frame), 0);
+    ck_assert(!frame.interest.degraded);
+}
+
+/* Row 0: the member has published before it met the sibling, so it has a cached route without it. */
+TEST_LOOP(a_drain_waits_until_the_servers_send_to_a_new_sibling, 0, 2)
+{
+    char question[96];
+    open_exporter();
+    if (_i == 0) {
+        publish(node);
+    }
+    add_sibling();
+    (void)snprintf(question, sizeof(question), "\"00%02x%016" PRIx64 "%032x%016" PRIx64 "\"",
+        (unsigned)LAPSE_OF_START, coverage_source_id(us(), node->url), 0u, (uint64_t)(20 * SEC_NS));
+    send_note(question);
+    ck_assert_int_eq(last_note()[2] - '0', _i == 0 ? ANSWER_HAS_IT : ANSWER_LACKS_IT_TOO);
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DRAIN), LINK_VERB_TAKEN);
+    pass(19 * SEC_NS);
+    publish(node);
+    ck_assert_uint_eq(exported_count(), _i == 0 ? 2 : 0);
+    pass(10 * SEC_NS);
+    ck_assert(rig.conns[far[TO_EU]].closed[0] || rig.conns[far[TO_EU]].closed[1]);
+}
+
+static void
+report(int64_t from, enum gap_cause cause, const char *member)
+{
+    struct stream_gap added = { .from.ns = from, .until.ns = from + 5, .cause = cause };
+    (void)snprintf(added.members.text, sizeof(added.members.text), "%s", member);
+    gap_list_report(us(), bridge_link(us(), TO_EU), added);
+}
+
+TEST(gaps_that_overlap_are_joined_and_minor_ones_displace_no_other)
+{
+    open_exporter();
+    report(1, GAP_MEMBER_APART, "ws://a:10");
+    report(2, GAP_CUT_OFF, "ws://a:1");
+    report(3, GAP_CUT_OFF, "ws://a:1");
+    for (int64_t i = 1; i < 20; i++) {
+        report(10 * i, GAP_CUT_OFF, "ws://b:1");
+    }
+    const struct stream_gap *oldest = &bridge_view_topics(us(), TO_EU).gaps[GAPS_MAX - 1];
+    ck_assert(oldest->from.ns == 1 && oldest->until.ns == 8 && oldest->cause == GAP_MEMBER_APART);
+    ck_assert_str_eq(oldest->members.text, "ws://a:10, ws://a:1");
+    for (int i = 0; i < 30; i++) {
+        report(190, GAP_CUT_OFF, (const char[]){ 'w', 's', ':', '/', '/', (char)('A' + i), '\0' });
+    }
+    ck_assert_str_eq(strchr(gap()->members.text, '.'), "...");
+}
