@@ -208,8 +208,8 @@ class KeepTest(unittest.TestCase):
 
     def test_findings_name_a_full_backlog_and_what_a_stop_has_lost(self):
         self.begin(servers=False)
-        self.subscribe()
-        self.world.await_interest("orders.new")
+        self.addCleanup(pubsub.Subscriber(self.world.eu[0], "orders.#").close)
+        self.world.await_interest("orders.#")
         self.assertEqual(self.far.stop(), 0)
         self.world.write_policies(RULES.replace("for: 1h", "for: 1h, size: 1MiB").replace(
             "rules: [", "rules: [{id: live, match: {topic: orders.live}, action: accept}, "))

@@ -13,6 +13,7 @@ static const struct {
     [GAP_BESIDE_SIBLING] = { 3, "this bridge was away, and no sibling has sent in its place" },
     [GAP_NEW_WAY] = { 3, "the partner has changed to this way after its standby had run out" },
     [GAP_NEW_TOPICS] = { 0, "the servers' cached routes lacked topics that a policy had added" },
+    [GAP_REFUSED_WAY] = { 3, "the hub has changed to a path that the import policy refuses" },
     [GAP_MEMBER_DOWN] = { 1, "it had failed or just started, and sent to no exporting bridge" },
     [GAP_MEMBER_APART] = { 2, "it was cut off from the exporting bridges" },
 };
@@ -22,7 +23,8 @@ stream_gap_text(const struct stream_gap *gap)
 {
     struct reason text = { "" };
     if (gap->members.text[0] != '\0') {
-        reason_set(&text, "member %s: ", gap->members.text);
+        reason_set(&text, "%s %s: ", gap->cause == GAP_REFUSED_WAY ? "origin" : "member",
+            gap->members.text);
     } else if (gap->cause >= GAP_MEMBER_DOWN) {
         reason_set(&text, "a member: ");
     }
@@ -34,6 +36,14 @@ enum gap_cause
 gap_cause_join(enum gap_cause a, enum gap_cause b)
 {
     return causes[a].weight > causes[b].weight ? a : b;
+}
+
+struct gap_members
+gap_members_of(struct span name)
+{
+    struct gap_members members = { "" };
+    memcpy(members.text, name.data, min_u64(name.size, sizeof(members.text) - 1));
+    return members;
 }
 
 static bool

@@ -13,6 +13,9 @@ struct stream_gap gap_list_newest(const struct link_topics *topics);
 
 void gap_list_destroy(struct bridge *bridge, struct link *link);
 
+/* `name` is not empty. */
+struct gap_members gap_members_of(struct span name);
+
 /* Extend `sum` by the members of `other`. */
 void gap_members_join(struct gap_members *sum, const struct gap_members *other);
 

@@ -145,7 +145,7 @@ bridge_topics_unready_ns(const struct bridge *bridge, struct instant now)
 static struct lapse
 lapse_of(const struct bridge *bridge, const struct source *source)
 {
-    struct lapse lapse = {
+    return (struct lapse){
         .from = source->lapsed_at,
         .until = source->lapse == LAPSE_OF_START  ? coverage_start_of(bridge, source)
                  : source->lapse == LAPSE_ONGOING ? bridge->now.mono
@@ -154,10 +154,8 @@ lapse_of(const struct bridge *bridge, const struct source *source)
                  : source->first_published_at.ns == 0                        ? GAP_CUT_OFF
                  : source->lapse == LAPSE_OF_BREAK && !source->has_restarted ? GAP_MEMBER_APART
                                                                              : GAP_MEMBER_DOWN,
+        .members = gap_members_of(source->url),
     };
-    memcpy(lapse.members.text, source->url.data,
-        min_u64(source->url.size, sizeof(lapse.members.text) - 1));
-    return lapse;
 }
 
 /* Nothing is promised for the first seconds of an installation. So this lapse only prolongs the gap between two processes, if there is one. */

@@ -24,9 +24,6 @@
 /* Old publications leave in bursts of this time, so that each does not need a step. */
 #define BURST_NS (20 * MS_NS)
 
-/* A request that has waited longer gets no reply token, since its publisher has stopped waiting. */
-#define REQUEST_AGE_MAX_NS (60 * SEC_NS)
-
 /* The lane must not drop a publication and send the next, whose position would cover both. */
 #define LANE_WAIT_NS (SEC_NS * 3600 * 24 * 365)
 
@@ -239,8 +236,8 @@ offer_record(struct bridge *bridge, const struct kept_stream *stream,
     };
     struct link_way_names names;
     provenance_write(bridge, session, publication, age_ns, &names, &frame);
-    if (crossing->verdict.replies && publication->reply_to.size > 0 &&
-        age_ns < REQUEST_AGE_MAX_NS) {
+    /* The publisher of an older request has stopped waiting. */
+    if (crossing->verdict.replies && publication->reply_to.size > 0 && age_ns < REPLIES_WAIT_NS) {
         frame.token = replies_add_export(bridge, session, publication);
         if (frame.token == 0) {
             return false;

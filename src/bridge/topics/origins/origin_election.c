@@ -5,6 +5,8 @@
 #include "base/minmax.h"
 #include "bridge/topics/carrier/carriers.h"
 #include "bridge/topics/carrier/stream_receiver.h"
+#include "bridge/topics/coverage/coverage.h"
+#include "bridge/topics/coverage/gap_list.h"
 #include "bridge/topics/origins/origin_marks.h"
 #include "bridge/topics/origins/origin_offers.h"
 #include "bridge/topics/origins/origin_samples.h"
@@ -222,6 +224,33 @@ contested_since(const struct origin *origin)
     return (struct instant){ max_u64(origin->troubled_since.ns, origin->rival_since.ns) };
 }
 
+/* Nobody sends or counts an origin whose way our policy refuses. If the way has changed, and not the policy, that time is a gap. */
+static void
+report_refused_way(struct bridge *bridge, struct origin *origin, const struct origin_offer *held)
+{
+    struct link *link = held->carrier->session->link;
+    uint64_t way = hash_bytes(&bridge->hash_key, held->heard) | 1;
+    if (held->works) {
+        origin->wanted_way = held->listed.distance == LINK_DISTANCE_NONE ? 0 : way;
+    }
+    if (!held->is_refused || held->length < 2 || origin->wanted_way == 0 ||
+        origin->wanted_way == way || origin->rival_since.ns != INSTANT_NEVER.ns ||
+        link->topics.policy_number != rib_policy_number(bridge->rib, link->index)) {
+        return;
+    }
+    const struct stream_gap last = gap_list_newest(&link->topics);
+    if (last.cause != GAP_REFUSED_WAY || last.until.ns < bridge->now.wall.ns ||
+        last.noticed_at.ns == bridge->now.wall.ns) {
+        /* The hub has taken up to SETTLE_NS to change its way. The next report prolongs this one. */
+        gap_list_report(bridge, link,
+            (struct stream_gap){
+                .from.ns = coverage_wall_of(bridge, origin->troubled_since).ns - (int64_t)SETTLE_NS,
+                .until = wall_after(bridge->now.wall, PUBLICATION_WAIT_MAX_NS),
+                .cause = GAP_REFUSED_WAY,
+                .members = gap_members_of(origin->federation) });
+    }
+}
+
 /* Returns when a timer ends. */
 static struct instant
 review_holder(struct bridge *bridge, struct origin *origin, const struct survey *survey)
@@ -241,6 +270,7 @@ review_holder(struct bridge *bridge, struct origin *origin, const struct survey 
         held->works ? INSTANT_NEVER : instant_earlier(origin->troubled_since, now);
     origin->outranked_since =
         is_outranked ? instant_earlier(origin->outranked_since, now) : INSTANT_NEVER;
+    report_refused_way(bridge, origin, held);
     struct instant fails_at = instant_after(contested_since(origin), GRACE_NS);
     struct instant yields_at = instant_after(origin->outranked_since, SETTLE_NS);
     struct instant due =

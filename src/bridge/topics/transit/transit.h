@@ -106,6 +106,8 @@ struct origin {
     bool is_held_by_sibling;    /* at the last review */
     struct instant released_at; /* when a holder, here or at a sibling, has last ended its term */
     bool was_given_up;          /* that holder has left the origin to another way */
+    uint64_t
+        wanted_way; /* a hash of the holder's way when it last worked; 0: nobody listened then */
     struct instant troubled_since;  /* INSTANT_NEVER: some bridge takes it over a working way */
     struct instant rival_since;     /* INSTANT_NEVER: no way works but the holder's */
     struct instant outranked_since; /* INSTANT_NEVER: no better way works */
