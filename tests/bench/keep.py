@@ -11,6 +11,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+import keep_store
 import wan
 from keep_subjects import UNPACED, JetStream, Keeper, KeepingBridges, Mosquitto
 from rig import ENDS, Rig, print_table, run
@@ -162,6 +163,7 @@ def show(rig: Rig) -> None:
     for path in WINDOWS:
         for title, measure in (f"live on {path}", live), (f"catching up {options.backlog:,} on {path}", catch_up):
             benchmarks[title] = partial(compare, options, title, measure, path)
+    benchmarks["the store"] = partial(keep_store.show, options)
     benchmarks["KILL on path A"] = partial(kill_importer, options)
     benchmarks["a large backlog on path A"] = partial(large_backlog, rig)
     for title, benchmark in benchmarks.items():

@@ -7,6 +7,8 @@ import pathlib
 import re
 import shutil
 import signal
+import subprocess
+import time
 import unittest
 
 import pubsub
@@ -357,6 +359,39 @@ class KeepTest(unittest.TestCase):
         shutil.copytree(folder + "-old", folder, dirs_exist_ok=True)
         self.near.start().await_fact("bridge.ready")
         self.await_backlog(waiting=3)
+
+    @unittest.skipUnless(os.environ.get("REFERENCE"), "needs MPREG's client")
+    def test_the_manuals_subscriber_stays_connected_reconnects_and_drops_copies(self):
+        def start():
+            with output.open("a") as file:
+                process = subprocess.Popen([os.environ.get("REFERENCE_PYTHON", "python3"), "-c", code, self.world.eu[0].url, "orders.#"], stdout=file,
+                                           stderr=subprocess.DEVNULL, cwd=output.parent, env={**os.environ, "PYTHONPATH": os.environ["REFERENCE"]})
+            self.addCleanup(process.wait)
+            self.addCleanup(process.kill)
+            return process
+
+        def pass_on(numbers):
+            for number in numbers:
+                pubsub.publish(self.world.us[0], "orders.new", number, message_id=f"id-{number}")
+            await_that("each has arrived once", lambda: output.read_text().split() == list(map(str, range(numbers.stop))), 90)
+
+        self.begin(servers=True)
+        code = (pathlib.Path(__file__).parents[2] / "docs/tasks/keep-publications.md").read_text().split("```python")[1].split("```")[0]
+        output = pathlib.Path(self.world.path("processed"))
+        first = start()
+        pass_on(range(10))
+        first.terminate()
+        first.wait()
+        start()
+        pass_on(range(5, 20))
+        self.world.eu[0].kill()
+        self.world.eu[0].start()
+        pass_on(range(15, 30))
+        end = time.monotonic() + 65  # a server closes a silent connection after 60 s
+        while time.monotonic() < end:
+            self.assertEqual(topics(self.near)["partner"]["wants"], ["orders.#"])
+            time.sleep(0.5)
+        pass_on(range(30, 40))
 
     def test_a_full_disk_stops_no_live_publication(self):
         self.begin(servers=False)

@@ -131,7 +131,8 @@ function topicsAndServices({ topics, services }) {
     const side = topics?.[direction];
     const interest = direction === "export" ? `the partner wants ${topics?.partner.wants.join(", ")}` : "this link carries";
     return row(direction, [direction, side ? side.obstacle?.reason ?? interest : "no rules", count(side && (side.results.passed ?? 0)),
-      [count((direction === "export" ? topics?.streams?.lost : undefined) ?? side?.lost), side?.losses.map((/** @type {any} */ one) => h("small", { class: "mark-bad" }, `${one.reason}: ${one.remedy}`))],
+      [count((direction === "export" ? topics?.streams?.lost : undefined) ?? side?.lost), side?.losses.map((/** @type {any} */ one) => h("small", { class: "mark-bad" }, `${one.reason}: ${one.remedy}`)),
+        side?.passed_over > 0 && h("small", {}, `${count(side.passed_over)} kept publications reached no subscriber`)],
       services?.obstacle?.reason ?? (Object.entries(services?.[direction] ?? {}).map(([result, amount]) =>
         `${count(amount)} ${result.replace(/local_name|other_partner/, "held back by a name conflict")}`).join(", ") || "–")]);
   });
@@ -154,6 +155,12 @@ function backlogs({ topics }) {
   return rows.length > 0 && table("Kept publications", ["Rule", "State", "Waiting", "Oldest", "Capacity used"], rows, "");
 }
 
+/** @param {any} link */
+function gaps({ topics }) {
+  const rows = (topics?.streams?.gaps ?? []).map((/** @type {any} */ one) => row(one.from, [one.from, one.until, one.reason]));
+  return rows.length > 0 && table("Gaps: publications may be missing", ["From", "Until", "Reason"], rows, "");
+}
+
 /** @param {any} data @param {import("./main.js").Page} page */
 export function draw({ link, past, agreement, events, findings, records, status, sibling }, page) {
   if (link === undefined) {
@@ -173,7 +180,7 @@ export function draw({ link, past, agreement, events, findings, records, status,
     h("figure", {}, h("figcaption", {}, h("strong", {}, "Availability")), strip(past, series, `When link ${link.name} was up`)),
     h("div", { class: "charts" }, charts(past, series)),
     findings.length > 0 && banner(findings),
-    backlogs(link),
+    backlogs(link), gaps(link),
     topicsAndServices(link),
     serviceRecords(records),
     h("h3", {}, "Connection"),
