@@ -210,7 +210,7 @@ class KeepTest(unittest.TestCase):
 
     def test_findings_name_a_full_backlog_and_what_a_stop_has_lost(self):
         self.begin(servers=False)
-        self.addCleanup(pubsub.Subscriber(self.world.eu[0], "orders.#").close)
+        self.subscribe()
         self.world.await_interest("orders.#")
         self.assertEqual(self.far.stop(), 0)
         self.world.write_policies(RULES.replace("for: 1h", "for: 1h, size: 1MiB").replace(
@@ -298,7 +298,7 @@ class KeepTest(unittest.TestCase):
         self.await_backlog(waiting=111)
         self.restart()
         self.addCleanup(pubsub.Subscriber(self.world.eu[0], "orders.test").close)
-        self.world.await_interest("orders.test")
+        self.world.await_interest("orders.#")
         self.await_backlog(waiting=111, state="no_subscriber")
         paid = pubsub.Subscriber(self.world.eu[0], "orders.paid")
         self.addCleanup(paid.close)

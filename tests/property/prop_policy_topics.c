@@ -6,6 +6,7 @@
  */
 #include "base/buf.h"
 #include "base/prng.h"
+#include "bridge/topics/rules/topic_filter.h"
 #include "core/wire/pubsub.h"
 #include "policy/pattern.h"
 #include "policy/prove/policy_prove.h"
@@ -120,6 +121,9 @@ is_asked_for(struct scene *scene, const struct policy *section, struct span name
     for (uint32_t i = 0; i < patterns.count; i++) {
         is_asked = is_asked || pubsub_topic_matches(patterns.items[i], name, false);
     }
+    is_asked =
+        is_asked &&
+        topic_filter_passes(topic_filter_encode(&patterns, &(struct topic_filter){ { 0 } }), name);
     if (!is_asked) {
         printf("'%.*s' wants '%.*s', but does not ask for '%.*s'\n", SPAN_ARGS(wanted),
             SPAN_ARGS(made), SPAN_ARGS(name));

@@ -46,6 +46,8 @@
 /* The patterns of one INTEREST. Each publication is compared with all of them. */
 #define LINK_INTEREST_COUNT_MAX 256u
 #define LINK_INTEREST_SIZE_MAX  ((size_t)16 * 1024)
+#define LINK_FILTER_ENTRY_SIZE  15u
+#define LINK_FILTER_SIZE_MAX    ((size_t)LINK_INTEREST_COUNT_MAX * LINK_FILTER_ENTRY_SIZE)
 /* The records of one SERVICES. */
 #define LINK_SERVICES_SIZE_MAX ((size_t)1024 * 1024)
 
@@ -351,6 +353,9 @@ struct link_interest {
     struct text_list patterns;           /* as in subscriptions, in the names that cross the link */
     const struct link_consent *consents; /* within the same limits as `patterns` */
     uint32_t consent_count;
+    struct span
+        filter; /* of the kept publications within `patterns`, only those that pass it are wanted; empty: all */
+    bool takes_filter; /* the sender's backlogs follow a filter */
 };
 
 /* In link_position.stream: every older publication of the source was sent before this one. */

@@ -37,7 +37,7 @@ enum link_result
 link_decode_interest(struct span payload, struct arena *arena, struct link_interest *interest)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_INTEREST_PASSES_ON),
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_INTEREST_TAKES_FILTER),
         TAG_BIT(LINK_TAG_INTEREST_PATTERN) | TAG_BIT(LINK_TAG_INTEREST_CONSENT));
     interest->term = take_u64(&fields, LINK_TAG_INTEREST_TERM);
     interest->exports = has(&fields, LINK_TAG_INTEREST_EXPORTS);
@@ -46,6 +46,10 @@ link_decode_interest(struct span payload, struct arena *arena, struct link_inter
     interest->export_fails = has(&fields, LINK_TAG_INTEREST_EXPORT_FAILS);
     interest->knows_subscribers = has(&fields, LINK_TAG_INTEREST_KNOWS_SUBSCRIBERS);
     interest->passes_on = has(&fields, LINK_TAG_INTEREST_PASSES_ON);
+    interest->takes_filter = has(&fields, LINK_TAG_INTEREST_TAKES_FILTER);
+    interest->filter = has(&fields, LINK_TAG_INTEREST_FILTER)
+                           ? take_bytes(&fields, LINK_TAG_INTEREST_FILTER, LINK_FILTER_SIZE_MAX)
+                           : SPAN_NONE;
     interest->patterns = take_list(
         &fields, LINK_TAG_INTEREST_PATTERN, LINK_TEXT_NOT_EMPTY, LINK_INTEREST_COUNT_MAX, arena);
     if (text_list_text_size(&interest->patterns) > LINK_INTEREST_SIZE_MAX) {

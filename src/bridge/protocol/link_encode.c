@@ -479,6 +479,10 @@ link_encode_interest(struct buf *out, const struct link_interest *interest)
         buf_add(out, consent->pattern);
     }
     add_flag(out, LINK_TAG_INTEREST_PASSES_ON, interest->passes_on);
+    if (interest->filter.size > 0) {
+        add_text(out, LINK_TAG_INTEREST_FILTER, interest->filter);
+    }
+    add_flag(out, LINK_TAG_INTEREST_TAKES_FILTER, interest->takes_filter);
     end_frame(out, start, 0);
 }
 

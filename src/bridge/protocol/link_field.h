@@ -107,6 +107,8 @@ enum link_tag_interest {
     LINK_TAG_INTEREST_KNOWS_SUBSCRIBERS,
     LINK_TAG_INTEREST_CONSENT, /* repeated: two u64 and a pattern */
     LINK_TAG_INTEREST_PASSES_ON,
+    LINK_TAG_INTEREST_FILTER,
+    LINK_TAG_INTEREST_TAKES_FILTER,
 };
 
 enum link_tag_publish {

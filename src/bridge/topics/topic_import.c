@@ -456,7 +456,7 @@ admit_kept(struct bridge *bridge, struct carrier *carrier, const struct link_pub
     }
     const struct subscription *match =
         subscriptions_match(&bridge->topics.subscribers.table, crossing.verdict.out.identity.name);
-    if (match == NULL && !interest_asks_for(bridge, carrier->session->link, publish->topic)) {
+    if (match == NULL && !interest_asks_for_kept(bridge, carrier->session, publish->topic)) {
         import_queue_clear(&carrier->receiver.queue, &bridge->mem);
         stream_receiver_refuse_kept(&carrier->receiver);
         return false;

@@ -9,6 +9,7 @@
  * rules/
  *   interest.c      who wants what: our subscription in the cluster, and INTEREST on the links
  *   topic_rules.c   judging and counting a publication  replies.c       the way back of publish_with_reply
+ *   wanted_topics.c what the subscribers of kept topics read   topic_filter.c  the same for the partner
  *
  * streams/ (docs/internals/streams.md)
  *   streams.c        what enters and leaves a link's log   stream_log.c   the log

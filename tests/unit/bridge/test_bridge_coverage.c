@@ -159,6 +159,7 @@ TEST_LOOP(a_member_that_does_not_return_leaves_a_gap_only_by_a_crash, 0, 2)
 TEST(a_new_server_has_a_gap_for_its_cached_routes_once_it_publishes)
 {
     open_exporter();
+    pass(30 * SEC_NS);
     add_server(SERVER);
     rig_peer_describe(&rig, &server);
     const struct wall met = rig.now.wall;

@@ -2,6 +2,7 @@
 /* test_bridge_streams.c - one bridge as exporter and as carrier, beside a partner that has streams. */
 #include <inttypes.h>
 
+#include "bridge/topics/rules/topic_filter.h"
 #include "bridge/topics/streams/stream_gaps.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/test.h"
@@ -831,30 +832,56 @@ TEST_LOOP(what_was_under_way_when_its_subscriber_left_is_not_confirmed, 0, 2)
 static const struct {
     const char *rule;
     const char *subscribed;
-    const char *asked;
+    const char *pattern; /* of the INTEREST */
+    const char *passes;
+    const char *fails; /* NULL: there is no filter */
 } askings[] = {
-    { "match: {topic: 'a.**'}", "a.x", "a.#" },
-    { "keep: {for: 1h}, match: {topic: 'a.**'}", "a.x", "a.x" },
-    { "keep: {for: 1h}, match: {topic: 'a.**'}", "#", "a.#" },
-    { "keep: {for: 1h}, match: {topic: ['a.*', 'b.*']}", "b.x.#", "b.x" },
-    { "keep: {for: 1h}, match: {topic: 'a.**'}", "#.x", "a.#.x" },
-    { "keep: {for: 1h}, match: {topic: 'a.{t**}'}, set: {topic: 'eu.b.{t}'}", "*.b.x.#", "a.x.#" },
-    { "keep: {for: 1h}, match: {topic: '{t**}'}, set: {topic: 'eu-{t}'}", "eu-a.x", "a.x" },
-    { "keep: {for: 1h}, match: {topic: '{s}.{t}'}, set: {topic: '{t}.{s}'}", "x.*", "*.x" },
+    { "match: {topic: 'a.**'}", "a.x", "a.#", "a.y", NULL },
+    { "keep: {for: 1h}, match: {topic: 'a.**'}", "#", "a.#", "a.y", NULL },
+    { "keep: {for: 1h}, match: {topic: 'a.**'}", "a.x", "a.#", "a.x", "a.x.y" },
+    { "keep: {for: 1h}, match: {topic: ['a.*', 'b.*']}", "b.x.#", "a.*", "b.x", "a.x" },
+    { "keep: {for: 1h}, match: {topic: 'a.**'}", "#.x", "a.#", "a.y.x", "a.x.y" },
+    { "keep: {for: 1h}, match: {topic: 'a.{t**}'}, set: {topic: 'eu.b.{t}'}", "*.b.x.#", "a.#",
+        "a.x", "a.y" },
+    { "keep: {for: 1h}, match: {topic: '{t**}'}, set: {topic: 'eu-{t}'}", "eu-a.x", "#", "a.x",
+        "eu-a.x" },
+    { "keep: {for: 1h}, match: {topic: '{s}.{t}'}, set: {topic: '{t}.{s}'}", "x.*", "*.*", "a.x",
+        "x.a" },
 };
 
-TEST_LOOP(a_rule_with_keep_asks_only_for_the_topics_of_its_subscribers, 0, COUNT_OF(askings))
+TEST_LOOP(a_rule_with_keep_asks_for_the_topics_of_its_subscribers_without_naming_them, 0,
+    COUNT_OF(askings))
 {
     char policy[256];
     const struct span pattern = span_from_text(askings[_i].subscribed);
     (void)snprintf(policy, sizeof(policy),
         "topics: {import: {rules: [{id: r, %s, action: accept}]}}\n", askings[_i].rule);
-    open_streams(policy);
+    far_features = LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP;
+    open_world(policy);
+    pass(2 * SEC_NS);
     rig_peer_subscribe(&rig, node, "s", (struct text_list){ &pattern, 1 }, NO_TEXTS);
     ck_assert_uint_gt(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_INTEREST, &frame), 0);
-    ck_assert_uint_eq(frame.interest.patterns.count, 1);
-    ck_assert_msg(span_is(frame.interest.patterns.items[0], askings[_i].asked), "it asks for %.*s",
-        SPAN_ARGS(frame.interest.patterns.items[0]));
+    ck_assert(span_is(frame.interest.patterns.items[0], askings[_i].pattern));
+    ck_assert(topic_filter_passes(frame.interest.filter, span_from_text(askings[_i].passes)));
+    ck_assert(askings[_i].fails == NULL
+                  ? frame.interest.filter.size == 0
+                  : !topic_filter_passes(frame.interest.filter, span_from_text(askings[_i].fails)));
+}
+
+/* Row 0: the exporter is of 0.6.0, and would send the same publications in each new term. */
+TEST_LOOP(a_topic_that_fails_the_filter_is_left_with_an_exporter_that_follows_it, 0, 2)
+{
+    far_features = LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP;
+    open_world("topics: {import: {rules: [{id: r, keep: {for: 1h}, match: {topic: 'a.*'}, action: "
+               "accept}]}}\n");
+    rig_peer_subscribe(&rig, node, "y", (struct text_list)LIST(T("a.y")), NO_TEXTS);
+    rig_far_interest(
+        &rig, far[TO_EU], (struct link_interest){ .exports = true, .takes_filter = _i == 1 });
+    pass(3 * SEC_NS);
+    import_kept(3);
+    pass(2 * SEC_NS);
+    ck_assert_uint_eq(confirmed_stamp(), _i == 0 ? 3 : 0);
+    ck_assert_uint_eq(imports(TOPIC_NO_INTEREST), _i == 0 ? 3 : 0);
 }
 
 static void

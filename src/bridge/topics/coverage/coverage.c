@@ -91,8 +91,10 @@ is_met_at_start(
     const struct bridge *bridge, const struct source *source, const struct sending_event *event)
 {
     uint64_t known_ns = instant_between(bridge->topics.coverage.known_at, bridge->now.mono);
-    return source->instance == 0 && (!bridge->topics.knows_cluster ||
-                                        (known_ns < ROUTE_CACHE_NS && event->uptime_ns > known_ns));
+    return source->instance == 0 &&
+           (!bridge->topics.knows_cluster ||
+               (event->is_server && known_ns < ROUTE_CACHE_NS &&
+                   (event->uptime_ns == 0 || event->uptime_ns + SIBLINGS_HEARD_NS > known_ns)));
 }
 
 static void

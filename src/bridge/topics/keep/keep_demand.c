@@ -23,14 +23,16 @@ is_wanted(void *owner, const struct spool_record *record)
     search->topic = crossing.topic;
     search->way = crossing.way;
     return topic_judge(search->bridge, &crossing) == TOPIC_PASSED &&
-           interest_wants(&crossing.session->topics, crossing.verdict.out.identity.name);
+           interest_wants_kept(&crossing.session->topics, crossing.verdict.out.identity.name);
 }
 
 static uint64_t
 digest_of(const struct bridge *bridge, const struct kept_stream *stream)
 {
     const struct text_list *wanted = &stream->reader.session->topics.heard.patterns;
-    uint64_t digest = rib_policy_number(bridge->rib, stream->link->index);
+    uint64_t digest =
+        hash_fold(&bridge->hash_key, rib_policy_number(bridge->rib, stream->link->index),
+            stream->reader.session->topics.heard.filter);
     for (uint32_t i = 0; i < wanted->count; i++) {
         digest = hash_fold(&bridge->hash_key, digest, wanted->items[i]);
     }
@@ -42,6 +44,10 @@ keep_demand_exists(struct bridge *bridge, struct kept_stream *stream, uint64_t a
 {
     struct keep_demand *demand = &stream->demand;
     uint64_t digest = digest_of(bridge, stream);
+    /* Subscribers have changed, so the next one may be the first of several. */
+    if (demand->digest != digest && demand->state != DEMAND_FOUND) {
+        stream->reader.wanted_since = INSTANT_NEVER;
+    }
     if (demand->digest != digest || demand->number <= after) {
         *demand = (struct keep_demand){ .digest = digest, .number = after + 1 };
     }

@@ -140,7 +140,8 @@ guess_result(
         return result == TOPIC_DENIED ? TOPIC_DENIED : TOPIC_PASSED;
     }
     return interest_of_link(bridge, stream->link, crossing.verdict.out.identity.name) ==
-                   INTEREST_UNWANTED
+                       INTEREST_UNWANTED ||
+                   interest_filters_out(stream->link, crossing.verdict.out.identity.name)
                ? TOPIC_NO_INTEREST
                : TOPIC_PASSED;
 }

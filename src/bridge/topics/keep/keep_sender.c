@@ -306,8 +306,8 @@ pass_over(struct bridge *bridge, struct kept_stream *stream, const struct crossi
     bool is_read = has_subscriber(stream, crossing);
     bool has_consent = find_consent(reader->session, crossing->verdict.out.identity.name) != NULL;
     reader->wanted_since = is_read ? reader->wanted_since : INSTANT_NEVER;
-    if (!is_read || (has_consent && (awaits_subscribers(bridge, reader, age_ns) ||
-                                        !keep_demand_exists(bridge, stream, record->number)))) {
+    if (!is_read || (has_consent && (!keep_demand_exists(bridge, stream, record->number) ||
+                                        awaits_subscribers(bridge, reader, age_ns)))) {
         stream->state = KEEP_NO_SUBSCRIBER;
         return OUTCOME_WAITS;
     }
@@ -348,7 +348,7 @@ send_record(struct bridge *bridge, struct kept_stream *stream, const struct spoo
         return OUTCOME_WAITS;
     }
     if (result == TOPIC_PASSED) {
-        return interest_wants(&crossing.session->topics, crossing.verdict.out.identity.name)
+        return interest_wants_kept(&crossing.session->topics, crossing.verdict.out.identity.name)
                    ? send_wanted(bridge, stream, &crossing, record)
                    : pass_over(bridge, stream, &crossing, record);
     }

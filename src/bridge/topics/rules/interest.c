@@ -7,6 +7,7 @@
 #include "bridge/topics/carrier/stream_receiver.h"
 #include "bridge/topics/coverage/lapses.h"
 #include "bridge/topics/rules/pattern_set.h"
+#include "bridge/topics/rules/topic_filter.h"
 #include "bridge/topics/rules/wanted_topics.h"
 #include "bridge/topics/streams/stream_gaps.h"
 #include "bridge/topics/topics.h"
@@ -263,28 +264,49 @@ collect_consents(const struct topic_side *imports, struct link_consent *consents
     return count;
 }
 
+/* With `narrows`, a rule with `keep` adds only the topics of its subscribers. */
 static void
-collect_wanted(const struct bridge *bridge, struct link *link, struct pattern_set *set)
+collect_wanted(
+    const struct bridge *bridge, struct link *link, bool narrows, struct pattern_set *set)
 {
     const struct topic_side *imports = &link->topics.sides[POLICY_IMPORT];
     link->topics.is_passed_on = transit_demands_partner(bridge, link);
-    wanted_topics_derive(bridge, link);
     for (uint32_t i = 0; i < imports->rule_count; i++) {
         struct topic_rule *rule = &imports->rules[i];
         if (link->topics.is_passed_on && transit_demands_rule(bridge, rule)) {
             pattern_set_add(set, &rule->matched);
         } else if (rule->subscribers > 0) {
-            pattern_set_add(set, &rule->wanted);
+            pattern_set_add(set, narrows ? &rule->wanted : &rule->matched);
         }
     }
 }
 
+/* link_interest.filter, beside these patterns. */
+static struct span
+compose_filter(const struct bridge *bridge, const struct session *session,
+    const struct text_list *patterns, struct topic_filter *memory)
+{
+    if (patterns->count == 0 || !session->link->topics.sides[POLICY_IMPORT].keeps ||
+        !link_session_has_keep(&session->protocol)) {
+        return SPAN_NONE;
+    }
+    struct pattern_set set = { .size = 0 };
+    wanted_topics_derive(bridge, session->link);
+    collect_wanted(bridge, session->link, true, &set);
+    return text_list_equal(&set.list, patterns) ? SPAN_NONE
+                                                : topic_filter_encode(&set.list, memory);
+}
+
 bool
-interest_asks_for(const struct bridge *bridge, struct link *link, struct span topic)
+interest_asks_for_kept(
+    const struct bridge *bridge, const struct session *session, struct span topic)
 {
     struct pattern_set set = { .size = 0 };
-    collect_wanted(bridge, link, &set);
-    return patterns_match(&set.list, topic);
+    struct topic_filter filter;
+    collect_wanted(bridge, session->link, false, &set);
+    return patterns_match(&set.list, topic) &&
+           (!session->topics.heard.takes_filter ||
+               topic_filter_passes(compose_filter(bridge, session, &set.list, &filter), topic));
 }
 
 bool
@@ -305,6 +327,7 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
         .degraded = bridge->health.defers || session->link->topics.yields ||
                     session->link->topics.streams.leaves_lapse ||
                     stream_gaps_prefers_sibling(bridge, session->link),
+        .takes_filter = !list_empty(&session->link->topics.kept),
         .export_fails = session->link->topics.export_fails,
         .passes_on = imports->accepts && transit_is_used(&bridge->topics.transit) &&
                      link_session_has_transit(&session->protocol),
@@ -323,9 +346,11 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
     }
     struct pattern_set set = { .size = 0 };
     if (takes || interest.knows_subscribers) {
-        collect_wanted(bridge, session->link, &set);
+        collect_wanted(bridge, session->link, false, &set);
     }
+    struct topic_filter filter;
     interest.patterns = set.list;
+    interest.filter = compose_filter(bridge, session, &set.list, &filter);
     struct link_consent consents[LINK_INTEREST_COUNT_MAX];
     interest.consents = consents;
     interest.consent_count =
@@ -371,7 +396,10 @@ copy_consents(struct session_topics *topics, const struct link_interest *fresh)
     }
     topics->heard.consents = consents;
     topics->heard.consent_count = consents == NULL ? 0 : fresh->consent_count;
-    topics->lacks_consents = topics->heard.consent_count < fresh->consent_count;
+    topics->heard.filter =
+        fresh->filter.size == 0 ? SPAN_NONE : arena_copy(&topics->heard_memory, fresh->filter);
+    topics->lacks_consents = topics->heard.consent_count < fresh->consent_count ||
+                             topics->heard.filter.size < fresh->filter.size;
 }
 
 void
@@ -396,6 +424,7 @@ interest_hear(struct bridge *bridge, struct session *session, const struct link_
         topics->ways.told_version = 0;
     }
     topics->heard = *fresh;
+    topics->heard.filter = SPAN_NONE;
     topics->heard.consents = NULL;
     topics->heard.consent_count = 0;
     session->link->topics.has_new_interest = true;
@@ -416,6 +445,26 @@ bool
 interest_wants(const struct session_topics *topics, struct span topic)
 {
     return patterns_match(&topics->heard.patterns, topic);
+}
+
+bool
+interest_wants_kept(const struct session_topics *topics, struct span topic)
+{
+    return interest_wants(topics, topic) && topic_filter_passes(topics->heard.filter, topic);
+}
+
+bool
+interest_filters_out(const struct link *link, struct span topic)
+{
+    bool is_out = false;
+    LINK_EACH_SESSION (link, session) {
+        if (interest_is_current(session) &&
+            topic_filter_passes(session->topics.heard.filter, topic)) {
+            return false;
+        }
+        is_out = is_out || interest_is_current(session);
+    }
+    return is_out;
 }
 
 enum interest

@@ -4,8 +4,8 @@
  *
  * A server remembers for 30 s where a topic goes, also "nowhere". So the bridge always subscribes to all that its export rules
  * could accept, and a far subscriber waits only for the link. The importing bridge asks for the patterns of those import rules
- * whose topics have a subscriber; a rule with `keep` asks for less (wanted_topics.h). A bridge that does not carry sends
- * the patterns too, so that each exporter knows what to log.
+ * whose topics have a subscriber, so no subscriber's pattern leaves the cluster. A bridge that does not carry sends
+ * the patterns too, so that each exporter knows what to log. For backlogs, a filter (topic_filter.h) tells the topics within those patterns apart.
  */
 #ifndef BRIDGE_TOPICS_RULES_INTEREST_H
 #define BRIDGE_TOPICS_RULES_INTEREST_H
@@ -27,8 +27,9 @@ void interest_notice(struct bridge *bridge, enum item_change change, const struc
 /* Send INTEREST if it has changed. false: that has to wait. */
 bool interest_tell(struct bridge *bridge, struct session *session, bool has_joined);
 
-/* Whether an INTEREST that was sent now would ask for the topic, which has its name on the link. */
-bool interest_asks_for(const struct bridge *bridge, struct link *link, struct span topic);
+/* Whether an INTEREST that was sent now would ask for a kept publication of the topic, which has its name on the link. */
+bool interest_asks_for_kept(
+    const struct bridge *bridge, const struct session *session, struct span topic);
 
 /* The partner's INTEREST. With NULL a new session has begun, in which neither side has sent one. */
 void interest_hear(
@@ -36,6 +37,12 @@ void interest_hear(
 
 /* Whether the partner has asked for the topic over this session. */
 bool interest_wants(const struct session_topics *topics, struct span topic);
+
+/* The same for a backlog, which also follows the filter. */
+bool interest_wants_kept(const struct session_topics *topics, struct span topic);
+
+/* Whether the topic fails the filter of each connected bridge of the partner. */
+bool interest_filters_out(const struct link *link, struct span topic);
 
 enum interest {
     INTEREST_UNWANTED = 0,

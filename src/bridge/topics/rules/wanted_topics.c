@@ -4,7 +4,7 @@
 
 #include "bridge/topics/rules/pattern_set.h"
 
-/* The narrowed patterns of a link take at most half of an INTEREST, which leaves room for its other rules. */
+/* The narrowed patterns of a link take at most half of a filter, which leaves room for its other rules. */
 #define COUNT_MAX      (LINK_INTEREST_COUNT_MAX / 2)
 #define TOTAL_SIZE_MAX (LINK_INTEREST_SIZE_MAX / 2)
 

@@ -2,7 +2,7 @@
 /*
  * wanted_topics.h - the topics of each import rule with `keep` that have a subscriber, by their names on the link.
  *
- * The partner lets go of what is asked for. So such a rule must not ask for all its topics when only one has a subscriber.
+ * The partner lets go of what is asked for. So the filter of an INTEREST passes only these.
  */
 #ifndef BRIDGE_TOPICS_RULES_WANTED_TOPICS_H
 #define BRIDGE_TOPICS_RULES_WANTED_TOPICS_H
