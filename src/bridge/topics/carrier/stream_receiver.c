@@ -259,7 +259,7 @@ has_batch(const struct carrier *carrier)
 
 /* The fence is answered. true: its checkpoint waits for DEPARTURE_NS. */
 static bool
-awaits_departures(const struct bridge *bridge, struct carrier *carrier)
+awaits_departures(struct bridge *bridge, struct carrier *carrier)
 {
     struct stream_receiver *receiver = &carrier->receiver;
     const struct instant until = receiver->confirms_at.ns != 0
@@ -270,6 +270,9 @@ awaits_departures(const struct bridge *bridge, struct carrier *carrier)
                  !carrier->session->protocol.far_drains &&
                  !instant_reached(until, bridge->now.mono);
     receiver->confirms_at.ns = waits ? until.ns : 0;
+    if (waits) {
+        work_scheduler_mark_by(bridge, carrier->session, until);
+    }
     return waits;
 }
 

@@ -15,6 +15,9 @@
 /* About the size of an entry without records. */
 #define ENTRY_HEAD_SIZE 192u
 
+/* A row costs a whole page of the store. If all backlogs have no more than this, each row repeats them, and the older ones go. */
+#define FREE_SIZE 4096u
+
 /* Each file costs an exit several syncs, and the next process has to be there within restart_grace. */
 #define ENDING_COUNT_MAX 32u
 
@@ -58,9 +61,12 @@ keep_journal_due(const struct bridge *bridge)
     }
     LIST_EACH (const struct kept_stream, stream, &keep->streams, in_all) {
         due = instant_earlier(due, stream->save_at);
-        if (stream->consent_ns > 0 && !keep_is_exiting(keep)) {
-            due = instant_earlier(due, instant_after(keep->journal.written_at, HEARTBEAT_NS));
-        }
+    }
+    if (!keep_is_exiting(keep)) {
+        /* A full disk deletes without adding. So rows go only with the write after the one that has replaced them. */
+        bool has_garbage = keep->journal.first < keep->journal.next_first;
+        due = instant_earlier(due, instant_after(keep->journal.written_at,
+                                       has_garbage ? TOPICS_REVIEW_NS / 2 : HEARTBEAT_NS));
     }
     return (struct instant){ max_u64(due.ns, keep->journal.retry_at.ns) };
 }
@@ -118,11 +124,13 @@ static uint64_t
 measure_reach(const struct bridge_keep *keep)
 {
     uint64_t size = 0;
+    bool has_change = false;
     LIST_EACH (const struct kept_stream, stream, &keep->streams, in_all) {
         size +=
             ENTRY_HEAD_SIZE + min_u64(size_after(stream, stream->spool.head.place), ENTRY_SIZE_MAX);
+        has_change = has_change || stream->save_at.ns != INSTANT_NEVER.ns;
     }
-    return 2 * size;
+    return has_change && size <= FREE_SIZE ? 0 : 2 * size;
 }
 
 static void
@@ -152,6 +160,7 @@ keep_journal_compose(struct bridge *bridge)
     struct keep_journal *journal = &keep->journal;
     struct store_task *task = &keep->task;
     struct buf out;
+    journal->first = max_u64(journal->first, journal->next_first);
     *task = (struct store_task){ .key = STORE_JOURNAL_KEY, .first = journal->first };
     journal->written_at = bridge->now.mono;
     task->erases = journal->end == 0 || !is_needed(keep);
@@ -190,9 +199,8 @@ keep_journal_finish(struct bridge *bridge, const struct store_result *result)
     bool is_gone = result->is_erased && keep->task.summary.size == 0;
     if (is_gone) {
         *journal = (struct keep_journal){ .end = 0 };
-    } else if (is_intact) {
-        journal->first = journal->next_first;
-    } else {
+    } else if (!is_intact) {
+        journal->next_first = journal->first;
         journal->retry_at = instant_after(bridge->now.mono, TOPICS_REVIEW_NS);
     }
     LIST_EACH (struct kept_stream, stream, &keep->streams, in_all) {

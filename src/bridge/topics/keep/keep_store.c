@@ -165,7 +165,7 @@ keep_store_review(struct bridge *bridge, struct kept_stream *stream)
     /* Only a write shows that a fault has ended. */
     if (has_garbage(stream) || stream->fault.text[0] != '\0' ||
         has_blocks_for_file(&bridge->keep, &stream->spool)) {
-        file_within(bridge, stream, TOPICS_REVIEW_NS);
+        file_within(bridge, stream, SAVE_NS);
     }
     bridge->keep.store_due = bridge->now.mono;
 }
