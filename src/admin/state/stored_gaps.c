@@ -20,6 +20,7 @@ static const char *const cause_names[] = {
     [GAP_NEW_WAY] = "new_way",
     [GAP_NEW_TOPICS] = "new_topics",
     [GAP_REFUSED_WAY] = "refused_way",
+    [GAP_SUBSCRIBERS_APART] = "subscribers_apart",
     [GAP_MEMBER_DOWN] = "member_down",
     [GAP_MEMBER_APART] = "member_apart",
 };

@@ -37,8 +37,9 @@ enum gap_cause {
     GAP_NEW_WAY,        /* the link's standby did not reach back to the partner's former way */
     GAP_NEW_TOPICS,     /* the servers' cached routes lacked topics that a policy had added */
     GAP_REFUSED_WAY,    /* of imports: the hub has changed to a path that our policy refuses */
-    GAP_MEMBER_DOWN,    /* a publishing member has failed or started */
-    GAP_MEMBER_APART,   /* it ran all the time, without a connection to the bridge */
+    GAP_SUBSCRIBERS_APART, /* of imports: a member with subscribers ran without a connection to the bridge */
+    GAP_MEMBER_DOWN,  /* a publishing member has failed or started */
+    GAP_MEMBER_APART, /* it ran all the time, without a connection to the bridge */
 };
 
 /* A link shows so many gaps. */

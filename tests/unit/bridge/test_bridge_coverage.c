@@ -243,6 +243,20 @@ TEST_LOOP(a_drain_waits_until_the_servers_send_to_a_new_sibling, 0, 2)
     ck_assert(rig.conns[far[TO_EU]].closed[0] || rig.conns[far[TO_EU]].closed[1]);
 }
 
+/* Row 0: the node has a subscriber. */
+TEST_LOOP(a_carrier_reports_subscribers_that_were_cut_off, 0, 2)
+{
+    far_features = LINK_FEATURE_STREAMS;
+    open_world("topics: {import: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n");
+    rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
+    if (_i == 0) {
+        rig_peer_subscribe(&rig, node, "x", (struct text_list)LIST(T("a.x")), NO_TEXTS);
+    }
+    pass(15 * SEC_NS); /* it answers no echo */
+    interrupt(0);
+    ck_assert_int_eq(gap()->cause == GAP_SUBSCRIBERS_APART, _i == 0);
+}
+
 static void
 report(int64_t from, enum gap_cause cause, const char *member)
 {

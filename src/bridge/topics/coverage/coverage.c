@@ -3,6 +3,8 @@
 #include "bridge/topics/coverage/coverage.h"
 
 #include "base/minmax.h"
+#include "bridge/topics/coverage/gap_list.h"
+#include "bridge/topics/streams/stream_exporters.h"
 #include "bridge/topics/topics.h"
 
 void
@@ -97,6 +99,37 @@ is_met_at_start(
                    (event->uptime_ns == 0 || event->uptime_ns + SIBLINGS_HEARD_NS > known_ns)));
 }
 
+static bool
+has_subscribers(const struct bridge *bridge, struct span node_id)
+{
+    LIST_EACH (
+        const struct subscription, subscription, &bridge->topics.subscribers.table.all, link) {
+        if (span_equal(((const struct item *)subscription->owner)->is.key.node_id, node_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A member that is away for long counts as gone, so nothing counts what its subscribers miss. Only its return shows that they were there. */
+static void
+report_subscribers(struct bridge *bridge, const struct source *source)
+{
+    if (!source->had_subscribers || source->has_restarted ||
+        instant_between(source->lapsed_at, bridge->now.mono) < TERM_SILENCE_NS) {
+        return;
+    }
+    LIST_EACH (const struct carrier, carrier, &bridge->topics.carriers, in_all) {
+        if (carrier->session != NULL && carrier->is_working) {
+            gap_list_report(bridge, carrier->session->link,
+                (struct stream_gap){ .from = coverage_wall_of(bridge, source->lapsed_at),
+                    .until = wall_after(bridge->now.wall, SIBLINGS_HEARD_NS),
+                    .cause = GAP_SUBSCRIBERS_APART,
+                    .members = gap_members_of(source->url) });
+        }
+    }
+}
+
 static void
 note_beginning(struct bridge *bridge, struct source *source, const struct sending_event *event)
 {
@@ -110,10 +143,12 @@ note_beginning(struct bridge *bridge, struct source *source, const struct sendin
         source->met_at = now;
         source->has_held = event->has_held;
     } else if (source->state == SENDING_BREAKS) {
+        report_subscribers(bridge, source);
         source->lapse = LAPSE_OF_BREAK;
         has_routes |= !source->has_restarted &&
                       instant_between(source->lapsed_at, now) < MEMBER_TTL_NS - MEMBER_REFRESH_NS;
-        bridge->topics.coverage.awaits_siblings |= bridge->topics.has_met_sibling;
+        bridge->topics.coverage.awaits_siblings |=
+            bridge->topics.has_met_sibling && topics_has_exports(bridge);
     } else {
         source->lapse = event->is_server ? LAPSE_OF_SERVER : LAPSE_NONE;
         source->lapsed_at.ns =
@@ -145,6 +180,7 @@ coverage_note_sending(void *owner, const struct sending_event *event)
     if (event->change == SENDING_BEGINS) {
         note_beginning(bridge, source, event);
     } else if (event->change == SENDING_BREAKS) {
+        source->had_subscribers = has_subscribers(bridge, source->url);
         note_break(source, event);
     }
     source->state = event->change;

@@ -28,6 +28,7 @@ struct source {
     enum sending_change state;
     bool is_server;
     bool has_held;
+    bool had_subscribers;              /* when it ceased to send */
     bool has_restarted;                /* during its lapse */
     struct instant met_at;             /* .ns 0: it was not there at our start */
     struct instant changed_at;         /* of `state` */

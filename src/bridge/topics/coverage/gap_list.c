@@ -14,6 +14,8 @@ static const struct {
     [GAP_NEW_WAY] = { 3, "the partner has changed to this way after its standby had run out" },
     [GAP_NEW_TOPICS] = { 0, "the servers' cached routes lacked topics that a policy had added" },
     [GAP_REFUSED_WAY] = { 3, "the hub has changed to a path that the import policy refuses" },
+    [GAP_SUBSCRIBERS_APART] = { 1,
+        "it and its subscribers were cut off from the importing bridge" },
     [GAP_MEMBER_DOWN] = { 1, "it had failed or just started, and sent to no exporting bridge" },
     [GAP_MEMBER_APART] = { 2, "it was cut off from the exporting bridges" },
 };

@@ -88,7 +88,7 @@ struct replayed {
 
 struct replay {
     struct bridge *bridge;
-    store_runner *run;
+    const struct store_result *(*run)(void *owner, const struct store_task *task);
     void *owner;
     struct list all;
     struct map by_key;
@@ -229,7 +229,8 @@ finish_backlog(const struct replay *replay, struct replayed *replayed)
 }
 
 bool
-bridge_restore_journal(struct bridge *bridge, store_runner *run, void *owner)
+bridge_restore_journal(struct bridge *bridge,
+    const struct store_result *(*run)(void *owner, const struct store_task *task), void *owner)
 {
     struct replay replay = { .bridge = bridge, .run = run, .owner = owner };
     list_init(&replay.all);

@@ -85,11 +85,9 @@ void bridge_use_store(struct bridge *bridge);
 MUST_CHECK bool bridge_restore_stream(
     struct bridge *bridge, uint64_t key, struct span summary, const char *fault);
 
-/* Runs a task at once. The result lives until the next call. */
-typedef const struct store_result *store_runner(void *owner, const struct store_task *task);
-
-/* Before the first step, after the last bridge_restore_stream(): add what only the journal has. false: no memory. */
-MUST_CHECK bool bridge_restore_journal(struct bridge *bridge, store_runner *run, void *owner);
+/* Before the first step, after the last bridge_restore_stream(): add what only the journal has. `run` does a task at once. false: no memory. */
+MUST_CHECK bool bridge_restore_journal(struct bridge *bridge,
+    const struct store_result *(*run)(void *owner, const struct store_task *task), void *owner);
 
 /* After each step. NULL: there is none. It lives until bridge_finish_store_task(). */
 const struct store_task *bridge_take_store_task(struct bridge *bridge);

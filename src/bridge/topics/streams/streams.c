@@ -193,7 +193,9 @@ streams_confirm(struct bridge *bridge, struct link *link, struct stream_entry *e
     } else if (!entry->is_settled) {
         /* A sibling has sent it, unless it was unwanted or was skipped after a break. */
         const struct crossing crossing = streams_crossing(streams_counting_session(link), entry);
-        bool was_sent = entry->skip == TOPIC_PASSED && !may_be_skipped &&
+        bool may_have_expired = instant_between(entry->publication->arrived_at, bridge->now.mono) >
+                                PUBLICATION_WAIT_MAX_NS;
+        bool was_sent = entry->skip == TOPIC_PASSED && !may_be_skipped && !may_have_expired &&
                         interest_of_link(bridge, link, entry->name) == INTEREST_WANTED;
         book_result(link, entry->stream, was_sent ? TOPIC_PASSED : TOPIC_NOT_CARRIER);
         topic_count(bridge, &crossing, TOPIC_NOT_CARRIER);

@@ -1,0 +1,372 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_bridge_carrier.c - one bridge as carrier, beside a partner that has streams. */
+#include "bridge/topics/rules/topic_filter.h"
+#include "tests/support/check_failed.h"
+#include "tests/support/stream_world.h"
+#include "tests/support/test.h"
+#include "tests/support/topics_inside.h"
+
+TEST_FIXTURE(set_up, tear_down)
+
+static const struct link_checkpoint *
+last_checkpoint(void)
+{
+    ck_assert_uint_gt(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_CHECKPOINT, &frame), 0);
+    return &frame.checkpoint;
+}
+
+static uint64_t
+confirmed_stamp(void)
+{
+    return last_checkpoint()->position_count == 0 ? 0 : frame.checkpoint.positions[0].stamp;
+}
+
+static void
+become_carrier(void)
+{
+    rig_peer_subscribe(&rig, node, "s", (struct text_list)LIST(T("a.x")), NO_TEXTS);
+    rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
+    pass(300 * MS_NS);
+}
+
+static void
+import(const char *topic, uint64_t stamp)
+{
+    rig_far_publish(&rig, far[TO_EU],
+        (struct link_publish){ .term = last_checkpoint()->term,
+            .topic = span_from_text(topic),
+            .position = { .source = 1, .stamp = stamp } });
+}
+
+static uint64_t
+imports(enum topic_result result)
+{
+    return bridge_session_topics(us(), TO_EU)->counters[POLICY_IMPORT].results[result];
+}
+
+TEST(the_carrier_confirms_what_was_before_an_answered_fence)
+{
+    open_streams(IMPORTS);
+    become_carrier();
+    import("a.x", 1);
+    import("denied", 2);
+    pass(SEC_NS);
+    import("a.x", 3);
+    ck_assert_uint_eq(confirmed_stamp(), 0);
+    answer_echoes();
+    ck_assert_uint_eq(confirmed_stamp(), 2);
+}
+
+TEST(a_position_from_a_clock_that_was_ahead_stops_no_confirmation)
+{
+    open_streams(IMPORTS);
+    told = (struct link_checkpoint){
+        .is_of_exports = true, .epoch = 8, .term = 5, .positions = &told_position
+    };
+    confirm((struct link_position){ .source = 3, .stamp = 3600 * SEC_NS }, LINK_TERM_CLOSED);
+    become_carrier();
+    import("a.x", 1);
+    pass(SEC_NS);
+    answer_echoes();
+    ck_assert_uint_eq(confirmed_stamp(), 1);
+}
+
+TEST(a_carrier_does_not_confirm_the_positions_of_another)
+{
+    open_streams(IMPORTS);
+    become_carrier();
+    uint64_t term = last_checkpoint()->term;
+    import("a.x", 1);
+    pass(SEC_NS);
+    told = (struct link_checkpoint){
+        .is_of_exports = true, .epoch = 8, .term = 5, .positions = &told_position
+    };
+    confirm((struct link_position){ .source = 1, .stamp = 77 }, LINK_TERM_OPEN);
+    pass(3 * SEC_NS);
+    ck_assert(confirmed_stamp() == 0 || last_checkpoint()->term != term);
+    answer_echoes();
+    ck_assert(confirmed_stamp() == 1 && last_checkpoint()->term == term);
+}
+
+TEST(a_full_batch_is_fenced_at_once)
+{
+    open_streams(IMPORTS);
+    become_carrier();
+    for (uint64_t stamp = 1; stamp <= 300; stamp++) {
+        import("a.x", stamp);
+    }
+    answer_echoes();
+    ck_assert_uint_ge(confirmed_stamp(), 256);
+}
+
+static void
+import_kept(uint64_t count)
+{
+    uint64_t term = last_checkpoint()->term;
+    for (uint64_t stamp = 1; stamp <= count; stamp++) {
+        rig_far_publish(&rig, far[TO_EU],
+            (struct link_publish){ .term = term,
+                .topic = SPAN("a.x"),
+                .position = { .source = 1, .stream = 2, .stamp = stamp } });
+    }
+}
+
+TEST(kept_publications_wait_for_fences_and_others_do_not)
+{
+    open_streams(IMPORTS);
+    become_carrier();
+    import_kept(300);
+    pass(2 * SEC_NS);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), LINK_KEPT_UNCONFIRMED_MAX / 2);
+    import("a.x", 301);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), LINK_KEPT_UNCONFIRMED_MAX / 2 + 1);
+    answer_echoes();
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 301);
+}
+
+#define LIMITED(keep)                                                                              \
+    "topics: {import: {rules: [{id: x, match: {topic: a.x}, " keep                                 \
+    "limits: {rate: 1/s}, action: accept}, {id: y, match: {topic: a.y}, action: accept}]}}\n"
+
+TEST(the_import_rate_delays_a_kept_stream_and_no_other)
+{
+    open_streams(LIMITED("keep: {for: 1h}, "));
+    rig_peer_subscribe(&rig, node, "y", (struct text_list)LIST(T("a.y")), NO_TEXTS);
+    become_carrier();
+    import_kept(3);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 1);
+    rig_far_publish(&rig, far[TO_EU],
+        (struct link_publish){ .term = last_checkpoint()->term,
+            .topic = SPAN("a.y"),
+            .position = { .source = 1, .stream = 4, .stamp = 4 } });
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 2);
+    rig_pass(&rig, 2 * SEC_NS); /* no frame arrives, so only a timer lets them go on */
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 4);
+    ck_assert_uint_eq(imports(TOPIC_RATE_LIMITED), 0);
+}
+
+TEST(an_import_rule_without_keep_drops_what_exceeds_its_rate)
+{
+    open_streams(LIMITED(""));
+    become_carrier();
+    import_kept(3);
+    ck_assert_uint_eq(imports(TOPIC_RATE_LIMITED), 2);
+}
+
+TEST(a_kept_publication_waits_for_the_rate_no_longer_than_the_consent)
+{
+    open_streams(LIMITED("keep: {for: 1m}, "));
+    become_carrier();
+    import_kept(100);
+    for (uint32_t i = 0; i < 11; i++) {
+        pass(6 * SEC_NS);
+        answer_echoes();
+    }
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 61);
+    ck_assert_uint_eq(imports(TOPIC_EXPIRED), 39);
+}
+
+TEST(a_closed_checkpoint_does_not_cover_kept_publications_that_still_wait)
+{
+    open_streams(IMPORTS);
+    become_carrier();
+    import_kept(300);
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DRAIN), LINK_VERB_TAKEN);
+    pass(100 * MS_NS);
+    answer_echoes();
+    pass(100 * MS_NS);
+    ck_assert_int_eq(last_checkpoint()->state, LINK_TERM_CLOSED);
+    ck_assert_uint_eq(confirmed_stamp(), LINK_KEPT_UNCONFIRMED_MAX / 2);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), LINK_KEPT_UNCONFIRMED_MAX / 2);
+}
+
+TEST(a_term_ends_before_kept_publications_that_nobody_wants_any_more)
+{
+    open_streams(IMPORTS);
+    rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
+    pass(300 * MS_NS);
+    uint64_t term = last_checkpoint()->term;
+    import_kept(3);
+    pass(2 * SEC_NS);
+    ck_assert_uint_ne(last_checkpoint()->term, term);
+    ck_assert_uint_eq(confirmed_stamp(), 0);
+    ck_assert_uint_eq(imports(TOPIC_NO_INTEREST), 0);
+}
+
+/* Row 0: the subscriber leaves just after the answer to the fence. Row 1: a second later. */
+TEST_LOOP(what_was_under_way_when_its_subscriber_left_is_not_confirmed, 0, 2)
+{
+    open_streams(IMPORTS);
+    const struct item_key key =
+        rig_peer_subscribe(&rig, node, "x", (struct text_list)LIST(T("a.x")), NO_TEXTS);
+    rig_peer_subscribe(&rig, node, "y", (struct text_list)LIST(T("a.y")), NO_TEXTS);
+    rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
+    pass(300 * MS_NS);
+    uint64_t term = last_checkpoint()->term;
+    import_kept(3);
+    rig_far_publish(&rig, far[TO_EU],
+        (struct link_publish){ .term = term,
+            .topic = SPAN("a.y"),
+            .position = { .source = 1, .stream = 4, .stamp = 4 } });
+    pass(SEC_NS);
+    answer_echoes();
+    pass(_i == 0 ? 100 * MS_NS : SEC_NS);
+    rig_peer_unadvertise(
+        &rig, node, (struct item_key){ key.kind, .name = SPAN("x"), .node_id = node->url });
+    pass(SEC_NS);
+    ck_assert_int_eq(last_checkpoint()->term == term, _i == 1);
+    ck_assert_uint_eq(last_checkpoint()->position_count, _i == 0 ? 1 : 2);
+    ck_assert_uint_eq(last_checkpoint()->positions[_i].stream, 4);
+}
+
+static const struct {
+    const char *rule;
+    const char *subscribed;
+    const char *pattern; /* of the INTEREST */
+    const char *passes;
+    const char *fails; /* NULL: there is no filter */
+} askings[] = {
+    { "match: {topic: 'a.**'}", "a.x", "a.#", "a.y", NULL },
+    { "keep: {for: 1h}, match: {topic: 'a.**'}", "#", "a.#", "a.y", NULL },
+    { "keep: {for: 1h}, match: {topic: 'a.**'}", "a.x", "a.#", "a.x", "a.x.y" },
+    { "keep: {for: 1h}, match: {topic: ['a.*', 'b.*']}", "b.x.#", "a.*", "b.x", "a.x" },
+    { "keep: {for: 1h}, match: {topic: 'a.**'}", "#.x", "a.#", "a.y.x", "a.x.y" },
+    { "keep: {for: 1h}, match: {topic: 'a.{t**}'}, set: {topic: 'eu.b.{t}'}", "*.b.x.#", "a.#",
+        "a.x", "a.y" },
+    { "keep: {for: 1h}, match: {topic: '{t**}'}, set: {topic: 'eu-{t}'}", "eu-a.x", "#", "a.x",
+        "eu-a.x" },
+    { "keep: {for: 1h}, match: {topic: '{s}.{t}'}, set: {topic: '{t}.{s}'}", "x.*", "*.*", "a.x",
+        "x.a" },
+};
+
+TEST_LOOP(a_rule_with_keep_asks_for_the_topics_of_its_subscribers_without_naming_them, 0,
+    COUNT_OF(askings))
+{
+    char policy[256];
+    const struct span pattern = span_from_text(askings[_i].subscribed);
+    (void)snprintf(policy, sizeof(policy),
+        "topics: {import: {rules: [{id: r, %s, action: accept}]}}\n", askings[_i].rule);
+    far_features = LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP;
+    open_world(policy);
+    pass(2 * SEC_NS);
+    rig_peer_subscribe(&rig, node, "s", (struct text_list){ &pattern, 1 }, NO_TEXTS);
+    ck_assert_uint_gt(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_INTEREST, &frame), 0);
+    ck_assert(span_is(frame.interest.patterns.items[0], askings[_i].pattern));
+    ck_assert(topic_filter_passes(frame.interest.filter, span_from_text(askings[_i].passes)));
+    ck_assert(askings[_i].fails == NULL
+                  ? frame.interest.filter.size == 0
+                  : !topic_filter_passes(frame.interest.filter, span_from_text(askings[_i].fails)));
+}
+
+/* Row 0: the exporter is of 0.6.0, and would send the same publications in each new term. */
+TEST_LOOP(a_topic_that_fails_the_filter_is_left_with_an_exporter_that_follows_it, 0, 2)
+{
+    far_features = LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP;
+    open_world("topics: {import: {rules: [{id: r, keep: {for: 1h}, match: {topic: 'a.*'}, action: "
+               "accept}]}}\n");
+    rig_peer_subscribe(&rig, node, "y", (struct text_list)LIST(T("a.y")), NO_TEXTS);
+    rig_far_interest(
+        &rig, far[TO_EU], (struct link_interest){ .exports = true, .takes_filter = _i == 1 });
+    pass(3 * SEC_NS);
+    import_kept(3);
+    pass(2 * SEC_NS);
+    ck_assert_uint_eq(confirmed_stamp(), _i == 0 ? 3 : 0);
+    ck_assert_uint_eq(imports(TOPIC_NO_INTEREST), _i == 0 ? 3 : 0);
+}
+
+static void
+import_delayed(uint32_t count, uint64_t delay_ns)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        rig_far_publish(&rig, far[TO_EU],
+            (struct link_publish){ .term = last_checkpoint()->term,
+                .topic = SPAN("a.x"),
+                .timestamp = { rig.now.wall.ns - (int64_t)delay_ns } });
+    }
+}
+
+TEST(delayed_publications_get_the_unused_rate_of_their_delay_and_no_more)
+{
+    open_streams(LIMITED(""));
+    become_carrier();
+    pass(70 * SEC_NS);
+    import_delayed(30, 20 * SEC_NS);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 1 + 20);
+    import_delayed(100, 200 * SEC_NS);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 1 + 60);
+    pass(3 * SEC_NS);
+    import_delayed(100, 200 * SEC_NS);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 1 + 60 + 3);
+}
+
+/* The node answers the last fence, or does not. */
+TEST_LOOP(a_carrier_that_drains_closes_its_checkpoint_after_a_last_fence, 0, 2)
+{
+    open_streams(IMPORTS);
+    become_carrier();
+    import("a.x", 1);
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DRAIN), LINK_VERB_TAKEN);
+    pass(500 * MS_NS);
+    import("a.x", 2);
+    ck_assert_uint_eq(imports(TOPIC_NOT_CARRIER), 1);
+    ck_assert_int_eq(last_checkpoint()->state, LINK_TERM_OPEN);
+    if (_i == 0) {
+        answer_echoes();
+    }
+    pass(_i == 0 ? 100 * MS_NS : 3 * SEC_NS);
+    ck_assert_int_eq(last_checkpoint()->state, LINK_TERM_CLOSED);
+    ck_assert_uint_eq(confirmed_stamp(), 1);
+}
+
+TEST_LOOP(a_new_carrier_continues_at_the_checkpoint_of_its_exporter, 0, 3)
+{
+    enum link_term_state state = (enum link_term_state)_i;
+    open_streams(IMPORTS);
+    told = (struct link_checkpoint){
+        .is_of_exports = true, .epoch = 8, .term = 5, .break_term = 2, .positions = &told_position
+    };
+    confirm((struct link_position){ .source = 1, .stamp = 77 }, state);
+    become_carrier();
+    ck_assert_uint_eq(confirmed_stamp(), 77);
+    ck_assert_uint_eq(frame.checkpoint.epoch, 9);
+    ck_assert_uint_eq(
+        frame.checkpoint.break_term, state == LINK_TERM_CLOSED ? 2 : frame.checkpoint.term);
+    ck_assert_uint_eq(frame.checkpoint.unclosed_term, state == LINK_TERM_CLOSED ? 0 : 5);
+}
+
+/* The first publications make the bridge remember the topic's verdict. Then the policy is replaced, or its rule's time ends. */
+TEST_LOOP(a_remembered_verdict_ends_with_its_policy_and_its_period, 0, 2)
+{
+    open_streams("topics: {import: {rules: [{id: all, match: {topic: 'a.*'}, action: accept,"
+                 " valid: {until: 2026-11-22T08:19:30Z}}]}}\n");
+    become_carrier();
+    for (uint64_t stamp = 1; stamp <= 3; stamp++) {
+        import("a.x", stamp);
+    }
+    if (_i == 0) {
+        reload("topics: {import: " RULE("b.*") "}\n");
+    } else {
+        rig.now.wall = wall_after(rig.now.wall, 3600 * SEC_NS);
+    }
+    import("a.x", 4);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 3);
+    ck_assert_uint_eq(imports(TOPIC_DENIED), 1);
+}
+
+TEST(a_publication_in_transit_needs_the_feature)
+{
+    open_streams(IMPORTS);
+    become_carrier();
+    rig_far_publish(&rig, far[TO_EU],
+        (struct link_publish){
+            .term = last_checkpoint()->term, .topic = SPAN("a.x"), .path = LIST(T("af")) });
+    ck_assert_uint_eq(imports(TOPIC_DENIED), 1);
+}
+
+TEST(a_bridge_without_topic_rules_says_that_it_wants_nothing)
+{
+    open_streams("");
+    rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
+    ck_assert_uint_eq(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_INTEREST, &frame), 1);
+    ck_assert(frame.interest.knows_subscribers && frame.interest.patterns.count == 0);
+}
