@@ -187,10 +187,10 @@ coverage_note_sending(void *owner, const struct sending_event *event)
     source->changed_at = bridge->now.mono;
     source->decided_by.ns = 0;
     source->answer = ANSWER_NONE;
-    if (topics_has_exports(bridge)) {
-        topics_wake(bridge);
-    } else if (!bridge->topics.policies_changed) {
+    if (!topics_has_exports(bridge) && !bridge->topics.policies_changed) {
         source->lapse = LAPSE_NONE;
+    } else if (source->lapse == LAPSE_OF_BREAK) {
+        topics_wake(bridge);
     }
 }
 

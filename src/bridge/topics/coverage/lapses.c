@@ -229,13 +229,28 @@ is_due(const struct bridge *bridge, struct source *source)
     return source->lapse != LAPSE_NONE;
 }
 
+/* Whether the checkpoints show that no partner has got a publication yet, and nothing is kept for one. */
+static bool
+is_new_installation(const struct bridge *bridge)
+{
+    EACH_EXPORTING_LINK (bridge, link) {
+        const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
+        if (!list_empty(&link->topics.kept) ||
+            (checkpoint != NULL && checkpoint->positions.count > 0)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void
 review_source(struct bridge *bridge, struct source *source)
 {
     struct instant now = bridge->now.mono;
     if (source->decided_by.ns == 0) {
-        source->decided_by =
-            instant_after(now, count_connected_siblings(bridge) > 0 ? SIBLINGS_HEARD_NS : 0);
+        bool asks = count_connected_siblings(bridge) > 0 &&
+                    (source->lapse != LAPSE_OF_START || !is_new_installation(bridge));
+        source->decided_by = instant_after(now, asks ? SIBLINGS_HEARD_NS : 0);
     }
     if (instant_reached(source->decided_by, now)) {
         decide(bridge, source);
