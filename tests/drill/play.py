@@ -126,7 +126,6 @@ class Play:
 
 def main(name, path):
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
-    os.setsid()  # a share of the CPU for this row's bridges, as in launcher.py
     world = Sites(rows.parse(name))
     play = Play(world)
     try:

@@ -70,7 +70,8 @@ class Runner:
         self.folder.mkdir(parents=True, exist_ok=True)
         with self.path(name, ".log").open("w") as log:
             child = subprocess.Popen(["unshare", "--net", "--mount", sys.executable, HERE / script, *arguments], stdout=subprocess.PIPE, stderr=log,
-                                     env={**os.environ, "INTEGRATION_PROGRAMS": self.programs, "OPENSSL_CONF": str(HERE / "openssl.cnf"), **environment})
+                                     env={**os.environ, "INTEGRATION_PROGRAMS": self.programs, "OPENSSL_CONF": str(HERE / "openssl.cnf"), **environment},
+                                     start_new_session=True)  # a share of the CPU for each run, as in launcher.py
         self.children.append(child)
         output = child.communicate()[0]
         if child.returncode == os.EX_TEMPFAIL:
