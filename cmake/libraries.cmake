@@ -2,18 +2,25 @@
 # tools/layers.txt.
 find_package(PkgConfig REQUIRED)
 
+# A library outside the system's folders must still be found after `cmake --install`.
+set(CMAKE_INSTALL_RPATH_USE_LINK_PATH ON)
+
 function(require_library target module)
     pkg_check_modules(${target} IMPORTED_TARGET GLOBAL ${module})
     if(NOT ${target}_FOUND)
-        message(FATAL_ERROR "${module} is missing: run script/bootstrap, which installs what the build needs")
+        message(FATAL_ERROR "${module} is missing or too old: run script/bootstrap, which installs what the build needs; the tests need --with-tests")
     endif()
 endfunction()
 
-require_library(libuv libuv>=1.44)
-require_library(libwebsockets libwebsockets>=4.1)
+require_library(libuv libuv>=1.40)
+require_library(libwebsockets libwebsockets>=4.0)
 require_library(openssl openssl>=3.0)
-require_library(jansson jansson>=2.14)
+require_library(jansson jansson>=2.13)
 require_library(yaml yaml-0.1>=0.2)
-require_library(libcurl libcurl>=7.88)
+require_library(libcurl libcurl>=7.76)
 require_library(zstd libzstd>=1.4)
-require_library(sqlite sqlite3>=3.40)
+require_library(sqlite sqlite3>=3.34)
+
+if(jansson_VERSION VERSION_LESS 2.14)
+    include_directories(BEFORE SYSTEM "${PROJECT_SOURCE_DIR}/cmake/jansson-2.13")
+endif()

@@ -3,9 +3,14 @@
  * state_sql.c - all SQL except the upkeep in state_db.c and the sums in state_usage.c.
  *
  * A change of the schema or of a stored document needs a new STATE_SCHEMA_VERSION and a migration, which
- * tests/integration/state_v1.sql then exercises.
+ * tests/integration/state_v1.sql then exercises. All SQL must work with SQLite 3.34.
  */
 #include "state/state_sql.h"
+
+#include <sqlite3.h>
+
+/* The query of the usage is longer than the 4,095 characters that ISO C guarantees. */
+#pragma GCC diagnostic ignored "-Woverlength-strings"
 
 /* SQLite has no checksums, so the settings, which decide what may pass, carry their own. */
 const char state_schema[] =
@@ -27,7 +32,7 @@ const char state_schema[] =
     "CREATE TABLE recorded(since INTEGER PRIMARY KEY, until INTEGER);";
 
 static const char sweep_policy_files[] =
-    "DELETE FROM policy_files WHERE digest NOT IN (SELECT link.value->>'digest'"
+    "DELETE FROM policy_files WHERE digest NOT IN (SELECT json_extract(link.value, '$.digest')"
     " FROM settings, json_each(settings.value, '$.links') link WHERE name LIKE 'policy.%')";
 
 static const char trim_events[] =
@@ -36,25 +41,27 @@ static const char trim_events[] =
 
 static const char add_usage[] =
     "INSERT INTO usage SELECT ?2, id, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11"
-    " FROM usage_keys WHERE key = ?1 ON CONFLICT DO UPDATE SET calls = calls + ?3,"
+    " FROM usage_keys WHERE key = ?1 ON CONFLICT(at, id) DO UPDATE SET calls = calls + ?3,"
     " failed = failed + ?4, refused = refused + ?5, args = args + ?6, results = results + ?7,"
     " time_us = time_us + ?8, args_max = max(args_max, ?9), result_max = max(result_max, ?10),"
     " time_max_us = max(time_max_us, ?11)";
 
 static const char add_latency[] =
     "INSERT INTO usage_latency SELECT ?2, id, ?3 FROM usage_keys WHERE key = ?1"
-    " ON CONFLICT DO UPDATE SET latency = latency_add(latency, ?3)";
+    " ON CONFLICT(at, id) DO UPDATE SET latency = latency_add(latency, ?3)";
 
 static const char add_topic_usage[] =
-    "INSERT INTO usage_topics VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8) ON CONFLICT DO UPDATE SET"
+    "INSERT INTO usage_topics VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)"
+    " ON CONFLICT(at, member, direction, rule) DO UPDATE SET"
     " passed = passed + ?6, bytes = bytes + ?7, dropped = dropped + ?8";
 
-static const char add_stream_usage[] = "INSERT INTO usage_streams VALUES(?1, ?2, ?3, ?4, ?5, ?6)"
-                                       " ON CONFLICT DO UPDATE SET count = count + ?6";
+static const char add_stream_usage[] =
+    "INSERT INTO usage_streams VALUES(?1, ?2, ?3, ?4, ?5, ?6)"
+    " ON CONFLICT(at, link, rule, result) DO UPDATE SET count = count + ?6";
 
 static const char add_cache_usage[] =
-    "INSERT INTO usage_cache VALUES(?1, ?2, ifnull(?3, ''), ?4, ?5, ?6, ?7, ?8) ON CONFLICT DO "
-    "UPDATE SET"
+    "INSERT INTO usage_cache VALUES(?1, ?2, ifnull(?3, ''), ?4, ?5, ?6, ?7, ?8)"
+    " ON CONFLICT(at, link, function) DO UPDATE SET"
     " hits = hits + ?4, stale = stale + ?5, shared = shared + ?6, misses = misses + ?7,"
     " saved_us = saved_us + ?8";
 
@@ -62,13 +69,13 @@ static const char get_stream_usage[] = "SELECT link, rule, result, CAST(total(co
                                        " FROM usage_streams GROUP BY link, rule, result";
 
 static const char get_recent_usage[] =
-    "WITH clock(ms) AS (SELECT unixepoch() * 1000) SELECT key, sum(calls), ms - min(at),"
+    "WITH clock(ms) AS (SELECT strftime('%s') * 1000) SELECT key, sum(calls), ms - min(at),"
     " max(0, ms - max(at) - 3600000) FROM clock CROSS JOIN usage ON at > ms - 7200000 AND at <= ms"
     " CROSS JOIN usage_keys USING(id) GROUP BY id";
 
 static const char add_recorded[] =
     "INSERT INTO recorded VALUES(ifnull((SELECT since FROM recorded WHERE until = ?1), ?1), ?2)"
-    " ON CONFLICT DO UPDATE SET until = max(until, ?2)";
+    " ON CONFLICT(since) DO UPDATE SET until = max(until, ?2)";
 
 /* A damaged head must not make new records overwrite stored ones. */
 static const char get_audit_head[] =
@@ -78,9 +85,10 @@ static const char get_audit_head[] =
 
 static const char query_audit[] =
     "WITH newest AS (SELECT * FROM audit WHERE number < ?2"
-    " AND iif(json_valid(record), record->>'at' >= ?1, 0) ORDER BY number DESC LIMIT ?3)"
-    "SELECT json_object('records', json_group_array(json_set(iif(?4 OR record->>'action' != "
-    "'reload',"
+    " AND iif(json_valid(record), json_extract(record, '$.at') >= ?1, 0)"
+    " ORDER BY number DESC LIMIT ?3)"
+    "SELECT json_object('records', json_group_array(json_set("
+    " iif(?4 OR json_extract(record, '$.action') != 'reload',"
     " record, json_set(record, '$.difference', json_array(), '$.reason', NULL)), '$.hash', hash)))"
     " FROM (SELECT * FROM newest ORDER BY number)";
 
@@ -95,7 +103,8 @@ static const char query_verify[] =
     "   'the start of the chain is damaged'),"
     "  (SELECT 'record ' || expected || iif(number = expected, ' was changed', ' is missing')"
     "   FROM chain WHERE (number = expected AND hash = sha256(previous || record) AND"
-    "    iif(typeof(record) = 'text' AND json_valid(record), record->>'number' = number, 0))"
+    "    iif(typeof(record) = 'text' AND json_valid(record),"
+    "     json_extract(record, '$.number') = number, 0))"
     "   IS NOT TRUE ORDER BY number),"
     "  iif(EXISTS(SELECT 1 FROM audit, audit_chain WHERE hash = head_hash AND number = head"
     "    AND number = (SELECT max(number) FROM audit)), NULL,"
@@ -116,21 +125,31 @@ static const char query_verify[] =
     " '$.args_bytes', sum(args), '$.result_bytes', sum(results), '$.seconds', total(time_us) / 1e6," \
     " '$.max_args_bytes', max(args_max), '$.max_result_bytes', max(result_max)," \
     " '$.max_answered_seconds', max(time_max_us) / 1e6, '$.max_seconds', max(max(time_max_us) / 1e6," \
-    " max(time_us / 1e6 / max(calls, 1)), latency_json(latency)->>'max_seconds')," \
+    " max(time_us / 1e6 / max(calls, 1)), json_extract(latency_json(latency), '$.max_seconds'))," \
     " '$.max_hour_calls', max(hour_calls_max), '$.max_hour_seconds', max(hour_time_max_us) / 1e6," \
     " '$.latency', json(latency_json(latency))) AS item"
+
+#define KEY(name_) "json_extract(key, '$." name_ "')"
+
+/* A hint only makes a query faster. */
+#if SQLITE_VERSION_NUMBER >= 3035000
+#define HINT(text_) text_
+#else
+#define HINT(text_) ""
+#endif
 
 #define OUTCOME(name_) "'" name_ "', sum(iif(outcome = '" name_ "', count, 0))"
 
 /* state_usage_sum() has made the table `sums`. With ?6 the sessions of a link are added up, unless ?3 names one. */
 static const char query_usage[] =
-    "WITH named AS NOT MATERIALIZED (SELECT *, key->>'link' AS link, key->>'direction' AS direction,"
-    "  iif(?6 AND key->>'member' <> ?3, NULL, key->>'member') AS member,"
-    "  iif(?5, key, json_object('link', key->>'link', 'member', iif(?6 AND key->>'member' <> ?3, NULL, key->>'member'),"
-    "  'direction', key->>'direction',"
-    "  'function', key->>'function')) AS name"
-    "  FROM sums CROSS JOIN usage_keys USING(id) WHERE ?3 IN ('', key->>'link', key->>'member')),"
-    " items AS MATERIALIZED (SELECT " USAGE_ITEM("name")
+    "WITH named AS " HINT("NOT MATERIALIZED") " (SELECT *, " KEY("link") " AS link, " KEY("direction") " AS direction,"
+    "  iif(?6 AND " KEY("member") " <> ?3, NULL, " KEY("member") ") AS member,"
+    "  iif(?5, key, json_object('link', " KEY("link") ","
+    "  'member', iif(?6 AND " KEY("member") " <> ?3, NULL, " KEY("member") "),"
+    "  'direction', " KEY("direction") ","
+    "  'function', " KEY("function") ")) AS name"
+    "  FROM sums CROSS JOIN usage_keys USING(id) WHERE ?3 IN ('', " KEY("link") ", " KEY("member") ")),"
+    " items AS " HINT("MATERIALIZED") " (SELECT " USAGE_ITEM("name")
     "  FROM named GROUP BY name ORDER BY sum(calls) DESC, name LIMIT ?4 + 1),"
     " periods AS (SELECT * FROM recorded WHERE until > ?1 AND since <= ?2 UNION SELECT ?2, ?2),"
     " gaps AS (SELECT since AS ends, ifnull(max(until) OVER (ORDER BY since"

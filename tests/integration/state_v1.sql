@@ -58,7 +58,7 @@ INSERT INTO recorded VALUES(1798196689387,1798196690642);
 CREATE INDEX events_by_kind ON events(kind);
 COMMIT;
 -- Move the statistics to the day before yesterday, so that they never expire.
-CREATE TEMP TABLE shift AS SELECT (unixepoch() / 10800 - 16) * 10800000 - 1798189200000 AS ms;
+CREATE TEMP TABLE shift AS SELECT (strftime('%s') / 10800 - 16) * 10800000 - 1798189200000 AS ms;
 UPDATE history SET at = at + ms FROM shift;
 UPDATE events SET at = at + ms FROM shift;
 UPDATE usage SET at = at + ms FROM shift;

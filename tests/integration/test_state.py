@@ -120,7 +120,7 @@ class StateKeptTest(StateTest):
 
     def test_a_pending_confirmation_can_be_answered_after_a_crash(self):
         self.start()
-        deadline = "SELECT value->>'at' FROM settings WHERE name = 'policy.pending'"
+        deadline = "SELECT json_extract(value, '$.at') FROM settings WHERE name = 'policy.pending'"
         for answer, check in (("rollback", self.assert_open), ("confirm", self.assert_blocked)):
             self.apply(BLOCK, "--confirm-within", "1h")
             stored = self.sql(deadline)
@@ -247,7 +247,7 @@ class StateKillTest(StateTest):
             self.assertIn(found, (confirmed, confirmed + 1), f"kill {kill}")
             confirmed = found
         self.ctl("audit", "verify")
-        self.assertEqual(self.sql("SELECT count(*) FROM audit WHERE record->>'subject' = 'ap'"), [(confirmed + 1,)])
+        self.assertEqual(self.sql("SELECT count(*) FROM audit WHERE json_extract(record, '$.subject') = 'ap'"), [(confirmed + 1,)])
         self.assertEqual(self.sql("SELECT count(*) FROM policy_files"), [(11,)], "only the texts of ten versions stay")
 
 

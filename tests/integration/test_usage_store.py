@@ -39,11 +39,11 @@ class UsageStoreTest(StateTest):
     def test_a_start_with_a_wrong_clock_deletes_nothing(self):
         self.record(2, 700)
         for days in (40, -40):
-            oldest = self.sql("SELECT min(at) FROM history WHERE step = 10800000 AND at > (unixepoch() - 86400) * 1000")
+            oldest = self.sql("SELECT min(at) FROM history WHERE step = 10800000 AND at > (strftime('%s') - 86400) * 1000")
             self.start_with_clock(days)
             self.audit()
             self.bridge.stop()
-            self.assertEqual(self.sql("SELECT min(at) FROM history WHERE step = 10800000 AND at > (unixepoch() - 86400) * 1000"), oldest)
+            self.assertEqual(self.sql("SELECT min(at) FROM history WHERE step = 10800000 AND at > (strftime('%s') - 86400) * 1000"), oldest)
         self.start()
         self.assertEqual(self.calls("30d"), 2 * 700 * 3)
 
@@ -85,7 +85,7 @@ class UsageStoreTest(StateTest):
         await_that("the days are cached", lambda: self.sql("SELECT count(DISTINCT at) >= 4 FROM usage_days") == [(1,)])
         for since in ("1h", "30h", "77h", "30d"):
             usage = self.ask("usage", "--since", since)
-            [(calls,)] = self.sql(f"SELECT sum(calls) FROM usage WHERE at >= unixepoch('{usage['from']}') * 1000")
+            [(calls,)] = self.sql(f"SELECT sum(calls) FROM usage WHERE at >= strftime('%s', '{usage['from']}') * 1000")
             self.assertEqual((sum(row["calls"] for row in usage["functions"]), usage["links"][0]["calls"]), (calls, calls))
             self.assertGreaterEqual(usage["links"][0]["max_seconds"], 0.003, "the mean, which includes refused calls")
         self.sql("UPDATE usage SET calls = 5 WHERE id = 1", "DELETE FROM usage WHERE id = 2")

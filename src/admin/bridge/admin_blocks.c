@@ -258,8 +258,10 @@ admin_blocks_change(void *self, const struct admin_call *call)
     struct admin_bridge *admin = self;
     struct span what = span_after(call->request->path, PARTNERS_PATH.size);
     const struct span name = span_take_until(&what, '/');
-    struct reason federation;
-    reason_set(&federation, "%.*s", SPAN_ARGS(name));
+    struct reason federation = { "" };
+    if (name.data != NULL) {
+        reason_set(&federation, "%.*s", SPAN_ARGS(name));
+    }
     enum link_verb verb = span_is(what, "enable") ? LINK_VERB_ENABLE : LINK_VERB_DISABLE;
     if (!span_is(what, link_verb_name(verb))) {
         admin_reply_error(call->response, 404,

@@ -151,7 +151,7 @@ client_stay(struct client *client)
     staying = client->context;
     (void)sigaction(SIGINT, &action, NULL);
     (void)sigaction(SIGTERM, &action, NULL);
-    lws_sul_cancel(&client->timer);
+    lws_sul_schedule(client->context, 0, &client->timer, on_timeout, LWS_SET_TIMER_USEC_CANCEL);
 }
 
 /* ---- What libwebsockets tells ---- */
@@ -410,7 +410,8 @@ converse(struct client *client)
         continue;
     }
     lws_sul_schedule(client->context, 0, &client->timer, on_timeout, LWS_SET_TIMER_USEC_CANCEL);
-    lws_sul_cancel(&client->keepalive);
+    lws_sul_schedule(
+        client->context, 0, &client->keepalive, on_keepalive, LWS_SET_TIMER_USEC_CANCEL);
     staying = NULL;
 }
 

@@ -17,6 +17,7 @@
 #include "base/redact.h"
 #include "ctl/common/ctl_keys.h"
 #include "ctl/common/ctl_local.h"
+#include "host/http/http_curl.h"
 #include "host/loop/runtime.h"
 #include "host/tls/tls_export.h"
 
@@ -54,6 +55,16 @@ struct ask {
     bool may_retry;
     bool is_busy; /* and nothing was reported */
 };
+
+static size_t
+on_header(char *line, size_t size, size_t count, void *owner)
+{
+    static const char name[] = "mpreg-turn:";
+    (void)owner;
+    has_turn =
+        has_turn || (size * count >= strlen(name) && strncasecmp(line, name, strlen(name)) == 0);
+    return size * count;
+}
 
 static size_t
 on_body(char *bytes, size_t size, size_t count, void *owner)
@@ -192,7 +203,9 @@ set_pem(CURL *curl, struct ask *ask, const char *cert_file, const char *key_file
     if (tls_export_file(cert_file, key_file, &pem, &ask->file_error)) {
         struct curl_blob blob = { .data = pem.data, .len = pem.size, .flags = CURL_BLOB_COPY };
         if (key_file == NULL) {
+#if CURL_AT_LEAST_VERSION(7, 77, 0)
             (void)curl_easy_setopt(curl, CURLOPT_CAINFO_BLOB, &blob);
+#endif
         } else if (curl_easy_setopt(curl, CURLOPT_SSLCERT_BLOB, &blob) == CURLE_OK &&
                    curl_easy_setopt(curl, CURLOPT_SSLKEY_BLOB, &blob) == CURLE_OK) {
             (void)curl_easy_setopt(curl, CURLOPT_SSLCERT, NULL);
@@ -211,8 +224,6 @@ set_tls(CURL *curl, struct ask *ask)
     const char *cert_file = ctl_setting(ctl->admin_cert, "MPREG_ADMIN_CERT");
     const char *key_file = ctl_setting(ctl->admin_key, "MPREG_ADMIN_KEY");
     if (ca_file != NULL) {
-        (void)curl_easy_setopt(curl, CURLOPT_CAINFO, ca_file);
-        (void)curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
         (void)curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, ctl->admin_is_pinned ? 0L : 2L);
         set_pem(curl, ask, ca_file, NULL);
     }
@@ -226,7 +237,7 @@ set_tls(CURL *curl, struct ask *ask)
 static CURLcode
 perform(struct ask *ask)
 {
-    CURL *curl = curl_easy_init();
+    CURL *curl = http_curl_create(ctl_setting(ask->ctl->admin_ca, "MPREG_ADMIN_CA"));
     struct curl_slist *headers = NULL;
     if (curl == NULL || !add_headers(ask, &headers)) {
         curl_easy_cleanup(curl);
@@ -239,21 +250,15 @@ perform(struct ask *ask)
     }
     (void)curl_easy_setopt(curl, CURLOPT_URL, ask->url);
     (void)curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
-    (void)curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-    (void)curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-    (void)curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     (void)curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, timeout_ms(ask->ctl));
-    (void)curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L); /* not for a name's thread */
     (void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, ask->fault);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_body);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEDATA, ask);
+    (void)curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, on_header);
     set_tls(curl, ask);
     CURLcode code = curl_easy_perform(curl);
     if (code == CURLE_OK) {
         (void)curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &ask->status);
-        struct curl_header *held = NULL;
-        has_turn = has_turn ||
-                   curl_easy_header(curl, "mpreg-turn", 0, CURLH_HEADER, -1, &held) == CURLHE_OK;
     }
     curl_easy_cleanup(curl);
     curl_slist_free_all(headers);

@@ -6,6 +6,8 @@
 
 #include <curl/curl.h>
 
+#include "host/http/http_curl.h"
+
 #define CONTENT_TYPE_SIZE_MAX 128
 
 static size_t
@@ -49,20 +51,11 @@ set_options(CURL *curl, const struct http_post *post, const struct curl_slist *h
     (void)curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
     (void)curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)post->body.size);
     (void)curl_easy_setopt(curl, CURLOPT_POSTFIELDS, post->body.data);
-    (void)curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-    (void)curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-    (void)curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     (void)curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)post->timeout_ms);
-    (void)curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L); /* not for a name's thread */
     (void)curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, ignore_body);
     (void)curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
     (void)curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, on_progress);
     (void)curl_easy_setopt(curl, CURLOPT_XFERINFODATA, post);
-    if (post->ca_file != NULL) {
-        (void)curl_easy_setopt(curl, CURLOPT_CAINFO, post->ca_file);
-        /* libcurl would also trust the directory that it was built with. */
-        (void)curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
-    }
 }
 
 /* Only libcurl's detailed text has the cause of a TLS failure. For other failures it may quote the URL, so it is not used. */
@@ -98,7 +91,7 @@ judge(CURL *curl, CURLcode code, const char *detail, struct reason *reason)
 bool
 http_post(const struct http_post *post, struct reason *reason)
 {
-    CURL *curl = curl_easy_init();
+    CURL *curl = http_curl_create(post->ca_file);
     struct curl_slist *headers = make_headers(post);
     char detail[CURL_ERROR_SIZE] = "";
     bool done = false;

@@ -116,25 +116,32 @@ children_close(struct children *children)
 
 /* ---- The start ---- */
 
-/* As execvp() does it: a file that the system cannot run is a script for the shell. */
+/* NULL with glibc 2.28, which lacks it. */
+extern int posix_spawn_file_actions_addchdir_np(
+    posix_spawn_file_actions_t *actions, const char *path) __attribute__((weak));
+
+/* Start `sh WORDS… ARGUMENTS…`. Both lists end with NULL. */
 static int
-start_shell(const struct child_program *program, const posix_spawn_file_actions_t *actions,
-    const posix_spawnattr_t *attributes, pid_t *pid)
+start_shell(const char *const *words, const char *const *arguments,
+    const posix_spawn_file_actions_t *actions, const posix_spawnattr_t *attributes, pid_t *pid)
 {
-    struct program_path path;
+    size_t word_count = 0;
     size_t count = 0;
-    while (program->arguments[count] != NULL) {
+    while (words[word_count] != NULL) {
+        word_count++;
+    }
+    while (arguments[count] != NULL) {
         count++;
     }
-    char **arguments = calloc(count + 2, sizeof(*arguments));
-    int error = arguments == NULL ? ENOMEM : ENOEXEC;
-    if (arguments != NULL && program_find(program->arguments[0], program->directory, &path)) {
-        memcpy(&arguments[1], program->arguments, count * sizeof(*arguments));
-        arguments[0] = (char *)(uintptr_t) "sh";
-        arguments[1] = path.text;
-        error = posix_spawn(pid, "/bin/sh", actions, attributes, arguments, environ);
+    char **line = calloc(word_count + count + 2, sizeof(*line));
+    if (line == NULL) {
+        return ENOMEM;
     }
-    free(arguments);
+    line[0] = (char *)(uintptr_t) "sh";
+    memcpy(&line[1], words, word_count * sizeof(*line));
+    memcpy(&line[1 + word_count], arguments, count * sizeof(*line));
+    int error = posix_spawn(pid, "/bin/sh", actions, attributes, line, environ);
+    free(line);
     return error;
 }
 
@@ -142,10 +149,23 @@ static int
 spawn(const struct child_program *program, const posix_spawn_file_actions_t *actions,
     const posix_spawnattr_t *attributes, pid_t *pid)
 {
+    struct program_path path;
+    if (program->directory != NULL && posix_spawn_file_actions_addchdir_np == NULL) {
+        const char *const words[] = { "-c", "CDPATH= cd -P -- \"$0\" && exec \"$@\"",
+            program->directory, NULL };
+        return program_find(program->arguments[0], program->directory, &path)
+                   ? start_shell(words, program->arguments, actions, attributes, pid)
+                   : ENOENT;
+    }
     /* posix_spawnp() wants mutable strings and changes none of them. */
     char **arguments = (char **)(uintptr_t)program->arguments;
     int error = posix_spawnp(pid, arguments[0], actions, attributes, arguments, environ);
-    return error == ENOEXEC ? start_shell(program, actions, attributes, pid) : error;
+    /* As execvp() does it: a file that the system cannot run is a script for the shell. */
+    if (error == ENOEXEC && program_find(arguments[0], program->directory, &path)) {
+        const char *const words[] = { path.text, NULL };
+        return start_shell(words, &program->arguments[1], actions, attributes, pid);
+    }
+    return error;
 }
 
 /* 0, or what the system says. */
@@ -161,7 +181,7 @@ describe(const struct child_program *program, posix_spawn_file_actions_t *action
         attributes, (short)(POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK));
     error = error != 0 ? error : posix_spawnattr_setsigdefault(attributes, &all);
     error = error != 0 ? error : posix_spawnattr_setsigmask(attributes, &none);
-    if (program->directory != NULL && error == 0) {
+    if (program->directory != NULL && posix_spawn_file_actions_addchdir_np != NULL && error == 0) {
         error = posix_spawn_file_actions_addchdir_np(actions, program->directory);
     }
     error = error != 0 ? error : posix_spawn_file_actions_adddup2(actions, program->in, 0);

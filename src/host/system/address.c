@@ -34,11 +34,20 @@ address_join(const char *host, uint16_t port)
     return text;
 }
 
+bool
+address_show_host(const struct sockaddr *address, char *text, size_t size)
+{
+    const void *any = address;
+    return (address->sa_family == AF_INET && uv_ip4_name(any, text, size) == 0) ||
+           (address->sa_family == AF_INET6 && uv_ip6_name(any, text, size) == 0);
+}
+
 void
 address_show(const union address *address, char text[static ADDRESS_TEXT_SIZE])
 {
     char host[INET6_ADDRSTRLEN] = "?";
-    unsigned port = uv_ip_name(&address->any, host, sizeof(host)) == 0 ? address_port(address) : 0;
+    unsigned port =
+        address_show_host(&address->any, host, sizeof(host)) ? address_port(address) : 0;
     (void)snprintf(text, ADDRESS_TEXT_SIZE,
         address->any.sa_family == AF_INET6 ? "[%s]:%u" : "%s:%u", host, port);
 }

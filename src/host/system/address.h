@@ -30,4 +30,7 @@ struct reason address_join(const char *host, uint16_t port);
 /* "192.0.2.1:80" or "[2001:db8::1]:80". One of another family is "?:0". */
 void address_show(const union address *address, char text[static ADDRESS_TEXT_SIZE]);
 
+/* "192.0.2.1" or "2001:db8::1". false: it is of another family, or does not fit. */
+bool address_show_host(const struct sockaddr *address, char *text, size_t size);
+
 #endif

@@ -6,7 +6,16 @@
 #include <stddef.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <unistd.h>
+
+/* Older headers lack the number, but the kernel that runs the program may have the call. */
+#ifndef SYS_close_range
+#define SYS_close_range 436
+#endif
+
+/* The default of fs.nr_open. Containers may have a limit of a billion, which is too many to try. */
+#define CLOSED_SINGLY_MAX 1048576
 
 /* The limits belong to the process, and so does what is remembered of them. */
 static struct {
@@ -83,4 +92,17 @@ descriptors_refuse_one(int listening)
     process.spare = -1;
     keep_spare();
     return descriptor >= 0;
+}
+
+void
+descriptors_close_from(int first)
+{
+    if (syscall(SYS_close_range, first, ~0U, 0) == 0) {
+        return;
+    }
+    long limit = sysconf(_SC_OPEN_MAX);
+    for (int descriptor = first; descriptor < limit && descriptor < CLOSED_SINGLY_MAX;
+         descriptor++) {
+        (void)close(descriptor);
+    }
 }

@@ -42,4 +42,7 @@ MUST_CHECK bool descriptors_are_short(int descriptor, int kept);
  */
 MUST_CHECK bool descriptors_refuse_one(int listening);
 
+/* Close `first` and all higher descriptors. It may be called after fork(). */
+void descriptors_close_from(int first);
+
 #endif

@@ -7,6 +7,15 @@
 #include <linux/magic.h>
 #include <sys/vfs.h>
 
+/* The headers of Linux have these since 5.17. */
+#ifndef CIFS_SUPER_MAGIC
+#define CIFS_SUPER_MAGIC 0xff534d42
+#define SMB2_SUPER_MAGIC 0xfe534d42
+#endif
+#ifndef CEPH_SUPER_MAGIC
+#define CEPH_SUPER_MAGIC 0x00c36400
+#endif
+
 bool
 file_system_is_remote(const char *path)
 {

@@ -268,7 +268,7 @@ close_others(const struct handover *handover, int last)
         int descriptor = connection->descriptor;
         highest = descriptor > highest ? descriptor : highest;
     }
-    closefrom(highest + 1);
+    descriptors_close_from(highest + 1);
     for (int descriptor = 0; descriptor <= highest; descriptor++) {
         if (descriptor != last && !is_own_socket(handover, descriptor)) {
             (void)close(descriptor);

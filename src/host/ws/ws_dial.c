@@ -111,7 +111,7 @@ note_addresses(struct ws_dial *dial, const struct addrinfo *found)
 {
     for (; found != NULL; found = found->ai_next) {
         char address[ADDRESS_TEXT_SIZE] = "";
-        if (uv_ip_name(found->ai_addr, address, sizeof(address)) == 0) {
+        if (address_show_host(found->ai_addr, address, sizeof(address))) {
             insert_address(dial, address);
         }
     }
