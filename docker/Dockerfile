@@ -25,6 +25,8 @@ COPY tools/layers.txt tools/layers.txt
 RUN cmake --preset release -DMPREG_PROFILE=ON -DBUILD_TESTING=OFF \
     && cmake --build --preset release -j "$(nproc)" \
     && DESTDIR=/image cmake --install build --prefix /usr/local --strip
+# Without the units, mpregctl looks only in /etc/mpreg.
+RUN rm -r /image/usr/local/lib/systemd
 
 FROM ${BASE}
 ARG EXTRA_PACKAGES=""

@@ -2,6 +2,7 @@
 /* ctl_local.c - see ctl_local.h. */
 #include "ctl/common/ctl_local.h"
 
+#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +12,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define CONFIG_NAME "bridge.yaml"
+#include "host/system/whole_file.h"
+
+#define CONFIG_NAME   "bridge.yaml"
+#define UNIT_SIZE_MAX 65536
 
 /* The file of a token that this user can read; one that allows changes is preferred. */
 static const char *
@@ -87,13 +91,48 @@ ctl_is_same_file(const char *a, const char *b)
            first.st_dev == second.st_dev && first.st_ino == second.st_ino;
 }
 
+/*
+ * The configuration of the service that was installed with this program: for PREFIX/bin/mpregctl, the file that the unit in
+ * PREFIX/lib names. The prefix is chosen after the build, so it cannot be compiled in. Empty if there is no such unit.
+ */
+static struct ctl_path
+installed_config_file(void)
+{
+    static const char option[] = "/mpreg-bridge --config ";
+    struct ctl_path file = { "" };
+    struct buf unit = ctl_buf(UNIT_SIZE_MAX);
+    char *program = realpath("/proc/self/exe", NULL);
+    if (program != NULL &&
+        whole_file_read(
+            ctl_path_beside(program, "../lib/systemd/system/mpreg-bridge.service").text, &unit)) {
+        buf_add(&unit, span_from("", 1));
+        const char *found = unit.overflowed ? NULL : strstr((const char *)unit.data, option);
+        if (found != NULL) {
+            found += strlen(option);
+            file = ctl_path("%.*s", (int)strcspn(found, " \n"), found);
+        }
+    }
+    free(program);
+    buf_destroy(&unit);
+    return file;
+}
+
 const char *
 ctl_local_config_file(const struct ctl *ctl)
 {
+    static const char packaged[] = CTL_LOCAL_CONFIG_FOLDER "/" CONFIG_NAME;
+    static struct ctl_path installed;
     if (ctl->config_file != NULL) {
         return ctl->config_file;
     }
-    return access(CONFIG_NAME, F_OK) == 0 ? CONFIG_NAME : CTL_LOCAL_CONFIG_FOLDER "/" CONFIG_NAME;
+    if (access(CONFIG_NAME, F_OK) == 0) {
+        return CONFIG_NAME;
+    }
+    if (access(packaged, F_OK) == 0 || errno != ENOENT) {
+        return packaged;
+    }
+    installed = installed_config_file();
+    return installed.text[0] != '\0' ? installed.text : packaged;
 }
 
 /* A configuration can send any file as a token to any address, so a stranger's file in a folder such as /tmp is not used. */
@@ -268,15 +307,27 @@ ctl_local_describe_other(const struct config_bridge *config, const json_t *statu
     return text;
 }
 
+static bool
+is_in_folder(const char *path, const char *folder)
+{
+    char *real = realpath(path, NULL);
+    char *real_folder = realpath(folder, NULL);
+    size_t size = real_folder == NULL ? 0 : strlen(real_folder);
+    bool is_inside = real != NULL && size > 0 && strncmp(real, real_folder, size) == 0 &&
+                     (real[size] == '\0' || real[size] == '/');
+    free(real_folder);
+    free(real);
+    return is_inside;
+}
+
 const struct passwd *
 ctl_local_service_user(const char *path)
 {
-    char *real = realpath(path, NULL);
-    size_t size = strlen(CTL_LOCAL_CONFIG_FOLDER);
-    bool is_inside = real != NULL && strncmp(real, CTL_LOCAL_CONFIG_FOLDER, size) == 0 &&
-                     (real[size] == '\0' || real[size] == '/');
-    free(real);
-    return is_inside ? getpwnam(CTL_LOCAL_USER) : NULL;
+    const struct ctl_path installed = installed_config_file();
+    bool is_of_service =
+        is_in_folder(path, CTL_LOCAL_CONFIG_FOLDER) ||
+        (installed.text[0] == '/' && is_in_folder(path, ctl_path_beside(installed.text, ".").text));
+    return is_of_service ? getpwnam(CTL_LOCAL_USER) : NULL;
 }
 
 const json_t *
