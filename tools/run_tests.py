@@ -63,7 +63,7 @@ def is_configured() -> bool:
 def build(targets: set[str]) -> bool:
     configured = is_configured()
     if "programs" in targets or not configured:
-        options = ["--with-tests"] if "programs" in targets else []
+        options = ["--with-all-tests" if "programs" in targets else "--with-tests"]
         if subprocess.call(["script/bootstrap", *options]) not in (0, BOOTSTRAP_WITHOUT_APT):
             return False
     if not configured and subprocess.call(["cmake", "--preset", "quick"], env={"CC": "gcc", **os.environ}, stdout=subprocess.DEVNULL) != 0:

@@ -130,7 +130,7 @@ def show_rates(rig: Rig) -> None:
     if NGINX.exists():
         subjects |= {("nginx", "forwarded"): Nginx(rig, False), ("nginx", "hits"): Nginx(rig, True)}
     else:
-        print(f"bench: nginx is left out; script/bootstrap --with-tests unpacks it as {NGINX}", file=sys.stderr)
+        print(f"bench: nginx is left out; script/bootstrap --with-all-tests unpacks it as {NGINX}", file=sys.stderr)
     subjects = {name: subject for name, subject in subjects.items() if re.search(rig.options.subjects, name[0])}
     rows = []
     for shape in rig.options.shape or ("64x1", "64x64"):

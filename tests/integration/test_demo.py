@@ -200,7 +200,7 @@ class DemoTest(unittest.TestCase):
     def test_a_missing_package_without_a_network_is_one_clear_line(self):
         tools = os.path.join(self.folder, "tools")
         os.mkdir(tools)
-        for name, text in (("dpkg-query", "exit 1"), ("id", "echo 0"),
+        for name, text in (("dpkg-query", "exit 1"), ("pkg-config", "exit 1"), ("id", "echo 0"),
                            ("apt-get", "echo 'Temporary failure resolving deb.debian.org'; exit 100")):
             path = os.path.join(tools, name)
             with open(path, "w", encoding="utf-8") as file:

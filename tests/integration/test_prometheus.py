@@ -11,7 +11,7 @@ from case import SharedTest
 from world import ROOT, await_that
 
 FOLDER = os.path.join(ROOT, "deploy", "prometheus")
-# The second place is where script/bootstrap --with-tests unpacks it.
+# The second place is where script/bootstrap --with-all-tests unpacks it.
 PROMTOOL = shutil.which("promtool") or os.path.join(ROOT, "build", "tools", "promtool")
 METRIC = re.compile(r"\b(mpreg_\w+|process_\w+)(?:\{([^}]*)\})?")
 

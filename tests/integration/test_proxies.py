@@ -17,7 +17,7 @@ class ProxiedLinks(PartnersCase):
         """Run a proxy with its configuration as the last argument; the port that stands for PORT in it."""
         port = free_port()
         path = shutil.which(name, path=os.pathsep.join((TOOLS, os.environ["PATH"], "/usr/sbin")))
-        self.assertIsNotNone(path, f"{name} is missing: script/bootstrap --with-tests")
+        self.assertIsNotNone(path, f"{name} is missing: script/bootstrap --with-all-tests")
         file = self.world.write(f"{name}.conf", config.replace("PORT", str(port)))
         proxy = subprocess.Popen([path, *arguments, file], stdout=subprocess.DEVNULL)
         self.addCleanup(proxy.wait)

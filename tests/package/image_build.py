@@ -66,7 +66,7 @@ class ImageBuildTest(unittest.TestCase):
 
     def test_bootstrap_installs_each_header_that_the_package_build_has_read(self) -> None:
         installed = Installed()
-        wanted = re.search(r"(?ms)^build='(.*?)'", (ROOT / "script/bootstrap").read_text())[1].split()
+        wanted = re.findall(r"(?m)^build +\S+ +(\S+)", (ROOT / "script/bootstrap").read_text())
         files = {file for name in installed.with_dependencies(wanted) for file in installed.files_of(name)}
         headers = {name for name in self.inputs if not Path(name).is_relative_to(self.package_source)}
         self.assertIn("/usr/include/uv.h", headers)
