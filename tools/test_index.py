@@ -16,6 +16,7 @@ FILE_PATTERNS = ("unit/**/test_*.c", "property/prop_*.c", "golden/*.c", "fuzz/fu
 STEP_OF_FILES = {
     "kube/*": "chart",
     "package/installation": "installation",
+    "package/portable": "portable",
     "package/*": "package",
     "released/stored.py": "released",
     "released/*": "released-link",

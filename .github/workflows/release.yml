@@ -43,6 +43,32 @@ jobs:
           path: build/package/*.tar
           if-no-files-found: error
 
+  portable:
+    needs: versions
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    container:
+      image: debian:12
+      options: --privileged --init # the tests start machines with systemd
+    steps:
+      - name: Install what the checkout and the tests need
+        run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git systemd-container
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: script/package --portable
+      - run: tests/package/portable build/package
+      - uses: actions/upload-artifact@v4
+        with:
+          name: portable
+          path: |
+            build/package/*.tar.gz
+            build/package/*.rpm
+          if-no-files-found: error
+
   image-and-chart:
     needs: versions
     runs-on: ubuntu-24.04
@@ -69,7 +95,7 @@ jobs:
           if-no-files-found: error
 
   draft:
-    needs: [packages, image-and-chart]
+    needs: [packages, portable, image-and-chart]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
@@ -82,6 +108,6 @@ jobs:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
         run: |
-          sha256sum -- mpreg-bridge-* >SHA256SUMS
+          sha256sum -- mpreg* >SHA256SUMS
           gh release create "$GITHUB_REF_NAME" --draft --verify-tag --title "${GITHUB_REF_NAME#v}" \
-            --notes "See CHANGELOG.md." mpreg-bridge-* SHA256SUMS
+            --notes "See CHANGELOG.md." mpreg* SHA256SUMS

@@ -2,10 +2,12 @@
 """machine.py - a small Debian that runs its own systemd. Needs root and systemd-nspawn."""
 import os
 import subprocess
+import sys
+import unittest
 from pathlib import Path
 
 from bare_tree import BareTree, run
-from world import PATIENCE_SECONDS, await_that
+from world import PATIENCE_SECONDS, NotYet, await_that
 
 
 class Machine:
@@ -29,7 +31,29 @@ class Machine:
                           env={"PATH": "/usr/local/bin:/usr/sbin:/usr/bin", "DEBIAN_FRONTEND": "noninteractive"})
         return output
 
+    def type(self, command: str) -> str:
+        return self.run("sh", "-c", f"cd /root && {command.removeprefix('sudo ')}")
+
+    def await_output(self, command: str, expected: str) -> None:
+        def probe() -> bool:
+            try:
+                return expected in self.type(command)
+            except AssertionError as error:
+                raise NotYet(error) from None
+        await_that(f"{command} prints {expected}", probe)
+
     def close(self) -> None:
         self.nspawn.terminate()
         self.nspawn.wait(4 * PATIENCE_SECONDS)
         self.tree.close()
+
+
+def run_tests(names: list[str]) -> int:
+    """Run the tests of the main module. The exit code is 77 if this host cannot start a machine."""
+    if os.geteuid() != 0 or subprocess.run(["unshare", "--mount", "--net", "--pid", "--fork", "true"], check=False).returncode != 0:
+        print("a machine with systemd needs root and namespaces")
+        return 77
+    result = unittest.main(argv=[sys.argv[0], *names], exit=False, verbosity=2).result
+    failed = len(result.failures) + len(result.errors)
+    print(f"{result.testsRun - failed} passed, {failed} failed")
+    return 1 if failed else 0
