@@ -45,14 +45,19 @@ def docker(images):
     assert inspect("mpreg-bridge")["Config"]["User"] == "10001:10001"
     labels = inspect("mpreg-bridge")["Config"]["Labels"]
     assert [labels[f"org.opencontainers.image.{key}"] for key in ("title", "version", "licenses")] == ["mpreg-bridge", VERSION, "Apache-2.0"], labels
-    init, run, status = documented("docs/tasks/installation.md", "Containers", "mpregctl|docker run|docker exec")
-    sh(f"{init}; chown -R 1000:1000 us")
+    *preparation, run, status, renew = documented("docs/tasks/installation.md", "Containers", "mpregctl|mv|mkdir|docker run|docker exec")
+    sh(" && ".join([*preparation, "chown -R 1000:1000 us us-ca.key"]))
     sh("id() { echo 1000; }; " + run.replace("docker", "podman"))
     await_healthy("us")
     assert "us-1" in sh(status.replace("docker", "podman"))
     assert inspect("us")["Config"]["StopTimeout"] == 90
 
-    sh("podman exec us mpregctl cert issue --ca /etc/mpreg/authority --name admin --dns admin.example --out /etc/mpreg/admin")
+    assert sh("podman exec us grep -rl 'PRIVATE KEY' /etc/mpreg") == "/etc/mpreg/us-1.key\n"
+    sh("podman exec us sh -c 'cd /etc/mpreg && ! cat authority/ca.key && ! touch peers/new.yaml && ! touch bridge.yaml'")
+    sh(f"{renew} --force")
+    until("the bridge has the new certificate", lambda: "certificate.renewed" in sh("podman logs us 2>&1"))
+
+    sh("mpregctl cert issue --ca us/authority --name admin --dns admin.example --out us/admin; chown 1000:1000 us/admin.*")
     edit("us/bridge.yaml", "token_file: token", "token_file: token, tls: {cert_file: admin.pem, key_file: admin.key}")
     sh("podman stop us; podman start us")
     await_healthy("us")
@@ -62,7 +67,7 @@ def docker(images):
     assert attempt(check.format("127.0.0.1:9179")).returncode == 1
     sh("podman stop us")
     assert inspect("us")["State"]["ExitCode"] == 0
-    sh("podman rm us; rm -r us")
+    sh("podman rm us; rm -r us us-ca.key")
 
 
 def compose(images):

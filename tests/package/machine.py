@@ -19,6 +19,7 @@ class Machine:
         for name in ("dev/null", "dev/urandom"):
             os.unlink(self.tree.path(name))
         options = sorted({f"--bind-ro={os.path.dirname(package)}" for package in packages}) + ["--private-network"] * is_isolated
+        options.append("--system-call-filter=landlock_create_ruleset landlock_add_rule landlock_restrict_self")
         self.nspawn = subprocess.Popen(["systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--console=passive", *options,
                                         "--directory", self.tree.folder, "--boot", "systemd.unit=basic.target"],
                                        stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
