@@ -12,6 +12,7 @@
 
 #include "base/hash.h"
 #include "base/instant.h"
+#include "host/system/descriptor_passing.h"
 #include "host/system/descriptors.h"
 
 /* Part of the socket's name: processes with different formats do not meet. */
@@ -26,11 +27,6 @@
 struct record {
     uint64_t note_size;
     uint64_t unread_size;
-};
-
-union control {
-    struct cmsghdr header;
-    uint8_t room[CMSG_SPACE(sizeof(int))];
 };
 
 void
@@ -129,43 +125,7 @@ static bool
 send_record(int channel, const struct handover_connection *connection)
 {
     struct record record = { connection->note.size, connection->unread.size };
-    struct iovec part = { .iov_base = &record, .iov_len = sizeof(record) };
-    union control control;
-    memset(&control, 0, sizeof(control));
-    const struct msghdr message = { .msg_iov = &part,
-        .msg_iovlen = 1,
-        .msg_control = &control,
-        .msg_controllen = sizeof(control) };
-    control.header.cmsg_level = SOL_SOCKET;
-    control.header.cmsg_type = SCM_RIGHTS;
-    control.header.cmsg_len = CMSG_LEN(sizeof(int));
-    memcpy(CMSG_DATA(&control.header), &connection->descriptor, sizeof(int));
-    return sendmsg(channel, &message, MSG_NOSIGNAL) == (ssize_t)sizeof(record);
-}
-
-/* The descriptor that came with the record; -1: the end. */
-static int
-receive_record(int channel, struct record *record)
-{
-    struct iovec part = { .iov_base = record, .iov_len = sizeof(*record) };
-    union control control;
-    struct msghdr message = { .msg_iov = &part,
-        .msg_iovlen = 1,
-        .msg_control = &control,
-        .msg_controllen = sizeof(control) };
-    int descriptor = -1;
-    ssize_t size;
-    do {
-        size = recvmsg(channel, &message, MSG_CMSG_CLOEXEC | MSG_WAITALL);
-    } while (size < 0 && errno == EINTR);
-    if (size > 0 && message.msg_controllen >= CMSG_LEN(sizeof(int)) &&
-        control.header.cmsg_type == SCM_RIGHTS) {
-        memcpy(&descriptor, CMSG_DATA(&control.header), sizeof(int));
-    }
-    if (size != (ssize_t)sizeof(*record)) {
-        close_descriptor(&descriptor);
-    }
-    return descriptor;
+    return descriptor_passing_send(channel, connection->descriptor, &record, sizeof(record));
 }
 
 static bool
@@ -216,7 +176,7 @@ receive_connections(struct handover *handover, int channel)
 {
     struct record record;
     int descriptor;
-    while ((descriptor = receive_record(channel, &record)) >= 0) {
+    while ((descriptor = descriptor_passing_receive(channel, &record, sizeof(record))) >= 0) {
         struct handover_connection *connection = handover_add(handover, descriptor);
         if (connection == NULL) {
             return;
