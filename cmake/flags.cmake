@@ -1,5 +1,9 @@
 # flags.cmake - language, warnings, optimisation, hardening and sanitizers; the same for every target.
-set(CMAKE_C_STANDARD 17)
+if(CMAKE_VERSION VERSION_LESS 3.21)
+    add_compile_options(-std=c17)
+else()
+    set(CMAKE_C_STANDARD 17)
+endif()
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS OFF)
 
