@@ -6,6 +6,7 @@
 #define TESTS_SUPPORT_BEGGAR_H
 
 #include <check.h>
+#include <fcntl.h>
 #include <stdbool.h>
 #include <unistd.h>
 #include <uv.h>
@@ -28,7 +29,8 @@ beggar_ignore(uv_poll_t *handle, int status, int events)
 static inline void
 beggar_start(struct beggar *beggar, uv_loop_t *loop)
 {
-    ck_assert_int_eq(uv_pipe(beggar->ends, UV_NONBLOCK_PIPE, 0), 0);
+    ck_assert_int_eq(pipe2(beggar->ends, O_CLOEXEC), 0);
+    ck_assert_int_eq(fcntl(beggar->ends[0], F_SETFL, O_NONBLOCK), 0);
     ck_assert_int_eq(write(beggar->ends[1], "!", 1), 1);
     ck_assert_int_eq(uv_poll_init(loop, &beggar->poll, beggar->ends[0]), 0);
     ck_assert_int_eq(uv_poll_start(&beggar->poll, UV_READABLE, beggar_ignore), 0);

@@ -8,6 +8,8 @@
  */
 #include "host/loop/worker.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -476,9 +478,9 @@ static int
 open_pipe(struct worker *worker, uv_pipe_t *ours, bool we_write)
 {
     uv_file ends[2]; /* to read, to write */
-    int status = uv_pipe(ends, we_write ? 0 : UV_NONBLOCK_PIPE, we_write ? UV_NONBLOCK_PIPE : 0);
-    if (status != 0) {
-        return status;
+    /* uv_pipe_open() makes our end non-blocking. */
+    if (pipe2(ends, O_CLOEXEC) != 0) {
+        return uv_translate_sys_error(errno);
     }
     CHECK(uv_pipe_init(worker->config.loop, ours, 0) == 0);
     ours->data = worker;

@@ -2,6 +2,7 @@
 /*
  * test_link_turn.c - what one connection gets in one turn of the loop, and connections that are not read for a while.
  */
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -131,7 +132,8 @@ TEST(hard_work_makes_room_for_another)
 {
     uv_file ends[2];
     open_rig();
-    ck_assert_int_eq(uv_pipe(ends, UV_NONBLOCK_PIPE, 0), 0);
+    ck_assert_int_eq(pipe2(ends, O_CLOEXEC), 0);
+    ck_assert_int_eq(fcntl(ends[0], F_SETFL, O_NONBLOCK), 0);
     other_end = ends[1];
     ck_assert_int_eq(uv_pipe_init(&rig.loop, &other, 0), 0);
     ck_assert_int_eq(uv_pipe_open(&other, ends[0]), 0);
