@@ -12,7 +12,7 @@ import subprocess
 import threading
 import time
 from collections.abc import Callable, Iterable
-from typing import Any, Self
+from typing import Any
 
 import mpreg
 import servers
@@ -43,7 +43,7 @@ class Client:
     def __init__(self, node: Any) -> None:
         self.connection = ws.connect(node.url, getattr(node, "tls", None))
 
-    def __enter__(self) -> Self:
+    def __enter__(self) -> Any:
         return self
 
     def __exit__(self, *unused: object) -> None:
@@ -268,7 +268,7 @@ class ReferenceClient(Inbox):
         self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()
 
-    def __enter__(self) -> Self:
+    def __enter__(self) -> Any:
         return self
 
     def __exit__(self, *unused: object) -> None:
