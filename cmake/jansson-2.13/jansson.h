@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#if JANSSON_VERSION_HEX < 0x020e00
+
 /* The key as a string, for free(). On failure NULL, which each function of Jansson refuses. */
 static inline char *
 jansson_copy_key(const char *key, size_t size)
@@ -60,4 +62,5 @@ json_object_setn_new_nocheck(json_t *object, const char *key, size_t size, json_
 #define json_object_setn_nocheck(object, key, size, value)                                         \
     json_object_setn_new_nocheck(object, key, size, json_incref(value))
 
+#endif
 #endif
