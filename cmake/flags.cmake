@@ -1,4 +1,8 @@
 # flags.cmake - language, warnings, optimisation, hardening and sanitizers; the same for every target.
+option(MPREG_HARDEN "Release builds: _FORTIFY_SOURCE, and protection of the stack and the control flow" ON)
+option(MPREG_DEBUG_INFO "Release builds: debug information" ON)
+option(MPREG_FAT_OBJECTS "With MPREG_IPO: also write machine code, so that tools and tests link quickly" ON)
+
 if(CMAKE_VERSION VERSION_LESS 3.21)
     add_compile_options(-std=c17)
 else()

@@ -35,7 +35,7 @@ def spawn(function, *arguments):
 
 def make_ulid():
     """The time in milliseconds and 80 random bits, in Crockford's base 32."""
-    number = int(time.time() * 1000) << 80 | int.from_bytes(os.urandom(10))
+    number = int(time.time() * 1000) << 80 | int.from_bytes(os.urandom(10), "big")
     return "".join("0123456789ABCDEFGHJKMNPQRSTVWXYZ"[number >> shift & 31] for shift in range(125, -1, -5))
 
 

@@ -60,7 +60,7 @@ class ProfileTest(unittest.TestCase):
         source = self.folder / name
         source.mkdir()
         for file, text in PROJECT.items():
-            (source / file).write_text(text)
+            (source / file).write_text(text + "\n")
         self.configure(source, source / "build", *options)
         self.succeed("cmake", "--build", source / "build")
         return source / "build"
