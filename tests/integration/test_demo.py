@@ -66,11 +66,14 @@ class DemoTest(unittest.TestCase):
             try:
                 with open(f"/proc/{pid}/cmdline", "rb") as file:
                     words = file.read().decode(errors="replace").split("\0")
+                with open(f"/proc/{pid}/comm", "rb") as file:
+                    # A bridge's helper has the same command line.
+                    suffix = " helper" if file.read() == b"mpreg-log-open\n" else ""
             except OSError:
                 continue
             config = next((word for word in words if word.startswith(self.folder) and word.endswith(".yaml")), None)
             if config:
-                found[os.path.basename(config)[:-len(".yaml")]] = int(pid)
+                found[os.path.basename(config)[:-len(".yaml")] + suffix] = int(pid)
         return found
 
     def workers(self):
@@ -133,7 +136,7 @@ class DemoTest(unittest.TestCase):
         for number in (signal.SIGINT, signal.SIGTERM):
             with self.subTest(number.name):
                 process = self.start_and_await_up()
-                self.assertEqual(set(self.members()),
+                self.assertEqual({name.removesuffix(" helper") for name in self.members()},
                                  {"us-node-1", "us-node-2", "eu-node-1", "eu-node-2", "us-1", "eu-1"})
                 self.assertEqual(len(self.workers()), 4)
                 process.send_signal(number)
