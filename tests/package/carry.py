@@ -5,7 +5,7 @@ import re
 from machine import Machine
 
 RULES = {"us": "export", "eu": "import"}
-PORTS = {"us": 9300, "eu": 9400}
+PORTS = {"us": 9300, "eu": 9500}
 
 
 def set_up(machine: Machine, etc: str, own: str, far: str) -> None:
