@@ -368,12 +368,13 @@ delete_blocks(struct keep_db *db, const struct keep_file *file, uint64_t first)
     return execute(db, file, sql);
 }
 
-/* One transaction: the summary, and perhaps the blocks and the deletion. */
+/* One transaction with the blocks, the deletion, or both. The summary goes with the blocks, since a start takes what follows it from the journal. */
 static bool
 commit(struct keep_db *db, const struct keep_file *file, const struct store_task *task, bool adds,
     bool deletes)
 {
-    bool done = execute(db, file, "BEGIN IMMEDIATE") && put_summary(db, file, task->summary) &&
+    bool done = execute(db, file, "BEGIN IMMEDIATE") &&
+                ((!adds && task->block_count > 0) || put_summary(db, file, task->summary)) &&
                 put_blocks(db, file, task->blocks, adds ? task->block_count : 0, task->summary) &&
                 (!deletes || delete_blocks(db, file, task->first)) && execute(db, file, "COMMIT");
     if (!done) {

@@ -71,8 +71,10 @@ static void
 write_task(struct sim_disk *disk, struct file *file, bool adds)
 {
     const struct store_task *task = &disk->task;
-    mem_give_copy(&disk->mem, file->summary);
-    file->summary = mem_copy(&disk->mem, task->summary);
+    if (adds || task->block_count == 0) {
+        mem_give_copy(&disk->mem, file->summary);
+        file->summary = mem_copy(&disk->mem, task->summary);
+    }
     for (uint32_t i = 0; adds && i < task->block_count; i++) {
         struct row *row = mem_take(&disk->mem, sizeof(*row));
         CHECK(row != NULL);

@@ -10,8 +10,6 @@
 
 /* ---- Readiness ---- */
 
-#define UNCOVERED "for up to 30 s, the servers send some publications only to a sibling"
-
 static json_t *
 readiness(const struct admin_bridge *admin)
 {
@@ -19,9 +17,6 @@ readiness(const struct admin_bridge *admin)
         json_pack("[s*]", cluster_verdict_reason(cluster_verdict(bridge_member(admin->bridge))));
     if (bridge_is_stopping(admin->bridge)) {
         (void)json_array_append_new(reasons, json_string("the bridge is stopping"));
-    }
-    if (bridge_topics_unready_ns(admin->bridge, admin_now(admin).mono) > 0) {
-        (void)json_array_append_new(reasons, json_string(UNCOVERED));
     }
     if (admin->blocks.is_waiting && !bridge_ready(admin->bridge)) {
         (void)json_array_append_new(
@@ -75,7 +70,7 @@ admin_bridge_serve_rollout(void *self, const struct admin_call *call)
     } else if (!bridge_has_tried(admin->bridge)) {
         reason = "a link has not been tried yet, or the bridge is stopping";
     } else if (bridge_topics_unready_ns(admin->bridge, call->now.mono) > 0) {
-        reason = UNCOVERED;
+        reason = "for up to 30 s, the servers send some publications only to a sibling";
     }
     admin_reply_ready(call->response, reason == NULL, json_pack("[s*]", reason));
 }

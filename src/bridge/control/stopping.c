@@ -2,6 +2,7 @@
 /* stopping.c - see stopping.h. */
 #include "bridge/control/stopping.h"
 
+#include "base/minmax.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/retry.h"
 #include "bridge/control/reactions.h"
@@ -74,6 +75,9 @@ withdraw(struct bridge *bridge)
         (bridge->siblings.offers > 0 || shares_topics) && member_has_servers(bridge->member);
     enter(bridge, STOP_WITHDRAWING,
         instant_after(bridge->now.mono, waits ? config->live.leave_time_ns : 0));
+    if (shares_topics && waits) {
+        stop->phase_ends.ns = max_u64(stop->phase_ends.ns, topics_sibling_ready_at(bridge).ns);
+    }
     stop->calls_end = instant_after(stop->phase_ends,
         waits || config->live.leave_time_ns < BRIDGE_DRAIN_NS ? BRIDGE_DRAIN_NS
                                                               : config->live.leave_time_ns);

@@ -104,7 +104,14 @@ topics_has_exports(const struct bridge *bridge)
     return bridge->topics.exporting_count > 0;
 }
 
-/* A drain keeps the session until then, since the servers do not send all publications to a sibling yet. */
+/* Until then, the servers do not send all publications to a sibling. */
+static inline struct instant
+topics_sibling_ready_at(const struct bridge *bridge)
+{
+    return bridge->topics.coverage.needed_until;
+}
+
+/* The same for a drain of this session, which need not wait unless it carries. */
 struct instant topics_needed_until(const struct bridge *bridge, const struct session *session);
 
 /* Whether the bridge subscribes to anything in its cluster. */

@@ -227,6 +227,8 @@ static const struct {
     const char *fails; /* NULL: there is no filter */
 } askings[] = {
     { "match: {topic: 'a.**'}", "a.x", "a.#", "a.y", NULL },
+    { "keep: {for: 1h}, match: {topic: 'a.**'}, action: accept}, {id: rest", "b.x", "#", "b.x",
+        "a.x" },
     { "keep: {for: 1h}, match: {topic: 'a.**'}", "#", "a.#", "a.y", NULL },
     { "keep: {for: 1h}, match: {topic: 'a.**'}", "a.x", "a.#", "a.x", "a.x.y" },
     { "keep: {for: 1h}, match: {topic: ['a.*', 'b.*']}", "b.x.#", "a.*", "b.x", "a.x" },

@@ -107,6 +107,12 @@ add(struct bridge *bridge, struct link_streams *streams, const struct stream_gap
     streams->gap_count += streams->gap_count < GAPS_MAX;
 }
 
+static bool
+is_of_imports(const struct stream_gap *gap)
+{
+    return gap->cause == GAP_REFUSED_WAY || gap->cause == GAP_SUBSCRIBERS_APART;
+}
+
 void
 gap_list_report(struct bridge *bridge, struct link *link, struct stream_gap gap)
 {
@@ -120,7 +126,8 @@ gap_list_report(struct bridge *bridge, struct link *link, struct stream_gap gap)
     LOG_WARN(bridge->log, "topics.gap", LOG_SPAN("link", link_name(link)),
         LOG_U64("from_ms", (uint64_t)gap.from.ns / MS_NS),
         LOG_U64("until_ms", (uint64_t)gap.until.ns / MS_NS), LOG_TEXT("reason", text.text));
-    if (newest == NULL || gap.from.ns > newest->until.ns || gap.until.ns < newest->from.ns) {
+    if (newest == NULL || gap.from.ns > newest->until.ns || gap.until.ns < newest->from.ns ||
+        is_of_imports(newest) != is_of_imports(&gap)) {
         add(bridge, streams, &gap);
         return;
     }

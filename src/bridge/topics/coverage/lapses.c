@@ -137,7 +137,10 @@ uint64_t
 bridge_topics_unready_ns(const struct bridge *bridge, struct instant now)
 {
     uint64_t rest_ns = instant_between(now, bridge->topics.coverage.left.until);
-    return rest_ns > 0 && is_any_left(bridge) ? rest_ns : 0;
+    return rest_ns > 0 && bridge->topics.coverage.left.cause == GAP_BESIDE_SIBLING &&
+                   is_any_left(bridge)
+               ? rest_ns
+               : 0;
 }
 
 /* ---- Deciding ---- */
@@ -178,9 +181,10 @@ decide(struct bridge *bridge, struct source *source)
 {
     const struct lapse lapse = lapse_of(bridge, source);
     bool is_of_start = source->lapse == LAPSE_OF_START;
-    bool is_left =
-        source->answer == ANSWER_HAS_IT ||
-        (source->answer == ANSWER_NONE && bridge->topics.has_met_sibling && !is_of_start);
+    /* A member that has started anew was away for each sibling, also for one that does not answer. */
+    bool is_new = is_of_start || (source->lapse != LAPSE_ONGOING && source->has_restarted);
+    bool is_left = source->answer == ANSWER_HAS_IT ||
+                   (source->answer == ANSWER_NONE && bridge->topics.has_met_sibling && !is_new);
     if (is_left && source->lapse != LAPSE_ONGOING) {
         source->covered_since = lapse.until;
         leave_to_sibling(bridge, lapse, is_of_start);
@@ -316,7 +320,7 @@ take_on(struct bridge *bridge, uint64_t rest_ns)
     struct coverage *coverage = &bridge->topics.coverage;
     const struct instant until = instant_after(bridge->now.mono, min_u64(rest_ns, ROUTE_CACHE_NS));
     coverage->needed_until.ns =
-        max_u64(coverage->needed_until.ns, until.ns + 2 * SIBLINGS_HEARD_NS);
+        max_u64(coverage->needed_until.ns, until.ns + SIBLINGS_HEARD_NS + TOPICS_REVIEW_NS);
     EACH_EXPORTING_LINK (bridge, link) {
         struct instant *skipped_until = &link->topics.streams.skipped_until;
         skipped_until->ns = streams_active_readers(link) != 0

@@ -54,8 +54,9 @@ struct keep_reader {
 
 /* The search for a record that the partner wants. Only keep_demand.c writes it. */
 struct keep_demand {
-    uint64_t digest; /* of the patterns and the policy for which it holds */
-    uint64_t number; /* no record between the reader and this one is wanted */
+    uint64_t digest;  /* of the patterns and the policy for which it holds */
+    uint64_t number;  /* of the next record to test */
+    bool must_repeat; /* the records before it were tested for another digest */
     enum keep_demand_state {
         DEMAND_NONE = 0,
         DEMAND_ON_DISK, /* the store has to read that record */
@@ -148,9 +149,9 @@ struct kept_stream {
     struct reason fault;          /* of the last task; empty: none */
     /* keep_journal.c */
     struct instant save_at; /* when it needs its next entry; INSTANT_NEVER: the last one holds */
-    struct spool_place
-        journaled; /* the journal has its unsaved records before this place, from this offset on: */
-    uint64_t journal_since; /* UINT64_MAX: it has no entry */
+    struct spool_place journaled; /* the journal has its unsaved records before this place */
+    uint64_t
+        journal_since; /* the offset of the first row with those; UINT64_MAX: it has no entry */
     uint64_t
         closed_stamp; /* of the summary in its file at the start, if an exit had written that; else 0 */
     /* For operators, each second: */

@@ -7,8 +7,8 @@
 struct search {
     struct bridge *bridge;
     const struct kept_stream *stream;
-    struct span topic; /* of the last record, which was not wanted on this way: */
-    struct span way;
+    struct span topic; /* of the last record, which was not wanted */
+    struct span way;   /* likewise */
 };
 
 static bool
@@ -48,8 +48,12 @@ keep_demand_exists(struct bridge *bridge, struct kept_stream *stream, uint64_t a
     if (demand->digest != digest && demand->state != DEMAND_FOUND) {
         stream->reader.wanted_since = INSTANT_NEVER;
     }
-    if (demand->digest != digest || demand->number <= after) {
+    /* A search goes on after a change, and repeats its beginning later. Otherwise frequent changes would never let it end. */
+    if (demand->number <= after) {
         *demand = (struct keep_demand){ .digest = digest, .number = after + 1 };
+    } else if (demand->digest != digest) {
+        *demand =
+            (struct keep_demand){ .digest = digest, .number = demand->number, .must_repeat = true };
     }
     if (demand->state != DEMAND_NONE) {
         return demand->state == DEMAND_FOUND;
@@ -60,6 +64,9 @@ keep_demand_exists(struct bridge *bridge, struct kept_stream *stream, uint64_t a
     } else if (demand->number < stream->spool.next.number) {
         demand->state = DEMAND_ON_DISK;
         bridge->keep.store_due = bridge->now.mono;
+    } else if (demand->must_repeat) {
+        *demand = (struct keep_demand){ .digest = digest, .number = after + 1 };
+        keep_wake_at(bridge, bridge->now.mono);
     }
     return demand->state == DEMAND_FOUND;
 }

@@ -63,7 +63,7 @@ keep_journal_due(const struct bridge *bridge)
         due = instant_earlier(due, stream->save_at);
     }
     if (!keep_is_exiting(keep)) {
-        /* A full disk deletes without adding. So rows go only with the write after the one that has replaced them. */
+        /* On a full disk, the store deletes old rows although it cannot add the new one. So rows go only after their replacement is written. */
         bool has_garbage = keep->journal.first < keep->journal.next_first;
         due = instant_earlier(due, instant_after(keep->journal.written_at,
                                        has_garbage ? TOPICS_REVIEW_NS / 2 : HEARTBEAT_NS));
@@ -96,8 +96,15 @@ add_entry(const struct bridge *bridge, struct buf *row, struct kept_stream *stre
     struct spool_cursor rest = spool_seek_unsaved(spool, stream->journaled);
     bool is_bypassed = keep_journal_is_bypassed(stream);
     bool is_whole = rest.block == NULL || (!is_bypassed && row->size < ROW_SIZE_MAX);
+    struct spool_cursor end = is_whole ? (struct spool_cursor){ .place = spool->next } : rest;
     if (size_after(stream, stream->journaled) == size_after(stream, spool->head.place)) {
         stream->journal_since = bridge->keep.journal.end;
+        /* The first block may have waited in the older rows for hours, and its own file may be failing. */
+        if (!is_whole &&
+            (stream->fault.text[0] != '\0' || bridge->keep.journal.fault.text[0] != '\0') &&
+            rest.block->bytes.size <= ENTRY_SIZE_MAX && row->size < 4 * ROW_SIZE_MAX) {
+            end = spool_seek_unsaved(spool, rest.block->end);
+        }
     }
     buf_add_u64(row, stream->key);
     buf_add_u64(row, stream->journal_since);
@@ -105,13 +112,11 @@ add_entry(const struct bridge *bridge, struct buf *row, struct kept_stream *stre
     buf_add_u8(row, is_whole);
     size_t at = begin_span(row);
     if (!stream->is_removed) {
-        keep_summary_encode(row, bridge, stream,
-            is_whole ? (struct spool_cursor){ .place = spool->next } : rest,
-            keep_is_exiting(&bridge->keep));
+        keep_summary_encode(row, bridge, stream, end, keep_is_exiting(&bridge->keep));
     }
     end_span(row, at);
     at = begin_span(row);
-    for (; is_whole && rest.block != NULL; rest = spool_seek_unsaved(spool, rest.block->end)) {
+    for (; rest.block != end.block; rest = spool_seek_unsaved(spool, rest.block->end)) {
         spool_encode_rest(row, rest);
     }
     end_span(row, at);

@@ -144,7 +144,7 @@ count_on_link(
             continue;
         }
         rule->subscribers = comes ? rule->subscribers + 1 : rule->subscribers - 1;
-        if (rule->subscribers == (comes ? 1u : 0u) || rule->keep.for_ns > 0) {
+        if (rule->subscribers == (comes ? 1u : 0u) || side->keeps) {
             link->topics.knows_wanted = false;
             topics_wake(bridge);
         }

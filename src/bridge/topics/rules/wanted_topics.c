@@ -46,6 +46,20 @@ narrow_rule(const struct bridge *bridge, struct link *link, uint32_t index, stru
     return true;
 }
 
+/* A wider rule without `keep` would let the kept topics pass the filter too. */
+static bool
+overlaps_kept(const struct topic_side *imports, const struct topic_rule *rule)
+{
+    bool overlaps = rule->keep.for_ns > 0;
+    for (uint32_t i = 0; i < imports->rule_count && !overlaps; i++) {
+        const struct topic_rule *other = &imports->rules[i];
+        for (uint32_t k = 0; other->keep.for_ns > 0 && k < other->matched.count; k++) {
+            overlaps = overlaps || patterns_overlap(&rule->matched, other->matched.items[k]);
+        }
+    }
+    return overlaps;
+}
+
 void
 wanted_topics_derive(const struct bridge *bridge, struct link *link)
 {
@@ -62,7 +76,7 @@ wanted_topics_derive(const struct bridge *bridge, struct link *link)
     for (uint32_t i = 0; i < imports->rule_count; i++) {
         struct topic_rule *rule = &imports->rules[i];
         rule->wanted = rule->matched;
-        if (rule->keep.for_ns == 0 || rule->subscribers == 0) {
+        if (rule->subscribers == 0 || !overlaps_kept(imports, rule)) {
             continue;
         }
         struct pattern_set set = { .size = 0 };
