@@ -292,7 +292,8 @@ TEST(delayed_publications_get_the_unused_rate_of_their_delay_and_no_more)
     open_streams(LIMITED(""));
     become_carrier();
     pass(70 * SEC_NS);
-    import_delayed(30, 20 * SEC_NS);
+    import_delayed(1, 20 * SEC_NS);
+    import_delayed(29, 0);
     ck_assert_uint_eq(imports(TOPIC_PASSED), 1 + 20);
     import_delayed(100, 200 * SEC_NS);
     ck_assert_uint_eq(imports(TOPIC_PASSED), 1 + 60);

@@ -263,11 +263,10 @@ delay_since(const struct bridge *bridge, struct wall time)
 
 /* The sender chooses the times. But only unused rate is given, so the average never exceeds the limit. */
 static bool
-take_arrears(struct call_limit *limit, uint64_t delay_ns)
+take_arrears(struct call_limit *limit)
 {
     struct rate_arrears *arrears = &limit->arrears;
     uint64_t step_ns = limit->bucket.step_ns + (limit->bucket.step_rest > 0);
-    arrears->delay_ns = max_u64(arrears->delay_ns, delay_ns);
     if (step_ns > min_u64(arrears->unused_ns, arrears->delay_ns - arrears->taken_ns)) {
         return false;
     }
@@ -293,9 +292,11 @@ topic_admit(const struct bridge *bridge, const struct crossing *crossing, struct
             .unused_ns = min_u64(limit->arrears.unused_ns + full_ns, TRANSIT_AGE_MAX_NS)
         };
     }
-    return token_bucket_take(&limit->bucket, bridge->now.mono) ||
-                   take_arrears(limit, max_u64(delay_since(bridge, timestamp),
-                                           delay_since(bridge, (struct wall){ (int64_t)stamp })))
+    /* Delayed ones may take the last token, and the next one has no delay of its own. */
+    uint64_t delay_ns = max_u64(
+        delay_since(bridge, timestamp), delay_since(bridge, (struct wall){ (int64_t)stamp }));
+    limit->arrears.delay_ns = max_u64(limit->arrears.delay_ns, delay_ns);
+    return token_bucket_take(&limit->bucket, bridge->now.mono) || take_arrears(limit)
                ? TOPIC_PASSED
                : TOPIC_RATE_LIMITED;
 }
