@@ -103,7 +103,9 @@ def judge(record, lesser_records, ruling):
         for flow, count in sorted(count_avoidable(record, harm, option).items()):
             excess, allowed, is_topic = count - other.get(flow, 0), count_under_way(record, flow), name_of(flow) in flows.READERS
             if is_topic and option == "plain" and record.is_kept(flow):
-                excess -= max(0, count_unread(lesser, flow) - count_unread(record, flow))  # excused without `keep`, but just as lost
+                unread = max(0, min(excess, count_unread(lesser, flow) - count_unread(record, flow)))  # excused without `keep`, but just as lost
+                ruling.excuse("no-replay", unread)
+                excess -= unread
             if excess <= allowed:
                 ruling.excuse("under-way", max(excess, 0))
             elif other.get(flow) and excess - count_cached_refusals(record, flow) + count_cached_refusals(lesser, flow) <= allowed:
