@@ -292,6 +292,12 @@ compile_actions(
         if (row->text_offset != 0 && !copy_text(compiler, *text, text)) {
             return false;
         }
+        if (row->texts_offset != 0 &&
+            !copy_list(compiler,
+                (const void *)((const uint8_t *)member + row->texts_offset - row->offset),
+                (void *)((uint8_t *)&found + row->texts_offset))) {
+            return false;
+        }
     }
     if (found.present == 0) {
         return true;
@@ -302,7 +308,7 @@ compile_actions(
     }
     *actions = found;
     rule->actions = actions;
-    compiler->has_purge_topics |= found.cache.purge_on.size > 0;
+    compiler->has_purge_topics |= found.cache.purge_on.count > 0;
     return true;
 }
 

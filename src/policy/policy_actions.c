@@ -19,11 +19,12 @@ POLICY_ACTION_TABLE(IS_SET)
 #define BIT_YES(subject_) (UINT32_C(1) << (subject_))
 #define BIT_NO(subject_)  0
 
-/* Does not compile if the path names no struct span. */
-#define OFFSET_TEXT(path_)                                                                         \
-    _Generic(((struct policy_actions *)0)->path_, struct span                                      \
-             : offsetof(struct policy_actions, path_))
-#define OFFSET_NO_TEXT 0
+/* Does not compile if the path names another type. */
+#define OFFSET_OF(type_, path_)                                                                    \
+    _Generic(((struct policy_actions *)0)->path_, type_ : offsetof(struct policy_actions, path_))
+#define OFFSET_TEXT(path_)  .text_offset = OFFSET_OF(struct span, path_)
+#define OFFSET_TEXTS(path_) .texts_offset = OFFSET_OF(struct text_list, path_)
+#define OFFSET_NO_TEXT      .text_offset = 0
 
 #define ROW(constant_, key_, member_, type_, functions_, topics_, services_, is_set_, text_)       \
     { .key = #key_,                                                                                \
@@ -32,7 +33,7 @@ POLICY_ACTION_TABLE(IS_SET)
         .offset = offsetof(struct policy_actions, member_),                                        \
         .source_offset = offsetof(struct policy_rule_source, member_),                             \
         .size = sizeof(type_),                                                                     \
-        .text_offset = OFFSET_##text_,                                                             \
+        OFFSET_##text_,                                                                            \
         .is_set = has_##key_ },
 
 const struct policy_action_row policy_action_rows[] = { POLICY_ACTION_TABLE(ROW) };

@@ -49,9 +49,9 @@ struct policy_keep {
 
 /* `cache` of a function rule (docs/tasks/cache.md). */
 struct policy_cache {
-    struct cache_terms terms; /* .is_allowed false: the rule has no `cache` */
-    uint64_t size;            /* import: bytes of the stored answers, for each link */
-    struct span purge_on;     /* export: a topic; or empty */
+    struct cache_terms terms;  /* .is_allowed false: the rule has no `cache` */
+    uint64_t size;             /* import: bytes of the stored answers, for each link */
+    struct text_list purge_on; /* export: topics */
 };
 
 /*
@@ -63,7 +63,7 @@ struct policy_cache {
  *   topics,
  *   services
  *   is_set       whether the rule has the action, as an expression of `it`, which points to the member
- *   text         TEXT(path) if the member borrows a text, which the compiler must copy; else NO_TEXT
+ *   text         TEXT(path) or TEXTS(path) if the member borrows a text or a list, which the compiler must copy; else NO_TEXT
  *
  * This is a macro because structs and the loader's constant tables of keys are generated from it. Messages and `policy fmt` show
  * the order of the rows.
@@ -79,7 +79,7 @@ struct policy_cache {
     /* Import: how often a call that may have run goes over another link. */                       \
     ACTION(RETRY, retry, retries, uint32_t, YES, NO, NO, *it > 0, NO_TEXT)                         \
     ACTION(CACHE, cache, cache, struct policy_cache, YES, NO, NO,                                  \
-        it->terms.is_allowed, TEXT(cache.purge_on))                                                \
+        it->terms.is_allowed, TEXTS(cache.purge_on))                                               \
     /* Arguments and results cross the link without compression. */                                \
     ACTION(COMPRESSION, compression, uncompressed, bool, YES, NO, NO, *it, NO_TEXT)                \
     ACTION(KEEP, keep, keep, struct policy_keep, NO, YES, NO, it->for_ns > 0, NO_TEXT)           \
@@ -116,7 +116,8 @@ struct policy_action_row {
     size_t offset;        /* of the member in struct policy_actions */
     size_t source_offset; /* and in struct policy_rule_source */
     size_t size;
-    size_t text_offset; /* of its struct span in struct policy_actions; 0: it has none */
+    size_t text_offset;  /* of its struct span in struct policy_actions; 0: it has none */
+    size_t texts_offset; /* the same for a struct text_list */
     bool (*is_set)(const void *member);
 };
 

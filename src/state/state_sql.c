@@ -65,6 +65,10 @@ static const char add_cache_usage[] =
     " hits = hits + ?4, stale = stale + ?5, shared = shared + ?6, misses = misses + ?7,"
     " saved_us = saved_us + ?8";
 
+static const char add_not_stored[] =
+    "INSERT INTO usage_not_stored VALUES(?1, ?2, ifnull(?3, ''), ?4, ?5)"
+    " ON CONFLICT DO UPDATE SET count = count + ?5";
+
 static const char get_stream_usage[] = "SELECT link, rule, result, CAST(total(count) AS INTEGER)"
                                        " FROM usage_streams GROUP BY link, rule, result";
 
@@ -140,7 +144,7 @@ static const char query_verify[] =
 
 #define OUTCOME(name_) "'" name_ "', sum(iif(outcome = '" name_ "', count, 0))"
 
-/* state_usage_sum() has made the table `sums`. With ?6 the sessions of a link are added up, unless ?3 names one. */
+/* state_usage_sum() has made the tables `sums` and `cache_sums`. With ?6 the sessions of a link are added up, unless ?3 names one. */
 static const char query_usage[] =
     "WITH named AS " HINT("NOT MATERIALIZED") " (SELECT *, " KEY("link") " AS link, " KEY("direction") " AS direction,"
     "  iif(?6 AND " KEY("member") " <> ?3, NULL, " KEY("member") ") AS member,"
@@ -167,9 +171,9 @@ static const char query_usage[] =
     "  FROM (SELECT link, rule, result, outcome, sum(count) AS count FROM usage_streams"
     "  WHERE at >= ?1 AND ?3 IN ('', link) GROUP BY link, rule, result) GROUP BY link, rule))),"
     " 'cache', json((SELECT json_group_array(json(item)) FROM (SELECT json_object('link', link, 'function', function,"
-    "  'hits', sum(hits), 'stale', sum(stale), 'shared', sum(shared), 'misses', sum(misses),"
-    "  'saved_seconds', total(saved_us) / 1e6) AS item FROM usage_cache WHERE at >= ?1 AND ?3 IN ('', link)"
-    "  GROUP BY link, function ORDER BY sum(hits + stale + shared + misses) DESC, link, function LIMIT ?4))),"
+    "  'hits', hits, 'stale', stale, 'shared', shared, 'misses', misses, 'saved_seconds', saved_us / 1e6,"
+    "  'not_stored', json(not_stored)) AS item FROM cache_sums WHERE ?3 IN ('', link)"
+    "  ORDER BY hits + stale + shared + misses DESC, link, function LIMIT ?4))),"
     " 'links', json((SELECT json_group_array(json(item)) FROM (SELECT " USAGE_ITEM("json_object("
     "  'link', link, 'member', member, 'direction', direction)") " FROM named GROUP BY link, member, direction)))), '}')"
     " || ',\"functions\":['"
@@ -201,6 +205,7 @@ const char *const state_statements[STATE_STATEMENT_COUNT] = {
     [STATE_ADD_TOPIC_USAGE] = add_topic_usage,
     [STATE_ADD_STREAM_USAGE] = add_stream_usage,
     [STATE_ADD_CACHE_USAGE] = add_cache_usage,
+    [STATE_ADD_NOT_STORED] = add_not_stored,
     [STATE_GET_STREAM_USAGE] = get_stream_usage,
     [STATE_GET_RECENT_USAGE] = get_recent_usage,
     [STATE_ADD_RECORDED] = add_recorded,

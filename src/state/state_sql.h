@@ -32,6 +32,7 @@ enum state_statement {
     STATE_ADD_TOPIC_USAGE,    /* hour, link, member, direction, rule, passed, bytes, dropped */
     STATE_ADD_STREAM_USAGE,   /* hour, link, rule, result, outcome, count */
     STATE_ADD_CACHE_USAGE,    /* hour, link, function, hits, stale, shared, misses, saved us */
+    STATE_ADD_NOT_STORED,     /* hour, link, function, reason, count */
     STATE_GET_STREAM_USAGE,   /* -> link, rule, result, count of all hours */
     STATE_GET_RECENT_USAGE, /* -> JSON, calls of this hour and the last, ms since their first hour began and their last ended */
     STATE_ADD_RECORDED, /* from, until */

@@ -37,6 +37,10 @@
     "CREATE TABLE IF NOT EXISTS " schema_ ".usage_cache(at, link, function, hits, stale, shared,"  \
     " misses, saved_us, PRIMARY KEY(at, link, function)) WITHOUT ROWID;"
 
+#define NOT_STORED_TABLE(schema_)                                                                  \
+    "CREATE TABLE IF NOT EXISTS " schema_ ".usage_not_stored(at, link, function, reason, count,"   \
+    " PRIMARY KEY(link, function, at, reason)) WITHOUT ROWID;"
+
 /* Triggers keep the added tables right, also while an older version writes. */
 #define TRIGGER(event_, row_)                                                                      \
     "CREATE TRIGGER IF NOT EXISTS usage_" event_ " AFTER " event_ " ON usage BEGIN"                \
@@ -144,7 +148,9 @@ state_usage_migrate(sqlite3 *handle)
 {
     /* clang-format off */
     return sqlite3_exec(handle,
-        "BEGIN;" TABLES("main") STREAMS_TABLE("main") CACHE_TABLE("main")
+        "BEGIN;" TABLES("main") STREAMS_TABLE("main") CACHE_TABLE("main") NOT_STORED_TABLE("main")
+        "CREATE TRIGGER IF NOT EXISTS usage_cache_delete AFTER DELETE ON usage_cache BEGIN DELETE FROM usage_not_stored"
+        " WHERE link = old.link AND function = old.function AND at = old.at; END;"
         TRIGGER("insert", "new") "END;" TRIGGER("update", "new") "END;"
         TRIGGER("delete", "old") "DELETE FROM usage_latency WHERE at = old.at AND id = old.id; END;"
         "COMMIT", NULL, NULL, NULL);
@@ -252,6 +258,30 @@ sum_into(sqlite3 *handle, const char *sql, int64_t from_ms, int64_t until_ms)
     return code == SQLITE_OK && sums.mem.denied > 0 ? SQLITE_NOMEM : code;
 }
 
+static int
+sum_cache(sqlite3 *handle, int64_t from_ms)
+{
+    int code = SQLITE_OK;
+    if (sqlite3_exec(handle, "SELECT 1 FROM usage_cache LIMIT 0", NULL, NULL, NULL) != SQLITE_OK) {
+        code = sqlite3_exec(handle, CACHE_TABLE("temp"), NULL, NULL, NULL);
+    }
+    if (code == SQLITE_OK && sqlite3_exec(handle, "SELECT 1 FROM usage_not_stored LIMIT 0", NULL,
+                                 NULL, NULL) != SQLITE_OK) {
+        code = sqlite3_exec(handle, NOT_STORED_TABLE("temp"), NULL, NULL, NULL);
+    }
+    return code != SQLITE_OK
+               ? code
+               : run(handle,
+                     "CREATE TABLE temp.cache_sums AS SELECT link, function, sum(hits) AS hits,"
+                     " sum(stale) AS stale, sum(shared) AS shared, sum(misses) AS misses,"
+                     " total(saved_us) AS saved_us, (SELECT json_group_object(reason, count)"
+                     " FROM (SELECT reason, sum(count) AS count FROM usage_not_stored AS n"
+                     " WHERE n.link = c.link AND n.function = c.function AND n.at >= ?1"
+                     " GROUP BY reason)) AS not_stored"
+                     " FROM usage_cache AS c WHERE at >= ?1 AND at < ?2 GROUP BY link, function",
+                     from_ms, INT64_MAX, &(int64_t){ 0 });
+}
+
 int
 state_usage_sum(sqlite3 *handle, int64_t from_ms)
 {
@@ -265,10 +295,7 @@ state_usage_sum(sqlite3 *handle, int64_t from_ms)
     if (code == SQLITE_OK && !state_usage_has_streams(handle)) {
         code = sqlite3_exec(handle, STREAMS_TABLE("temp"), NULL, NULL, NULL);
     }
-    if (code == SQLITE_OK &&
-        sqlite3_exec(handle, "SELECT 1 FROM usage_cache LIMIT 0", NULL, NULL, NULL) != SQLITE_OK) {
-        code = sqlite3_exec(handle, CACHE_TABLE("temp"), NULL, NULL, NULL);
-    }
+    code = code == SQLITE_OK ? sum_cache(handle, from_ms) : code;
     return code != SQLITE_OK
                ? code
                : sum_into(handle, "INSERT INTO sums VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?)", from_ms,

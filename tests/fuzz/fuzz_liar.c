@@ -356,8 +356,8 @@ cancel_or_recall(void)
     partner_send(liar, &PICK(frames));
     if ((liar->own_hello.features & LINK_FEATURE_CACHE) != 0) {
         const uint64_t route_ids[] = { call_id % 4, call_id };
-        partner_send(
-            liar, &(struct link_frame){ .type = LINK_FRAME_PURGE, .purge = { route_ids, 2 } });
+        partner_send(liar,
+            &(struct link_frame){ .type = LINK_FRAME_PURGE, .purge = { route_ids, 2, false } });
     }
 }
 

@@ -578,7 +578,7 @@ draw_frame(struct world *world)
         frame.cancel = next_byte(world) % 4;
         break;
     case LINK_FRAME_PURGE:
-        frame.purge = (struct link_purge){ &purged_route_id, 1 };
+        frame.purge = (struct link_purge){ &purged_route_id, 1, false };
         break;
     case LINK_FRAME_INTEREST:
     case LINK_FRAME_PUBLISH:

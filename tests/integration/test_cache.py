@@ -88,6 +88,56 @@ class CacheTest(unittest.TestCase):
     def test_hits_and_purges_between_servers(self):
         self.check_hits_and_purges(servers=True)
 
+    def check_lost_provider(self, servers):
+        self.begin(servers, RULES.replace("for: 30m", "for: 0s"))
+        self.assertEqual(self.read(1), 1)
+        self.world.us[0].kill()
+        for bridge in (self.owner, self.caller):
+            await_that("the bridge misses the function", lambda bridge=bridge: "is gone after" in bridge.get("/v1/findings"))
+        self.assertEqual(self.world.eu[0].call("us.same", 1), 1)
+
+    def test_reads_outlive_their_only_provider(self):
+        self.check_lost_provider(servers=False)
+        self.assertIn("its provider is gone", self.caller.get("/v1/findings"))
+
+    def read_in_an_outage_with_two_bridges(self):
+        """Only one bridge has the answer. Returns the replies to ten reads."""
+        self.world = CacheWorld(servers=False, pairs=2, rules=RULES, more="leave_time: 0s\nresume_window: 0s\n")
+        self.addCleanup(self.world.close)
+        owners, callers = zip(*self.world.pairs)
+        for caller in callers:
+            caller.await_connected([*self.world.eu, *callers])
+            await_that("it has the import", lambda caller=caller: caller.link("us")["state"] == "up" and "us.same" in caller.get("/v1/functions?side=imported"))
+        self.assertEqual(self.read(1), 1)
+        for owner in owners:
+            owner.kill()
+        await_that("both links are down", lambda: all(caller.link("us")["state"] != "up" for caller in callers))
+        with mpreg.Client(self.world.eu[0].url) as client:
+            return [client.next_answer() for _ in [client.begin_call("us.same", 1) for _ in range(10)]]
+
+    def test_either_sibling_gives_the_answer_that_one_has(self):
+        self.assertEqual([list(reply["r"].values()) for reply in self.read_in_an_outage_with_two_bridges()], [[1]] * 10)
+
+    def test_each_topic_of_a_list_purges(self):
+        self.begin(servers=False, rules=RULES.replace("prices.changed", "[prices.changed, stock.changed]"))
+        for count, topic in enumerate(("prices.changed", "stock.changed"), 1):
+            self.assertEqual(self.read(1), count)
+            pubsub.publish(self.world.us[0], topic, 1)
+            self.await_stored(0)
+        self.assertIn("purge_on prices.changed or stock.changed", self.ctl(self.owner, "explain", "--export", "eu", "job.same"))
+        for keys in ("cache: {for: 1s, purge_on: 'a, b'}", "set: {function: 'a, b'}"):
+            draft = self.world.write("draft.yaml", f"policy: a\nlinks: b\nexport: {{rules: [{{id: a, match: {{function: c}}, {keys}, action: accept}}]}}\n")
+            checked = self.world.ctl("policy", "check", draft)
+            self.assertIn("is read as one name", checked.stdout + checked.stderr)
+
+    def test_the_tools_say_why_an_answer_is_not_stored_and_both_ledgers_count_hits(self):
+        self.begin(servers=False)
+        self.assertEqual([self.read({"error": error}) for error in (False, False, False, "no")], [1, 1, 1, 2])
+        self.assertRegex(self.ctl(self.caller, "explain", "--import", "us", "us.same"), r"not stored +error: ")
+        self.assertEqual(self.caller.link("us")["cache"]["not_stored"], {"error": 1})
+        await_that("usage has the reason", lambda: re.search(r"NOT STORED\nus +us.same .* 1 error", self.ctl(self.caller, "usage")))
+        self.assertEqual([bridge.get_json("/v1/ledger")["functions"][0]["calls"] for bridge in (self.caller, self.owner)], [4, 4])
+
     def test_each_tool_shows_the_cache(self):
         self.begin(servers=False)
         with mpreg.Client(self.world.eu[0].url) as client:
@@ -107,6 +157,7 @@ class CacheTest(unittest.TestCase):
             browser.open(f"{self.caller.admin_url}/#/link/us")
             browser.await_text(f"{figures['hits']} hits, 0 stale, {figures['shared']} shared, 1 misses")
             browser.await_text("Time saved by the cache")
+            browser.await_text("Answers not stored")
 
         def uses():
             with open(self.world.path("eu-1.access"), encoding="utf-8") as file:

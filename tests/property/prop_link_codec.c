@@ -186,7 +186,7 @@ draw_purge(struct world *world, struct link_purge *purge)
 {
     struct link_withdraw like;
     draw_withdraw(world, &like);
-    *purge = (struct link_purge){ like.route_ids, like.route_count };
+    *purge = (struct link_purge){ like.route_ids, like.route_count, like.sequence % 2 == 0 };
 }
 
 static void
@@ -206,6 +206,7 @@ draw_call(struct world *world, struct link_call *call)
     call->tracestate = call->trace.size > 0 ? draw_text(world, 0) : SPAN_NONE;
     call->uncompressed = prng_chance(&world->prng, 300);
     call->freedom = (uint8_t)prng_below(&world->prng, ROUTE_ANY_ORIGIN + 1);
+    call->hits = (uint32_t)prng_below(&world->prng, 3);
     call->has_other_way = prng_chance(&world->prng, 300);
     call->target = prng_chance(&world->prng, 300) ? SPAN("eu") : SPAN_NONE;
     if (prng_chance(&world->prng, 300)) {

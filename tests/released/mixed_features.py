@@ -46,6 +46,19 @@ class PartnersTest(unittest.TestCase):
     def test_answers_are_cached_and_purged(self):
         self.check_at_both_ends(test_cache.CacheTest, test_cache.CacheWorld, test_cache.CacheTest.check_hits_and_purges)
 
+    def test_a_released_caller_serves_stale_answers_of_a_lost_provider(self):
+        test = test_cache.CacheTest()
+        self.addCleanup(test.doCleanups)
+        with mock.patch("test_cache.CacheWorld", with_released(test_cache.CacheWorld, "eu-1")):
+            test.check_lost_provider(servers=False)
+
+    def test_a_released_sibling_takes_part_in_an_outage_with_stored_answers(self):
+        for name in ("eu-1", "eu-2"):
+            test = test_cache.CacheTest()
+            self.addCleanup(test.doCleanups)
+            with self.subTest(name), mock.patch("test_cache.CacheWorld", with_released(test_cache.CacheWorld, name)):
+                self.assertIn([1], [list((reply["r"] or {}).values()) for reply in test.read_in_an_outage_with_two_bridges()])
+
 
 class HubsTest(unittest.TestCase):
     def test_topics_and_records_pass_a_chain_of_both_versions(self):

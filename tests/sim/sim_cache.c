@@ -243,7 +243,7 @@ set_up(struct readers *readers)
         sim_scenario_link(scenario, upstream, readers->owner, other_rules(readers));
     }
     readers->caller_node = sim_world_add_node(world, federation);
-    readers->caller_count = draw(readers, 4) == 0 ? 2 : 1;
+    readers->caller_count = draw(readers, 2) == 0 ? 2 : 1;
     char rules[RULES_SIZE];
     snprintf(rules, sizeof(rules), "%s", other_rules(readers));
     for (uint32_t i = 0; i < readers->caller_count; i++) {
@@ -293,6 +293,7 @@ purge(struct readers *readers)
         }
         sim_world_wake(readers->world, readers->owner);
     } else {
+        readers->owner_for_ms--;
         sim_scenario_reload_policy(
             readers->scenario, readers->owner, 1, owner_rules(readers, "price.*"));
     }
@@ -322,29 +323,28 @@ cut(struct readers *readers, struct sim_host *upstream, uint64_t until, bool is_
 static void
 stay_away(struct readers *readers)
 {
-    static const char *const names[] = { "cut", "silence", "the owner is killed",
-        "the owner stops" };
+    static const char *const names[] = { "cut", "silence", "the owner is killed", "the owner stops",
+        "the provider is killed", "the provider stops" };
     struct sim_world *world = readers->world;
     uint64_t how = draw(readers, COUNT_OF(names));
+    struct sim_host *victim = how < 4 ? readers->owner : readers->owner_node;
     uint64_t duration_ns = (draw(readers, 3) == 0 ? 600 : 5 + draw(readers, 150)) * SEC_NS;
     call_each_key(readers);
     sim_scenario_phase(readers->scenario, names[how]);
     if (how < 2) {
         cut(readers, readers->hub != NULL && draw(readers, 2) == 0 ? readers->hub : readers->owner,
             world->now_ns + duration_ns, how == 1);
-    } else if (how == 2) {
-        sim_world_crash(world, readers->owner);
+    } else if (how % 2 == 0) {
+        sim_world_crash(world, victim);
     } else {
-        sim_world_stop(world, readers->owner, false);
+        sim_world_stop(world, victim, false);
     }
-    /* Siblings store on their own, so with two a key may be at the other one. */
     readers->is_away = true;
-    readers->must_succeed = readers->caller_count == 1;
     call_for(readers, 2 * SEC_NS, 100 * MS_NS);
     call_for(readers, duration_ns - 2 * SEC_NS, 4 * SEC_NS);
     readers->must_succeed = false;
-    if (!readers->owner->alive) {
-        sim_world_start(world, readers->owner);
+    if (!victim->alive) {
+        sim_world_start(world, victim);
     }
     sim_scenario_wait(readers->scenario, 60 * SEC_NS);
     readers->is_away = false;

@@ -219,9 +219,10 @@ link_frames_same_call(const struct link_call *a, const struct link_call *b)
            link_frames_same_list(&a->path, &b->path) && span_equal(a->id, b->id) &&
            span_equal(a->trace, b->trace) && span_equal(a->tracestate, b->tracestate) &&
            a->uncompressed == b->uncompressed && a->has_other_way == b->has_other_way &&
-           link_frames_same_list(&a->via, &b->via) && link_frames_same_list(&a->avoid, &b->avoid) &&
-           a->freedom == b->freedom && span_equal(a->target, b->target) &&
-           span_equal(a->args, b->args) && span_equal(a->kwargs, b->kwargs);
+           a->hits == b->hits && link_frames_same_list(&a->via, &b->via) &&
+           link_frames_same_list(&a->avoid, &b->avoid) && a->freedom == b->freedom &&
+           span_equal(a->target, b->target) && span_equal(a->args, b->args) &&
+           span_equal(a->kwargs, b->kwargs);
 }
 
 static inline bool
@@ -277,7 +278,7 @@ link_frames_same_sample(const struct link_sample *a, const struct link_sample *b
 static inline bool
 link_frames_same_purge(const struct link_purge *a, const struct link_purge *b)
 {
-    return a->route_count == b->route_count &&
+    return a->is_soft == b->is_soft && a->route_count == b->route_count &&
            memcmp(a->route_ids, b->route_ids, a->route_count * sizeof(uint64_t)) == 0;
 }
 

@@ -277,18 +277,33 @@ has_used_cache(const struct admin_link *link)
 }
 
 static json_t *
+describe_not_stored(const struct cache_counters *counters)
+{
+    json_t *counts = json_object();
+    for (enum cache_refusal refusal = CACHE_REFUSAL_ERROR; refusal < CACHE_REFUSAL_COUNT;
+         refusal++) {
+        if (counters->by_refusal[refusal] > 0) {
+            (void)json_object_set_new(counts, cache_refusal_describe(refusal).name,
+                admin_u64(counters->by_refusal[refusal]));
+        }
+    }
+    return counts;
+}
+
+static json_t *
 describe_cache(const struct admin_link *link)
 {
     const struct cache_counters *counters = &link->stats.counters.cache;
     const struct cache_stats stats = bridge_cache_stats(link->admin->bridge, link->stats.index);
-    return !has_used_cache(link) ? json_null()
-                                 : json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "hits",
-                                       admin_u64(counters->by_use[CACHE_HIT]), "stale",
-                                       admin_u64(counters->by_use[CACHE_STALE]), "shared",
-                                       admin_u64(counters->by_use[CACHE_SHARED]), "misses",
-                                       admin_u64(counters->by_use[CACHE_MISS]), "saved_seconds",
-                                       admin_seconds(counters->saved_ns), "answers",
-                                       admin_u64(stats.answers), "bytes", admin_u64(stats.size));
+    return !has_used_cache(link)
+               ? json_null()
+               : json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "hits",
+                     admin_u64(counters->by_use[CACHE_HIT]), "stale",
+                     admin_u64(counters->by_use[CACHE_STALE]), "shared",
+                     admin_u64(counters->by_use[CACHE_SHARED]), "misses",
+                     admin_u64(counters->by_use[CACHE_MISS]), "saved_seconds",
+                     admin_seconds(counters->saved_ns), "answers", admin_u64(stats.answers),
+                     "bytes", admin_u64(stats.size), "not_stored", describe_not_stored(counters));
 }
 
 static void

@@ -47,8 +47,14 @@ describe_caching(const struct question *question, const struct subject *subject,
         return json_pack("{s:n}", "lacks");
     }
     const struct cache_terms *terms = cache_terms_of(subject->import);
-    return json_pack("{s:n,s:o,s:o}", "lacks", "for_seconds", admin_seconds(terms->for_ms * MS_NS),
-        "stale_seconds", admin_seconds(terms->stale_ms * MS_NS));
+    enum cache_refusal refusal = bridge_cache_refusal(question->admin->bridge, subject->import);
+    const struct cache_refusal_words words = cache_refusal_describe(refusal);
+    return json_pack("{s:n,s:o,s:o,s:o*}", "lacks", "for_seconds",
+        admin_seconds(terms->for_ms * MS_NS), "stale_seconds",
+        admin_seconds(terms->stale_ms * MS_NS), "not_stored",
+        refusal == CACHE_REFUSAL_NONE
+            ? NULL
+            : json_pack("{s:s,s:s}", "reason", words.name, "text", words.text));
 }
 
 static void

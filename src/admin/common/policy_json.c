@@ -108,6 +108,15 @@ describe_keep(const struct decided *by)
                      rate.count == 0 ? json_null() : json_string(value_write_rate(&rate).text));
 }
 
+/* One topic is a string, as in 0.6.0. */
+static json_t *
+describe_purge_topics(const struct text_list *topics)
+{
+    return topics->count == 0   ? json_null()
+           : topics->count == 1 ? admin_text(topics->items[0])
+                                : admin_texts(topics);
+}
+
 static json_t *
 describe_cache(const struct decided *by)
 {
@@ -117,7 +126,7 @@ describe_cache(const struct decided *by)
                : json_pack("{s:f,s:f,s:o,s:o}", "for_seconds", cache->terms.for_ms / 1e3,
                      "stale_seconds", cache->terms.stale_ms / 1e3, "size_bytes",
                      count_or_null(by->direction == POLICY_IMPORT ? cache->size : 0), "purge_on",
-                     admin_text_or_null(cache->purge_on));
+                     describe_purge_topics(&cache->purge_on));
 }
 
 static json_t *

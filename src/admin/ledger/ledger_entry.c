@@ -194,7 +194,7 @@ ledger_entry_set_slow_limit(struct ledger_entry *entry)
 void
 ledger_entry_update(struct ledger_entry *entry, struct instant now)
 {
-    uint64_t successes = entry->pending_successes.calls;
+    uint64_t successes = entry->pending_successes.calls + entry->pending_hits;
     if (successes == 0 && entry->pending_errors == 0) {
         return;
     }
@@ -216,7 +216,7 @@ ledger_entry_update(struct ledger_entry *entry, struct instant now)
     }
     ledger_entry_set_slow_limit(entry);
     entry->pending_successes = (struct baseline_counts){ 0 };
-    entry->pending_errors = 0;
+    entry->pending_hits = entry->pending_errors = 0;
 }
 
 /* Whether error type `a` has a more urgent state than `b`, or the same state and more errors in its deviation. */

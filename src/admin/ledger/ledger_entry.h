@@ -64,6 +64,7 @@ struct ledger_slow_time {
 /* Zeroed, it has seen no call. */
 struct ledger_entry {
     struct baseline_counts pending_successes; /* bad: slow; value: latency_bucket() */
+    uint64_t pending_hits; /* successes from a cache, which say nothing of the speed */
     uint64_t pending_errors;
     uint32_t slow_bucket;     /* the latency_bucket() from which a call is slow; 0: not known yet */
     struct baseline failures; /* all errors among all calls */

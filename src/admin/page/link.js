@@ -121,6 +121,8 @@ function facts(link) {
     const { hits, stale, shared, misses, saved_seconds, answers } = link.cache;
     list.push(["Cache", `${count(hits)} hits, ${count(stale)} stale, ${count(shared)} shared, ${count(misses)} misses`],
       ["Time saved by the cache", duration(saved_seconds)], ["Stored answers", count(answers)]);
+    const refusals = Object.entries(link.cache.not_stored ?? {}).map(([reason, number]) => `${count(number)} ${reason}`);
+    list.push(["Answers not stored", refusals.join(", ") || "none"]);
   }
   return h("dl", {}, list.map(([name, value]) => h("div", {}, h("dt", {}, name), h("dd", {}, value))));
 }

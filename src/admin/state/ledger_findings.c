@@ -124,8 +124,9 @@ weigh_failures(struct finding *finding, struct reason *cause, const struct basel
 {
     const struct usage_sums *recent = &group->recent;
     double excess = baseline_share(baseline->deviation) - baseline_share(baseline->usual);
-    if (instant_between(baseline->since, now) > RECENT_NS && recent->calls > 0) {
-        double share = (double)(recent->failed + recent->refused) / (double)recent->calls;
+    if (instant_between(baseline->since, now) > RECENT_NS && usage_sums_judged(recent) > 0) {
+        double share =
+            (double)(recent->failed + recent->refused) / (double)usage_sums_judged(recent);
         excess = share - baseline_share(group->rows[0]->ledger_item->entry.failures.usual);
         if (fabs(share - baseline_share(baseline->deviation)) >= 0.01) {
             reason_add(cause, "; in the last minutes %.0f %%", share * 100);
@@ -348,9 +349,9 @@ describe_success_rate(struct draft *draft, struct alert_fault *fault,
     const struct usage_sums *recent = &draft->group.recent;
     const struct ledger_error *error = find_last_error(&draft->group.rows[0]->ledger_item->entry);
     uint64_t bad = recent->failed + recent->refused;
-    double rate = 1 - (double)bad / (double)recent->calls;
+    double rate = 1 - (double)bad / (double)usage_sums_judged(recent);
     reason_add(&draft->cause, "%" PRIu64 " of ", bad);
-    add_calls(&draft->cause, draft->admin, recent->calls, draft->group.link, period_ns);
+    add_calls(&draft->cause, draft->admin, usage_sums_judged(recent), draft->group.link, period_ns);
     reason_add(&draft->cause, " failed");
     if (error != NULL) {
         reason_add(&draft->cause, ", the last with %s", error->type);

@@ -115,10 +115,11 @@ describe_group(
         }
     }
     json_t *row = describe_names(usage, group);
-    (void)json_object_update_new(row,
-        json_pack("{s:o,s:o,s:o,s:{s:o},s:o}", "calls", admin_u64(group->recent.calls), "failed",
-            admin_u64(group->recent.failed), "refused", admin_u64(group->recent.refused), "latency",
-            "max_seconds", admin_seconds(max_us * US_NS), "buckets", buckets));
+    (void)json_object_update_new(
+        row, json_pack("{s:o,s:o,s:o,s:{s:o},s:o}", "calls",
+                 admin_u64(usage_sums_judged(&group->recent)), "failed",
+                 admin_u64(group->recent.failed), "refused", admin_u64(group->recent.refused),
+                 "latency", "max_seconds", admin_seconds(max_us * US_NS), "buckets", buckets));
     if (item != NULL) {
         (void)json_object_update_new(row, describe_entry(usage, group, shows_messages, now));
     }

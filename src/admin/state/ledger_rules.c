@@ -51,6 +51,6 @@ ledger_rules_is_missed(const struct config_alert *rule, const struct usage_group
     if (rule->when == CONDITION_LATENCY) {
         return ledger_rules_p95_ns(group, LATENCY_TOTAL) > rule->limit_value;
     }
-    return (recent->calls - recent->failed - recent->refused) * PPM <
-           recent->calls * rule->limit_value;
+    return (usage_sums_judged(recent) - recent->failed - recent->refused) * PPM <
+           usage_sums_judged(recent) * rule->limit_value;
 }

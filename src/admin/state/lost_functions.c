@@ -148,6 +148,15 @@ add_lost_member(struct reason *message, struct admin_bridge *admin, const struct
     }
 }
 
+/* Whether the import is announced as unreachable and has consent to caching. Its owner does that in place of a withdrawal. */
+static bool
+may_lack_provider(const struct rib *rib, const struct rib_import *import)
+{
+    return import != NULL && !rib_session_is_unreachable(rib, import->session) &&
+           kept_attributes(&import->in)->unreachable &&
+           kept_attributes(&import->in)->cache.is_allowed;
+}
+
 /* Also sets the finding's party, and its remedy if the usual one does not fit. The finding borrows from `key`, the row's. */
 static void
 add_cause(struct reason *message, struct finding *finding, struct admin_bridge *admin,
@@ -167,6 +176,9 @@ add_cause(struct reason *message, struct finding *finding, struct admin_bridge *
     event =
         rejected != NULL && (event == NULL || rejected->number > event->number) ? rejected : event;
     const json_t *facts = json_array_get(json_object_get(key, "facts"), 0);
+    bool is_cached = !is_export && may_lack_provider(bridge_rib(bridge),
+                                       rib_route_over(bridge_rib(bridge), row->key.function,
+                                           usage_session(&admin->state->usage, row)));
     finding->party = PARTY_PARTNER_BRIDGE;
     if (row->is_withdrawn) {
         finding->party = add_withdrawal(message, event, is_export, facts);
@@ -175,11 +187,14 @@ add_cause(struct reason *message, struct finding *finding, struct admin_bridge *
         }
     } else if (is_export) {
         reason_add(message, "the partner rejects it");
+    } else if (is_cached && json_array_size(json_object_get(facts, "path")) <= 1) {
+        reason_add(message, "its provider is gone, or does not answer the partner's bridge");
+        finding->party = PARTY_PARTNER_CLUSTER;
     } else if (json_array_size(json_object_get(facts, "path")) <= 1) {
         reason_add(message, "the partner's bridge is silent, or gets no answer from its cluster");
     } else {
-        reason_add(
-            message, "a link on the way to federation %s is down", admin_get_text(facts, "origin"));
+        reason_add(message, "a link on the way to federation %s is down%s",
+            admin_get_text(facts, "origin"), is_cached ? ", or its provider there is gone" : "");
         finding->party = PARTY_PATH;
     }
     if (finding->party == PARTY_PATH) {
@@ -204,7 +219,8 @@ is_unreachable_at_partner(const struct admin_state *state, const struct usage_ro
         row->direction == POLICY_EXPORT ? NULL
                                         : rib_route_over(bridge_rib(state->admin->bridge),
                                               row->key.function, usage_session(&state->usage, row));
-    return import != NULL && kept_attributes(&import->in)->path.count <= 1;
+    return import != NULL && kept_attributes(&import->in)->path.count <= 1 &&
+           !may_lack_provider(bridge_rib(state->admin->bridge), import);
 }
 
 /*

@@ -317,11 +317,24 @@ count_in_ledger(struct usage *usage, struct ledger_item *item, const struct call
     uint64_t took_ns, struct now now)
 {
     uint32_t total_us = (uint32_t)min_u64(took_ns / US_NS, UINT32_MAX);
-    if (call->result == CALL_RESULT_OK) {
+    if (call->result == CALL_RESULT_OK && cache_use_saves_call(call->cached.use)) {
+        item->entry.pending_hits++;
+    } else if (call->result == CALL_RESULT_OK) {
         ledger_entry_count_success(&item->entry, latency_bucket(total_us), total_us,
             (uint32_t)min_u64(call->far_us, total_us));
     } else {
         ledger_count_failure(&usage->ledger, item, call, now);
+    }
+}
+
+static void
+count_partner_hits(struct usage_row *route, uint32_t hits)
+{
+    for (struct usage_row *row = route; row != NULL; row = row->parent) {
+        row->total.partner_hits += hits;
+        if (row->ledger_item != NULL) {
+            row->ledger_item->entry.pending_hits += hits;
+        }
     }
 }
 
@@ -331,7 +344,7 @@ usage_count(struct usage *usage, const struct call_record *call, struct now now)
     uint64_t took_ns = instant_between(call->started_at, now.mono);
     struct usage_row *row = find_row(usage, call);
     const struct usage_sums one = { 1, call->result == CALL_RESULT_FAILED,
-        call->result > CALL_RESULT_FAILED, took_ns };
+        call->result > CALL_RESULT_FAILED, took_ns, 0 };
     if (row == NULL) {
         return NULL;
     }
@@ -345,11 +358,12 @@ usage_count(struct usage *usage, const struct call_record *call, struct now now)
     }
     count_latency(usage, row, call, took_ns);
     if (call->cached.use != CACHE_UNUSED) {
-        row->unsaved.cache.by_use[call->cached.use]++;
-        row->unsaved.cache.saved_ns += call->cached.saved_us * US_NS;
+        cache_counters_add(&row->unsaved.cache, &call->cached);
     }
-    /* The ledger judges executions. Beside hits, each of them would look slow. */
-    if (row->parent->ledger_item != NULL && !cache_use_saves_call(call->cached.use)) {
+    if (call->partner_hits > 0) {
+        count_partner_hits(row, call->partner_hits);
+    }
+    if (row->parent->ledger_item != NULL) {
         count_in_ledger(usage, row->parent->ledger_item, call, took_ns, now);
     }
     row->unsaved.args_size += call->args_size;
@@ -386,6 +400,7 @@ growth(const struct usage_row *row, const struct usage_sums *since)
         .failed = row->total.failed - since->failed,
         .refused = row->total.refused - since->refused,
         .time_ns = row->total.time_ns - since->time_ns,
+        .partner_hits = row->total.partner_hits - since->partner_hits,
     };
 }
 
@@ -421,7 +436,7 @@ follow_export(const struct rib *rib, uint32_t session, struct usage_row *row)
             rib, session_id_link(session), row->key.function, row->key.link_function);
     }
     row->route_id = exported == NULL ? row->route_id : exported->route_id;
-    return exported != NULL;
+    return exported != NULL && !rib_facts_lack_provider(kept_attributes(&exported->out));
 }
 
 bool
@@ -564,6 +579,15 @@ save_cache(struct state_batch *batch, const struct usage_row *row)
             STATE_NUMBER(cache->by_use[CACHE_HIT]), STATE_NUMBER(cache->by_use[CACHE_STALE]),
             STATE_NUMBER(cache->by_use[CACHE_SHARED]), STATE_NUMBER(cache->by_use[CACHE_MISS]),
             STATE_NUMBER(cache->saved_ns / US_NS));
+    }
+    for (enum cache_refusal refusal = CACHE_REFUSAL_ERROR; refusal < CACHE_REFUSAL_COUNT;
+         refusal++) {
+        if (cache->by_refusal[refusal] > 0) {
+            STATE_ADD(batch, STATE_ADD_NOT_STORED, STATE_NUMBER(row->hour * USAGE_HOUR_MS),
+                STATE_SPAN(session_name_link(row->key.link)), STATE_SPAN(row->key.function),
+                STATE_TEXT(cache_refusal_describe(refusal).name),
+                STATE_NUMBER(cache->by_refusal[refusal]));
+        }
     }
 }
 

@@ -49,7 +49,15 @@ struct usage_sums {
     uint64_t failed;  /* the function returned an error */
     uint64_t refused; /* the call did not reach it, or no answer came */
     uint64_t time_ns;
+    uint64_t partner_hits; /* successes from the partner's cache, which `calls` omits */
 };
+
+/* The calls that callers have made, which is what the ledger judges. */
+static inline uint64_t
+usage_sums_judged(const struct usage_sums *sums)
+{
+    return sums->calls + sums->partner_hits;
+}
 
 /* A call counts in one row of each level. The key of a row is the start of its children's keys. */
 enum usage_level {

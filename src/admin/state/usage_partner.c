@@ -12,6 +12,7 @@ static void
 add_row(struct usage_group *group, const struct usage_row *row)
 {
     const struct usage_sums recent = usage_recent(row);
+    group->recent.partner_hits += recent.partner_hits;
     group->rows[group->count++] = row;
     group->recent.calls += recent.calls;
     group->recent.failed += recent.failed;

@@ -120,6 +120,14 @@ answer_store_init(struct answer_store *store, struct mem *mem, size_t size_max)
     map_init(&store->by_key, mem, has_key);
     list_init(&store->probation);
     list_init(&store->main);
+    list_init(&store->in_group);
+}
+
+void
+answer_store_join(struct answer_store *store, struct list *group)
+{
+    store->group = group;
+    list_push(group, &store->in_group);
 }
 
 void
@@ -129,6 +137,7 @@ answer_store_destroy(struct answer_store *store)
     LIST_EACH (struct stored_answer, answer, &store->main, in_queue) {
         free_answer(store, answer);
     }
+    list_remove(&store->in_group);
     map_destroy(&store->by_key);
     mem_give(store->mem, store->ghosts, store->ghost_count * sizeof(*store->ghosts));
 }
@@ -176,18 +185,48 @@ evict_one(struct answer_store *store)
     }
 }
 
-/* false: an answer of this cost does not fit. A store that the account limits evicts no more than the answer needs. */
+/* The store that would be the largest if this one grew by `cost`, unless that is empty. */
+static struct answer_store *
+find_largest(struct answer_store *store, size_t cost)
+{
+    struct answer_store *largest = store;
+    size_t size = store->size == 0 ? 0 : store->size + cost;
+    if (store->group != NULL) {
+        LIST_EACH (struct answer_store, other, store->group, in_group) {
+            largest = other->size > size ? other : largest;
+            size = other->size > size ? other->size : size;
+        }
+    }
+    return largest;
+}
+
+/* false: an answer of this cost does not fit. Tables may have filled the account, so no more is evicted than the answer needs. */
 static bool
 make_space(struct answer_store *store, size_t cost)
 {
     const struct mem *mem = store->mem;
-    size_t size_before = store->size;
-    while (store->size > 0 &&
-           (store->size + cost > store->size_max ||
-               (mem->used + cost > mem->cap / 2 && size_before - store->size < 2 * cost))) {
+    while (store->size + cost > store->size_max) {
         evict_one(store);
     }
+    for (size_t freed = 0; mem->used + cost > mem->cap / 2 && freed < 2 * cost;) {
+        struct answer_store *largest = find_largest(store, cost);
+        size_t size_before = largest->size;
+        if (size_before == 0) {
+            break;
+        }
+        evict_one(largest);
+        freed += size_before - largest->size;
+    }
     return mem->used + cost <= mem->cap / 2;
+}
+
+bool
+answer_store_is_too_large(
+    const struct answer_store *store, const struct answer_key *key, struct span body)
+{
+    size_t text_size = key->args.size + key->kwargs.size + body.size;
+    return text_size > UINT32_MAX || sizeof(struct stored_answer) + text_size + OVERHEAD_SIZE >
+                                         store->size_max / ANSWER_STORE_LARGEST_PART;
 }
 
 struct stored_answer *
@@ -201,8 +240,7 @@ answer_store_put(struct answer_store *store, const struct answer_key *key, struc
     if (former != NULL) {
         free_answer(store, former);
     }
-    if (text_size > UINT32_MAX || cost > store->size_max / ANSWER_STORE_LARGEST_PART ||
-        !make_space(store, cost)) {
+    if (answer_store_is_too_large(store, key, body) || !make_space(store, cost)) {
         return NULL;
     }
     struct stored_answer *answer = mem_take(store->mem, sizeof(*answer) + text_size);

@@ -10,7 +10,7 @@
  *                   ghosts --the key returns-----------+
  *
  * A ghost is 32 bits of the hash of an evicted key. The store never takes its memory account above half of the cap, so the
- * rest stays for tables and calls.
+ * rest stays for tables and calls. At that limit, the largest store of a group evicts.
  */
 #ifndef BRIDGE_CACHE_ANSWER_STORE_H
 #define BRIDGE_CACHE_ANSWER_STORE_H
@@ -50,6 +50,8 @@ struct stored_answer {
 
 struct answer_store {
     struct mem *mem;
+    struct list *group; /* or NULL */
+    struct list in_group;
     size_t size_max;
     size_t size; /* bytes of the answers, with their part of the index and the ghosts */
     size_t probation_size;
@@ -65,11 +67,16 @@ struct answer_key answer_key_make(
 bool answer_key_equal(const struct answer_key *a, const struct answer_key *b);
 
 void answer_store_init(struct answer_store *store, struct mem *mem, size_t size_max);
+/* Join the stores in this list, which have the same account. */
+void answer_store_join(struct answer_store *store, struct list *group);
 /* Frees all answers. */
 void answer_store_destroy(struct answer_store *store);
 
 /* NULL: there is none. Counts as a use. The answer lives until the store changes. */
 struct stored_answer *answer_store_find(struct answer_store *store, const struct answer_key *key);
+
+bool answer_store_is_too_large(
+    const struct answer_store *store, const struct answer_key *key, struct span body);
 
 /* Copy the key and the body, in place of an answer with this key. Others may be evicted. NULL: it is too large, or memory is short. */
 struct stored_answer *answer_store_put(

@@ -14,6 +14,9 @@
 /* A stale answer after such a pause begins a new count. */
 #define STALE_PAUSE_NS (300 * SEC_NS)
 
+/* A scope keeps the reason for which it stored no result for so long. */
+#define REFUSAL_SHOWN_NS (300 * SEC_NS)
+
 /* Scopes. */
 
 static uint64_t
@@ -59,12 +62,25 @@ free_scope(struct bridge *bridge, struct cache_scope *scope)
     mem_give(&bridge->mem, scope, sizeof(*scope));
 }
 
+uint64_t
+cache_digest_rule(
+    const struct bridge *bridge, uint32_t link, enum policy_direction direction, uint32_t rule)
+{
+    const struct hash_key *secret = &bridge->hash_key;
+    const struct policy *policy = rib_policy(bridge->rib, link);
+    const struct policy_actions *actions = policy_rule_actions(policy, direction, rule);
+    uint64_t digest = actions->cache.size + text_list_hash_set(secret, &actions->cache.purge_on);
+    digest = hash_fold(secret, digest, span_from(&actions->limits, sizeof(actions->limits)));
+    return hash_fold(secret, digest, policy_rule_id(policy, direction, rule));
+}
+
 /* NULL: no memory. */
 static struct cache_rule *
 hold_rule(struct bridge *bridge, struct link *link, uint32_t index)
 {
+    uint64_t digest = cache_digest_rule(bridge, link->index, POLICY_IMPORT, index);
     LIST_EACH (struct cache_rule, known, &link->cache.rules, in_link) {
-        if (known->index == index) {
+        if (known->digest == digest) {
             known->scope_count++;
             return known;
         }
@@ -73,8 +89,9 @@ hold_rule(struct bridge *bridge, struct link *link, uint32_t index)
     if (rule != NULL) {
         uint64_t size =
             policy_rule_cache(rib_policy(bridge->rib, link->index), POLICY_IMPORT, index)->size;
-        *rule = (struct cache_rule){ .index = index, .scope_count = 1 };
+        *rule = (struct cache_rule){ .digest = digest, .scope_count = 1 };
         answer_store_init(&rule->store, &bridge->mem, (size_t)min_u64(size, SIZE_MAX));
+        answer_store_join(&rule->store, &bridge->cache.stores);
         list_push(&link->cache.rules, &rule->in_link);
     }
     return rule;
@@ -183,34 +200,30 @@ cache_note_new_session(struct bridge *bridge, struct link *link)
     }
 }
 
-/* The import goes too. A hub that starts during the outage does not announce it again, and its later removal would end the scope. */
-static void
-forget_session(struct bridge *bridge, struct cache_scope *scope, uint32_t session)
+void
+cache_expire_route(struct bridge *bridge, struct link *link, uint64_t route_id)
 {
-    LIST_EACH (struct stored_answer, answer, &scope->answers, in_scope) {
-        if (answer->session == session) {
-            answer_store_remove(&scope->rule->store, answer);
-        }
+    struct cache_scope *scope = find_scope(bridge, link, route_id);
+    if (scope != NULL) {
+        scope->fresh_since = bridge->now.mono;
     }
-    scope->is_spared = true;
-    (void)rib_unlearn(bridge->rib, session, scope->route_id, PRUNE_LINK_DOWN);
-    scope->is_spared = false;
 }
 
-void
-cache_note_new_process(struct bridge *bridge, const struct session *session)
+/* Move the import's answers to an equal import of another session of the link. false: there is none. */
+static bool
+move_answers(struct bridge *bridge, struct cache_scope *scope, const struct rib_import *import)
 {
-    struct link *link = session->link;
-    LIST_EACH (struct cache_scope, scope, &link->cache.scopes, in_link) {
-        if (cache_hub_reports_outage(bridge, link, scope->route_id)) {
-            forget_session(bridge, scope, session->id);
-        } else {
-            end_scope(bridge, scope);
+    LINK_EACH_SESSION (bridge_link(bridge, scope->link), session) {
+        const struct rib_import *heir = rib_find_import(bridge->rib, session->id, scope->route_id);
+        if (heir != import && cache_covers(bridge, heir) && rib_imports_match(import, heir)) {
+            LIST_EACH (struct stored_answer, answer, &scope->answers, in_scope) {
+                answer->session =
+                    answer->session == import->session ? heir->session : answer->session;
+            }
+            return true;
         }
     }
-    if (list_empty(&link->cache.scopes)) {
-        cache_end_link(bridge, link);
-    }
+    return false;
 }
 
 void
@@ -218,17 +231,25 @@ cache_note_import(
     struct bridge *bridge, const struct rib_import *import, enum rib_import_change change)
 {
     struct cache_scope *scope = cache_find_scope(bridge, import);
+    bool stays = false;
+    if (scope == NULL) {
+        return;
+    }
     switch (change) {
     case RIB_IMPORT_ENDS:
-        if (scope != NULL && !scope->is_spared) {
-            end_scope(bridge, scope);
-        }
         break;
+    case RIB_IMPORT_LAPSES:
     case RIB_IMPORT_RECOVERS:
-        if (scope != NULL) {
-            scope->fresh_since = bridge->now.mono;
-        }
+        stays = change == RIB_IMPORT_RECOVERS || move_answers(bridge, scope, import);
+        scope->fresh_since = bridge->now.mono;
         break;
+    case RIB_IMPORT_REJUDGED:
+        stays = scope->rule->digest ==
+                cache_digest_rule(bridge, scope->link, POLICY_IMPORT, import->rule);
+        break;
+    }
+    if (!stays) {
+        end_scope(bridge, scope);
     }
 }
 
@@ -283,52 +304,91 @@ cache_release_call(struct bridge *bridge, struct shared_call *shared)
     mem_give(&bridge->mem, shared, sizeof(*shared));
 }
 
-/* An MPREG server passes the exception of a function on as a result with the member "error". */
+static bool
+means_no_error(struct span json)
+{
+    static const char *const values[] = { "null", "false", "0", "\"\"", "[]", "{}" };
+    return span_is_one_of(json, values, COUNT_OF(values));
+}
+
+/* An MPREG server may pass an exception on as a result with "error" and "error_type", and many functions report errors alike. */
 static bool
 may_be_error(struct bridge *bridge, struct span result)
 {
     struct json_doc doc;
     uint32_t error = 0;
-    const struct json_want wants[] = { { SPAN("error"), &error } };
+    uint32_t type = 0;
+    const struct json_want wants[] = { { SPAN("error"), &error }, { SPAN("error_type"), &type } };
     if (span_find(result, '{') == result.size) {
         return false;
     }
     if (json_scan(result, NULL, 0, &bridge->tape, &doc, NULL) != JSON_OK) {
         return true;
     }
-    return json_kind_of(&doc, 0) == JSON_KIND_OBJECT &&
-           (json_pick(&doc, 0, wants, COUNT_OF(wants), NULL) != JSON_PICK_OK ||
-               (error != 0 && json_kind_of(&doc, error) != JSON_KIND_NULL));
+    if (json_kind_of(&doc, 0) != JSON_KIND_OBJECT) {
+        return false;
+    }
+    if (json_pick(&doc, 0, wants, COUNT_OF(wants), NULL) != JSON_PICK_OK) {
+        return true;
+    }
+    /* The message of an exception may be empty. */
+    return error != 0 && (!means_no_error(json_raw(&doc, error)) ||
+                             (json_kind_of(&doc, error) == JSON_KIND_STRING && type != 0 &&
+                                 !means_no_error(json_raw(&doc, type))));
 }
 
-void
-cache_store_result(struct bridge *bridge, const struct shared_call *shared,
-    const struct rib_import *import, struct instant asked_at, struct span result)
+static enum cache_refusal
+put_result(struct bridge *bridge, const struct shared_call *shared, const struct rib_import *import,
+    struct instant asked_at, const struct link_reply *result)
 {
     struct cache_scope *scope = shared->scope;
-    if (cache_scope_has_ended(scope) || !cache_covers(bridge, import) ||
-        cache_find_scope(bridge, import) != scope) {
-        return;
-    }
-    const struct cache_terms *terms = cache_terms_of(import);
+    struct answer_store *store = &scope->rule->store;
     uint64_t took_ns = instant_between(asked_at, bridge->now.mono);
-    scope->lifetime_ns = max_u64(terms->for_ms, terms->stale_ms) * MS_NS;
-    if (took_ns >= scope->lifetime_ns || may_be_error(bridge, result)) {
-        return;
+    if (result->status != LINK_REPLY_OK || may_be_error(bridge, result->body)) {
+        return CACHE_REFUSAL_ERROR;
+    }
+    if (took_ns >= scope->lifetime_ns) {
+        return CACHE_REFUSAL_TOO_SLOW;
     }
     /* A slow call must not replace the answer of one that began later. */
-    const struct stored_answer *known =
-        map_find(&scope->rule->store.by_key, shared->key.hash, &shared->key);
-    struct stored_answer *answer =
-        known != NULL && known->asked_at.ns > asked_at.ns
-            ? NULL
-            : answer_store_put(&scope->rule->store, &shared->key, result);
+    const struct stored_answer *known = map_find(&store->by_key, shared->key.hash, &shared->key);
+    if (known != NULL && known->asked_at.ns > asked_at.ns) {
+        return CACHE_REFUSAL_NONE;
+    }
+    struct stored_answer *answer = answer_store_put(store, &shared->key, result->body);
     if (answer != NULL) {
         answer->session = import->session;
         answer->asked_at = asked_at;
         answer->took_us = (uint32_t)min_u64(took_ns / US_NS, UINT32_MAX);
         list_push(&scope->answers, &answer->in_scope);
+        return CACHE_REFUSAL_NONE;
     }
+    return answer_store_is_too_large(store, &shared->key, result->body) ? CACHE_REFUSAL_TOO_LARGE
+                                                                        : CACHE_REFUSAL_NO_MEMORY;
+}
+
+enum cache_refusal
+cache_store_result(struct bridge *bridge, const struct shared_call *shared,
+    const struct rib_import *import, struct instant asked_at, const struct link_reply *result)
+{
+    struct cache_scope *scope = shared->scope;
+    if (cache_scope_has_ended(scope) || !cache_covers(bridge, import) ||
+        cache_find_scope(bridge, import) != scope) {
+        return CACHE_REFUSAL_NONE;
+    }
+    const struct cache_terms *terms = cache_terms_of(import);
+    scope->lifetime_ns = max_u64(terms->for_ms, terms->stale_ms) * MS_NS;
+    scope->refusal = scope->lifetime_ns == 0 ? CACHE_REFUSAL_NONE
+                                             : put_result(bridge, shared, import, asked_at, result);
+    scope->refused_at = bridge->now.mono;
+    return scope->refusal;
+}
+
+static bool
+has_recent_refusal(const struct bridge *bridge, const struct cache_scope *scope)
+{
+    return !cache_scope_has_ended(scope) && scope->refusal != CACHE_REFUSAL_NONE &&
+           instant_between(scope->refused_at, bridge->now.mono) < REFUSAL_SHOWN_NS;
 }
 
 /* Steps. */
@@ -346,7 +406,8 @@ cache_step(struct bridge *bridge)
             oldest == NULL ? now : instant_after(oldest->asked_at, scope->lifetime_ns);
         if (oldest != NULL && (cache_scope_has_ended(scope) || instant_reached(expires_at, now))) {
             answer_store_remove(&scope->rule->store, oldest);
-        } else if (oldest == NULL && list_empty(&scope->calls)) {
+        } else if (oldest == NULL && list_empty(&scope->calls) &&
+                   !has_recent_refusal(bridge, scope)) {
             free_scope(bridge, scope);
         } else {
             const struct instant next = { max_u64(expires_at.ns, now.ns + REVIEW_PAUSE_NS) };
@@ -358,12 +419,14 @@ cache_step(struct bridge *bridge)
 struct instant
 cache_deadline(const struct bridge *bridge)
 {
-    return instant_earlier(heap_deadline(&bridge->cache.reviews), bridge->cache.purge_again_at);
+    return instant_earlier(heap_deadline(&bridge->cache.reviews),
+        instant_earlier(bridge->cache.purge_again_at, bridge->cache.providers_due));
 }
 
 void
 cache_init(struct bridge *bridge)
 {
+    list_init(&bridge->cache.stores);
     heap_init(&bridge->cache.reviews, &bridge->mem);
     map_init(&bridge->cache.shared_calls, &bridge->mem, is_same_call);
 }
@@ -417,6 +480,13 @@ cache_note_stale_answer(struct bridge *bridge, const struct rib_import *import, 
         .session = import->session,
         .route_id = import->route_id,
     };
+}
+
+enum cache_refusal
+bridge_cache_refusal(const struct bridge *bridge, const struct rib_import *import)
+{
+    const struct cache_scope *scope = cache_find_scope(bridge, import);
+    return scope != NULL && has_recent_refusal(bridge, scope) ? scope->refusal : CACHE_REFUSAL_NONE;
 }
 
 struct cache_stats

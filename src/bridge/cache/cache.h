@@ -23,8 +23,8 @@ struct link;
 struct session;
 
 struct cache_rule {
-    struct list in_link; /* until the link's policy changes */
-    uint32_t index;      /* in that policy */
+    struct list in_link; /* until all answers of the link end */
+    uint64_t digest;     /* cache_digest_rule() */
     uint32_t scope_count;
     struct answer_store store;
 };
@@ -35,7 +35,9 @@ struct cache_scope {
     struct cache_rule *rule;
     struct list in_link; /* unlinked once it has ended */
     uint32_t link;
-    bool is_spared; /* from the end of an import; only within cache_note_new_process() */
+    uint32_t hits;              /* for the next link_call.hits */
+    enum cache_refusal refusal; /* of the last result */
+    struct instant refused_at;
     struct heap_node review;
     struct list answers;  /* the oldest first */
     struct list calls;    /* of struct shared_call */
@@ -65,6 +67,10 @@ void cache_destroy_link(struct bridge *bridge, struct link *link);
 /* Whether a rule of this direction has `cache`. NULL is allowed. */
 bool cache_is_in_policy(const struct policy *policy, enum policy_direction direction);
 
+/* A hash of the id, `limits` and `cache` of a rule in the link's present policy. Answers end when it changes. */
+uint64_t cache_digest_rule(
+    const struct bridge *bridge, uint32_t link, enum policy_direction direction, uint32_t rule);
+
 /* Whether both ends consent to caching the import, by the policy that is in use now. NULL is allowed. */
 bool cache_covers(const struct bridge *bridge, const struct rib_import *import);
 
@@ -81,6 +87,13 @@ cache_scope_has_ended(const struct cache_scope *scope)
     return list_empty(&scope->in_link);
 }
 
+/* A caller has got a success without an execution of its own. */
+static inline void
+cache_count_hit(struct cache_scope *scope)
+{
+    scope->hits += scope->hits < UINT32_MAX;
+}
+
 /* The scope of an import that cache_covers(). NULL: it has none, or there is no memory for one. */
 struct cache_scope *cache_find_scope(const struct bridge *bridge, const struct rib_import *import);
 struct cache_scope *cache_ensure_scope(struct bridge *bridge, const struct rib_import *import);
@@ -92,8 +105,8 @@ struct shared_call *cache_find_call(
 MUST_CHECK struct shared_call *cache_share_call(
     struct bridge *bridge, const struct shared_call *like);
 /* A shared call has got this result by `import`, which may be NULL. It is stored unless the scope has ended, or is another route's. */
-void cache_store_result(struct bridge *bridge, const struct shared_call *shared,
-    const struct rib_import *import, struct instant asked_at, struct span result);
+enum cache_refusal cache_store_result(struct bridge *bridge, const struct shared_call *shared,
+    const struct rib_import *import, struct instant asked_at, const struct link_reply *result);
 /* A shared call ends. */
 void cache_release_call(struct bridge *bridge, struct shared_call *shared);
 
@@ -107,18 +120,15 @@ void cache_end_link(struct bridge *bridge, struct link *link);
 /* A new session has begun, so purges may have been missed. The link's answers remain only as stale ones. */
 void cache_note_new_session(struct bridge *bridge, struct link *link);
 
-/*
- * A new process of the partner knows nothing of the purges that were waiting, so the link's answers end. Where another bridge of the
- * link reports an outage, only those end that this session has brought: the owner's purges of the others come by their own sessions.
- */
-void cache_note_new_process(struct bridge *bridge, const struct session *session);
+/* The same for one route. */
+void cache_expire_route(struct bridge *bridge, struct link *link, uint64_t route_id);
 
 void cache_note_import(
     struct bridge *bridge, const struct rib_import *import, enum rib_import_change change);
 
 /* Free some answers that have expired or ended. */
 void cache_step(struct bridge *bridge);
-/* When cache_step() or purges_step() has work. */
+/* When cache_step(), purges_step() or lost_providers_step() has work. */
 struct instant cache_deadline(const struct bridge *bridge);
 
 #endif

@@ -18,11 +18,12 @@ struct stale_answers {
 };
 
 struct session_purges {
-    struct map routes; /* by route_id; each is in one of the lists */
+    struct map routes; /* by route_id; each is in `idle` or `due` */
     struct list idle;
     struct list due;
-    struct instant up_at; /* when the session was last seen up */
-    uint64_t far_boot;    /* link_hello.boot of the last greeting */
+    struct list soft_due;   /* those that get a soft purge */
+    struct instant up_at;   /* when the session was last seen up */
+    uint32_t policy_number; /* that the routes were last compared with */
 };
 
 struct link_cache {
@@ -36,9 +37,14 @@ struct bridge_cache {
     struct heap reviews; /* of all scopes, also ended ones */
     struct map shared_calls;
     uint64_t last_number;
+    struct list stores; /* of all rules, which share the memory */
+    /* Only lost_providers.c writes these members: */
+    struct list lost_providers;
+    struct instant providers_due;
     /* Only purges.c writes these members: */
     struct map purge_topics;
     struct instant purge_again_at; /* or INSTANT_NEVER */
+    uint64_t blocks_digest;
     bool has_met_server;
 };
 

@@ -4,6 +4,7 @@
 #define BRIDGE_CACHE_CACHE_VIEW_H
 
 #include "bridge/rib/rib.h"
+#include "bridge/state/cache_use.h"
 
 struct bridge;
 
@@ -20,6 +21,10 @@ struct cache_stats {
     uint64_t stale_oldest_ns; /* of those */
 };
 struct cache_stats bridge_cache_stats(const struct bridge *bridge, uint32_t link);
+
+/* Why the last result of an accepted import was not stored, if that was in the last minutes. */
+enum cache_refusal bridge_cache_refusal(
+    const struct bridge *bridge, const struct rib_import *import);
 
 struct purge_counts {
     uint64_t answers;   /* that this bridge had stored of the partner */

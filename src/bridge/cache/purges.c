@@ -12,10 +12,17 @@
 /* An MPREG server caches for 30 s where a topic goes, and needs a moment to learn our subscription. */
 #define SERVER_ROUTES_NS (35 * SEC_NS)
 
+enum purge_kind {
+    PURGE_HARD = 0,
+    PURGE_SOFT,
+};
+
 struct consented_route {
     uint64_t route_id;
+    uint64_t digest;          /* digest_export() */
     struct instant purged_at; /* .ns 0: never */
     struct list in_queue;
+    struct list in_soft_due;
 };
 
 /* Its text follows the struct. */
@@ -44,7 +51,24 @@ forget_route(struct bridge *bridge, struct session *session, struct consented_ro
     (void)map_remove(
         &session->purges.routes, hash_route(bridge, route->route_id), &route->route_id);
     list_remove(&route->in_queue);
+    list_remove(&route->in_soft_due);
     mem_give(&bridge->mem, route, sizeof(*route));
+}
+
+/* A hash of the export's rule and of the functions behind it. 0: it has no consent by the present policy. */
+static uint64_t
+digest_export(struct bridge *bridge, uint32_t link, uint64_t route_id)
+{
+    const struct rib_export *exported = rib_link_export(bridge->rib, link, route_id);
+    if (exported == NULL || exported->policy_number != rib_policy_number(bridge->rib, link) ||
+        policy_rule_cache(rib_policy(bridge->rib, link), POLICY_EXPORT, exported->rule) == NULL) {
+        return 0;
+    }
+    const struct span name = rib_export_source_name(exported);
+    const struct text_list sources = exported->merge ? rib_export_sources(exported, &bridge->arena)
+                                                     : (struct text_list){ &name, 1 };
+    return cache_digest_rule(bridge, link, POLICY_EXPORT, exported->rule) +
+           text_list_hash_set(&bridge->hash_key, &sources);
 }
 
 /* false: no memory. */
@@ -59,6 +83,8 @@ remember_route(struct bridge *bridge, struct session *session, uint64_t route_id
         return false;
     }
     route->route_id = route_id;
+    route->digest = digest_export(bridge, session->link->index, route_id);
+    list_init(&route->in_soft_due);
     if (!map_insert(&session->purges.routes, hash_route(bridge, route_id), route)) {
         mem_give(&bridge->mem, route, sizeof(*route));
         return false;
@@ -74,6 +100,7 @@ purges_init_session(struct bridge *bridge, struct session *session)
         &session->purges.routes, &bridge->mem, offsetof(struct consented_route, route_id));
     list_init(&session->purges.idle);
     list_init(&session->purges.due);
+    list_init(&session->purges.soft_due);
 }
 
 void
@@ -106,18 +133,23 @@ purges_note_announcement(struct bridge *bridge, struct session *session, struct 
 }
 
 static void
-mark_due(struct bridge *bridge, struct session *session, struct consented_route *route)
+mark_due(struct bridge *bridge, struct session *session, struct consented_route *route,
+    enum purge_kind kind)
 {
-    list_move(&session->purges.due, &route->in_queue);
+    if (kind == PURGE_HARD) {
+        list_move(&session->purges.due, &route->in_queue);
+    } else {
+        list_move(&session->purges.soft_due, &route->in_soft_due);
+    }
     work_scheduler_request_full_pass(&bridge->scheduler);
 }
 
 /*
- * Purge the link's functions at the partners that this bridge passes them on to. With `spares_unreachable`, not those that are marked
- * as unreachable: their recovery tells the partners that a purge may have been missed, and leaves them their stale answers.
+ * Purge the link's functions at the partners that this bridge passes them on to. A soft purge omits those that are marked
+ * as unreachable: their recovery has the same effect, and 0.6.0 would drop its stale answers.
  */
 static void
-pass_on_link(struct bridge *bridge, uint32_t link, bool spares_unreachable)
+pass_on_link(struct bridge *bridge, uint32_t link, enum purge_kind kind)
 {
     BRIDGE_EACH_SESSION (bridge, session) {
         LIST_EACH (struct consented_route, route, &session->purges.idle, in_queue) {
@@ -127,23 +159,18 @@ pass_on_link(struct bridge *bridge, uint32_t link, bool spares_unreachable)
                 exported == NULL ? NULL : &kept_attributes(&exported->out)->path;
             if (path != NULL && path->count > 1 &&
                 span_equal(path->items[path->count - 2], bridge->link_federations[link]) &&
-                !(spares_unreachable && kept_attributes(&exported->out)->unreachable)) {
-                mark_due(bridge, session, route);
+                !(kind == PURGE_SOFT && kept_attributes(&exported->out)->unreachable)) {
+                mark_due(bridge, session, route, kind);
             }
         }
     }
 }
 
 void
-purges_note_greeting(struct bridge *bridge, struct session *session, uint64_t far_boot)
+purges_note_greeting(struct bridge *bridge, struct session *session)
 {
-    bool is_same_process = far_boot == session->purges.far_boot;
-    session->purges.far_boot = far_boot;
     cache_note_new_session(bridge, session->link);
-    if (!is_same_process) {
-        cache_note_new_process(bridge, session);
-    }
-    pass_on_link(bridge, session->link->index, is_same_process);
+    pass_on_link(bridge, session->link->index, PURGE_SOFT);
 }
 
 void
@@ -154,7 +181,7 @@ purges_note_new_session(struct bridge *bridge, struct session *session)
             forget_route(bridge, session, route);
         } else if (route->purged_at.ns != 0 &&
                    instant_between(route->purged_at, session->purges.up_at) < UNNOTICED_NS) {
-            mark_due(bridge, session, route);
+            mark_due(bridge, session, route, PURGE_HARD);
         }
     }
 }
@@ -163,24 +190,47 @@ void
 purges_end_link(struct bridge *bridge, struct link *link)
 {
     cache_end_link(bridge, link);
-    pass_on_link(bridge, link->index, false);
+    pass_on_link(bridge, link->index, PURGE_HARD);
 }
 
-void
-purges_flush(struct bridge *bridge, struct session *session)
+/* Once a new policy has judged all exports, purge those whose rule or function has changed behind the same announcement. */
+static void
+follow_policy(struct bridge *bridge, struct session *session)
 {
-    struct session_purges *purges = &session->purges;
-    if (session->protocol.state == LINK_UP) {
-        purges->up_at = bridge->now.mono;
+    uint32_t link = session->link->index;
+    if (session->purges.policy_number == rib_policy_number(bridge->rib, link) ||
+        rib_replacing(bridge->rib, link)) {
+        return;
     }
-    while (!list_empty(&purges->due) && link_session_wants_table(&session->protocol)) {
+    session->purges.policy_number = rib_policy_number(bridge->rib, link);
+    size_t cursor = 0;
+    for (struct consented_route *route;
+         (route = map_next(&session->purges.routes, &cursor)) != NULL;) {
+        uint64_t digest = digest_export(bridge, link, route->route_id);
+        if (digest == 0 || digest != route->digest) {
+            mark_due(bridge, session, route, PURGE_HARD);
+        }
+        route->digest = digest;
+    }
+}
+
+static struct consented_route *
+route_at(struct list *entry, enum purge_kind kind)
+{
+    return kind == PURGE_HARD ? CONTAINER_OF(entry, struct consented_route, in_queue)
+                              : CONTAINER_OF(entry, struct consented_route, in_soft_due);
+}
+
+static void
+send_due(struct bridge *bridge, struct session *session, enum purge_kind kind)
+{
+    struct list *due = kind == PURGE_HARD ? &session->purges.due : &session->purges.soft_due;
+    while (!list_empty(due) && link_session_wants_table(&session->protocol)) {
         uint64_t route_ids[LINK_PURGE_ROUTES_MAX];
-        struct link_purge purge = { .route_ids = route_ids };
-        LIST_EACH (struct consented_route, route, &purges->due, in_queue) {
-            if (purge.route_count == COUNT_OF(route_ids)) {
-                break;
-            }
-            route_ids[purge.route_count++] = route->route_id;
+        struct link_purge purge = { .route_ids = route_ids, .is_soft = kind == PURGE_SOFT };
+        for (struct list *at = due->next; at != due && purge.route_count < COUNT_OF(route_ids);
+             at = at->next) {
+            route_ids[purge.route_count++] = route_at(at, kind)->route_id;
         }
         buf_reset(&bridge->out);
         link_encode_purge(&bridge->out, &purge);
@@ -189,11 +239,25 @@ purges_flush(struct bridge *bridge, struct session *session)
             return;
         }
         for (uint32_t i = 0; i < purge.route_count; i++) {
-            LIST_FIRST(struct consented_route, &purges->due, in_queue)->purged_at =
-                bridge->now.mono;
-            list_move(&purges->idle, purges->due.next);
+            struct consented_route *route = route_at(due->next, kind);
+            list_remove(&route->in_soft_due);
+            if (kind == PURGE_HARD) {
+                route->purged_at = bridge->now.mono;
+                list_move(&session->purges.idle, &route->in_queue);
+            }
         }
     }
+}
+
+void
+purges_flush(struct bridge *bridge, struct session *session)
+{
+    if (session->protocol.state == LINK_UP) {
+        session->purges.up_at = bridge->now.mono;
+    }
+    follow_policy(bridge, session);
+    send_due(bridge, session, PURGE_HARD);
+    send_due(bridge, session, PURGE_SOFT);
 }
 
 /* Publications. */
@@ -221,12 +285,11 @@ purges_destroy(struct bridge *bridge)
     forget_topics(bridge, &bridge->cache.purge_topics);
 }
 
-/* Empty: the rule has none. */
-static struct span
-topic_of_rule(const struct policy *policy, uint32_t rule)
+static struct text_list
+topics_of_rule(const struct policy *policy, uint32_t rule)
 {
     const struct policy_cache *cache = policy_rule_cache(policy, POLICY_EXPORT, rule);
-    return cache == NULL ? SPAN_NONE : cache->purge_on;
+    return cache == NULL ? (struct text_list){ .count = 0 } : cache->purge_on;
 }
 
 static void
@@ -248,11 +311,14 @@ collect_topics(struct bridge *bridge)
                              ? policy_rule_count(policy, POLICY_EXPORT)
                              : 0;
         for (uint32_t rule = 0; rule < count; rule++) {
-            const struct span name = topic_of_rule(policy, rule);
-            uint64_t hash = hash_bytes(&bridge->hash_key, name);
-            if (name.size > 0 && map_find(topics, hash, &name) == NULL &&
-                map_insert_new(topics, hash, sizeof(struct purge_topic), name) == NULL) {
-                return false;
+            const struct text_list names = topics_of_rule(policy, rule);
+            for (uint32_t i = 0; i < names.count; i++) {
+                uint64_t hash = hash_bytes(&bridge->hash_key, names.items[i]);
+                if (map_find(topics, hash, &names.items[i]) == NULL &&
+                    map_insert_new(topics, hash, sizeof(struct purge_topic), names.items[i]) ==
+                        NULL) {
+                    return false;
+                }
             }
         }
     }
@@ -290,11 +356,12 @@ is_purged_by(const struct bridge *bridge, const struct rib_export *exported, str
         exported->policy_number != rib_policy_number(bridge->rib, exported->link)) {
         return exported != NULL;
     }
-    const struct span own = topic_of_rule(rib_policy(bridge->rib, exported->link), exported->rule);
-    return topic.size == 0 ? own.size > 0 : span_equal(own, topic);
+    const struct text_list own =
+        topics_of_rule(rib_policy(bridge->rib, exported->link), exported->rule);
+    return topic.size == 0 ? own.count > 0 : text_list_has(&own, topic);
 }
 
-/* An empty topic stands for all that rules name. */
+/* An empty topic stands for any that may have been missed, so its purge is soft. */
 static void
 purge_topic(struct bridge *bridge, struct span topic)
 {
@@ -302,7 +369,7 @@ purge_topic(struct bridge *bridge, struct span topic)
         LIST_EACH (struct consented_route, route, &session->purges.idle, in_queue) {
             if (is_purged_by(bridge,
                     rib_link_export(bridge->rib, session->link->index, route->route_id), topic)) {
-                mark_due(bridge, session, route);
+                mark_due(bridge, session, route, topic.size > 0 ? PURGE_HARD : PURGE_SOFT);
             }
         }
     }
@@ -349,7 +416,7 @@ purges_step(struct bridge *bridge)
 
 /* A purge follows the announced path of its route, so it cannot loop. */
 static void
-pass_on(struct bridge *bridge, const struct rib_import *import)
+pass_on(struct bridge *bridge, const struct rib_import *import, enum purge_kind kind)
 {
     BRIDGE_EACH_SESSION (bridge, session) {
         const struct rib_export *exported =
@@ -359,7 +426,7 @@ pass_on(struct bridge *bridge, const struct rib_import *import)
         struct consented_route *route =
             exported == NULL ? NULL : find_route(bridge, session, exported->route_id);
         if (route != NULL) {
-            mark_due(bridge, session, route);
+            mark_due(bridge, session, route, kind);
         }
     }
 }
@@ -369,8 +436,9 @@ purges_note_import(void *owner, const struct rib_import *import, enum rib_import
 {
     cache_note_import(owner, import, change);
     /* Another import with the same path may keep the function announced, so no WITHDRAW need follow. */
-    if (change == RIB_IMPORT_ENDS && import->state == RIB_IMPORT_CANDIDATE) {
-        pass_on(owner, import);
+    if ((change == RIB_IMPORT_ENDS || change == RIB_IMPORT_LAPSES) &&
+        import->state == RIB_IMPORT_CANDIDATE) {
+        pass_on(owner, import, change == RIB_IMPORT_ENDS ? PURGE_HARD : PURGE_SOFT);
     }
 }
 
@@ -381,10 +449,14 @@ purges_receive(struct bridge *bridge, struct session *session, const struct link
     for (uint32_t i = 0; i < purge->route_count; i++) {
         const struct rib_import *import =
             rib_find_import(bridge->rib, session->id, purge->route_ids[i]);
-        cache_end_route(bridge, session->link, purge->route_ids[i]);
+        if (purge->is_soft) {
+            cache_expire_route(bridge, session->link, purge->route_ids[i]);
+        } else {
+            cache_end_route(bridge, session->link, purge->route_ids[i]);
+        }
         if (import != NULL && import->state == RIB_IMPORT_CANDIDATE &&
             cache_terms_of(import)->is_allowed) {
-            pass_on(bridge, import);
+            pass_on(bridge, import, purge->is_soft ? PURGE_SOFT : PURGE_HARD);
         }
     }
 }
@@ -393,15 +465,23 @@ static void
 mark_all_due(struct bridge *bridge, struct session *session)
 {
     LIST_EACH (struct consented_route, route, &session->purges.idle, in_queue) {
-        mark_due(bridge, session, route);
+        mark_due(bridge, session, route, PURGE_HARD);
     }
 }
 
 void
-purges_note_block(struct bridge *bridge)
+purges_note_blocks(struct bridge *bridge)
 {
-    BRIDGE_EACH_SESSION (bridge, session) {
-        mark_all_due(bridge, session);
+    const struct text_list names = { bridge->blocked.items, bridge->blocked.count };
+    uint64_t digest = text_list_hash_set(&bridge->hash_key, &names);
+    /* A full list may omit the new block. */
+    bool has_changed =
+        digest != bridge->cache.blocks_digest || names.count == COUNT_OF(bridge->blocked.items);
+    bridge->cache.blocks_digest = digest;
+    if (has_changed && names.count > 0) {
+        BRIDGE_EACH_SESSION (bridge, session) {
+            mark_all_due(bridge, session);
+        }
     }
 }
 

@@ -4,6 +4,8 @@
  *
  * A session remembers the routes that it has announced with consent. A purge marks some of them, and the next flush names those in
  * PURGE frames. So any number of purges of one route wait as one, while the link is busy or down.
+ *
+ * Only a decision ends answers. Where a purge may merely have been missed, a soft one follows, which leaves them as stale ones.
  */
 #ifndef BRIDGE_CACHE_PURGES_H
 #define BRIDGE_CACHE_PURGES_H
@@ -26,10 +28,10 @@ void purges_note_announcement(
     struct bridge *bridge, struct session *session, struct link_route *route);
 void purges_note_withdrawal(struct bridge *bridge, struct session *session, uint64_t route_id);
 /*
- * A new session has begun, so purges of the partner may have been lost. Its answers become stale, or end if it is a new process.
- * A hub purges its functions further on.
+ * A new session has begun, so purges of the partner may have been lost. Its answers become stale,
+ * here and behind a hub.
  */
-void purges_note_greeting(struct bridge *bridge, struct session *session, uint64_t far_boot);
+void purges_note_greeting(struct bridge *bridge, struct session *session);
 /* A new session begins to announce. Forget the routes that went without a WITHDRAW, and repeat the last purges of the old session. */
 void purges_note_new_session(struct bridge *bridge, struct session *session);
 
@@ -42,14 +44,14 @@ const struct span *purges_next_topic(const struct bridge *bridge, size_t *cursor
 bool purges_note_publication(struct bridge *bridge, struct span topic);
 
 /*
- * A member has connected or disconnected. Its publications were missed while it was not connected, so each rule with `purge_on` is purged.
+ * A member has connected or disconnected. Its publications were missed while it was not connected, so each rule with `purge_on` gets a soft purge.
  * An MPREG server may remember for 30 s more that a topic has no subscriber, so purges_step() repeats that purge.
  */
 void purges_note_member(struct bridge *bridge, struct span node_id);
 void purges_step(struct bridge *bridge);
 
-/* A federation may have been blocked. If it is behind a hub, only a purge ends the answers that it has stored. */
-void purges_note_block(struct bridge *bridge);
+/* The blocks may have changed. Only a purge ends the answers of a blocked federation that is behind a hub. */
+void purges_note_blocks(struct bridge *bridge);
 
 /* End the answers of the link's imports, here and at the partners that get them in transit. */
 void purges_end_link(struct bridge *bridge, struct link *link);

@@ -14,6 +14,7 @@
 #include "bridge/calls/repeats.h"
 #include "bridge/rib/rib.h"
 #include "bridge/state/cache_use.h"
+#include "bridge/state/call_error.h"
 #include "bridge/state/call_limits.h"
 #include "core/member/member.h"
 
@@ -36,6 +37,8 @@ enum call_state {
     CALL_AT_LINK,
     CALL_AT_NODE,
     CALL_AT_SIBLING,
+    CALL_ASKING,   /* it waits for the store of a sibling (store_queries.h) */
+    CALL_ANSWERED, /* its answer waits for callers that read slowly (deliveries.h) */
 };
 
 /* How an attempt stands when the call leaves it, or could leave it. */
@@ -77,11 +80,21 @@ struct call_request {
     const struct rib_export *exported;
 };
 
+/* The end of an attempt, which is decided on once the siblings' stores have been asked. The error's texts follow the struct. */
+struct deferred_end {
+    size_t size;
+    enum attempt_outcome outcome;
+    struct call_error error;
+};
+
 /* A request that outlives its step. Only a call that has one can be held or tried again. */
 struct call_copy {
     struct list in_spent;
     size_t size;
-    struct call_request request; /* its texts follow the struct */
+    struct call_request request;   /* its texts follow the struct */
+    struct deferred_end *deferred; /* or NULL */
+    uint16_t stores_asked; /* the place of the next sibling to ask in the table of siblings */
+    bool awaits_store;
     uint32_t attempt_count;
     struct attempt attempts[CALL_LINKS_MAX + 1]; /* the oldest first */
 };
@@ -147,22 +160,26 @@ struct call {
     struct instant started_at;
     struct instant deadline;
     struct heap_node timer; /* AT_LINK: the deadline. HELD: the end of the wait */
-    struct list queue;      /* HELD: in call_table.held */
+    struct list queue;      /* HELD: in call_table.held. ANSWERED: in deliveries.calls */
     struct list gathered;   /* see call_table_gather() */
     struct list callers;    /* the oldest first; never empty */
     struct caller first;    /* the caller that began the call, which may have left `callers` */
     const struct call_request *request; /* borrowed in the first step; later in `copy`, or NULL */
     struct call_copy *copy;
-    struct repeat *repeat;      /* LINK: the entry of its id, or NULL */
-    struct shared_call *shared; /* CLUSTER: equal calls may join it (cache/cache.h); or NULL */
+    struct repeat *repeat;          /* LINK: the entry of its id, or NULL */
+    struct shared_call *shared;     /* CLUSTER: equal calls may join it (cache/cache.h); or NULL */
+    struct waiting_answer *waiting; /* ANSWERED */
     struct cache_note cached;
+    uint32_t hits; /* link_call.hits */
     struct call_outbound out;
     struct call_round round;
     bool idempotent;     /* the caller was told so, and may have made the call before */
     bool has_retry_rule; /* it has taken an import whose rule has `retry` */
+    bool has_failed;     /* ANSWERED: the answer is an error of the function */
     bool uncompressed;
     bool checked;        /* its arguments are JSON */
     bool from_sibling;   /* CLUSTER */
+    bool is_store_query; /* CLUSTER: a sibling wants a stored answer, and no execution */
     uint8_t repeated;    /* copies of it that have come; each costs one more reply */
     uint16_t time_class; /* of the time that its first caller allows; see call_set_deadline() */
     uint32_t args_size;  /* with kwargs */

@@ -28,6 +28,7 @@ call_table_init(struct call_table *table, struct mem *mem, struct hash_key hash_
     heap_init(&table->caller_timers, mem);
     list_init(&table->held);
     list_init(&table->spent);
+    deliveries_init(&table->deliveries, mem);
 }
 
 void
@@ -39,6 +40,7 @@ call_table_destroy(struct call_table *table)
         call_table_remove(table, call);
     }
     call_table_free_spent(table);
+    deliveries_destroy(&table->deliveries);
     heap_destroy(&table->timers);
     heap_destroy(&table->caller_timers);
     pool_destroy(&table->pool);
@@ -232,6 +234,9 @@ call_table_free_spent(struct call_table *table)
 {
     LIST_EACH (struct call_copy, copy, &table->spent, in_spent) {
         list_remove(&copy->in_spent);
+        if (copy->deferred != NULL) {
+            mem_give(table->mem, copy->deferred, copy->deferred->size);
+        }
         mem_give(table->mem, copy, copy->size);
     }
 }

@@ -10,6 +10,7 @@
 
 #include "base/pool.h"
 #include "bridge/calls/call.h"
+#include "bridge/calls/deliveries.h"
 
 struct call_account {
     uint32_t calls;
@@ -27,6 +28,7 @@ struct call_table {
     struct heap caller_timers;
     struct list held;  /* the oldest first */
     struct list spent; /* copies that the actions of this step may point to */
+    struct deliveries deliveries;
     uint64_t last_ticket;
     uint32_t charged;    /* calls and callers that have an account */
     uint32_t link_count; /* parties of the shares; set by the owner */

@@ -4,6 +4,7 @@
 
 #include "bridge/calls/attempts.h"
 #include "bridge/calls/path_limits.h"
+#include "bridge/calls/store_queries.h"
 
 /* The pause after a recall doubles, so a call that the other hop keeps refusing does not bounce. */
 #define RECALL_PAUSE_NS SEC_NS
@@ -86,7 +87,7 @@ mark_temporary(const struct situation *at, struct decision *decision)
     }
 }
 
-/* Steps 1 to 6: a new attempt. */
+/* A new attempt. */
 
 static bool
 may_leave(const struct situation *at)
@@ -186,7 +187,7 @@ take_best_hop(const struct situation *at, struct decision *decision)
     return true;
 }
 
-/* Step 7. A recall must not cost the call its place at the hub. The call is not held for a hub whose link is interrupted. */
+/* Step 10. A recall must not cost the call its place at the hub. The call is not held for a hub whose link is interrupted. */
 static bool
 take_recalled_hub(const struct situation *at, struct decision *decision)
 {
@@ -208,7 +209,7 @@ take_recalled_hub(const struct situation *at, struct decision *decision)
     return true;
 }
 
-/* Step 8. */
+/* Step 11. */
 
 /* A hub may hold the call. It is asked for the call if another hop works now, and if an attempt remains for returning to it. */
 static bool
@@ -271,6 +272,7 @@ follow_refusal(
 {
     const struct decision *refused = refusal->decision;
     *next = *refused;
+    next->stored = (struct stored_hops){ .import = NULL };
     next->hop.round_robin = ROUND_ROBIN_UNUSED;
     if (event->kind == CALL_EVENT_READY && refused->step < HOP_STEP_RECALLED_HUB &&
         !(seeks_hop(refusal) && refused->hop.kind == CALL_AT_SIBLING)) {
@@ -298,8 +300,9 @@ take_new_attempt(
     return (seeks_hop(refusal) && take_best_hop(at, decision)) || take_recalled_hub(at, decision);
 }
 
-void
-decision_make(const struct bridge *bridge, const struct call *call, const struct call_event *event,
+/* The steps without a stored answer. */
+static inline void
+choose_way(const struct bridge *bridge, const struct call *call, const struct call_event *event,
     const struct decision_refusal *refusal, struct arena *scratch, struct decision *decision)
 {
     const struct situation at = { bridge, call, event, scratch };
@@ -318,4 +321,85 @@ decision_make(const struct bridge *bridge, const struct call *call, const struct
     bool gives_back = decision->hop.step == HOP_STEP_GIVE_BACK;
     decision->step = gives_back ? HOP_STEP_GIVE_BACK : HOP_STEP_REFUSE;
     decision->action = gives_back ? DECISION_GIVE_BACK : DECISION_FAIL;
+}
+
+/* A hub or the partner may report an outage in a reply before it announces it. */
+static bool
+reports_outage(const struct call_event *event)
+{
+    return event->kind == CALL_EVENT_ENDED &&
+           (event->error->code == CALL_LINK_DOWN || event->error->code == CALL_DRAINING ||
+               event->error->code == CALL_REMOTE_FAILED);
+}
+
+/* Whether the unmarked offer of a sibling shows that its route works. Just after the loss of our link, it may have yet to notice its own. */
+static bool
+trusts_sibling(const struct bridge *bridge, const struct rib_import *import)
+{
+    return bridge->stopping || call_route_is_unreachable(import) ||
+           reachability_allows_withdrawal(bridge, bridge_session(bridge, import->session));
+}
+
+/* Whether the call has come as far as step 6, and an outage is the cause. */
+static bool
+is_in_outage(const struct situation *at, const struct decision *decision)
+{
+    const struct rib_import *import = decision->stored.import;
+    if (decision->step == HOP_STEP_SIBLING ? trusts_sibling(at->bridge, import)
+                                           : decision->step < HOP_STEP_STALE_ANSWER) {
+        return false;
+    }
+    return reports_outage(at->event) || !stored_hops_reach_origin(at->bridge, import);
+}
+
+/* Steps 1, 6 and 7. They need the import that the other steps have found, since policy and blocks apply to it. */
+static void
+choose_stored(const struct situation *at, struct decision *decision)
+{
+    const struct bridge *bridge = at->bridge;
+    const struct call *call = at->call;
+    struct stored_hops *stored = &decision->stored;
+    *stored =
+        (struct stored_hops){ .import = stored_hops_find_import(bridge, call, &decision->hop) };
+    /* A bridge that has started during the outage has no import, and only its siblings know the function. */
+    bool is_outage = stored->import != NULL
+                         ? call->is_store_query || is_in_outage(at, decision)
+                         : decision->hop.import == NULL && decision->hop.wants_sibling;
+    if (stored->import != NULL && stored_hops_find_answer(bridge, call, is_outage, stored)) {
+        decision->step = stored->is_fresh ? HOP_STEP_FRESH_ANSWER : HOP_STEP_STALE_ANSWER;
+        decision->action = DECISION_ANSWER;
+        return;
+    }
+    if (call->is_store_query) {
+        decision->step = HOP_STEP_GIVE_BACK;
+        decision->action = DECISION_GIVE_BACK;
+        decision->error = bridge_call_error(bridge, CALL_NOT_FOUND, "no answer is stored");
+        decision->error.not_run = true;
+        return;
+    }
+    if (is_outage && decision->step > HOP_STEP_SIBLING_STORE &&
+        store_queries_remain(bridge, call, stored->import)) {
+        decision->step = HOP_STEP_SIBLING_STORE;
+        decision->action = DECISION_ASK;
+    }
+    bool waits = decision->action == DECISION_HOLD || decision->action == DECISION_ASK;
+    stored->may_share =
+        stored->import != NULL && call->shared == NULL && call->state == CALL_IDLE &&
+        call->out.hop == CALL_IDLE &&
+        (decision->action == DECISION_ASK ||
+            (decision->hop.kind == CALL_AT_LINK && (waits || decision->action == DECISION_SEND)));
+    if (stored->may_share && call->copy == NULL &&
+        stored_hops_find_call(bridge, call, waits, stored)) {
+        decision->action = DECISION_JOIN;
+    }
+}
+
+void
+decision_make(const struct bridge *bridge, const struct call *call, const struct call_event *event,
+    const struct decision_refusal *refusal, struct arena *scratch, struct decision *decision)
+{
+    choose_way(bridge, call, event, refusal, scratch, decision);
+    if (stored_hops_may_apply(call, &decision->hop)) {
+        choose_stored(&(struct situation){ bridge, call, event, scratch }, decision);
+    }
 }

@@ -4,23 +4,27 @@
  *
  * The first of these steps that applies decides (docs/internals/failover.md#the-next-hop-of-a-call):
  *
- *   1  a healthy route
- *   2  a sibling
- *   3  a degraded route
- *   4  back to a caller that has another route
- *   5  the queue of held calls
- *   6  a hub, or else a sibling, that reports its own route as broken
- *   7  the hub from which the call was recalled
- *   8  an attempt that is still open
- *   9  a refusal
+ *    1  a fresh stored answer
+ *    2  a healthy route
+ *    3  a sibling
+ *    4  a degraded route
+ *    5  back to a caller that has another route
+ *    6  a stale answer, during an outage. It precedes step 3 until a sibling would have noticed the same outage
+ *    7  an answer that a sibling has stored, during an outage
+ *    8  the queue of held calls
+ *    9  a hub, or else a sibling, that reports its own route as broken
+ *   10  the hub from which the call was recalled
+ *   11  an attempt that is still open
+ *   12  a refusal
  *
- * Steps 1 to 7 leave the call's present attempt, so they apply only if its log allows another one (attempts.h).
- * next_hop.h finds the best hop for steps 1 to 6. For a function with `cache`, cached_calls.h may answer in place of any step.
+ * Steps 1, 6 and 7 run nothing, and stored_hops.h searches for them. Other steps up to 10 leave the call's present attempt, so they apply
+ * only if its log allows another one (attempts.h). With `cache`, a new call joins an equal one that has taken the same step.
  */
 #ifndef BRIDGE_CALLS_DECISION_H
 #define BRIDGE_CALLS_DECISION_H
 
 #include "bridge/calls/next_hop.h"
+#include "bridge/calls/stored_hops.h"
 
 #define DECISION_TEXT_LINK_DOWN "the link to the federation that serves it is down"
 
@@ -45,6 +49,9 @@ enum decision_action {
     DECISION_RESUME,    /* wait again for the last open attempt of the log */
     DECISION_GIVE_BACK, /* end with `error`, which lets the caller try its other route */
     DECISION_FAIL,      /* end with `error` */
+    DECISION_ANSWER,    /* with stored.answer */
+    DECISION_ASK,       /* the siblings for a stored answer */
+    DECISION_JOIN,      /* stored.running */
 };
 
 struct decision {
@@ -52,6 +59,7 @@ struct decision {
     enum hop_step step;
     struct hop hop;          /* for an end: the best hop, on whose session the call counts */
     struct call_error error; /* .code 0: there is none yet */
+    struct stored_hops stored;
 };
 
 /* A decision that could not be carried out, because a limit, a member or the memory has refused. */

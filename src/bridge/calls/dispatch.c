@@ -8,6 +8,7 @@
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/outbound.h"
 #include "bridge/calls/path_limits.h"
+#include "bridge/calls/store_queries.h"
 
 static void
 advance_round_robin(struct bridge *bridge, enum round_robin_use use)
@@ -83,13 +84,33 @@ end(struct bridge *bridge, struct call *call, const struct call_event *event,
     finish_with_error(bridge, call, &decision->error);
 }
 
+/* false: no sibling could be asked. */
+static bool
+ask(struct bridge *bridge, struct call *call, const struct call_event *event,
+    const struct decision *decision)
+{
+    if (call_table_charge(&bridge->calls, call, decision->hop.session) &&
+        call_table_copy(&bridge->calls, call)) {
+        return store_queries_ask(bridge, call, event, decision->stored.import);
+    }
+    const struct call_error error =
+        bridge_call_error(bridge, CALL_OVERLOADED, "too many calls are under way");
+    finish_with_error(bridge, call, &error);
+    return true;
+}
+
 /* false: the call has its old state, and *error says what has refused. */
 static bool
 apply(struct bridge *bridge, struct call *call, const struct call_event *event,
     const struct decision *decision, struct call_error *error)
 {
     bool is_done = true;
-    advance_round_robin(bridge, decision->hop.round_robin);
+    if (decision->action < DECISION_ANSWER) {
+        advance_round_robin(bridge, decision->hop.round_robin);
+    }
+    if (decision->stored.may_share && decision->action != DECISION_JOIN) {
+        cached_calls_share(bridge, call, decision->stored.import);
+    }
     if (event->kind == CALL_EVENT_READY && decision->hop.exported != NULL &&
         call->request->message.via.count > 0) {
         path_limits_update_caller(bridge, call, decision->hop.exported);
@@ -114,8 +135,31 @@ apply(struct bridge *bridge, struct call *call, const struct call_event *event,
     case DECISION_FAIL:
         end(bridge, call, event, decision);
         break;
+    case DECISION_ANSWER:
+        cached_calls_answer(bridge, call, &decision->stored);
+        break;
+    case DECISION_ASK:
+        is_done = ask(bridge, call, event, decision);
+        break;
+    case DECISION_JOIN:
+        cached_calls_join(bridge, call, &decision->stored);
+        break;
     }
     return is_done;
+}
+
+void
+dispatch_decide(struct bridge *bridge, struct call *call, const struct call_event *event)
+{
+    struct decision decision;
+    struct decision_refusal refusal;
+    decision_make(bridge, call, event, NULL, &bridge->arena, &decision);
+    while (!apply(bridge, call, event, &decision, &refusal.error)) {
+        const struct decision refused = decision;
+        refusal.decision = &refused;
+        decision_make(bridge, call, event, refused.action == DECISION_ASK ? NULL : &refusal,
+            &bridge->arena, &decision);
+    }
 }
 
 void
@@ -126,15 +170,5 @@ dispatch_event(struct bridge *bridge, struct call *call, const struct call_event
         outbound_leave(bridge, call, false);
         attempts_add(call, &ended);
     }
-    struct decision decision;
-    decision_make(bridge, call, event, NULL, &bridge->arena, &decision);
-    if (cached_calls_apply(call, &decision) && cached_calls_serve(bridge, call, event, &decision)) {
-        return;
-    }
-    struct decision_refusal refusal;
-    while (!apply(bridge, call, event, &decision, &refusal.error)) {
-        const struct decision refused = decision;
-        refusal.decision = &refused;
-        decision_make(bridge, call, event, &refusal, &bridge->arena, &decision);
-    }
+    dispatch_decide(bridge, call, event);
 }

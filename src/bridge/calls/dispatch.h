@@ -8,12 +8,15 @@
 /* The call may have ended afterwards. An attempt that has ENDED is left and logged first. */
 void dispatch_event(struct bridge *bridge, struct call *call, const struct call_event *event);
 
+/* The same for an event that needs no entry in the log, or has one. */
+void dispatch_decide(struct bridge *bridge, struct call *call, const struct call_event *event);
+
 /* For a call that is new or held. */
 static inline void
 dispatch_call(struct bridge *bridge, struct call *call)
 {
     static const struct call_event ready = { .kind = CALL_EVENT_READY };
-    dispatch_event(bridge, call, &ready);
+    dispatch_decide(bridge, call, &ready);
 }
 
 #endif

@@ -46,6 +46,7 @@ record_of(const struct caller *caller, uint32_t result, struct span body)
         .result = result,
         .function_error = result == CALL_RESULT_FAILED ? body : SPAN_NONE,
         .is_probe = call->origin == CALL_FROM_PROBE,
+        .partner_hits = call->origin == CALL_FROM_LINK ? call->hits : 0,
         .args_size = call->args_size,
         .result_size = call->result_size,
         .trace_id = trace_id_of(caller),
@@ -284,14 +285,33 @@ reply_result(struct bridge *bridge, const struct caller *caller, struct link_rep
 
 /* The end. */
 
-static void
-remove_call(struct bridge *bridge, struct call *call)
+static inline void
+cancel_open_attempts(struct bridge *bridge, const struct call *call)
 {
     struct attempt *open;
     while (attempts_count(call) > 0 && (open = attempts_find(bridge, call, SESSION_NONE)) != NULL) {
         open->outcome = ATTEMPT_LOST;
         (void)link_calls_cancel(bridge, bridge_session(bridge, open->session), call->ticket.number);
     }
+}
+
+static void
+release_cached(struct bridge *bridge, struct call *call)
+{
+    if (call->shared != NULL) {
+        cache_release_call(bridge, call->shared);
+        call->shared = NULL;
+    }
+    if (call->waiting != NULL) {
+        deliveries_release(&bridge->calls.deliveries, call->waiting);
+        call->waiting = NULL;
+    }
+}
+
+static void
+remove_call(struct bridge *bridge, struct call *call)
+{
+    cancel_open_attempts(bridge, call);
     if (call->origin == CALL_FROM_LINK) {
         LIST_EACH (struct caller, caller, &call->callers, in_call) {
             bridge_session(bridge, caller->session)->counters.from_link.in_flight -=
@@ -301,9 +321,8 @@ remove_call(struct bridge *bridge, struct call *call)
     if (call->repeat != NULL) {
         repeats_forget(&bridge->repeats, call->repeat);
     }
-    if (call->shared != NULL) {
-        cache_release_call(bridge, call->shared);
-        call->shared = NULL;
+    if (call->cached.use != CACHE_UNUSED) {
+        release_cached(bridge, call);
     }
     call_table_remove(&bridge->calls, call);
 }
@@ -339,24 +358,155 @@ reply_to_all(struct bridge *bridge, struct call *call, const struct link_reply *
     }
 }
 
-/* Each caller from the cluster is a call of its own in the records. The oldest one is recorded with the call. */
-static void
-answer_cluster(struct bridge *bridge, const struct call *call, const struct link_reply *result)
+/* Answers from the cache, and of shared calls (deliveries.h). */
+
+static uint32_t
+result_of_delivery(const struct call *call, enum member_call_result sent)
 {
-    bool ok = result->status == LINK_REPLY_OK;
-    uint32_t counted = ok ? CALL_RESULT_OK : CALL_RESULT_FAILED;
+    switch (sent) {
+    case MEMBER_CALL_OK:
+        return call->has_failed ? CALL_RESULT_FAILED : CALL_RESULT_OK;
+    case MEMBER_CALL_NOT_CONNECTED:
+        return call_result_index(CALL_TIMED_OUT); /* like any caller that has left */
+    case MEMBER_CALL_TOO_LARGE:
+        return call_result_index(CALL_PAYLOAD_TOO_LARGE);
+    case MEMBER_CALL_CONGESTED:
+    case MEMBER_CALL_TOO_MANY:
+    case MEMBER_CALL_OVERLOADED:
+        break;
+    }
+    return call_result_index(CALL_OVERLOADED);
+}
+
+/* Each caller is a call of its own in the records. true: it was the last one, and the call is freed. */
+static bool
+answer_caller(struct bridge *bridge, struct caller *caller, struct span body, struct span hops)
+{
+    struct call *call = caller->call;
+    uint32_t counted = result_of_delivery(
+        call, member_answer(bridge->member, caller->back, !call->has_failed, body));
+    note_trace(bridge, caller, counted, hops);
+    record_outbound(bridge, caller, counted, NULL, body);
+    if (call_has_one_caller(call)) {
+        remove_call(bridge, call);
+        return true;
+    }
+    if (call->out.hop == CALL_AT_SIBLING && caller == call_caller(call)) {
+        call->out.hop = CALL_IDLE; /* the sibling has counted only this one */
+    }
+    call_table_remove_caller(&bridge->calls, caller);
+    return false;
+}
+
+static void
+fail_for_memory(struct bridge *bridge, struct call *call)
+{
+    const struct call_error error =
+        bridge_call_error(bridge, CALL_OVERLOADED, "the bridge has no memory for the answer");
+    finish_with_error(bridge, call, &error);
+}
+
+/* Answer the callers that need not wait. true: none is left, and the call is freed. */
+static bool
+deliver(struct bridge *bridge, struct call *call, struct span body, struct span hops)
+{
+    struct deliveries *deliveries = &bridge->calls.deliveries;
+    /* Actions point to the body. One that has not arrived in this step may be freed before they are performed. */
+    bool outlasts_step = call->cached.use == CACHE_MISS && call->waiting == NULL;
+    bool is_multiplied =
+        !call_has_one_caller(call) || (!outlasts_step && body.size > DELIVERIES_ENVELOPE_SIZE);
     LIST_EACH (struct caller, caller, &call->callers, in_call) {
-        member_answer(bridge->member, caller->back, ok, result->body);
-        note_trace(bridge, caller, counted, result->hops);
-        if (caller != call_caller(call)) {
-            record_outbound(bridge, caller, counted, NULL, result->body);
+        if (is_multiplied) {
+            if (!deliveries_has_budget(deliveries)) {
+                break;
+            }
+            if (member_is_caller_congested(bridge->member, caller->back)) {
+                continue;
+            }
+            deliveries_count(deliveries, body.size);
+        }
+        if (!outlasts_step) {
+            body = arena_copy(&bridge->arena, body);
+            outlasts_step = true;
+            if (body.size == 0) {
+                fail_for_memory(bridge, call);
+                return true;
+            }
+        }
+        if (answer_caller(bridge, caller, body, hops)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The call gives up all but its callers, who keep their deadlines. false: no memory. */
+static bool
+await_callers(struct bridge *bridge, struct call *call, struct span body)
+{
+    struct call_table *table = &bridge->calls;
+    const struct link_call *message = &call->request->message;
+    const struct answer_key key =
+        answer_key_make(&bridge->hash_key, call->out.route_id, message->args, message->kwargs);
+    outbound_leave(bridge, call, false);
+    cancel_open_attempts(bridge, call);
+    release_cached(bridge, call);
+    heap_remove(&table->timers, &call->timer);
+    call_limit_release(call->out.limit);
+    call->out.limit = NULL;
+    call->out.rule_timeout_ns = 0;
+    call->request = NULL;
+    call->state = CALL_ANSWERED;
+    call->waiting = deliveries_hold(&table->deliveries, body, key.hash);
+    list_push(&table->deliveries.calls, &call->queue);
+    return call->waiting != NULL && call_table_set_caller_timer(table, call_caller(call));
+}
+
+static void
+note_shared_result(struct bridge *bridge, struct call *call, const struct link_reply *result)
+{
+    LIST_EACH (struct caller, caller, &call->callers, in_call) {
+        if (!call->has_failed && caller != call_caller(call)) {
+            cache_count_hit(call->shared->scope);
         }
     }
     /* A sibling does not say how old its answer is. */
-    if (ok && call->shared != NULL && call->out.hop == CALL_AT_LINK) {
-        cache_store_result(bridge, call->shared,
+    if (call->out.hop == CALL_AT_LINK) {
+        call->cached.refusal = cache_store_result(bridge, call->shared,
             rib_find_import(bridge->rib, call->out.session, call->out.route_id), call->started_at,
-            result->body);
+            result);
+    }
+}
+
+static void
+finish_cached(struct bridge *bridge, struct call *call, const struct link_reply *result)
+{
+    call->has_failed = result->status != LINK_REPLY_OK;
+    if (call->shared != NULL) {
+        note_shared_result(bridge, call, result);
+    }
+    if (!deliver(bridge, call, result->body, result->hops) &&
+        !await_callers(bridge, call, result->body)) {
+        fail_for_memory(bridge, call);
+    }
+}
+
+void
+finish_step(struct bridge *bridge, const struct event *event)
+{
+    struct deliveries *deliveries = &bridge->calls.deliveries;
+    if (event->port == PORT_CLUSTER &&
+        (event->kind == EVENT_DRAINED || event->kind == EVENT_CLOSED)) {
+        deliveries->is_due |= !list_empty(&deliveries->calls);
+    }
+    if (event->kind != EVENT_TICK || !deliveries_begin_turn(deliveries, bridge->now.mono)) {
+        return;
+    }
+    LIST_EACH (struct call, call, &deliveries->calls, queue) {
+        if (!deliveries_has_budget(deliveries)) {
+            break;
+        }
+        (void)deliver(bridge, call, call->waiting->body, SPAN_NONE);
     }
 }
 
@@ -370,7 +520,12 @@ finish_with_result(struct bridge *bridge, struct call *call, const struct link_r
     call->far_us = result->took_us;
     switch (call->origin) {
     case CALL_FROM_CLUSTER:
-        answer_cluster(bridge, call, result);
+        if (call->cached.use != CACHE_UNUSED) {
+            finish_cached(bridge, call, result);
+            return;
+        }
+        member_answer(bridge->member, caller->back, ok, result->body);
+        note_trace(bridge, caller, counted, result->hops);
         break;
     case CALL_FROM_LINK:
         reply_to_all(bridge, call, result);

@@ -11,6 +11,9 @@
 /* Held calls that one step dispatches, so that other calls do not wait for them. */
 #define BATCH_MAX 512u
 
+/* And the bytes of their arguments, so that the host can report congestion before a queue overflows. */
+#define BATCH_SIZE_MAX ((size_t)4 * 1024 * 1024)
+
 /* A sibling that stops leaves its offers to those of our previous process, and a link of that sibling may move here. */
 static struct instant
 tables_deadline(const struct bridge *bridge)
@@ -46,15 +49,18 @@ awaits_tables(const struct bridge *bridge)
     return rib_next_offer(bridge->rib) != NULL;
 }
 
-static void
+/* Returns the size of its arguments. */
+static size_t
 look_at(struct bridge *bridge, struct call *call)
 {
+    size_t size = call->args_size;
     if (instant_reached(call->deadline, bridge->now.mono)) {
         retry_expire(bridge, call);
     } else {
         CHECK(call->state == CALL_HELD);
         dispatch_call(bridge, call);
     }
+    return size;
 }
 
 /* When the next pass over the held calls begins. */
@@ -91,17 +97,20 @@ hold_step(struct bridge *bridge)
         hold->passed_at = bridge->now.mono;
         list_push(held->next, &hold->cursor);
     }
+    size_t size = 0;
     /* The cursor stands in the queue before the next call to look at, so any call may leave meanwhile. */
-    for (uint32_t i = 0; i < BATCH_MAX && !list_empty(&hold->cursor); i++) {
+    for (uint32_t i = 0; i < BATCH_MAX && size < BATCH_SIZE_MAX && !list_empty(&hold->cursor);
+         i++) {
         struct list *next = hold->cursor.next;
         list_remove(&hold->cursor);
         if (next != held) {
             list_push(next->next, &hold->cursor);
-            look_at(bridge, CONTAINER_OF(next, struct call, queue));
+            size += look_at(bridge, CONTAINER_OF(next, struct call, queue));
         }
     }
-    for (struct call *call; (call = call_table_due(&bridge->calls, bridge->now.mono)) != NULL;) {
-        look_at(bridge, call);
+    for (struct call *call; size < BATCH_SIZE_MAX &&
+                            (call = call_table_due(&bridge->calls, bridge->now.mono)) != NULL;) {
+        size += look_at(bridge, call);
     }
     struct caller *caller;
     while ((caller = call_table_due_caller(&bridge->calls, bridge->now.mono)) != NULL) {

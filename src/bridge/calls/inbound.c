@@ -8,6 +8,7 @@
 #include "bridge/calls/finish.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/path_limits.h"
+#include "bridge/calls/store_queries.h"
 
 /* From the cluster. */
 
@@ -42,13 +43,14 @@ inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct
     struct span target = asked->headers.target_federation;
     bool from_sibling = (bridge->siblings.offers > 0 || target.size > 0) &&
                         member_is_bridge(bridge->member, incoming->from_url);
+    bool is_store_query = from_sibling && store_queries_unwrap(&target);
     const struct call_request request = {
         .message = {
             .trace = asked->headers.traceparent,
             .tracestate = asked->headers.tracestate,
             .target = target,
             /* A sibling that cannot see our import asks each bridge in turn. */
-            .has_other_way = from_sibling && target.size > 0,
+            .has_other_way = from_sibling && asked->headers.target_federation.size > 0,
             .args = asked->args,
             .kwargs = asked->kwargs,
         },
@@ -82,6 +84,7 @@ inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct
     call_take_request(call, &request);
     call->first.back = back;
     call->from_sibling = from_sibling;
+    call->is_store_query = is_store_query;
     call->idempotent = was_offered_idempotent(offer, target);
     call->first.deadline =
         asked->headers.timeout_ms > 0
@@ -327,6 +330,7 @@ inbound_from_link(struct bridge *bridge, struct session *session, const struct l
     }
     struct call *call = caller->call;
     call_take_request(call, &request);
+    call->hits = message->hits;
     call_set_deadline(call, caller->deadline, bridge->config.call_timeout_ns);
     if (key.size > 0) {
         call->idempotent = is_exported_idempotent(request.exported);

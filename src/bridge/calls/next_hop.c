@@ -359,7 +359,7 @@ search_nodes(struct search *search, struct hop *best)
     }
 }
 
-/* Steps 1 to 6. */
+/* The order of the hops. */
 
 /* The candidates for the next hop. */
 struct options {
@@ -437,6 +437,7 @@ find_fallbacks(struct search *search, struct options *options)
         options->wants_sibling = route->rank == HOP_EXPECTED || is_new_and_incomplete(bridge);
     }
     options->sibling = options->wants_sibling ? find_sibling(search) : NULL;
+    route->wants_sibling = options->wants_sibling;
 }
 
 /* A sibling's call goes on only when its route breaks under it, so it cannot circle. */
@@ -607,6 +608,9 @@ choose_route(struct search *search, struct options *options)
             take_sibling(hop, options->sibling, HOP_UNREACHABLE);
         }
         break;
+    case HOP_STEP_FRESH_ANSWER:
+    case HOP_STEP_STALE_ANSWER:
+    case HOP_STEP_SIBLING_STORE:
     case HOP_STEP_GIVE_BACK:
     case HOP_STEP_HOLD:
     case HOP_STEP_RECALLED_HUB:

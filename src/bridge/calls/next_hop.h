@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * next_hop.h - the best next hop of a call, by steps 1 to 6 of decision.h. The search changes nothing.
+ * next_hop.h - the best next hop of a call, by steps 2 to 5, 8 and 9 of decision.h. The search changes nothing.
  *
  * Among routes of one rank the RIB decides (rib_decide.h), among nodes the member (member_select()). A partner's call for our own
- * cluster has only nodes to choose from, and a probe only its own session, so steps 2, 4 and 6 do not apply to them.
+ * cluster has only nodes to choose from, and a probe only its own session, so steps 3, 5 and 9 do not apply to them.
  */
 #ifndef BRIDGE_CALLS_NEXT_HOP_H
 #define BRIDGE_CALLS_NEXT_HOP_H
@@ -11,10 +11,13 @@
 #include "bridge/state/bridge_state.h"
 
 enum hop_step {
-    HOP_STEP_HEALTHY = 1,
+    HOP_STEP_FRESH_ANSWER = 1,
+    HOP_STEP_HEALTHY,
     HOP_STEP_SIBLING,
     HOP_STEP_DEGRADED,
     HOP_STEP_GIVE_BACK,
+    HOP_STEP_STALE_ANSWER,
+    HOP_STEP_SIBLING_STORE,
     HOP_STEP_HOLD,
     HOP_STEP_BROKEN_ROUTE,
     HOP_STEP_RECALLED_HUB,
@@ -43,6 +46,7 @@ struct hop {
     uint32_t session;                  /* that is charged and counted; or SESSION_NONE */
     struct instant until;              /* HOP_STEP_HOLD: when to choose again */
     bool has_other_way;                /* AT_LINK: a hub should refuse the call, not hold it */
+    bool wants_sibling; /* a sibling would be better, and no decision of ours excludes one */
     enum round_robin_use {
         ROUND_ROBIN_UNUSED = 0, /* there was no choice among routes */
         ROUND_ROBIN_SAME,       /* the call belongs to a burst, and follows the call before it */

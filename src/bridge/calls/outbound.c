@@ -69,6 +69,8 @@ outbound_leave(struct bridge *bridge, struct call *call, bool cancel)
     case CALL_HELD:
         list_remove(&call->queue);
         break;
+    case CALL_ASKING:
+    case CALL_ANSWERED:
     case CALL_IDLE:
         break;
     }

@@ -79,6 +79,9 @@ providers_note_result(
     }
     /* Links take turns. The skipped turn keeps a caller that alternates good and bad arguments from hitting one of them. */
     bridge->round_robin.counter += !ok;
+    if (!ok && call->hits > 0) {
+        breakers_note_hits(bridge->breakers, key_of(call), call->hits, bridge->now.mono);
+    }
     if (ok ? breakers_note_success(bridge->breakers, key_of(call), bridge->now.mono)
            : breakers_note_error(bridge->breakers, key_of(call),
                  fabric_error_type(result->body, &bridge->tape), bridge->now.mono)) {

@@ -11,6 +11,7 @@
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/outbound.h"
 #include "bridge/calls/providers.h"
+#include "bridge/calls/store_queries.h"
 
 /* A far bridge's text for people is cut to this size: it goes into an error object. */
 #define FAR_TEXT_MAX ((size_t)1024)
@@ -133,7 +134,9 @@ take_error(struct bridge *bridge, struct call *call, const struct link_reply *re
         providers_note_error(bridge, call, error.code);
     }
     call->out.has_other_way &= reply->not_run;
-    if (error.not_run || error.code == CALL_LINK_DOWN) {
+    /* The loss of a provider is an outage, which a stale answer may cover. */
+    if (error.not_run || error.code == CALL_LINK_DOWN ||
+        (error.code == CALL_REMOTE_FAILED && call->shared != NULL)) {
         end_attempt(bridge, call, &error);
     } else {
         outbound_leave(bridge, call, false);
@@ -199,6 +202,17 @@ retry_take_reply(struct bridge *bridge, struct session *session, const struct li
     }
 }
 
+static void
+tell_call(struct bridge *bridge, struct call *call, enum call_event_kind kind)
+{
+    struct session *session = bridge_session(bridge, call->out.session);
+    const struct link_message *queued = link_calls_find_queued(session, call->ticket.number);
+    enum attempt_outcome outcome = queued == NULL    ? ATTEMPT_OPEN
+                                   : queued->started ? ATTEMPT_UNSENT
+                                                     : ATTEMPT_QUEUED;
+    dispatch_event(bridge, call, &(struct call_event){ kind, outcome, NULL });
+}
+
 /* Tell the calls on the session of an event that does not end their attempts. */
 static void
 tell_calls(struct bridge *bridge, struct session *session, enum call_event_kind kind)
@@ -213,11 +227,7 @@ tell_calls(struct bridge *bridge, struct session *session, enum call_event_kind 
                     rib_find_import(bridge->rib, session->id, call->out.route_id)))) {
             continue;
         }
-        const struct link_message *queued = link_calls_find_queued(session, call->ticket.number);
-        enum attempt_outcome outcome = queued == NULL    ? ATTEMPT_OPEN
-                                       : queued->started ? ATTEMPT_UNSENT
-                                                         : ATTEMPT_QUEUED;
-        dispatch_event(bridge, call, &(struct call_event){ kind, outcome, NULL });
+        tell_call(bridge, call, kind);
     }
 }
 
@@ -281,6 +291,9 @@ why_expired(const struct call *call)
         return "the partner's node did not answer in time";
     case CALL_AT_SIBLING:
         return "the sibling bridge that took the call did not answer; it may have been executed";
+    case CALL_ANSWERED:
+        return "the caller's server or node did not read its answers in time";
+    case CALL_ASKING:
     case CALL_HELD:
         return attempts_may_have_run(call)
                    ? "no route returned in time; the call may have been executed"
@@ -350,6 +363,51 @@ take_refusal(struct bridge *bridge, struct call *call, struct span body)
     end_attempt(bridge, call, &error);
 }
 
+/* A sibling has no stored answer, so the event that led to the query is decided on again. */
+static void
+continue_after_query(struct bridge *bridge, struct call *call)
+{
+    struct deferred_end *end = call->copy->deferred;
+    if (call->state == CALL_AT_LINK) {
+        const struct rib_import *import =
+            rib_find_import(bridge->rib, call->out.session, call->out.route_id);
+        if (import != NULL && !cache_reaches(bridge, import)) {
+            tell_call(bridge, call,
+                call_route_is_unreachable(import) ? CALL_EVENT_UNREACHABLE
+                                                  : CALL_EVENT_INTERRUPTED);
+        }
+    } else if (instant_reached(call->deadline, bridge->now.mono)) {
+        retry_expire(bridge, call);
+    } else if (end == NULL) {
+        outbound_leave(bridge, call, false);
+        dispatch_call(bridge, call);
+    } else {
+        outbound_leave(bridge, call, false);
+        call->copy->deferred = NULL;
+        dispatch_decide(
+            bridge, call, &(struct call_event){ CALL_EVENT_ENDED, end->outcome, &end->error });
+        mem_give(&bridge->mem, end, end->size);
+    }
+}
+
+/* The call may have ended or found a route meanwhile. */
+static void
+take_query_result(struct bridge *bridge, uint64_t ticket, const struct link_reply *result)
+{
+    struct call *call = call_table_find(&bridge->calls, ticket & ~STORE_QUERY_TICKET_BIT);
+    if (call == NULL || call->state == CALL_ANSWERED) {
+        return;
+    }
+    call->copy->awaits_store = false;
+    if (result->status == LINK_REPLY_OK) {
+        outbound_leave(bridge, call, true);
+        call->out.hop = CALL_AT_SIBLING;
+        finish_with_result(bridge, call, result);
+    } else if (call->state == CALL_ASKING || call->state == CALL_AT_LINK) {
+        continue_after_query(bridge, call);
+    }
+}
+
 void
 retry_take_answer(
     struct bridge *bridge, uint64_t ticket, enum member_outcome outcome, struct span body)
@@ -360,6 +418,10 @@ retry_take_answer(
         .body = body,
     };
     work_scheduler_note_call(&bridge->scheduler);
+    if ((ticket & STORE_QUERY_TICKET_BIT) != 0) {
+        take_query_result(bridge, ticket, &result);
+        return;
+    }
     switch (outcome) {
     case MEMBER_ANSWERED:
     case MEMBER_FAILED:

@@ -11,7 +11,9 @@
 #include "bridge/bridge.h"
 
 #include "bridge/cache/cache.h"
+#include "bridge/cache/lost_providers.h"
 #include "bridge/cache/purges.h"
+#include "bridge/calls/finish.h"
 #include "bridge/calls/hold.h"
 #include "bridge/control/link/link_sessions.h"
 #include "bridge/control/ports/cluster_health.h"
@@ -155,6 +157,7 @@ bridge_create(
     repeats_init(&bridge->repeats, &bridge->mem, hash_key);
     cache_init(bridge);
     purges_init(bridge);
+    lost_providers_init(bridge);
     bridge_events_init(bridge);
     if (!has_topics || !create_tables(bridge, config->links) || !reload_init(bridge)) {
         bridge_free(bridge);
@@ -187,6 +190,7 @@ bridge_free(struct bridge *bridge)
     for (uint32_t i = 0; bridge->links != NULL && i < count; i++) {
         link_sessions_destroy(bridge, &bridge->links[i]);
     }
+    lost_providers_destroy(bridge);
     purges_destroy(bridge);
     cache_destroy(bridge);
     topics_destroy_bridge(bridge);
@@ -477,6 +481,8 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     services_step(bridge);
     cluster_port_settle(bridge);
     rib_pass_on(bridge->rib);
+    lost_providers_step(bridge);
+    finish_step(bridge, event);
     hold_step(bridge);
     cache_step(bridge);
     purges_step(bridge);
@@ -523,6 +529,7 @@ bridge_deadline(const struct bridge *bridge, struct now now)
     at = instant_earlier(at, rib_has_work(bridge->rib) ? now.mono : rules_change_at(bridge, now));
     at = instant_earlier(at, bridge->stop.phase_ends);
     at = instant_earlier(at, hold_deadline(bridge));
+    at = instant_earlier(at, deliveries_deadline(&bridge->calls.deliveries));
     at = instant_earlier(at, cache_deadline(bridge));
     at = bridge->scheduler.is_unordered ? instant_earlier(at, bridge_links_due(bridge)) : at;
     return instant_earlier(at, work_scheduler_deadline(&bridge->scheduler, now));

@@ -157,14 +157,11 @@ change_settings(struct bridge *bridge, const struct bridge_config *config)
     bridge->mem.cap = live->memory_max;
 }
 
-/* Any of the blocks may be new, and a needless purge costs only misses. */
 static void
 collect_blocks(struct bridge *bridge)
 {
     react(bridge, link_block_collect(bridge));
-    if (bridge->blocked.count > 0) {
-        purges_note_block(bridge);
-    }
+    purges_note_blocks(bridge);
 }
 
 bool

@@ -188,6 +188,7 @@ struct link_withdraw {
 struct link_purge {
     const uint64_t *route_ids;
     uint32_t route_count;
+    bool is_soft; /* the answers may stay as stale ones */
 };
 
 struct link_end_of_sync {
@@ -231,6 +232,8 @@ struct link_call {
     struct text_list avoid; /* federations that the call must not enter */
     struct span args;       /* JSON array */
     struct span kwargs;     /* JSON object */
+    uint32_t
+        hits; /* successes that the caller's cache has given since its last call of the function */
 };
 
 enum link_reply_status {

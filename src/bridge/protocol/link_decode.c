@@ -166,7 +166,8 @@ static enum link_result
 decode_purge(struct span payload, struct arena *arena, struct link_purge *purge)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAG_BIT(LINK_TAG_PURGE_ROUTE_IDS), 0);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_PURGE_SOFT), 0);
+    purge->is_soft = has(&fields, LINK_TAG_PURGE_SOFT);
     purge->route_ids = take_route_ids(
         &fields, LINK_TAG_PURGE_ROUTE_IDS, LINK_PURGE_ROUTES_MAX, arena, &purge->route_count);
     return fields.result;
@@ -360,7 +361,7 @@ static enum link_result
 decode_call_fields(struct span payload, struct arena *arena, struct link_call *call)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_CALL_AVOID_FREEDOM),
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_CALL_HITS),
         TAG_BIT(LINK_TAG_CALL_VIA) | TAG_BIT(LINK_TAG_CALL_AVOID));
     if (has(&fields, LINK_TAG_CALL_ID)) {
         call->id = fields.value[LINK_TAG_CALL_ID];
@@ -379,6 +380,7 @@ decode_call_fields(struct span payload, struct arena *arena, struct link_call *c
     uint32_t freedom = optional_u32(
         &fields, call->avoid.count > 0 ? LINK_TAG_CALL_AVOID_FREEDOM : LINK_TAG_CALL_FREEDOM);
     call->freedom = freedom <= ROUTE_ANY_ORIGIN ? (uint8_t)freedom : ROUTE_AS_ANNOUNCED;
+    call->hits = optional_u32(&fields, LINK_TAG_CALL_HITS);
     call->has_other_way = has(&fields, LINK_TAG_CALL_OTHER_WAY);
     call->uncompressed = has(&fields, LINK_TAG_CALL_UNCOMPRESSED);
     return fields.result;

@@ -208,6 +208,7 @@ link_encode_purge(struct buf *out, const struct link_purge *purge)
     for (uint32_t i = 0; i < purge->route_count; i++) {
         buf_add_u64(out, purge->route_ids[i]);
     }
+    add_flag(out, LINK_TAG_PURGE_SOFT, purge->is_soft);
     end_frame(out, start, 0);
 }
 
@@ -372,6 +373,27 @@ add_name(struct buf *out, struct span name)
     buf_add(out, name);
 }
 
+static void
+add_call_fields(
+    struct buf *out, const struct link_call *call, struct span trace, struct span tracestate)
+{
+    add_optional_text(out, LINK_TAG_CALL_ID, call->id);
+    add_optional_text(out, LINK_TAG_CALL_TRACE, trace);
+    add_optional_text(out, LINK_TAG_CALL_TRACESTATE, tracestate);
+    add_flag(out, LINK_TAG_CALL_UNCOMPRESSED, call->uncompressed);
+    add_optional_text(out, LINK_TAG_CALL_TARGET, call->target);
+    add_flag(out, LINK_TAG_CALL_OTHER_WAY, call->has_other_way);
+    if (call->freedom > 0) {
+        add_u32(out, call->avoid.count > 0 ? LINK_TAG_CALL_AVOID_FREEDOM : LINK_TAG_CALL_FREEDOM,
+            call->freedom);
+    }
+    add_list(out, LINK_TAG_CALL_VIA, &call->via);
+    add_list(out, LINK_TAG_CALL_AVOID, &call->avoid);
+    if (call->hits > 0) {
+        add_u32(out, LINK_TAG_CALL_HITS, call->hits);
+    }
+}
+
 void
 link_encode_call_head(struct buf *out, const struct link_call *call)
 {
@@ -386,6 +408,7 @@ link_encode_call_head(struct buf *out, const struct link_call *call)
         field_size(call->id) + field_size(trace) + field_size(tracestate) +
         field_size(call->target) + list_size(&call->via) + list_size(&call->avoid) +
         (call->freedom > 0 ? LINK_FIELD_HEADER_SIZE + sizeof(uint32_t) : 0) +
+        (call->hits > 0 ? LINK_FIELD_HEADER_SIZE + sizeof(uint32_t) : 0) +
         ((size_t)call->uncompressed + call->has_other_way) * LINK_FIELD_HEADER_SIZE;
     size_t start = begin_frame(out, LINK_FRAME_CALL);
     buf_add_u64(out, call->call_id);
@@ -397,18 +420,9 @@ link_encode_call_head(struct buf *out, const struct link_call *call)
     for (uint32_t i = 0; i < call->path.count; i++) {
         add_name(out, call->path.items[i]);
     }
-    add_optional_text(out, LINK_TAG_CALL_ID, call->id);
-    add_optional_text(out, LINK_TAG_CALL_TRACE, trace);
-    add_optional_text(out, LINK_TAG_CALL_TRACESTATE, tracestate);
-    add_flag(out, LINK_TAG_CALL_UNCOMPRESSED, call->uncompressed);
-    add_optional_text(out, LINK_TAG_CALL_TARGET, call->target);
-    add_flag(out, LINK_TAG_CALL_OTHER_WAY, call->has_other_way);
-    if (call->freedom > 0) {
-        add_u32(out, call->avoid.count > 0 ? LINK_TAG_CALL_AVOID_FREEDOM : LINK_TAG_CALL_FREEDOM,
-            call->freedom);
+    if (fields_size > 0) {
+        add_call_fields(out, call, trace, tracestate);
     }
-    add_list(out, LINK_TAG_CALL_VIA, &call->via);
-    add_list(out, LINK_TAG_CALL_AVOID, &call->avoid);
     bool huge = call->args.size > LINK_FRAME_SIZE_MAX || call->kwargs.size > LINK_FRAME_SIZE_MAX;
     end_frame(out, start, huge ? SIZE_MAX : call->args.size + call->kwargs.size);
 }

@@ -67,6 +67,7 @@ enum link_tag_route {
 
 enum link_tag_purge {
     LINK_TAG_PURGE_ROUTE_IDS = 1, /* eight bytes each */
+    LINK_TAG_PURGE_SOFT,
 };
 
 enum link_tag_ping {
@@ -87,6 +88,7 @@ enum link_tag_call {
     LINK_TAG_CALL_VIA,   /* repeated */
     LINK_TAG_CALL_AVOID, /* repeated */
     LINK_TAG_CALL_AVOID_FREEDOM, /* replaces FREEDOM beside AVOID; a hub that knows neither reads freedom 0 */
+    LINK_TAG_CALL_HITS,
 };
 
 enum link_tag_cancel {

@@ -189,6 +189,8 @@ struct span rib_import_rule_id(const struct rib *rib, const struct rib_import *i
 enum rib_import_change {
     RIB_IMPORT_ENDS = 0, /* it goes, or is no longer the same function on the same terms */
     RIB_IMPORT_RECOVERS, /* it stays the same, and a hub no longer marks it as unreachable */
+    RIB_IMPORT_LAPSES,   /* it goes with its session, and nobody has withdrawn it */
+    RIB_IMPORT_REJUDGED, /* it stays the same, perhaps by another rule; reported after the change */
 };
 
 struct rib_config {
@@ -405,6 +407,23 @@ bool rib_is_own(const struct function_endpoint *endpoint);
 void rib_add_provider(struct rib *rib, const struct function_endpoint *endpoint);
 void rib_remove_provider(struct rib *rib, const struct function_endpoint *endpoint);
 
+/*
+ * Before rib_remove_provider(). If this is the last provider, keep its exports with `cache` and announce them as unreachable.
+ * Returns the stand-in that holds them, or NULL if there is none to keep.
+ */
+MUST_CHECK struct rib_service *rib_add_stand_in(
+    struct rib *rib, const struct function_endpoint *endpoint);
+/* The greatest age of an answer that its exports allow. 0: its name has a provider, or another function waits for an exported name. */
+uint64_t rib_stand_in_lifetime_ns(const struct rib *rib, const struct rib_service *stand_in);
+void rib_remove_stand_in(struct rib *rib, struct rib_service *stand_in);
+
+/* Whether these facts of a service or export are those of a stand-in. */
+static inline bool
+rib_facts_lack_provider(const struct advertisement *facts)
+{
+    return facts->unreachable && facts->path.count == 1;
+}
+
 /* Whether the entry's node could answer a call for it with an entry that is not exported to the link. */
 bool rib_has_denied_twin(const struct rib *rib, uint32_t link, const struct catalog_entry *entry);
 
@@ -584,6 +603,9 @@ const struct rib_export *rib_link_export(const struct rib *rib, uint32_t link, u
 /* The link's export that passes on this candidate, or one with the same path; or NULL. Call rib_pass_on() first. */
 const struct rib_export *rib_transit_export(
     const struct rib *rib, const struct rib_import *import, uint32_t link);
+
+/* Whether two accepted imports differ only in the lifetime and the health of their routes. */
+bool rib_imports_match(const struct rib_import *a, const struct rib_import *b);
 
 /* NULL: the session has not announced it, or it is gone. */
 struct rib_import *rib_find_import(const struct rib *rib, uint32_t session, uint64_t route_id);

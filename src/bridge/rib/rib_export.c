@@ -274,6 +274,9 @@ leads_before(const struct rib_service *service, const struct rib_service *other)
 {
     const struct advertisement *a = kept_attributes(&service->facts);
     const struct advertisement *b = kept_attributes(&other->facts);
+    if (rib_is_stand_in(service) || rib_is_stand_in(other)) {
+        return !rib_is_stand_in(service);
+    }
     if (service->import == NULL || other->import == NULL) {
         return service->import == NULL && other->import != NULL;
     }
@@ -352,6 +355,14 @@ is_outside(const struct rib *rib, const struct rib_service *service, uint32_t li
                                             rib->config.link_federations[link]));
 }
 
+/* A stand-in concerns only the links whose partners may have stored its answers. */
+static bool
+is_needless(const struct rib_service *service, const struct policy_verdict *verdict)
+{
+    return rib_is_stand_in(service) &&
+           (verdict->action != POLICY_ACCEPT || !verdict->out.cache.is_allowed);
+}
+
 /* A reject of one service, which holds for all links with that policy. */
 struct shared_verdict {
     const struct policy *policy; /* NULL: none yet */
@@ -373,6 +384,9 @@ place_service(
     if (shared->policy == NULL || shared->policy != port->policy) {
         shared->reason = rib_judge(rib, link, POLICY_EXPORT, &facts, &shared->verdict);
         shared->policy = verdict->action == POLICY_ACCEPT ? NULL : port->policy;
+    }
+    if (is_needless(service, verdict)) {
+        return;
     }
     rib_count_export_verdict(rib, link, &facts, verdict);
     if (verdict->action != POLICY_ACCEPT) {
@@ -421,7 +435,7 @@ keeps_export(const struct rib *rib, const struct rib_export *exported,
     return verdict->action == POLICY_ACCEPT && fits_link(verdict) &&
            rib_kept_is_one(&exported->out, &verdict->out) &&
            is_one_service(exported, verdict, service) &&
-           !rib_twins_withhold(rib, exported->link, service);
+           !rib_twins_withhold(rib, exported->link, service) && !is_needless(service, verdict);
 }
 
 /* Those who were denied this name are judged again, in the order they came. */
@@ -438,6 +452,23 @@ serve_waiting(struct rib *rib, uint32_t link, uint64_t freed)
     place_all_again(rib, link, &again);
 }
 
+void
+rib_note_export_pruned(struct rib *rib, const struct rib_export *exported, enum prune_reason reason,
+    struct span renamed_to)
+{
+    const struct rib_event event = {
+        .kind = RIB_EVENT_PRUNED,
+        .session = session_id(exported->link, 0),
+        .direction = POLICY_EXPORT,
+        .reason = reason,
+        .function = rib_export_source_name(exported),
+        .rule_id = rib_export_rule_id(rib, exported),
+        .age_ns = instant_between(exported->since, rib->mono),
+        .renamed_to = renamed_to,
+    };
+    rib_note_event(rib, &event);
+}
+
 /* `renamed_to` is the name under which the function goes on; empty: it does not. */
 static void
 withdraw(
@@ -451,17 +482,10 @@ withdraw(
     CHECK(removed == exported);
     rib_announce_unlink(rib, exported);
     rib->links[link].counts.exports--;
-    const struct rib_event event = {
-        .kind = RIB_EVENT_PRUNED,
-        .session = session_id(link, 0),
-        .direction = POLICY_EXPORT,
-        .reason = reason,
-        .function = rib_export_source_name(exported),
-        .rule_id = rib_export_rule_id(rib, exported),
-        .age_ns = instant_between(exported->since, rib->mono),
-        .renamed_to = renamed_to,
-    };
-    rib_note_event(rib, &event);
+    /* The export of a stand-in had its event when the provider went. */
+    if (!rib_facts_lack_provider(&out)) {
+        rib_note_export_pruned(rib, exported, reason, renamed_to);
+    }
     bool name_is_free = find_holder(rib, link, &out, name) == NULL;
     rib_announce_withdrawal(rib, exported);
     if (name_is_free) {
@@ -649,7 +673,7 @@ rib_service_hold(
     }
     service->import = import;
     service->providers++;
-    if (is_new && import == NULL) {
+    if (is_new && import == NULL && !rib_is_stand_in(service)) {
         rib_twins_add(service);
     }
     struct shared_verdict shared = { .policy = NULL };
@@ -671,7 +695,7 @@ rib_service_release(struct rib *rib, struct rib_service *service)
         remove_service(rib, service, link, PRUNE_WITHDRAWN, SPAN_NONE);
         rib_service_judged(rib, link, service);
     }
-    if (service->import == NULL) {
+    if (service->import == NULL && !rib_is_stand_in(service)) {
         rib_twins_remove(service);
     }
     const struct advertisement facts = kept_view(&service->facts);

@@ -265,32 +265,56 @@ is_same_function(const struct kept *before, const struct kept *after)
     view.ttl_ns = kept_attributes(after)->ttl_ns;
     view.doubted = kept_attributes(after)->doubted;
     view.unreachable = kept_attributes(after)->unreachable;
+    view.spec = kept_view(after).spec; /* it may follow its digest */
     return rib_kept_equal(after, &view);
 }
 
-/* Tell the owner of stored answers that `next` takes the place of `known`. NULL: nothing does. */
-static void
-notify_cache(const struct rib *rib, const struct rib_import *known, const struct rib_import *next)
+bool
+rib_imports_match(const struct rib_import *a, const struct rib_import *b)
 {
-    if (known->out.identity == NULL || !kept_attributes(&known->out)->cache.is_allowed ||
-        rib->config.cached_import_changed == NULL) {
+    return is_same_function(&a->in, &b->in) && is_same_function(&a->out, &b->out);
+}
+
+static bool
+is_cached(const struct rib *rib, const struct rib_import *import)
+{
+    return import->out.identity != NULL && kept_attributes(&import->out)->cache.is_allowed &&
+           rib->config.cached_import_changed != NULL;
+}
+
+static void
+notify_cache(const struct rib *rib, const struct rib_import *import, enum rib_import_change change)
+{
+    if (is_cached(rib, import)) {
+        rib->config.cached_import_changed(rib->config.owner, import, change);
+    }
+}
+
+/* Tell the owner of stored answers that `next` takes the place of `known`. */
+static void
+notify_replacement(
+    const struct rib *rib, const struct rib_import *known, const struct rib_import *next)
+{
+    if (!is_cached(rib, known)) {
         return;
     }
-    if (next == NULL || next->out.identity == NULL || known->state != RIB_IMPORT_CANDIDATE ||
-        !is_same_function(&known->in, &next->in) || !is_same_function(&known->out, &next->out)) {
-        rib->config.cached_import_changed(rib->config.owner, known, RIB_IMPORT_ENDS);
-    } else if (kept_attributes(&known->in)->unreachable &&
-               !kept_attributes(&next->in)->unreachable) {
-        rib->config.cached_import_changed(rib->config.owner, known, RIB_IMPORT_RECOVERS);
+    if (next->out.identity == NULL || known->state != RIB_IMPORT_CANDIDATE ||
+        !rib_imports_match(known, next)) {
+        notify_cache(rib, known, RIB_IMPORT_ENDS);
+        return;
+    }
+    notify_cache(rib, next, RIB_IMPORT_REJUDGED);
+    if (kept_attributes(&known->in)->unreachable && !kept_attributes(&next->in)->unreachable) {
+        notify_cache(rib, known, RIB_IMPORT_RECOVERS);
     }
 }
 
 /* Remove the import from its session and from the offers, and free it. */
 static void
-forget_import(struct rib *rib, struct rib_import *import)
+forget_import(struct rib *rib, struct rib_import *import, enum rib_import_change change)
 {
     uint64_t hash = rib_hash_number(rib, import->route_id);
-    notify_cache(rib, import, NULL);
+    notify_cache(rib, import, change);
     retire(rib, import);
     rib_mark_judged(rib, import);
     map_remove(&rib_session_at(rib, import->session)->imports, hash, &import->route_id);
@@ -327,7 +351,7 @@ block(struct rib *rib, struct rib_import *import, enum policy_limit_kind kind)
 static void
 replace_import(struct rib *rib, struct rib_import *known, struct rib_import *import)
 {
-    notify_cache(rib, known, import);
+    notify_replacement(rib, known, import);
     import->judged = known->judged;
     import->compared = known->compared;
     if (known->state == RIB_IMPORT_CANDIDATE) {
@@ -469,7 +493,7 @@ learn(struct rib *rib, uint32_t session, const struct link_route *route, struct 
         }
     } else if (known != NULL) {
         /* What it was is not true any more. */
-        forget_import(rib, known);
+        forget_import(rib, known, RIB_IMPORT_ENDS);
     }
     if (import == NULL) {
         const struct rib_event event = {
@@ -583,6 +607,9 @@ rib_rejudge_import(struct rib *rib, struct rib_import *import)
     if (verdict_stays(rib, import, &verdict, reason)) {
         note_verdict(rib, import, &verdict);
         rib_mark_judged(rib, import);
+        if (import->state == RIB_IMPORT_CANDIDATE) {
+            notify_cache(rib, import, RIB_IMPORT_REJUDGED);
+        }
         bool undecided =
             import->state == RIB_IMPORT_CANDIDATE && import->offer->decided != rib->decision;
         if (undecided) {
@@ -627,7 +654,9 @@ rib_drop_import(struct rib *rib, struct rib_import *import, enum prune_reason re
     if (reason == PRUNE_WITHDRAWN) {
         rib_note_withdrawal(rib, import);
     }
-    forget_import(rib, import);
+    bool lapses = rib_import_is_stale(rib, import) ||
+                  import->epoch != rib_session_at(rib, import->session)->hearing.epoch;
+    forget_import(rib, import, lapses ? RIB_IMPORT_LAPSES : RIB_IMPORT_ENDS);
 }
 
 bool

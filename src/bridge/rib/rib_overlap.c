@@ -21,7 +21,9 @@ defers_to_local(const struct rib *rib, const struct rib_import *import, const st
         return rib->config.is_served == NULL ||
                rib->config.is_served(rib->config.owner, identity_name(name->identity));
     case POLICY_OVERLAP_BALANCE:
-        return false;
+        /* An import that stays only for its stored answers would fail its share of the other calls. */
+        return kept_attributes(&import->in)->unreachable &&
+               kept_attributes(&import->in)->cache.is_allowed;
     }
     return true;
 }

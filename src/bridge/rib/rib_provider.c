@@ -3,6 +3,7 @@
  * rib_provider.c - nodes of the cluster that serve a function come and go: that makes and ends services for the links
  * (rib_export.c), and decides whether links may offer the same name (rib_offer.c).
  */
+#include "base/minmax.h"
 #include "bridge/rib/rib_state.h"
 
 /* Judge again the services of this name whose twins now withhold them, or no longer do. */
@@ -63,5 +64,82 @@ rib_remove_provider(struct rib *rib, const struct function_endpoint *endpoint)
     rib_service_release(rib, service);
     review_twins(rib, name);
     rib_reconsider_name(rib, name);
+    rib_name_drop_if_unused(rib, name);
+}
+
+/* Stand-ins. */
+
+/* NULL is allowed. */
+static uint64_t
+answer_lifetime_ns(const struct rib_export *exported)
+{
+    const struct cache_terms *terms =
+        exported == NULL ? NULL : &kept_attributes(&exported->out)->cache;
+    return terms == NULL || !terms->is_allowed ? 0
+                                               : max_u64(terms->for_ms, terms->stale_ms) * MS_NS;
+}
+
+struct rib_service *
+rib_add_stand_in(struct rib *rib, const struct function_endpoint *endpoint)
+{
+    const struct rib_service *service = rib_service_of(rib, endpoint);
+    bool is_cached = false;
+    for (uint32_t link = 0;
+         service != NULL && service->providers == 1 && link < rib->config.link_count; link++) {
+        const struct rib_export *exported = rib_service_export(rib, link, service);
+        if (exported != NULL && kept_attributes(&exported->out)->cache.is_allowed) {
+            is_cached = true;
+            if (exported->slots.next == exported->slots.prev) {
+                rib_note_export_pruned(rib, exported, PRUNE_WITHDRAWN, SPAN_NONE);
+            }
+        }
+    }
+    if (!is_cached) {
+        return NULL;
+    }
+    struct advertisement facts = kept_view(&service->facts);
+    facts.unreachable = facts.doubted = true;
+    rib->changes++;
+    struct rib_service *stand_in = rib_service_hold(rib, &facts, NULL);
+    if (stand_in != NULL) {
+        stand_in->name->pins++;
+    }
+    return stand_in;
+}
+
+static bool
+is_name_wanted(const struct rib *rib, const struct rib_export *exported)
+{
+    uint64_t name = rib_hash_name(rib, identity_name(exported->out.identity));
+    LIST_EACH (const struct rib_slot, slot, &rib->links[exported->link].waiting, in_export) {
+        if (slot->wanted == name) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t
+rib_stand_in_lifetime_ns(const struct rib *rib, const struct rib_service *stand_in)
+{
+    uint64_t lifetime_ns = 0;
+    for (uint32_t link = 0; stand_in->name->providers == 0 && link < rib->config.link_count;
+         link++) {
+        const struct rib_export *exported = rib_service_export(rib, link, stand_in);
+        if (exported != NULL && is_name_wanted(rib, exported)) {
+            return 0;
+        }
+        lifetime_ns = max_u64(lifetime_ns, answer_lifetime_ns(exported));
+    }
+    return lifetime_ns;
+}
+
+void
+rib_remove_stand_in(struct rib *rib, struct rib_service *stand_in)
+{
+    struct rib_name *name = stand_in->name;
+    rib->changes++;
+    rib_service_release(rib, stand_in);
+    name->pins--;
     rib_name_drop_if_unused(rib, name);
 }

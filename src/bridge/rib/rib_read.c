@@ -129,7 +129,7 @@ rib_export_import(const struct rib_export *exported)
     const struct rib_import *import = NULL;
     LIST_EACH (struct rib_slot, slot, &exported->slots, in_export) {
         const struct rib_service *service = slot->service;
-        if (service->import == NULL) {
+        if (service->import == NULL && !rib_is_stand_in(service)) {
             return NULL;
         }
         import = import == NULL ? service->import : import;

@@ -58,6 +58,12 @@ struct rib_service {
     bool had_twins;  /* when its slots were last reviewed */
 };
 
+static inline bool
+rib_is_stand_in(const struct rib_service *service)
+{
+    return rib_facts_lack_provider(kept_attributes(&service->facts));
+}
+
 /* The state of one service on one link. */
 enum rib_flag {
     RIB_DENIED = 0, /* counted as denied, with or without a slot */
@@ -486,6 +492,9 @@ void rib_free_imports(struct rib *rib);
 struct rib_service *rib_service_hold(
     struct rib *rib, const struct advertisement *facts, const struct rib_import *import);
 void rib_service_release(struct rib *rib, struct rib_service *service);
+/* The export is pruned. `renamed_to` is the name under which its function goes on, or empty. */
+void rib_note_export_pruned(struct rib *rib, const struct rib_export *exported,
+    enum prune_reason reason, struct span renamed_to);
 void rib_free_exports(struct rib *rib);
 
 /* rib_overlap.c: whether nodes of the cluster itself leave room for this candidate under its name. */

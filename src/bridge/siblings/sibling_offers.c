@@ -201,14 +201,18 @@ siblings_standing(void *owner, const struct rib_offer *offer)
     if (bridge->stop.phase != STOP_NONE) {
         return bridge->stop.grace_ns == 0 ? RIB_WITHDRAWN : standing_during_restart(bridge, offer);
     }
-    if ((bridge->siblings.offers == 0 && offer->standing == RIB_OFFERED) ||
+    /* A sibling that has withdrawn in our favour may have stored answers. It offers again when it sees the mark. */
+    bool needs_mark =
+        offer->standing != RIB_OFFERED ||
+        (!list_empty(&bridge->siblings.table) && rib_import_out(offer->chosen).cache.is_allowed);
+    if ((bridge->siblings.offers == 0 && !needs_mark) ||
         rib_has_route(offer, route_works, bridge)) {
         return RIB_OFFERED;
     }
     switch (cover_of(bridge, offer)) {
     case COVER_NONE:
     case COVER_SILENT:
-        return offer->standing == RIB_OFFERED ? RIB_OFFERED : RIB_OFFERED_STALE;
+        return needs_mark ? RIB_OFFERED_STALE : RIB_OFFERED;
     case COVER_STALE:
         return RIB_OFFERED_STALE;
     case COVER_FRESH:

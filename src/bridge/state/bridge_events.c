@@ -181,8 +181,7 @@ bridge_record_call(struct bridge *bridge, const struct call_record *call)
     stats->buckets[bridge_call_bucket(took_ns)]++;
     stats->sum_ns += took_ns;
     if (call->cached.use != CACHE_UNUSED) {
-        counters->cache.by_use[call->cached.use]++;
-        counters->cache.saved_ns += call->cached.saved_us * US_NS;
+        cache_counters_add(&counters->cache, &call->cached);
     }
 }
 

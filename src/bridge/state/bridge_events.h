@@ -113,8 +113,9 @@ struct call_record {
     bool is_probe;
     size_t args_size; /* with kwargs */
     size_t result_size;
-    uint32_t far_us;      /* the time that the far bridge reports for it; 0: unknown */
-    struct span trace_id; /* or empty */
+    uint32_t far_us;       /* the time that the far bridge reports for it; 0: unknown */
+    uint32_t partner_hits; /* link_call.hits of a call from a link */
+    struct span trace_id;  /* or empty */
     struct cache_note cached;
 };
 

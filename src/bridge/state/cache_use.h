@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/instant.h"
+
 enum cache_use {
     CACHE_UNUSED = 0,
     CACHE_MISS,   /* the call went on, and equal ones could join it */
@@ -15,17 +17,37 @@ enum cache_use {
 };
 #define CACHE_USE_COUNT (CACHE_SHARED + 1)
 
+/* Why the result of a miss was not stored. */
+enum cache_refusal {
+    CACHE_REFUSAL_NONE = 0,
+    CACHE_REFUSAL_ERROR,
+    CACHE_REFUSAL_TOO_LARGE,
+    CACHE_REFUSAL_TOO_SLOW,
+    CACHE_REFUSAL_NO_MEMORY,
+};
+#define CACHE_REFUSAL_COUNT (CACHE_REFUSAL_NO_MEMORY + 1)
+
 struct cache_note {
     enum cache_use use;
-    uint32_t age_ms;   /* HIT, STALE: since the call that fetched the answer began */
-    uint32_t saved_us; /* HIT: the time that call took. SHARED: its head start */
+    enum cache_refusal refusal; /* MISS */
+    uint32_t age_ms;            /* HIT, STALE: since the call that fetched the answer began */
+    uint32_t saved_us;          /* HIT: the time that call took. SHARED: its head start */
 };
 
 /* All members are uint64_t. */
 struct cache_counters {
     uint64_t by_use[CACHE_USE_COUNT];
+    uint64_t by_refusal[CACHE_REFUSAL_COUNT];
     uint64_t saved_ns;
 };
+
+static inline void
+cache_counters_add(struct cache_counters *counters, const struct cache_note *note)
+{
+    counters->by_use[note->use]++;
+    counters->by_refusal[note->refusal]++;
+    counters->saved_ns += note->saved_us * US_NS;
+}
 
 /* Whether the caller caused no execution of its own. */
 static inline bool
@@ -50,6 +72,33 @@ cache_use_name(enum cache_use use)
         return "shared";
     }
     return "unused";
+}
+
+struct cache_refusal_words {
+    const char *name;
+    const char *text;
+};
+
+static inline struct cache_refusal_words
+cache_refusal_describe(enum cache_refusal refusal)
+{
+    switch (refusal) {
+    case CACHE_REFUSAL_NONE:
+        break;
+    case CACHE_REFUSAL_ERROR:
+        return (struct cache_refusal_words){ "error",
+            "the function failed, or its result reports an error in the member \"error\"" };
+    case CACHE_REFUSAL_TOO_LARGE:
+        return (struct cache_refusal_words){ "too_large",
+            "the result takes over a quarter of cache.size; raise that" };
+    case CACHE_REFUSAL_TOO_SLOW:
+        return (struct cache_refusal_words){ "too_slow",
+            "the call took longer than cache.for and cache.stale" };
+    case CACHE_REFUSAL_NO_MEMORY:
+        return (struct cache_refusal_words){ "no_memory",
+            "the bridge uses half of memory_max; raise that" };
+    }
+    return (struct cache_refusal_words){ "none", "" };
 }
 
 #endif

@@ -190,7 +190,8 @@ static const struct yaml_key cache_keys[] = {
         .max = POLICY_CACHE_TIME_MAX_NS),
     YAML_SIZE(struct policy_yaml_cache, size, "size", .fallback = "64MiB", .omit_absent = true,
         .min = UINT64_C(1) << 16),
-    YAML_TEXT(struct policy_yaml_cache, purge_on, "purge_on", .check = check_purge_topic),
+    YAML_TEXTS(struct policy_yaml_cache, purge_on, purge_on_count, "purge_on", .or_one = true,
+        .check = check_purge_topic),
 };
 const struct yaml_shape policy_yaml_cache_shape =
     YAML_SHAPE(struct policy_yaml_cache, cache_keys, "cache");
@@ -201,7 +202,6 @@ describe_cache(const struct policy_yaml_cache *cache)
     const struct policy_cache given = {
         .terms = { (uint32_t)(cache->for_ns / MS_NS), (uint32_t)(cache->stale_ns / MS_NS), true },
         .size = cache->size,
-        .purge_on = span_from_text(cache->purge_on),
     };
     return cache->yaml == NULL ? (struct policy_cache){ .size = 0 } : given;
 }
@@ -325,10 +325,13 @@ static const struct action_checks origin_header_checks = { .check = check_origin
 
 #define DESCRIBE(constant_, key_, member_, ...) source->member_ = describe_##key_(&rule->key_);
 
-void
-policy_yaml_describe_actions(const struct policy_yaml_rule *rule, struct policy_rule_source *source)
+bool
+policy_yaml_describe_actions(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
+    struct policy_rule_source *source)
 {
     POLICY_ACTION_TABLE(DESCRIBE)
+    return yaml_doc_texts(
+        loader->doc, rule->cache.purge_on, rule->cache.purge_on_count, &source->cache.purge_on);
 }
 
 #define CHECKS(constant_, key_, ...) &key_##_checks,

@@ -37,7 +37,8 @@ struct policy_yaml_cache {
     uint64_t for_ns;
     uint64_t stale_ns;
     uint64_t size;
-    const char *purge_on;
+    const char *const *purge_on;
+    size_t purge_on_count;
 };
 
 /* Whether a call goes over another link when its own one breaks. */

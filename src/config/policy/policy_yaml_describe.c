@@ -105,8 +105,8 @@ policy_yaml_describe_rule(struct policy_yaml_loader *loader, const struct policy
         .action = rule->action == POLICY_YAML_ACCEPT ? POLICY_ACCEPT : POLICY_REJECT,
         .reason = span_from_text(rule->reason),
     };
-    policy_yaml_describe_actions(rule, source);
-    return policy_yaml_describe_texts(loader, &match->functions, &source->functions) &&
+    return policy_yaml_describe_actions(loader, rule, source) &&
+           policy_yaml_describe_texts(loader, &match->functions, &source->functions) &&
            policy_yaml_describe_texts(loader, &match->function_ids, &source->function_ids) &&
            describe_conditions(loader, match, source) &&
            policy_yaml_describe_texts(loader, &set->tags.add, &source->add_tags) &&

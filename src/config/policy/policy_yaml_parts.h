@@ -141,8 +141,8 @@ MUST_CHECK bool policy_yaml_describe_rules(
 MUST_CHECK bool policy_yaml_describe_rule(struct policy_yaml_loader *loader,
     const struct policy_yaml_rule *rule, struct policy_rule_source *source);
 
-/* Set the members of POLICY_ACTION_TABLE. They borrow from the rule. */
-void policy_yaml_describe_actions(
+/* Set the members of POLICY_ACTION_TABLE. They borrow from the rule. false: no memory. */
+MUST_CHECK bool policy_yaml_describe_actions(struct policy_yaml_loader *loader,
     const struct policy_yaml_rule *rule, struct policy_rule_source *source);
 
 MUST_CHECK bool policy_yaml_describe_tests(

@@ -125,14 +125,14 @@ yaml_joined_next(struct span *rest)
 }
 
 static bool
-looks_joined(const struct yaml_node *node)
+looks_joined(const struct yaml_node *node, bool allows_space)
 {
     const char *text = node->text;
     /* `"[a]"`, or a variable with that value; `[::1]` is an address. */
     bool bracketed = text[0] == '[' && text[strlen(text) - 1] == ']' && strstr(text, "::") == NULL;
     /* ["two words"] is how to write one name with a space. */
-    bool deliberate =
-        node->quoted && node->parent->kind == YAML_SEQUENCE && strchr(text, '*') == NULL;
+    bool deliberate = allows_space || (node->quoted && node->parent->kind == YAML_SEQUENCE &&
+                                          strchr(text, '*') == NULL);
     return bracketed || strpbrk(text, deliberate ? ",;|" : ",;| ") != NULL ||
            strstr(text, "\uFF0C") != NULL || strstr(text, "\u3001") != NULL;
 }
@@ -140,7 +140,7 @@ looks_joined(const struct yaml_node *node)
 void
 yaml_joined_warn(const struct yaml_node *node, struct yaml_errors *errors)
 {
-    if (!looks_joined(node)) {
+    if (!looks_joined(node, false)) {
         return;
     }
     char meant[256] = "";
@@ -153,4 +153,15 @@ yaml_joined_warn(const struct yaml_node *node, struct yaml_errors *errors)
     YAML_WARN(errors, node, "%s: %s is read as one name, not as a list", yaml_path(node).text,
         value_quote(node->text).text);
     yaml_errors_hint(errors, "write [%s%s]", meant, size < sizeof(meant) ? "" : "...");
+}
+
+void
+yaml_joined_warn_single(const struct yaml_node *node, struct yaml_errors *errors)
+{
+    /* A version range and a certificate's subject have commas of their own. */
+    if (strpbrk(node->text, "<=>") == NULL && looks_joined(node, true)) {
+        YAML_WARN(errors, node, "%s: %s is read as one name, not as a list", yaml_path(node).text,
+            value_quote(node->text).text);
+        yaml_errors_hint(errors, "this key takes only one");
+    }
 }

@@ -32,5 +32,7 @@ struct span yaml_joined_next(struct span *rest);
 
 /* Warns, with the spelling that was meant, if this item of a list of names looks like a list itself. */
 void yaml_joined_warn(const struct yaml_node *node, struct yaml_errors *errors);
+/* The same for a key that takes one name. */
+void yaml_joined_warn_single(const struct yaml_node *node, struct yaml_errors *errors);
 
 #endif

@@ -126,6 +126,8 @@ read_text(const struct yaml_node *node, const struct yaml_key *key, struct yaml_
     }
     if (is_name && key->is_list && key->type == YAML_TYPE_TEXT) {
         yaml_joined_warn(node, errors);
+    } else if (is_name) {
+        yaml_joined_warn_single(node, errors);
     }
     memcpy(field, &text, sizeof(text));
     return true;

@@ -373,8 +373,12 @@ bool member_extend(struct member *member, const struct member_back *back, struct
 void member_describe_offers(
     struct member *member, const struct member_incoming *incoming, struct member_back *back);
 
-/* Answer a call. `result` (JSON) when success, else `error` (a JSON object). Uses up `back`. */
-void member_answer(struct member *member, struct member_back *back, bool success, struct span body);
+/* Answer a call. `result` (JSON) when success, else `error` (a JSON object). Uses up `back`. Returns whether it was sent. */
+enum member_call_result member_answer(
+    struct member *member, struct member_back *back, bool success, struct span body);
+
+/* Whether much is queued on the connection that the answer would take. */
+bool member_is_caller_congested(const struct member *member, const struct member_back *back);
 
 /* Answer with {"error":error,"command":function,"error_type":error_type}. Uses up `back`. */
 void member_answer_error(

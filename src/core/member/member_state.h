@@ -371,7 +371,7 @@ void member_take_response(
     struct member *member, const struct peer *peer, const struct fabric_response *response);
 void member_take_extension(
     struct member *member, const struct peer *peer, const struct fabric_headers *notice);
-void member_transmit_response(
+enum member_call_result member_transmit_response(
     struct member *member, struct conn_id conn, struct fabric_response *response);
 void member_calls_due(struct member *member);
 void member_calls_lost(struct member *member, struct conn_id conn);

@@ -137,6 +137,10 @@ print_cache(const json_t *cache)
     }
     (void)fputs(ctl_text(cache, "purge_on")[0] == '\0' ? "" : ", purge_on ", stdout);
     ctl_print_text(ctl_text(cache, "purge_on"));
+    CTL_EACH (topic, ctl_at(cache, "purge_on")) {
+        (void)fputs(topic_at == 0 ? ", purge_on " : " or ", stdout);
+        ctl_print_text(json_is_string(topic) ? json_string_value(topic) : "");
+    }
     (void)putchar('\n');
 }
 
@@ -155,6 +159,11 @@ print_caching(const json_t *caching)
     } else {
         (void)printf("on: for %s, stale %s\n", write_seconds(ctl_real(caching, "for_seconds")).text,
             write_seconds(ctl_real(caching, "stale_seconds")).text);
+    }
+    if (ctl_at(caching, "not_stored") != NULL) {
+        (void)printf("  %-12s ", "not stored");
+        ctl_print_line(
+            "%s: %s", ctl_text(caching, "not_stored.reason"), ctl_text(caching, "not_stored.text"));
     }
 }
 

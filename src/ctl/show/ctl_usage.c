@@ -2,6 +2,7 @@
 /* ctl_usage.c - `mpregctl usage`. */
 #include <string.h>
 
+#include "base/reason.h"
 #include "ctl/show/ctl_figures.h"
 #include "ctl/show/ctl_ledger.h"
 #include "ctl/show/ctl_records.h"
@@ -20,18 +21,33 @@ add_row(struct ctl_table *table, const json_t *row)
         latency.cells[2]);
 }
 
+/* Such as "3 error, 20 too_large". */
+static struct reason
+list_not_stored(const json_t *row)
+{
+    struct reason list = { "" };
+    const char *reason;
+    json_t *count;
+    json_object_foreach(json_object_get(row, "not_stored"), reason, count)
+    {
+        reason_add(
+            &list, "%s%.0f %s", list.text[0] == '\0' ? "" : ", ", json_number_value(count), reason);
+    }
+    return list;
+}
+
 static void
 print_cache(const json_t *answer)
 {
     struct ctl_table table;
-    CTL_TABLE(
-        &table, "BRIDGE", "LINK", "CACHED FUNCTION", "HITS", "STALE", "SHARED", "MISSES", "SAVED");
+    CTL_TABLE(&table, "BRIDGE", "LINK", "CACHED FUNCTION", "HITS", "STALE", "SHARED", "MISSES",
+        "SAVED", "NOT STORED");
     table.omits_first = ctl_at(answer, "bridges") == NULL;
     CTL_EACH (row, ctl_at(answer, "cache")) {
         CTL_ROW(&table, ctl_text(row, "bridge"), ctl_text(row, "link"), ctl_text(row, "function"),
             ctl_count(row, "hits").text, ctl_count(row, "stale").text,
             ctl_count(row, "shared").text, ctl_count(row, "misses").text,
-            ctl_duration(ctl_real(row, "saved_seconds")).text);
+            ctl_duration(ctl_real(row, "saved_seconds")).text, list_not_stored(row).text);
     }
     ctl_table_show_below(&table);
 }

@@ -2,130 +2,11 @@
 /* test_bridge_cache.c - the store of answers, and calls of functions with `cache` beside a scripted partner. */
 #include <stdlib.h>
 
-#include "bridge/cache/cache_view.h"
-#include "bridge/state/bridge_state.h"
-#include "tests/support/bridge_calls.h"
 #include "tests/support/cache_traffic.h"
+#include "tests/support/cache_world.h"
 #include "tests/support/test.h"
 
 TEST_FIXTURE(set_up, tear_down)
-
-#define TERMS                                                                                      \
-    {                                                                                              \
-        10000, 600000, true                                                                        \
-    }
-
-static const struct policy_rule_source caching[] = {
-    { .id = T("all"), .cache = { .terms = TERMS, .size = 1 << 20 }, .action = POLICY_ACCEPT },
-};
-
-static uint32_t far;
-
-static uint64_t
-next_sequence(void)
-{
-    return link_stats().session->sequence_received + 1;
-}
-
-static void
-announce(struct rib_route route)
-{
-    rig_far_announce(&rig, far, next_sequence(), "eu", route);
-}
-
-/* The partner consents for g and h, but not for f. */
-static void
-open_caching(const struct policy_rule_source *imports)
-{
-    rig.stale_time_ns = STALE_NS;
-    rig.peers_read_long_versions = true;
-    far = open_with_policy(rig_policy(&rig, all, 1, imports, 1));
-    announce((struct rib_route){ .route_id = 2, .name = "g", .cache = TERMS });
-    announce((struct rib_route){ .route_id = 3, .name = "h", .cache = TERMS });
-}
-
-static uint32_t
-calls_heard(void)
-{
-    return rig_far_heard(&rig, far, LINK_FRAME_CALL, &frame);
-}
-
-static void
-reply(const char *body)
-{
-    far_replies(far, far_called(far)->call_id, LINK_REPLY_OK, 0, span_from_text(body));
-}
-
-static void
-fetch(const char *function, const char *args, const char *body)
-{
-    uint32_t before = calls_heard();
-    const struct span id = rig_peer_call(&rig, node, function, args);
-    ck_assert_uint_eq(calls_heard(), before + 1);
-    reply(body);
-    expect_result(id, body);
-}
-
-static void
-expect_stored(const char *function, const char *args, const char *body)
-{
-    uint32_t before = calls_heard();
-    expect_result(rig_peer_call(&rig, node, function, args), body);
-    ck_assert_uint_eq(calls_heard(), before);
-}
-
-/* The node stays a member meanwhile. */
-static void
-pass(uint64_t seconds)
-{
-    for (uint64_t i = 0; i < seconds; i++) {
-        rig_pass(&rig, SEC_NS);
-        rig_peer_status(&rig, node);
-        rig_peer_read(&rig, node);
-        rig.conns[node->conn].inbox_count = node->read = 0;
-    }
-}
-
-/* The far bridge keeps its session meanwhile. */
-static void
-pass_linked(uint64_t seconds)
-{
-    for (uint64_t i = 0; i < seconds; i++) {
-        pass(1);
-        rig_far_send(&rig, far, &(struct link_frame){ .type = LINK_FRAME_PING });
-    }
-}
-
-static struct span
-call_within(const struct rig_peer *peer, uint32_t timeout_ms)
-{
-    char text[40]; /* an id of our nodes' form, whose calls end with their connection */
-    snprintf(text, sizeof(text), "%016x-%016lx", 0u, (unsigned long)++rig.numbers);
-    const struct span id = rig_keep(&rig, span_from_text(text));
-    const struct fabric_request request = {
-        .headers = { .correlation_id = id,
-            .source_cluster = SPAN("us"),
-            .target_cluster = SPAN("us"),
-            .routing_path = { &peer->url, 1 },
-            .timeout_ms = timeout_ms },
-        .request_id = id,
-        .command = SPAN("g"),
-        .args = SPAN("[1]"),
-        .kwargs = SPAN("{}"),
-        .target_node = rig.bridges[US].config.member.url,
-        .reply_to = peer->url,
-    };
-    buf_reset(&rig.wire.out);
-    wire_join_request(&rig.wire.out, &rig.wire.mem, &request, rig.now.wall);
-    rig_peer_say(&rig, peer);
-    return id;
-}
-
-static uint64_t
-counted(enum cache_use use)
-{
-    return link_stats().counters.cache.by_use[use];
-}
 
 /* The store. */
 
@@ -154,7 +35,85 @@ TEST_LOOP(a_store_stays_within_its_size_and_half_of_its_account, 0, 2)
     ck_assert_uint_eq(mem.used, 0);
 }
 
+TEST(two_stores_that_want_more_get_equal_shares_of_the_memory)
+{
+    struct mem mem;
+    struct list group;
+    struct answer_store stores[2];
+    mem_init(&mem, 1 << 20);
+    list_init(&group);
+    for (size_t i = 0; i < COUNT_OF(stores); i++) {
+        answer_store_init(&stores[i], &mem, 1 << 30);
+        answer_store_join(&stores[i], &group);
+        for (uint64_t number = 0; number < 1000; number++) {
+            const struct answer_key key =
+                answer_key_make(&(struct hash_key){ 1, 2 }, number, SPAN("[]"), SPAN("{}"));
+            (void)answer_store_put(&stores[i], &key, long_json('[', ']', 1000));
+        }
+    }
+    for (size_t i = 0; i < COUNT_OF(stores); i++) {
+        ck_assert_uint_gt(stores[i].size, (1 << 18) * 9 / 10);
+        answer_store_destroy(&stores[i]);
+    }
+}
+
 /* Stored answers. */
+
+static enum cache_refusal
+last_refusal(void)
+{
+    const struct bridge *bridge = rig.bridges[US].bridge;
+    return bridge_cache_refusal(bridge, rib_find_import(bridge->rib, 0, 2));
+}
+
+static const struct {
+    const char *body;
+    enum cache_refusal refusal;
+} envelopes[] = {
+    { "{\"error\":false,\"price\":3}", CACHE_REFUSAL_NONE },
+    { "{\"error\":0}", CACHE_REFUSAL_NONE },
+    { "{\"error\":\"\"}", CACHE_REFUSAL_NONE },
+    { "{\"error\":true}", CACHE_REFUSAL_ERROR },
+    { "{\"error\":\"\",\"error_type\":\"KeyError\"}", CACHE_REFUSAL_ERROR },
+};
+
+TEST_LOOP(a_result_is_stored_unless_it_reports_an_error, 0, COUNT_OF(envelopes))
+{
+    open_caching(caching);
+    fetch("g", "[1]", envelopes[_i].body);
+    pass(3);
+    ck_assert_int_eq(last_refusal(), envelopes[_i].refusal);
+    ck_assert_int_eq(succeeds_at_once("[1]"), envelopes[_i].refusal == CACHE_REFUSAL_NONE);
+}
+
+TEST_LOOP(a_result_that_is_too_large_or_too_old_is_counted, 0, 2)
+{
+    enum cache_refusal refusal = _i == 0 ? CACHE_REFUSAL_TOO_LARGE : CACHE_REFUSAL_TOO_SLOW;
+    open_caching(caching);
+    announce((struct rib_route){ .route_id = 2, .name = "g", .cache = { 500, 0, true } });
+    (void)rig_peer_call(&rig, node, "g", "[1]");
+    pass((uint64_t)_i);
+    far_replies(far, far_called(far)->call_id, LINK_REPLY_OK, 0, long_json('[', ']', 300000));
+    ck_assert_int_eq(last_refusal(), refusal);
+    ck_assert_uint_eq(link_stats().counters.cache.by_refusal[refusal], 1);
+}
+
+TEST_LOOP(errors_among_hits_open_no_breaker_and_the_partner_learns_of_the_hits, 0, 2)
+{
+    open_caching(caching);
+    rig.bridges[US].bridge->breakers->config = BREAKERS_DEFAULT;
+    fetch("g", "[1]", "1");
+    for (uint32_t i = 0; i < 60; i++) {
+        if (_i == 1) {
+            (void)rig_peer_call(&rig, node, "g", "[1]");
+        }
+        (void)rig_peer_call(&rig, node, "g", "[2]");
+        ck_assert_uint_eq(far_called(far)->hits, (uint32_t)_i);
+        far_replies(
+            far, frame.call.call_id, LINK_REPLY_FAILED, 0, SPAN("{\"error_type\":\"KeyError\"}"));
+    }
+    ck_assert_uint_eq(link_stats().counters.breakers_opened, _i == 0);
+}
 
 TEST(an_answer_serves_its_own_function_and_arguments)
 {
@@ -217,11 +176,9 @@ TEST_LOOP(a_decision_ends_stored_answers_and_an_older_call_stores_nothing, 0, 4)
     } else if (_i == 2) {
         announce((struct rib_route){ .route_id = 2, .name = "g", .cache = { 9000, 0, true } });
     } else {
-        struct policy *policy = rig_policy(&rig, all, 1, caching, 1);
-        struct policy *const policies[] = { policy, policy };
-        const struct reload_request request = { .policies = policies, .apply = true };
-        ck_assert(bridge_reload_begin(rig.bridges[US].bridge, &request));
-        rig_run(&rig);
+        struct policy_rule_source limited = caching[0];
+        limited.limits.result_size = 100;
+        reload(all, &limited);
     }
     far_replies(far, older_id, LINK_REPLY_OK, 0, SPAN("2"));
     expect_result(older, "2");
@@ -276,7 +233,7 @@ TEST(after_a_new_session_an_answer_is_fetched_again)
     fetch("g", "[1]", "2");
 }
 
-TEST_LOOP(a_new_process_of_the_partner_ends_stale_answers_since_it_may_have_lost_a_purge, 0, 2)
+TEST_LOOP(stale_answers_outlive_a_new_session_or_process_of_the_partner, 0, 2)
 {
     open_caching(caching);
     fetch("g", "[1]", "1");
@@ -288,10 +245,10 @@ TEST_LOOP(a_new_process_of_the_partner_ends_stale_answers_since_it_may_have_lost
     rig_disconnect(&rig, far, SPAN("reset"));
     pass(1);
     const struct span id = rig_peer_call(&rig, node, "g", "[1]");
-    ck_assert_int_eq(rig_peer_answered(&rig, node, id)->success, _i == 1);
+    expect_result(id, "1");
 }
 
-TEST(a_call_that_is_open_gets_no_stale_answer_that_a_new_process_ends)
+TEST(a_call_that_the_partner_loses_in_a_crash_gets_a_stale_answer)
 {
     rig.resume_window_ns = 60 * SEC_NS;
     open_caching(caching);
@@ -300,8 +257,8 @@ TEST(a_call_that_is_open_gets_no_stale_answer_that_a_new_process_ends)
     const struct span id = rig_peer_call(&rig, node, "g", "[1]");
     far = rig_far_connect(&rig, US, "eu", "eu-1");
     rig_far_greet(&rig, far, "eu", "eu-1", (struct link_hello){ .boot = 7 });
-    ck_assert(!rig_peer_answered(&rig, node, id)->success);
-    ck_assert_uint_eq(counted(CACHE_STALE), 0);
+    expect_result(id, "1");
+    ck_assert_uint_eq(counted(CACHE_STALE), 1);
 }
 
 TEST_LOOP(a_dead_bridge_keeps_a_function_advertised_only_while_no_other_one_of_the_link_works, 0, 2)
@@ -357,14 +314,7 @@ TEST(stale_answers_outlive_a_dead_hub_while_another_one_reports_the_outage)
     expect_stored("g", "[2]", "2");
 }
 
-static bool
-succeeds_at_once(const char *args)
-{
-    const struct span id = rig_peer_call(&rig, node, "g", args);
-    return rig_peer_answered(&rig, node, id) != NULL && rig_peer_answered(&rig, node, id)->success;
-}
-
-TEST_LOOP(a_hub_that_restarts_during_an_outage_ends_only_its_own_answers, 0, 3)
+TEST_LOOP(a_hub_that_restarts_during_an_outage_ends_no_answer, 0, 3)
 {
     const struct rib_route lost = {
         .route_id = 2, .name = "g", .unreachable = true, .cache = TERMS
@@ -380,33 +330,36 @@ TEST_LOOP(a_hub_that_restarts_during_an_outage_ends_only_its_own_answers, 0, 3)
         &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = _i > 0 ? 2 : 1 });
     second_announces(lost);
     pass_linked(1);
-    ck_assert(!succeeds_at_once("[1]"));
-    ck_assert_int_eq(succeeds_at_once("[2]"), _i < 2);
+    ck_assert(succeeds_at_once("[1]"));
+    ck_assert(succeeds_at_once("[2]"));
+}
+
+TEST(the_answers_of_a_dead_bridge_outlive_its_imports)
+{
+    lose_one_of_two_bridges(false);
+    pass_linked(STALE_NS / SEC_NS + 5);
+    rig_disconnect(&rig, far, SPAN("reset"));
+    pass(1);
+    expect_stored("g", "[1]", "1");
+    expect_stored("g", "[2]", "2");
+}
+
+TEST(a_new_policy_that_says_the_same_of_a_function_keeps_its_answers)
+{
+    open_caching(caching);
+    fetch("g", "[1]", "1");
+    reload(caching, caching);
+    expect_stored("g", "[1]", "1");
 }
 
 /* Owners. */
 
-static const struct policy_rule_source purging[] = { { .id = T("all"),
-    .cache = { .terms = TERMS, .purge_on = T("changed") },
-    .action = POLICY_ACCEPT } };
-
-/* We export e with consent to eu. */
-static void
-open_owner(const struct policy_rule_source *exports)
+TEST_LOOP(a_new_policy_purges_only_an_export_whose_rule_has_changed, 0, 2)
 {
-    const struct rig_link link = { "eu", NULL, rig_policy(&rig, exports, 1, all, 1) };
-    rig.peers_read_long_versions = true;
-    rig.fragment_size = 16384;
-    rig_add_bridge(&rig, "us", &link, 1);
-    rig_start(&rig);
-    node = rig_peer_join(&rig, US, "ws://us-node:1");
-    rig_peer_offer(&rig, node, (struct rib_facts){ .name = "e" });
-    far = rig_far_connect(&rig, US, "eu", "eu-1");
-    rig_far_greet(&rig, far, "eu", "eu-1",
-        (struct link_hello){ .features = LINK_FEATURE_SEGMENTS | LINK_FEATURE_CACHE });
-    rig_far_send(&rig, far, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
+    open_owner(caching);
+    reload(_i == 0 ? caching : purging, caching);
     pass_linked(1);
-    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_ANNOUNCE, &frame), 1);
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_PURGE, &frame), (uint32_t)_i);
 }
 
 TEST_LOOP(a_member_that_connects_purges_for_the_publications_that_may_be_missed, 0, 3)
@@ -425,12 +378,13 @@ TEST_LOOP(a_member_that_connects_purges_for_the_publications_that_may_be_missed,
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_PURGE, &frame), rows[_i].at_once);
     pass_linked(6);
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_PURGE, &frame), rows[_i].in_all);
+    ck_assert(rows[_i].in_all == 0 || frame.purge.is_soft);
 }
 
 TEST_LOOP(only_a_new_topic_is_purged_later_for_the_routes_of_a_server, 0, 2)
 {
-    static const struct policy_rule_source other[] = { { .id = T("all"),
-        .cache = { .terms = TERMS, .purge_on = T("other") },
+    const struct policy_rule_source other[] = { { .id = T("all"),
+        .cache = { .terms = TERMS, .purge_on = LIST(T("other")) },
         .action = POLICY_ACCEPT } };
     open_owner(purging);
     rig.peers_read_long_versions = false;
@@ -529,6 +483,7 @@ TEST_LOOP(a_hub_passes_on_each_end_of_answers_although_the_function_stays, 0, 4)
     pass(1);
     ck_assert_uint_eq(rig_far_heard(&rig, spoke, LINK_FRAME_WITHDRAW, &frame), 0);
     ck_assert_uint_ge(rig_far_heard(&rig, spoke, LINK_FRAME_PURGE, &frame), 1);
+    ck_assert(_i == 1 || frame.purge.is_soft == (_i == 3));
 }
 
 TEST_LOOP(a_new_session_repeats_only_a_purge_that_may_have_been_lost, 0, 2)

@@ -665,43 +665,43 @@ static const struct {
     bool is_disabled;
     bool both_are_lost; /* the partner drains, and the sibling's offer is stale */
 } situations[] = {
-    { "a healthy route comes before a sibling", 1, .has_sibling = true },
-    { "a sibling comes before a route that may return", 2, .has_sibling = true, .is_cut = true },
-    { "a sibling comes before a broken hub", 2, .has_sibling = true, .is_unreachable = true },
-    { "a full route asks no sibling", 3, .has_sibling = true, .is_large = true },
-    { "a sibling's call goes back", 4, DECISION_GIVE_BACK, .has_sibling = true, .is_cut = true,
+    { "a healthy route comes before a sibling", 2, .has_sibling = true },
+    { "a sibling comes before a route that may return", 3, .has_sibling = true, .is_cut = true },
+    { "a sibling comes before a broken hub", 3, .has_sibling = true, .is_unreachable = true },
+    { "a full route asks no sibling", 4, .has_sibling = true, .is_large = true },
+    { "a sibling's call goes back", 5, DECISION_GIVE_BACK, .has_sibling = true, .is_cut = true,
         .is_from_sibling = true },
-    { "a suspended session is awaited", 5, DECISION_HOLD, .is_cut = true },
-    { "a broken hub is the last route", 6, .is_unreachable = true },
-    { "a stale sibling comes before a refusal", 6, .has_sibling = true, .both_are_lost = true },
-    { "a sibling does not bypass a block", 9, DECISION_FAIL, .has_sibling = true,
+    { "a suspended session is awaited", 8, DECISION_HOLD, .is_cut = true },
+    { "a broken hub is the last route", 9, .is_unreachable = true },
+    { "a stale sibling comes before a refusal", 9, .has_sibling = true, .both_are_lost = true },
+    { "a sibling does not bypass a block", 12, DECISION_FAIL, .has_sibling = true,
         .is_disabled = true },
-    { "a sibling does not bypass a limit", 9, DECISION_FAIL, .has_sibling = true,
+    { "a sibling does not bypass a limit", 12, DECISION_FAIL, .has_sibling = true,
         .is_refused = true },
-    { "a sibling that cannot take the call leaves the next step", 5, DECISION_HOLD,
+    { "a sibling that cannot take the call leaves the next step", 8, DECISION_HOLD,
         .has_sibling = true, .is_cut = true, .is_refused = true },
-    { "a queued call leaves a cut link", 2, DECISION_SEND, CALL_EVENT_INTERRUPTED, ATTEMPT_QUEUED,
+    { "a queued call leaves a cut link", 3, DECISION_SEND, CALL_EVENT_INTERRUPTED, ATTEMPT_QUEUED,
         .has_sibling = true, .is_cut = true },
-    { "a queued call is held", 5, DECISION_HOLD, CALL_EVENT_INTERRUPTED, ATTEMPT_QUEUED,
+    { "a queued call is held", 8, DECISION_HOLD, CALL_EVENT_INTERRUPTED, ATTEMPT_QUEUED,
         .is_cut = true },
-    { "a call that is partly sent stays", 8, DECISION_KEEP, CALL_EVENT_INTERRUPTED, ATTEMPT_UNSENT,
+    { "a call that is partly sent stays", 11, DECISION_KEEP, CALL_EVENT_INTERRUPTED, ATTEMPT_UNSENT,
         .is_cut = true },
-    { "a call that may run stays", 8, DECISION_KEEP, CALL_EVENT_INTERRUPTED, ATTEMPT_OPEN,
+    { "a call that may run stays", 11, DECISION_KEEP, CALL_EVENT_INTERRUPTED, ATTEMPT_OPEN,
         .has_sibling = true, .is_cut = true },
-    { "a call that may run stays at a broken hub", 8, DECISION_KEEP, CALL_EVENT_UNREACHABLE,
+    { "a call that may run stays at a broken hub", 11, DECISION_KEEP, CALL_EVENT_UNREACHABLE,
         ATTEMPT_OPEN, .is_unreachable = true },
-    { "it is recalled for a sibling", 8, DECISION_RECALL, CALL_EVENT_UNREACHABLE, ATTEMPT_OPEN,
+    { "it is recalled for a sibling", 11, DECISION_RECALL, CALL_EVENT_UNREACHABLE, ATTEMPT_OPEN,
         .has_sibling = true, .is_unreachable = true },
-    { "a call that did not run goes on", 2, DECISION_SEND, CALL_EVENT_ENDED, ATTEMPT_DECLINED,
+    { "a call that did not run goes on", 3, DECISION_SEND, CALL_EVENT_ENDED, ATTEMPT_DECLINED,
         .earlier = { .outcome = ATTEMPT_DECLINED, .had_other_way = true }, .has_sibling = true },
-    { "a call that may have run does not", 9, DECISION_FAIL, CALL_EVENT_ENDED, ATTEMPT_LOST,
+    { "a call that may have run does not", 12, DECISION_FAIL, CALL_EVENT_ENDED, ATTEMPT_LOST,
         .earlier = { .outcome = ATTEMPT_LOST }, .has_sibling = true, .is_cut = true },
-    { "a recalled call that is refused returns to its hub", 7, DECISION_SEND, CALL_EVENT_ENDED,
+    { "a recalled call that is refused returns to its hub", 10, DECISION_SEND, CALL_EVENT_ENDED,
         ATTEMPT_REFUSED,
         .earlier = { .outcome = ATTEMPT_DECLINED, .had_other_way = true, .was_recalled = true } },
-    { "an open attempt comes before a refusal", 8, DECISION_RESUME, CALL_EVENT_ENDED,
+    { "an open attempt comes before a refusal", 11, DECISION_RESUME, CALL_EVENT_ENDED,
         ATTEMPT_REFUSED, .earlier = { .outcome = ATTEMPT_OPEN, .route_id = 1, .repeats = 1 } },
-    { "an open attempt comes before the way back", 8, DECISION_RESUME, CALL_EVENT_READY,
+    { "an open attempt comes before the way back", 11, DECISION_RESUME, CALL_EVENT_READY,
         .earlier = { .outcome = ATTEMPT_OPEN, .route_id = 1, .repeats = 1 },
         .is_from_sibling = true },
 };
@@ -777,7 +777,7 @@ TEST_LOOP(the_decision_is_the_first_step_that_applies_and_changes_nothing, 0, CO
     ck_assert(span_equal(span_from(&before, sizeof(before)), span_from(bridge, sizeof(*bridge))));
 }
 
-/* Steps 5 and 1: the grace of the partner's last restart is still running. */
+/* The grace of the partner's last restart is still running. */
 TEST_LOOP(held_call_tries_a_restarted_hub_again_when_its_refusal_has_lapsed, 0, 2)
 {
     (void)open_lasting();
@@ -804,5 +804,5 @@ TEST_LOOP(held_call_tries_a_restarted_hub_again_when_its_refusal_has_lapsed, 0, 
     struct hop hop;
     next_hop_choose(bridge, &call, false, &scratch, &hop);
     arena_destroy(&scratch);
-    ck_assert_int_eq(hop.step, _i == 0 ? 5 : 1);
+    ck_assert_int_eq(hop.step, _i == 0 ? HOP_STEP_HOLD : HOP_STEP_HEALTHY);
 }

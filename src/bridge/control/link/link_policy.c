@@ -2,14 +2,12 @@
 /* link_policy.c - see link_policy.h. */
 #include "bridge/control/link/link_policy.h"
 
-#include "bridge/cache/purges.h"
 #include "bridge/control/reactions.h"
 
 bool
 link_replace_policy(struct bridge *bridge, struct link *link, struct policy *policy)
 {
     react(bridge, (struct change){ .kind = CHANGE_POLICY });
-    (void)bridge_purge_link(bridge, link->index);
     return rib_replace_policy(bridge->rib, link->index, policy) &&
            call_limits_replace(
                &link->call_limits, policy, rib_policy_number(bridge->rib, link->index));

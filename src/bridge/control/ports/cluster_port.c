@@ -7,6 +7,7 @@
  */
 #include "bridge/control/ports/cluster_port.h"
 
+#include "bridge/cache/lost_providers.h"
 #include "bridge/calls/inbound.h"
 #include "bridge/calls/retry.h"
 #include "bridge/control/ports/specs.h"
@@ -69,6 +70,7 @@ changed(void *owner, const struct catalog_change *change)
     switch (change->kind) {
     case CATALOG_ADDED:
         note_learnt(bridge);
+        lost_providers_wake(bridge);
         add_provider(bridge, &endpoint);
         break;
     case CATALOG_CHANGED: {
@@ -79,6 +81,7 @@ changed(void *owner, const struct catalog_change *change)
         break;
     }
     case CATALOG_REMOVED:
+        lost_providers_add(bridge, &endpoint, change->reason);
         rib_remove_provider(bridge->rib, &endpoint);
         break;
     }

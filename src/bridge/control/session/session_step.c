@@ -83,9 +83,9 @@ on_greeted(struct bridge *bridge, struct session *session, const struct link_hel
         reachability_end_interruption(&session->reachability);
         reachability_note_flap(bridge, session);
     }
-    /* These two come first, so that no call takes a route of the old session, or an answer that ends with it. */
+    /* These two come first, so that no call takes a route of the old session, or one of its answers as a fresh one. */
     table_receiver_begin(bridge, session);
-    purges_note_greeting(bridge, session, hello->boot);
+    purges_note_greeting(bridge, session);
     retry_session_ended(bridge, session);
     penalties_assign(bridge, session);
     table_sender_begin(bridge, session, hello);

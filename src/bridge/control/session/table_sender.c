@@ -83,7 +83,7 @@ flush_announcements(struct bridge *bridge, struct session *session, struct annou
         if ((bridge->health.defers || bridge->health.is_unreachable) &&
             rib_export_import(exported) == NULL) {
             batch->routes[count].advertisement.doubted = true;
-            batch->routes[count].advertisement.unreachable = bridge->health.is_unreachable;
+            batch->routes[count].advertisement.unreachable |= bridge->health.is_unreachable;
         }
         if (!accepts_long_versions &&
             version_is_long(batch->routes[count].advertisement.identity.version)) {

@@ -339,15 +339,33 @@ end_failures(struct breakers *breakers, struct breaker_key key, struct instant n
     return had_tripped;
 }
 
-bool
-breakers_note_success(struct breakers *breakers, struct breaker_key key, struct instant now)
+static inline struct breaker_history *
+earn_credit(struct breakers *breakers, struct breaker_key key, uint64_t successes)
 {
     uint64_t provider = hash_provider(breakers, key);
     struct breaker_history *history = &breakers->histories[provider % BREAKERS_HISTORIES];
     if (history->provider != provider) {
         *history = (struct breaker_history){ .provider = provider, .credit = credit_max(breakers) };
     }
-    history->credit = min_u64(history->credit + SUCCESS_CREDIT, credit_max(breakers));
+    history->credit = min_u64(history->credit + successes * SUCCESS_CREDIT, credit_max(breakers));
+    return history;
+}
+
+void
+breakers_note_hits(
+    struct breakers *breakers, struct breaker_key key, uint32_t hits, struct instant now)
+{
+    size_t at = find(breakers, key);
+    (void)earn_credit(breakers, key, hits);
+    if (at != NOWHERE) {
+        breakers->table[at].streak_began = now;
+    }
+}
+
+bool
+breakers_note_success(struct breakers *breakers, struct breaker_key key, struct instant now)
+{
+    struct breaker_history *history = earn_credit(breakers, key, 1);
     history->totals.answers++;
     return breakers->count > 0 && breakers->count_by_set[set_of(breakers, key)] > 0 &&
            end_failures(breakers, key, now);

@@ -130,6 +130,12 @@ bool breakers_note_timeout(struct breakers *breakers, struct breaker_key key,
 /* The function has raised an error of this type. */
 bool breakers_note_error(
     struct breakers *breakers, struct breaker_key key, struct span type, struct instant now);
+/*
+ * Callers have got so many successes from a cache since the last call. They earn credit, and restart the time of a run of errors.
+ * They close no breaker, since they do not show that the provider works now.
+ */
+void breakers_note_hits(
+    struct breakers *breakers, struct breaker_key key, uint32_t hits, struct instant now);
 /* true: the breaker has closed by this. */
 bool breakers_note_success(struct breakers *breakers, struct breaker_key key, struct instant now);
 

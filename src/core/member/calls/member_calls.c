@@ -24,16 +24,18 @@ struct congestion {
 };
 
 /* One that is too large for the connection becomes an error. */
-void
+enum member_call_result
 member_transmit_response(
     struct member *member, struct conn_id conn, struct fabric_response *response)
 {
     struct fabric_response_split split;
+    enum member_call_result result = MEMBER_CALL_OK;
     buf_reset(&member->out);
     fabric_response_encode(&member->out, response, member->now->wall, &split);
     size_t result_size = response->success ? response->result.size : 0;
     if (member->out.overflowed ||
         member->out.size + result_size > member_size_limit(member, conn)) {
+        result = MEMBER_CALL_TOO_LARGE;
         response->success = false;
         response->error =
             SPAN("{\"error\":\"result is larger than the connection to the caller allows\","
@@ -43,7 +45,7 @@ member_transmit_response(
     }
     struct span text = member_composed(member);
     if (text.size == 0) {
-        return;
+        return MEMBER_CALL_TOO_MANY;
     }
     const struct span parts[] = {
         span_part(text, 0, split.head_size),
@@ -51,6 +53,7 @@ member_transmit_response(
         span_after(text, split.head_size),
     };
     actions_send_parts(member->actions, conn, parts, COUNT_OF(parts));
+    return result;
 }
 
 /* What a call has passed, and then we: paths as they are sent. */

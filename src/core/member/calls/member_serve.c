@@ -105,7 +105,14 @@ way_back(const struct member *member, const struct member_back *back)
     return peer_is_up(peer) ? back->conn : best;
 }
 
-static void
+bool
+member_is_caller_congested(const struct member *member, const struct member_back *back)
+{
+    const struct peer *peer = member_peer(member, way_back(member, back));
+    return peer != NULL && peer->congested;
+}
+
+static enum member_call_result
 send_response(struct member *member, const struct member_back *back, bool success, struct span body)
 {
     struct span path[PATH_COUNT_MAX + 1];
@@ -141,16 +148,17 @@ send_response(struct member *member, const struct member_back *back, bool succes
     if (conn.v == 0 || back->reply_to.size == 0) {
         LOG_DEBUG(member->log, "call.answer_undeliverable", LOG_SPAN("node", back->from_url),
             LOG_SPAN("function", back->command));
-        return;
+        return MEMBER_CALL_NOT_CONNECTED;
     }
-    member_transmit_response(member, conn, &response);
+    return member_transmit_response(member, conn, &response);
 }
 
-void
+enum member_call_result
 member_answer(struct member *member, struct member_back *back, bool success, struct span body)
 {
-    send_response(member, back, success, body);
+    enum member_call_result result = send_response(member, back, success, body);
     member_drop(member, back);
+    return result;
 }
 
 static void

@@ -137,6 +137,13 @@ TEST_LOOP(compiler_copies_the_text_of_the_action, 0, POLICY_ACTION_COUNT *POLICY
         ck_assert_msg(text->size > 0, "the example of %s lacks its text", row->key);
         ck_assert(span_equal(*copy, *text) && copy->data != text->data);
     }
+    if (row->texts_offset != 0) {
+        const struct text_list *copy = (const void *)(actions + row->texts_offset);
+        const struct text_list *texts =
+            (const void *)(source + row->source_offset + row->texts_offset - row->offset);
+        ck_assert_msg(texts->count > 0, "the example of %s lacks its texts", row->key);
+        ck_assert(text_list_equal(copy, texts) && copy->items[0].data != texts->items[0].data);
+    }
 }
 
 TEST_LOOP(rejecting_rule_may_not_have_the_action, 0, POLICY_ACTION_COUNT *POLICY_SUBJECT_COUNT)

@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_bridge_cache_outages.c - the cache beside siblings, lost providers, and callers that read slowly. */
+#include "bridge/calls/store_queries.h"
+#include "bridge/siblings/sibling_offers.h"
+#include "tests/support/cache_world.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
+
+/* Siblings. */
+
+#define QUERY STORE_QUERY_PREFIX "eu"
+
+static struct rig_peer *
+add_sibling(const char *url)
+{
+    struct rig_peer *sibling = rig_peer_join(&rig, US, url);
+    const struct node_descriptor descriptor = {
+        .key = { .cluster_id = SPAN("us"), .node_id = sibling->url },
+        .scope = SPAN("zone"),
+        .capabilities = LIST(T(BRIDGE_CAPABILITY)),
+        .advertised_at = wall_after(rig.now.wall, MS_NS),
+        .ttl_ns = 3600 * SEC_NS,
+    };
+    rig_peer_gossip(&rig, sibling, &(struct delta){ .nodes = &descriptor, .node_count = 1 });
+    return sibling;
+}
+
+static void
+cut(void)
+{
+    rig_disconnect(&rig, far, SPAN("reset"));
+    rig_run(&rig);
+}
+
+/* NULL: the sibling has no answer. */
+static void
+answer_query(struct rig_peer *sibling, const char *body)
+{
+    const struct fabric_request *query = rig_peer_called(&rig, sibling);
+    ck_assert_ptr_nonnull(query);
+    ck_assert(span_is(query->headers.target_federation, QUERY));
+    rig_peer_answer(&rig, sibling, query, body != NULL,
+        span_from_text(body != NULL ? body : "{\"details\":{\"executed\":false}}"));
+}
+
+/* Without a query, the call would fail, be held, be lost with its session, or wait on its link. */
+TEST_LOOP(in_an_outage_each_sibling_is_asked_for_its_answer, 0, 4)
+{
+    rig.resume_window_ns = _i % 2 == 0 ? 0 : 60 * SEC_NS;
+    open_caching(caching);
+    struct rig_peer *empty = add_sibling("ws://us-2:1");
+    struct rig_peer *full = add_sibling("ws://us-3:1");
+    if (_i < 2) {
+        cut();
+    }
+    const struct span ids[] = { call_within(node, 0), call_within(node, 0) };
+    if (_i >= 2) {
+        cut();
+    }
+    answer_query(empty, NULL);
+    answer_query(full, "7");
+    expect_result(ids[0], "7");
+    expect_result(ids[1], "7");
+    ck_assert_uint_eq(link_stats().counters.to_link.by_result[CALL_RESULT_OK], 1);
+    ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 0);
+}
+
+TEST_LOOP(a_call_keeps_its_error_if_the_sibling_has_no_answer_or_is_silent, 0, 2)
+{
+    open_caching(caching);
+    struct rig_peer *sibling = add_sibling("ws://us-2:1");
+    const struct span id = call_within(node, 0);
+    far_replies(far, far_called(far)->call_id, LINK_REPLY_ERROR, CALL_REMOTE_FAILED, SPAN("lost"));
+    ck_assert_ptr_null(rig_peer_answered(&rig, node, id));
+    if (_i == 0) {
+        answer_query(sibling, NULL);
+    } else {
+        pass(3);
+    }
+    expect_near_error("the call", id, CALL_REMOTE_FAILED, "eu-1", "far");
+    ck_assert_uint_eq(calls_heard(), 1);
+}
+
+TEST(a_query_runs_nothing_and_only_a_sibling_may_send_one)
+{
+    open_caching(caching);
+    fetch("g", "[1]", "1");
+    pass_linked(11);
+    struct rig_peer *sibling = add_sibling("ws://us-2:1");
+    const struct {
+        struct rig_peer *from;
+        const char *function;
+        const char *args;
+    } rows[] = { { sibling, "g", "[1]" }, { sibling, "g", "[2]" }, { sibling, "f", "[1]" },
+        { node, "g", "[1]" } };
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        const struct span id =
+            rig_peer_call_target(&rig, rows[i].from, rows[i].function, rows[i].args, QUERY);
+        const struct fabric_response *answer = rig_peer_answered(&rig, rows[i].from, id);
+        ck_assert_int_eq(answer != NULL && answer->success, i == 0);
+    }
+    ck_assert_uint_eq(calls_heard(), 1);
+}
+
+TEST(a_stale_answer_precedes_a_sibling_until_that_has_outlasted_our_link)
+{
+    open_caching(caching);
+    fetch("g", "[1]", "1");
+    struct rig_peer *sibling = add_sibling("ws://us-2:1");
+    rig_peer_offer(&rig, sibling,
+        (struct rib_facts){ .name = "g", .tags = LIST(T(ADVERTISEMENT_TAG_ORIGIN "eu")) });
+    cut();
+    ck_assert(succeeds_at_once("[1]"));
+    pass(2);
+    ck_assert(!succeeds_at_once("[1]"));
+    ck_assert_uint_eq(link_stats().counters.handed_over, 1);
+}
+
+TEST(a_cached_offer_is_marked_for_a_sibling_that_has_withdrawn)
+{
+    open_caching(caching);
+    (void)add_sibling("ws://us-2:1");
+    cut();
+    ck_assert(
+        text_list_has(&rig_peer_sees(&rig, node, "g")->facts->tags, SPAN(SIBLINGS_TAG_STALE)));
+}
+
+/* Providers. */
+
+static const struct rib_facts provided = { .name = "p" };
+
+static bool
+is_withdrawn(void)
+{
+    return rig_far_heard(&rig, far, LINK_FRAME_WITHDRAW, &frame) > 0;
+}
+
+static bool
+is_unreachable(void)
+{
+    ck_assert_uint_gt(rig_far_heard(&rig, far, LINK_FRAME_ANNOUNCE, &frame), 1);
+    return frame.announce.routes[0].advertisement.unreachable;
+}
+
+enum { STALE_ENDS, IS_PROVIDED_AGAIN, RETURNS_WITHOUT_IT, CONSENT_ENDS, END_COUNT };
+
+TEST_LOOP(an_export_outlives_its_provider_as_unreachable, 0, END_COUNT)
+{
+    static const struct policy_rule_source rules[] = {
+        { .id = T("all"), .cache = { .terms = { 1000, 40000, true } }, .action = POLICY_ACCEPT }
+    };
+    open_owner(rules);
+    const struct rig_peer *provider = rig_peer_join(&rig, US, "ws://us-other:1");
+    rig_peer_offer(&rig, provider, provided);
+    rig_peer_leave(&rig, provider);
+    pass_linked(10);
+    ck_assert(is_unreachable() && !is_withdrawn());
+    if (_i == STALE_ENDS) {
+        pass_linked(31);
+    } else if (_i == IS_PROVIDED_AGAIN) {
+        rig_peer_offer(&rig, node, provided);
+        pass_linked(31);
+        ck_assert(!is_unreachable());
+    } else if (_i == RETURNS_WITHOUT_IT) {
+        provider = rig_peer_join(&rig, US, "ws://us-other:1");
+        for (uint32_t second = 0; second < 17; second++) {
+            rig_peer_status(&rig, provider);
+            pass_linked(1);
+        }
+    } else {
+        reload(all, all);
+        pass_linked(1);
+    }
+    ck_assert_int_eq(is_withdrawn(), _i != IS_PROVIDED_AGAIN);
+}
+
+TEST_LOOP(a_function_is_withdrawn_if_its_member_removes_it_or_nobody_may_cache_it, 0, 2)
+{
+    open_owner(_i == 0 ? caching : all);
+    const struct rig_peer *provider = rig_peer_join(&rig, US, "ws://us-other:1");
+    rig_peer_offer(&rig, provider, provided);
+    if (_i == 0) {
+        rig_peer_retract(&rig, provider, provided);
+    } else {
+        rig_peer_leave(&rig, provider);
+    }
+    pass_linked(1);
+    ck_assert(is_withdrawn());
+}
+
+/* Callers that read slowly. */
+
+#define LARGE_SIZE ((size_t)200000)
+
+static uint64_t
+successes(void)
+{
+    return link_stats().counters.to_link.by_result[CALL_RESULT_OK];
+}
+
+/* Fifty callers share a call, and fifty more hit its answer. */
+static void
+answer_congested_node(void)
+{
+    open_caching(caching);
+    congest(node->conn, EVENT_CONGESTED);
+    size_t used = rig.bridges[US].bridge->mem.used;
+    for (uint32_t i = 0; i < 100; i++) {
+        (void)call_within(node, 0);
+        if (i == 49) {
+            far_replies(
+                far, far_called(far)->call_id, LINK_REPLY_OK, 0, long_json('[', ']', LARGE_SIZE));
+        }
+    }
+    ck_assert_uint_eq(successes(), 0);
+    ck_assert_uint_lt(rig.bridges[US].bridge->mem.used - used, 5 * LARGE_SIZE);
+}
+
+TEST(copies_of_an_answer_wait_for_their_receiver_and_for_no_other)
+{
+    answer_congested_node();
+    (void)call_within(rig_peer_join(&rig, US, "ws://us-other:1"), 0);
+    ck_assert_uint_eq(successes(), 1);
+    congest(node->conn, EVENT_DRAINED);
+    ck_assert_uint_lt(successes(), 30);
+    rig_pass(&rig, 10 * MS_NS);
+    ck_assert_uint_eq(successes(), 101);
+}
+
+TEST_LOOP(an_answer_that_was_not_written_is_no_success, 0, 2)
+{
+    answer_congested_node();
+    if (_i == 0) {
+        rig_disconnect(&rig, node->conn, SPAN("reset"));
+    }
+    rig_pass(&rig, 21 * SEC_NS);
+    ck_assert_uint_eq(successes(), 0);
+    ck_assert_uint_eq(counted(CACHE_MISS) + counted(CACHE_SHARED) + counted(CACHE_HIT), 100);
+    ck_assert_uint_eq(call_table_count(&rig.bridges[US].bridge->calls), 0);
+}
