@@ -21,11 +21,16 @@ void lapses_receive_note(struct bridge *bridge, const struct sibling_note *note)
 /* The link's rules add topics to our subscription, which the servers' cached routes lack. */
 void lapses_note_new_topics(struct bridge *bridge, struct link *link);
 
-/* Whether the link may send. The position of a publication after a lapse would cover the sibling's copies of those in it. */
+/* Whether the link holds this source's publications back. The position of one after a lapse would cover the sibling's copies of those in it. */
 static inline bool
-lapses_allow_sending(const struct bridge *bridge, const struct link *link)
+lapses_hold(const struct bridge *bridge, const struct link *link, uint64_t source_id)
 {
-    return !bridge->topics.coverage.awaits_siblings && !link->topics.streams.leaves_lapse;
+    const struct coverage *coverage = &bridge->topics.coverage;
+    bool is_left = link->topics.streams.leaves_lapse;
+    const struct source *source =
+        coverage->awaits_siblings || is_left ? coverage_find(bridge, source_id) : NULL;
+    return source != NULL && (source->lapse == LAPSE_OF_BREAK ||
+                                 (is_left && source->covered_since.ns >= coverage->left.from.ns));
 }
 
 #endif

@@ -284,6 +284,7 @@ send_wanted(struct bridge *bridge, struct kept_stream *stream, const struct cros
         return OUTCOME_SETTLED;
     }
     if (is_after_closing(reader->session, record, is_old) || has_predecessor(stream, record) ||
+        lapses_hold(bridge, stream->link, record->publication.source) ||
         !keep_gaps_admit(bridge, stream, record->publication.stamp) ||
         !is_within_rate(bridge, crossing) || is_early ||
         !take_turn(bridge, reader, consent, age_ns) ||
@@ -386,8 +387,7 @@ keep_sender_run(struct bridge *bridge, struct kept_stream *stream)
     struct spool_record record;
     bool has_sent = false;
     follow_term(stream);
-    bool may_send = keep_marks_follow(bridge, stream) && stream->reader.session != NULL &&
-                    lapses_allow_sending(bridge, stream->link);
+    bool may_send = keep_marks_follow(bridge, stream) && stream->reader.session != NULL;
     while (may_send && has_room(stream)) {
         if (!spool_peek(spool, &spool->sending, &record)) {
             note_end_of_window(bridge, stream);

@@ -73,7 +73,8 @@ choose_entry(const struct bridge *bridge, const struct session *session, bool *i
         oldest = min_u64(oldest, entry->publication->stamp);
         if ((busy >> stream->queue & 1) == 0 &&
             (chosen == NULL || entry->publication->stamp < chosen->publication->stamp) &&
-            !awaits_position(bridge, session, entry)) {
+            !awaits_position(bridge, session, entry) &&
+            !lapses_hold(bridge, session->link, entry->publication->source)) {
             chosen = entry;
         }
     }
@@ -235,7 +236,7 @@ fill_lane(struct bridge *bridge, struct session *session)
     bool has_sent = false;
     /* Until the rules of a new policy are loaded, nothing can be judged. */
     if (session->topics.reader.term == 0 || !link_session_is_greeted(&session->protocol) ||
-        list_empty(&log_of(session)->busy) || !lapses_allow_sending(bridge, link) ||
+        list_empty(&log_of(session)->busy) ||
         link->topics.policy_number != rib_policy_number(bridge->rib, link->index)) {
         return false;
     }
