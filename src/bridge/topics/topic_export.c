@@ -123,6 +123,6 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
         return;
     }
     streams_identify(bridge, borrowed, publication->headers.correlation_id);
-    coverage_note_publication(bridge, borrowed->source);
+    coverage_note_publication(bridge, borrowed);
     (void)topic_route(bridge, &arrival, is_purge);
 }

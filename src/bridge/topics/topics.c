@@ -7,6 +7,7 @@
 #include "bridge/topics/carrier/stream_receiver.h"
 #include "bridge/topics/coverage/gap_list.h"
 #include "bridge/topics/coverage/lapses.h"
+#include "bridge/topics/keep/keep_gaps.h"
 #include "bridge/topics/origins/origin_election.h"
 #include "bridge/topics/origins/origin_offers.h"
 #include "bridge/topics/origins/origin_samples.h"
@@ -388,9 +389,12 @@ topics_session_deadline(const struct session *session)
 struct instant
 topics_needed_until(const struct bridge *bridge, const struct session *session)
 {
-    return session->topics.reader.term == 0 || bridge->stopping
-               ? (struct instant){ 0 }
-               : bridge->topics.coverage.needed_until;
+    if (session->topics.reader.term == 0 || bridge->stopping) {
+        return (struct instant){ 0 };
+    }
+    return keep_gaps_need_session(bridge, session)
+               ? instant_after(bridge->now.mono, TOPICS_REVIEW_NS)
+               : topics_sibling_ready_at(bridge);
 }
 
 bool

@@ -152,7 +152,7 @@ TEST_LOOP(a_member_that_does_not_return_leaves_a_gap_only_by_a_crash, 0, 2)
     } else {
         rig_disconnect(&rig, node->conn, SPAN("reset"));
     }
-    rig_pass(&rig, 2 * SEC_NS);
+    rig_pass(&rig, 12 * SEC_NS);
     ck_assert_int_eq(gap()->from.ns != 0, _i == 1);
 }
 
@@ -222,6 +222,27 @@ TEST_LOOP(nothing_passes_a_lapse_until_a_sibling_sends_or_a_gap_is_reported, 0, 
     ck_assert(!frame.interest.degraded);
 }
 
+/* The bridge's own question comes back as that of a sibling. In row 1, the node has published since. */
+TEST_LOOP(a_lapse_without_publications_costs_nothing, 0, 2)
+{
+    char question[96];
+    open_exporter();
+    add_sibling();
+    publish(node);
+    interrupt(0);
+    memcpy(question, last_note(), sizeof(question));
+    answer(ANSWER_WAS_QUIET);
+    if (_i == 1) {
+        publish(node);
+    }
+    ck_assert_uint_eq(exported_count(), _i == 0 ? 1 : 2);
+    pass(4 * SEC_NS);
+    ck_assert_int_eq(gap()->from.ns, 0);
+    memset(&question[37], '0', 16); /* its age, so that it follows our own lapse */
+    send_note(question);
+    ck_assert_int_eq(last_note()[2] - '0', _i == 0 ? ANSWER_WAS_QUIET : ANSWER_HAS_IT);
+}
+
 /* Row 0: the member has published before it met the sibling, so it has a cached route without it. */
 TEST_LOOP(a_drain_waits_until_the_servers_send_to_a_new_sibling, 0, 2)
 {
@@ -231,8 +252,9 @@ TEST_LOOP(a_drain_waits_until_the_servers_send_to_a_new_sibling, 0, 2)
         publish(node);
     }
     add_sibling();
-    (void)snprintf(question, sizeof(question), "\"00%02x%016" PRIx64 "%032x%016" PRIx64 "\"",
-        (unsigned)LAPSE_OF_START, coverage_source_id(us(), node->url), 0u, (uint64_t)(20 * SEC_NS));
+    (void)snprintf(question, sizeof(question),
+        "\"00%02x%016" PRIx64 "%032x%016" PRIx64 "0000000000000000\"", (unsigned)LAPSE_OF_START,
+        coverage_source_id(us(), node->url), 0u, (uint64_t)(20 * SEC_NS));
     send_note(question);
     ck_assert_int_eq(last_note()[2] - '0', _i == 0 ? ANSWER_HAS_IT : ANSWER_LACKS_IT_TOO);
     ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DRAIN), LINK_VERB_TAKEN);

@@ -171,6 +171,22 @@ TEST(a_young_backlog_leaves_at_the_rate_of_the_consent_too)
     ck_assert_str_eq(exported(), "abcd");
 }
 
+TEST(a_drain_lasts_while_the_backlog_has_what_a_sibling_lacks)
+{
+    open_with_backlog(ALL, "x");
+    struct kept_stream *stream =
+        bridge_link_topics(us(), TO_EU)->sides[POLICY_EXPORT].rules[0].kept;
+    stream->sibling = (struct keep_sibling){ .last_gap.until = (uint64_t)rig.now.wall.ns,
+        .heard_at = instant_after(rig.now.mono, 3600 * SEC_NS) };
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DRAIN), LINK_VERB_TAKEN);
+    pass(20 * SEC_NS);
+    tell_interest("a.#");
+    ck_assert_str_eq(exported(), "x");
+    confirm_all();
+    pass(6 * SEC_NS);
+    ck_assert(rig.conns[far[TO_EU]].closed[0] || rig.conns[far[TO_EU]].closed[1]);
+}
+
 /* The echoes of pass() make a round trip of up to 100 ms. */
 TEST(a_long_path_has_a_larger_window)
 {

@@ -184,7 +184,6 @@ drain(struct bridge *bridge, struct session *session)
     struct instant *until = &session->link->admin.drain_until;
     set_state(session, LINK_ADMIN_DRAINING);
     until->ns = max_u64(until->ns, last_deadline(bridge, session).ns);
-    until->ns = max_u64(until->ns, topics_needed_until(bridge, session).ns + BRIDGE_DRAIN_NS);
     link_session_drain(&session->protocol, &bridge->actions);
     table_receiver_clear(bridge, session, PRUNE_OPERATOR);
 }
@@ -268,15 +267,17 @@ open_calls(const struct session *session)
     return session->counters.to_link.in_flight + session->counters.from_link.in_flight;
 }
 
-/* Publications flow until the session's calls have ended. */
+/* Publications flow until the session's calls have ended, and a sibling can take them over. */
 static bool
 is_drained(struct bridge *bridge, struct session *session)
 {
     const struct link_session *protocol = &session->protocol;
+    struct instant *until = &session->link->admin.drain_until;
+    until->ns = max_u64(until->ns, topics_needed_until(bridge, session).ns + BRIDGE_DRAIN_NS);
     bool calls_ended = open_calls(session) == 0 || !link_session_is_greeted(protocol);
     return (calls_ended && !link_session_has_transfers(protocol) &&
                topics_close_session(bridge, session)) ||
-           instant_reached(session->link->admin.drain_until, bridge->now.mono);
+           instant_reached(*until, bridge->now.mono);
 }
 
 void

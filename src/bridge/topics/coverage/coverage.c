@@ -148,7 +148,7 @@ note_beginning(struct bridge *bridge, struct source *source, const struct sendin
         has_routes |= !source->has_restarted &&
                       instant_between(source->lapsed_at, now) < MEMBER_TTL_NS - MEMBER_REFRESH_NS;
         bridge->topics.coverage.awaits_siblings |=
-            bridge->topics.has_met_sibling && topics_has_exports(bridge);
+            bridge->topics.has_met_sibling && topics_has_exports(bridge) && !source->has_restarted;
     } else {
         source->lapse = event->is_server ? LAPSE_OF_SERVER : LAPSE_NONE;
         source->lapsed_at.ns =
@@ -164,7 +164,10 @@ note_beginning(struct bridge *bridge, struct source *source, const struct sendin
 static void
 note_break(struct source *source, const struct sending_event *event)
 {
-    source->lapsed_at = source->lapse == LAPSE_NONE ? event->proved_at : source->lapsed_at;
+    if (source->lapse == LAPSE_NONE) {
+        source->lapsed_at = event->proved_at;
+        source->lapsed_digest = source->last_digest;
+    }
     source->lapse = source->lapse == LAPSE_OF_START ? LAPSE_OF_START : LAPSE_ONGOING;
 }
 
@@ -189,16 +192,21 @@ coverage_note_sending(void *owner, const struct sending_event *event)
     source->answer = ANSWER_NONE;
     if (!topics_has_exports(bridge) && !bridge->topics.policies_changed) {
         source->lapse = LAPSE_NONE;
-    } else if (source->lapse == LAPSE_OF_BREAK) {
+    } else if (source->lapse == LAPSE_OF_BREAK && !source->has_restarted) {
         topics_wake(bridge);
     }
 }
 
 void
-coverage_note_publication(struct bridge *bridge, uint64_t id)
+coverage_note_publication(struct bridge *bridge, const struct publication *publication)
 {
-    struct source *source = coverage_find(bridge, id);
+    struct source *source = coverage_find(bridge, publication->source);
     if (source != NULL) {
+        /* A server's publisher can repeat itself exactly, and then the digest proves nothing. */
+        source->last_digest =
+            publication->digest == source->last_digest || source->last_digest == DIGEST_REPEATS
+                ? DIGEST_REPEATS
+                : publication->digest;
         source->last_published_at = bridge->now.mono;
         source->first_published_at =
             source->first_published_at.ns == 0 ? bridge->now.mono : source->first_published_at;

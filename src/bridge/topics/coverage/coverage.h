@@ -12,6 +12,9 @@
 /* A server remembers for 30 s where a topic goes, and needs a moment to read our subscription. */
 #define ROUTE_CACHE_NS (31 * SEC_NS)
 
+/* In source.last_digest. */
+#define DIGEST_REPEATS UINT64_MAX
+
 enum lapse_kind {
     LAPSE_NONE = 0,
     LAPSE_OF_START,  /* this process has met the source for the first time */
@@ -36,13 +39,16 @@ struct source {
     struct instant covered_since;      /* the end, which may lie ahead */
     struct instant first_published_at; /* .ns 0: never */
     struct instant last_published_at;
-    enum lapse_kind lapse; /* that is not decided yet */
+    uint64_t last_digest;   /* of that publication */
+    uint64_t lapsed_digest; /* of the last one before its lapse */
+    enum lapse_kind lapse;  /* that is not decided yet */
     /* lapses.c */
     struct instant decided_by; /* .ns 0: the siblings are not asked yet */
     enum lapse_answer {
         ANSWER_NONE = 0, /* no sibling can be reached, or it is of 0.6.0 or older */
         ANSWER_LACKS_IT_TOO,
         ANSWER_HAS_IT,
+        ANSWER_WAS_QUIET, /* the member has published nothing in that time */
     } answer;
 };
 
@@ -64,7 +70,7 @@ struct source *coverage_find(const struct bridge *bridge, uint64_t id);
 /* member_events.sending_changed */
 void coverage_note_sending(void *owner, const struct sending_event *event);
 
-void coverage_note_publication(struct bridge *bridge, uint64_t id);
+void coverage_note_publication(struct bridge *bridge, const struct publication *publication);
 
 /* From when on a source that was met at the start sends all topics. */
 struct instant coverage_start_of(const struct bridge *bridge, const struct source *source);

@@ -13,7 +13,7 @@
     BRIDGE_EACH_LINK (bridge_, link_)                                                              \
         if ((link_)->topics.sides[POLICY_EXPORT].accepts)
 
-/* On the wire, two u8 and four u64 in this order. The times are relative to the sending, so no clocks are compared. */
+/* On the wire, two u8 and five u64 in this order. The times are relative to the sending, so no clocks are compared. */
 struct lapse_note {
     uint8_t answer; /* enum lapse_answer; ANSWER_NONE in a question */
     uint8_t kind;   /* enum lapse_kind */
@@ -21,6 +21,7 @@ struct lapse_note {
     uint64_t token; /* an answer repeats it, since it goes to all siblings */
     uint64_t age_ns;
     uint64_t rest_ns;
+    uint64_t digest; /* source.lapsed_digest */
 };
 
 static uint64_t
@@ -176,21 +177,27 @@ report_start(struct bridge *bridge, struct lapse lapse)
     }
 }
 
+/* A member that has started anew was away for each sibling too, so they are not asked. */
+static bool
+is_new_process(const struct source *source)
+{
+    return source->lapse != LAPSE_ONGOING && source->has_restarted;
+}
+
 static void
 decide(struct bridge *bridge, struct source *source)
 {
     const struct lapse lapse = lapse_of(bridge, source);
     bool is_of_start = source->lapse == LAPSE_OF_START;
-    /* A member that has started anew was away for each sibling, also for one that does not answer. */
-    bool is_new = is_of_start || (source->lapse != LAPSE_ONGOING && source->has_restarted);
     bool is_left = source->answer == ANSWER_HAS_IT ||
-                   (source->answer == ANSWER_NONE && bridge->topics.has_met_sibling && !is_new);
+                   (source->answer == ANSWER_NONE && bridge->topics.has_met_sibling &&
+                       !is_of_start && !is_new_process(source));
     if (is_left && source->lapse != LAPSE_ONGOING) {
         source->covered_since = lapse.until;
         leave_to_sibling(bridge, lapse, is_of_start);
     } else if (is_of_start) {
         report_start(bridge, lapse);
-    } else if (!is_left) {
+    } else if (!is_left && source->answer != ANSWER_WAS_QUIET) {
         EACH_EXPORTING_LINK (bridge, link) {
             report(bridge, link, &lapse);
         }
@@ -208,6 +215,7 @@ send_note(struct bridge *bridge, const struct lapse_note *note)
     buf_add_u64(&bridge->out, note->token);
     buf_add_u64(&bridge->out, note->age_ns);
     buf_add_u64(&bridge->out, note->rest_ns);
+    buf_add_u64(&bridge->out, note->digest);
     (void)sibling_notes_send(bridge, SIBLING_NOTE_LAPSE, bridge->config.federation);
 }
 
@@ -222,6 +230,9 @@ is_due(const struct bridge *bridge, struct source *source)
         }
         is_moot = !source->is_server || instant_between(bridge->topics.coverage.known_at,
                                             coverage_start_of(bridge, source)) < STAMP_MARGIN_NS;
+    } else if (source->lapse == LAPSE_ONGOING &&
+               instant_between(source->changed_at, bridge->now.mono) < TERM_SILENCE_NS) {
+        return false; /* most members are back by then, and one decision covers the whole time */
     } else if (source->lapse != LAPSE_OF_BREAK && source->first_published_at.ns == 0) {
         if (source->lapse == LAPSE_OF_SERVER &&
             instant_between(source->covered_since, bridge->now.mono) < ROUTE_CACHE_NS) {
@@ -253,7 +264,8 @@ review_source(struct bridge *bridge, struct source *source)
     struct instant now = bridge->now.mono;
     if (source->decided_by.ns == 0) {
         bool asks = count_connected_siblings(bridge) > 0 &&
-                    (source->lapse != LAPSE_OF_START || !is_new_installation(bridge));
+                    (source->lapse == LAPSE_OF_START ? !is_new_installation(bridge)
+                                                     : !is_new_process(source));
         source->decided_by = instant_after(now, asks ? SIBLINGS_HEARD_NS : 0);
     }
     if (instant_reached(source->decided_by, now)) {
@@ -264,6 +276,7 @@ review_source(struct bridge *bridge, struct source *source)
     send_note(bridge, &(struct lapse_note){ .kind = (uint8_t)source->lapse,
                           .source = source->id,
                           .token = token_of(bridge, source),
+                          .digest = source->lapsed_digest,
                           .age_ns = instant_between(
                               source->lapse == LAPSE_OF_START ? source->met_at : lapse.from, now),
                           .rest_ns = instant_between(now, lapse.until) });
@@ -313,6 +326,14 @@ has_publications(
            instant_between(sending_proved_at(bridge->member, source->url), now) < TERM_SILENCE_NS;
 }
 
+/* Whether the lapse is over, and our last publication of the source is the one that the sibling got before it. */
+static bool
+was_quiet(const struct source *source, const struct lapse_note *question)
+{
+    return question->kind == LAPSE_OF_BREAK && question->rest_ns == 0 &&
+           question->digest == source->last_digest && question->digest != DIGEST_REPEATS;
+}
+
 /* If the sibling sends across its lapse all the same, its positions do not show that the partner has our entries of that time. */
 static void
 take_on(struct bridge *bridge, uint64_t rest_ns)
@@ -339,20 +360,22 @@ lapses_receive_note(struct bridge *bridge, const struct sibling_note *note)
     heard.token = cursor_u64(&cursor);
     heard.age_ns = cursor_u64(&cursor);
     heard.rest_ns = cursor_u64(&cursor);
+    heard.digest = cursor_u64(&cursor);
     struct source *source = coverage_find(bridge, heard.source);
-    if (cursor.failed || heard.answer > ANSWER_HAS_IT) {
+    if (cursor.failed || heard.answer > ANSWER_WAS_QUIET) {
         return;
     }
     if (heard.answer == ANSWER_NONE) {
-        heard.answer =
-            has_publications(bridge, source, &heard) ? ANSWER_HAS_IT : ANSWER_LACKS_IT_TOO;
+        heard.answer = !has_publications(bridge, source, &heard) ? ANSWER_LACKS_IT_TOO
+                       : was_quiet(source, &heard)               ? ANSWER_WAS_QUIET
+                                                                 : ANSWER_HAS_IT;
         if (heard.answer == ANSWER_HAS_IT && heard.kind != LAPSE_ONGOING) {
             take_on(bridge, heard.rest_ns);
         }
         send_note(bridge, &heard);
     } else if (source != NULL && heard.token == token_of(bridge, source) &&
                heard.answer > source->answer) {
-        bool is_final = heard.answer == ANSWER_HAS_IT || count_connected_siblings(bridge) == 1;
+        bool is_final = heard.answer >= ANSWER_HAS_IT || count_connected_siblings(bridge) == 1;
         source->answer = (enum lapse_answer)heard.answer;
         source->decided_by = instant_after(bridge->now.mono, is_final ? 0 : TOPICS_REVIEW_NS / 4);
         topics_review_by(bridge, source->decided_by);

@@ -3,6 +3,7 @@
  * lapses.h - what becomes of a time in which a member has not sent to this bridge (docs/internals/streams.md).
  *
  *     lapse --> ask the siblings --+-- they lack it too --> a gap
+ *                                  +-- the member was quiet: nothing is lost
  *                                  +-- else --> leave it to them --+-- the partner changes to a sibling: nothing is lost
  *                                                                  +-- it stays with this bridge --> a gap
  */

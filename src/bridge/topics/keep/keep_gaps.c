@@ -225,6 +225,19 @@ oldest_stamp(const struct kept_stream *stream)
                                                       : stream->books.waiting > 0;
 }
 
+bool
+keep_gaps_need_session(const struct bridge *bridge, const struct session *session)
+{
+    LINK_EACH_KEPT (session->link, stream) {
+        if (stream->reader.session == session && stream->books.waiting > 0 &&
+            stream->yields_since.ns == 0 && is_heard(bridge, &stream->sibling) &&
+            oldest_stamp(stream) < stream->sibling.last_gap.until) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether the reader will soon pass over its first gap. The siblings hear that before its positions cover their records. */
 static bool
 is_about_to_skip(const struct bridge *bridge, const struct kept_stream *stream)

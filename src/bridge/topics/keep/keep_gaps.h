@@ -22,4 +22,7 @@ bool keep_gaps_admit(struct bridge *bridge, struct kept_stream *stream, uint64_t
 /* Once a second. */
 void keep_gaps_notify_siblings(struct bridge *bridge);
 
+/* Whether the session sends a backlog with records from a time that a sibling lacks. */
+bool keep_gaps_need_session(const struct bridge *bridge, const struct session *session);
+
 #endif
