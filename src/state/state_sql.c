@@ -67,7 +67,7 @@ static const char add_cache_usage[] =
 
 static const char add_not_stored[] =
     "INSERT INTO usage_not_stored VALUES(?1, ?2, ifnull(?3, ''), ?4, ?5)"
-    " ON CONFLICT DO UPDATE SET count = count + ?5";
+    " ON CONFLICT(link, function, at, reason) DO UPDATE SET count = count + ?5";
 
 static const char get_stream_usage[] = "SELECT link, rule, result, CAST(total(count) AS INTEGER)"
                                        " FROM usage_streams GROUP BY link, rule, result";
