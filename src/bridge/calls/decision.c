@@ -377,7 +377,9 @@ choose_stored(const struct situation *at, struct decision *decision)
         decision->error.not_run = true;
         return;
     }
-    if (is_outage && decision->step > HOP_STEP_SIBLING_STORE &&
+    bool is_blocked = stored->import != NULL &&
+                      session_is_blocked(bridge_session(bridge, stored->import->session));
+    if (is_outage && !is_blocked && decision->step > HOP_STEP_SIBLING_STORE &&
         store_queries_remain(bridge, call, stored->import)) {
         decision->step = HOP_STEP_SIBLING_STORE;
         decision->action = DECISION_ASK;

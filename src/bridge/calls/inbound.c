@@ -330,7 +330,9 @@ inbound_from_link(struct bridge *bridge, struct session *session, const struct l
     }
     struct call *call = caller->call;
     call_take_request(call, &request);
-    call->hits = message->hits;
+    if (kept_attributes(&request.exported->out)->cache.is_allowed) {
+        call->hits = message->hits;
+    }
     call_set_deadline(call, caller->deadline, bridge->config.call_timeout_ns);
     if (key.size > 0) {
         call->idempotent = is_exported_idempotent(request.exported);

@@ -399,7 +399,8 @@ take_query_result(struct bridge *bridge, uint64_t ticket, const struct link_repl
         return;
     }
     call->copy->awaits_store = false;
-    if (result->status == LINK_REPLY_OK) {
+    if (result->status == LINK_REPLY_OK &&
+        (call->shared == NULL || !cache_scope_has_ended(call->shared->scope))) {
         outbound_leave(bridge, call, true);
         call->out.hop = CALL_AT_SIBLING;
         finish_with_result(bridge, call, result);

@@ -128,6 +128,9 @@ store_queries_ask(struct bridge *bridge, struct call *call, const struct call_ev
     outbound_leave(bridge, call, false);
     heap_remove(&bridge->calls.timers, &call->timer);
     call->state = CALL_ASKING;
+    call_limit_release(call->out.limit);
+    call->out.limit = NULL;
+    call->out.rule_timeout_ns = 0;
     if (call->out.session == SESSION_NONE && import != NULL) {
         call->out.session = import->session;
         call->out.route_id = import->route_id;

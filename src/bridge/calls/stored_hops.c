@@ -52,7 +52,7 @@ const struct rib_import *
 stored_hops_find_import(const struct bridge *bridge, const struct call *call, const struct hop *hop)
 {
     const struct rib_import *import = hop->import;
-    if (import == NULL && call->shared != NULL) {
+    if (import == NULL && call->shared != NULL && !cache_scope_has_ended(call->shared->scope)) {
         import = rib_find_import(bridge->rib, call->shared->session, call->shared->scope->route_id);
     }
     return call->request != NULL && cache_covers(bridge, import) ? import : NULL;
