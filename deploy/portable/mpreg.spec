@@ -54,6 +54,8 @@ mkdir -p '%{buildroot}/var/lib/mpreg-bridge'
 cp -a '%{mpreg_root}/.' '%{buildroot}'
 
 %pre
+[ ! -e /usr/local/lib/systemd/system/mpreg-bridge.service ] ||
+    echo "mpreg-bridge: the services in /usr/local hide those of this package; run the archive's 'install --uninstall'" >&2
 getent passwd mpreg-bridge >/dev/null || useradd --system --user-group --home-dir /var/lib/mpreg-bridge --shell /sbin/nologin mpreg-bridge
 
 %pre -n mpreg-node
