@@ -522,3 +522,9 @@ bridge_purge_link(struct bridge *bridge, uint32_t link)
                          cache_is_in_policy(rib_policy(bridge->rib, link), POLICY_EXPORT);
     return counts;
 }
+
+bool
+purges_cover_export(const struct rib_export *exported)
+{
+    return kept_attributes(&exported->out)->cache.is_allowed;
+}

@@ -64,4 +64,7 @@ void purges_receive(struct bridge *bridge, struct session *session, const struct
 
 void purges_flush(struct bridge *bridge, struct session *session);
 
+/* Whether the partner may store answers of this export. */
+bool purges_cover_export(const struct rib_export *exported);
+
 #endif

@@ -3,6 +3,7 @@
 #include "bridge/calls/inbound.h"
 
 #include "base/minmax.h"
+#include "bridge/cache/purges.h"
 #include "bridge/calls/attempts.h"
 #include "bridge/calls/dispatch.h"
 #include "bridge/calls/finish.h"
@@ -330,7 +331,7 @@ inbound_from_link(struct bridge *bridge, struct session *session, const struct l
     }
     struct call *call = caller->call;
     call_take_request(call, &request);
-    if (kept_attributes(&request.exported->out)->cache.is_allowed) {
+    if (purges_cover_export(request.exported)) {
         call->hits = message->hits;
     }
     call_set_deadline(call, caller->deadline, bridge->config.call_timeout_ns);
