@@ -194,6 +194,7 @@ static const char other_bridge[] =
     "      identity: 'spiffe://prod/{federation}/*'}\n"
     "link_listen: 127.0.0.1:9444\n"
     "proxy_protocol_from: 10.0.0.0/8\nleave_time: 1s\nrestart_grace: 1s\n"
+    "confine: false\n"
     "state_dir: s\npeers_dir: peers\nstate_max: 1GiB\nerror_messages: false\naccess_log: {file: f, "
     "sample: 2, "
     "errors_only: true}\n"
