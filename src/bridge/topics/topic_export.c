@@ -123,6 +123,9 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
         return;
     }
     streams_identify(bridge, borrowed, publication->headers.correlation_id);
-    coverage_note_publication(bridge, borrowed);
+    /* A sibling does not count its own replies, so it would seem to have missed them. */
+    if (!span_starts_with(message->topic, SPAN(REPLIES_TOPIC_PREFIX))) {
+        coverage_note_publication(bridge, borrowed);
+    }
     (void)topic_route(bridge, &arrival, is_purge);
 }

@@ -222,7 +222,7 @@ TEST_LOOP(nothing_passes_a_lapse_until_a_sibling_sends_or_a_gap_is_reported, 0, 
     ck_assert(!frame.interest.degraded);
 }
 
-/* The bridge's own question comes back as that of a sibling. In row 1, the node has published since. */
+/* The bridge's own question comes back as that of a sibling. In row 1, the node has published since, and in row 0 replied to the sibling. */
 TEST_LOOP(a_lapse_without_publications_costs_nothing, 0, 2)
 {
     char question[96];
@@ -234,6 +234,10 @@ TEST_LOOP(a_lapse_without_publications_costs_nothing, 0, 2)
     answer(ANSWER_WAS_QUIET);
     if (_i == 1) {
         publish(node);
+    } else {
+        rig_peer_publish(&rig, node,
+            (struct fabric_publication){
+                .published = { .topic = SPAN("reply.mpreg-bridge.1.2") } });
     }
     ck_assert_uint_eq(exported_count(), _i == 0 ? 1 : 2);
     pass(4 * SEC_NS);

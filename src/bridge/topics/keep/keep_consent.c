@@ -181,14 +181,3 @@ keep_consent_follow(struct bridge *bridge, struct kept_stream *stream)
     }
     leave_log_to_sibling(bridge, stream);
 }
-
-bool
-keep_has_consent(const struct link *link)
-{
-    LINK_EACH_KEPT (link, stream) {
-        if (stream->consent_ns > 0) {
-            return true;
-        }
-    }
-    return false;
-}

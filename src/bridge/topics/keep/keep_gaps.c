@@ -353,3 +353,14 @@ keep_receive_note(struct bridge *bridge, const struct sibling_note *note)
         }
     }
 }
+
+bool
+keep_has_consent(const struct link *link)
+{
+    LINK_EACH_KEPT (link, stream) {
+        if (stream->consent_ns > 0) {
+            return true;
+        }
+    }
+    return false;
+}
