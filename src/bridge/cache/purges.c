@@ -302,23 +302,31 @@ await_server_routes(struct bridge *bridge)
 
 /* false: no memory. */
 static bool
-collect_topics(struct bridge *bridge)
+add_topics(struct bridge *bridge, struct text_list names)
 {
     struct map *topics = &bridge->cache.purge_topics;
+    for (uint32_t i = 0; i < names.count; i++) {
+        uint64_t hash = hash_bytes(&bridge->hash_key, names.items[i]);
+        if (map_find(topics, hash, &names.items[i]) == NULL &&
+            map_insert_new(topics, hash, sizeof(struct purge_topic), names.items[i]) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* false: no memory. */
+static bool
+collect_topics(struct bridge *bridge)
+{
     BRIDGE_EACH_LINK (bridge, link) {
         const struct policy *policy = rib_policy(bridge->rib, link->index);
         uint32_t count = policy_settings(policy)->has_purge_topics
                              ? policy_rule_count(policy, POLICY_EXPORT)
                              : 0;
         for (uint32_t rule = 0; rule < count; rule++) {
-            const struct text_list names = topics_of_rule(policy, rule);
-            for (uint32_t i = 0; i < names.count; i++) {
-                uint64_t hash = hash_bytes(&bridge->hash_key, names.items[i]);
-                if (map_find(topics, hash, &names.items[i]) == NULL &&
-                    map_insert_new(topics, hash, sizeof(struct purge_topic), names.items[i]) ==
-                        NULL) {
-                    return false;
-                }
+            if (!add_topics(bridge, topics_of_rule(policy, rule))) {
+                return false;
             }
         }
     }
