@@ -37,19 +37,36 @@ list_not_stored(const json_t *row)
 }
 
 static void
+print_not_stored(const json_t *answer)
+{
+    struct ctl_table table;
+    CTL_TABLE(&table, "BRIDGE", "LINK", "FUNCTION", "NOT STORED");
+    table.omits_first = ctl_at(answer, "bridges") == NULL;
+    CTL_EACH (row, ctl_at(answer, "cache")) {
+        const struct reason list = list_not_stored(row);
+        if (list.text[0] != '\0') {
+            CTL_ROW(&table, ctl_text(row, "bridge"), ctl_text(row, "link"),
+                ctl_text(row, "function"), list.text);
+        }
+    }
+    ctl_table_show_below(&table);
+}
+
+static void
 print_cache(const json_t *answer)
 {
     struct ctl_table table;
-    CTL_TABLE(&table, "BRIDGE", "LINK", "CACHED FUNCTION", "HITS", "STALE", "SHARED", "MISSES",
-        "SAVED", "NOT STORED");
+    CTL_TABLE(
+        &table, "BRIDGE", "LINK", "CACHED FUNCTION", "HITS", "STALE", "SHARED", "MISSES", "SAVED");
     table.omits_first = ctl_at(answer, "bridges") == NULL;
     CTL_EACH (row, ctl_at(answer, "cache")) {
         CTL_ROW(&table, ctl_text(row, "bridge"), ctl_text(row, "link"), ctl_text(row, "function"),
             ctl_count(row, "hits").text, ctl_count(row, "stale").text,
             ctl_count(row, "shared").text, ctl_count(row, "misses").text,
-            ctl_duration(ctl_real(row, "saved_seconds")).text, list_not_stored(row).text);
+            ctl_duration(ctl_real(row, "saved_seconds")).text);
     }
     ctl_table_show_below(&table);
+    print_not_stored(answer);
 }
 
 static void
