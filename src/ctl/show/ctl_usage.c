@@ -28,7 +28,8 @@ list_not_stored(const json_t *row)
     struct reason list = { "" };
     const char *reason;
     json_t *count;
-    json_object_foreach(json_object_get(row, "not_stored"), reason, count)
+    json_t *counts = ctl_at(row, "not_stored");
+    json_object_foreach(counts, reason, count)
     {
         reason_add(
             &list, "%s%.0f %s", list.text[0] == '\0' ? "" : ", ", json_number_value(count), reason);
