@@ -140,7 +140,7 @@ watch_files: true
 {{/* What a running bridge does not take over, so that a change needs a rollout. */}}
 {{- define "mpreg.restartChecksum" -}}
 {{- $config := include "mpreg.config" . | fromJson }}
-{{- $restart := pick $config "bridge" "link_handshakes" "proxy_protocol_from" "monitoring" "state_max" }}
+{{- $restart := pick $config "bridge" "link_handshakes" "proxy_protocol_from" "monitoring" "state_max" "confine" }}
 {{- list (omit $config.cluster "seeds") .Values.cluster $restart | toJson | sha256sum }}
 {{- end }}
 
