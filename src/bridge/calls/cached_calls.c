@@ -52,7 +52,7 @@ cached_calls_join(struct bridge *bridge, struct call *call, const struct stored_
         call->out.route_id = stored->import->route_id;
         finish_with_error(bridge, call, &error);
     } else if (running->state != CALL_AT_LINK && running->out.rule_timeout_ns == 0) {
-        /* It has told nobody its deadline yet, so it can wait as long as its latest caller. */
+        /* The running call has told nobody its deadline yet, so it can wait as long as its latest caller. */
         running->deadline.ns = max_u64(running->deadline.ns, deadline.ns);
     }
 }

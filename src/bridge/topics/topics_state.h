@@ -151,14 +151,14 @@ struct lapse {
     struct gap_members members;
 };
 
-/* What the members' catalogs have shown of our previous process's subscription. */
+/* The subscription of our previous process, as the members' catalogs have shown it. */
 enum former_subscription {
     FORMER_UNSEEN = 0,
     FORMER_COVERS_ALL,
     FORMER_LACKS_TOPICS,
 };
 
-/* What tells a gap (coverage/). */
+/* The state from which coverage/ detects gaps. */
 struct coverage {
     struct instant known_at;    /* when the process came to know its cluster */
     struct instant answered_by; /* the siblings have answered the last question by then */

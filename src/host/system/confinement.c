@@ -122,7 +122,7 @@ static struct sock_filter filter[] = {
     ALLOW,
 };
 
-/* It uses prctl(), since Valgrind and systemd's @system-service may lack the call seccomp(). */
+/* The filter is set with prctl(), since Valgrind and systemd's @system-service may lack the call seccomp(). */
 void
 confinement_deny_calls(void)
 {
