@@ -17,6 +17,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <openssl/crypto.h>
+
 #include "host/link/yield.h"
 #include "host/loop/log_sink.h"
 #include "host/loop/log_writer.h"
@@ -341,6 +343,8 @@ on_work(uv_work_t *request)
 {
     struct beside *beside = request->data;
     beside->work(beside->self);
+    /* Free this thread's state of OpenSSL now, since libuv ends its threads only after OpenSSL's cleanup at the exit. */
+    OPENSSL_thread_stop();
 }
 
 static void
