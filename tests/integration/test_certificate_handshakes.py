@@ -570,7 +570,8 @@ class WebhookDial(unittest.TestCase):
         class Receiver(http.server.BaseHTTPRequestHandler):
             def do_POST(self):
                 delivered.extend(alert["labels"]["alertname"] for alert in json.loads(self.rfile.read(int(self.headers["Content-Length"])))["alerts"])
-                self.wfile.write(b"HTTP/1.0 204 No Content\r\n\r\n")
+                # Like many small receivers, it sends neither a length nor TLS's close_notify.
+                self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\nok")
         with contextlib.suppress(OSError), self.context.wrap_socket(plain, server_side=True) as connection:
             Receiver(connection, *more)
 
@@ -583,9 +584,9 @@ class WebhookDial(unittest.TestCase):
         context.load_cert_chain(self.world.path("receiver.pem"), self.world.path("receiver.key"))
         self.context = context
 
-    def raise_alert(self, name):
+    def raise_alert(self, name, trust=", ca_file: receivers.pem"):
         """Each alert has its own URL, so that the pause after an earlier failure does not delay it."""
-        self.world.write("us-1.yaml", self.config + f"alerts: {{webhook: {{url: 'https://127.0.0.1:{self.port}/{name}', wait: 0s, ca_file: receivers.pem}}, "
+        self.world.write("us-1.yaml", self.config + f"alerts: {{webhook: {{url: 'https://127.0.0.1:{self.port}/{name}', wait: 0s{trust}}}, "
                                                     f"rules: [{{name: {name}, when: link_down, for: 0s}}]}}\n")
         self.bridge.popen.send_signal(signal.SIGHUP)
 
@@ -602,6 +603,17 @@ class WebhookDial(unittest.TestCase):
             return any(cause in text for text in complaints) if cause else not complaints
         for tool in findings, doctor:
             await_that(f"the complaint of {tool.__name__} is {cause}", functools.partial(agrees, tool))
+
+    def test_ssl_cert_file_names_the_authorities_unless_ca_file_does(self):
+        self.present(self.root)
+        self.root.replace("receivers.pem", Authority(self.world, "other").text())
+        self.bridge.stop()
+        self.bridge.start(env=os.environ | {"SSL_CERT_FILE": self.world.path("ca.pem")}).await_fact("bridge.ready")
+        self.raise_alert("by-variable", trust="")
+        await_that("the message counts as sent", lambda: self.bridge.metric("mpreg_alert_messages_total", result="sent"))
+        self.assertIn("by-variable", self.delivered)
+        self.raise_alert("by-file")
+        self.await_complaint("unable to get local issuer certificate")
 
     def test_each_message_checks_the_receiver_by_the_present_file(self):
         root, other = self.root, Authority(self.world, "other")

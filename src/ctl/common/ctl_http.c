@@ -119,6 +119,9 @@ report(const struct ask *ask, CURLcode code)
     const char *cause = is_about_file && ask->file_error.text[0] != '\0' ? ask->file_error.text
                         : ask->fault[0] == '\0'                          ? curl_easy_strerror(code)
                                                                          : ask->fault;
+    if (http_curl_lacks_authorities(code, ctl_setting(ask->ctl->admin_ca, "MPREG_ADMIN_CA"))) {
+        cause = HTTP_CURL_NO_AUTHORITIES "--admin-ca";
+    }
     struct reason pin = { "" };
     if (code == CURLE_PEER_FAILED_VERIFICATION && ask->ctl->admin_is_pinned) {
         reason_set(&pin,

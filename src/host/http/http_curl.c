@@ -3,7 +3,7 @@
 #include "host/http/http_curl.h"
 
 #include <pthread.h>
-#include <stddef.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 /* Before version 7.84, libcurl must not be initialised by two threads at once. */
@@ -13,26 +13,22 @@ init_library(void)
     (void)curl_global_init(CURL_GLOBAL_DEFAULT);
 }
 
-/* A bundled libcurl names a file of authorities that this host lacks. Use the distribution's file instead. */
-static void
-trust_host(CURL *curl)
+/* The host's file of authorities, or NULL. A bundled libcurl names a file that the host lacks, so the usual places follow. */
+static const char *
+find_authorities(void)
 {
-    static const char *const files[] = {
+    const char *const files[] = {
+        getenv("SSL_CERT_FILE"), curl_version_info(CURLVERSION_NOW)->cainfo,
         "/etc/ssl/certs/ca-certificates.crt",                /* Debian, Ubuntu, Arch */
         "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* RHEL, Fedora, Amazon Linux */
         "/etc/ssl/ca-bundle.pem",                            /* SUSE */
-        NULL,
     };
-    const char *built_in = curl_version_info(CURLVERSION_NOW)->cainfo;
-    if (built_in == NULL || access(built_in, F_OK) == 0) {
-        return;
-    }
-    for (const char *const *file = files; *file != NULL; file++) {
-        if (access(*file, F_OK) == 0) {
-            (void)curl_easy_setopt(curl, CURLOPT_CAINFO, *file);
-            return;
+    for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+        if (files[i] != NULL && access(files[i], R_OK) == 0) {
+            return files[i];
         }
     }
+    return NULL;
 }
 
 CURL *
@@ -55,12 +51,19 @@ http_curl_create(const char *ca_file)
 #endif
     (void)curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
     (void)curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    if (ca_file == NULL) {
-        trust_host(curl);
-    } else {
-        (void)curl_easy_setopt(curl, CURLOPT_CAINFO, ca_file);
+    const char *authorities = ca_file != NULL ? ca_file : find_authorities();
+    if (authorities != NULL) {
+        (void)curl_easy_setopt(curl, CURLOPT_CAINFO, authorities);
+    }
+    if (ca_file != NULL) {
         /* libcurl would also trust the directory that it was built with. */
         (void)curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
     }
     return curl;
+}
+
+bool
+http_curl_lacks_authorities(CURLcode code, const char *ca_file)
+{
+    return code == CURLE_SSL_CACERT_BADFILE && ca_file == NULL && find_authorities() == NULL;
 }

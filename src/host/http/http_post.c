@@ -60,23 +60,26 @@ set_options(CURL *curl, const struct http_post *post, const struct curl_slist *h
 
 /* Only libcurl's detailed text has the cause of a TLS failure. For other failures it may quote the URL, so it is not used. */
 static const char *
-describe_failure(CURLcode code, const char *detail)
+describe_failure(const struct http_post *post, CURLcode code, const char *detail)
 {
+    if (http_curl_lacks_authorities(code, post->ca_file)) {
+        return HTTP_CURL_NO_AUTHORITIES "ca_file";
+    }
     bool is_of_tls = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE ||
                      code == CURLE_SSL_CONNECT_ERROR;
     return is_of_tls && detail[0] != '\0' ? detail : curl_easy_strerror(code);
 }
 
+/* A final status decides, even if the body then breaks off. Many small servers end a body by closing without TLS's close_notify. */
 static bool
-judge(CURL *curl, CURLcode code, const char *detail, struct reason *reason)
+judge(CURL *curl, const char *failure, struct reason *reason)
 {
     long status = 0;
-    if (code != CURLE_OK) {
-        reason_set(
-            reason, "%s", reason_escape(span_from_text(describe_failure(code, detail))).text);
+    (void)curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
+    if (failure != NULL && status < 200) {
+        reason_set(reason, "%s", reason_escape(span_from_text(failure)).text);
         return false;
     }
-    (void)curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
     if (status >= 300 && status < 400) {
         reason_set(reason,
             "the server answers with HTTP %ld, which leads elsewhere: write the "
@@ -100,7 +103,8 @@ http_post(const struct http_post *post, struct reason *reason)
     } else {
         set_options(curl, post, headers);
         (void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, detail);
-        done = judge(curl, curl_easy_perform(curl), detail, reason);
+        CURLcode code = curl_easy_perform(curl);
+        done = judge(curl, code == CURLE_OK ? NULL : describe_failure(post, code, detail), reason);
         curl_off_t seconds = 0;
         (void)curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &seconds);
         if (post->retry_after_s != NULL) {

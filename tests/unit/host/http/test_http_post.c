@@ -94,6 +94,9 @@ static const struct {
     { "HTTP/1.1 302 Found\r\nLocation: /other\r\nContent-Length: 0\r\n\r\n", false,
         "leads elsewhere" },
     { "HTTP/1.1 503 Busy\r\nContent-Length: 0\r\n\r\n", false, "HTTP 503" },
+    { "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\ncut", true, "" },
+    { "HTTP/1.1 503 Busy\r\nContent-Length: 9\r\n\r\ncut", false, "HTTP 503" },
+    { "HTTP/1.1 100 Continue\r\n\r\n", false, "" },
     { NULL, false, "callback" },
 };
 
