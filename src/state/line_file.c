@@ -107,8 +107,11 @@ write_lines(struct line_file *file)
     file->status.written += written;
     file->status.dropped += lines->count - written;
     file->status.fault.text[0] = '\0';
+    file->status.has_lost_opener = written < lines->count && error == ECHILD;
     if (written < lines->count) {
-        reason_set(&file->status.fault, "%s: %s", lines->path, strerror(error));
+        reason_set(&file->status.fault, "%s: %s", lines->path,
+            file->status.has_lost_opener ? "the process mpreg-log-open has ended"
+                                         : strerror(error));
     }
     lines->size = 0;
     lines->count = 0;

@@ -24,7 +24,8 @@ void line_file_put(struct line_file *file, struct span line);
 struct line_file_status {
     uint64_t written;
     uint64_t dropped;
-    struct reason fault; /* empty: the disk works */
+    struct reason fault;  /* empty: the disk works */
+    bool has_lost_opener; /* the fault is that the child of log_opener.h has ended */
 };
 struct line_file_status line_file_status(struct line_file *file);
 

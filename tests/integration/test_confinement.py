@@ -4,6 +4,7 @@ import ctypes
 import os
 import re
 import shutil
+import signal
 import unittest
 from pathlib import Path
 
@@ -71,6 +72,25 @@ class ConfinementTest(StateTest):
             self.path("disk/new").rename(self.path(f"disk/old-{count}"))
             self.path("disk/new").mkdir()
             self.world.write("us-1.yaml", "an edit: [in progress")
+
+    @needs_landlock
+    def test_the_remedy_for_a_killed_opener_is_a_restart(self):
+        def findings():
+            return [one for one in self.bridge.get_json("/v1/findings?fresh=1")["findings"] if one["id"] == "access-log-failing"]
+        self.configure("access_log: disk/calls\n")
+        self.start()
+        self.await_whole()
+        [opener] = children_of(self.bridge.popen.pid)
+        os.kill(int(opener), signal.SIGKILL)
+        self.world.eu_node.call("us.math.add", 1)
+        [finding] = await_that("the log fails", findings)
+        self.assertIn("mpreg-log-open has ended", finding["cause"])
+        self.assertIn("restart the bridge", finding["remedy"])
+        self.assertEqual(self.bridge.stop(), 0)
+        self.start()
+        self.await_whole()
+        self.world.eu_node.call("us.math.add", 1)
+        await_that("the line is written", lambda: self.state()["access_log"]["written"] == 1)
 
     def test_the_database_may_be_a_link_to_another_disk(self):
         self.start()

@@ -76,6 +76,22 @@ check_database(struct admin_bridge *admin, const char *error)
 }
 
 static void
+check_access_log(struct admin_bridge *admin)
+{
+    const struct line_file_status log = access_log_status(&admin->state->access_log);
+    struct reason cause;
+    struct finding finding = { .kind = FINDING_ACCESS_LOG_FAILING, .cause = cause.text };
+    if (log.fault.text[0] == '\0') {
+        return;
+    }
+    reason_set(&cause, "The access log is not written: %s", log.fault.text);
+    if (log.has_lost_opener) {
+        finding.remedy = "restart the bridge; it cannot open a log without that process";
+    }
+    findings_report(admin, &finding);
+}
+
+static void
 check_policies(struct admin_bridge *admin)
 {
     json_t *applied = list_applied(admin->policies);
@@ -101,10 +117,8 @@ admin_state_judge(struct admin_bridge *admin, struct now now)
     if (state == NULL) {
         return;
     }
-    const struct line_file_status log = access_log_status(&state->access_log);
     check_database(admin, state->fault.text);
-    findings_report_error(
-        admin, FINDING_ACCESS_LOG_FAILING, "The access log is not written", log.fault.text);
+    check_access_log(admin);
     findings_report_error(admin, FINDING_STATE_ON_NETWORK,
         "state_dir is on a network file system, which can damage its database",
         state->is_remote ? state->directory : NULL);
