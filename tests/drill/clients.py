@@ -12,7 +12,7 @@ import signal
 import sys
 import time
 
-from flows import CALL_SECONDS, RATE, READ, READERS, WRITE, asks_for_unknown_item
+from flows import CALL_SECONDS, QUIET_SECONDS, RATE, READ, READERS, WRITE, asks_for_unknown_item
 
 if os.environ.get("REFERENCE"):
     from loguru import logger
@@ -147,12 +147,16 @@ async def call(flow, number, arguments, expected):
 
 
 async def make_calls():
-    """Of six reads, one is large. Of 24, one asks for an unknown item, and its error is the right answer."""
+    """Of six reads, one is large. Of 24, one asks for an unknown item, and its error is the right answer. In a quiet row, only host 1 writes."""
+    first = None
     async for number in ticks(RATE):
+        first = first or number
+        writes = not CONFIG["is_quiet"] or (CONFIG["host"] == 1 and (number - first) % (QUIET_SECONDS * RATE) == 0)
         item, size = (None, 0) if asks_for_unknown_item(number) else ("all", LARGE_BYTES) if number % 6 == 0 else (number % 3, 10)
         order = [CONFIG["name"], number]
         for origin in CONFIG["origins"]:
-            spawn(call(f"{origin}.{WRITE}", number, order, order))
+            if writes:
+                spawn(call(f"{origin}.{WRITE}", number, order, order))
             spawn(call(f"{origin}.{READ}", number, [item, size], "no such item" if item is None else [origin, item, "x" * size]))
     await asyncio.gather(*tasks)
 

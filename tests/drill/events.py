@@ -10,6 +10,7 @@ from record import CLOCK_STEP_SECONDS
 from sites import SERVER_PORT, address_of
 
 APPLICATION_SECONDS = 10
+SLOW_SYNC_SECONDS = 1  # one backlog then waits as long as 200 on a network volume that takes 5 ms
 STAGGER_SECONDS = 4
 TAKEOVER_SECONDS = 15
 
@@ -200,8 +201,11 @@ BY_WHAT = {"stop": stop, "kill": kill, "freeze": freeze, "cut": cut, "move": mov
 def perform(world, event):
     """Returns when it began, when the fault was complete, and when it was repaired. An action may yield the seconds that it has used."""
     action = BY_WHO.get(event.who) or BY_BOTH.get((event.who, event.what)) or BY_WHAT[event.what]
+    slowed = world.find("bridge", event.site, event.host) if "slow-disk" in world.row.options and event in world.row.events else []
+    world.delay_syncs(slowed, SLOW_SYNC_SECONDS)
     began = world.now()
     with contextlib.contextmanager(action)(world, event, find_victims(world, event)) as used:
         struck = world.now()
+        world.delay_syncs(slowed, 0)
         time.sleep(event.seconds - (used or 0))  # the length of the fault
     return {"event": str(event), "began": began, "struck": struck, "ended": world.now()}

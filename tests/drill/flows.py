@@ -5,10 +5,15 @@ WRITE, READ = "shop.book", "shop.price"  # of tests/integration/server_functions
 LIVE = "news.flash"
 READERS = {LIVE: (1, 2), "stock.moved": (1, 2), "orders.new": (1,), "orders.paid": (2,)}  # each topic's subscribers, by host
 CALL_SECONDS = 10
+QUIET_SECONDS = 30  # between two writes in a /quiet row
 
 
 def is_kept(row, origin, topic):
     return topic != LIVE and row.keeps(origin)
+
+
+def is_quiet(row, name):
+    return name == WRITE and "quiet" in row.options
 
 
 def publication_rate(row, origin):

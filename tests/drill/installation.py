@@ -70,6 +70,12 @@ class Network(World):
         with open(os.open(self.path(process.name + ".clock"), os.O_RDWR | os.O_CREAT), "wb") as file:
             file.write(struct.pack("q", seconds * 10 ** 9))
 
+    def delay_syncs(self, processes, seconds):
+        for process in processes:
+            with open(self.path(process.name + ".clock"), "r+b") as file:
+                file.seek(struct.calcsize("2q"))
+                file.write(struct.pack("q", seconds * 10 ** 9))
+
     def freeze(self, process):
         self.frozen.append(process)
         process.popen.send_signal(signal.SIGSTOP)

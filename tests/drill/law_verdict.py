@@ -10,6 +10,7 @@ from law_books import ROUTE_SECONDS
 from record import name_of, origin_of
 
 LASTING_SECONDS = 60
+QUIET_FAILURES = 4  # in a row, which are lasting harm to a function that is rarely called
 SILENT_SECONDS = 30
 CALM_SECONDS = 30
 UNREAD_SECONDS = 300  # after which a kept topic without a subscriber is harm
@@ -54,6 +55,13 @@ def is_lasting(attempts, now, seconds):
     recent = [(began, done) for began, done in attempts if now - seconds <= began <= now]
     return (bool(recent) and max(recent)[0] - min(recent)[0] > seconds - LATE_SECONDS and all(done > now + LATE_SECONDS for _, done in recent)
             and not any(now - seconds < done < now + LATE_SECONDS for _, done in attempts))
+
+
+def keeps_failing(attempts, now):
+    """Whether the last calls of a quiet function have failed, and the next one will. Only that shows that the fault is still there."""
+    past = [done for began, done in attempts if began < now - LATE_SECONDS]
+    around = [done for _, done in attempts[:len(past) + 1]][-QUIET_FAILURES - 1:]
+    return len(attempts) > len(past) and around.count(math.inf) > QUIET_FAILURES
 
 
 def is_about(alert, flow):
@@ -143,7 +151,8 @@ def list_omissions(record, attempts, sample, ruling):
     now, omissions = sample["at"], {}
     near = [other for other in record.samples if abs(other["at"] - now) <= 2 * LATE_SECONDS]
     for (flow, client), own in attempts.items():
-        if not is_lasting(own, now, UNREAD_SECONDS if client == "nobody" else LASTING_SECONDS):
+        seconds = UNREAD_SECONDS if client == "nobody" else LASTING_SECONDS
+        if not (keeps_failing(own, now) if flows.is_quiet(record.row, name_of(flow)) else is_lasting(own, now, seconds)):
             continue
         if "publisher" in client:
             is_named = any(other["verdict"]["state"] != "ok" for other in near if other["site"] in ("us", origin_of(flow)))

@@ -22,8 +22,9 @@ from sites import Sites, await_slowly
 from world import NotYet, TookTooLong
 
 WARM_SECONDS = 14  # in which each key is read once
-APART_SECONDS = 15  # between two events, and between an event and each end of the outage
+APART_SECONDS = 15  # at most between two events, and between an event and each end of the outage
 SERIES_SECONDS = ROUTE_SECONDS + 5  # from a repair to the next event of a series
+BACKLOG_SECONDS = 50  # of the outage before a catch-up
 LEAVE_SECONDS = 35  # `leave_time`, as `init` writes it
 RESTART_AT_SECONDS = 70
 SETTLE_SECONDS = 12
@@ -37,17 +38,17 @@ def count_leave_seconds(row, event):
 
 def plan(row):
     """(delay, event) of all that happens. A single bridge has no `leave_time`, so it gets TERM later and is away at the same time."""
-    has_outage = "outage" in row.options
-    steps, end = [], 0
-    for index, event in enumerate(row.events, has_outage):
+    has_outage, has_catch_up = "outage" in row.options, "catch-up" in row.options
+    steps, start, end = [], APART_SECONDS * has_outage + BACKLOG_SECONDS * has_catch_up, 0
+    for event in row.events:
         leave = count_leave_seconds(row, event)
         is_late = "one-bridge" in row.options and event.host and has_outage + len(row.events) > 1
-        start = end + SERIES_SECONDS if steps and "series" in row.options else index * APART_SECONDS
         steps.append((start + (leave if is_late else 0), event))
         end = max(end, start + leave + event.seconds)
-    if has_outage:
+        start = end + SERIES_SECONDS if "series" in row.options else start + leave + min(APART_SECONDS, 0.8 * event.seconds)
+    if has_outage or has_catch_up:
         site = row.events[0].site if row.events else "us"
-        steps.append((0, rows.Event("path", "cut", row.origins[0] if site == "us" else site, 0, end + APART_SECONDS)))
+        steps.append((0, rows.Event("path", "cut", row.origins[0] if site == "us" else site, 0, BACKLOG_SECONDS if has_catch_up else end + APART_SECONDS)))
     if "restart" in row.options:
         steps.append((RESTART_AT_SECONDS, rows.Event("bridge", "stop", "us", 0, 0)))
     return steps
@@ -69,7 +70,7 @@ class Play:
     def is_flowing(self):
         self.read_notes()
         now = self.seen["stopped"] = self.world.now()
-        return not Record({**self.seen, "notes": [note for note in self.seen["notes"] if note["at"] > now - 15]}).find_stopped_flows()
+        return not Record({**self.seen, "notes": [note for note in self.seen["notes"] if note["at"] > now - 15 - flows.QUIET_SECONDS]}).find_stopped_flows()
 
     def is_healthy(self):
         for bridge in self.world.find("bridge"):
@@ -93,9 +94,23 @@ class Play:
                 return True
         return False
 
+    def await_backlog(self, event):
+        """Until the first publication comes from behind the repaired path. If none does, the event still happens, and the judge reports the flow."""
+        origin, deadline = next(filter(event.concerns, self.world.row.origins)), time.monotonic() + ROUTE_SECONDS
+        self.read_notes()
+        while time.monotonic() < deadline:
+            count = len(self.seen["notes"])
+            time.sleep(0.005)  # a small backlog passes within a fraction of a second
+            self.read_notes()
+            if any(note["kind"] == "received" and note["flow"].startswith(f"{origin}.orders.") for note in self.seen["notes"][count:]):
+                return
+
     def perform(self, delay, event):
         time.sleep(delay)  # the row's schedule
-        self.observer.sample()  # the counters of a process end with it
+        if "catch-up" in self.world.row.options and delay == BACKLOG_SECONDS:
+            self.await_backlog(event)
+        if event.hits_bridges:
+            self.observer.sample()  # the counters of a process end with it
         return events.perform(self.world, event)
 
     def run(self):

@@ -104,8 +104,9 @@ class Record:
         since, stopped = until - STEADY_SECONDS, []
         for origin in self.row.origins:
             for flow in (f"{origin}.{flows.WRITE}", f"{origin}.{flows.READ}"):
-                calls = [call for call in self.notes["called"] if call["flow"] == flow and since <= call["at"] <= until]
-                if len({call["by"] for call in calls}) < 2 or any(call["error"] for call in calls):
+                start, caller_count = (since - flows.QUIET_SECONDS, 1) if flows.is_quiet(self.row, name_of(flow)) else (since, 2)
+                calls = [call for call in self.notes["called"] if call["flow"] == flow and start <= call["at"] <= until]
+                if len({call["by"] for call in calls}) < caller_count or any(call["error"] for call in calls):
                     stopped.append(flow)
             for topic, hosts in flows.READERS.items():
                 sent = [publication for publication in self.publications[f"{origin}.{topic}"].values() if since <= publication.at <= until]

@@ -24,7 +24,7 @@ PRODUCT = {
     "clock": [(("move",), (*SITES, "hub"), ONE + ALL)],
     "policy": [(("edit", "add"), (*SITES, "hub"), ALL)],
 }
-OPTIONS = ("series", "outage", "restart", "tight", "fast", "nodes", "two-hubs", "one-hub", "one-bridge", "plain", "no-eu", "no-ap")
+OPTIONS = ("series", "outage", "catch-up", "restart", "tight", "quiet", "slow-disk", "fast", "nodes", "two-hubs", "one-hub", "one-bridge", "plain", "no-eu", "no-ap")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -96,6 +96,8 @@ def parse(name):
         raise ValueError(f"{min(unknown)} is none of the options {', '.join(OPTIONS)}")
     if "series" not in options and (len(events) > 2 or (len(events) == 2 and not are_unrelated(*events))):
         raise ValueError("a row has one event, or two unrelated ones, unless it is a /series")
+    if {"outage", "catch-up"} <= set(options):
+        raise ValueError("an event is in an /outage or in the /catch-up after it, not in both")
     row = Row(tuple(events), frozenset(options))
     if not row.origins or not all(any(map(event.concerns, row.origins)) for event in events):
         raise ValueError(f"{name} leaves out a site that it needs")
@@ -123,20 +125,32 @@ def draw_seconds(chance, who, what, _, host):
     return chance.choices(SECONDS, (9, 8, 2, 1) if is_light else (2, 2, 2, 14) if what == "edit" else (6, 6, 6, 2) if host else (6, 6, 3, 5))[0]
 
 
+def draw_circumstances(seed, row):
+    """Add the options that matter only to some events. They have a generator of their own, so that their shares do not change a seed's events."""
+    chance, first = random.Random(f"{seed} {row}"), row.events[0]
+    is_receiver = first.site == "us" and first.who in ("subscriber", "server", "bridge")
+    shares = {"catch-up": 0.5 * (is_receiver and first.what in ("stop", "kill", "move", "drain") and first.host > 0 and not row.options & {"outage", "restart"}),
+              "quiet": 0.5 * (first.who == "server" and first.site != "us" and not first.host and first.seconds == SECONDS[-1] and "restart" not in row.options),
+              "slow-disk": 0.5 * (first.hits_bridges and first.site != "us" and first.what in ("stop", "move"))}
+    return Row(row.events, row.options | {option for option, share in shares.items() if chance.random() < share})
+
+
 def draw(seed, count, event_count=1):
-    """A larger count gives the same rows first. Two events both last 150 s, so that their harm is lasting and overlaps."""
+    """A larger count gives the same rows first. Two events both last 150 s, so that their harm is lasting and overlaps; but the first of two siblings may return early."""
     chance, rows = random.Random(seed), {}
     kinds = deal(chance)
     while len(rows) < count:
         events = tuple(Event(*kind, draw_seconds(chance, *kind) if event_count == 1 else SECONDS[-1]) for kind in itertools.islice(kinds, event_count))
         if event_count == 2 and not are_unrelated(*events):
             continue
+        if event_count == 2 and events[0].who == events[1].who:
+            events = dataclasses.replace(events[0], seconds=chance.choice(SECONDS)), events[1]
         outage = {"path": 0, "disk": 0.7, "clock": 0.7}.get(events[0].who, 0.25)  # disks and clocks matter most to a backlog
         shares = {"outage": outage * (event_count == 1), "tight": 0.2,
                   "two-hubs": 0.4 * any(event.site in ("hub", "ap") for event in events),
                   "restart": 0.5 * all(event.seconds == SECONDS[-1] and not (event.site == "us" and event.hits_bridges) for event in events)}
         rows[Row(events, frozenset(option for option, share in shares.items() if chance.random() < share))] = None
-    return list(rows)
+    return [draw_circumstances(seed, row) for row in rows]
 
 
 def make_lean(drawn):

@@ -191,6 +191,7 @@ class Sites(Network):
         topics = [f"{origin}.{topic}" for origin in self.row.origins for topic, hosts in flows.READERS.items() if (like or host) in hosts]
         return self.place(Script(self, name, "tests/drill/clients.py", json.dumps({
             "name": name, "role": role, "site": site, "url": self.find("server", site, host)[0].url, "topics": topics, "origins": self.row.origins,
+            "is_quiet": "quiet" in self.row.options,
             "host": host, "rate": flows.publication_rate(self.row, site), "epoch": self.epoch, "notes": self.notes_file})), role, site, host).start()
 
     def add_bridge(self, site, host):

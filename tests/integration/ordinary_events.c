@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ordinary_events.c - for LD_PRELOAD: a machine whose clock is set, and whose name servers do not answer.
+ * ordinary_events.c - for LD_PRELOAD: a machine whose clock is set, whose disk is slow, and whose name servers do not answer.
  *
  *   MPREG_CLOCK_FILE         a file with one int64_t: by so many nanoseconds the wall clock is ahead, from now on.
- *                            A second one does the same for CLOCK_BOOTTIME, as if the machine had been suspended
+ *                            A second one does the same for CLOCK_BOOTTIME, as if the machine had been suspended.
+ *                            A third one is the time by which each fsync and fdatasync is delayed
  *   NAME.unanswered.invalid  is looked up for LOOKUP_SECONDS, and in vain. Nobody else is asked
  */
 #include <dlfcn.h>
@@ -46,7 +47,7 @@ open_clock(void)
     if (file < 0) {
         return;
     }
-    void *page = mmap(NULL, 2 * sizeof(*ahead_ns), PROT_READ, MAP_SHARED, file, 0);
+    void *page = mmap(NULL, 3 * sizeof(*ahead_ns), PROT_READ, MAP_SHARED, file, 0);
     ahead_ns = page == MAP_FAILED ? NULL : page;
     (void)close(file);
 }
@@ -88,6 +89,31 @@ time(time_t *now)
         *now = wall.tv_sec;
     }
     return wall.tv_sec;
+}
+
+static int
+sync_slowly(const char *name, int file)
+{
+    int (*system_sync)(int file) = NULL;
+    int64_t delay_ns = ahead_ns == NULL ? 0 : atomic_load(&ahead_ns[2]);
+    if (delay_ns > 0) {
+        struct timespec delay = { .tv_sec = delay_ns / SECOND_NS, .tv_nsec = delay_ns % SECOND_NS };
+        (void)nanosleep(&delay, NULL);
+    }
+    find(name, &system_sync);
+    return system_sync(file);
+}
+
+int
+fsync(int file)
+{
+    return sync_slowly("fsync", file);
+}
+
+int
+fdatasync(int file)
+{
+    return sync_slowly("fdatasync", file);
 }
 
 static int

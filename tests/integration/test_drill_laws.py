@@ -11,7 +11,7 @@ import unittest
 from unittest import mock
 
 sys.path.append(str(pathlib.Path(__file__).parents[1] / "drill"))
-flows, judge, law_more, main, record, rows = map(importlib.import_module, ("flows", "judge", "law_more", "main", "record", "rows"))
+flows, judge, law_more, main, play, record, rows = map(importlib.import_module, ("flows", "judge", "law_more", "main", "play", "record", "rows"))
 
 BEGAN = 20
 LIVE, KEPT, SHARED, WRITE, READ = "eu.news.flash", "eu.orders.new", "eu.stock.moved", "eu.shop.book", "eu.shop.price"
@@ -287,6 +287,12 @@ class DrillVerdictTest(LawCase):
     def test_brief_harm_needs_no_name(self):
         self.check(Story("server-edit-eu-50").harm(WRITE, 20, 70))
 
+    def test_four_failures_of_a_quiet_function_are_lasting(self):
+        for seconds, kinds in ((120, []), (150, ["3:unnamed"])):
+            story = Story(f"server-edit-eu-{seconds}/quiet", after=50).harm(WRITE, 20, 20 + seconds)
+            story.notes = [note for note in story.notes if note.get("flow") != WRITE or (note["by"], note["at"] % 30) == ("us-caller-1", 0)]
+            self.check(story, *kinds)
+
     def test_a_restart_must_not_forget(self):
         story = Story("server-edit-eu-150").harm(WRITE, 20, 170).blame("partner_cluster")
         self.check(story.show(100, process="next", verdict={"state": "ok", "text": ""}), "3:unnamed")
@@ -341,8 +347,14 @@ class DrillRowsTest(unittest.TestCase):
         self.assertEqual([rows.parse(str(row)).events for row in lean], [row.events for row in rows.draw(7, 100)])
         self.assertEqual(sum(len(row.origins) == 2 for row in lean), 20)
 
+    def test_when_events_begin(self):
+        for name, delays in (("bridge-stop-eu1-5+bridge-kill-eu2-20", [0, 39]), ("policy-edit-eu-150+server-edit-eu-150/outage", [15, 30, 0]),
+                             ("bridge-stop-eu1-5+bridge-kill-eu2-20/series", [0, 75]), ("subscriber-stop-us1-5/catch-up", [50, 0])):
+            with self.subTest(name):
+                self.assertEqual([delay for delay, _ in play.plan(rows.parse(name))], delays)
+
     def test_a_wrong_name_is_refused(self):
-        for name in ("host-drain-us1-5", "host-kill-us1", "none/outag", "host-kill-us1-5+bridge-stop-us1-5", "hub-kill-hub-5/no-ap"):
+        for name in ("host-drain-us1-5", "host-kill-us1", "none/outag", "none/outage/catch-up", "host-kill-us1-5+bridge-stop-us1-5", "hub-kill-hub-5/no-ap"):
             with self.subTest(name), self.assertRaises(ValueError):
                 rows.parse(name)
 
