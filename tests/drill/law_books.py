@@ -169,9 +169,9 @@ def is_hiccup(event):
     return event.seconds <= HICCUP_SECONDS and (event.who == "path" or event.what in ("freeze", "cut"))
 
 
-def may_lose(record, event, flow):
-    """Whether the table allows this event to lose publications of this flow."""
-    is_origin, is_whole = event.site == origin_of(flow), record.takes_all_bridges(event)
+def may_lose(record, event, flow, at=None):
+    """Whether the table allows this event to lose publications of this flow, or those of the time `at`."""
+    is_origin, is_whole = event.site == origin_of(flow), record.takes_all_bridges(event, at)
     is_long = event.seconds + REDIAL_SECONDS > LOG_SECONDS
     if event.what in ("add", "drain") or event.who in ("publisher", "disk") or (event.what == "edit" and event.who == "server"):
         return False
@@ -205,11 +205,13 @@ def find_start(record, event, flow):
 
 def can_reach(record, event, publication):
     """A kept publication that was taken before the fault is safe on a disk, and a failed server stops only its own publisher."""
+    if not may_lose(record, event, publication.flow, publication.at):
+        return False
     if is_hiccup(event) and len(record.events_of(publication.flow)) == 1 and publication.at > event.ended + 2 * MARGIN_SECONDS:
         return False
     if not record.is_kept(publication.flow):
         return find_start(record, event, publication.flow) <= publication.at <= event.ended + ROUTE_SECONDS
-    is_whole = not event.host or (event.hits_bridges and record.takes_all_bridges(event))
+    is_whole = not event.host or (event.hits_bridges and record.takes_all_bridges(event, publication.at))
     return event.began - 2 * MARGIN_SECONDS <= publication.at <= event.ended + ROUTE_SECONDS and (is_whole or publication.publisher.endswith(str(event.host)))
 
 
@@ -253,7 +255,7 @@ def check_takeover(record, flow, ruling):
     """While only one bridge of a site is down, its sibling carries. Law 2 cannot see a delay, nor compare with a single bridge that is down."""
     events = record.events_of(flow)
     for event in events:
-        if event.who in ("bridge", "hub") and event.what != "add" and not record.takes_all_bridges(event):
+        if event.who in ("bridge", "hub") and event.what != "add" and not record.takes_all_bridges(event, event.ended):
             since = max([event.struck, *(other.ended for other in events if other != event and other.began < event.ended)]) + ROUTE_SECONDS
             if late := [publication for publication in record.publications[flow].values() if publication.is_acknowledged and since < publication.at < event.ended
                         and all(times[0] > publication.at + REDIAL_SECONDS for times in publication.arrivals.values())]:
@@ -264,7 +266,7 @@ def check_takeover(record, flow, ruling):
 
 def may_fail(record, event, call):
     """A sibling covers planned work on one bridge. Disabling a link ends only the calls that are open on it."""
-    if event.who in ("bridge", "hub") and event.what in ("stop", "move", "edit") and not record.takes_all_bridges(event):
+    if event.who in ("bridge", "hub") and event.what in ("stop", "move", "edit") and not record.takes_all_bridges(event, call["began"]):
         return event.what == "edit" and event.began <= call["at"] and call["began"] <= event.struck
     if is_hiccup(event) and len(record.events_of(call["flow"])) == 1:
         return event.began <= call["at"] and call["began"] <= event.ended

@@ -13,6 +13,7 @@ import rows
 CLOCK_STEP_SECONDS = 7 * 3600  # more than `keep.for`
 STARVED_SECONDS = 3.7  # of waiting for a CPU, within 4 s
 STEADY_SECONDS = 8
+RETURN_SECONDS = 45  # in which the servers have routes to a bridge that is back
 LATE_SECONDS = 2
 
 
@@ -83,9 +84,11 @@ class Record:
     def events_of(self, flow):
         return [event for event in self.events if event.concerns(origin_of(flow))]
 
-    def takes_all_bridges(self, event):
+    def takes_all_bridges(self, event, at=None):
+        """Whether no sibling stands in for the event's bridge: when the event begins, and still at the time `at`."""
         return not event.host or "one-bridge" in self.row.options or any(
-            (other.who, other.site, other.host) == (event.who, event.site, 3 - event.host) and other.began < event.began < other.ended for other in self.events)
+            (other.who, other.site, other.host) == (event.who, event.site, 3 - event.host)
+            and other.began < event.began < other.ended and (at is None or at < other.ended + RETURN_SECONDS) for other in self.events)
 
     def list_absences(self, subscriber):
         """(from, until) of each time without a subscription, or on a frozen host."""

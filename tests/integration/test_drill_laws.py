@@ -187,6 +187,12 @@ class DrillBooksTest(LawCase):
         self.check(Story(name).harm(LIVE, 20, 30).count(LIVE, lost=10))
         self.check(Story(name).harm(LIVE, 20, 80).count(LIVE, lost=60), "1:no-takeover")
 
+    def test_a_sibling_that_is_back_stands_in_again(self):
+        for since, kinds in ((30, []), (120, ["1:kept-lost", "1:call-failed", "1:no-takeover"])):
+            story = Story("bridge-kill-eu1-20+bridge-stop-eu2-150").harm(KEPT, since, since + 4).harm(WRITE, since, since + 4).gap(since, since + 4)
+            story.seen["events"][1].update(began=25, struck=25)
+            self.check(story, *kinds)
+
     def test_the_books_must_exist_and_settle(self):
         story = Story("none").count(KEPT, waiting=1)
         self.check(story, "1:unsettled")
