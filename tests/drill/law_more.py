@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Law 2, more is never worse: a row has no more harm than the same row without `cache` and `keep`, a second bridge, or a second hub."""
+import collections
+
 import flows
 import law_books
 from record import name_of, origin_of
@@ -59,7 +61,7 @@ def dooms_call(event, call, option):
 
 
 def count_doomed(record, flow, harm, option):
-    """How much of the avoidable harm a second run is sure to have too, or `cached-route` to excuse."""
+    """How much of the avoidable harm a second run is sure to have too, by the exception that covers it."""
     events = [event for event in record.events_of(flow) if event.site != "hub" or "two-hubs" not in record.row.options]
     if name_of(flow) in flows.READERS:
         times = [at for at in harm[flow] if any((event.who, event.site, event.host) == ("bridge", origin_of(flow), 0) and event.what in ("kill", "move")
@@ -67,7 +69,7 @@ def count_doomed(record, flow, harm, option):
     else:
         times = [call["began"] for call in list_failed_calls(record, flow) if any(dooms_call(event, call, option) for event in events)]
     doomed = count_avoidable(record, {flow: times}, option)[flow]
-    return doomed + count_cached_refusals(record, flow) if doomed else 0
+    return {"no-provider": doomed, "cached-route": count_cached_refusals(record, flow)} if doomed else {}
 
 
 def list_lesser_rows(record):
@@ -75,7 +77,7 @@ def list_lesser_rows(record):
     harm, lesser = list_harm(record), {}
     for option in ("plain", "one-bridge", "one-hub"):
         harmed = {origin_of(flow) for flow, count in count_avoidable(record, harm, option).items()
-                  if count - count_doomed(record, flow, harm, option) > count_under_way(record, flow)}
+                  if count - sum(count_doomed(record, flow, harm, option).values()) > count_under_way(record, flow)}
         if harmed and option not in record.row.options and (option != "one-hub" or ("ap" in harmed and "two-hubs" in record.row.options)):
             lesser[option] = record.row.changed(option)
             for origin in set(record.row.origins) - harmed:  # an unharmed origin without an event would only cost CPU
@@ -95,9 +97,22 @@ def count_unread(record, flow):
     return sum(publication.is_acknowledged and not publication.arrivals and publication not in missed for publication in record.publications[flow].values())
 
 
+def excuse_doomed(record, harm, options, ruling):
+    """Count the harm for which the second runs with these options were left out. Harm that spares several runs counts once."""
+    for flow, times in harm.items():
+        used = collections.Counter()
+        for option in options:
+            count, doomed = count_avoidable(record, {flow: times}, option)[flow], collections.Counter(count_doomed(record, flow, harm, option))
+            if count - doomed.total() <= count_under_way(record, flow) < count:
+                used |= doomed
+        for name, count in used.items():
+            ruling.excuse(name, count)
+
+
 def judge(record, lesser_records, ruling):
     harm = list_harm(record)
     ruling.excuse("no-way", sum(map(len, harm.values())) - sum(count_avoidable(record, harm, "one-bridge").values()))
+    excuse_doomed(record, harm, {"plain", "one-bridge"} - record.row.options - set(lesser_records), ruling)
     for option, lesser in lesser_records.items():
         other = count_avoidable(lesser, list_harm(lesser), option)
         for flow, count in sorted(count_avoidable(record, harm, option).items()):

@@ -12,6 +12,7 @@ EXCEPTIONS = {
     "unconfirmed": "no bridge can deliver and record in one step, so `keep` repeats what a failed bridge or server has not confirmed",
     "separated": "siblings that cannot reach each other cannot know that the other one serves",
     "no-way": "while all paths are cut, and until the next dial, no installation passes a write or a live publication",
+    "no-provider": "while a site has no server or no bridge, or a function raises or is denied, no installation passes what needs it",
     "under-way": "what is under way at an event fails or not by chance",
     "cached-route": 'a server keeps a route or "not found" for 30 s, which no bridge sees, and their age at a repair differs between two runs',
     "unseen-clients": "the clients of a failed server reach no bridge, so its site must assume that they are harmed",

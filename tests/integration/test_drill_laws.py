@@ -252,6 +252,7 @@ class DrillMoreTest(LawCase):
     def test_harm_that_each_run_must_have_needs_no_second_run(self):
         story = Story("bridge-kill-eu-20").harm(WRITE, 20, 40).harm(KEPT, 20, 40).harm(WRITE, 40, 60, "Command not found")
         self.assertEqual([*law_more.list_lesser_rows(story.record())], [])
+        self.assertEqual(self.check(story.gap(19, 41)), {"no-provider": 40, "cached-route": 18})
         self.assertEqual([*law_more.list_lesser_rows(story.harm(READ, 20, 40).record())], ["one-bridge"])
         self.assertEqual([*law_more.list_lesser_rows(story.harm(WRITE, 40, 60).record())], ["plain", "one-bridge"])
         self.assertEqual([*law_more.list_lesser_rows(Story("bridge-kill-eu1-20").harm(WRITE, 20, 40).record())], ["plain", "one-bridge"])
