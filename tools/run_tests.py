@@ -2,7 +2,7 @@
 """run_tests.py [--list] NAME… - build and run the tests that these names stand for. This is `script/test NAME`.
 
 Prints one line for each program, with its output if it failed, and ends with `N passed, N failed`.
-Exits with 1 if anything failed, and with 64 for an unknown name.
+Exits with 1 if anything failed, with 64 for an unknown name, and with 77 if all tests were skipped.
 """
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ from test_index import C_KINDS, ROOT, SelectionError, Test, select
 
 SCENARIO_SEEDS = 3
 BOOTSTRAP_WITHOUT_APT = 77
+ALL_SKIPPED = 77
 
 
 class Job(NamedTuple):
@@ -118,7 +119,7 @@ def main(arguments: list[str]) -> int:
     counts += [run(job) for job in jobs if job.runs_alone]
     passed, failed = (sum(pair[column] for pair in counts) for column in (0, 1))
     print(f"{passed} passed, {failed} failed")
-    return 1 if failed else 0
+    return 1 if failed else 0 if passed else ALL_SKIPPED
 
 
 if __name__ == "__main__":
