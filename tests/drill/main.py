@@ -15,6 +15,7 @@ import traceback
 
 import judge
 import law_more
+import play
 import rows
 from cases import CASES, RELEASE
 from record import STARVED_SECONDS, Record
@@ -26,6 +27,7 @@ SHORT = ("member-to-bridge-refused/1/servers", "bridge-and-member-silent/2/nodes
          "partner-only-on-deferring-bridge/2/nodes", "topic-prefix-misspelt/1/nodes", "partner-limits-publications/1/nodes",
          "partner-address-wrong/1/nodes")
 SHORT_ROWS = ("bridge-drain-us1-5", "path-kill-ap-5/no-eu")
+RUN_SECONDS = 70  # beside its events
 Result = collections.namedtuple("Result", "state summary details exceptions", defaults=((), {}))
 
 
@@ -51,7 +53,7 @@ def make_parser():
     parser.add_argument("--list", action="store_true", help="list the names")
     parser.add_argument("--programs", default="build", metavar="FOLDER", help="default: build")
     parser.add_argument("--records", type=pathlib.Path, metavar="FOLDER", help="for records and logs (default: log/drill in --programs)")
-    parser.add_argument("--jobs", type=positive, help="the most runs at once (default: 5 for each CPU; 2 with --promise)")
+    parser.add_argument("--jobs", type=positive, help="the most runs at once (default: 6 for each CPU; 2 with --promise)")
     return parser
 
 
@@ -143,6 +145,13 @@ def summarize(results, seconds):
     return 1 if states["FAIL"] or states["BROKEN"] else os.EX_TEMPFAIL if states["STARVED"] else 0
 
 
+def rank(row):
+    """A guess of the seconds that a row takes. One that takes a whole site or its path away is likely to need second runs."""
+    steps = [] if isinstance(row, str) else play.plan(row)
+    seconds = RUN_SECONDS + max((delay + play.count_leave_seconds(row, event) + event.seconds for delay, event in steps), default=0)
+    return seconds * (2 if any(not event.host and event.what != "add" for _, event in steps) else 1)
+
+
 def main():
     parser, began = make_parser(), time.monotonic()
     options = parser.parse_args()
@@ -167,8 +176,8 @@ def main():
         signal.signal(number, lambda *_: sys.exit("interrupted; --resume goes on with the saved records"))
     if not options.judge:
         print("servers and clients:", "MPREG's own" if os.environ.get("REFERENCE") else "stand-ins", flush=True)
-    chosen.sort(key=lambda row: -sum(event.seconds for event in getattr(row, "events", ())))  # so that no long row runs alone at the end
-    jobs = 1 if options.judge else options.jobs or (12 if options.short else os.cpu_count() * (2 if options.promise else 5))
+    chosen.sort(key=rank, reverse=True)  # so that no long row runs alone at the end
+    jobs = 1 if options.judge else options.jobs or (12 if options.short else os.cpu_count() * (2 if options.promise else 6))
     runner = Runner(options.programs, options.records or pathlib.Path(options.programs, "log/drill"), jobs, options.short)
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool, contextlib.closing(runner):
         results = list(pool.map(lambda row: report(runner, row, options), chosen))
