@@ -9,6 +9,7 @@ import rows
 from ruling import Ruling
 
 KNOWN_FAILURES = pathlib.Path(__file__).with_name("known_failures.txt")
+UNEXPLAINED = "# the cause is not known"
 
 
 def judge(record, lesser_records):
@@ -28,3 +29,21 @@ def read_known_failures():
             name, *kinds = line.split()
             known.setdefault(rows.parse(name), set()).update(kinds)
     return known
+
+
+def update_known_failures(text, found, laws):
+    """The list after a run that judged these laws. found: row -> its kinds of breaches. Other rows and laws stay, and a cause goes with its last row."""
+    head, _, body = text.partition("\n\n")
+    causes, cause, new = {}, UNEXPLAINED, {row: set(kinds) for row, kinds in found.items()}
+    for line in filter(None, body.splitlines()):
+        if line.startswith("#"):
+            cause = line
+            continue
+        name, *kinds = line.split()
+        row = rows.parse(name)
+        new.get(row, set()).difference_update(kinds)
+        if left := [kind for kind in kinds if kind[0] not in laws or kind in found.get(row, kinds)]:
+            causes.setdefault(cause, []).append(" ".join([name, *left]))
+    for line in sorted(" ".join([str(row), *sorted(kinds)]) for row, kinds in new.items() if kinds):
+        causes.setdefault(UNEXPLAINED, []).append(line)
+    return "\n\n".join([head.rstrip(), *("\n".join([cause, *lines]) for cause, lines in causes.items())]) + "\n"

@@ -28,7 +28,7 @@ SHORT = ("member-to-bridge-refused/1/servers", "bridge-and-member-silent/2/nodes
          "partner-address-wrong/1/nodes")
 SHORT_ROWS = ("bridge-drain-us1-5", "path-kill-ap-5/no-eu")
 RUN_SECONDS = 70  # beside its events
-Result = collections.namedtuple("Result", "state summary details exceptions", defaults=((), {}))
+Result = collections.namedtuple("Result", "state summary details exceptions breaches", defaults=((), {}, None))
 
 
 def positive(text):
@@ -45,6 +45,7 @@ def make_parser():
     parser.add_argument("--events", type=int, choices=(1, 2), default=1, help="in each drawn row (default: 1)")
     parser.add_argument("--lean", action="store_true", help="leave the origin without an event out of four drawn rows in five")
     parser.add_argument("--known", action="store_true", help="the rows of known_failures.txt")
+    parser.add_argument("--update-known", action="store_true", help="write the breaches of the judged rows to known_failures.txt")
     parser.add_argument("--promise", action="store_true", help="the events of the promise for topics, at up to 200 publications a second")
     parser.add_argument("--short", action="store_true", help="what CI runs, with time limits for a busy machine")
     parser.add_argument("--laws", default="123", choices=("1", "2", "3", "12", "13", "23", "123"), help="without 2, no row needs a second run")
@@ -118,7 +119,7 @@ def run_row(runner, row, options):
     details = [f"{kind}: {texts[0][:260]}" + f" (and {len(texts) - 1} more)" * (len(texts) > 1) for kind, texts in breaches.items()]
     return Result("FAIL" if set(breaches) - known else "known" if breaches else "ok",
                   f"{sum(harm.values()) - missed} of {len(record.notes['called'])} calls failed, {missed} of {len(record.notes['published'])} publications missed",
-                  details + [f"{kind} is in known_failures.txt, and did not show" for kind in sorted(known - set(breaches))], ruling.exceptions)
+                  details + [f"{kind} is in known_failures.txt, and did not show" for kind in sorted(known - set(breaches))], ruling.exceptions, set(breaches))
 
 
 def report(runner, row, options):
@@ -181,6 +182,9 @@ def main():
     runner = Runner(options.programs, options.records or pathlib.Path(options.programs, "log/drill"), jobs, options.short)
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool, contextlib.closing(runner):
         results = list(pool.map(lambda row: report(runner, row, options), chosen))
+    if options.update_known:
+        found = {row: result.breaches for row, result in zip(chosen, results, strict=True) if result.breaches is not None}
+        judge.KNOWN_FAILURES.write_text(judge.update_known_failures(judge.KNOWN_FAILURES.read_text(encoding="utf-8"), found, options.laws), encoding="utf-8")
     return summarize(results, time.monotonic() - began)
 
 

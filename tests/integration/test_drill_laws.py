@@ -360,6 +360,11 @@ class DrillRowsTest(unittest.TestCase):
             with self.subTest(name):
                 self.assertEqual([delay for delay, _ in play.plan(rows.parse(name))], delays)
 
+    def test_an_update_of_the_known_failures_changes_only_what_was_judged(self):
+        text = "# head\n\n# fixed\nnone 1:record\n\n# open\nnone 1:doubled 2:keep-loses\nnone/tight 1:record\n"
+        self.assertEqual(judge.update_known_failures(text, {rows.parse("none"): {"1:doubled", "3:silent"}}, "13"),
+                         text.replace("# fixed\nnone 1:record\n\n", "") + "\n# the cause is not known\nnone 3:silent\n")
+
     def test_a_wrong_name_is_refused(self):
         for name in ("host-drain-us1-5", "host-kill-us1", "none/outag", "none/outage/catch-up", "host-kill-us1-5+bridge-stop-us1-5", "hub-kill-hub-5/no-ap"):
             with self.subTest(name), self.assertRaises(ValueError):
