@@ -100,12 +100,12 @@ def count_import_losses(record, flow):
 
 
 def read_gaps(record, flow):
-    """(from, until) of each gap that any sample has. A gap without an end holds until that sample."""
+    """(from, until) of each gap that any sample has. A gap without an end holds until that sample. 0.6.0 shows only the newest."""
     def convert(text):
         seconds = datetime.datetime.fromisoformat(text).timestamp() - record.seen["wall_epoch"]
         return seconds - CLOCK_STEP_SECONDS * round(seconds / CLOCK_STEP_SECONDS)
     return {(convert(gap["from"]) if gap["from"] else -math.inf, convert(gap["until"]) if gap["until"] else sample["at"])
-            for sample, link in list_links(record, flow) if (gap := link["gap"])}
+            for sample, link in list_links(record, flow) for gap in link.get("gaps") or [link["gap"]] if gap}
 
 
 def check_books(record, flow, missed, ruling):

@@ -20,7 +20,7 @@ def pick(source, keys):
 
 def summarize_link(link):
     exports, imports, streams = link["export"], link["import"], link["streams"] or {}
-    return {**pick(link, "name federation state carrying"), **pick(streams, "gap"),
+    return {**pick(link, "name federation state carrying"), **pick(streams, "gap gaps"),
             "books": {rule["rule"]: rule["stream"] for rule in exports["rules"] if rule.get("stream")},
             "backlogs": {backlog["rule"]: backlog["state"] for backlog in streams.get("backlogs") or ()},
             "import_lost": imports["lost"], "import_results": {name: count for name, count in imports["results"].items() if count},

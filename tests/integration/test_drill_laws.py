@@ -144,6 +144,14 @@ class DrillBooksTest(LawCase):
         self.check(Story("bridge-kill-eu-20").harm(KEPT, 20, 44).gap(19, 43))
         self.check(Story("bridge-kill-eu-20").harm(KEPT, 20, 44).gap(19, 40), "1:uncounted")
 
+    def test_an_older_gap_counts_too(self):
+        story = Story("bridge-kill-eu-20").harm(KEPT, 20, 44).gap(19, 43)
+        link = story.samples[-1]["links"][0]
+        older = link["gap"]
+        story.gap(50, 51)
+        link["gaps"] = [link["gap"], older]
+        self.check(story)
+
     def test_counting_does_not_keep_the_promise(self):
         self.check(Story("path-cut-eu-50").harm(KEPT, 20, 22).count(KEPT, lost=2), "1:kept-lost")
         for name in ("path-cut-eu-20", "bridge-kill-eu1-50", "bridge-stop-us1-50", "bridge-drain-us1-5", "bridge-stop-eu1-2/one-bridge", "host-kill-ap1-5"):
