@@ -12,6 +12,7 @@ from record import CLOCK_STEP_SECONDS, name_of, origin_of
 MARGIN_SECONDS = 1
 REDIAL_SECONDS = 10
 HICCUP_SECONDS = 5
+GRACE_SECONDS = 10  # `restart_grace`
 LOG_SECONDS = 30  # for which a live publication waits
 COLUMNS = ("accepted", "delivered", "waiting", "lost", "uncertain", "released")
 REFRESH_SECONDS = 60
@@ -178,7 +179,7 @@ def may_lose(record, event, flow, at=None):
     if is_origin and event.who in ("server", "host"):
         return True  # no exporter is connected to a publisher's server
     if is_origin and event.who == "bridge" and is_whole and event.what != "edit":
-        return event.what != "stop" or event.seconds >= 10  # `restart_grace`
+        return event.what != "stop" or event.seconds >= GRACE_SECONDS
     if record.is_kept(flow):
         return False
     if event.who in ("subscriber", "server", "host", "policy", "clock") or event.what == "edit":
@@ -236,7 +237,10 @@ def check_promise(record, flow, missed, ruling):
         ruling.breach("1:false-doubt", f"{uncertain} of {flow} are uncertain, and the promise leaves {reached} in doubt")
     if read_gaps(record, flow) and not missed and not any(may_leave_gap(record, event, flow) for event in record.events_of(flow)):
         ruling.breach("1:false-doubt", f"all of {flow} arrived as promised, but a gap is reported")
-    if not read_gaps(record, flow) and any((event.who, event.what, event.site) == ("bridge", "kill", origin_of(flow)) for event in causes):
+    has_handover = any((event.who, event.what, event.site) == ("bridge", "stop", origin_of(flow)) and event.seconds < GRACE_SECONDS
+                       and not record.takes_all_bridges(event) for event in record.events)
+    if not read_gaps(record, flow) and any((event.who, event.what, event.site) == ("bridge", "kill", origin_of(flow))
+                                           and not (event.host and has_handover) for event in causes):
         ruling.breach("1:uncounted", f"all exporters of {flow} have crashed, and no gap is reported")
     reason = find_reason_for_copies(record, flow)
     for subscriber in sorted(record.readers[flow]):

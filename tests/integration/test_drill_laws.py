@@ -152,6 +152,12 @@ class DrillBooksTest(LawCase):
         link["gaps"] = [link["gap"], older]
         self.check(story)
 
+    def test_a_crash_needs_a_gap_unless_the_sibling_has_a_handover(self):
+        for first, kinds in (("stop-eu1-5", []), ("stop-eu1-20", ["1:uncounted"]), ("kill-eu1-5", ["1:uncounted"])):
+            story = Story(f"bridge-{first}+bridge-kill-eu2-20")
+            story.seen["events"][1].update(began=24, struck=24)
+            self.check(story, *kinds)
+
     def test_counting_does_not_keep_the_promise(self):
         self.check(Story("path-cut-eu-50").harm(KEPT, 20, 22).count(KEPT, lost=2), "1:kept-lost")
         for name in ("path-cut-eu-20", "bridge-kill-eu1-50", "bridge-stop-us1-50", "bridge-drain-us1-5", "bridge-stop-eu1-2/one-bridge", "host-kill-ap1-5"):
