@@ -10,7 +10,7 @@ from record import CLOCK_STEP_SECONDS
 from sites import SERVER_PORT, address_of
 
 APPLICATION_SECONDS = 10
-SLOW_SYNC_SECONDS = 1  # one backlog then waits as long as 200 on a network volume that takes 5 ms
+SLOW_SYNC_SECONDS = 2  # one backlog then waits as long as 400 on a network volume that takes 5 ms
 STAGGER_SECONDS = 4
 TAKEOVER_SECONDS = 15
 

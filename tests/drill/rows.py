@@ -131,7 +131,8 @@ def draw_circumstances(seed, row):
     is_receiver = first.site == "us" and first.who in ("subscriber", "server", "bridge")
     shares = {"catch-up": 0.5 * (is_receiver and first.what in ("stop", "kill", "move", "drain") and first.host > 0 and not row.options & {"outage", "restart"}),
               "quiet": 0.5 * (first.who == "server" and first.site != "us" and not first.host and first.seconds == SECONDS[-1] and "restart" not in row.options),
-              "slow-disk": 0.5 * (first.hits_bridges and first.site != "us" and first.what in ("stop", "move"))}
+              "slow-disk": 0.5 * (first.hits_bridges and first.site != "us" and first.what in ("stop", "move")),
+              "nodes": 0.5 * ([event.who for event in row.events] == ["bridge", "bridge"])}  # siblings take over in another way beside nodes
     return Row(row.events, row.options | {option for option, share in shares.items() if chance.random() < share})
 
 
