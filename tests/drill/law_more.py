@@ -10,6 +10,8 @@ from ruling import Ruling
 UNDER_WAY_SECONDS = 4  # an idle link shows a silence after one `keepalive`, and a bridge acts 2 s later
 ROUTE_SECONDS = 30
 CLIENT_COUNT = 2
+PING_CUT_SECONDS = range(13, 40)  # a shorter cut outlasts no ping, even with TCP's backoff, and a longer one outlasts each
+PING_HARM_SECONDS = (-6, 14)  # from the repair: calls that begin in this time fail if the server closes the connection
 
 
 def list_failed_calls(record, flow):
@@ -91,6 +93,13 @@ def count_cached_refusals(record, flow):
                                                             for event in record.events_of(flow)) for call in list_failed_calls(record, flow))
 
 
+def count_ping_failures(record, flow):
+    """Failed calls around the end of a cut between servers and bridges."""
+    repairs = [event.ended for event in record.events_of(flow) if event.seconds in PING_CUT_SECONDS
+               and (event.who, event.what) in (("server", "cut"), ("bridge", "cut"), ("host", "cut"), ("host", "freeze"))]
+    return sum(any(PING_HARM_SECONDS[0] <= call["began"] - repair <= PING_HARM_SECONDS[1] for repair in repairs) for call in list_failed_calls(record, flow))
+
+
 def count_unread(record, flow):
     """Publications that no subscriber got, and for which law 1 makes an exception."""
     missed = law_books.list_missed(record, flow, Ruling())
@@ -125,6 +134,8 @@ def judge(record, lesser_records, ruling):
                 ruling.excuse("under-way", max(excess, 0))
             elif other.get(flow) and excess - count_cached_refusals(record, flow) + count_cached_refusals(lesser, flow) <= allowed:
                 ruling.excuse("cached-route", excess)
+            elif other.get(flow) and excess - count_ping_failures(record, flow) + count_ping_failures(lesser, flow) <= allowed:
+                ruling.excuse("ping-phase", excess)
             else:
                 more = {"plain": "keep" if is_topic else "cache", "one-bridge": "bridge", "one-hub": "hub"}[option]
                 ruling.breach(f"2:{more}-{'loses' if is_topic else 'fails'}", f"{count} of {flow}, and {other.get(flow, 0)} with /{option}")

@@ -15,6 +15,7 @@ EXCEPTIONS = {
     "no-provider": "while a site has no server or no bridge, or a function raises or is denied, no installation passes what needs it",
     "under-way": "what is under way at an event fails or not by chance",
     "cached-route": 'a server keeps a route or "not found" for 30 s, which no bridge sees, and their age at a repair differs between two runs',
+    "ping-phase": "a server pings every 20 s and waits 20 s for the pong, so a cut of about that length closes a connection in one run and not in another",
     "unseen-clients": "the clients of a failed server reach no bridge, so its site must assume that they are harmed",
     "no-foresight": "a bridge cannot know that its full disk will be freed before it is needed",
 }

@@ -278,6 +278,11 @@ class DrillMoreTest(LawCase):
         lesser = {"plain": Story("subscriber-stop-us1-20/plain").leave(40, ())}
         self.check(Story("subscriber-stop-us1-20").leave(40, ()), "1:uncounted", "1:kept-lost", lesser=lesser)
 
+    def test_a_cut_may_meet_a_ping_in_only_one_run(self):
+        for name, until, kinds in (("bridge-cut-us-20", 52, []), ("bridge-cut-us-20", 62, ["2:bridge-fails"]), ("path-cut-us-20", 52, ["2:bridge-fails"])):
+            used = self.check(Story(name).harm(WRITE, 20, until), *kinds, lesser={"one-bridge": Story(f"{name}/one-bridge").harm(WRITE, 20, 36)})
+            self.assertEqual(used["ping-phase"], 0 if kinds else 16)
+
     def test_only_not_found_is_cached(self):
         lesser = {"plain": Story("server-stop-eu-20/plain").harm(READ, 20, 42)}
         self.assertEqual(self.check(Story("server-stop-eu-20").harm(READ, 20, 60, "Command not found"), lesser=lesser), {"cached-route": 18})
