@@ -148,10 +148,12 @@ async def call(flow, number, arguments, expected):
 
 async def make_calls():
     """Of six reads, one is large. Of 24, one asks for an unknown item, and its error is the right answer. In a quiet row, only host 1 writes."""
-    first = None
+    due = None
     async for number in ticks(RATE):
-        first = first or number
-        writes = not CONFIG["is_quiet"] or (CONFIG["host"] == 1 and (number - first) % (QUIET_SECONDS * RATE) == 0)
+        due = due or number + QUIET_SECONDS * RATE
+        writes = not CONFIG["is_quiet"] or (CONFIG["host"] == 1 and number >= due)
+        if writes:
+            due = number + QUIET_SECONDS * RATE
         item, size = (None, 0) if asks_for_unknown_item(number) else ("all", LARGE_BYTES) if number % 6 == 0 else (number % 3, 10)
         order = [CONFIG["name"], number]
         for origin in CONFIG["origins"]:

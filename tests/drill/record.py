@@ -107,7 +107,7 @@ class Record:
         since, stopped = until - STEADY_SECONDS, []
         for origin in self.row.origins:
             for flow in (f"{origin}.{flows.WRITE}", f"{origin}.{flows.READ}"):
-                start, caller_count = (since - flows.QUIET_SECONDS, 1) if flows.is_quiet(self.row, name_of(flow)) else (since, 2)
+                start, caller_count = (since - flows.QUIET_SECONDS, 0) if flows.is_quiet(self.row, name_of(flow)) else (since, 2)
                 calls = [call for call in self.notes["called"] if call["flow"] == flow and start <= call["at"] <= until]
                 if len({call["by"] for call in calls}) < caller_count or any(call["error"] for call in calls):
                     stopped.append(flow)
