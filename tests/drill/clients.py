@@ -5,6 +5,7 @@ Times are those of the monotonic clock, which all hosts share. Numbers count the
 """
 import asyncio
 import contextlib
+import itertools
 import json
 import os
 import pathlib
@@ -12,7 +13,15 @@ import signal
 import sys
 import time
 
-from flows import CALL_SECONDS, QUIET_SECONDS, RATE, READ, READERS, WRITE, asks_for_unknown_item
+from flows import (
+    CALL_SECONDS,
+    QUIET_SECONDS,
+    RATE,
+    READ,
+    READERS,
+    WRITE,
+    asks_for_unknown_item,
+)
 
 if os.environ.get("REFERENCE"):
     from loguru import logger
@@ -146,19 +155,23 @@ async def call(flow, number, arguments, expected):
     note("called", flow=flow, number=number, began=round(began - CONFIG["epoch"], 3), error=error)
 
 
+def write(number):
+    order = [CONFIG["name"], number]
+    for origin in CONFIG["origins"]:
+        spawn(call(f"{origin}.{WRITE}", number, order, order))
+
+
 async def make_calls():
-    """Of six reads, one is large. Of 24, one asks for an unknown item, and its error is the right answer. In a quiet row, only host 1 writes."""
-    due = None
+    """Of six reads, one is large. Of 24, one asks for an unknown item, and its error is the right answer. In a quiet row, only host 1 writes. USR1 adds a write."""
+    due, extra_numbers = None, itertools.count(-1, -1)
+    asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, lambda: write(next(extra_numbers)))
     async for number in ticks(RATE):
         due = due or number + QUIET_SECONDS * RATE
-        writes = not CONFIG["is_quiet"] or (CONFIG["host"] == 1 and number >= due)
-        if writes:
+        if not CONFIG["is_quiet"] or (CONFIG["host"] == 1 and number >= due):
+            write(number)
             due = number + QUIET_SECONDS * RATE
         item, size = (None, 0) if asks_for_unknown_item(number) else ("all", LARGE_BYTES) if number % 6 == 0 else (number % 3, 10)
-        order = [CONFIG["name"], number]
         for origin in CONFIG["origins"]:
-            if writes:
-                spawn(call(f"{origin}.{WRITE}", number, order, order))
             spawn(call(f"{origin}.{READ}", number, [item, size], "no such item" if item is None else [origin, item, "x" * size]))
     await asyncio.gather(*tasks)
 

@@ -13,6 +13,7 @@ APPLICATION_SECONDS = 10
 SLOW_SYNC_SECONDS = 2  # one backlog then waits as long as 400 on a network volume that takes 5 ms
 STAGGER_SECONDS = 4
 TAKEOVER_SECONDS = 15
+WRITE_SECONDS = 0.1
 
 
 def find_victims(world, event):
@@ -198,14 +199,23 @@ BY_BOTH = {("server", "edit"): break_function, ("bridge", "add"): add_bridge, ("
 BY_WHAT = {"stop": stop, "kill": kill, "freeze": freeze, "cut": cut, "move": move, "add": add, "drain": close_links, "edit": close_links}
 
 
+def write_now(world):
+    """A quiet function would hardly ever have calls next to an event by chance."""
+    if "quiet" in world.row.options:
+        send([caller for caller in world.find("caller", "us", 1) if caller.is_running()], signal.SIGUSR1)
+        time.sleep(WRITE_SECONDS)  # the distance between the write and what follows
+
+
 def perform(world, event):
     """Returns when it began, when the fault was complete, and when it was repaired. An action may yield the seconds that it has used."""
     action = BY_WHO.get(event.who) or BY_BOTH.get((event.who, event.what)) or BY_WHAT[event.what]
     slowed = world.find("bridge", event.site, event.host) if "slow-disk" in world.row.options and event in world.row.events else []
     world.delay_syncs(slowed, SLOW_SYNC_SECONDS)
+    write_now(world)
     began = world.now()
     with contextlib.contextmanager(action)(world, event, find_victims(world, event)) as used:
         struck = world.now()
         world.delay_syncs(slowed, 0)
+        write_now(world)
         time.sleep(event.seconds - (used or 0))  # the length of the fault
     return {"event": str(event), "began": began, "struck": struck, "ended": world.now()}
