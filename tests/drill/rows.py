@@ -142,6 +142,8 @@ def draw(seed, count, event_count=1):
     kinds = deal(chance)
     while len(rows) < count:
         events = tuple(Event(*kind, draw_seconds(chance, *kind) if event_count == 1 else SECONDS[-1]) for kind in itertools.islice(kinds, event_count))
+        if event_count == 2 and events[0].who in ("bridge", "hub") and events[0].host and chance.random() < 0.5:
+            events = events[0], dataclasses.replace(events[0], what=chance.choice(FAILURES), host=3 - events[0].host)
         if event_count == 2 and not are_unrelated(*events):
             continue
         if event_count == 2 and events[0].who == events[1].who:
