@@ -142,7 +142,13 @@ def check_accepted(record, flow, ruling):
         for bridge, own in siblings.items():
             was_away = any(event.hits_bridges and bridge.startswith(f"{site}-{event.host or ''}") for event in events)
             has_other_way = origin == "ap" and "two-hubs" in record.row.options
-            if not (0 if was_away or has_other_way else due) <= own["accepted"] <= len(sent) + copies:
+            lacking = 0 if was_away or has_other_way else due - own["accepted"]
+            steps = [event for event in events if event.who == "clock" and event.host and bridge != f"{site}-{event.host}"]
+            unsent = sum(any(publication.publisher == f"{site}-publisher-{event.host}" and publication.at > event.began for event in steps)
+                         for publication in sent if publication.arrivals)
+            if 0 < lacking <= unsent:
+                ruling.excuse("clock-ahead", lacking)
+            elif lacking > 0 or own["accepted"] > len(sent) + copies:
                 ruling.breach("1:miscounted", f"{bridge} has accepted {own['accepted']} of {flow} for {partner}; {len(sent)} were published, and {due} are due")
 
 

@@ -136,6 +136,12 @@ class DrillBooksTest(LawCase):
             with self.subTest(name, count=count):
                 self.check(Story(name).count(KEPT, accepted=count, delivered=count), *kinds)
 
+    def test_a_server_whose_clock_is_ahead_sends_only_to_its_own_host(self):
+        for host, count, kinds in ((1, 51, []), (1, 50, ["1:miscounted"]), (2, 79, ["1:miscounted"])):
+            story = Story(f"clock-move-eu{host}-20").count(KEPT)
+            story.samples[-1]["links"][0]["books"]["orders-new"].update(accepted=count, delivered=count)
+            self.assertEqual(self.check(story, *kinds), {} if kinds else {"clock-ahead": 29})
+
     def test_the_harm_of_a_brief_silence_ends_with_it(self):
         self.check(Story("bridge-freeze-us1-5").harm(WRITE, 20, 26).harm(LIVE, 20, 26).count(LIVE, lost=6))
         self.check(Story("bridge-freeze-us1-5").harm(WRITE, 20, 28).harm(LIVE, 20, 30).count(LIVE, lost=10), "1:call-failed", "1:live-lost")
