@@ -14,6 +14,7 @@
  * subscriber up after 60 s, and then delivers what it had read. A new connection must not overtake that.
  */
 #define BLOCKED_PAUSE_NS (45 * SEC_NS)
+#define PONG_WAIT_NS     (20 * SEC_NS)
 
 /*
  * The fence of a server. It runs this command itself, without a rate limit, and changes nothing. `echos` may run on another member,
@@ -55,6 +56,8 @@ struct feed {
     uint64_t dial_ticket;   /* 0: no dial is under way */
     struct instant dial_at; /* no dial begins sooner */
     bool congested;
+    struct instant
+        silence_counts_until; /* until then, a silence of the whole server explains a missed ping */
     struct instant sent_at;
     /* Publications are numbered from 1. These are the numbers of the last one that: */
     uint64_t accepted;  /* feeds_send() has taken */
@@ -466,8 +469,9 @@ take_event(struct member *member, struct feed *feed, const struct event *event)
         feed->conn = event->conn;
         feed->sent_at = member->now->mono;
     } else if (event->kind == EVENT_REFUSED || event->kind == EVENT_CLOSED) {
-        bool was_blocked = span_starts_with(event->reason, SPAN("keepalive ping timeout")) ||
-                           span_starts_with(event->reason, SPAN("nothing heard"));
+        bool was_blocked = instant_reached(feed->silence_counts_until, member->now->mono) &&
+                           (span_starts_with(event->reason, SPAN("keepalive ping timeout")) ||
+                               span_starts_with(event->reason, SPAN("nothing heard")));
         bool refused = event->kind == EVENT_REFUSED;
         report_unconfirmed(feed, was_blocked ? FEED_DROP_EXPIRED : FEED_DROP_UNCONFIRMED);
         forget_unconfirmed(member, feed);
@@ -524,11 +528,23 @@ free_feed(struct member *member, struct feed *feed, struct actions *actions)
     mem_give(member->mem, feed, sizeof(*feed));
 }
 
+/* A server that is blocked by a subscriber still sends its STATUS. One that is cut off or frozen does not. */
+static void
+note_silence(const struct member *member, struct feed *feed)
+{
+    const struct roster_node *node = roster_find(&member->roster, peer_text_span(&feed->peer->url));
+    if (node != NULL &&
+        instant_between(node->status.received_at, member->now->mono) > PONG_WAIT_NS / 2) {
+        feed->silence_counts_until = instant_after(member->now->mono, PONG_WAIT_NS);
+    }
+}
+
 void
 feeds_sweep(struct member *member)
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
         flush(member, feed);
+        note_silence(member, feed);
         bool may_ask = feed->fenced == 0 ||
                        (!feed->peer->serial &&
                            instant_between(feed->fenced_at, member->now->mono) > ECHO_AGAIN_NS);

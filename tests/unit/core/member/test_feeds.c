@@ -139,6 +139,20 @@ TEST_LOOP(a_blocked_server_gets_time_to_deliver_what_it_has_read, 0, 2)
     ck_assert_uint_eq(rig_count(&rig, rig_open_identified(&rig, SERVER), "\"later\""), 1);
 }
 
+TEST(a_server_that_was_cut_off_is_not_taken_for_a_blocked_one)
+{
+    run_seconds(6);
+    answer_fence();
+    ck_assert_int_eq(publish("\"cut off\"", true), MEMBER_CALL_OK);
+    rig_run(&rig, 20 * SEC_NS);
+    run_seconds(10);
+    tell(EVENT_CLOSED, "keepalive ping timeout");
+    ck_assert_uint_eq(expired, 0);
+    ck_assert_uint_eq(unconfirmed, 1);
+    ck_assert_int_eq(publish("\"later\"", true), MEMBER_CALL_OK);
+    ck_assert_ptr_nonnull(rig_dial(&rig, SERVER));
+}
+
 TEST(another_close_and_a_refused_dial_are_followed_by_a_dial)
 {
     tell(EVENT_CLOSED, "reset");
