@@ -302,6 +302,15 @@ TEST(delayed_publications_get_the_unused_rate_of_their_delay_and_no_more)
     ck_assert_uint_eq(imports(TOPIC_PASSED), 1 + 60 + 3);
 }
 
+TEST(a_delay_of_less_than_a_second_gets_its_unused_rate_too)
+{
+    open_streams("topics: {import: {rules: [{id: x, match: {topic: a.x}, limits: {rate: 4/s, "
+                 "burst: 1}, action: accept}]}}\n");
+    become_carrier();
+    import_delayed(5, 600 * MS_NS);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 1 + 2);
+}
+
 /* The node answers the last fence, or does not. */
 TEST_LOOP(a_carrier_that_drains_closes_its_checkpoint_after_a_last_fence, 0, 2)
 {

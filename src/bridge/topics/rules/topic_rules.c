@@ -258,7 +258,7 @@ static uint64_t
 delay_since(const struct bridge *bridge, struct wall time)
 {
     uint64_t delay_ns = time.ns < 0 ? 0 : wall_between(time, bridge->now.wall);
-    return delay_ns < STAMP_MARGIN_NS || delay_ns > 4 * TRANSIT_AGE_MAX_NS ? 0 : delay_ns;
+    return delay_ns > 4 * TRANSIT_AGE_MAX_NS ? 0 : delay_ns;
 }
 
 /* The sender chooses the times. But only unused rate is given, so the average never exceeds the limit. */
