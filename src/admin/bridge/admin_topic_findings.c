@@ -201,7 +201,9 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
         .link = link->stats.name,
         .cause = cause.text,
         .remedy =
-            gap.cause >= GAP_MEMBER_DOWN
+            gap.cause == GAP_MEMBER_CLOCK ? "have them published again; correct the clocks, and "
+                                            "restart that server if its clock was set back"
+            : gap.cause >= GAP_MEMBER_DOWN
                 ? "have that member's clients publish those of this time again"
             : gap.cause == GAP_SUBSCRIBERS_APART ? "have them published again; a kept topic has "
                                                    "waited unless another subscriber took it"

@@ -16,6 +16,7 @@
 static const char *const cause_names[] = {
     [GAP_NO_EXPORTER] = "no_exporter",
     [GAP_CUT_OFF] = "cut_off",
+    [GAP_MEMBER_CLOCK] = "member_clock",
     [GAP_BESIDE_SIBLING] = "beside_sibling",
     [GAP_NEW_WAY] = "new_way",
     [GAP_NEW_TOPICS] = "new_topics",

@@ -40,6 +40,7 @@ enum gap_cause {
     GAP_SUBSCRIBERS_APART, /* of imports: a member with subscribers ran without a connection to the bridge */
     GAP_MEMBER_DOWN,  /* a publishing member has failed or started */
     GAP_MEMBER_APART, /* it ran all the time, without a connection to the bridge */
+    GAP_MEMBER_CLOCK, /* a server's clock has hidden our subscription */
 };
 
 /* A link shows so many gaps. */

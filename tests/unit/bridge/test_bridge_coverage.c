@@ -171,6 +171,42 @@ TEST(a_new_server_has_a_gap_for_its_cached_routes_once_it_publishes)
     ck_assert_int_ge(gap()->until.ns, wall_after(met, 30 * SEC_NS).ns);
 }
 
+/* The server sends a STATUS each second, by a clock that is so far ahead of ours. */
+static void
+run_server(uint32_t seconds, int64_t ahead_s)
+{
+    char text[512];
+    for (uint32_t i = 0; i < seconds; i++) {
+        (void)snprintf(text, sizeof(text),
+            "{\"role\":\"server\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"" SERVER
+            "\",\"cluster_id\":\"us\",\"instance_id\":\"" SERVER "\",\"timestamp\":%" PRId64
+            ",\"metrics\":{\"route_metrics\":{}}},\"u\":\"s\"}",
+            rig.now.wall.ns / (int64_t)SEC_NS + ahead_s);
+        rig_say(&rig, server.conn, span_from_text(text));
+        rig_pass(&rig, SEC_NS);
+        rig.conns[server.conn].inbox_count = rig.conns[node->conn].inbox_count = 0;
+    }
+}
+
+/* Row 0: the server's clock is 100 s ahead for a moment. Row 1: both clocks are set ahead. */
+TEST_LOOP(a_servers_clock_that_hides_our_subscription_leaves_a_gap_for_its_cached_routes, 0, 2)
+{
+    open_exporter();
+    add_server(SERVER);
+    rig_peer_describe(&rig, &server);
+    publish(&server);
+    run_server(3, 0);
+    ck_assert_int_eq(gap()->from.ns, 0);
+    rig.now.wall = wall_after(rig.now.wall, _i == 1 ? 100 * SEC_NS : 0);
+    const struct wall stepped = rig.now.wall;
+    run_server(2, _i == 0 ? 100 : 0);
+    run_server(_i == 0 ? 200 : 0, 0);
+    ck_assert_int_eq(gap()->cause, GAP_MEMBER_CLOCK);
+    ck_assert_int_le(gap()->from.ns, stepped.ns);
+    ck_assert_uint_ge(wall_between(stepped, gap()->until) / SEC_NS, _i == 0 ? 132 : 30);
+    ck_assert_uint_le(wall_between(stepped, gap()->until) / SEC_NS, _i == 0 ? 160 : 35);
+}
+
 static const struct {
     const char *policy;
     bool has_gap;

@@ -143,9 +143,11 @@ note_beginning(struct bridge *bridge, struct source *source, const struct sendin
         source->met_at = now;
         source->has_held = event->has_held;
     } else if (source->state == SENDING_BREAKS) {
-        report_subscribers(bridge, source);
+        if (!event->is_hidden) {
+            report_subscribers(bridge, source);
+        }
         source->lapse = LAPSE_OF_BREAK;
-        has_routes |= !source->has_restarted &&
+        has_routes |= !source->has_restarted && !event->is_hidden &&
                       instant_between(source->lapsed_at, now) < MEMBER_TTL_NS - MEMBER_REFRESH_NS;
         bridge->topics.coverage.awaits_siblings |=
             bridge->topics.has_met_sibling && topics_has_exports(bridge) && !source->has_restarted;
@@ -155,6 +157,7 @@ note_beginning(struct bridge *bridge, struct source *source, const struct sendin
             max_u64(now.ns - min_u64(now.ns, event->uptime_ns), bridge->started_at.ns);
     }
     source->instance = instance;
+    source->is_hidden = event->is_hidden;
     source->is_server = event->is_server;
     source->covered_since.ns = max_u64(source->covered_since.ns,
         now.ns + (has_routes || source->lapse == LAPSE_OF_START ? 0 : ROUTE_CACHE_NS));
@@ -171,6 +174,21 @@ note_break(struct source *source, const struct sending_event *event)
     source->lapse = source->lapse == LAPSE_OF_START ? LAPSE_OF_START : LAPSE_ONGOING;
 }
 
+/* Only a topic that was published in that moment has a cached route without us. So this is a gap, but no reason to prefer a sibling. */
+static void
+report_skip(struct bridge *bridge, const struct source *source, const struct sending_event *event)
+{
+    BRIDGE_EACH_LINK (bridge, link) {
+        if (link->topics.sides[POLICY_EXPORT].accepts && source->first_published_at.ns != 0) {
+            gap_list_report(bridge, link,
+                (struct stream_gap){ .from = coverage_wall_of(bridge, event->proved_at),
+                    .until = wall_after(bridge->now.wall, ROUTE_CACHE_NS),
+                    .cause = GAP_MEMBER_CLOCK,
+                    .members = gap_members_of(source->url) });
+        }
+    }
+}
+
 void
 coverage_note_sending(void *owner, const struct sending_event *event)
 {
@@ -178,6 +196,10 @@ coverage_note_sending(void *owner, const struct sending_event *event)
     struct source *source = coverage_find(bridge, coverage_source_id(bridge, event->node_id));
     source = source != NULL ? source : create_source(bridge, event->node_id);
     if (source == NULL || bridge->stop.phase > STOP_WITHDRAWING) {
+        return;
+    }
+    if (event->change == SENDING_SKIPS) {
+        report_skip(bridge, source, event);
         return;
     }
     if (event->change == SENDING_BEGINS) {

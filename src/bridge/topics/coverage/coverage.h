@@ -32,6 +32,7 @@ struct source {
     bool is_server;
     bool has_held;
     bool had_subscribers;              /* when it ceased to send */
+    bool is_hidden;                    /* as in struct sending_event */
     bool has_restarted;                /* during its lapse */
     struct instant met_at;             /* .ns 0: it was not there at our start */
     struct instant changed_at;         /* of `state` */

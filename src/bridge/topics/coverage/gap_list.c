@@ -18,6 +18,7 @@ static const struct {
         "it and its subscribers were cut off from the importing bridge" },
     [GAP_MEMBER_DOWN] = { 1, "it had failed or just started, and sent to no exporting bridge" },
     [GAP_MEMBER_APART] = { 2, "it was cut off from the exporting bridges" },
+    [GAP_MEMBER_CLOCK] = { 2, "its clock ran ahead, which hides a bridge's subscription from it" },
 };
 
 struct reason

@@ -156,6 +156,7 @@ lapse_of(const struct bridge *bridge, const struct source *source)
                                                   : source->covered_since,
         .cause = source->answer == ANSWER_HAS_IT                             ? GAP_BESIDE_SIBLING
                  : source->first_published_at.ns == 0                        ? GAP_CUT_OFF
+                 : source->is_hidden                                         ? GAP_MEMBER_CLOCK
                  : source->lapse == LAPSE_OF_BREAK && !source->has_restarted ? GAP_MEMBER_APART
                                                                              : GAP_MEMBER_DOWN,
         .members = gap_members_of(source->url),

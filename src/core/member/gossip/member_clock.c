@@ -104,7 +104,12 @@ member_note_clock(struct member *member, struct roster_node *node, const struct 
     if (clock->count > 0 && member_reads_backlog(member)) {
         return;
     }
+    uint64_t count = clock->count;
     roster_note_clock(node, status->timestamp, member->now->mono);
+    if (count > 0 && clock->count > count) {
+        sending_note_clock(member, node, status->timestamp.ns - member->now->wall.ns,
+            clock->ahead_ns[count % 2] - clock->ahead_ns[(count + 1) % 2]);
+    }
     int64_t offset_ns = roster_clock_offset(node, *member->now);
     if (size_of(offset_ns) < ROSTER_CLOCK_OFFSET_MAX_NS / 2) {
         clock->warned_ns = 0;

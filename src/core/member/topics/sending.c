@@ -2,6 +2,7 @@
 /* sending.c - see sending.h. */
 #include "core/member/topics/sending.h"
 
+#include "base/minmax.h"
 #include "core/member/member_state.h"
 #include "core/member/peers/dead_subscriptions.h"
 
@@ -32,6 +33,7 @@ tell(const struct member *member, const struct roster_node *node, enum sending_c
         .proved_at = node->sending.proved_at,
         .uptime_ns = peer == NULL ? 0 : server_uptime_ns(member, peer),
         .is_server = node->status.is_server,
+        .is_hidden = !instant_reached(node->sending.hidden_until, member->now->mono),
         .has_held = node->stop.has_held_for_us,
     };
     member->events.sending_changed(member->events.owner, &event);
@@ -46,7 +48,8 @@ end(struct member *member, struct roster_node *node)
                       (node->presence.departed_until.ns != 0 && !node->status.is_server) ||
                       member_is_bridge(member, url);
     tell(member, node, is_orderly ? SENDING_ENDS : SENDING_BREAKS);
-    node->sending = (struct sending){ .conn = CONN_NONE };
+    node->sending =
+        (struct sending){ .conn = CONN_NONE, .hidden_until = node->sending.hidden_until };
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         struct peer *peer = member->peers[slot];
         if (peer != NULL && span_equal(peer_text_span(&peer->url), url)) {
@@ -115,12 +118,44 @@ sending_note_echo(struct member *member, const struct peer *peer)
     node->sending.proved_at = track->asked_at;
 }
 
+/*
+ * A server judges a subscription and its cached routes by its wall clock. If that is far ahead of ours, it caches routes without us.
+ * If it is then set back, those routes last longer by that step. Such a time is reported as a series of breaks.
+ */
+void
+sending_note_clock(
+    struct member *member, struct roster_node *node, int64_t offset_ns, int64_t step_ns)
+{
+    const int64_t least_life_ns = (int64_t)(MEMBER_TTL_NS - MEMBER_REFRESH_NS);
+    const uint64_t period_ns = MEMBER_REFRESH_NS / 2;
+    const struct instant now = member->now->mono;
+    const struct peer *peer = member_peer(member, node->sending.conn);
+    struct instant until = node->sending.hidden_until;
+    bool was_hidden = !instant_reached(until, now);
+    if (peer == NULL || !node->status.is_server) {
+        return;
+    }
+    until.ns += was_hidden && step_ns < -(int64_t)period_ns ? (uint64_t)-step_ns : 0;
+    until.ns = max_u64(until.ns, offset_ns > least_life_ns ? now.ns + period_ns : 0);
+    bool is_hidden = !instant_reached(until, now);
+    bool breaks =
+        is_hidden && (!was_hidden || instant_between(node->sending.since, now) >= period_ns);
+    node->sending.hidden_until = until;
+    if (breaks) {
+        end(member, node);
+        move_to(member, node, peer);
+    } else if (!is_hidden && step_ns > least_life_ns) {
+        tell(member, node, SENDING_SKIPS);
+    }
+}
+
 void
 sending_note_closed(struct member *member, const struct peer *peer)
 {
     struct roster_node *node = find_publisher(member, peer);
     if (node != NULL && conn_equal(node->sending.conn, peer->conn)) {
         end(member, node);
+        node->sending.hidden_until.ns = 0; /* a restart clears the server's routes */
     }
 }
 

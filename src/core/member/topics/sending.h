@@ -12,17 +12,20 @@
 
 struct member;
 struct peer;
+struct roster_node;
 
 struct sending {
     struct conn_id conn; /* CONN_NONE: the member does not send */
     struct instant since;
     struct instant proved_at;
+    struct instant hidden_until; /* the server's clock may hide our subscription from its routes */
 };
 
 enum sending_change {
     SENDING_BEGINS = 0,
     SENDING_BREAKS,
     SENDING_ENDS, /* the member has stopped in order */
+    SENDING_SKIPS, /* the server's clock and ours were set ahead, so it lacked our subscription for a moment */
 };
 
 struct sending_event {
@@ -32,7 +35,8 @@ struct sending_event {
     struct instant proved_at; /* BREAKS: later publications may be missing */
     uint64_t uptime_ns;       /* of a server; 0: unknown */
     bool is_server;
-    bool has_held; /* it has kept its publications since our previous process */
+    bool is_hidden; /* BEGINS: the server's clock hides our subscription */
+    bool has_held;  /* it has kept its publications since our previous process */
 };
 
 /* Up to when the member's publications have arrived. .ns 0: it does not send. */
@@ -45,6 +49,10 @@ void sending_note_message(struct member *member, struct peer *peer);
 
 /* The answer to a check's echo has come, and the check has not noted it yet. */
 void sending_note_echo(struct member *member, const struct peer *peer);
+
+/* A STATUS shows that the node's clock is `offset_ns` ahead of ours, and was set by `step_ns` since the last one. */
+void sending_note_clock(
+    struct member *member, struct roster_node *node, int64_t offset_ns, int64_t step_ns);
 
 void sending_note_closed(struct member *member, const struct peer *peer);
 
