@@ -308,7 +308,28 @@ class KeepTest(unittest.TestCase):
         self.assertIn("eu: 100 kept publications reached no subscriber there", self.ctl("topics").stdout)
         self.assertIn("us: 100 kept publications reached no subscriber here",
                       self.world.ctl("--admin", self.far.admin_url, "--token-file", self.world.token_file, "topics").stdout)
+        for bridge in (self.near, self.far):
+            await_that("doctor names them", lambda bridge=bridge: "kept publications reached no subscriber" in bridge.get("/v1/findings"))
         self.subscribe().await_count(10)
+
+    def test_exporters_restart_in_turn_while_the_subscriber_is_away(self):
+        self.world = StoringWorld(pairs=2, rules=RULES, more="leave_time: 0s\nrestart_grace: 0s\n", servers=False)
+        self.addCleanup(self.world.close)
+        (holder, _), (other, _) = self.world.pairs
+        for self.near in (holder, other):
+            await_that("the partner consents", lambda: self.backlog()["state"] != "no_consent")
+        self.assertEqual(other.stop(), 0)
+        self.publish(range(20))
+        other.start()
+        self.world.await_whole()
+        await_that("doctor warns", lambda: "only this bridge has some of the waiting publications" in holder.get("/v1/findings"))
+        self.assertEqual(holder.stop(), 0)
+        self.publish(range(20, 30))
+        subscriber = self.subscribe()
+        await_that("the sibling waits", lambda: "only a sibling has some of the waiting publications" in other.get("/v1/findings"))
+        holder.start()
+        subscriber.await_count(30)
+        self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(30)))
 
     def test_many_backlogs_share_the_journal_across_a_stop_and_a_kill(self):
         def waiting():

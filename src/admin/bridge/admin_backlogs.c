@@ -13,6 +13,9 @@
 /* A file that the start could not read is reported for this long. */
 #define DAMAGE_SHOWN_NS (3600 * SEC_NS)
 
+/* A younger publication may only await its confirmation. */
+#define UNDER_WAY_NS (5 * SEC_NS)
+
 #define NO_STORE_TEXT "this bridge has no state_dir"
 
 static uint64_t
@@ -146,12 +149,40 @@ check_stream(
         report(admin, link, (struct finding){ FINDING_BACKLOG_FILLING, .cause = cause.text },
             stream->rule_id);
     }
+    if (stream->state == KEEP_YIELDING ||
+        (stream->is_only_copy && stream->oldest_ns > UNDER_WAY_NS)) {
+        reason_set(&cause, "only %s has some of the waiting publications",
+            stream->state == KEEP_YIELDING ? "a sibling" : "this bridge");
+        report(admin, link, (struct finding){ FINDING_BACKLOG_UNSHARED, .cause = cause.text },
+            stream->rule_id);
+    }
     if (stream->state == KEEP_NO_CONSENT && link->is_up &&
         (heard->imports || !link->stats.has_streams)) {
         reason_set(&cause, "delivery is %s", describe_state(link, stream));
         report(admin, link, (struct finding){ FINDING_KEEP_UNUSED, .cause = cause.text },
             stream->rule_id);
     }
+}
+
+static void
+check_passed_over(
+    struct admin_bridge *admin, const struct admin_link *link, enum policy_direction direction)
+{
+    uint64_t count = admin_topic_counters(link, direction).passed_over;
+    struct reason cause;
+    if (admin_topics_age(link, admin_topics_key(link, direction, "passed_over", SPAN("")), count) >=
+        ADMIN_TOPICS_LOSS_NS) {
+        return;
+    }
+    reason_set(&cause,
+        "link %.*s: kept publications reached no subscriber %s (%" PRIu64
+        " since the start), since other topics of their rule had one",
+        SPAN_ARGS(link->stats.name), direction == POLICY_EXPORT ? "there" : "here", count);
+    findings_report(admin, &(struct finding){ FINDING_TOPICS_BLOCKED, link->stats.name,
+                               .cause = cause.text, .link = link->stats.name,
+                               .remedy = "give each subscriber's topics an export rule of their "
+                                         "own, and export with keep only what is read",
+                               .has_ended = true });
 }
 
 void
@@ -161,6 +192,8 @@ admin_backlogs_check_link(struct admin_bridge *admin, const struct admin_link *l
     EACH_BACKLOG (link, stream) {
         check_stream(admin, link, &stream);
     }
+    check_passed_over(admin, link, POLICY_EXPORT);
+    check_passed_over(admin, link, POLICY_IMPORT);
     for (uint32_t i = 0; i < rule_count && !bridge_view_keep(admin->bridge).has_store; i++) {
         const struct topic_rule_view rule = admin_topic_rule(link, POLICY_EXPORT, i);
         if (rule.keeps) {

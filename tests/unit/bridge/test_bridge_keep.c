@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_keep.c - a backlog beside changes of policy, block and link, and the importer's consent. */
+#include "bridge/siblings/sibling_notes.h"
 #include "bridge/topics/keep/keep_gaps.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/test.h"
@@ -185,6 +186,77 @@ TEST(a_drain_lasts_while_the_backlog_has_what_a_sibling_lacks)
     confirm_all();
     pass(6 * SEC_NS);
     ck_assert(rig.conns[far[TO_EU]].closed[0] || rig.conns[far[TO_EU]].closed[1]);
+}
+
+static struct kept_stream *
+backlog(void)
+{
+    return bridge_link_topics(us(), TO_EU)->sides[POLICY_EXPORT].rules[0].kept;
+}
+
+/* A sibling's note: it does not send, has publications since `oldest`, and has passed over `skipped`. */
+static void
+hear_sibling(uint64_t oldest, struct keep_gap skipped, bool is_unlinked)
+{
+    const uint64_t numbers[] = { backlog()->id, oldest, 0, 0, 0, 0, 0, skipped.from,
+        skipped.until };
+    buf_reset(&rig.wire.out);
+    for (size_t i = 0; i < COUNT_OF(numbers); i++) {
+        buf_add_u64(&rig.wire.out, numbers[i]);
+    }
+    buf_add_u8(&rig.wire.out, is_unlinked);
+    keep_receive_note(us(), &(struct sibling_note){ .from_url = SPAN("ws://us-0:1"),
+                                .subject = SPAN("eu"),
+                                .sent_at = us()->now.wall,
+                                .bytes = buf_span(&rig.wire.out) });
+}
+
+static const struct {
+    bool is_running;
+    bool is_unlinked;
+    uint32_t wait_s;
+} holders[] = { { true, false, 20 }, { true, true, 300 }, { false, false, 300 } };
+
+TEST_LOOP(a_gap_is_passed_only_after_a_wait_for_the_sibling_that_has_it, 0, COUNT_OF(holders))
+{
+    open_with_backlog(ALL, "x");
+    const struct keep_gap gap = { keep_now(us()), keep_now(us()) + SEC_NS, false };
+    pass(10 * SEC_NS);
+    keep_gaps_add(backlog(), gap);
+    hear_sibling(gap.from + 1, (struct keep_gap){ 0 }, holders[_i].is_unlinked);
+    publish("y");
+    tell_interest("a.#");
+    for (uint32_t i = 0; i <= holders[_i].wait_s; i++) {
+        if (i == 30) {
+            /* The rig has no room for the messages of five minutes. */
+            backlog()->yields_since.ns -= 260 * SEC_NS;
+            i += 260;
+        }
+        ck_assert(i + 2 > holders[_i].wait_s || backlog()->state == KEEP_YIELDING);
+        if (holders[_i].is_running) {
+            hear_sibling(gap.from + 1, (struct keep_gap){ 0 }, holders[_i].is_unlinked);
+        }
+        pass(SEC_NS);
+    }
+    ck_assert_str_eq(exported(), "xy");
+    ck_assert_int_eq(newest_gap(bridge_link_topics(us(), TO_EU))->cause, GAP_BESIDE_SIBLING);
+    ck_assert_uint_eq(backlog()->passed.until, gap.until);
+}
+
+TEST(publications_that_a_sibling_has_passed_over_are_not_called_delivered)
+{
+    open_with_backlog(ALL, "xx");
+    struct spool_cursor cursor = backlog()->spool.head;
+    struct spool_record record;
+    ck_assert(spool_peek(&backlog()->spool, &cursor, &record));
+    told.term = 0;
+    tell_interest("a.#");
+    hear_sibling(0, (struct keep_gap){ 1, keep_now(us()), false }, false);
+    told.term = 1;
+    told_position =
+        (struct link_position){ record.publication.source, backlog()->id, 1, keep_now(us()) };
+    confirm_all();
+    expect_books(0, 0, TOPIC_UNCERTAIN, 2);
 }
 
 /* The echoes of pass() make a round trip of up to 100 ms. */

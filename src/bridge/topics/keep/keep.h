@@ -70,6 +70,8 @@ struct keep_sibling {
     uint64_t oldest_stamp; /* 0: it has none */
     struct keep_gap last_gap;
     struct instant heard_at; /* .ns 0: never */
+    bool has_backlog;        /* that publication was waiting then, and not just under way */
+    bool is_unlinked;        /* it has no session that the partner could change to */
 };
 
 /* The partner's consent, as some sibling has heard it last. */
@@ -124,8 +126,10 @@ struct kept_stream {
     uint32_t gap_count;
     struct keep_gap last_gap; /* it stays for the siblings when `gaps` has it no more */
     struct keep_sibling sibling;
-    struct keep_gap skipped;      /* the last gap that the sibling that sends has passed over */
-    uint64_t skipping_url_digest; /* of the sibling that sends */
+    struct keep_gap
+        passed; /* the gaps that our reader has passed over, until the siblings have settled that time */
+    struct keep_gap skipped;      /* likewise, as a sibling has told it */
+    uint64_t skipping_url_digest; /* of that sibling */
     struct instant yields_since;  /* .ns 0: it does not */
     /* keep_consent.c */
     struct keep_hearsay hearsay;

@@ -68,4 +68,12 @@ void keep_trim(struct bridge *bridge, struct kept_stream *stream);
 /* Drop all records. Those that were not sent get this result. */
 void keep_drop_all(struct bridge *bridge, struct kept_stream *stream, enum topic_result result);
 
+/* Whether this process is new, and a sibling has yet to say which publications it has, lacks or has passed over. */
+static inline bool
+keep_awaits_first_note(const struct bridge *bridge, const struct kept_stream *stream)
+{
+    return stream->sibling.heard_at.ns == 0 && bridge->topics.has_met_sibling &&
+           instant_between(bridge->topics.coverage.known_at, bridge->now.mono) < SIBLINGS_HEARD_NS;
+}
+
 #endif

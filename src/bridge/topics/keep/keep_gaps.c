@@ -11,6 +11,9 @@
 /* A partner that has not changed to the sibling by then cannot reach it. */
 #define YIELD_NS (20 * SEC_NS)
 
+/* The wait for a sibling that is stopped or has no link. It covers a reboot. It has an end, since that host may never return. */
+#define RETURN_NS (300 * SEC_NS)
+
 void
 keep_gaps_add(struct kept_stream *stream, struct keep_gap gap)
 {
@@ -52,14 +55,6 @@ is_heard(const struct bridge *bridge, const struct keep_sibling *sibling)
            instant_between(sibling->heard_at, bridge->now.mono) < SIBLINGS_HEARD_NS;
 }
 
-/* A gap of an earlier process is long past, but a sibling may yet say that it can fill it. */
-static bool
-awaits_first_note(const struct bridge *bridge, const struct kept_stream *stream)
-{
-    return stream->sibling.heard_at.ns == 0 && bridge->topics.has_met_sibling &&
-           instant_between(bridge->topics.coverage.known_at, bridge->now.mono) < SIBLINGS_HEARD_NS;
-}
-
 /* Whether the notes of all siblings are from after the gap. An end that lies far ahead shows a step of the clock. */
 static bool
 is_past(const struct bridge *bridge, const struct keep_gap *gap)
@@ -89,6 +84,42 @@ sibling_yields_to_us(const struct kept_stream *stream, const struct keep_gap *ow
     return sibling->last_gap.from < sibling->oldest_stamp &&
            sibling->oldest_stamp <= doubt_end(&sibling->last_gap) &&
            sibling->last_gap.until >= own->until;
+}
+
+/* Whether a sibling that is not heard any more has taken a backlog of this gap with it. */
+static bool
+is_held_by_absent(
+    const struct bridge *bridge, const struct kept_stream *stream, const struct keep_gap *gap)
+{
+    return !is_heard(bridge, &stream->sibling) && stream->sibling.has_backlog &&
+           sibling_has_older(stream, gap->until) && stream->newest_mark < gap->until &&
+           instant_between(stream->sibling.heard_at, bridge->now.mono) <
+               wall_between((struct wall){ (int64_t)gap->from }, bridge->now.wall);
+}
+
+static uint64_t
+patience_ns(const struct bridge *bridge, const struct kept_stream *stream)
+{
+    return is_heard(bridge, &stream->sibling) && !stream->sibling.is_unlinked ? YIELD_NS
+                                                                              : RETURN_NS;
+}
+
+static struct keep_gap
+join_gaps(struct keep_gap first, struct keep_gap last)
+{
+    return (
+        struct keep_gap){ .from = first.until == 0 ? last.from : first.from, .until = last.until };
+}
+
+static bool
+is_linked(const struct link *link)
+{
+    LINK_EACH_SESSION (link, session) {
+        if (link_session_is_greeted(&session->protocol)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool
@@ -148,13 +179,12 @@ keep_note_lapse(struct bridge *bridge, struct link *link, struct keep_gap gap)
 static void
 review_yielding(const struct bridge *bridge, struct kept_stream *stream)
 {
-    bool is_linked = false;
-    LINK_EACH_SESSION (stream->link, session) {
-        is_linked = is_linked || link_session_is_greeted(&session->protocol);
-    }
     bool is_replaced = stream->reader.session == NULL &&
                        instant_between(stream->yields_since, bridge->now.mono) > 2 * YIELD_NS;
-    if (!is_linked || is_replaced || !is_heard(bridge, &stream->sibling)) {
+    bool is_awaited =
+        is_heard(bridge, &stream->sibling) ||
+        (stream->gap_count > 0 && is_held_by_absent(bridge, stream, &stream->gaps[0]));
+    if (!is_linked(stream->link) || is_replaced || !is_awaited) {
         stream->yields_since.ns = 0;
     }
 }
@@ -169,7 +199,10 @@ keep_gaps_review(struct bridge *bridge, struct kept_stream *stream)
     if (stream->gap_count > 0 && stream->gaps[stream->gap_count - 1].until == 0) {
         end_start_gap(bridge, stream);
     }
-    bool is_alone = stream->sibling.heard_at.ns == 0 && !awaits_first_note(bridge, stream);
+    if (is_heard(bridge, &stream->sibling) && !sibling_has_older(stream, stream->passed.until)) {
+        stream->passed = (struct keep_gap){ .until = 0 };
+    }
+    bool is_alone = stream->sibling.heard_at.ns == 0 && !keep_awaits_first_note(bridge, stream);
     for (uint32_t i = 0; i < stream->gap_count && is_alone; i++) {
         if (is_past(bridge, &stream->gaps[stream->gap_count - 1])) {
             report(bridge, stream, &stream->gaps[i]);
@@ -189,15 +222,17 @@ keep_gaps_admit(struct bridge *bridge, struct kept_stream *stream, uint64_t stam
     while (stream->gap_count > 0 && stream->gaps[0].from < stamp) {
         struct keep_gap *gap = &stream->gaps[0];
         bool is_known = is_heard(bridge, &stream->sibling);
-        if (gap->until == 0 || awaits_first_note(bridge, stream) ||
+        if (gap->until == 0 || keep_awaits_first_note(bridge, stream) ||
             (stamp > gap->until && !is_past(bridge, gap) && bridge->topics.has_met_sibling)) {
             return false;
         }
-        if (is_known && sibling_has_older(stream, min_u64(stamp, doubt_end(gap))) &&
+        if ((is_known || is_held_by_absent(bridge, stream, gap)) &&
+            sibling_has_older(stream, min_u64(stamp, doubt_end(gap))) &&
             !sibling_yields_to_us(stream, gap)) {
             stream->yields_since =
                 stream->yields_since.ns == 0 ? bridge->now.mono : stream->yields_since;
-            if (instant_between(stream->yields_since, bridge->now.mono) < YIELD_NS) {
+            if (instant_between(stream->yields_since, bridge->now.mono) <
+                patience_ns(bridge, stream)) {
                 return false;
             }
             is_known = false;
@@ -206,6 +241,7 @@ keep_gaps_admit(struct bridge *bridge, struct kept_stream *stream, uint64_t stam
         }
         if (!is_known) {
             report(bridge, stream, gap);
+            stream->passed = join_gaps(stream->passed, *gap);
         }
         remove_first(bridge, stream);
     }
@@ -213,7 +249,21 @@ keep_gaps_admit(struct bridge *bridge, struct kept_stream *stream, uint64_t stam
     return true;
 }
 
+/* No record waits behind the gap, so there is no reason to give up. */
+void
+keep_gaps_note_end(const struct bridge *bridge, struct kept_stream *stream)
+{
+    const struct keep_gap *gap = &stream->gaps[0];
+    bool yields = stream->gap_count > 0 && is_past(bridge, gap) &&
+                  is_heard(bridge, &stream->sibling) && stream->sibling.has_backlog &&
+                  stream->sibling.oldest_stamp > gap->from &&
+                  sibling_has_older(stream, doubt_end(gap)) && !sibling_yields_to_us(stream, gap);
+    stream->yields_since.ns = yields ? bridge->now.mono.ns : 0;
+}
+
 /* ---- Between siblings ---- */
+
+#define NOTE_ROW_SIZE (9 * sizeof(uint64_t))
 
 /* 0: the backlog is empty. While its head is not read from the disk yet, it counts as older than all. */
 static uint64_t
@@ -226,12 +276,18 @@ oldest_stamp(const struct kept_stream *stream)
 }
 
 bool
+keep_gaps_is_only_copy(const struct bridge *bridge, const struct kept_stream *stream)
+{
+    return stream->books.waiting > 0 && is_heard(bridge, &stream->sibling) &&
+           oldest_stamp(stream) < stream->sibling.last_gap.until;
+}
+
+bool
 keep_gaps_need_session(const struct bridge *bridge, const struct session *session)
 {
     LINK_EACH_KEPT (session->link, stream) {
-        if (stream->reader.session == session && stream->books.waiting > 0 &&
-            stream->yields_since.ns == 0 && is_heard(bridge, &stream->sibling) &&
-            oldest_stamp(stream) < stream->sibling.last_gap.until) {
+        if (stream->reader.session == session && stream->yields_since.ns == 0 &&
+            keep_gaps_is_only_copy(bridge, stream)) {
             return true;
         }
     }
@@ -243,7 +299,8 @@ static bool
 is_about_to_skip(const struct bridge *bridge, const struct kept_stream *stream)
 {
     return stream->yields_since.ns != 0 && stream->gap_count > 0 &&
-           instant_between(stream->yields_since, bridge->now.mono) > YIELD_NS - SIBLINGS_HEARD_NS;
+           instant_between(stream->yields_since, bridge->now.mono) >
+               patience_ns(bridge, stream) - SIBLINGS_HEARD_NS;
 }
 
 void
@@ -259,11 +316,14 @@ keep_gaps_notify_siblings(struct bridge *bridge)
             buf_add_u64(&bridge->out, stream->heard_consent_ns);
             buf_add_u64(&bridge->out, stream->consent_stamp);
             buf_add_u64(&bridge->out, keep_is_sending(stream));
-            bool skips = is_about_to_skip(bridge, stream);
-            buf_add_u64(&bridge->out, skips ? stream->gaps[0].from : 0);
-            buf_add_u64(&bridge->out, skips ? stream->gaps[0].until : 0);
+            const struct keep_gap skipped = is_about_to_skip(bridge, stream)
+                                                ? join_gaps(stream->passed, stream->gaps[0])
+                                                : stream->passed;
+            buf_add_u64(&bridge->out, skipped.from);
+            buf_add_u64(&bridge->out, skipped.until);
         }
         if (bridge->out.size > 0) {
+            buf_add_u8(&bridge->out, !is_linked(link) || bridge->stop.phase != STOP_NONE);
             (void)sibling_notes_send(bridge, SIBLING_NOTE_BACKLOGS, link_federation(link));
         }
     }
@@ -309,11 +369,17 @@ read_stamp(const struct bridge *bridge, struct cursor *cursor, struct wall sent)
 /* `cursor` is at the numbers after the stream's id. */
 static void
 hear_of_stream(struct bridge *bridge, struct kept_stream *stream, struct cursor cursor,
-    struct span from_url, struct wall sent)
+    const struct sibling_note *note)
 {
-    struct keep_sibling heard = { .url_digest = hash_bytes(&bridge->hash_key, from_url),
+    const struct wall sent = note->sent_at;
+    uint64_t former_patience_ns = patience_ns(bridge, stream);
+    struct keep_sibling heard = { .url_digest = hash_bytes(&bridge->hash_key, note->from_url),
         .oldest_stamp = read_stamp(bridge, &cursor, sent),
-        .heard_at = bridge->now.mono };
+        .heard_at = bridge->now.mono,
+        .is_unlinked =
+            note->bytes.size % NOTE_ROW_SIZE == 1 && note->bytes.data[note->bytes.size - 1] != 0 };
+    heard.has_backlog =
+        heard.oldest_stamp != 0 && heard.oldest_stamp < keep_now(bridge) - 2 * SIBLINGS_HEARD_NS;
     heard.last_gap.from = read_stamp(bridge, &cursor, sent);
     heard.last_gap.until = read_stamp(bridge, &cursor, sent);
     struct keep_hearsay hearsay = { .consent_ns = cursor_u64(&cursor) };
@@ -322,11 +388,15 @@ hear_of_stream(struct bridge *bridge, struct kept_stream *stream, struct cursor 
     struct keep_gap skipped = { .from = read_stamp(bridge, &cursor, sent) };
     skipped.until = read_stamp(bridge, &cursor, sent);
     /* The gap stays noted while that sibling sends, since its positions come later. */
-    if (is_sending && (skipped.until != 0 || stream->skipping_url_digest != heard.url_digest)) {
+    if (skipped.until != 0 || (is_sending && stream->skipping_url_digest != heard.url_digest)) {
         stream->skipped = skipped;
         stream->skipping_url_digest = heard.url_digest;
     }
     note_sibling(bridge, &stream->sibling, heard);
+    /* The partner's time to change begins when the sibling has returned. */
+    if (stream->yields_since.ns != 0 && patience_ns(bridge, stream) < former_patience_ns) {
+        stream->yields_since = bridge->now.mono;
+    }
     report_common_gaps(bridge, stream, heard.last_gap);
     if (is_sending) {
         stream->kept_elsewhere_until = instant_after(bridge->now.mono, SIBLINGS_HEARD_NS);
@@ -337,18 +407,21 @@ hear_of_stream(struct bridge *bridge, struct kept_stream *stream, struct cursor 
     }
 }
 
-/* The note's subject is the partner's federation. For each stream it has nine u64: the id, the oldest stamp, the last gap, the consent, whether it is sent from here, and the gap that it is about to skip. */
+/*
+ * The note's subject is the partner's federation. For each stream it has nine u64: the id, the oldest stamp, the last gap, the consent,
+ * whether it is sent from here, and the gaps that it skips. Since 0.7.0, a last u8 is keep_sibling.is_unlinked.
+ */
 void
 keep_receive_note(struct bridge *bridge, const struct sibling_note *note)
 {
     struct cursor cursor = cursor_over(note->bytes);
-    while (cursor.rest.size >= 9 * sizeof(uint64_t)) {
+    while (cursor.rest.size >= NOTE_ROW_SIZE) {
         uint64_t id = cursor_u64(&cursor);
-        const struct span numbers = cursor_bytes(&cursor, 8 * sizeof(uint64_t));
+        const struct span numbers = cursor_bytes(&cursor, NOTE_ROW_SIZE - sizeof(id));
         LIST_EACH (struct kept_stream, stream, &bridge->keep.streams, in_all) {
             if (stream->id == id && stream->link != NULL &&
                 span_equal(link_federation(stream->link), note->subject)) {
-                hear_of_stream(bridge, stream, cursor_over(numbers), note->from_url, note->sent_at);
+                hear_of_stream(bridge, stream, cursor_over(numbers), note);
             }
         }
     }

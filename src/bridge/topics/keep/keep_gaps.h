@@ -19,10 +19,16 @@ void keep_gaps_review(struct bridge *bridge, struct kept_stream *stream);
 /* Whether the reader may send the record with this stamp. */
 bool keep_gaps_admit(struct bridge *bridge, struct kept_stream *stream, uint64_t stamp);
 
+/* The reader has sent all records, and the partner has a subscriber. It yields if a sibling has later ones. */
+void keep_gaps_note_end(const struct bridge *bridge, struct kept_stream *stream);
+
 /* Once a second. */
 void keep_gaps_notify_siblings(struct bridge *bridge);
 
-/* Whether the session sends a backlog with records from a time that a sibling lacks. */
+/* Whether the backlog reaches back to a time that a running sibling lacks. */
+bool keep_gaps_is_only_copy(const struct bridge *bridge, const struct kept_stream *stream);
+
+/* Whether the session sends such a backlog. */
 bool keep_gaps_need_session(const struct bridge *bridge, const struct session *session);
 
 #endif

@@ -280,6 +280,11 @@ keep_marks_follow(struct bridge *bridge, struct kept_stream *stream)
     if (checkpoint != NULL && checkpoint->version != stream->checkpoint_version) {
         struct spool_cursor cursor = spool->head;
         uint32_t new_count = 0;
+        /* The positions may cover records that a sibling has passed over while this bridge was away. */
+        if (stream->restored_count > 0 &&
+            (!bridge->topics.knows_cluster || keep_awaits_first_note(bridge, stream))) {
+            return false;
+        }
         if (!instant_reached(stream->search_at, bridge->now.mono)) {
             keep_wake_at(bridge, stream->search_at);
             return false;

@@ -96,12 +96,11 @@ keep_sender_overlaps(const struct kept_stream *stream, struct span pattern)
     return stream->rule == POLICY_NO_RULE || rule_overlaps(stream->link, stream->rule, pattern);
 }
 
-/* For any topic of the stream's rule. If that is gone, the rule that now accepts the record takes its place. */
+/* For any topic of that rule. */
 static bool
-has_subscriber(const struct kept_stream *stream, const struct crossing *crossing)
+has_subscriber(const struct kept_stream *stream, uint32_t rule)
 {
     const struct text_list *wanted = &stream->reader.session->topics.heard.patterns;
-    uint32_t rule = stream->rule != POLICY_NO_RULE ? stream->rule : crossing->verdict.rule;
     for (uint32_t i = 0; i < wanted->count; i++) {
         if (rule_overlaps(stream->link, rule, wanted->items[i])) {
             return true;
@@ -304,7 +303,9 @@ pass_over(struct bridge *bridge, struct kept_stream *stream, const struct crossi
 {
     struct keep_reader *reader = &stream->reader;
     uint64_t age_ns = keep_age_of(stream, record, bridge->now);
-    bool is_read = has_subscriber(stream, crossing);
+    /* If the stream's rule is gone, the rule that now accepts the record takes its place. */
+    bool is_read = has_subscriber(
+        stream, stream->rule != POLICY_NO_RULE ? stream->rule : crossing->verdict.rule);
     bool has_consent = find_consent(reader->session, crossing->verdict.out.identity.name) != NULL;
     reader->wanted_since = is_read ? reader->wanted_since : INSTANT_NEVER;
     if (!is_read || (has_consent && (!keep_demand_exists(bridge, stream, record->number) ||
@@ -375,6 +376,10 @@ note_end_of_window(const struct bridge *bridge, struct kept_stream *stream)
     if (stream->spool.sending.place.number == stream->spool.next.number) {
         stream->state = KEEP_LIVE;
         stream->starved_since.ns = 0;
+        if (stream->gap_count > 0 && stream->rule != POLICY_NO_RULE &&
+            has_subscriber(stream, stream->rule)) {
+            keep_gaps_note_end(bridge, stream);
+        }
     } else {
         note_starving(bridge, stream);
     }

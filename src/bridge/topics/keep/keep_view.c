@@ -3,6 +3,7 @@
 #include "bridge/topics/keep/keep_view.h"
 
 #include "bridge/state/bridge_state.h"
+#include "bridge/topics/keep/keep_gaps.h"
 
 bool
 bridge_next_backlog(const struct bridge *bridge, uint32_t link, enum backlog_list which,
@@ -23,6 +24,7 @@ bridge_next_backlog(const struct bridge *bridge, uint32_t link, enum backlog_lis
         .has_rule = stream->rule != POLICY_NO_RULE,
         .keeps = stream->consent_ns > 0,
         .has_consent = stream->heard_consent_ns > 0,
+        .is_only_copy = keep_gaps_is_only_copy(bridge, stream),
         .books = stream->books,
         .size = spool_size(&stream->spool),
         .size_max = stream->size_max,
