@@ -205,6 +205,10 @@ TEST_LOOP(a_servers_clock_that_hides_our_subscription_leaves_a_gap_for_its_cache
     ck_assert_int_le(gap()->from.ns, stepped.ns);
     ck_assert_uint_ge(wall_between(stepped, gap()->until) / SEC_NS, _i == 0 ? 132 : 30);
     ck_assert_uint_le(wall_between(stepped, gap()->until) / SEC_NS, _i == 0 ? 160 : 35);
+    rig.now.wall.ns -= (int64_t)(100 * SEC_NS);
+    const struct wall noticed_at = gap()->noticed_at;
+    run_server(1, 0);
+    ck_assert_int_eq(gap()->noticed_at.ns != noticed_at.ns, _i == 1);
 }
 
 static const struct {

@@ -182,7 +182,8 @@ report_skip(struct bridge *bridge, const struct source *source, const struct sen
         if (link->topics.sides[POLICY_EXPORT].accepts && source->first_published_at.ns != 0) {
             gap_list_report(bridge, link,
                 (struct stream_gap){ .from = coverage_wall_of(bridge, event->proved_at),
-                    .until = wall_after(bridge->now.wall, ROUTE_CACHE_NS),
+                    .until = coverage_wall_of(
+                        bridge, instant_after(event->skipped_until, ROUTE_CACHE_NS)),
                     .cause = GAP_MEMBER_CLOCK,
                     .members = gap_members_of(source->url) });
         }

@@ -71,7 +71,7 @@ struct keep_sibling {
     struct keep_gap last_gap;
     struct instant heard_at; /* .ns 0: never */
     bool has_backlog;        /* that publication was waiting then, and not just under way */
-    bool is_unlinked;        /* it has no session that the partner could change to */
+    bool is_unlinked;        /* it stops, or its operator has closed the link */
 };
 
 /* The partner's consent, as some sibling has heard it last. */

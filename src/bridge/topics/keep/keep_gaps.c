@@ -11,7 +11,7 @@
 /* A partner that has not changed to the sibling by then cannot reach it. */
 #define YIELD_NS (20 * SEC_NS)
 
-/* The wait for a sibling that is stopped or has no link. It covers a reboot. It has an end, since that host may never return. */
+/* The wait for a sibling that is stopped or has closed its link. It covers a reboot. It has an end, since that host may never return. */
 #define RETURN_NS (300 * SEC_NS)
 
 void
@@ -323,7 +323,8 @@ keep_gaps_notify_siblings(struct bridge *bridge)
             buf_add_u64(&bridge->out, skipped.until);
         }
         if (bridge->out.size > 0) {
-            buf_add_u8(&bridge->out, !is_linked(link) || bridge->stop.phase != STOP_NONE);
+            buf_add_u8(&bridge->out,
+                link->admin.state != LINK_ADMIN_ENABLED || bridge->stop.phase != STOP_NONE);
             (void)sibling_notes_send(bridge, SIBLING_NOTE_BACKLOGS, link_federation(link));
         }
     }

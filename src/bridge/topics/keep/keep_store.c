@@ -481,7 +481,10 @@ keep_may_exit(struct bridge *bridge)
         is_saved = is_saved && task_due(keep, stream).ns == INSTANT_NEVER.ns;
     }
     is_saved = is_saved && keep_journal_due(bridge).ns == INSTANT_NEVER.ns;
-    if (!is_saved && !instant_reached(keep->exit_by, bridge->now.mono)) {
+    /* One task has several syncs. A task that began after the deadline is the retry of a failed one. */
+    bool is_writing = keep->has_task && keep->tasked_at.ns < keep->exit_by.ns &&
+                      instant_between(keep->tasked_at, bridge->now.mono) < 5 * EXIT_NS;
+    if (!is_saved && (is_writing || !instant_reached(keep->exit_by, bridge->now.mono))) {
         return false;
     }
     LIST_EACH (const struct kept_stream, stream, &keep->streams, in_all) {

@@ -31,6 +31,7 @@ tell(const struct member *member, const struct roster_node *node, enum sending_c
         .node_id = url,
         .instance_id = peer == NULL ? SPAN_NONE : peer_text_span(&peer->instance_id),
         .proved_at = node->sending.proved_at,
+        .skipped_until = node->sending.skipped_until,
         .uptime_ns = peer == NULL ? 0 : server_uptime_ns(member, peer),
         .is_server = node->status.is_server,
         .is_hidden = !instant_reached(node->sending.hidden_until, member->now->mono),
@@ -135,7 +136,10 @@ sending_note_clock(
     if (peer == NULL || !node->status.is_server) {
         return;
     }
-    until.ns += was_hidden && step_ns < -(int64_t)period_ns ? (uint64_t)-step_ns : 0;
+    uint64_t back_ns = step_ns < -(int64_t)period_ns ? (uint64_t)-step_ns : 0;
+    bool has_skipped = node->sending.skipped_until.ns != 0 &&
+                       instant_between(node->sending.skipped_until, now) < MEMBER_REFRESH_NS;
+    until.ns += was_hidden ? back_ns : 0;
     until.ns = max_u64(until.ns, offset_ns > least_life_ns ? now.ns + period_ns : 0);
     bool is_hidden = !instant_reached(until, now);
     bool breaks =
@@ -144,7 +148,8 @@ sending_note_clock(
     if (breaks) {
         end(member, node);
         move_to(member, node, peer);
-    } else if (!is_hidden && step_ns > least_life_ns) {
+    } else if (!is_hidden && (step_ns > least_life_ns || (has_skipped && back_ns > 0))) {
+        node->sending.skipped_until = instant_after(now, back_ns);
         tell(member, node, SENDING_SKIPS);
     }
 }

@@ -18,6 +18,8 @@ struct sending {
     struct conn_id conn; /* CONN_NONE: the member does not send */
     struct instant since;
     struct instant proved_at;
+    struct instant
+        skipped_until;           /* its routes from the moment of SENDING_SKIPS began to age then */
     struct instant hidden_until; /* the server's clock may hide our subscription from its routes */
 };
 
@@ -32,8 +34,9 @@ struct sending_event {
     enum sending_change change;
     struct span node_id;
     struct span instance_id;
-    struct instant proved_at; /* BREAKS: later publications may be missing */
-    uint64_t uptime_ns;       /* of a server; 0: unknown */
+    struct instant proved_at;     /* BREAKS: later publications may be missing */
+    struct instant skipped_until; /* SKIPS: as in struct sending */
+    uint64_t uptime_ns;           /* of a server; 0: unknown */
     bool is_server;
     bool is_hidden; /* BEGINS: the server's clock hides our subscription */
     bool has_held;  /* it has kept its publications since our previous process */
