@@ -44,8 +44,12 @@
 #define DELETE_COUNT_MAX 512
 #define VACUUM_PAGES_MAX 1024
 
-/* Free pages stay for new blocks while they are fewer than this, or than the pages in use. */
-#define FREE_PAGES_MAX 64
+/*
+ * Free pages stay for new blocks while they are fewer than this, or than so many times the pages in use. Shrinking copies the pages
+ * in use, which would halve the speed of a backlog that catches up.
+ */
+#define FREE_PAGES_MAX  64
+#define FREE_FACTOR_MAX 15
 
 static const char settings[] = "PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = FULL;"
                                "PRAGMA cache_size = -512; PRAGMA temp_store = MEMORY;"
@@ -360,7 +364,7 @@ delete_blocks(struct keep_db *db, const struct keep_file *file, uint64_t first)
         !read_number(db, file, "PRAGMA page_count", &pages)) {
         return false;
     }
-    if (free_pages < FREE_PAGES_MAX || free_pages < pages - free_pages) {
+    if (free_pages < FREE_PAGES_MAX || free_pages < FREE_FACTOR_MAX * (pages - free_pages)) {
         return true;
     }
     db->result.has_garbage = true;
