@@ -71,8 +71,10 @@ withdraw(struct bridge *bridge)
     react(bridge, (struct change){ .kind = CHANGE_STOP_PLAN });
     /* A sibling that has just started may not get busy topics yet. */
     bool shares_topics = topics_has_exports(bridge) && has_running_sibling(bridge);
-    bool waits =
-        (bridge->siblings.offers > 0 || shares_topics) && member_has_servers(bridge->member);
+    /* A sibling that stops too may have withdrawn in our favour. It serves for leave_time, so the only offers must last as long. */
+    bool shares_calls = bridge->siblings.offers > 0 ||
+                        (rib_counts(bridge->rib)->offers_made > 0 && has_running_sibling(bridge));
+    bool waits = (shares_calls || shares_topics) && member_has_servers(bridge->member);
     enter(bridge, STOP_WITHDRAWING,
         instant_after(bridge->now.mono, waits ? config->live.leave_time_ns : 0));
     if (shares_topics && waits) {

@@ -190,7 +190,9 @@ standing_during_restart(struct bridge *bridge, const struct rib_offer *offer)
                    !siblings_any_in_state(bridge, SIBLING_ALIVE) &&
                    !siblings_any_in_state(bridge, SIBLING_SUSPECT) &&
                    rib_has_route(offer, route_works, bridge);
-    bridge->stop.has_offered_again |= returns;
+    /* In an outage of both, the sibling can answer from its cache after our exit. The offer stays, since that sibling may stop too. */
+    bool shares_outage = cover == COVER_STALE && !rib_has_route(offer, route_works, bridge);
+    bridge->stop.prefers_sibling |= returns || shares_outage;
     return returns ? RIB_OFFERED_STALE : offer->standing;
 }
 
@@ -201,10 +203,8 @@ siblings_standing(void *owner, const struct rib_offer *offer)
     if (bridge->stop.phase != STOP_NONE) {
         return bridge->stop.grace_ns == 0 ? RIB_WITHDRAWN : standing_during_restart(bridge, offer);
     }
-    /* A sibling that has withdrawn in our favour may have stored answers. It offers again when it sees the mark. */
-    bool needs_mark =
-        offer->standing != RIB_OFFERED ||
-        (!list_empty(&bridge->siblings.table) && rib_import_out(offer->chosen).cache.is_allowed);
+    /* A sibling that has withdrawn in our favour offers again when it sees the mark. It may have stored answers, or outlast us. */
+    bool needs_mark = offer->standing != RIB_OFFERED || !list_empty(&bridge->siblings.table);
     if ((bridge->siblings.offers == 0 && !needs_mark) ||
         rib_has_route(offer, route_works, bridge)) {
         return RIB_OFFERED;

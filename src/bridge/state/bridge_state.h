@@ -77,11 +77,11 @@ enum stop_phase {
 
 struct bridge_stop {
     enum stop_phase phase;
-    bool at_once;           /* nothing takes over: new calls are refused from the start */
-    bool told_cluster;      /* of a stop `at_once` */
-    bool has_offered_late;  /* an offer stood after the first withdrawals */
-    bool has_offered_again; /* a withdrawn offer has returned */
-    uint64_t grace_ns;      /* of the announced restart; 0: none */
+    bool at_once;          /* nothing takes over: new calls are refused from the start */
+    bool told_cluster;     /* of a stop `at_once` */
+    bool has_offered_late; /* an offer stood after the first withdrawals */
+    bool prefers_sibling;  /* an offer stands only in case that the sibling goes */
+    uint64_t grace_ns;     /* of the announced restart; 0: none */
     struct instant phase_ends;
     struct instant calls_end;     /* open calls are given up then */
     struct instant earliest_exit; /* bridge_postpone_exit() */

@@ -73,11 +73,11 @@ link_is_removed(const struct link *link)
     return link->admin.state == LINK_ADMIN_REMOVED;
 }
 
-/* A session that its operator has disabled, or that a limit holds, refuses calls on purpose. */
+/* Whether a block, a removal or a limit refuses the session's calls, so that no sibling gets them. A plain `link disable` is none of these. */
 static inline bool
 session_is_blocked(const struct session *session)
 {
-    return session->link->table_limits.is_held || session->admin == LINK_ADMIN_DISABLED ||
+    return session->link->table_limits.is_held || session->link->admin.block != LINK_BLOCK_NONE ||
            session->admin == LINK_ADMIN_REMOVED;
 }
 

@@ -50,6 +50,14 @@ command(enum link_verb verb)
     rig_pass(&rig, 2 * SEC_NS);
 }
 
+static void
+block_link(void)
+{
+    bridge_link(rig.bridges[US].bridge, 0)->config.is_disabled = true;
+    bridge_note_blocks(rig.bridges[US].bridge);
+    rig_pass(&rig, 2 * SEC_NS);
+}
+
 static bool
 is_marked(void)
 {
@@ -163,8 +171,20 @@ TEST_LOOP(offer_stays_when_the_sibling_stops_at_the_same_moment, 0, 2)
         rig_peer_retract(&rig, sibling, fresh);
     }
     rig_pass(&rig, 2 * SEC_NS);
+    ck_assert_int_eq(rig.bridges[US].bridge->stop.phase, STOP_WITHDRAWING);
     ck_assert(announces_restart());
     ck_assert(is_marked());
+}
+
+TEST(servers_are_told_to_prefer_the_sibling_of_a_bridge_that_stops_in_an_outage)
+{
+    uint32_t far = add_sibling(open_lasting());
+    rig_peer_offer(&rig, sibling, stale);
+    cut(far);
+    stop_beside_a_server();
+    rig_pass(&rig, 2 * SEC_NS);
+    ck_assert(is_marked());
+    ck_assert_uint_gt(rig.bridges[US].bridge->member->load_penalty, 0);
 }
 
 /* Row 0: the sibling speaks again. Row 1: it does not. */
@@ -417,6 +437,13 @@ TEST(sibling_is_preferred_to_an_open_breaker)
     ck_assert(span_is(far_called(far)->args, "[2]"));
 }
 
+TEST(call_on_a_cached_route_is_handed_over_after_a_disable_without_a_block)
+{
+    add_sibling(open_lasting());
+    command(LINK_VERB_DISABLE);
+    expect_handed_over(rig_peer_call(&rig, node, "f", "[1]"));
+}
+
 TEST(call_on_a_cached_route_is_handed_over_after_a_drain)
 {
     add_sibling(open_lasting());
@@ -552,7 +579,7 @@ TEST(block_does_not_send_a_held_call_to_a_stale_sibling)
     cut(far);
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
     ck_assert_ptr_null(rig_peer_answered(&rig, node, call));
-    command(LINK_VERB_DISABLE);
+    block_link();
     ck_assert_ptr_null(rig_peer_called(&rig, sibling));
     ck_assert_ptr_nonnull(rig_peer_answered(&rig, node, call));
 }
@@ -576,8 +603,10 @@ TEST(call_does_not_wait_for_a_sibling_that_has_lost_its_route_after_us)
 TEST_LOOP(call_that_the_operator_or_the_policy_refuses_is_not_handed_over, 0, 3)
 {
     add_sibling(open_lasting());
-    if (_i < 2) {
-        command(_i == 0 ? LINK_VERB_DISABLE : LINK_VERB_DRAIN);
+    if (_i == 0) {
+        block_link();
+    } else if (_i == 1) {
+        command(LINK_VERB_DRAIN);
     }
     if (_i > 0) {
         ck_assert(rib_replace_policy(rig.bridges[US].bridge->rib, 0, NULL));
@@ -725,7 +754,7 @@ set_up_situation(uint32_t row)
         cut(far);
     }
     if (situations[row].is_disabled) {
-        command(LINK_VERB_DISABLE);
+        block_link();
     }
 }
 

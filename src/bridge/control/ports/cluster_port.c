@@ -333,6 +333,7 @@ awaits_reroute(const struct bridge *bridge, const struct rib_offer *offer)
     return offer->chosen == NULL && offer->lost_to_outage && bridge->siblings.offers == 0 &&
            bridge->stop.phase == STOP_NONE &&
            !session_is_blocked(bridge_session(bridge, offer->last_session)) &&
+           bridge_session(bridge, offer->last_session)->admin != LINK_ADMIN_DISABLED &&
            member_has_servers(bridge->member) && !has_other_provider(bridge, offer);
 }
 
@@ -384,7 +385,7 @@ cluster_port_settle(struct bridge *bridge)
                         !instant_reached(bridge->keeps_fallback_until, bridge->now.mono);
     /* The sibling may be silent only for us. */
     bool covers_while_stopping =
-        bridge->stop.has_offered_again && rib_counts(bridge->rib)->offers_made > 0;
+        bridge->stop.prefers_sibling && rib_counts(bridge->rib)->offers_made > 0;
     member_set_load_penalty(bridge->member,
         (has_fallback ? FALLBACK_LOAD : 0) + (covers_while_stopping ? STOPPING_LOAD : 0));
 }
