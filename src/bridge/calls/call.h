@@ -160,10 +160,11 @@ struct call {
     struct instant started_at;
     struct instant deadline;
     struct heap_node timer; /* AT_LINK: the deadline. HELD: the end of the wait */
-    struct list queue;      /* HELD: in call_table.held. ANSWERED: in deliveries.calls */
-    struct list gathered;   /* see call_table_gather() */
-    struct list callers;    /* the oldest first; never empty */
-    struct caller first;    /* the caller that began the call, which may have left `callers` */
+    struct list
+        queue; /* HELD: in call_table.held. ANSWERED: in deliveries.calls. Else it may be in deliveries.for_siblings */
+    struct list gathered; /* see call_table_gather() */
+    struct list callers;  /* the oldest first; never empty */
+    struct caller first;  /* the caller that began the call, which may have left `callers` */
     const struct call_request *request; /* borrowed in the first step; later in `copy`, or NULL */
     struct call_copy *copy;
     struct repeat *repeat;          /* LINK: the entry of its id, or NULL */
@@ -199,6 +200,13 @@ static inline bool
 call_has_one_caller(const struct call *call)
 {
     return call->callers.next == call->callers.prev;
+}
+
+/* Whether the call is handed to a sibling, and still waits for that connection. */
+static inline bool
+call_awaits_handover(const struct call *call)
+{
+    return call->state == CALL_AT_SIBLING && !list_empty(&call->queue);
 }
 
 /* Make `call` one that has just begun, with its first caller. The memory must be zero. */

@@ -361,10 +361,14 @@ choose_stored(const struct situation *at, struct decision *decision)
     struct stored_hops *stored = &decision->stored;
     *stored =
         (struct stored_hops){ .import = stored_hops_find_import(bridge, call, &decision->hop) };
-    /* A bridge that has started during the outage has no import, and only its siblings know the function. */
+    /*
+     * A bridge that has started during the outage has no import, and only its siblings know the function. A held call stays held,
+     * since only that state shows which link it waits for.
+     */
     bool is_outage = stored->import != NULL
                          ? call->is_store_query || is_in_outage(at, decision)
-                         : decision->hop.import == NULL && decision->hop.wants_sibling;
+                         : decision->hop.import == NULL && decision->hop.wants_sibling &&
+                               call->state != CALL_HELD;
     if (stored->import != NULL && stored_hops_find_answer(bridge, call, is_outage, stored)) {
         decision->step = stored->is_fresh ? HOP_STEP_FRESH_ANSWER : HOP_STEP_STALE_ANSWER;
         decision->action = DECISION_ANSWER;

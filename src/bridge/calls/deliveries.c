@@ -23,6 +23,7 @@ deliveries_init(struct deliveries *deliveries, struct mem *mem)
 {
     *deliveries = (struct deliveries){ .mem = mem };
     list_init(&deliveries->calls);
+    list_init(&deliveries->for_siblings);
     map_init(&deliveries->answers, mem, is_same_answer);
 }
 

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * deliveries.h - flow control for the answers that the cache multiplies.
+ * deliveries.h - flow control where one event causes many messages to the cluster.
  *
  * One result can go to thousands of callers, and the host closes a connection whose queue overflows. So a copy is sent only while its
  * connection is not congested. The host reports congestion only between its turns, so each turn has a budget too. The other callers
  * wait, and share one copy of the answer.
+ *
+ * The loss of a link sends all its calls to a sibling, as handovers or store queries. Those wait in the same way.
  */
 #ifndef BRIDGE_CALLS_DELIVERIES_H
 #define BRIDGE_CALLS_DELIVERIES_H
@@ -25,11 +27,12 @@ struct waiting_answer {
 
 struct deliveries {
     struct mem *mem;
-    struct list calls;      /* in CALL_ANSWERED, the oldest first */
-    struct map answers;     /* by their body */
-    size_t sent_size;       /* in this turn */
-    struct instant turn_at; /* when it began */
-    bool is_due;            /* a caller may wait only for the next turn */
+    struct list calls;        /* in CALL_ANSWERED, the oldest first */
+    struct list for_siblings; /* calls whose handover or query has not left, the oldest first */
+    struct map answers;       /* by their body */
+    size_t sent_size;         /* in this turn */
+    struct instant turn_at;   /* when it began */
+    bool is_due;              /* a caller may wait only for the next turn */
 };
 
 void deliveries_init(struct deliveries *deliveries, struct mem *mem);
@@ -42,6 +45,13 @@ static inline void
 deliveries_count(struct deliveries *deliveries, size_t body_size)
 {
     deliveries->sent_size += body_size + DELIVERIES_ENVELOPE_SIZE;
+}
+
+/* What the calls wait for may have changed. */
+static inline void
+deliveries_wake(struct deliveries *deliveries)
+{
+    deliveries->is_due |= !list_empty(&deliveries->calls) || !list_empty(&deliveries->for_siblings);
 }
 
 /* At a tick. false: no new turn is due yet. */

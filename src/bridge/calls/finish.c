@@ -458,7 +458,7 @@ await_callers(struct bridge *bridge, struct call *call, struct span body)
     call->request = NULL;
     call->state = CALL_ANSWERED;
     call->waiting = deliveries_hold(&table->deliveries, body, key.hash);
-    list_push(&table->deliveries.calls, &call->queue);
+    list_move(&table->deliveries.calls, &call->queue);
     return call->waiting != NULL && call_table_set_caller_timer(table, call_caller(call));
 }
 
@@ -492,16 +492,9 @@ finish_cached(struct bridge *bridge, struct call *call, const struct link_reply 
 }
 
 void
-finish_step(struct bridge *bridge, const struct event *event)
+finish_deliver_waiting(struct bridge *bridge)
 {
     struct deliveries *deliveries = &bridge->calls.deliveries;
-    if (event->port == PORT_CLUSTER &&
-        (event->kind == EVENT_DRAINED || event->kind == EVENT_CLOSED)) {
-        deliveries->is_due |= !list_empty(&deliveries->calls);
-    }
-    if (event->kind != EVENT_TICK || !deliveries_begin_turn(deliveries, bridge->now.mono)) {
-        return;
-    }
     LIST_EACH (struct call, call, &deliveries->calls, queue) {
         if (!deliveries_has_budget(deliveries)) {
             break;

@@ -8,8 +8,8 @@
 /* A function has answered. `result` has the status, the body and the hops behind us. With `cache`, the call may stay as CALL_ANSWERED. */
 void finish_with_result(struct bridge *bridge, struct call *call, const struct link_reply *result);
 
-/* Once a step: answer the callers that have waited for their connection. */
-void finish_step(struct bridge *bridge, const struct event *event);
+/* In a new turn of deliveries.h: answer the callers that have waited. */
+void finish_deliver_waiting(struct bridge *bridge);
 
 void finish_with_error(struct bridge *bridge, struct call *call, const struct call_error *error);
 

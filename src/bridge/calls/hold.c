@@ -3,6 +3,7 @@
 #include "bridge/calls/hold.h"
 
 #include "bridge/calls/dispatch.h"
+#include "bridge/calls/finish.h"
 #include "bridge/calls/retry.h"
 
 /* A table arrives in many batches. Held calls are looked at once for all that come within this time. */
@@ -56,9 +57,10 @@ look_at(struct bridge *bridge, struct call *call)
     size_t size = call->args_size;
     if (instant_reached(call->deadline, bridge->now.mono)) {
         retry_expire(bridge, call);
-    } else {
-        CHECK(call->state == CALL_HELD);
+    } else if (call->state == CALL_HELD) {
         dispatch_call(bridge, call);
+    } else {
+        retry_unsent(bridge, call);
     }
     return size;
 }
@@ -79,11 +81,34 @@ next_pass(const struct bridge *bridge)
                : instant_after(hold->passed_at, TABLE_PAUSE_NS);
 }
 
+/* The calls for siblings keep their order: those that have to wait again come before those that the budget did not reach. */
+static void
+continue_deliveries(struct bridge *bridge, const struct event *event)
+{
+    struct deliveries *deliveries = &bridge->calls.deliveries;
+    if (bridge->hold.woken || (event->port == PORT_CLUSTER &&
+                                  (event->kind == EVENT_DRAINED || event->kind == EVENT_CLOSED))) {
+        deliveries_wake(deliveries);
+    }
+    if (event->kind != EVENT_TICK || !deliveries_begin_turn(deliveries, bridge->now.mono)) {
+        return;
+    }
+    finish_deliver_waiting(bridge);
+    struct list waiting;
+    list_init(&waiting);
+    list_move_all(&waiting, &deliveries->for_siblings);
+    while (!list_empty(&waiting) && deliveries_has_budget(deliveries)) {
+        (void)look_at(bridge, LIST_FIRST(struct call, &waiting, queue));
+    }
+    list_move_all(&deliveries->for_siblings, &waiting);
+}
+
 void
-hold_step(struct bridge *bridge)
+hold_step(struct bridge *bridge, const struct event *event)
 {
     struct hold *hold = &bridge->hold;
     struct list *held = &bridge->calls.held;
+    continue_deliveries(bridge, event);
     if (!hold->has_tables && !awaits_tables(bridge)) {
         hold->has_tables = hold->woken = true;
         work_scheduler_request_full_pass(&bridge->scheduler); /* links may end their sync now */

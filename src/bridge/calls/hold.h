@@ -16,8 +16,8 @@ hold_wake(struct bridge *bridge)
     bridge->hold.woken = true;
 }
 
-/* Once a step, after rib_pass_on(). Also ends the calls whose deadline has come. */
-void hold_step(struct bridge *bridge);
+/* Once a step, after rib_pass_on(). Also ends the calls whose deadline has come, and begins the turns of deliveries.h. */
+void hold_step(struct bridge *bridge, const struct event *event);
 struct instant hold_deadline(const struct bridge *bridge);
 
 #endif

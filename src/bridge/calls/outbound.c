@@ -62,14 +62,16 @@ outbound_leave(struct bridge *bridge, struct call *call, bool cancel)
         break;
     case CALL_AT_NODE:
     case CALL_AT_SIBLING:
-        if (cancel) {
+        if (call_awaits_handover(call)) {
+            list_remove(&call->queue);
+        } else if (cancel) {
             member_abandon(bridge->member, ticket);
         }
         break;
     case CALL_HELD:
+    case CALL_ASKING:
         list_remove(&call->queue);
         break;
-    case CALL_ASKING:
     case CALL_ANSWERED:
     case CALL_IDLE:
         break;
@@ -232,7 +234,7 @@ outbound_hold(
     }
     if (call->state != CALL_HELD) {
         enter(bridge, call, CALL_HELD);
-        list_push(&bridge->calls.held, &call->queue);
+        list_move(&bridge->calls.held, &call->queue);
         if (call->origin == CALL_FROM_LINK) {
             bridge_session(bridge, call_caller(call)->session)->counters.calls_held++;
         }
@@ -379,7 +381,28 @@ send_over_link(
 
 /* Nodes and siblings. */
 
-/* Complete `out` and send it. The member keeps the deadline. */
+enum member_call_result
+outbound_call_sibling(struct bridge *bridge, const struct member_call *out)
+{
+    struct deliveries *deliveries = &bridge->calls.deliveries;
+    enum member_call_result result = deliveries_has_budget(deliveries)
+                                         ? member_call(bridge->member, out)
+                                         : MEMBER_CALL_CONGESTED;
+    if (result == MEMBER_CALL_OK) {
+        deliveries_count(deliveries, out->args.size + out->kwargs.size);
+    }
+    return result;
+}
+
+static inline void
+enter_member(struct bridge *bridge, struct call *call, enum call_state state)
+{
+    enter(bridge, call, state);
+    call->out.repeats = call->idempotent;
+    release_import_rule(call);
+}
+
+/* Complete `out` and send it, or let it wait for a sibling's connection. Once it is sent, the member keeps the deadline. */
 static bool
 call_member(struct bridge *bridge, struct call *call, const struct hop *hop,
     struct member_call *out, struct call_error *error)
@@ -393,11 +416,19 @@ call_member(struct bridge *bridge, struct call *call, const struct hop *hop,
     out->traceparent = message->trace;
     out->tracestate = message->tracestate;
     out->again = call->round.count > 1;
-    switch (member_call(bridge->member, out)) {
+    bool is_handover = hop->kind == CALL_AT_SIBLING;
+    enum member_call_result result =
+        is_handover ? outbound_call_sibling(bridge, out) : member_call(bridge->member, out);
+    if (is_handover && result == MEMBER_CALL_CONGESTED &&
+        call_table_set_timer(&bridge->calls, call, call->deadline)) {
+        enter_member(bridge, call, hop->kind);
+        list_move(&bridge->calls.deliveries.for_siblings, &call->queue);
+        return true;
+    }
+    switch (result) {
     case MEMBER_CALL_OK:
-        enter(bridge, call, hop->kind);
-        call->out.repeats = call->idempotent;
-        release_import_rule(call);
+        enter_member(bridge, call, hop->kind);
+        list_remove(&call->queue); /* its store query may have waited */
         heap_remove(&bridge->calls.timers, &call->timer);
         return true;
     case MEMBER_CALL_NOT_CONNECTED:
@@ -488,7 +519,7 @@ send_to_sibling(
         return false;
     }
     call->out.session = hop->session;
-    if (hop->session != SESSION_NONE) {
+    if (hop->session != SESSION_NONE && !call_awaits_handover(call)) {
         bridge_session(bridge, hop->session)->counters.handed_over++;
     }
     return true;

@@ -20,4 +20,8 @@ void outbound_leave(struct bridge *bridge, struct call *call, bool cancel);
 /* Cancel the current attempt, and wait again for the open one in `session`, or with SESSION_NONE for the newest. false: no open attempt still has its route. */
 bool outbound_resume(struct bridge *bridge, struct call *call, uint32_t session);
 
+/* member_call() to a sibling, within the budget of deliveries.h. MEMBER_CALL_CONGESTED: the call has to wait for a later turn. */
+MUST_CHECK enum member_call_result outbound_call_sibling(
+    struct bridge *bridge, const struct member_call *out);
+
 #endif

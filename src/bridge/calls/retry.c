@@ -286,7 +286,7 @@ retry_session_ended(struct bridge *bridge, struct session *session)
 static const char *
 why_expired(const struct call *call)
 {
-    switch (call->state) {
+    switch (call_awaits_handover(call) ? CALL_HELD : call->state) {
     case CALL_AT_NODE:
         return "the partner's node did not answer in time";
     case CALL_AT_SIBLING:
@@ -387,6 +387,20 @@ continue_after_query(struct bridge *bridge, struct call *call)
         dispatch_decide(
             bridge, call, &(struct call_event){ CALL_EVENT_ENDED, end->outcome, &end->error });
         mem_give(&bridge->mem, end, end->size);
+    }
+}
+
+void
+retry_unsent(struct bridge *bridge, struct call *call)
+{
+    CHECK(!list_empty(&call->queue));
+    list_remove(&call->queue);
+    if (call->state == CALL_AT_SIBLING) {
+        call->round.count--; /* that sibling has not seen the call */
+        outbound_leave(bridge, call, false);
+        dispatch_call(bridge, call);
+    } else {
+        continue_after_query(bridge, call);
     }
 }
 

@@ -28,4 +28,7 @@ void retry_expire(struct bridge *bridge, struct call *call);
 /* The deadline of one caller of a shared call has come. */
 void retry_expire_caller(struct bridge *bridge, struct caller *caller);
 
+/* Decide again on a call of deliveries.for_siblings. */
+void retry_unsent(struct bridge *bridge, struct call *call);
+
 #endif

@@ -81,7 +81,7 @@ defer_end(struct bridge *bridge, struct call *call, const struct call_event *eve
     return true;
 }
 
-static bool
+static enum member_call_result
 send_query(struct bridge *bridge, const struct call *call, const struct sibling *sibling,
     const struct rib_import *import)
 {
@@ -104,29 +104,35 @@ send_query(struct bridge *bridge, const struct call *call, const struct sibling 
         .share = import == NULL ? 0 : rib_import_link(import) + 1,
         .again = call->copy->stores_asked > 1,
     };
-    return query.target_federation.size > 0 &&
-           member_call(bridge->member, &query) == MEMBER_CALL_OK;
+    return query.target_federation.size > 0 ? outbound_call_sibling(bridge, &query)
+                                            : MEMBER_CALL_TOO_MANY;
 }
 
-bool
-store_queries_ask(struct bridge *bridge, struct call *call, const struct call_event *event,
-    const struct rib_import *import)
+/* Send a query to the next sibling that takes it, unless one is open. true: the query has to wait for a later turn. */
+static bool
+ask_next(struct bridge *bridge, struct call *call, const struct rib_import *import)
 {
     struct call_copy *copy = call->copy;
     const struct sibling *sibling;
     while (!copy->awaits_store && (sibling = next_sibling(bridge, &copy->stores_asked)) != NULL) {
-        copy->awaits_store = send_query(bridge, call, sibling, import);
+        enum member_call_result result = send_query(bridge, call, sibling, import);
+        if (result == MEMBER_CALL_CONGESTED &&
+            call_table_set_timer(&bridge->calls, call, call->deadline)) {
+            copy->stores_asked--;
+            return true;
+        }
+        copy->awaits_store = result == MEMBER_CALL_OK;
     }
-    if (!copy->awaits_store ||
-        (event->kind == CALL_EVENT_ENDED && !defer_end(bridge, call, event))) {
-        copy->stores_asked = UINT16_MAX;
-        return false;
-    }
-    if (call->state == CALL_AT_LINK) {
-        return true;
-    }
+    return false;
+}
+
+static void
+enter_asking(struct bridge *bridge, struct call *call, const struct rib_import *import)
+{
     outbound_leave(bridge, call, false);
-    heap_remove(&bridge->calls.timers, &call->timer);
+    if (call->copy->awaits_store) {
+        heap_remove(&bridge->calls.timers, &call->timer);
+    }
     call->state = CALL_ASKING;
     call_limit_release(call->out.limit);
     call->out.limit = NULL;
@@ -134,6 +140,25 @@ store_queries_ask(struct bridge *bridge, struct call *call, const struct call_ev
     if (call->out.session == SESSION_NONE && import != NULL) {
         call->out.session = import->session;
         call->out.route_id = import->route_id;
+    }
+}
+
+bool
+store_queries_ask(struct bridge *bridge, struct call *call, const struct call_event *event,
+    const struct rib_import *import)
+{
+    bool waits = ask_next(bridge, call, import);
+    if (!(waits || call->copy->awaits_store) ||
+        (event->kind == CALL_EVENT_ENDED && !defer_end(bridge, call, event))) {
+        call->copy->stores_asked = UINT16_MAX;
+        return false;
+    }
+    if (call->state != CALL_AT_LINK) {
+        enter_asking(bridge, call, import);
+    }
+    list_remove(&call->queue);
+    if (waits) {
+        list_push(&bridge->calls.deliveries.for_siblings, &call->queue);
     }
     return true;
 }

@@ -13,7 +13,6 @@
 #include "bridge/cache/cache.h"
 #include "bridge/cache/lost_providers.h"
 #include "bridge/cache/purges.h"
-#include "bridge/calls/finish.h"
 #include "bridge/calls/hold.h"
 #include "bridge/control/link/link_sessions.h"
 #include "bridge/control/ports/cluster_health.h"
@@ -482,8 +481,7 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     cluster_port_settle(bridge);
     rib_pass_on(bridge->rib);
     lost_providers_step(bridge);
-    finish_step(bridge, event);
-    hold_step(bridge);
+    hold_step(bridge, event);
     cache_step(bridge);
     purges_step(bridge);
     work_scheduler_visit(bridge, event, session_flush);

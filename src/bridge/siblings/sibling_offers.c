@@ -196,6 +196,15 @@ standing_during_restart(struct bridge *bridge, const struct rib_offer *offer)
     return returns ? RIB_OFFERED_STALE : offer->standing;
 }
 
+/* Whether a sibling has left this link's calls to us, or may have stored answers. It offers again when it sees our mark. */
+static bool
+sibling_awaits_mark(const struct bridge *bridge, const struct rib_import *import)
+{
+    return !list_empty(&bridge->siblings.table) &&
+           (bridge_session(bridge, import->session)->link->covers_sibling_until.ns != 0 ||
+               rib_import_out(import).cache.is_allowed);
+}
+
 enum rib_standing
 siblings_standing(void *owner, const struct rib_offer *offer)
 {
@@ -203,8 +212,7 @@ siblings_standing(void *owner, const struct rib_offer *offer)
     if (bridge->stop.phase != STOP_NONE) {
         return bridge->stop.grace_ns == 0 ? RIB_WITHDRAWN : standing_during_restart(bridge, offer);
     }
-    /* A sibling that has withdrawn in our favour offers again when it sees the mark. It may have stored answers, or outlast us. */
-    bool needs_mark = offer->standing != RIB_OFFERED || !list_empty(&bridge->siblings.table);
+    bool needs_mark = offer->standing != RIB_OFFERED || sibling_awaits_mark(bridge, offer->chosen);
     if ((bridge->siblings.offers == 0 && !needs_mark) ||
         rib_has_route(offer, route_works, bridge)) {
         return RIB_OFFERED;

@@ -126,6 +126,156 @@ TEST(a_cached_offer_is_marked_for_a_sibling_that_has_withdrawn)
         text_list_has(&rig_peer_sees(&rig, node, "g")->facts->tags, SPAN(SIBLINGS_TAG_STALE)));
 }
 
+static void
+block_link(void)
+{
+    bridge_link(rig.bridges[US].bridge, 0)->config.is_disabled = true;
+    bridge_note_blocks(rig.bridges[US].bridge);
+    rig_run(&rig);
+}
+
+/* The block meets the call while it asks (row 0), or while it is on the link (row 1). */
+TEST_LOOP(no_answer_of_a_sibling_passes_a_block, 0, 2)
+{
+    open_caching(caching);
+    struct rig_peer *sibling = add_sibling("ws://us-2:1");
+    if (_i == 0) {
+        cut();
+    }
+    const struct span id = call_within(node, 0);
+    block_link();
+    if (_i == 0) {
+        answer_query(sibling, "7");
+    } else {
+        ck_assert_ptr_null(rig_peer_called(&rig, sibling));
+    }
+    ck_assert(!rig_peer_answered(&rig, node, id)->success);
+}
+
+TEST(a_call_that_asks_a_sibling_leaves_its_place_in_the_limit)
+{
+    struct policy_rule_source limited = caching[0];
+    limited.limits.in_flight = 1;
+    open_caching(&limited);
+    struct rig_peer *sibling = add_sibling("ws://us-2:1");
+    const struct span id = call_within(node, 0);
+    far_replies(far, far_called(far)->call_id, LINK_REPLY_ERROR, CALL_REMOTE_FAILED, SPAN("lost"));
+    fetch("h", "[2]", "2");
+    answer_query(sibling, "7");
+    expect_result(id, "7");
+}
+
+TEST(a_held_call_that_loses_its_import_asks_no_sibling_and_reports_the_outage)
+{
+    rig.resume_window_ns = 60 * SEC_NS;
+    open_caching(caching);
+    struct rig_peer *sibling = add_sibling("ws://us-2:1");
+    cut();
+    const struct span id = rig_peer_call(&rig, node, "f", "[1]");
+    ck_assert_int_eq(
+        bridge_link_command(rig.bridges[US].bridge, 0, LINK_VERB_DRAIN), LINK_VERB_TAKEN);
+    pass(3);
+    expect_near_error("the call", id, CALL_LINK_DOWN, "us-1", "near");
+    ck_assert_ptr_null(rig_peer_called(&rig, sibling));
+}
+
+/* Siblings that read slowly. */
+
+#define BULK_COUNT     RIG_CALLS_MAX
+#define BULK_ARGS_SIZE ((size_t)900000)
+
+/* Calls of f are handed over, and those of g ask for a stored answer. All are on the link or in its queue, and may be repeated. */
+static struct rig_peer *
+begin_bulk(bool asks, struct span ids[static BULK_COUNT])
+{
+    open_caching(caching);
+    announce(
+        (struct rib_route){ .route_id = 1, .name = "f", .tags = LIST(T(FUNCTION_TAG_IDEMPOTENT)) });
+    struct rig_peer *sibling = add_sibling("ws://us-2:1");
+    rig_peer_offer(&rig, sibling,
+        (struct rib_facts){ .name = "f",
+            .tags = LIST(T(ADVERTISEMENT_TAG_ORIGIN "eu"), T(FUNCTION_TAG_IDEMPOTENT)) });
+    for (uint32_t i = 0; i < BULK_COUNT; i++) {
+        static char args[BULK_ARGS_SIZE + sizeof("[]")];
+        snprintf(args, sizeof(args), "[%*u]", (int)BULK_ARGS_SIZE, i);
+        ids[i] = rig_peer_call(&rig, node, asks ? "g" : "f", args);
+    }
+    return sibling;
+}
+
+/* Odd rows ask. In rows 2 and 3 the session may resume. */
+TEST_LOOP(the_calls_of_a_lost_link_reach_a_sibling_at_its_pace, 0, 4)
+{
+    struct span ids[BULK_COUNT];
+    rig.resume_window_ns = _i < 2 ? 0 : 60 * SEC_NS;
+    struct rig_peer *sibling = begin_bulk(_i % 2 == 1, ids);
+    cut();
+    congest(sibling->conn, EVENT_CONGESTED);
+    rig_pass(&rig, 100 * MS_NS);
+    rig_peer_read(&rig, sibling);
+    ck_assert_uint_lt(sibling->call_count, BULK_COUNT);
+    congest(sibling->conn, EVENT_DRAINED);
+    rig_pass(&rig, 100 * MS_NS);
+    rig_peer_read(&rig, sibling);
+    ck_assert_uint_eq(sibling->call_count, BULK_COUNT);
+    for (uint32_t i = 0; i < BULK_COUNT; i++) {
+        rig_peer_answer(&rig, sibling, &sibling->calls[i], true, SPAN("7"));
+    }
+    for (uint32_t i = 0; i < BULK_COUNT; i++) {
+        expect_result(ids[i], "7");
+    }
+    ck_assert_uint_eq(link_stats().counters.handed_over, _i % 2 == 1 ? 0 : BULK_COUNT);
+}
+
+/* Odd rows ask. The sibling goes (rows 0 and 1), or it stays and never reads. */
+TEST_LOOP(calls_that_wait_for_a_sibling_end_with_it_or_at_their_deadline, 0, 4)
+{
+    struct span ids[BULK_COUNT];
+    struct rig_peer *sibling = begin_bulk(_i % 2 == 1, ids);
+    congest(sibling->conn, EVENT_CONGESTED);
+    cut();
+    ck_assert_uint_eq(call_table_count(&rig.bridges[US].bridge->calls), BULK_COUNT);
+    if (_i < 2) {
+        rig_disconnect(&rig, sibling->conn, SPAN("reset"));
+    }
+    for (uint32_t second = 0; _i >= 2 && second < 30; second++) {
+        rig_peer_status(&rig, sibling);
+        pass(1);
+    }
+    pass(1);
+    for (uint32_t i = 0; i < BULK_COUNT; i++) {
+        ck_assert(!rig_peer_answered(&rig, node, ids[i])->success);
+    }
+}
+
+/* Hits that a partner reports. */
+
+static void
+note_hits(void *owner, const struct call_record *call, struct now now)
+{
+    (void)now;
+    *(uint32_t *)owner = call->partner_hits;
+}
+
+TEST_LOOP(hits_of_a_partner_count_only_with_consent, 0, 2)
+{
+    static uint32_t hits = UINT32_MAX;
+    open_owner(_i == 0 ? caching : all);
+    bridge_observe_calls(
+        rig.bridges[US].bridge, (struct call_observer){ .owner = &hits, .ended = note_hits });
+    const struct link_call call = { .call_id = 1,
+        .route_id = route_of("e"),
+        .timeout_ms = 1000,
+        .hops_left = 1,
+        .path = LIST(T("eu")),
+        .args = SPAN("[]"),
+        .kwargs = SPAN("{}"),
+        .hits = 9 };
+    rig_far_send(&rig, far, &(struct link_frame){ .type = LINK_FRAME_CALL, .call = call });
+    rig_peer_answer(&rig, node, rig_peer_called(&rig, node), true, SPAN("1"));
+    ck_assert_uint_eq(hits, _i == 0 ? 9 : 0);
+}
+
 /* Providers. */
 
 static const struct rib_facts provided = { .name = "p" };

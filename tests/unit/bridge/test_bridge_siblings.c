@@ -91,6 +91,16 @@ TEST(stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh)
     ck_assert(!is_marked());
 }
 
+TEST(offer_is_marked_for_a_sibling_that_has_left_it_to_us)
+{
+    uint32_t far = add_sibling(open_lasting());
+    rig_peer_offer(&rig, sibling, stale);
+    rig_peer_retract(&rig, sibling, stale);
+    cut(far);
+    rig_pass(&rig, REACHABILITY_OUTAGE_NS);
+    ck_assert(is_marked());
+}
+
 static void
 stop_beside_a_server(void)
 {
