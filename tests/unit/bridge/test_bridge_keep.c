@@ -139,6 +139,17 @@ TEST(a_renamed_rule_drains_past_an_unwanted_topic_and_keeps_its_books)
     expect_books(2, 1, TOPIC_NO_INTEREST, 1);
 }
 
+TEST(a_rule_with_an_empty_backlog_that_is_renamed_during_an_outage_goes_on_keeping)
+{
+    open_with_backlog(EXPORTS("former", "a.*"), "");
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
+    rig_pass(&rig, 12 * SEC_NS);
+    reload(ALL);
+    rig_pass(&rig, SEC_NS);
+    publish("x");
+    expect_books(0, 1, TOPIC_LINK_DOWN, 0);
+}
+
 TEST(a_backlog_waits_until_somebody_wants_a_topic_that_waits_in_it)
 {
     open_with_backlog(ALL, "xx");

@@ -321,8 +321,11 @@ review(struct bridge *bridge)
     bridge->keep.reviewed_at = bridge->now.mono;
     BRIDGE_EACH_LINK (bridge, link) {
         bool yields = false;
+        /* A new stream may take its consent from one that is removed below. */
         LINK_EACH_KEPT (link, stream) {
             keep_consent_follow(bridge, stream);
+        }
+        LINK_EACH_KEPT (link, stream) {
             keep_store_review(bridge, stream);
             measure_progress(stream, elapsed_ns);
             yields = yields || stream->yields_since.ns != 0;
