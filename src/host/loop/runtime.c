@@ -17,12 +17,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include <openssl/crypto.h>
-
 #include "host/link/yield.h"
 #include "host/loop/log_sink.h"
 #include "host/loop/log_writer.h"
 #include "host/loop/runtime_state.h"
+#include "host/tls/tls_thread.h"
 
 /* This clock goes on while the machine is suspended, as the rest of the world does. */
 static struct instant
@@ -343,8 +342,8 @@ on_work(uv_work_t *request)
 {
     struct beside *beside = request->data;
     beside->work(beside->self);
-    /* Free this thread's state of OpenSSL now, since libuv ends its threads only after OpenSSL's cleanup at the exit. */
-    OPENSSL_thread_stop();
+    /* libuv ends its threads only after OpenSSL's cleanup at the exit. */
+    tls_thread_release();
 }
 
 static void
