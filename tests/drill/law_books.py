@@ -146,8 +146,11 @@ def check_accepted(record, flow, ruling):
             steps = [event for event in events if event.who == "clock" and event.host and bridge != f"{site}-{event.host}"]
             unsent = sum(any(publication.publisher == f"{site}-publisher-{event.host}" and publication.at > event.began for event in steps)
                          for publication in sent if publication.arrivals)
-            if 0 < lacking <= unsent:
-                ruling.excuse("clock-ahead", lacking)
+            edits = [event for event in record.events if (event.who, event.what, event.site, name_of(flow)) == ("policy", "edit", site, flows.LIVE)]
+            # Siblings reload one after the other, so one still or already denies what the other passes.
+            denied = sum(any(event.began <= publication.at <= event.ended for event in edits) for publication in sent if publication.arrivals)
+            if 0 < lacking <= unsent + denied:
+                ruling.excuse("clock-ahead" if unsent else "denied", lacking)
             elif lacking > 0 or own["accepted"] > len(sent) + copies:
                 ruling.breach("1:miscounted", f"{bridge} has accepted {own['accepted']} of {flow} for {partner}; {len(sent)} were published, and {due} are due")
 

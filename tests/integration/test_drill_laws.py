@@ -136,6 +136,10 @@ class DrillBooksTest(LawCase):
             with self.subTest(name, count=count):
                 self.check(Story(name).count(KEPT, accepted=count, delivered=count), *kinds)
 
+    def test_a_sibling_need_not_accept_what_its_own_policy_denied(self):
+        for count, kinds in (58, []), (55, ["1:miscounted"]):
+            self.check(Story("policy-edit-eu-20").harm(LIVE, 22, 40).harm(READ, 22, 40).count(LIVE, accepted=count, delivered=count), *kinds)
+
     def test_a_server_whose_clock_is_ahead_sends_only_to_its_own_host(self):
         for host, count, kinds in ((1, 51, []), (1, 50, ["1:miscounted"]), (2, 79, ["1:miscounted"])):
             story = Story(f"clock-move-eu{host}-20").count(KEPT)
