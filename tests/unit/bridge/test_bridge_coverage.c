@@ -262,6 +262,21 @@ TEST_LOOP(nothing_passes_a_lapse_until_a_sibling_sends_or_a_gap_is_reported, 0, 
     ck_assert(!frame.interest.degraded);
 }
 
+/* Row 1: there is a sibling. */
+TEST_LOOP(a_disabled_link_awaits_a_siblings_word_on_what_was_under_way, 0, 2)
+{
+    open_exporter();
+    if (_i == 1) {
+        add_sibling();
+    }
+    publish(node);
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
+    rig_pass(&rig, 3 * SEC_NS);
+    ck_assert_int_eq((int)bridge_link_topics(us(), TO_EU)->streams.books.waiting, _i);
+    rig_pass(&rig, 9 * SEC_NS);
+    ck_assert_uint_eq(bridge_link_topics(us(), TO_EU)->streams.books.results[TOPIC_UNCERTAIN], 1);
+}
+
 /* The bridge's own question comes back as that of a sibling. In row 1, the node has published since, and in row 0 replied to the sibling. */
 TEST_LOOP(a_lapse_without_publications_costs_nothing, 0, 2)
 {

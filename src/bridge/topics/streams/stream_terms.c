@@ -241,9 +241,13 @@ streams_review(struct bridge *bridge, struct link *link)
     standby_expire(bridge, link, bridge->now.mono);
     /* A sibling may send an entry in its last moment, and the news of that takes a while. */
     bool awaits_news = link->topics.streams.log.readers == 0 && bridge->topics.has_met_sibling;
+    /* A sibling goes on with a link that is disabled only here, and its checkpoint confirms what was under way. */
+    bool is_taken_over = bridge->topics.has_met_sibling &&
+                         link->admin.state == LINK_ADMIN_DISABLED &&
+                         link_block_find(bridge, link) == LINK_BLOCK_NONE;
     expire(bridge, link,
         streams_is_disabled(link)
-            ? 0
+            ? (is_taken_over ? TERM_SILENCE_NS : 0)
             : PUBLICATION_WAIT_MAX_NS + (awaits_news ? SIBLINGS_HEARD_NS : 0));
 }
 
