@@ -70,7 +70,10 @@ party_of_end(const struct admin_bridge *admin, const struct bridge_link_stats *l
 static void
 report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
-    const char *error = link->session->last_reason;
+    /* A link that drains has not ended, so its last reason is that of an earlier session. */
+    bool drains = bridge_link_view(link) == BRIDGE_LINK_DRAINING;
+    const char *error = drains ? "it waits for its calls, and for publications that a sibling lacks"
+                               : link->session->last_reason;
     struct reason cause;
     reason_set(&cause, "link %.*s is %s%s%s", SPAN_ARGS(link->name),
         bridge_link_view_name(bridge_link_view(link)), error[0] == '\0' ? "" : ": ", error);
@@ -90,6 +93,9 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     }
     if (bridge_is_stopping(admin->bridge)) {
         remedy = "this bridge is stopping; look again after its next start";
+    } else if (drains) {
+        remedy = "wait until it is drained; mpregctl topics on the bridge that drains says what a "
+                 "backlog waits for";
     }
     const struct span name = session_name_link(link->name);
     findings_report(

@@ -205,6 +205,17 @@ backlog(void)
     return bridge_link_topics(us(), TO_EU)->sides[POLICY_EXPORT].rules[0].kept;
 }
 
+TEST(a_consent_does_not_shorten_the_lapse_that_siblings_hear_of)
+{
+    open_keep(ALL);
+    const struct keep_gap lapse = { keep_now(us()), keep_now(us()) + 30 * SEC_NS, true };
+    keep_note_lapse(us(), backlog()->link, lapse);
+    tell_checkpoint();
+    tell_interest(NULL);
+    ck_assert_uint_gt(backlog()->consent_ns, 0);
+    ck_assert_uint_eq(backlog()->last_gap.until, lapse.until);
+}
+
 /* A sibling's note: it does not send, has publications since `oldest`, and has passed over `skipped`. */
 static void
 hear_sibling(uint64_t oldest, struct keep_gap skipped, bool is_unlinked)

@@ -171,7 +171,10 @@ keep_consent_follow(struct bridge *bridge, struct kept_stream *stream)
     consent_ns = is_sent_live ? 0 : consent_ns;
     if (consent_ns != stream->consent_ns) {
         if (stream->consent_ns == 0) {
-            stream->last_gap = (struct keep_gap){ .until = keep_now(bridge), .is_reported = true };
+            /* The lapse of a new sibling lasts beyond this moment, and a sibling that drains goes by its end. */
+            stream->last_gap =
+                (struct keep_gap){ .until = max_u64(keep_now(bridge), stream->last_gap.until),
+                    .is_reported = true };
             keep_gaps_add(stream, stream->last_gap);
         } else if (consent_ns == 0) {
             stop_keeping(bridge, stream, is_sent_live);

@@ -134,8 +134,8 @@ keep_note_missed_relays(struct bridge *bridge, struct link *link, uint64_t since
 {
     LINK_EACH_KEPT (link, stream) {
         if (stream->consent_ns > 0 && is_of_transit(stream)) {
-            stream->last_gap =
-                (struct keep_gap){ .from = since, .until = max_u64(keep_now(bridge), since + 1) };
+            stream->last_gap = (struct keep_gap){ .from = since,
+                .until = max_u64(max_u64(keep_now(bridge), since + 1), stream->last_gap.until) };
             keep_gaps_add(stream, stream->last_gap);
             keep_save_within(bridge, stream, SEC_NS);
         }
