@@ -8,6 +8,7 @@
 #include "base/utf8.h"
 #include "bridge/topics/carrier/carriers.h"
 #include "bridge/topics/carrier/stream_receiver.h"
+#include "bridge/topics/coverage/silent_subscribers.h"
 #include "bridge/topics/origins/origin_election.h"
 #include "bridge/topics/origins/origins.h"
 #include "bridge/topics/rules/interest.h"
@@ -459,6 +460,9 @@ admit_kept(struct bridge *bridge, struct carrier *carrier, const struct link_pub
     if (match == NULL && !interest_asks_for_kept(bridge, carrier->session, publish->topic)) {
         import_queue_clear(&carrier->receiver.queue, &bridge->mem);
         stream_receiver_refuse_kept(&carrier->receiver);
+        return false;
+    }
+    if (silent_subscribers_hold(bridge, crossing.verdict.out.identity.name, match)) {
         return false;
     }
     bool can_reach = match == NULL;

@@ -19,6 +19,7 @@
  *
  * coverage/
  *   coverage.c  since when each member sends to this bridge   lapses.c  whether a sibling has the rest
+ *   silent_subscribers.c  kept topics that wait for a member which is cut off
  *   gap_list.c  the reported gaps
  *
  * carrier/

@@ -111,6 +111,28 @@ import_kept(uint64_t count)
     }
 }
 
+/* Row 0: the member's connection ends after a silence. Row 1: it ends at once, as in a crash. */
+TEST_LOOP(
+    a_kept_topic_waits_for_the_subscriber_of_a_silent_member_while_its_subscription_lives, 0, 2)
+{
+    open_streams("topics: {import: {rules: [{id: x, match: {topic: a.x}, keep: {for: 1h}, action: "
+                 "accept}]}}\n");
+    become_carrier();
+    struct rig_peer *other = rig_peer_join(&rig, US, "ws://us-other:1");
+    rig_peer_subscribe(&rig, other, "o", (struct text_list)LIST(T("a.*")), NO_TEXTS);
+    pass(_i == 0 ? 30 * SEC_NS : 0);
+    rig_disconnect(&rig, other->conn, SPAN("reset"));
+    import_kept(1);
+    for (uint32_t i = 0; i < 10; i++) {
+        ck_assert(i == 9 || (imports(TOPIC_PASSED) + imports(TOPIC_NODE_DOWN) == 0) == (_i == 0));
+        rig_peer_describe(&rig, node);
+        rig_peer_subscribe(&rig, node, "s", (struct text_list)LIST(T("a.x")), NO_TEXTS);
+        answer_echoes();
+        pass(10 * SEC_NS);
+    }
+    ck_assert_uint_eq(imports(TOPIC_PASSED) + imports(TOPIC_NODE_DOWN), 1);
+}
+
 TEST(kept_publications_wait_for_fences_and_others_do_not)
 {
     open_streams(IMPORTS);

@@ -4,6 +4,7 @@
 
 #include "base/minmax.h"
 #include "bridge/topics/coverage/gap_list.h"
+#include "bridge/topics/coverage/silent_subscribers.h"
 #include "bridge/topics/streams/stream_exporters.h"
 #include "bridge/topics/topics.h"
 
@@ -20,6 +21,7 @@ free_source(struct bridge *bridge, struct source *source)
 {
     map_remove(&bridge->topics.coverage.sources_by_id, source->id >> 1, &source->id);
     list_remove(&source->in_all);
+    buf_destroy(&source->awaited_patterns);
     mem_give(&bridge->mem, source, sizeof(*source) + source->url.size);
 }
 
@@ -56,6 +58,7 @@ create_source(struct bridge *bridge, struct span url)
     source->url = pack_text(&packer, url);
     source->id = coverage_source_id(bridge, url);
     source->state = SENDING_ENDS;
+    buf_init(&source->awaited_patterns, &bridge->mem, SIZE_MAX / 2);
     if (!map_insert(&coverage->sources_by_id, source->id >> 1, source)) {
         mem_give(&bridge->mem, source, sizeof(*source) + url.size);
         return NULL;
@@ -97,18 +100,6 @@ is_met_at_start(
            (!bridge->topics.knows_cluster ||
                (event->is_server && known_ns < ROUTE_CACHE_NS &&
                    (event->uptime_ns == 0 || event->uptime_ns + SIBLINGS_HEARD_NS > known_ns)));
-}
-
-static bool
-has_subscribers(const struct bridge *bridge, struct span node_id)
-{
-    LIST_EACH (
-        const struct subscription, subscription, &bridge->topics.subscribers.table.all, link) {
-        if (span_equal(((const struct item *)subscription->owner)->is.key.node_id, node_id)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* A member that is away for long counts as gone, so nothing counts what its subscribers miss. Only its return shows that they were there. */
@@ -156,6 +147,9 @@ note_beginning(struct bridge *bridge, struct source *source, const struct sendin
         source->lapsed_at.ns =
             max_u64(now.ns - min_u64(now.ns, event->uptime_ns), bridge->started_at.ns);
     }
+    /* The same process names its subscriptions again within this time. */
+    source->awaited_until = instant_earlier(
+        source->awaited_until, instant_after(now, source->has_restarted ? 0 : TERM_SILENCE_NS));
     source->instance = instance;
     source->is_hidden = event->is_hidden;
     source->is_server = event->is_server;
@@ -206,7 +200,7 @@ coverage_note_sending(void *owner, const struct sending_event *event)
     if (event->change == SENDING_BEGINS) {
         note_beginning(bridge, source, event);
     } else if (event->change == SENDING_BREAKS) {
-        source->had_subscribers = has_subscribers(bridge, source->url);
+        silent_subscribers_note_break(bridge, source, event->proved_at);
         note_break(source, event);
     }
     source->state = event->change;
