@@ -203,6 +203,8 @@ def may_leave_gap(record, event, flow):
     """Only an exporter that was without its source has a time without figures, or an importer that was without a running server."""
     if event.site == "us" and event.who in ("server", "host") and event.what in ("cut", "freeze"):
         return event.seconds > REDIAL_SECONDS
+    if (event.who, event.what, event.site) == ("policy", "add", origin_of(flow)):
+        return True  # the servers' cached routes may lack the new topic, and a gap is that of a whole link
     if event.site == "hub":
         return event.who == "hub" and event.what not in ("add", "drain", "edit")
     return event.site != "us" and event.who != "path" and may_lose(record, event, f"{origin_of(flow)}.{flows.LIVE}")
