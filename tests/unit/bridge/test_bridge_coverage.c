@@ -262,6 +262,19 @@ TEST_LOOP(nothing_passes_a_lapse_until_a_sibling_sends_or_a_gap_is_reported, 0, 
     ck_assert(!frame.interest.degraded);
 }
 
+/* Another exporter's only checkpoint comes at the beginning (row 0) or at the end of the publication's wait. */
+TEST_LOOP(a_publication_that_expires_at_the_edge_of_an_outage_is_counted, 0, 2)
+{
+    open_exporter();
+    add_sibling();
+    begin_term(2, false);
+    publish(node);
+    pass((_i == 0 ? 1 : 31) * SEC_NS);
+    begin_term(3, false);
+    pass((_i == 0 ? 35 : 5) * SEC_NS);
+    ck_assert_uint_eq(bridge_link_topics(us(), TO_EU)->streams.books.results[TOPIC_UNCERTAIN], 1);
+}
+
 /* Row 1: there is a sibling. */
 TEST_LOOP(a_disabled_link_awaits_a_siblings_word_on_what_was_under_way, 0, 2)
 {

@@ -218,13 +218,23 @@ may_be_sent_elsewhere(
            link->topics.checkpoints[POLICY_EXPORT]->is.state == LINK_TERM_OPEN;
 }
 
+/* Whether another exporter serves, and so counts an entry of this age. A term that an outage has ended, or that has only just begun, proves nothing of an expired one. */
+static bool
+is_counted_elsewhere(const struct bridge *bridge, const struct link *link, uint64_t age_ns)
+{
+    return age_ns < PUBLICATION_WAIT_MAX_NS
+               ? streams_is_served_elsewhere(bridge, link, age_ns)
+               : streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS) &&
+                     link->topics.checkpoints[POLICY_EXPORT]->is.revision > 1;
+}
+
 void
 streams_drop(struct bridge *bridge, struct link *link, struct stream_entry *entry,
     enum topic_result cause, uint64_t age_ns)
 {
     enum topic_result result = entry->skip != TOPIC_PASSED ? entry->skip : cause;
     /* The exporter that serves may lack the entry, and then does not count it. */
-    if (streams_is_served_elsewhere(bridge, link, age_ns) &&
+    if (is_counted_elsewhere(bridge, link, age_ns) &&
         entry->publication->arrived_at.ns >= link->topics.streams.skipped_until.ns) {
         result = TOPIC_NOT_CARRIER;
     } else if (entry->is_sent) {
