@@ -242,7 +242,7 @@ static const struct {
 TEST_LOOP(a_gap_is_passed_only_after_a_wait_for_the_sibling_that_has_it, 0, COUNT_OF(holders))
 {
     open_with_backlog(ALL, "x");
-    const struct keep_gap gap = { keep_now(us()), keep_now(us()) + SEC_NS, false };
+    const struct keep_gap gap = { keep_now(us()), keep_now(us()) + SEC_NS, _i == 1 };
     pass(10 * SEC_NS);
     keep_gaps_add(backlog(), gap);
     hear_sibling(gap.from + 1, (struct keep_gap){ 0 }, holders[_i].is_unlinked);

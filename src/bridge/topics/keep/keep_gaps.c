@@ -235,7 +235,10 @@ keep_gaps_admit(struct bridge *bridge, struct kept_stream *stream, uint64_t stam
                 patience_ns(bridge, stream)) {
                 return false;
             }
+            /* The sibling has kept publications of this time, also if it lies before our start or consent. */
             is_known = false;
+            gap->is_reported = false;
+            gap->from = max_u64(gap->from, stream->sibling.oldest_stamp - 1);
         } else if (stamp <= gap->until) {
             break;
         }
