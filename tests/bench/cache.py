@@ -83,10 +83,10 @@ def show_outage(rig: Rig) -> None:
 class CachingPair:
     """The caller's bridge has core 0 to itself. The callers, the partner's bridge and the function share core 1."""
 
-    def __init__(self, rig: Rig, cache: dict[str, str] | None) -> None:
+    def __init__(self, rig: Rig, programs: Path, cache: dict[str, str] | None) -> None:
         self.rig = rig
-        far = Bridge(rig, BUILD, 1, "eu", {"us": None}, cache=cache)
-        self.near = Bridge(rig, BUILD, 0, "us", {"eu": far.link_port}, cache=cache)
+        far = Bridge(rig, programs, 1, "eu", {"us": None}, cache=cache)
+        self.near = Bridge(rig, programs, 0, "us", {"eu": far.link_port}, cache=cache)
         far.serve("bench.echo")
 
     def measure(self, connections: str, depth: str) -> dict[str, float]:
@@ -125,8 +125,9 @@ class Nginx:
 def show_rates(rig: Rig) -> None:
     """A bare WebSocket echo reads and writes as often as a bridge with hits, so it shows what the sockets allow."""
     subjects: dict[tuple[str, str], CachingPair | Echo | Nginx] = {
-        ("bridge", "forwarded"): CachingPair(rig, None), ("bridge", "hits"): CachingPair(rig, {"for": "1h"}),
-        ("bridge", "a bare echo in its place"): Echo(rig, None)}
+        (name, kind): CachingPair(rig, programs, cache)
+        for name, programs in rig.versions("bridge").items() for kind, cache in (("forwarded", None), ("hits", {"for": "1h"}))}
+    subjects["bridge", "a bare echo in its place"] = Echo(rig, None)
     if NGINX.exists():
         subjects |= {("nginx", "forwarded"): Nginx(rig, False), ("nginx", "hits"): Nginx(rig, True)}
     else:
