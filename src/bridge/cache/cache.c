@@ -69,28 +69,46 @@ cache_digest_rule(
     const struct hash_key *secret = &bridge->hash_key;
     const struct policy *policy = rib_policy(bridge->rib, link);
     const struct policy_actions *actions = policy_rule_actions(policy, direction, rule);
-    uint64_t digest = actions->cache.size + text_list_hash_set(secret, &actions->cache.purge_on);
+    uint64_t digest = text_list_hash_set(secret, &actions->cache.purge_on);
     digest = hash_fold(secret, digest, span_from(&actions->limits, sizeof(actions->limits)));
     return hash_fold(secret, digest, policy_rule_id(policy, direction, rule));
+}
+
+static size_t
+size_of_rule(const struct bridge *bridge, uint32_t link, uint32_t index)
+{
+    const struct policy *policy = rib_policy(bridge->rib, link);
+    return (size_t)min_u64(policy_rule_actions(policy, POLICY_IMPORT, index)->cache.size, SIZE_MAX);
+}
+
+/* Let the store serve the import rule with this index, whose `size` may have grown. false: the rule needs another store. */
+static bool
+adopt_rule(const struct bridge *bridge, struct cache_rule *rule, uint32_t link, uint32_t index)
+{
+    size_t size = size_of_rule(bridge, link, index);
+    if (size < rule->store.size_max ||
+        rule->digest != cache_digest_rule(bridge, link, POLICY_IMPORT, index)) {
+        return false;
+    }
+    rule->store.size_max = size;
+    return true;
 }
 
 /* NULL: no memory. */
 static struct cache_rule *
 hold_rule(struct bridge *bridge, struct link *link, uint32_t index)
 {
-    uint64_t digest = cache_digest_rule(bridge, link->index, POLICY_IMPORT, index);
     LIST_EACH (struct cache_rule, known, &link->cache.rules, in_link) {
-        if (known->digest == digest) {
+        if (adopt_rule(bridge, known, link->index, index)) {
             known->scope_count++;
             return known;
         }
     }
     struct cache_rule *rule = mem_take(&bridge->mem, sizeof(*rule));
     if (rule != NULL) {
-        uint64_t size =
-            policy_rule_cache(rib_policy(bridge->rib, link->index), POLICY_IMPORT, index)->size;
+        uint64_t digest = cache_digest_rule(bridge, link->index, POLICY_IMPORT, index);
         *rule = (struct cache_rule){ .digest = digest, .scope_count = 1 };
-        answer_store_init(&rule->store, &bridge->mem, (size_t)min_u64(size, SIZE_MAX));
+        answer_store_init(&rule->store, &bridge->mem, size_of_rule(bridge, link->index, index));
         answer_store_join(&rule->store, &bridge->cache.stores);
         list_push(&link->cache.rules, &rule->in_link);
     }
@@ -244,8 +262,7 @@ cache_note_import(
         scope->fresh_since = bridge->now.mono;
         break;
     case RIB_IMPORT_REJUDGED:
-        stays = scope->rule->digest ==
-                cache_digest_rule(bridge, scope->link, POLICY_IMPORT, import->rule);
+        stays = adopt_rule(bridge, scope->rule, scope->link, import->rule);
         break;
     }
     if (!stays) {

@@ -345,6 +345,14 @@ static bool
 is_in_outage(const struct situation *at, const struct decision *decision)
 {
     const struct rib_import *import = decision->stored.import;
+    /* A sibling would reach the same lost provider. A new bridge of the partner may still announce it as working. */
+    bool is_for_sibling =
+        decision->step == HOP_STEP_SIBLING || decision->step == HOP_STEP_GIVE_BACK;
+    if ((is_for_sibling && at->event->kind == CALL_EVENT_ENDED &&
+            at->event->error->code == CALL_REMOTE_FAILED) ||
+        (decision->step == HOP_STEP_BROKEN_ROUTE && call_route_is_unreachable(import))) {
+        return true;
+    }
     if (decision->step == HOP_STEP_SIBLING ? trusts_sibling(at->bridge, import)
                                            : decision->step < HOP_STEP_STALE_ANSWER) {
         return false;

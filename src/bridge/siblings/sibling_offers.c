@@ -11,7 +11,7 @@ struct lost_name {
     struct instant until;
     uint32_t session;
     uint32_t policy_number; /* of the link; a later policy might refuse the name */
-    bool is_covered;        /* an outage took the name, and a sibling offered it */
+    bool is_covered; /* an outage took the name, and a sibling offered it or had left it to us */
 };
 
 static bool
@@ -269,7 +269,9 @@ siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer)
 {
     struct span name = identity_name(offer->key.identity);
     struct lost_name *lost = find_lost(bridge, name);
-    bool is_covered = offer->lost_to_outage && cover_of(bridge, offer) != COVER_NONE;
+    bool is_covered =
+        offer->lost_to_outage && (cover_of(bridge, offer) != COVER_NONE ||
+                                     siblings_is_covering(bridge, offer->last_session));
     bool has_room =
         bridge->siblings.lost.count < LOST_COUNTED_MAX && bridge->mem.used < bridge->mem.cap / 2;
     if (!is_covered && (!has_room || (lost != NULL && lost->is_covered))) {

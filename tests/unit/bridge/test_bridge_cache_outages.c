@@ -126,6 +126,61 @@ TEST(a_cached_offer_is_marked_for_a_sibling_that_has_withdrawn)
         text_list_has(&rig_peer_sees(&rig, node, "g")->facts->tags, SPAN(SIBLINGS_TAG_STALE)));
 }
 
+/*
+ * The link announces a provider that it cannot reach. Row 0: a sibling has made the call. Rows 1 and 2: a second link knows of the
+ * loss. Row 2: the first one refuses with another code, and the sibling gives the call back.
+ */
+TEST_LOOP(a_stale_answer_covers_a_lost_provider_that_a_link_still_announces, 0, 3)
+{
+    const struct rig_link links[] = { { "eu", NULL, rig_policy(&rig, all, 1, caching, 1) },
+        { "ap", NULL, rig_policy(&rig, all, 1, caching, 1) } };
+    rig.peers_read_long_versions = true;
+    rig_add_bridge(&rig, "us", links, COUNT_OF(links));
+    rig_start(&rig);
+    node = rig_peer_join(&rig, US, "ws://us-node:1");
+    far = rig_far_join(&rig, US, "eu", "eu-1");
+    announce((struct rib_route){ .route_id = 2, .name = "g", .cache = TERMS });
+    fetch("g", "[1]", "1");
+    pass_linked(11);
+    if (_i > 0) {
+        rig_far_announce(&rig, rig_far_join(&rig, US, "ap", "ap-1"), 2, "ap",
+            (struct rib_route){ .route_id = 2,
+                .name = "g",
+                .cache = TERMS,
+                .origin = T("eu"),
+                .path = LIST(T("eu"), T("ap")),
+                .unreachable = true });
+    }
+    struct rig_peer *sibling = add_sibling("ws://us-2:1");
+    rig_peer_offer(&rig, sibling,
+        (struct rib_facts){ .name = "g", .tags = LIST(T(ADVERTISEMENT_TAG_ORIGIN "eu")) });
+    struct rig_peer *caller = _i == 0 ? sibling : node;
+    const struct span id = rig_peer_call(&rig, caller, "g", "[1]");
+    const struct link_reply refusal = { .call_id = far_called(far)->call_id,
+        .status = LINK_REPLY_ERROR,
+        .code = _i == 2 ? CALL_NOT_FOUND : CALL_REMOTE_FAILED,
+        .not_run = true,
+        .body = SPAN("no node") };
+    rig_far_send(&rig, far, &(struct link_frame){ .type = LINK_FRAME_REPLY, .reply = refusal });
+    if (_i == 2) {
+        rig_peer_answer(&rig, sibling, rig_peer_called(&rig, sibling), false,
+            SPAN("{\"details\":{\"executed\":false}}"));
+    }
+    ck_assert_uint_eq(counted(CACHE_STALE), 1);
+    ck_assert(rig_peer_answered(&rig, caller, id)->success);
+}
+
+TEST_LOOP(answers_outlast_a_larger_size_but_not_a_smaller_one, 0, 2)
+{
+    struct policy_rule_source resized = caching[0];
+    resized.cache.size = _i == 0 ? 1 << 21 : 1 << 19;
+    open_caching(caching);
+    fetch("g", "[1]", "1");
+    cut();
+    reload(all, &resized);
+    ck_assert_int_eq(succeeds_at_once("[1]"), _i == 0);
+}
+
 static void
 block_link(void)
 {

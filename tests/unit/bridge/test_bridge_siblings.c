@@ -454,6 +454,16 @@ TEST(call_on_a_cached_route_is_handed_over_after_a_disable_without_a_block)
     expect_handed_over(rig_peer_call(&rig, node, "f", "[1]"));
 }
 
+TEST(call_after_a_disable_goes_to_a_sibling_that_offers_again_only_then)
+{
+    add_sibling(open_lasting());
+    rig_peer_offer(&rig, sibling, stale);
+    rig_peer_retract(&rig, sibling, stale);
+    command(LINK_VERB_DISABLE);
+    rig_peer_offer(&rig, sibling, fresh);
+    expect_handed_over(rig_peer_call(&rig, node, "f", "[1]"));
+}
+
 TEST(call_on_a_cached_route_is_handed_over_after_a_drain)
 {
     add_sibling(open_lasting());
