@@ -9,6 +9,7 @@ from ruling import Ruling
 
 UNDER_WAY_SECONDS = 4  # an idle link shows a silence after one `keepalive`, and a bridge acts 2 s later
 ROUTE_SECONDS = 30
+JOIN_SECONDS = 3  # from the start of a server until it has a catalog
 CLIENT_COUNT = 2
 PING_CUT_SECONDS = range(13, 40)  # a shorter cut outlasts no ping, even with TCP's backoff, and a longer one outlasts each
 PING_HARM_SECONDS = (-6, 14)  # from the repair: calls that begin in this time fail if the server closes the connection
@@ -93,6 +94,19 @@ def count_cached_refusals(record, flow):
                                                             for event in record.events_of(flow)) for call in list_failed_calls(record, flow))
 
 
+def count_early_refusals(record, flow):
+    """A new server takes clients before it has a catalog, and keeps that "not found". Whether a call comes so early is chance."""
+    count = 0
+    for event in record.events_of(flow):
+        if (event.who, event.site) == ("server", "us") and event.what in ("stop", "kill", "move"):
+            for host in (event.host,) if event.host else (1, 2):
+                delays = [call["began"] - event.ended for call in list_failed_calls(record, flow)
+                          if call["by"] == f"us-caller-{host}" and "Command not found" in call["error"] and call["began"] >= event.ended]
+                if delays and min(delays) < JOIN_SECONDS:
+                    count += sum(delay < JOIN_SECONDS + ROUTE_SECONDS for delay in delays)
+    return count
+
+
 def count_ping_failures(record, flow):
     """Failed calls around the end of a cut between servers and bridges."""
     repairs = [event.ended for event in record.events_of(flow) if event.seconds in PING_CUT_SECONDS
@@ -132,7 +146,8 @@ def judge(record, lesser_records, ruling):
                 excess -= unread
             if excess <= allowed:
                 ruling.excuse("under-way", max(excess, 0))
-            elif other.get(flow) and excess - count_cached_refusals(record, flow) + count_cached_refusals(lesser, flow) <= allowed:
+            elif (excess - count_early_refusals(record, flow) + count_early_refusals(lesser, flow) <= allowed
+                  or (other.get(flow) and excess - count_cached_refusals(record, flow) + count_cached_refusals(lesser, flow) <= allowed)):
                 ruling.excuse("cached-route", excess)
             elif other.get(flow) and excess - count_ping_failures(record, flow) + count_ping_failures(lesser, flow) <= allowed:
                 ruling.excuse("ping-phase", excess)

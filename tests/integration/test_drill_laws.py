@@ -293,6 +293,11 @@ class DrillMoreTest(LawCase):
             used = self.check(Story(name).harm(WRITE, 20, until), *kinds, lesser={"one-bridge": Story(f"{name}/one-bridge").harm(WRITE, 20, 36)})
             self.assertEqual(used["ping-phase"], 0 if kinds else 16)
 
+    def test_a_call_may_reach_a_new_server_before_its_catalog_in_only_one_run(self):
+        for name, since, kinds in (("server-stop-us-20", 40, []), ("server-stop-us-20", 44, ["2:cache-fails"]),
+                                   ("server-stop-us1-20", 40, ["2:cache-fails"]), ("server-stop-eu-20", 40, ["2:cache-fails"])):
+            self.check(Story(name).harm(WRITE, since, 60, "Command not found"), *kinds, lesser={"plain": Story(f"{name}/plain")})
+
     def test_only_not_found_is_cached(self):
         lesser = {"plain": Story("server-stop-eu-20/plain").harm(READ, 20, 42)}
         self.assertEqual(self.check(Story("server-stop-eu-20").harm(READ, 20, 60, "Command not found"), lesser=lesser), {"cached-route": 18})
