@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * fuzz_keep_file.c - damaged files of kept publications. The input is used twice: as a block that has passed its checksum, and
- * as changes to the files of a valid backlog. The store writes that backlog itself, so the target knows no file format.
+ * fuzz_keep_file.c - damaged files of kept publications. The input is used as a block, summary or journal row that has passed its
+ * checksum, and as changes to the files of a valid backlog. The store writes that backlog itself, so the target knows no file format.
  *
  * Oracles: the store returns only what was written; the records of a block are in order; nothing is left in memory.
  */
@@ -9,6 +9,8 @@
 #include <glob.h>
 
 #include "base/cursor.h"
+#include "bridge/topics/keep/keep_journal.h"
+#include "bridge/topics/keep/keep_summary.h"
 #include "bridge/topics/keep/spool.h"
 #include "state/keep_db.h"
 #include "tests/support/check_failed.h"
@@ -44,6 +46,27 @@ read_block(struct span bytes, uint64_t first)
     spool_advance(&spool);
     spool_clear(&spool);
     CHECK(mem.used == 0);
+}
+
+static void
+read_summary(struct span bytes)
+{
+    struct keep_summary summary;
+    struct keep_journal journal;
+    CHECK(!keep_summary_decode(bytes, &summary) || summary.head.number <= summary.next.number);
+    CHECK(!keep_journal_decode_summary(bytes, &journal) || journal.first <= journal.end);
+}
+
+static void
+read_journal_row(struct span bytes)
+{
+    struct cursor row = cursor_over(bytes);
+    struct journal_entry entry;
+    while (keep_journal_decode_entry(&row, &entry)) {
+        CHECK(entry.summary.size + entry.blocks.size < bytes.size);
+        read_summary(entry.summary);
+        read_block(entry.blocks, 0);
+    }
 }
 
 /* The blocks differ in size, and the last is larger than a page of a file. */
@@ -121,6 +144,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct reason reason;
     read_block(span_from(data, size), size % 2);
+    read_summary(span_from(data, size));
+    read_journal_row(span_from(data, size));
     struct keep_db *db = keep_db_create(fuzz_folder());
     for (uint64_t end = 1; end <= BLOCK_COUNT; end++) {
         write_block(db, end);
