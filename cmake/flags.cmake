@@ -124,7 +124,12 @@ if(MPREG_IPO)
     endif()
 endif()
 
-# Code that a program is made of. gcc writes machine code beside its intermediate code ("fat" objects):
+set(has_fat_objects FALSE)
+if(ipo_works AND MPREG_FAT_OBJECTS AND (CMAKE_C_COMPILER_ID STREQUAL "GNU" OR CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 18))
+    set(has_fat_objects TRUE)
+endif()
+
+# Code that a program is made of. gcc, and clang from version 18, write machine code beside their intermediate code ("fat" objects):
 # the purity and globals checks read it, and the tests link it without paying for the optimiser again.
 # While it writes both, gcc judges "maybe uninitialized" before it has inlined anything: heard, not obeyed.
 function(flags_ipo_code target)
@@ -135,6 +140,10 @@ function(flags_ipo_code target)
         target_compile_options(${target} PRIVATE -flto=auto $<$<BOOL:${MPREG_FAT_OBJECTS}>:-ffat-lto-objects> -Wno-error=maybe-uninitialized)
     else()
         set_property(TARGET ${target} PROPERTY INTERPROCEDURAL_OPTIMIZATION ON)
+        if(has_fat_objects)
+            target_compile_options(${target} PRIVATE -ffat-lto-objects)
+            target_link_options(${target} PRIVATE -ffat-lto-objects)
+        endif()
     endif()
 endfunction()
 
@@ -145,10 +154,9 @@ function(flags_ipo_program target)
     endif()
 endfunction()
 
-# For programs that nobody waits for. clang's archives hold intermediate code alone, so they must be linked by the
-# optimiser too.
+# For programs that nobody waits for. Without fat objects, they must be linked by the optimiser too.
 function(flags_ipo_quick_link target)
-    if(ipo_works AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND MPREG_FAT_OBJECTS)
+    if(has_fat_objects)
         target_link_options(${target} PRIVATE -fno-lto)
     else()
         flags_ipo_code(${target})
