@@ -53,9 +53,11 @@ OpenSSL, curl, SQLite and the other libraries that
 mkdir -p '%{buildroot}/var/lib/mpreg-bridge'
 cp -a '%{mpreg_root}/.' '%{buildroot}'
 
-%pre
+%pre -n mpreg-libs
 [ ! -e /usr/local/lib/systemd/system/mpreg-bridge.service ] ||
-    echo "mpreg-bridge: the services in /usr/local hide those of this package; run the archive's 'install --uninstall'" >&2
+    echo "warning: the MPREG services in /usr/local hide those of these packages; run the tarball's 'install --uninstall', and enable them again" >&2
+
+%pre
 getent passwd mpreg-bridge >/dev/null || useradd --system --user-group --home-dir /var/lib/mpreg-bridge --shell /sbin/nologin mpreg-bridge
 
 %pre -n mpreg-node
@@ -74,13 +76,13 @@ systemctl daemon-reload
 systemctl try-restart mpreg-node 'mpreg-node@*' || true
 
 %preun
-[ "$1" -eq 0 ] && [ -d /run/systemd/system ] || exit 0
-systemctl stop 'mpreg-bridge*'
+[ "$1" -eq 0 ] && command -v systemctl >/dev/null || exit 0
+[ ! -d /run/systemd/system ] || systemctl stop 'mpreg-bridge*'
 systemctl disable --quiet mpreg-bridge mpreg-bridge@.service mpreg-bridge-renew.timer || true
 
 %preun -n mpreg-node
-[ "$1" -eq 0 ] && [ -d /run/systemd/system ] || exit 0
-systemctl stop 'mpreg-node*'
+[ "$1" -eq 0 ] && command -v systemctl >/dev/null || exit 0
+[ ! -d /run/systemd/system ] || systemctl stop 'mpreg-node*'
 systemctl disable --quiet mpreg-node mpreg-node@.service || true
 
 %files
