@@ -72,7 +72,7 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
     /* A link that drains has not ended, so its last reason is that of an earlier session. */
     bool drains = bridge_link_view(link) == BRIDGE_LINK_DRAINING;
-    const char *error = drains ? "it waits for its calls, and for publications that a sibling lacks"
+    const char *error = drains ? "it waits for its calls, or for publications that a sibling lacks"
                                : link->session->last_reason;
     struct reason cause;
     reason_set(&cause, "link %.*s is %s%s%s", SPAN_ARGS(link->name),

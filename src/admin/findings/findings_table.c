@@ -128,7 +128,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY(CHECK_DISK),
         ALERT("disk", "error", 0) },
     [FINDING_BACKLOG_UNSHARED] = { "backlog-unshared", "topics", FINDING_WARNING, TOPICS, PARTY_BRIDGE, HARM_NONE,
-        REMEDY("keep the bridge that has them running, with its link enabled, until they are sent; its sibling waits only 5 minutes for it"),
+        REMEDY("keep the bridge that has them running, with its link enabled, until they are sent; its sibling waits at most 5 minutes for it"),
         .shown_after_s = 5 },
     [FINDING_KEEP_UNUSED] = { "keep-unused", "topics", FINDING_WARNING, TOPICS, PARTY_BRIDGE, HARM_NONE,
         REMEDY("give the rule keep on all siblings and in the partner's import rule, with bridges of 0.6.0 or later"),

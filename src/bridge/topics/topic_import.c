@@ -462,7 +462,10 @@ admit_kept(struct bridge *bridge, struct carrier *carrier, const struct link_pub
         stream_receiver_refuse_kept(&carrier->receiver);
         return false;
     }
-    if (silent_subscribers_hold(bridge, crossing.verdict.out.identity.name, match)) {
+    /* The wait for one subscriber must not let the publication expire for the others. */
+    const struct topic_side *side = &carrier->session->link->topics.sides[POLICY_IMPORT];
+    if (publish->age_ms < side->rules[crossing.verdict.rule].keep.for_ns / MS_NS / 2 &&
+        silent_subscribers_hold(bridge, crossing.verdict.out.identity.name, match)) {
         return false;
     }
     bool can_reach = match == NULL;

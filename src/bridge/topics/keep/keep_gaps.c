@@ -239,6 +239,7 @@ keep_gaps_admit(struct bridge *bridge, struct kept_stream *stream, uint64_t stam
             is_known = false;
             gap->is_reported = false;
             gap->from = max_u64(gap->from, stream->sibling.oldest_stamp - 1);
+            gap->until = max_u64(gap->until, stream->sibling.oldest_stamp);
         } else if (stamp <= gap->until) {
             break;
         }
@@ -254,10 +255,10 @@ keep_gaps_admit(struct bridge *bridge, struct kept_stream *stream, uint64_t stam
 
 /* No record waits behind the gap, so there is no reason to give up. */
 void
-keep_gaps_note_end(const struct bridge *bridge, struct kept_stream *stream)
+keep_gaps_note_end(const struct bridge *bridge, struct kept_stream *stream, bool is_read)
 {
     const struct keep_gap *gap = &stream->gaps[0];
-    bool yields = stream->gap_count > 0 && is_past(bridge, gap) &&
+    bool yields = is_read && stream->gap_count > 0 && is_past(bridge, gap) &&
                   is_heard(bridge, &stream->sibling) && stream->sibling.has_backlog &&
                   stream->sibling.oldest_stamp > gap->from &&
                   sibling_has_older(stream, doubt_end(gap)) && !sibling_yields_to_us(stream, gap);
@@ -281,7 +282,11 @@ oldest_stamp(const struct kept_stream *stream)
 bool
 keep_gaps_is_only_copy(const struct bridge *bridge, const struct kept_stream *stream)
 {
-    return stream->books.waiting > 0 && is_heard(bridge, &stream->sibling) &&
+    const struct keep_gap *own = &stream->last_gap;
+    const struct keep_gap *other = &stream->sibling.last_gap;
+    bool lacks_it_too =
+        own->from <= other->from + STAMP_MARGIN_NS && other->until <= doubt_end(own);
+    return stream->books.waiting > 0 && is_heard(bridge, &stream->sibling) && !lacks_it_too &&
            oldest_stamp(stream) < stream->sibling.last_gap.until;
 }
 
@@ -326,8 +331,9 @@ keep_gaps_notify_siblings(struct bridge *bridge)
             buf_add_u64(&bridge->out, skipped.until);
         }
         if (bridge->out.size > 0) {
-            buf_add_u8(&bridge->out,
-                link->admin.state != LINK_ADMIN_ENABLED || bridge->stop.phase != STOP_NONE);
+            buf_add_u8(&bridge->out, link->admin.state != LINK_ADMIN_ENABLED ||
+                                         link->admin.block != LINK_BLOCK_NONE ||
+                                         bridge->stop.phase != STOP_NONE);
             (void)sibling_notes_send(bridge, SIBLING_NOTE_BACKLOGS, link_federation(link));
         }
     }

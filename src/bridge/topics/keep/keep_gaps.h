@@ -19,8 +19,8 @@ void keep_gaps_review(struct bridge *bridge, struct kept_stream *stream);
 /* Whether the reader may send the record with this stamp. */
 bool keep_gaps_admit(struct bridge *bridge, struct kept_stream *stream, uint64_t stamp);
 
-/* The reader has sent all records, and the partner has a subscriber. It yields if a sibling has later ones. */
-void keep_gaps_note_end(const struct bridge *bridge, struct kept_stream *stream);
+/* The reader has sent all records. It yields if a sibling has later ones, and the partner has a subscriber (`is_read`). */
+void keep_gaps_note_end(const struct bridge *bridge, struct kept_stream *stream, bool is_read);
 
 /* Once a second. */
 void keep_gaps_notify_siblings(struct bridge *bridge);

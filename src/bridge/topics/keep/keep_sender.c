@@ -376,9 +376,8 @@ note_end_of_window(const struct bridge *bridge, struct kept_stream *stream)
     if (stream->spool.sending.place.number == stream->spool.next.number) {
         stream->state = KEEP_LIVE;
         stream->starved_since.ns = 0;
-        if (stream->gap_count > 0 && stream->rule != POLICY_NO_RULE &&
-            has_subscriber(stream, stream->rule)) {
-            keep_gaps_note_end(bridge, stream);
+        if (stream->gap_count > 0 && stream->rule != POLICY_NO_RULE) {
+            keep_gaps_note_end(bridge, stream, has_subscriber(stream, stream->rule));
         }
     } else {
         note_starving(bridge, stream);

@@ -107,7 +107,8 @@ member_note_clock(struct member *member, struct roster_node *node, const struct 
     uint64_t count = clock->count;
     roster_note_clock(node, status->timestamp, member->now->mono);
     if (count > 0 && clock->count > count) {
-        sending_note_clock(member, node, status->timestamp.ns - member->now->wall.ns,
+        sending_note_clock(member, node, status->instance_id,
+            status->timestamp.ns - member->now->wall.ns,
             clock->ahead_ns[count % 2] - clock->ahead_ns[(count + 1) % 2]);
     }
     int64_t offset_ns = roster_clock_offset(node, *member->now);

@@ -49,8 +49,8 @@ end(struct member *member, struct roster_node *node)
                       (node->presence.departed_until.ns != 0 && !node->status.is_server) ||
                       member_is_bridge(member, url);
     tell(member, node, is_orderly ? SENDING_ENDS : SENDING_BREAKS);
-    node->sending =
-        (struct sending){ .conn = CONN_NONE, .hidden_until = node->sending.hidden_until };
+    node->sending.conn = CONN_NONE;
+    node->sending.since.ns = node->sending.proved_at.ns = 0;
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         struct peer *peer = member->peers[slot];
         if (peer != NULL && span_equal(peer_text_span(&peer->url), url)) {
@@ -124,13 +124,19 @@ sending_note_echo(struct member *member, const struct peer *peer)
  * If it is then set back, those routes last longer by that step. Such a time is reported as a series of breaks.
  */
 void
-sending_note_clock(
-    struct member *member, struct roster_node *node, int64_t offset_ns, int64_t step_ns)
+sending_note_clock(struct member *member, struct roster_node *node, struct span instance_id,
+    int64_t offset_ns, int64_t step_ns)
 {
     const int64_t least_life_ns = (int64_t)(MEMBER_TTL_NS - MEMBER_REFRESH_NS);
     const uint64_t period_ns = MEMBER_REFRESH_NS / 2;
     const struct instant now = member->now->mono;
     const struct peer *peer = member_peer(member, node->sending.conn);
+    uint64_t instance = hash_bytes(&(struct hash_key){ .k0 = 0 }, instance_id);
+    /* A restart clears the server's routes, and a new connection does not. */
+    if (instance != node->sending.instance) {
+        node->sending.instance = instance;
+        node->sending.hidden_until.ns = node->sending.skipped_until.ns = 0;
+    }
     struct instant until = node->sending.hidden_until;
     bool was_hidden = !instant_reached(until, now);
     if (peer == NULL || !node->status.is_server) {
@@ -160,7 +166,6 @@ sending_note_closed(struct member *member, const struct peer *peer)
     struct roster_node *node = find_publisher(member, peer);
     if (node != NULL && conn_equal(node->sending.conn, peer->conn)) {
         end(member, node);
-        node->sending.hidden_until.ns = 0; /* a restart clears the server's routes */
     }
 }
 

@@ -20,6 +20,7 @@ struct sending {
     struct instant proved_at;
     struct instant
         skipped_until;           /* its routes from the moment of SENDING_SKIPS began to age then */
+    uint64_t instance;           /* a hash: of the process for which the two times here hold */
     struct instant hidden_until; /* the server's clock may hide our subscription from its routes */
 };
 
@@ -54,8 +55,8 @@ void sending_note_message(struct member *member, struct peer *peer);
 void sending_note_echo(struct member *member, const struct peer *peer);
 
 /* A STATUS shows that the node's clock is `offset_ns` ahead of ours, and was set by `step_ns` since the last one. */
-void sending_note_clock(
-    struct member *member, struct roster_node *node, int64_t offset_ns, int64_t step_ns);
+void sending_note_clock(struct member *member, struct roster_node *node, struct span instance_id,
+    int64_t offset_ns, int64_t step_ns);
 
 void sending_note_closed(struct member *member, const struct peer *peer);
 
