@@ -8,7 +8,8 @@ set(CMAKE_INSTALL_RPATH_USE_LINK_PATH ON)
 function(require_library target module)
     pkg_check_modules(${target} IMPORTED_TARGET GLOBAL ${module})
     if(NOT ${target}_FOUND)
-        message(FATAL_ERROR "${module} is missing or too old: run script/bootstrap, which installs what the build needs; the tests need --with-tests")
+        message(FATAL_ERROR "${module} is missing or too old: run script/bootstrap, which installs what the build needs; the tests need --with-tests. "
+            "It does not replace an old library: name a newer one in PKG_CONFIG_PATH, or use the tarball")
     endif()
 endfunction()
 

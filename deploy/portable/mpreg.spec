@@ -44,6 +44,7 @@ License: %(tail -n +2 '%{mpreg_root}/usr/share/licenses/mpreg/libraries.tsv' | c
 # Other packages must not take these libraries for those of the system.
 AutoReqProv: no
 Requires: glibc >= 2.28
+Recommends: ca-certificates
 
 %description -n mpreg-libs
 OpenSSL, curl, SQLite and the other libraries that
