@@ -187,6 +187,8 @@ function(house_add_tests kind)
         flags_ipo_quick_link(${kind}_${name})
         if(kind STREQUAL "unit")
             target_compile_options(${kind}_${name} PRIVATE -O0) # nobody waits for them, but for their compiler
+            # Outside Debian, glibc warns of _FORTIFY_SOURCE without optimisation.
+            target_compile_options(${kind}_${name} PRIVATE "$<$<CONFIG:Release>:-Wp,-U_FORTIFY_SOURCE>")
         endif()
 
         # Sessions of the reference implementation, which are no part of the project: a step of their own.

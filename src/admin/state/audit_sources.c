@@ -148,11 +148,13 @@ static json_t *
 describe_action(const struct http_request *request)
 {
     struct span path = printable_cut(request->path, NAME_SHOWN_MAX);
-    struct reason action;
+    struct reason action = { "" };
     json_t *subject = NULL;
     json_t *body = request->body.size > HTTP_BODY_SIZE_MAX ? NULL : admin_parse(request->body);
     path = span_after(path, span_starts_with(path, SPAN("/v1/")) ? 4 : 1);
-    reason_set(&action, "%.*s", SPAN_ARGS(path));
+    if (path.size > 0) {
+        reason_set(&action, "%.*s", SPAN_ARGS(path));
+    }
     bool is_of_partner = span_starts_with(path, SPAN("partners/"));
     if (is_of_partner || span_starts_with(path, SPAN("links/")) ||
         span_starts_with(path, SPAN("siblings/"))) {
