@@ -196,8 +196,8 @@ complete_question(struct question *question, const struct options *line)
         return options_fault(line, "function=NAME is missing; or give topic= or service=");
     }
     unsigned of_sections = 1u << KEY_TOPIC | 1u << KEY_SERVICE;
-    unsigned of_all = 1u << KEY_AT | 1u << (KEY_ATTRIBUTES + POLICY_ATTRIBUTE_ORIGIN) |
-                      1u << (KEY_ATTRIBUTES + POLICY_ATTRIBUTE_PATH);
+    unsigned of_all = 1u << KEY_AT | 1u << (KEY_ATTRIBUTES + (unsigned)POLICY_ATTRIBUTE_ORIGIN) |
+                      1u << (KEY_ATTRIBUTES + (unsigned)POLICY_ATTRIBUTE_PATH);
     if ((question->given & of_sections) != 0 &&
         (question->given & ~of_all) != 1u << question->subject) {
         return options_fault(line, "only origin=, path= and at= go with topic= or service=");
