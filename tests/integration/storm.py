@@ -110,6 +110,8 @@ class Storm:
     def context(self, bridge):
         if bridge not in self.contexts:
             self.contexts[bridge] = tls_peer.context(self.world, bridge, False)
+            # Each dial makes a key. With a host's costly default, such as P-384, the one thread misses the hub's handshake timeout.
+            self.contexts[bridge].set_ecdh_curve("prime256v1")
         return self.contexts[bridge]
 
     def count(self, state):
