@@ -188,7 +188,7 @@ TEST(a_drain_lasts_while_the_backlog_has_what_a_sibling_lacks)
     open_with_backlog(ALL, "x");
     struct kept_stream *stream =
         bridge_link_topics(us(), TO_EU)->sides[POLICY_EXPORT].rules[0].kept;
-    stream->sibling = (struct keep_sibling){ .last_gap.until = (uint64_t)rig.now.wall.ns + SEC_NS,
+    stream->sibling = (struct keep_sibling){ .last_gap.until = (uint64_t)rig.now.wall.ns,
         .heard_at = instant_after(rig.now.mono, 3600 * SEC_NS) };
     ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DRAIN), LINK_VERB_TAKEN);
     pass(20 * SEC_NS);

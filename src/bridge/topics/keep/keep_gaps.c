@@ -284,8 +284,7 @@ keep_gaps_is_only_copy(const struct bridge *bridge, const struct kept_stream *st
 {
     const struct keep_gap *own = &stream->last_gap;
     const struct keep_gap *other = &stream->sibling.last_gap;
-    bool lacks_it_too =
-        own->from <= other->from + STAMP_MARGIN_NS && other->until <= doubt_end(own);
+    bool lacks_it_too = own->from <= other->from && other->until <= own->until;
     return stream->books.waiting > 0 && is_heard(bridge, &stream->sibling) && !lacks_it_too &&
            oldest_stamp(stream) < stream->sibling.last_gap.until;
 }
