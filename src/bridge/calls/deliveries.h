@@ -47,7 +47,7 @@ deliveries_count(struct deliveries *deliveries, size_t body_size)
     deliveries->sent_size += body_size + DELIVERIES_ENVELOPE_SIZE;
 }
 
-/* What the calls wait for may have changed. */
+/* Make a turn due if calls wait, since a connection or a route may have become usable. */
 static inline void
 deliveries_wake(struct deliveries *deliveries)
 {
