@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 
 HEADER = "src/bridge/bridge.h"
-TABLE = "src/admin/bridge/admin_link_stats.c"
+TABLE = "src/admin/views/admin_link_stats.c"
 
 
 def main() -> int:

@@ -7,7 +7,7 @@
 
 #include <libgen.h>
 
-#include "admin/state/state_folders.h"
+#include "admin/store/state_folders.h"
 #include "app/daemon_service.h"
 #include "host/system/confinement.h"
 #include "host/system/log_opener.h"

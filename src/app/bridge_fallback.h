@@ -13,7 +13,7 @@
 
 #include <limits.h>
 
-#include "admin/bridge/admin_bridge.h"
+#include "admin/views/admin_bridge.h"
 #include "config/config_bridge.h"
 
 /* Starts as zero, and outlives runtime_run(). */

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "admin/state/admin_state.h"
+#include "admin/store/admin_state.h"
 #include "host/loop/memory_trim.h"
 
 /* ---- Reading, beside the loop ---- */

@@ -6,7 +6,7 @@
 #ifndef APP_BRIDGE_SETTINGS_H
 #define APP_BRIDGE_SETTINGS_H
 
-#include "admin/bridge/admin_bridge.h"
+#include "admin/views/admin_bridge.h"
 #include "app/bridge_fallback.h"
 #include "app/daemon.h"
 #include "config/config_bridge.h"

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "admin/bridge/admin_bridge.h"
-#include "admin/state/admin_state.h"
+#include "admin/store/admin_state.h"
+#include "admin/views/admin_bridge.h"
 #include "app/bridge_confinement.h"
 #include "app/bridge_handover.h"
 #include "app/bridge_settings.h"

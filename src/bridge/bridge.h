@@ -201,7 +201,7 @@ struct bridge_link_stats {
     struct link_counters counters;
 };
 
-/* Counters that belong to no link. All members are uint64_t, and each has a row in admin/bridge/admin_bridge_counters.c. */
+/* Counters that belong to no link. All members are uint64_t, and each has a row in admin/views/admin_bridge_counters.c. */
 struct bridge_counters {
     uint64_t calls_recognised; /* calls that came again, and were not executed again */
     uint64_t links_refused;    /* connections that no link is configured for */

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/bridge/admin_bridge.h"
+#include "admin/views/admin_bridge.h"
 #include "tests/support/bridge_peers.h"
 #include "tests/support/check_failed.h"
 

@@ -6,8 +6,8 @@
 #ifndef TESTS_SUPPORT_FUZZ_ADMIN_WORLD_H
 #define TESTS_SUPPORT_FUZZ_ADMIN_WORLD_H
 
-#include "admin/bridge/admin_bridge.h"
-#include "admin/state/admin_state.h"
+#include "admin/store/admin_state.h"
+#include "admin/views/admin_bridge.h"
 #include "host/loop/runtime_state.h"
 #include "tests/support/bridge_peers.h"
 #include "tests/support/fuzz_folder.h"

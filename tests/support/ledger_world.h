@@ -5,7 +5,7 @@
 
 #include <check.h>
 
-#include "admin/state/admin_state_parts.h"
+#include "admin/store/admin_state_parts.h"
 #include "tests/support/admin_world.h"
 
 #define DATABASE_DOWN "{\"error\":\"database\\nis down\",\"error_type\":\"ConnectionError\"}"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_probe.c - what operators see of probes: before the first, after one, and while one fails. */
-#include "admin/bridge/admin_link_stats.h"
+#include "admin/views/admin_link_stats.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_records.c - the bounds of the usage table, and the line diff of audit records. */
-#include "admin/state/audit.h"
-#include "admin/state/usage.h"
+#include "admin/store/audit.h"
+#include "admin/usage/usage.h"
 #include "tests/support/admin_world.h"
 #include "tests/support/test.h"
 

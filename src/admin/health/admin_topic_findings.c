@@ -1,0 +1,403 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_topic_findings.c - the findings about the topics and services of each link. */
+#include <inttypes.h>
+
+#include "admin/store/admin_state.h"
+#include "admin/views/admin_backlogs.h"
+#include "admin/views/admin_topics.h"
+
+/* A loss this recent is still going on. */
+#define ONGOING_NS (3 * SEC_NS)
+
+/* The partner is told of a loss for this long. */
+#define REPORTED_NS (10 * SEC_NS)
+
+/* An obstacle is an outage if publications have passed within this time before it. */
+#define IN_USE_NS (3600 * SEC_NS)
+
+/* The bridge needs about this long to name a member that has no connection. */
+#define CLUSTER_CHECK_S 30u
+
+/* Whether the obstacle came with a new policy, and has stayed since. Each round must ask. */
+static bool
+began_with_policy(struct findings *findings, const struct admin_link *link,
+    enum policy_direction direction, bool has_obstacle)
+{
+    const struct reason open = admin_topics_key(link, direction, "open", SPAN(""));
+    const struct reason closed = admin_topics_key(link, direction, "closed by policy", SPAN(""));
+    uint64_t number =
+        rib_policy_number(bridge_rib(link->admin->bridge), link->stats.index) + UINT64_C(1);
+    const struct counter_growth policy = counter_log_read(&findings->counters,
+        admin_topics_key(link, direction, "policy", SPAN("")).text, number, 0, link->now.mono);
+    bool has_changed = policy.age_ns < ONGOING_NS && policy.burst < number;
+    bool began = has_obstacle && (findings_had_key(findings, closed.text) ||
+                                     (has_changed && findings_had_key(findings, open.text)));
+    if (began || !has_obstacle) {
+        findings_add_key(findings, began ? closed.text : open.text);
+    }
+    return began;
+}
+
+/* An obstacle has a remedy if it is a fault. true: it has stopped publications that used to pass. */
+static bool
+check_obstacle(
+    struct admin_bridge *admin, const struct admin_link *link, enum policy_direction direction)
+{
+    uint64_t idle_ns = admin_topics_age(link, admin_topics_key(link, direction, "passed", SPAN("")),
+        admin_topic_counters(link, direction).results[TOPIC_PASSED]);
+    json_t *found = admin_topics_obstacle(link, direction);
+    const struct reason key = admin_topics_key(link, direction, "obstacle", SPAN(""));
+    const char *reason = admin_get_text(found, "reason");
+    struct reason cause;
+    struct finding finding = {
+        .subject = link->stats.name,
+        .link = link->stats.name,
+        .cause = cause.text,
+        .remedy = admin_get_text(found, "remedy"),
+    };
+    const struct span name = admin_get_span(found, "name");
+    bool is_of_policy = began_with_policy(&admin->alerts.findings, link, direction, name.size > 0);
+    if (is_of_policy && direction == POLICY_IMPORT && span_is(name, "no_interest") &&
+        idle_ns != UINT64_MAX) {
+        reason = "since the last change of the policy, no rule makes a topic that has a subscriber";
+        finding.remedy = "compare the import rules in mpregctl topics with the subscriptions";
+    }
+    if (finding.remedy[0] != '\0') {
+        bool was_in_use = idle_ns > ONGOING_NS && idle_ns < IN_USE_NS;
+        finding.kind = was_in_use ? FINDING_TOPICS_STOPPED : FINDING_TOPICS_BLOCKED;
+        /* Without a new policy, this obstacle may only mean that the partner's subscriber has left. */
+        if (is_of_policy || !span_is(name, "no_common_topic")) {
+            finding.kind = findings_keep_kind(
+                &admin->alerts.findings, key.text, finding.kind, FINDING_TOPICS_STOPPED);
+        }
+        finding.party = span_is(name, "slow_subscriber")        ? PARTY_CLUSTER
+                        : span_is(name, "partner_has_no_rules") ? PARTY_PARTNER_BRIDGE
+                                                                : PARTY_OF_ROW;
+        reason_set(&cause, "link %.*s: no topic is %sed: %s", SPAN_ARGS(link->stats.name),
+            admin_bridge_direction(direction), reason);
+        findings_report(admin, &finding);
+    }
+    json_decref(found);
+    return finding.kind == FINDING_TOPICS_STOPPED;
+}
+
+static void
+check_partner(struct admin_bridge *admin, const struct admin_link *link)
+{
+    struct reason cause;
+    if (link->is_up && admin_topics_is_carrying(link) &&
+        admin_session_topics(link, POLICY_IMPORT).heard->export_fails) {
+        reason_set(&cause,
+            "link %.*s: the partner's bridge loses publications for us, or exports no topic that "
+            "we want",
+            SPAN_ARGS(link->stats.name));
+        findings_report(admin, &(struct finding){ FINDING_PARTNER_TOPICS_FAILING, link->stats.name,
+                                   .cause = cause.text, .link = link->stats.name });
+    }
+}
+
+static bool
+is_result(const char *name, enum topic_result result)
+{
+    return strcmp(name, topic_result_name(result)) == 0;
+}
+
+static bool
+is_of_lost_member(const char *result)
+{
+    return is_result(result, TOPIC_NODE_DOWN) || is_result(result, TOPIC_UNCERTAIN);
+}
+
+/* Limits, policies and memory are the bridge's, which is the party of the finding's row. */
+static enum finding_party
+party_of_loss(const char *result, enum policy_direction direction)
+{
+    static const enum finding_party parties[TOPIC_RESULT_COUNT][2] = {
+        [TOPIC_LINK_DOWN] = { [POLICY_EXPORT] = PARTY_PATH, [POLICY_IMPORT] = PARTY_PATH },
+        [TOPIC_QUEUE_FULL] = { [POLICY_EXPORT] = PARTY_PATH, [POLICY_IMPORT] = PARTY_CLUSTER },
+        [TOPIC_EXPIRED] = { [POLICY_EXPORT] = PARTY_PATH, [POLICY_IMPORT] = PARTY_CLUSTER },
+        [TOPIC_UNCERTAIN] = { [POLICY_EXPORT] = PARTY_PATH, [POLICY_IMPORT] = PARTY_CLUSTER },
+        [TOPIC_NODE_DOWN] = { [POLICY_EXPORT] = PARTY_CLUSTER, [POLICY_IMPORT] = PARTY_CLUSTER },
+        [TOPIC_INVALID] = { [POLICY_EXPORT] = PARTY_CLUSTER,
+            [POLICY_IMPORT] = PARTY_PARTNER_CLUSTER },
+        [TOPIC_LATE_REPLY] = { [POLICY_EXPORT] = PARTY_CLUSTER,
+            [POLICY_IMPORT] = PARTY_PARTNER_CLUSTER },
+    };
+    for (enum topic_result i = TOPIC_FIRST_LOSS; i < TOPIC_RESULT_COUNT; i++) {
+        if (is_result(result, i)) {
+            return parties[i][direction];
+        }
+    }
+    return PARTY_OF_ROW;
+}
+
+/* For how long each round has found the link in this phase. */
+static uint64_t
+duration_of(struct findings *findings, const struct admin_link *link, const char *phase)
+{
+    const struct finding about = { .kind = FINDING_PUBLICATIONS_LOST, .subject = link->stats.name };
+    return instant_between(findings_first_seen(findings, &about, phase), link->now.mono);
+}
+
+/*
+ * An operator who closes a link means its publications to stop. Those losses, and the losses during a silence, are not reported
+ * afterwards either. They include the publications that were waiting at the end. Each round must ask.
+ */
+static bool
+is_intended(struct admin_bridge *admin, const struct admin_link *link, const struct reason *key,
+    bool is_link_down, uint64_t age_ns)
+{
+    struct findings *findings = &admin->alerts.findings;
+    enum bridge_link_view view = bridge_link_view(&link->stats);
+    bool is_closed = is_link_down && (view == BRIDGE_LINK_DISABLED || view == BRIDGE_LINK_DRAINED);
+    if (is_closed ||
+        admin_silences_cover(admin, (struct silence_subject){ .link = link->stats.name })) {
+        findings_add_key(findings, key->text);
+        return is_closed;
+    }
+    bool has_stayed =
+        findings_had_key(findings, key->text) &&
+        duration_of(findings, link, key->text) <= age_ns + PUBLICATION_WAIT_MAX_NS + ONGOING_NS;
+    if (has_stayed) {
+        findings_add_key(findings, key->text);
+    }
+    return has_stayed;
+}
+
+/* The newest recent gap that raises a finding, or NULL. One with an alert comes first. */
+static const struct stream_gap *
+find_gap(const struct admin_link *link)
+{
+    const struct topics_view topics = admin_topics_of(link);
+    const struct stream_gap *found = NULL;
+    for (uint32_t i = 0; i < topics.gap_count; i++) {
+        const struct stream_gap *gap = &topics.gaps[i];
+        if (gap->cause != GAP_CUT_OFF && gap->cause != GAP_NEW_TOPICS &&
+            wall_between(gap->noticed_at, link->now.wall) < ADMIN_TOPICS_LOSS_NS &&
+            (found == NULL || (found->cause == GAP_MEMBER_DOWN && gap->cause != GAP_MEMBER_DOWN))) {
+            found = gap;
+        }
+    }
+    return found;
+}
+
+static void
+check_gap(struct admin_bridge *admin, const struct admin_link *link)
+{
+    const struct stream_gap *found = find_gap(link);
+    if (found == NULL) {
+        return;
+    }
+    const struct stream_gap gap = *found;
+    json_t *times =
+        json_pack("{s:o,s:o}", "from", admin_time(gap.from), "until", admin_time(gap.until));
+    struct reason cause;
+    reason_set(&cause, "link %.*s: %s, so publications between %s and %s may be missing",
+        SPAN_ARGS(link->stats.name), stream_gap_text(&gap).text, admin_get_text(times, "from"),
+        admin_get_text(times, "until"));
+    const struct finding finding = {
+        .kind = FINDING_PUBLICATIONS_LOST,
+        .subject = link->stats.name,
+        .link = link->stats.name,
+        .cause = cause.text,
+        .remedy =
+            gap.cause == GAP_MEMBER_CLOCK ? "have them published again; correct the clocks, and "
+                                            "restart that server if its clock was set back"
+            : gap.cause >= GAP_MEMBER_DOWN
+                ? "have that member's clients publish those of this time again"
+            : gap.cause == GAP_SUBSCRIBERS_APART ? "have them published again; a kept topic has "
+                                                   "waited unless another subscriber took it"
+            : gap.cause == GAP_REFUSED_WAY
+                ? "have them published again; mend the hub's link to the origin, or admit the path"
+            : gap.cause == GAP_NEW_WAY
+                ? "have them published again; the former way was slow, or passes other topics"
+            : gap.cause == GAP_BESIDE_SIBLING
+                ? "have them published again; let the partner hold a session with each sibling "
+                  "(max_bridges), and restart siblings one at a time"
+                : "run two bridges, or restart with TERM and a handover (docs/concepts/topics.md)",
+        /* A restart of a server is routine, so only a series of them alerts. */
+        .alert_delay_s = gap.cause == GAP_MEMBER_DOWN
+                             ? (uint32_t)(3 * ADMIN_TOPICS_LOSS_NS / SEC_NS)
+                             : CLUSTER_CHECK_S,
+        .alert_message = cause.text,
+        .has_ended = true,
+    };
+    findings_report(admin, &finding);
+    json_decref(times);
+}
+
+static void
+check_stored_losses(struct admin_bridge *admin, struct now now)
+{
+    json_t *losses = admin_state_losses(admin, now.wall);
+    for (size_t i = 0; i < json_array_size(losses); i++) {
+        const json_t *loss = json_array_get(losses, i);
+        const struct span link = admin_get_span(loss, "link");
+        struct reason cause;
+        reason_set(&cause, "link %.*s: %s: %" JSON_INTEGER_FORMAT, SPAN_ARGS(link),
+            admin_get_text(loss, "cause"), json_integer_value(json_object_get(loss, "count")));
+        const struct finding finding = {
+            .kind = FINDING_PUBLICATIONS_LOST,
+            .subject = link,
+            .link = link,
+            .cause = cause.text,
+            .remedy =
+                "have them published again; docs/tasks/keep-publications.md says what outlasts "
+                "a restart or a change",
+            .alert_message = cause.text,
+            .has_ended = true,
+        };
+        findings_report(admin, &finding);
+    }
+    json_decref(losses);
+}
+
+/* Whether the link carried well for as long as an unconfirmed publication waits. Then the partner has not confirmed it. */
+static bool
+has_carried_well(const struct admin_link *link, uint64_t up_ns, uint64_t age_ns)
+{
+    uint64_t expired_ns = admin_topics_age(link,
+        admin_topics_key(link, POLICY_EXPORT, topic_result_name(TOPIC_EXPIRED), SPAN("")),
+        admin_topic_counters(link, POLICY_EXPORT).results[TOPIC_EXPIRED]);
+    return up_ns > age_ns + PUBLICATION_WAIT_MAX_NS && expired_ns >= ADMIN_TOPICS_LOSS_NS;
+}
+
+/* All losses of a link share one alert, whose message grows in `summary`. true: one of them is recent, and not the partner's own fault. */
+static bool
+check_losses(struct admin_bridge *admin, const struct admin_link *link,
+    enum policy_direction direction, struct reason *summary)
+{
+    json_t *losses = admin_topics_losses(link, direction);
+    uint64_t up_ns = link->is_up ? duration_of(&admin->alerts.findings, link, "up") : 0;
+    bool is_recent = false;
+    for (size_t i = 0; i < json_array_size(losses); i++) {
+        const json_t *loss = json_array_get(losses, i);
+        const char *result = admin_get_text(loss, "result");
+        json_int_t count = json_integer_value(json_object_get(loss, "count"));
+        struct reason cause;
+        struct reason message;
+        const struct reason key = admin_topics_key(link, direction, result, SPAN(""));
+        uint64_t age_ns = admin_topics_age(link, key, (uint64_t)count);
+        if (is_intended(admin, link, &key, is_result(result, TOPIC_LINK_DOWN), age_ns)) {
+            continue;
+        }
+        reason_add(summary, "%s %s on %s", summary->text[0] == '\0' ? ":" : ",", result,
+            admin_bridge_direction(direction));
+        reason_set(&message,
+            "Link %.*s has lost publications in the last 5m%s; see mpregctl doctor",
+            SPAN_ARGS(link->stats.name), summary->text);
+        reason_set(&cause,
+            "link %.*s: publications are lost on %s (%" JSON_INTEGER_FORMAT " since the start): %s",
+            SPAN_ARGS(link->stats.name), admin_bridge_direction(direction), count,
+            admin_get_text(loss, "reason"));
+        if (direction == POLICY_EXPORT) {
+            admin_topics_add_books_text(&cause, link);
+        }
+        struct finding finding = {
+            .kind = FINDING_PUBLICATIONS_LOST,
+            .subject = link->stats.name,
+            .link = link->stats.name,
+            .cause = cause.text,
+            .remedy = json_string_value(json_object_get(loss, "remedy")),
+            .party = party_of_loss(result, direction),
+            .alert_message = message.text,
+            .alert_delay_s = is_of_lost_member(result) ? CLUSTER_CHECK_S : 0,
+            .has_ended = age_ns > ONGOING_NS,
+        };
+        if (direction == POLICY_EXPORT && is_result(result, TOPIC_UNCERTAIN) &&
+            has_carried_well(link, up_ns, age_ns)) {
+            finding.party = PARTY_PARTNER_CLUSTER;
+            finding.remedy = "ask the partner to run mpregctl doctor: one of its subscribers does "
+                             "not read, or one of its servers or bridges has failed";
+        } else {
+            is_recent = is_recent || age_ns < REPORTED_NS;
+        }
+        findings_report(admin, &finding);
+    }
+    json_decref(losses);
+    return is_recent;
+}
+
+static void
+check_services(struct admin_bridge *admin, uint32_t index, struct now now)
+{
+    const struct admin_link link = admin_link_read(admin, index, now);
+    const struct service_side imports =
+        bridge_link_services(admin->bridge, link.stats.session_id, POLICY_IMPORT);
+    const struct service_side exports =
+        bridge_link_services(admin->bridge, link.stats.session_id, POLICY_EXPORT);
+    uint64_t held = imports.counts[SERVICE_LOCAL_NAME] + imports.counts[SERVICE_OTHER_PARTNER];
+    json_t *found = admin_link_obstacle(&link);
+    struct reason cause;
+    struct finding finding = { FINDING_SERVICES_BLOCKED, link.stats.name, .cause = cause.text,
+        .link = link.stats.name };
+    if (held > 0) {
+        reason_set(&cause, "link %.*s: service records held back for a name conflict: %" PRIu64,
+            SPAN_ARGS(link.stats.name), held);
+        findings_report(admin, &finding);
+    }
+    finding.remedy = admin_get_text(found, "remedy");
+    if (finding.remedy[0] != '\0') {
+        reason_set(&cause, "link %.*s: no service record passes: %s", SPAN_ARGS(link.stats.name),
+            admin_get_text(found, "reason"));
+        findings_report(admin, &finding);
+    } else if (exports.withheld > 0) {
+        finding.remedy = "ask the partner to upgrade its bridge";
+        reason_set(&cause,
+            "link %.*s: service records in transit are not sent, since the partner's bridge is "
+            "older than 0.6.0: %" PRIu64,
+            SPAN_ARGS(link.stats.name), exports.withheld);
+        findings_report(admin, &finding);
+    }
+    if (exports.counts[SERVICE_NO_ROOM] > 0) {
+        finding.remedy = "narrow the export rules: a link carries at most 4,096 records and 1 MiB";
+        reason_set(&cause, "link %.*s: service records that the link has no room for: %" PRIu64,
+            SPAN_ARGS(link.stats.name), exports.counts[SERVICE_NO_ROOM]);
+        findings_report(admin, &finding);
+    }
+    json_decref(found);
+}
+
+static void
+note_link(struct admin_bridge *admin, const struct admin_link *link)
+{
+    struct reason summary = { "" };
+    if (findings_is_new_partner(&admin->alerts.findings, &link->stats)) {
+        bridge_report_new_partner(admin->bridge, link->stats.index);
+    }
+    check_partner(admin, link);
+    check_gap(admin, link);
+    admin_topics_check_transit(admin, link);
+    admin_backlogs_check_link(admin, link);
+    EACH_DIRECTION (direction) {
+        bool has_stopped = check_obstacle(admin, link, direction);
+        bool loses = check_losses(admin, link, direction, &summary);
+        if (direction == POLICY_EXPORT) {
+            bridge_report_export_fault(admin->bridge, link->stats.index, has_stopped || loses);
+        }
+        for (uint32_t i = 0; i < admin_topic_rule_count(link, direction); i++) {
+            const struct topic_rule_view rule = admin_topic_rule(link, direction, i);
+            (void)admin_topics_rule_age(link, direction, &rule);
+        }
+    }
+}
+
+void
+admin_topics_notice(struct admin_bridge *admin, struct now now)
+{
+    admin_backlogs_check_store(admin, now);
+    check_stored_losses(admin, now);
+    admin_topics_check_origins(admin);
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        struct admin_link link = {
+            .admin = admin, .stats = { .index = i, .session_id = i }, .is_sum = true
+        };
+        if (admin_topics_is_used(&link)) {
+            link = admin_link_read(admin, i, now);
+            note_link(admin, &link);
+        }
+        if (admin_section_of(&link, POLICY_SERVICES) != NULL) {
+            check_services(admin, i, now);
+        }
+    }
+}

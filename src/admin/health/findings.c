@@ -1,0 +1,362 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* findings.c - the list of one round, and the alerts that its findings raise. */
+#include "admin/health/findings.h"
+
+#include <inttypes.h>
+
+#include "admin/health/finding_groups.h"
+#include "admin/views/admin_bridge.h"
+#include "core/member/peers/roster.h"
+
+#define CLOCK_OFFSET_MAX_NS ((int64_t)ROSTER_CLOCK_OFFSET_MAX_NS)
+
+void
+findings_begin_round(struct findings *findings, struct now now)
+{
+    json_memory_begin_task();
+    findings->next = (struct finding_results){ .list = json_array(),
+        .series = json_object(),
+        .messages = json_object(),
+        .quotas = json_object(),
+        .runs = json_object() };
+    findings->notes_before = findings->notes;
+    findings->notes = json_object();
+    findings->now = now;
+    counter_log_begin_round(&findings->counters);
+}
+
+void
+findings_pause_round(struct findings *findings)
+{
+    findings->next.is_incomplete |= json_memory_has_failed();
+}
+
+void
+findings_resume_round(struct findings *findings, struct now now)
+{
+    json_memory_begin_task();
+    findings->now = now;
+}
+
+static void
+release_results(struct finding_results *results)
+{
+    json_decref(results->list);
+    json_decref(results->series);
+    json_decref(results->messages);
+    json_decref(results->quotas);
+    json_decref(results->runs);
+}
+
+void
+findings_destroy(struct findings *findings)
+{
+    release_results(&findings->shown);
+    release_results(&findings->next);
+    json_decref(findings->notes);
+    json_decref(findings->notes_before);
+    json_decref(findings->known_partners);
+    counter_log_destroy(&findings->counters);
+}
+
+static struct span
+subject_of(const struct admin_bridge *admin, const struct finding *finding)
+{
+    return finding->subject.size > 0 ? finding->subject : admin->name;
+}
+
+/* An alert for lasting harm stays pending once the harm has stopped. It fires if the harm returns. */
+static bool
+waits_for_harm(const struct finding *finding)
+{
+    return finding->has_ended &&
+           (finding->rule != NULL || finding_row(finding->kind)->fires_after_s > 0);
+}
+
+/* false: the finding has no alert. `fault` may borrow from `group`. Without `group`, it is the function's own alert. */
+static bool
+describe_alert(const struct admin_bridge *admin, const struct finding *finding,
+    struct alert_fault *fault, struct finding_group *group)
+{
+    const struct finding_row *row = finding_row(finding->kind);
+    const struct alert_fault built_in = {
+        .rule = span_from_text(row->alert != NULL ? row->alert : row->id),
+        .subject = subject_of(admin, finding),
+        .condition = row->condition,
+        .severity = finding->is_mild ? "warning" : row->severity,
+        .for_ns = (row->fires_after_s + finding->alert_delay_s) * SEC_NS,
+        .value_billionths = finding->value_billionths,
+        .message = finding->alert_message != NULL ? finding->alert_message : finding->cause,
+    };
+    *fault = finding->rule != NULL ? *finding->rule : built_in;
+    if (group != NULL && findings_find_group(&admin->alerts.findings, finding, group)) {
+        fault->subject =
+            subject_of(admin, &(struct finding){ .subject = span_from_text(group->subject.text) });
+        fault->message = group->cause.text;
+        fault->is_summary = true;
+    }
+    if (waits_for_harm(finding)) {
+        fault->for_ns = UINT64_MAX;
+    }
+    return admin->alerts.config->enabled && fault->condition != NULL;
+}
+
+static enum finding_severity
+severity_of(struct findings *findings, const struct finding *finding, const struct alert *alert,
+    bool is_silenced)
+{
+    const struct finding_row *row = finding_row(finding->kind);
+    bool alerts = alert != NULL && (alert->state == ALERT_FIRING || !waits_for_harm(finding));
+    if (row->impact == FINDING_NOTE || (finding->has_ended && !alerts)) {
+        return FINDING_SEVERITY_NOTE;
+    }
+    /* An acknowledgement or a silence cannot make a broken bridge look healthy. */
+    bool is_known = is_silenced || (alert != NULL && alert->acknowledged_at.ns != 0);
+    if (is_known && row->impact != FINDING_BRIDGE_FAILS) {
+        return FINDING_SEVERITY_ACKNOWLEDGED;
+    }
+    /* The timer runs on while the harm pauses, as when a fault changes its form. */
+    bool fails = row->impact != FINDING_WARNING && !finding->is_mild &&
+                 findings_has_lasted(findings, finding, "grave", row->fails_after_s) &&
+                 !finding->has_ended;
+    return fails ? FINDING_SEVERITY_FAILED : FINDING_SEVERITY_WARNING;
+}
+
+/* The members that the verdict is made of. */
+static json_t *
+describe_fault(struct findings *findings, const struct finding *finding)
+{
+    const struct finding_row *row = finding_row(finding->kind);
+    const struct finding_function *function = &finding->function;
+    const struct instant since =
+        finding->since.ns != 0 ? finding->since : findings_first_seen(findings, finding, "found");
+    const struct wall since_at = { findings->now.wall.ns -
+                                   (int64_t)instant_between(since, findings->now.mono) };
+    return json_pack("{s:s,s:o,s:o,s:b,s:o,s:s?,s:o,s:o,s:b}", "party",
+        finding_party_name(finding->party != PARTY_OF_ROW ? finding->party : row->party),
+        "party_link", admin_text_or_null(finding->party_link), "since",
+        since_at.ns > 0 ? admin_time(since_at) : json_null(), "covered",
+        finding->is_mild && row->is_outage, "function", admin_text_or_null(function->name),
+        "direction", function->direction, "error_type", admin_string_or_null(function->error_type),
+        "function_count", function->count > 0 ? admin_u64(function->count) : json_null(), "stopped",
+        finding->has_ended);
+}
+
+static void
+append(struct admin_bridge *admin, const struct finding *finding, const struct alert *alert,
+    enum finding_severity severity, const char *explained_by)
+{
+    struct findings *findings = &admin->alerts.findings;
+    const struct finding_row *row = finding_row(finding->kind);
+    struct reason cause;
+    reason_set(&cause, "%s%s", finding->cause, finding->has_ended ? "; that has stopped" : "");
+    if (explained_by != NULL && strcmp(explained_by, FINDING_SILENCED) == 0) {
+        reason_add(&cause, "; this is silenced (see mpregctl silence)");
+    }
+    json_t *item = json_pack("{s:s,s:o,s:o,s:o,s:s,s:s,s:o,s:o,s:s+,s:o,s:s?,s:b}", "id", row->id,
+        "bridge", admin_text(admin->name), "subject", admin_text(subject_of(admin, finding)),
+        "link", admin_text_or_null(finding->link), "severity", finding_severity_name(severity),
+        "group", row->group, "cause", admin_string(cause.text), "remedy",
+        admin_string(finding->remedy != NULL ? finding->remedy : row->remedy), "runbook",
+        "docs/runbook/symptoms.md#", row->runbook, "alert",
+        admin_string_or_null(alert == NULL ? NULL : alert->id), "explained_by", explained_by,
+        "uncovered", finding->is_uncovered);
+    (void)json_object_update_new(item, describe_fault(findings, finding));
+    if (finding->function.error_message != NULL) {
+        (void)json_object_set_new(findings->next.messages, admin_get_text(item, "subject"),
+            json_pack("{s:o}", admin_get_text(item, "error_type"),
+                admin_string(finding->function.error_message)));
+    }
+    (void)json_array_append_new(findings->next.list, item);
+}
+
+bool
+findings_is_silenced(const struct admin_bridge *admin, const struct finding *finding)
+{
+    return admin_silences_cover(
+        admin, (struct silence_subject){ .link = finding->link,
+                   .function = finding->function.name,
+                   .sibling = finding->kind == FINDING_SIBLING_UNREACHABLE ? finding->subject
+                                                                           : SPAN_NONE });
+}
+
+const struct alert *
+findings_find_firing(const struct admin_bridge *admin, const struct finding *finding)
+{
+    struct alert_fault fault;
+    struct finding_group group;
+    return describe_alert(admin, finding, &fault, &group)
+               ? alert_book_find_firing(&admin->alerts.book, &fault)
+               : NULL;
+}
+
+bool
+findings_has_own_firing(const struct admin_bridge *admin, const struct finding *finding)
+{
+    struct alert_fault fault;
+    return describe_alert(admin, finding, &fault, NULL) &&
+           alert_book_find_firing(&admin->alerts.book, &fault) != NULL;
+}
+
+static const struct alert *
+find_group_firing(const struct admin_bridge *admin, const struct finding *finding)
+{
+    struct finding_group group;
+    if (finding->function.direction == NULL) {
+        return NULL;
+    }
+    finding_group_describe(finding, 0, &group);
+    return findings_find_firing(
+        admin, &(struct finding){ finding->kind, span_from_text(group.subject.text), .cause = "" });
+}
+
+bool
+findings_is_group_acknowledged(const struct admin_bridge *admin, const struct finding *finding)
+{
+    const struct alert *alert = find_group_firing(admin, finding);
+    return alert != NULL && alert->acknowledged_at.ns != 0;
+}
+
+/*
+ * Raise a function's own alert beside the one that it shares, since receivers select either by its subject. `shared` may be NULL.
+ * Returns the alert that decides whether the finding is acknowledged.
+ */
+static const struct alert *
+tell_own_alert(struct admin_bridge *admin, const struct finding *finding,
+    const struct alert *shared, bool is_inhibited)
+{
+    struct alert_fault fault;
+    bool may_begin = !is_inhibited && shared != NULL && shared->acknowledged_at.ns == 0;
+    if (!describe_alert(admin, finding, &fault, NULL) ||
+        !(may_begin || findings_has_own_firing(admin, finding))) {
+        return shared;
+    }
+    fault.part_of = shared == NULL ? 0 : shared->number;
+    const struct alert *own =
+        alert_book_tell(&admin->alerts.book, &fault, admin->alerts.findings.now);
+    return own != NULL && own->acknowledged_at.ns != 0 ? own : shared;
+}
+
+void
+findings_report(struct admin_bridge *admin, const struct finding *finding)
+{
+    struct findings *findings = &admin->alerts.findings;
+    struct alert_fault fault;
+    struct finding_group group;
+    bool has_alert = describe_alert(admin, finding, &fault, &group);
+    const struct alert *firing = findings_find_firing(admin, finding);
+    bool is_silenced = findings_is_silenced(admin, finding);
+    const char *explained_by = finding->is_of_new_partner
+                                   ? FINDING_NEW_PARTNER
+                                   : findings_explain(findings, finding, firing, is_silenced);
+    /* The label lets Prometheus tell lost redundancy from an outage. */
+    if (explained_by == NULL && finding->kind == FINDING_LINK_DOWN && finding->is_mild) {
+        explained_by = FINDING_COVERED;
+    }
+    explained_by = is_silenced && !finding->is_of_new_partner ? FINDING_SILENCED : explained_by;
+    bool is_inhibited = explained_by != NULL || findings_has_rule_alert(findings, finding);
+    /* An alert that fires already must not look resolved. */
+    const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)
+                                    ? alert_book_tell(&admin->alerts.book, &fault, findings->now)
+                                    : NULL;
+    const struct alert *deciding =
+        fault.is_summary ? tell_own_alert(admin, finding, alert, is_inhibited) : alert;
+    if (has_alert) {
+        /* After a restart, a function's own alert and its group's both fire before it has joined. */
+        bool is_apart = firing != NULL && find_group_firing(admin, finding) == NULL;
+        findings_join_group(findings, finding,
+            !is_apart && !is_silenced && !findings_is_group_acknowledged(admin, finding));
+    }
+    if (!findings_has_lasted(
+            findings, finding, "found", finding_row(finding->kind)->shown_after_s)) {
+        return;
+    }
+    enum finding_severity severity = severity_of(findings, finding, deciding, is_silenced);
+    findings_count_series(findings, finding, explained_by);
+    const char *failure = findings_explain_breaker(findings, finding);
+    explained_by = explained_by != NULL ? explained_by : failure;
+    if (findings->next.counts[finding->kind][severity]++ < FINDINGS_OF_KIND_MAX) {
+        append(admin, finding, alert, severity, explained_by);
+    }
+}
+
+void
+findings_report_error(
+    struct admin_bridge *admin, enum finding_kind kind, const char *what, const char *error)
+{
+    struct reason cause;
+    if (error != NULL && error[0] != '\0') {
+        reason_set(&cause, "%s: %s", what, error);
+        findings_report(admin, &(struct finding){ .kind = kind, .cause = cause.text });
+    }
+}
+
+void
+findings_report_clock(
+    struct admin_bridge *admin, struct finding about, const char *whose, int64_t offset_ns)
+{
+    static const char *const keys[2][2] = { { "clock of a member behind",
+                                                "clock of a member ahead" },
+        { "clock of a partner behind", "clock of a partner ahead" } };
+    struct findings *findings = &admin->alerts.findings;
+    struct reason cause;
+    if (offset_ns <= CLOCK_OFFSET_MAX_NS && offset_ns >= -CLOCK_OFFSET_MAX_NS) {
+        return;
+    }
+    bool is_partner = about.link.size > 0;
+    bool is_ahead = offset_ns > 0;
+    reason_set(&cause, "the clock of %s is %.0f s %s", whose,
+        (double)offset_ns / (is_ahead ? 1e9 : -1e9), is_ahead ? "ahead" : "behind");
+    findings_add_key(findings, keys[is_partner][is_ahead]);
+    /* If a member and a partner both differ in the same direction, this host's clock is the wrong one. */
+    bool is_own = findings_had_key(findings, keys[!is_partner][is_ahead]);
+    about.party = is_own || about.party_link.size > 0 ? PARTY_BRIDGE
+                  : is_partner                        ? PARTY_PARTNER_BRIDGE
+                                                      : PARTY_CLUSTER;
+    about.party_link = is_own ? SPAN_NONE : about.party_link;
+    about.kind = FINDING_CLOCK_DIFFERS;
+    about.cause = cause.text;
+    findings_report(admin, &about);
+}
+
+static void
+append_rest(struct admin_bridge *admin, enum finding_kind kind, enum finding_severity severity)
+{
+    uint32_t count = admin->alerts.findings.next.counts[kind][severity];
+    struct reason cause;
+    if (count > FINDINGS_OF_KIND_MAX) {
+        reason_set(&cause, "Further findings of the kind %s: %" PRIu32, finding_row(kind)->id,
+            count - FINDINGS_OF_KIND_MAX);
+        const struct finding rest = { .kind = kind,
+            .cause = cause.text,
+            .remedy = "mpregctl links, status and alerts list all" };
+        append(admin, &rest, NULL, severity, NULL);
+    }
+}
+
+void
+findings_end_round(struct admin_bridge *admin)
+{
+    struct findings *findings = &admin->alerts.findings;
+    for (enum finding_kind kind = 0; kind < FINDING_KIND_COUNT; kind++) {
+        for (enum finding_severity severity = 0; severity < FINDING_SEVERITY_COUNT; severity++) {
+            append_rest(admin, kind, severity);
+        }
+    }
+    json_decref(findings->notes_before);
+    findings->notes_before = NULL;
+    counter_log_end_round(&findings->counters);
+    findings->next.is_incomplete |= json_memory_has_failed();
+    release_results(&findings->shown);
+    findings->shown = findings->next;
+    findings->next = (struct finding_results){ .list = NULL };
+}
+
+json_t *
+findings_list(const struct findings *findings)
+{
+    if (findings->shown.is_incomplete) {
+        json_memory_fail();
+    }
+    return findings->shown.list;
+}

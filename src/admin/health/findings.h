@@ -1,0 +1,362 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * findings.h - what is wrong with a running bridge: the list that doctor, the web page, the built-in alerts, the monitoring pages
+ * and Prometheus show.
+ *
+ * Each round of the alerts builds the list anew. Readers see it once the round has ended.
+ * findings_table.c has one row for each kind. To add a kind, add its enum value and
+ * its row, call findings_report() in a round, and list it in docs/reference/findings.md. To page for it, add it to a rule of
+ * deploy/prometheus/alerts.yaml.
+ */
+#ifndef ADMIN_HEALTH_FINDINGS_H
+#define ADMIN_HEALTH_FINDINGS_H
+
+#include "admin/admin.h"
+#include "admin/alerts/alert_book.h"
+#include "admin/common/admin_metrics.h"
+#include "admin/common/counter_log.h"
+
+struct admin_bridge;
+struct bridge_link_stats;
+struct recent_topics;
+
+/* In the order in which they are shown: causes, their symptoms, and then what harms no traffic. */
+enum finding_kind {
+    FINDING_CLOCK_DIFFERS = 0,
+    FINDING_SEED_NOT_JOINED,
+    FINDING_MEMBER_DISCONNECTED,
+    FINDING_MEMBER_SILENT,
+    FINDING_SERVER_CANNOT_DIAL,
+    FINDING_OFFERS_NOT_LISTED,
+    FINDING_SERVER_NOT_DIALED,
+    FINDING_CLUSTER_LOST,
+    FINDING_DEFERRED,
+    FINDING_SIBLING_UNREACHABLE,
+    FINDING_TWO_CARRIERS,
+    FINDING_JOINED_DIRECTLY,
+    FINDING_BRIDGE_CLONED,
+    FINDING_FUNCTIONS_DROPPED,
+    FINDING_MESSAGES_DROPPED,
+    FINDING_CONNECTIONS_TURNED_AWAY,
+    FINDING_LINK_STALLS,
+    FINDING_LINK_DOWN,
+    FINDING_CERTIFICATE_NOT_ACCEPTED,
+    FINDING_RECONNECT_FAILING,
+    FINDING_ADDRESS_FAILING,
+    FINDING_LINK_DAMPED,
+    FINDING_LINK_FLAPS,
+    FINDING_TABLE_DIVERGED,
+    FINDING_PARTNER_UNREACHABLE,
+    FINDING_FUNCTION_LOST,
+    FINDING_STALE_ANSWERS,
+    FINDING_LINK_OVERLOADED,
+    FINDING_FUNCTION_FAILING,
+    FINDING_CALLS_REFUSED,
+    FINDING_FUNCTION_SLOW,
+    FINDING_BREAKERS_OPEN,
+    FINDING_PROBE_FAILING,
+    FINDING_TOPICS_STOPPED,
+    FINDING_PUBLICATIONS_LOST,
+    FINDING_PARTNER_TOPICS_FAILING,
+    FINDING_BACKLOG_FILLING,
+    FINDING_BACKLOG_NOT_STORED,
+    FINDING_BACKLOG_UNSHARED,
+    FINDING_KEEP_UNUSED,
+    FINDING_TOPICS_BLOCKED,
+    FINDING_WAYS_DIFFER,
+    FINDING_SERVICES_BLOCKED,
+    FINDING_TOPIC_QUIET,
+    FINDING_FAILURES,
+    FINDING_RULE,
+    FINDING_STATE_NOT_STORED,
+    FINDING_ACCESS_LOG_FAILING,
+    FINDING_WEBHOOK_FAILING,
+    FINDING_RELOAD_REFUSED,
+    FINDING_CERTIFICATE_REFUSED,
+    FINDING_CERTIFICATE_EXPIRING,
+    FINDING_CERTIFICATE_ENDING,
+    FINDING_RENEWAL_OVERDUE,
+    FINDING_BLOCK_INCOMPLETE,
+    FINDING_SIBLINGS_DIFFER,
+    FINDING_POLICY_DIFFERS,
+    FINDING_STATE_ON_NETWORK,
+    FINDING_ADVERTISEMENTS_SKIPPED,
+    FINDING_PATH_LIMITED,
+    FINDING_HANDSHAKES_LIMITED,
+    FINDING_LINK_CLOSED,
+    FINDING_RULE_UNUSED,
+    FINDING_VERSION_LEFT,
+    FINDING_DIALER_WITHOUT_LINK,
+    FINDING_HANDSHAKES_FAILED,
+    FINDING_STRANGERS_REFUSED,
+    FINDING_OTHER_CLUSTER,
+    FINDING_CLOCK_STEPPED,
+    FINDING_LOG_LINES_DROPPED,
+};
+#define FINDING_KIND_COUNT (FINDING_LOG_LINES_DROPPED + 1)
+
+enum finding_impact {
+    FINDING_NOTE = 0, /* worth knowing, but nothing is harmed */
+    FINDING_WARNING,
+    FINDING_BRIDGE_FAILS,  /* a failure on this bridge, and a warning on its siblings */
+    FINDING_TRAFFIC_FAILS, /* a failure on all bridges of the federation */
+};
+
+/* The party that is responsible for a finding, in the order in which a call to a partner passes them. */
+enum finding_party {
+    PARTY_OF_ROW = 0, /* in a finding: its row's party applies */
+    PARTY_CLUSTER,
+    PARTY_BRIDGE,
+    PARTY_PATH, /* also a partner's host that is silent, which looks the same from here */
+    PARTY_PARTNER_BRIDGE,
+    PARTY_PARTNER_CLUSTER,
+};
+
+const char *finding_party_name(enum finding_party party);
+
+/* The traffic that a finding affects, as the verdict names it. */
+enum finding_harm {
+    HARM_NONE = 0,
+    HARM_CLUSTER, /* the traffic between the bridge and a member */
+    HARM_LINK,    /* all traffic of a link */
+    HARM_CALLS,
+    HARM_SPEED,
+    HARM_TOPICS,
+};
+
+/* The `explained_by` of a link that is down: it has not been up yet, or a sibling carries its traffic. */
+#define FINDING_NEW_PARTNER "new-partner"
+#define FINDING_COVERED     "covered"
+
+/* The `explained_by` of any finding that a silence covers. */
+#define FINDING_SILENCED "silence"
+
+struct finding_row {
+    const char *id;
+    const char *group; /* of doctor's checks */
+    enum finding_impact impact;
+    const char *runbook; /* a section of docs/runbook/symptoms.md */
+    enum finding_party party;
+    enum finding_harm harm;
+    const char *remedy; /* for a finding without its own */
+    /* A symptom raises no alert while an outage of an earlier kind explains it (finding_causes.c). */
+    bool is_outage; /* of its link, or without a link of all */
+    bool is_symptom;
+    /* The built-in alert; without a condition there is none. */
+    const char *alert; /* NULL: its name is `id` */
+    const char *condition;
+    const char *severity;
+    uint32_t fires_after_s;
+    uint32_t shown_after_s; /* routine work causes the condition for a moment */
+    uint32_t fails_after_s; /* a warning until it has been grave for so long */
+};
+
+const struct finding_row *finding_row(enum finding_kind kind);
+
+/* The kind of an item of /v1/findings. FINDING_KIND_COUNT: an id of a later version. */
+uint32_t finding_kind_of(const json_t *item);
+
+/* The function that a finding is about. */
+struct finding_function {
+    struct span name;          /* empty: the finding is about none */
+    const char *direction;     /* admin_bridge_direction() */
+    const char *error_type;    /* or NULL */
+    const char *error_message; /* or NULL. It may hold users' data, so it stays out of the list */
+    uint32_t count; /* of the functions, for a finding about more than can be named; else 0 */
+};
+
+/* The texts are copied. */
+struct finding {
+    enum finding_kind kind;
+    struct span subject; /* empty: this bridge */
+    const char *cause;
+    const char *remedy;     /* NULL: that of the row */
+    struct span link;       /* empty: it concerns no single link */
+    bool is_mild;           /* a warning whatever its row says, as when a sibling has taken over */
+    bool is_uncovered;      /* the siblings cannot take over, so a failure is one on them too */
+    bool is_of_new_partner; /* findings_is_new_partner(); it raises no alert */
+    bool has_ended;         /* it counts the last minutes, but the harm has stopped */
+    uint32_t alert_delay_s; /* added to that of the row, when an outage may yet explain it */
+    const char *alert_message;      /* where several findings share an alert; NULL: `cause` */
+    int64_t value_billionths;       /* of the alert */
+    const struct alert_fault *rule; /* the alert of a configured rule, in place of the row's */
+    enum finding_party party;
+    struct span
+        party_link; /* the link, federation or sibling that the party belongs to; empty: `link` */
+    struct instant since; /* .ns 0: the first round that has found it */
+    struct finding_function function;
+};
+
+enum finding_severity {
+    FINDING_SEVERITY_NOTE = 0,
+    FINDING_SEVERITY_ACKNOWLEDGED,
+    FINDING_SEVERITY_WARNING,
+    FINDING_SEVERITY_FAILED,
+};
+#define FINDING_SEVERITY_COUNT (FINDING_SEVERITY_FAILED + 1)
+
+const char *finding_severity_name(enum finding_severity severity);
+/* The severity of an item of /v1/findings. An unknown name, as from a newer sibling, counts as a warning. */
+enum finding_severity finding_severity_of(const json_t *item);
+
+/* Further findings of one kind and severity are only counted. */
+#define FINDINGS_OF_KIND_MAX 20u
+
+/* The result of one round. */
+struct finding_results {
+    json_t *list;     /* the items of /v1/findings that are about this bridge */
+    json_t *series;   /* of mpreg_findings; findings_metrics.c */
+    json_t *messages; /* {subject: {error type: message}} of the listed functions */
+    json_t *quotas;   /* finding_quota.c */
+    json_t *runs;     /* for the siblings; admin/health/ledger_findings.c */
+    uint32_t counts[FINDING_KIND_COUNT][FINDING_SEVERITY_COUNT];
+    bool is_incomplete; /* the round has lacked memory */
+};
+
+struct findings {
+    struct finding_results shown; /* of the last round that has ended */
+    struct finding_results next;  /* of the open round */
+    json_t *notes;        /* start times and causes, by key; a round keeps those that it uses */
+    json_t *notes_before; /* the same of the previous round */
+    json_t *
+        known_partners; /* the federations and link names that are not new, each with the time when it was last configured */
+    struct counter_log counters;
+    struct now now; /* of the round's latest slice */
+};
+
+void findings_begin_round(struct findings *findings, struct now now);
+/* Other work may run between these two calls, while the round stays open. */
+void findings_pause_round(struct findings *findings);
+void findings_resume_round(struct findings *findings, struct now now);
+
+void findings_report(struct admin_bridge *admin, const struct finding *finding);
+/* The finding's alert, if that fires. */
+const struct alert *findings_find_firing(
+    const struct admin_bridge *admin, const struct finding *finding);
+/* Whether the alert with the finding's own subject fires, also if the finding shares another. */
+bool findings_has_own_firing(const struct admin_bridge *admin, const struct finding *finding);
+/* Whether the alert that the finding's function would share with others is acknowledged. That must cover no function that comes later. */
+bool findings_is_group_acknowledged(
+    const struct admin_bridge *admin, const struct finding *finding);
+bool findings_is_silenced(const struct admin_bridge *admin, const struct finding *finding);
+
+/* finding_quota.c: whether to report this finding about one function. If not, the second function reports it together with others, last in the round. */
+bool findings_may_name(struct admin_bridge *admin, const struct finding *finding);
+void findings_report_unnamed(struct admin_bridge *admin);
+
+/* The texts of an alert that several functions share. */
+struct finding_group {
+    struct reason subject;
+    struct reason cause;
+};
+
+/* finding_groups.c. false: the finding's alert is its own. */
+bool findings_find_group(
+    const struct findings *findings, const struct finding *finding, struct finding_group *group);
+/* Once a round for each finding that has an alert: decide whether it shares that in the next round. */
+void findings_join_group(struct findings *findings, const struct finding *finding, bool may_join);
+
+/* Report "WHAT: ERROR" about this bridge, unless `error` is NULL or empty. */
+void findings_report_error(
+    struct admin_bridge *admin, enum finding_kind kind, const char *what, const char *error);
+
+/*
+ * Whether a reload has added this federation and link name, and the link has not been up yet. One side of a peering has its link first, and may
+ * wait for the other side for days.
+ */
+bool findings_is_new_partner(const struct findings *findings, const struct bridge_link_stats *link);
+
+void findings_end_round(struct admin_bridge *admin);
+
+/* The list of the last round, borrowed. If that round has lacked memory, this fails the task (json_memory.h). */
+json_t *findings_list(const struct findings *findings);
+void findings_destroy(struct findings *findings);
+
+/* finding_memory.c: since when each round has asked this for the finding. `phase` tells its timers apart. .ns 0: no memory. */
+struct instant findings_first_seen(
+    struct findings *findings, const struct finding *finding, const char *phase);
+/* Whether that is at least `seconds` ago. */
+bool findings_has_lasted(
+    struct findings *findings, const struct finding *finding, const char *phase, uint32_t seconds);
+
+/* A round remembers the keys that it adds, also through findings_keep_kind(). `had` asks the previous round, `has` this one. */
+void findings_add_key(struct findings *findings, const char *key);
+bool findings_had_key(const struct findings *findings, const char *key);
+bool findings_has_key(const struct findings *findings, const char *key);
+
+/* The kind that this key had in the previous round, if that is at most `last_kept`; else `kind`. So the alert of a
+ * lasting fault does not resolve when its form changes. A round forgets the keys that it does not use. */
+enum finding_kind findings_keep_kind(struct findings *findings, const char *key,
+    enum finding_kind kind, enum finding_kind last_kept);
+
+/* Whether calls that failed have stopped doing so: the last failure is some seconds old, and a success has followed. */
+bool findings_has_recovered(
+    const struct findings *findings, struct span subject, uint64_t successes, uint64_t failures);
+
+/* finding_causes.c: note an outage. For a symptom, returns the id of the outage that explains it; else NULL.
+ * `firing` is the finding's alert if that fires; else NULL. */
+const char *findings_explain(struct findings *findings, const struct finding *finding,
+    const struct alert *firing, bool is_silenced);
+
+/*
+ * Note a failing function. For an open breaker of such a function, returns the id of that finding; else NULL. Only the list folds
+ * the breaker under it, since Prometheus alerts for the breaker in its place.
+ */
+const char *findings_explain_breaker(struct findings *findings, const struct finding *finding);
+
+/* At the start of a round: note the siblings' outages that harm the whole federation, so that they explain symptoms here too. */
+void findings_note_sibling_outages(struct admin_bridge *admin);
+
+/* Whether a configured rule of this round already alerts for the same calls. */
+bool findings_has_rule_alert(const struct findings *findings, const struct finding *finding);
+
+/* The checks of a round, each in the file of its name. Topics and stored state have theirs beside their data. */
+void findings_check_cluster(struct admin_bridge *admin);
+
+/* A member's finding stays in the next round, since an export was lost with that member. */
+void findings_keep_member(struct findings *findings, struct span url);
+
+/* findings_entry.c */
+void findings_check_entry(struct admin_bridge *admin);
+/* Add why the last dial has failed at each address of the member. */
+void findings_add_dial_errors(struct reason *cause, const struct member_node *node);
+/* For a server that cannot be dialed; NULL for a node. */
+const char *findings_address_remedy(
+    const struct member_node *node, const struct member_config *config);
+
+void findings_update_known_partners(struct admin_bridge *admin);
+void findings_check_link(struct admin_bridge *admin, uint32_t index);
+void findings_check_path(
+    struct admin_bridge *admin, const struct bridge_link_stats *session, const char *label);
+/* For a link that carries its federation's topics. `recent` has its imports; `interest` changes with what we ask the partner for. */
+void findings_check_quiet_topics(struct admin_bridge *admin, struct span link,
+    const struct recent_topics *recent, uint64_t interest);
+void findings_check_process(struct admin_bridge *admin);
+void findings_check_certificates(struct admin_bridge *admin);
+/* Whether the previous round has found our certificate for this link expired. */
+bool findings_has_expired_certificate(const struct findings *findings, struct span link);
+void findings_check_counters(struct admin_bridge *admin);
+
+/* Report a clock that differs by more than 5 s. `about` has the subject and the link, and for a sibling its name as `party_link`; `whose` follows "the clock of". */
+void findings_report_clock(
+    struct admin_bridge *admin, struct finding about, const char *whose, int64_t offset_ns);
+
+/* /v1/findings, with those of siblings; `self` is a struct admin_bridge. */
+void findings_serve(void *self, const struct admin_call *call);
+
+/* findings_merge.c: copies of the findings of this bridge and its siblings, causes first. */
+json_t *findings_merge(const struct admin_bridge *admin);
+
+bool findings_has_sibling_finding(
+    const struct admin_bridge *admin, enum finding_kind kind, struct span subject);
+
+/* verdict_describe() for those findings. Error messages need `token`, which may be NULL. */
+json_t *findings_describe_verdict(
+    const struct admin_bridge *admin, const struct admin_token *token, struct wall now);
+
+/* findings_metrics.c */
+void findings_count_series(
+    struct findings *findings, const struct finding *finding, const char *explained_by);
+void findings_add_metrics(struct admin_metrics *metrics, const struct findings *findings);
+
+#endif

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* findings_certificates.c - findings about certificates: refused files, expiry, and a partner that refuses ours. */
+#include "admin/health/findings.h"
+#include "admin/views/admin_bridge.h"
+#include "config/config_bridge.h"
+
+/* From here on, a certificate's end is worth a page. */
+#define EXPIRING_NS (UINT64_C(7) * 86400 * SEC_NS)
+
+/* An empty `link` stands for the certificate of all links. */
+static struct reason
+key_of(const char *which, struct span link)
+{
+    struct reason key;
+    reason_set(&key, "%s certificate of %.*s", which, SPAN_ARGS(link));
+    return key;
+}
+
+bool
+findings_has_expired_certificate(const struct findings *findings, struct span link)
+{
+    bool has_own = findings_had_key(findings, key_of("own", link).text);
+    return findings_had_key(findings, key_of("expired", has_own ? link : SPAN("")).text);
+}
+
+/*
+ * `mpregctl cert renew` renews when a third of the lifetime is left. Issuers of short certificates may wait longer; the rule
+ * `certificate` watches those.
+ */
+static void
+check_renewal(void *owner, const struct tls_expiry *item)
+{
+    struct admin_bridge *admin = owner;
+    struct reason cause;
+    if (item->of_peer || item->kind != TLS_ITEM_CERTIFICATE || item->end.ns <= item->start.ns) {
+        return;
+    }
+    findings_add_key(&admin->alerts.findings, key_of("own", span_from_text(item->link)).text);
+    if (item->end.ns < admin->alerts.findings.now.wall.ns) {
+        findings_add_key(
+            &admin->alerts.findings, key_of("expired", span_from_text(item->link)).text);
+    }
+    uint64_t lifetime_ns = (uint64_t)item->end.ns - (uint64_t)item->start.ns;
+    if (lifetime_ns < TLS_WARNING_NS ||
+        admin->alerts.findings.now.wall.ns < item->end.ns - (int64_t)(lifetime_ns / 4)) {
+        return;
+    }
+    reason_set(&cause,
+        "Certificate %s has not been renewed and expires at %s; run mpregctl cert renew",
+        item->name, value_write_time(item->end).text);
+    findings_report(
+        admin, &(struct finding){ .kind = FINDING_RENEWAL_OVERDUE, .cause = cause.text });
+}
+
+static void
+check_expiry(void *owner, const struct tls_expiry *item)
+{
+    struct admin_bridge *admin = owner;
+    struct wall now = admin->alerts.findings.now.wall;
+    struct reason cause;
+    if (item->end.ns == INT64_MAX || !tls_ends_soon(item->start, item->end, now, TLS_WARNING_NS)) {
+        return;
+    }
+    reason_set(&cause, "The %s %s", tls_item_kind_name(item->kind), item->name);
+    if (item->link != NULL) {
+        reason_add(&cause, " (link %s)", item->link);
+    }
+    reason_add(&cause, " %s at %s", item->end.ns < now.ns ? "expired" : "expires",
+        value_write_time(item->end).text);
+    const struct finding finding = {
+        .kind = tls_ends_soon(item->start, item->end, now, EXPIRING_NS)
+                    ? FINDING_CERTIFICATE_EXPIRING
+                    : FINDING_CERTIFICATE_ENDING,
+        .subject = span_from_text(item->name),
+        .cause = cause.text,
+        .remedy = item->of_peer ? "tell the partner" : NULL,
+        .link = span_from_text(item->link),
+        .party = item->of_peer ? PARTY_PARTNER_BRIDGE : PARTY_BRIDGE,
+    };
+    findings_report(admin, &finding);
+}
+
+static void
+report_outdated(void *owner, const char *link, const char *bridge)
+{
+    struct reason cause;
+    reason_set(&cause, "link %s: bridge %s has not accepted our new certificate", link, bridge);
+    findings_report(
+        owner, &(struct finding){ FINDING_CERTIFICATE_NOT_ACCEPTED, span_from_text(link),
+                   .cause = cause.text, .link = span_from_text(link) });
+}
+
+/* A link stays up with its earlier certificate, so no other finding shows that the new one is refused. */
+static void
+check_link_renewals(struct admin_bridge *admin, const struct tls_context *tls)
+{
+    const struct tls_settings *settings = tls_context_settings(tls);
+    for (size_t i = 0; i < settings->link_count; i++) {
+        const char *error = tls_context_link_renewal_fault(tls, i);
+        const char *link = settings->links[i].name;
+        struct reason cause;
+        if (error != NULL) {
+            reason_set(&cause, "New certificate files of link %s are refused: %s", link, error);
+            findings_report(
+                admin, &(struct finding){ FINDING_CERTIFICATE_REFUSED, span_from_text(link),
+                           .cause = cause.text, .link = span_from_text(link) });
+        }
+    }
+}
+
+void
+findings_check_certificates(struct admin_bridge *admin)
+{
+    const struct admin_source *source = &admin->admin.source;
+    const struct runtime *runtime = admin->admin.runtime;
+    for (enum runtime_certificate_use use = 0; use < RUNTIME_CERTIFICATE_USE_COUNT; use++) {
+        findings_report_error(admin, FINDING_CERTIFICATE_REFUSED,
+            "New certificate files are refused",
+            runtime == NULL ? NULL : runtime_certificates_fault(runtime, use));
+        if (source->list_expiries != NULL) {
+            source->list_expiries(source->owner, use, check_expiry, admin);
+        }
+    }
+    if (runtime != NULL && runtime_link_certificates(runtime) != NULL) {
+        check_link_renewals(admin, runtime_link_certificates(runtime));
+    }
+    if (source->list_expiries != NULL) {
+        source->list_expiries(source->owner, RUNTIME_CERTIFICATE_LINKS, check_renewal, admin);
+    }
+    /* Without a resume window, a session never moves to a new connection. */
+    if (runtime != NULL && admin->config != NULL && admin->config->resume_window_ns > 0) {
+        runtime_list_outdated(runtime, report_outdated, admin);
+    }
+}

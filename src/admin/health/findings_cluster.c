@@ -1,0 +1,413 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* findings_cluster.c - findings about the members of the cluster, and about siblings. */
+#include "admin/health/findings.h"
+#include "admin/views/admin_bridge.h"
+#include "base/shell_quote.h"
+#include "host/link/link_remedy.h"
+
+#define MEMBER_KEY "member "
+
+/* The exports of a member are found lost within this time after its connection has timed out. */
+#define EXPORTS_LOST_S 10u
+
+/* A cluster that is lost again within this time is in a crash loop. */
+#define CRASH_LOOP_S 15u
+
+/* false: the member has no finding. */
+static bool
+describe_check(const struct member_node *node, struct span own_url, enum finding_kind *kind,
+    struct reason *cause)
+{
+    reason_set(cause, "%s %.*s ",
+        node->is_server      ? "Server"
+        : node->known_status ? "Node"
+                             : "Member",
+        SPAN_ARGS(node->url));
+    switch (node->check) {
+    case MEMBER_CHECK_ABSENT:
+    case MEMBER_CHECK_PASSED:
+        break;
+    case MEMBER_CHECK_DISCONNECTED:
+        *kind = FINDING_MEMBER_DISCONNECTED;
+        reason_add(
+            cause, "runs, but has no connection with the bridge at %.*s: ", SPAN_ARGS(own_url));
+        findings_add_dial_errors(cause, node);
+        return true;
+    case MEMBER_CHECK_SILENT:
+        *kind = FINDING_MEMBER_SILENT;
+        reason_add(
+            cause, "is connected, but does not answer the bridge at %.*s", SPAN_ARGS(own_url));
+        return true;
+    case MEMBER_CHECK_CANNOT_DIAL:
+        *kind = FINDING_SERVER_CANNOT_DIAL;
+        reason_add(cause, "does not connect to %.*s, so it cannot call that bridge's imports",
+            SPAN_ARGS(own_url));
+        return true;
+    case MEMBER_CHECK_NOT_LISTED:
+        *kind = FINDING_OFFERS_NOT_LISTED;
+        reason_add(cause, "does not list the imports or the subscription of the bridge at %.*s",
+            SPAN_ARGS(own_url));
+        return true;
+    case MEMBER_CHECK_NOT_DIALED:
+        *kind = FINDING_SERVER_NOT_DIALED;
+        reason_add(cause, "cannot be dialed, so it gets no publications and one call at a time: ");
+        findings_add_dial_errors(cause, node);
+        return true;
+    }
+    return false;
+}
+
+static bool
+has_open_link(const struct admin_bridge *admin, struct span name)
+{
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
+        if (span_equal(link.name, name)) {
+            return !link.disabled && !link.drained;
+        }
+    }
+    return false;
+}
+
+/* Whether a sibling's finding says that it lacks the imports of a link. One that is closed here too is no loss. */
+static bool
+lacks_imports(const struct admin_bridge *admin, const json_t *finding)
+{
+    const struct span id = admin_get_span(finding, "id");
+    return span_is(id, finding_row(FINDING_LINK_DOWN)->id) ||
+           (span_is(id, finding_row(FINDING_LINK_CLOSED)->id) &&
+               has_open_link(admin, admin_get_span(finding, "link")));
+}
+
+/* Whether a sibling that has taken over also has this bridge's imports: the same partners and policies, and their links up. */
+static bool
+siblings_have_imports(const struct admin_bridge *admin)
+{
+    bool has_all = json_array_size(admin->siblings.differences) == 0;
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        const json_t *list = json_object_get(admin->siblings.slots[i].entry, "findings");
+        for (size_t k = 0; k < json_array_size(list); k++) {
+            has_all = has_all && !lacks_imports(admin, json_array_get(list, k));
+        }
+    }
+    return has_all;
+}
+
+/* A silent connection times out after 40 s, and then the same fault has another form. So a member's finding keeps its kind. */
+static void
+report_member(struct admin_bridge *admin, struct finding finding)
+{
+    struct reason key;
+    reason_set(&key, MEMBER_KEY "%.*s", SPAN_ARGS(finding.subject));
+    finding.remedy = finding.remedy != NULL ? finding.remedy : finding_row(finding.kind)->remedy;
+    finding.is_uncovered = !siblings_have_imports(admin);
+    finding.kind = findings_keep_kind(
+        &admin->alerts.findings, key.text, finding.kind, FINDING_OFFERS_NOT_LISTED);
+    findings_report(admin, &finding);
+}
+
+static struct reason
+kept_key_of(struct span url)
+{
+    struct reason key;
+    reason_set(&key, "exports lost with %.*s", SPAN_ARGS(url));
+    return key;
+}
+
+void
+findings_keep_member(struct findings *findings, struct span url)
+{
+    findings_add_key(findings, kept_key_of(url).text);
+}
+
+static bool
+may_have_lost_exports(struct findings *findings, struct span url)
+{
+    return !findings_has_lasted(findings,
+               &(struct finding){ FINDING_MEMBER_SILENT, .subject = url }, "gone",
+               EXPORTS_LOST_S) ||
+           findings_had_key(findings, kept_key_of(url).text);
+}
+
+/* Whether the cluster has worked on without this member. A later loss of the cluster is then another event. */
+static bool
+is_outlived(struct findings *findings, struct span url, bool has_cluster)
+{
+    struct reason key;
+    reason_set(&key, "cluster has outlived %.*s", SPAN_ARGS(url));
+    bool has_worked =
+        findings_had_key(findings, key.text) ||
+        (has_cluster && findings_has_lasted(findings,
+                            &(struct finding){ FINDING_MEMBER_SILENT, .subject = url }, "outlived",
+                            EXPORTS_LOST_S));
+    if (has_worked) {
+        findings_add_key(findings, key.text);
+    }
+    return has_worked;
+}
+
+/*
+ * The bridge forgets a member whose connection has timed out. The member's finding stays while the bridge lacks members, or lacks
+ * exports that went with this one. true: such a finding explains a lack of members.
+ */
+static bool
+report_lost_members(
+    struct admin_bridge *admin, bool lacks_members, bool has_cluster, bool is_covered)
+{
+    struct findings *findings = &admin->alerts.findings;
+    const char *key = NULL;
+    const json_t *note = NULL;
+    bool explains = false;
+    json_object_foreach(findings->notes_before, key, note)
+    {
+        if (!span_starts_with(span_from_text(key), SPAN(MEMBER_KEY))) {
+            continue;
+        }
+        const struct span url = span_after(span_from_text(key), SPAN(MEMBER_KEY).size);
+        struct reason cause;
+        if (!findings_has_key(findings, key) &&
+            !member_connected(bridge_member(admin->bridge), url) &&
+            (lacks_members || may_have_lost_exports(findings, url))) {
+            reason_set(&cause,
+                "Member %.*s has stopped answering, and has no connection with the bridge",
+                SPAN_ARGS(url));
+            report_member(admin, (struct finding){ FINDING_MEMBER_SILENT, url, .cause = cause.text,
+                                     .is_mild = is_covered });
+            explains = !is_outlived(findings, url, has_cluster) || explains;
+        }
+    }
+    return explains;
+}
+
+/* Empty: no known sibling has this URL. */
+static struct span
+find_sibling_name(const struct admin_bridge *admin, struct span url)
+{
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        const json_t *entry = admin->siblings.slots[i].entry;
+        if (span_equal(admin_get_span(entry, "url"), url)) {
+            return admin_get_span(entry, "bridge");
+        }
+    }
+    return SPAN_NONE;
+}
+
+/* true: a member has failed its check, which explains the verdict. */
+static bool
+check_members(struct admin_bridge *admin, bool is_covered)
+{
+    const struct member *member = bridge_member(admin->bridge);
+    struct member_node node;
+    bool has_failure = false;
+    for (size_t cursor = 0; member_next_node(member, &cursor, admin->alerts.findings.now, &node);) {
+        struct reason cause;
+        struct finding finding = {
+            .subject = node.url, .cause = cause.text, .is_mild = is_covered
+        };
+        if (describe_check(&node, member_config_of(member)->url, &finding.kind, &cause)) {
+            if (node.check == MEMBER_CHECK_DISCONNECTED || node.check == MEMBER_CHECK_NOT_DIALED) {
+                finding.remedy = findings_address_remedy(&node, member_config_of(member));
+            }
+            report_member(admin, finding);
+            has_failure = true;
+        }
+        if (node.clock_differs && (node.dialed_up || node.inbound_up)) {
+            reason_set(&cause, "node %.*s", SPAN_ARGS(node.url));
+            findings_report_clock(admin,
+                (struct finding){
+                    .subject = node.url, .party_link = find_sibling_name(admin, node.url) },
+                cause.text, node.clock_offset_ns);
+        }
+    }
+    return has_failure;
+}
+
+static bool
+is_sibling_url(const struct admin_bridge *admin, struct span url)
+{
+    return find_sibling_name(admin, url).size > 0;
+}
+
+/* Whether the cluster is meant to have a server or node: a seed that does not answer is no known sibling. */
+static bool
+expects_member(const struct admin_bridge *admin)
+{
+    const struct member *member = bridge_member(admin->bridge);
+    const struct text_list *seeds = &member_config_of(member)->seeds;
+    struct member_seed seed;
+    struct member_node node;
+    bool expects = false;
+    for (size_t cursor = 0; member_next_missing_seed(member, &cursor, &seed);) {
+        expects = expects || !is_sibling_url(admin, seed.url);
+    }
+    for (size_t cursor = 0; member_next_node(member, &cursor, admin->alerts.findings.now, &node);) {
+        expects =
+            expects || (text_list_has(seeds, node.url) && !node.dialed_up && !node.inbound_up &&
+                           !member_is_bridge(member, node.url) && !is_sibling_url(admin, node.url));
+    }
+    return expects;
+}
+
+static void
+check_skipped(struct admin_bridge *admin)
+{
+    const struct skipped_entry *first = NULL;
+    size_t count = 0;
+    struct reason cause;
+    LIST_EACH (const struct skipped_entry, entry,
+        &member_skipped(bridge_member(admin->bridge))->entries, link) {
+        first = count++ == 0 ? entry : first;
+    }
+    if (first != NULL) {
+        reason_set(&cause,
+            "advertisements that the bridge cannot read: %zu, such as %s of %s (%s: %s)", count,
+            reason_escape(first->is.name).text, reason_escape(first->is.node.node_id).text,
+            first->is.fault.key, message_result_name(first->is.fault.result));
+        findings_report(admin,
+            &(struct finding){ .kind = FINDING_ADVERTISEMENTS_SKIPPED, .cause = cause.text });
+    }
+}
+
+/* The first federation whose topics this bridge imports, and that `entry` lists too unless it is NULL. Empty: there is none. */
+static struct span
+find_carried(const struct admin_bridge *admin, const json_t *entry)
+{
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        if (!admin_bridge_is_carrying(admin, i)) {
+            continue;
+        }
+        const struct span name = bridge_link_stats(admin->bridge, i).federation;
+        if (entry == NULL || json_object_getn(json_object_get(entry, "carries"),
+                                 (const char *)name.data, name.size) != NULL) {
+            return name;
+        }
+    }
+    return SPAN_NONE;
+}
+
+static void
+check_carriers(struct admin_bridge *admin, const json_t *entry)
+{
+    const char *name = admin_get_text(entry, "bridge");
+    const struct span federation = find_carried(admin, entry);
+    struct reason cause;
+    if (federation.size > 0) {
+        reason_set(&cause, "%s carries the topics of %.*s too, so subscribers get two copies", name,
+            SPAN_ARGS(federation));
+        findings_report(admin,
+            &(struct finding){ FINDING_TWO_CARRIERS, span_from_text(name), .cause = cause.text });
+    }
+}
+
+static void
+check_sibling(struct admin_bridge *admin, const json_t *entry)
+{
+    const char *name = admin_get_text(entry, "bridge");
+    const char *error = admin_get_text(entry, "error");
+    struct reason cause;
+    struct reason remedy = {
+        "compare bridge.federation of both bridges. If it differs, give it no authority: correct "
+        "that name, or the cluster of one bridge. "
+        "If it is the same, give it the present authority: "
+        "docs/tasks/second-bridge.md#keep-them-alike; "
+        "with a company's certificates, all siblings need the same issuing authority"
+    };
+    if (json_object_size(json_object_get(entry, "carries")) > 0) {
+        check_carriers(admin, entry);
+    }
+    if (error[0] == '\0') {
+        return;
+    }
+    if (link_remedy_is_invalid_certificate(error)) {
+        reason_set(&remedy, "%s", link_remedy(error));
+    } else if (!link_remedy_is_distrust(error)) {
+        reason_set(&remedy, "%s; if it is gone for good: mpregctl status --forget %s",
+            finding_row(FINDING_SIBLING_UNREACHABLE)->remedy, shell_quote(name).text);
+    }
+    reason_set(&cause, "%s cannot be asked: %s", name, error);
+    const struct span carried = find_carried(admin, NULL);
+    if (carried.size > 0) {
+        reason_add(&cause,
+            "; if it runs, it may carry the topics of %.*s too, and subscribers get two copies",
+            SPAN_ARGS(carried));
+    }
+    findings_report(admin, &(struct finding){ FINDING_SIBLING_UNREACHABLE, span_from_text(name),
+                               .cause = cause.text, .remedy = remedy.text });
+}
+
+static void
+check_block_gaps(struct admin_bridge *admin)
+{
+    json_t *gaps = admin_blocks_list_gaps(admin);
+    for (size_t i = 0; i < json_array_size(gaps); i++) {
+        const json_t *gap = json_array_get(gaps, i);
+        struct reason cause;
+        reason_set(&cause, "A block is incomplete: %s", admin_get_text(gap, "cause"));
+        findings_report(
+            admin, &(struct finding){ FINDING_BLOCK_INCOMPLETE, admin_get_span(gap, "bridge"),
+                       .cause = cause.text, .remedy = admin_get_text(gap, "remedy") });
+    }
+    json_decref(gaps);
+}
+
+/*
+ * A member that crashes again and again is never gone for as long as the alert waits. So after a second loss, the finding stays
+ * between the losses as one that has stopped, which keeps its alert pending.
+ */
+static void
+check_cluster_lost(struct admin_bridge *admin, bool is_lost, bool is_covered)
+{
+    struct findings *findings = &admin->alerts.findings;
+    const struct finding finding = { .kind = FINDING_CLUSTER_LOST,
+        .cause = "No MPREG server or node of the cluster is connected",
+        .is_mild = is_covered,
+        .is_uncovered = !siblings_have_imports(admin),
+        .has_ended = !is_lost };
+    bool was_back = findings_had_key(findings, "cluster is back");
+    bool is_back = !is_lost && (was_back || findings_had_key(findings, "cluster is lost")) &&
+                   !findings_has_lasted(findings, &finding, "back", CRASH_LOOP_S);
+    bool is_loop = findings_had_key(findings, "cluster is lost again") ? is_lost || is_back
+                                                                       : is_lost && was_back;
+    if (is_lost || is_back) {
+        findings_add_key(findings, is_lost ? "cluster is lost" : "cluster is back");
+    }
+    if (is_loop) {
+        findings_add_key(findings, "cluster is lost again");
+    }
+    if (is_lost || is_loop) {
+        findings_report(admin, &finding);
+    }
+}
+
+void
+findings_check_cluster(struct admin_bridge *admin)
+{
+    const struct member *member = bridge_member(admin->bridge);
+    enum cluster_verdict verdict = cluster_verdict(member);
+    bool is_deferred = verdict == CLUSTER_DEFERRED;
+    bool is_covered = is_deferred && siblings_have_imports(admin);
+    bool lacks_member =
+        verdict == CLUSTER_LOST ||
+        (!member_has_provider(member) && (verdict != CLUSTER_USABLE || expects_member(admin)));
+    bool has_failure = check_members(admin, is_covered);
+    bool is_explained = report_lost_members(admin, !has_failure && (lacks_member || is_deferred),
+                            !lacks_member && member_has_provider(member), is_covered) ||
+                        has_failure;
+    findings_check_entry(admin);
+    check_skipped(admin);
+    check_cluster_lost(admin, lacks_member && !is_explained, is_covered);
+    if (is_deferred) {
+        findings_report(admin, &(struct finding){ .kind = FINDING_DEFERRED,
+                                   .cause = cluster_verdict_reason(verdict) });
+    }
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        check_sibling(admin, admin->siblings.slots[i].entry);
+    }
+    check_block_gaps(admin);
+    for (size_t i = 0; i < json_array_size(admin->siblings.differences); i++) {
+        const json_t *difference = json_array_get(admin->siblings.differences, i);
+        findings_report(admin,
+            &(struct finding){ FINDING_SIBLINGS_DIFFER, admin_get_span(difference, "partner"),
+                .cause = admin_get_text(difference, "message") });
+    }
+}

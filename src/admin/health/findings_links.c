@@ -1,0 +1,395 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* findings_links.c - findings about links and their sessions. A link that its operator has closed has only that one. */
+#include <inttypes.h>
+
+#include "admin/health/findings.h"
+#include "admin/views/admin_bridge.h"
+#include "admin/views/admin_link_stats.h"
+#include "bridge/cache/cache_view.h"
+#include "config/value/value.h"
+#include "host/link/link_remedy.h"
+
+/* A session flaps if it has broken more often than this, with less than the quiet time between the breaks. */
+#define FLAPS_MAX      3u
+#define FLAPS_QUIET_NS (600 * SEC_NS)
+
+/* A reload can replace a link in several steps, so a removed partner stays known for this long. */
+#define REMOVED_PARTNER_NS (10 * SEC_NS)
+
+/* A link counts as overloaded for so long after it has refused a call. */
+#define OVERLOADED_NS (60 * SEC_NS)
+
+static void
+report(struct admin_bridge *admin, enum finding_kind kind, const struct bridge_link_stats *link,
+    const char *cause, const char *remedy)
+{
+    const struct span name = session_name_link(link->name);
+    findings_report(
+        admin, &(struct finding){ kind, name, .cause = cause, .remedy = remedy, .link = name });
+}
+
+static void
+report_closed(struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    struct reason cause;
+    struct reason remedy = { "to reopen it, remove that line and reload" };
+    switch (link->block) {
+    case LINK_BLOCK_FILES:
+        reason_set(
+            &cause, "link %.*s is disabled by enabled: false in its file", SPAN_ARGS(link->name));
+        break;
+    case LINK_BLOCK_FEDERATION:
+        reason_set(&cause, "partner %.*s is blocked on all bridges", SPAN_ARGS(link->federation));
+        reason_set(
+            &remedy, "to end the block: mpregctl link enable %.*s --all", SPAN_ARGS(link->name));
+        break;
+    case LINK_BLOCK_NONE:
+        reason_set(&cause, "link %.*s is %s on this bridge", SPAN_ARGS(link->name),
+            link->disabled ? "disabled" : "drained");
+        reason_set(&remedy, "to reopen it: mpregctl link enable %.*s", SPAN_ARGS(link->name));
+        break;
+    }
+    report(admin, FINDING_LINK_CLOSED, link, cause.text, remedy.text);
+}
+
+/* A refusal counts against the bridge that refuses. Silence, a reset or a closed port may be the work of a firewall. */
+static enum finding_party
+party_of_end(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    const char *error = link->session->last_reason;
+    if (bridge_is_stopping(admin->bridge) ||
+        findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
+        return PARTY_BRIDGE;
+    }
+    if (link->session->ended_far || strstr(error, "does not trust") != NULL) {
+        return PARTY_PARTNER_BRIDGE;
+    }
+    return link_remedy_is_distrust(error) ? PARTY_BRIDGE : PARTY_PATH;
+}
+
+static void
+report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    /* A link that drains has not ended, so its last reason is that of an earlier session. */
+    bool drains = bridge_link_view(link) == BRIDGE_LINK_DRAINING;
+    const char *error = drains ? "it waits for its calls, or for publications that a sibling lacks"
+                               : link->session->last_reason;
+    struct reason cause;
+    reason_set(&cause, "link %.*s is %s%s%s", SPAN_ARGS(link->name),
+        bridge_link_view_name(bridge_link_view(link)), error[0] == '\0' ? "" : ": ", error);
+    if (findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
+        reason_add(&cause, "; our certificate has expired");
+    }
+    const char *cover = admin_partners_find_cover(admin, link);
+    if (cover != NULL) {
+        reason_add(&cause, "; %s carries its traffic", cover);
+    }
+    const char *remedy = error[0] == '\0' && link->dials
+                             ? "look again when the first dial has ended"
+                             : link_remedy(error);
+    if (error[0] == '\0' && !link->dials && cover != NULL) {
+        remedy = "the partner has not dialed this bridge since its start: if the bridge is new, "
+                 "announce its address with mpregctl peer update; else check the firewall";
+    }
+    if (bridge_is_stopping(admin->bridge)) {
+        remedy = "this bridge is stopping; look again after its next start";
+    } else if (drains) {
+        remedy = "wait until it is drained; mpregctl topics on the bridge that drains says what a "
+                 "backlog waits for";
+    }
+    const struct span name = session_name_link(link->name);
+    findings_report(
+        admin, &(struct finding){ FINDING_LINK_DOWN, name, .cause = cause.text, .remedy = remedy,
+                   .link = name, .party = party_of_end(admin, link), .is_mild = cover != NULL,
+                   .is_of_new_partner = findings_is_new_partner(&admin->alerts.findings, link) });
+}
+
+/*
+ * A link with max_bridges dials the addresses that have no connection. With a connection for each item of `connect`, a failure is
+ * probably only that of a name's other address family.
+ */
+static bool
+has_unconnected_address(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    const struct config_link *config = admin_bridge_link_config(admin, link->index);
+    return config != NULL && link->bridges_up < config->connect_count;
+}
+
+static void
+check_addresses(struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    const char *error = admin_link_search_error(admin, link->index);
+    struct reason cause;
+    if (error != NULL && admin_link_redial_error(admin, link) != NULL) {
+        reason_set(&cause, "Link %.*s will stay down after its next break: %s",
+            SPAN_ARGS(link->name), error);
+        report(admin, FINDING_RECONNECT_FAILING, link, cause.text, link_remedy(error));
+    } else if (error != NULL && has_unconnected_address(admin, link)) {
+        reason_set(&cause, "link %.*s: another of the partner's addresses fails: %s",
+            SPAN_ARGS(link->name), error);
+        report(admin, FINDING_ADDRESS_FAILING, link, cause.text, link_remedy(error));
+    }
+}
+
+/* A session that cannot replace its connection works only until that connection breaks. */
+static void
+report_move(struct admin_bridge *admin, const struct bridge_link_stats *session)
+{
+    const char *error = session->session->dial_refusal;
+    const char *refusal = admin_bridge_recent_alert(admin, admin->alerts.findings.now.mono);
+    struct reason cause;
+    reason_set(&cause, "Link %.*s cannot replace its connection", SPAN_ARGS(session->name));
+    if (error[0] != '\0') {
+        reason_add(&cause, ": %s", error);
+    } else if (refusal[0] != '\0') {
+        reason_add(&cause, "; the last refused handshake, perhaps of another link: %s", refusal);
+    }
+    report(admin, FINDING_RECONNECT_FAILING, session, cause.text, link_remedy(error));
+}
+
+static void
+report_clone(struct admin_bridge *admin, const struct bridge_link_stats *session)
+{
+    bool is_own = session->session->is_own_clone;
+    struct reason cause;
+    reason_set(&cause,
+        "Two processes displace each other as one bridge: %.*s, %s bridge of link %.*s; give each "
+        "its own name and certificate",
+        SPAN_ARGS(is_own ? admin->name : session->last_far_bridge),
+        is_own ? "this" : "the partner's", SPAN_ARGS(session->name));
+    findings_report(admin, &(struct finding){ .kind = FINDING_BRIDGE_CLONED,
+                               .cause = cause.text,
+                               .party = is_own ? PARTY_BRIDGE : PARTY_PARTNER_BRIDGE,
+                               .party_link = session_name_link(session->name) });
+}
+
+/* "eu", or "eu (bridge eu-2)" if the link has several sessions. */
+static struct reason
+label_of(const struct admin_bridge *admin, const struct bridge_link_stats *session)
+{
+    struct reason label;
+    reason_set(&label, "%.*s", SPAN_ARGS(session_name_link(session->name)));
+    if (session->last_far_bridge.size > 0 &&
+        admin_bridge_session_after(admin, session->index) != SESSION_NONE) {
+        reason_add(&label, " (bridge %.*s)", SPAN_ARGS(session->last_far_bridge));
+    }
+    return label;
+}
+
+static struct counter_growth
+read_counter(const struct admin_bridge *admin, const struct bridge_link_stats *session,
+    const char *name, uint64_t count, uint64_t quiet_ns)
+{
+    const struct findings *findings = &admin->alerts.findings;
+    struct reason key = { "" };
+    if (count > 0) {
+        reason_set(&key, "%s of %.*s", name, SPAN_ARGS(session->name));
+    }
+    return counter_log_read(&findings->counters, key.text, count, quiet_ns, findings->now.mono);
+}
+
+/* A closed session's counters are read too, so that its old events are not new when it reopens. */
+static void
+check_counters(struct admin_bridge *admin, const struct bridge_link_stats *session, bool is_open)
+{
+    const struct counter_growth flaps =
+        read_counter(admin, session, "flaps", session->session->flaps, FLAPS_QUIET_NS);
+    const struct counter_growth refusals = read_counter(
+        admin, session, "refusals", session->session->traffic.calls_refused, OVERLOADED_NS);
+    struct reason cause;
+    if (is_open && flaps.age_ns < FLAPS_QUIET_NS && flaps.burst > FLAPS_MAX) {
+        reason_set(&cause, "link %s has broken %" PRIu64 " times, the last %" PRIu64 " s ago",
+            label_of(admin, session).text, flaps.burst, flaps.age_ns / SEC_NS);
+        report(admin, FINDING_LINK_FLAPS, session, cause.text, NULL);
+    }
+    if (is_open && refusals.age_ns < OVERLOADED_NS) {
+        reason_set(&cause, "link %s refuses calls that it cannot carry in time: %" PRIu64 " so far",
+            label_of(admin, session).text, refusals.burst);
+        report(admin, FINDING_LINK_OVERLOADED, session, cause.text, NULL);
+    }
+}
+
+static void
+report_breaker(
+    struct admin_bridge *admin, struct span link, const struct bridge_failing_provider *failing)
+{
+    const struct span function =
+        failing->function.size > 0 ? failing->function : SPAN("a function");
+    const struct span provider = failing->provider.size > 0 ? failing->provider : SPAN("(unknown)");
+    struct reason subject;
+    struct reason cause;
+    reason_set(
+        &subject, "%.*s:%.*s:%.*s", SPAN_ARGS(link), SPAN_ARGS(function), SPAN_ARGS(provider));
+    /* A provider has a breaker for each group of callers. */
+    if (findings_has_key(&admin->alerts.findings, subject.text)) {
+        return;
+    }
+    findings_add_key(&admin->alerts.findings, subject.text);
+    reason_set(&cause, "%.*s keeps failing %s %.*s; calls over link %.*s prefer any other provider",
+        SPAN_ARGS(function), failing->is_in_cluster ? "on member" : "behind bridge",
+        SPAN_ARGS(provider), SPAN_ARGS(link));
+    const struct finding finding = { FINDING_BREAKERS_OPEN, span_from_text(subject.text),
+        .cause = cause.text, .link = link,
+        .party = failing->is_in_cluster ? PARTY_CLUSTER : PARTY_PARTNER_CLUSTER,
+        .function = { .name = failing->function,
+            .direction =
+                admin_bridge_direction(failing->is_in_cluster ? POLICY_EXPORT : POLICY_IMPORT) } };
+    if (findings_may_name(admin, &finding)) {
+        findings_report(admin, &finding);
+    }
+}
+
+static void
+check_breakers(struct admin_bridge *admin, const struct bridge_link_stats *session)
+{
+    struct bridge_failing_provider failing;
+    size_t cursor = 0;
+    while (session->counters.breakers_opened > 0 &&
+           bridge_next_failing_provider(admin->bridge, session->session_id, &cursor, &failing)) {
+        report_breaker(admin, session_name_link(session->name), &failing);
+    }
+}
+
+static void
+check_session(struct admin_bridge *admin, const struct bridge_link_stats *session)
+{
+    const struct reason label = label_of(admin, session);
+    struct reason cause;
+    int64_t offset_ns = 0;
+    if (session->state == LINK_UP &&
+        link_health_clock_offset(&session->session->health, &offset_ns)) {
+        reason_set(&cause, "the partner's bridge of link %s", label.text);
+        const struct span link = session_name_link(session->name);
+        findings_report_clock(
+            admin, (struct finding){ .subject = link, .link = link }, cause.text, offset_ns);
+    }
+    findings_check_path(admin, session, label.text);
+    check_breakers(admin, session);
+    if (session->session->stalls > 0) {
+        reason_set(&cause,
+            "link %s connects but carries nothing (%" PRIu64 " in a row), as with a wrong MTU",
+            label.text, session->session->stalls);
+        report(admin, FINDING_LINK_STALLS, session, cause.text, LINK_STALL_ADVICE);
+    }
+    if (session->damped) {
+        reason_set(&cause, "link %s is damped for %" PRIu64 " s: it broke too often", label.text,
+            session->damped_for_ns / SEC_NS);
+        report(admin, FINDING_LINK_DAMPED, session, cause.text, NULL);
+    }
+    if (session->diverged_ns != 0) {
+        reason_set(&cause, "The functions of link %s differ from the partner's table", label.text);
+        report(admin, FINDING_TABLE_DIVERGED, session, cause.text, NULL);
+    }
+    if (session->moves) {
+        report_move(admin, session);
+    }
+    for (uint32_t i = 0; i < session->probe_count && !session->is_vacant; i++) {
+        if (session->probes[i].failing) {
+            reason_set(&cause, "link %s: the probe %.*s says: %s", label.text,
+                SPAN_ARGS(session->probe_configs[i].function),
+                probe_result_name(session->probes[i].last));
+            report(admin, FINDING_PROBE_FAILING, session, cause.text, NULL);
+        }
+    }
+}
+
+static json_t *
+find_known(const json_t *known, struct span name)
+{
+    return json_object_getn(known, (const char *)name.data, name.size);
+}
+
+bool
+findings_is_new_partner(const struct findings *findings, const struct bridge_link_stats *link)
+{
+    const json_t *known = findings->known_partners;
+    return known != NULL && find_known(known, link->federation) == NULL &&
+           find_known(known, link->name) == NULL;
+}
+
+static void
+note_known(json_t *known, struct span name, struct instant now)
+{
+    if (json_integer_set(find_known(known, name), (json_int_t)now.ns) != 0) {
+        (void)json_object_setn_new(
+            known, (const char *)name.data, name.size, json_integer((json_int_t)now.ns));
+    }
+}
+
+/* Without memory the set is dropped. Then no partner is new, and the next round starts it again. */
+void
+findings_update_known_partners(struct admin_bridge *admin)
+{
+    struct findings *findings = &admin->alerts.findings;
+    const struct instant now = findings->now.mono;
+    json_t *known = findings->known_partners == NULL ? json_object() : findings->known_partners;
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
+        if (!findings_is_new_partner(findings, &link) ||
+            link_health_up_ns(link.availability, now) > 0) {
+            note_known(known, link.federation, now);
+            note_known(known, link.name, now);
+        }
+    }
+    const char *name = NULL;
+    const json_t *seen_at = NULL;
+    void *next = NULL;
+    json_object_foreach_safe(known, next, name, seen_at)
+    {
+        if (now.ns - (uint64_t)json_integer_value(seen_at) > REMOVED_PARTNER_NS) {
+            (void)json_object_del(known, name);
+        }
+    }
+    findings->known_partners = json_memory_keep(known);
+}
+
+static void
+check_topics(struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    if (admin_bridge_is_carrying(admin, link->index)) {
+        uint32_t session = bridge_carrying_session(admin->bridge, link->index);
+        struct recent_topics recent;
+        bridge_view_recent_topics(admin->bridge, link->index, POLICY_IMPORT, &recent);
+        findings_check_quiet_topics(admin, link->name, &recent,
+            bridge_view_session_topics(admin->bridge, session).interest_digest);
+    }
+}
+
+static void
+check_cache(struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    const struct cache_stats stats = bridge_cache_stats(admin->bridge, link->index);
+    struct reason cause;
+    if (stats.stale_count > 0) {
+        uint64_t unit_ns = stats.stale_oldest_ns < 120 * SEC_NS ? SEC_NS : 60 * SEC_NS;
+        uint64_t age_ns = (stats.stale_oldest_ns / unit_ns + 1) * unit_ns;
+        reason_set(&cause, "Stale answers of %.*s are being served, up to %s old",
+            SPAN_ARGS(session_name_link(link->name)), value_write(VALUE_DURATION, age_ns).text);
+        report(admin, FINDING_STALE_ANSWERS, link, cause.text, NULL);
+    }
+}
+
+void
+findings_check_link(struct admin_bridge *admin, uint32_t index)
+{
+    const struct bridge_link_stats link = bridge_link_stats(admin->bridge, index);
+    if (link.state == LINK_UP) {
+        check_addresses(admin, &link);
+        check_topics(admin, &link);
+    } else if (link.disabled || link.drained) {
+        report_closed(admin, &link);
+    } else {
+        report_down(admin, &link);
+    }
+    check_cache(admin, &link);
+    for (uint32_t id = index; id != SESSION_NONE; id = bridge_next_session(admin->bridge, id)) {
+        const struct bridge_link_stats session = bridge_session_stats(admin->bridge, id);
+        if (!instant_reached(session.session->clone_until, admin->alerts.findings.now.mono)) {
+            report_clone(admin, &session);
+        }
+        check_counters(admin, &session, !session.disabled && !session.drained);
+        if (!session.disabled && !session.drained) {
+            check_session(admin, &session);
+        }
+    }
+}

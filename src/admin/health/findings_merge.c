@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* findings_merge.c - the findings of all bridges of the federation, in the order of the table. */
+#include "admin/health/findings.h"
+#include "admin/health/verdict.h"
+#include "admin/views/admin_bridge.h"
+
+/* The finding of another bridge that has the same subject, and is at least as grave; or NULL. */
+static json_t *
+find_original(const json_t *of_kind, const json_t *finding)
+{
+    for (size_t i = 0; i < json_array_size(of_kind); i++) {
+        json_t *listed = json_array_get(of_kind, i);
+        if (span_equal(admin_get_span(listed, "subject"), admin_get_span(finding, "subject")) &&
+            !span_equal(admin_get_span(listed, "bridge"), admin_get_span(finding, "bridge")) &&
+            finding_severity_of(listed) >= finding_severity_of(finding)) {
+            return listed;
+        }
+    }
+    return NULL;
+}
+
+/* The times have one format, so they compare as texts. */
+static void
+take_earlier_start(json_t *original, const json_t *finding)
+{
+    const char *since = admin_get_text(finding, "since");
+    if (since[0] != '\0' && strcmp(since, admin_get_text(original, "since")) < 0) {
+        (void)json_object_set(original, "since", json_object_get(finding, "since"));
+    }
+}
+
+static void
+add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling)
+{
+    size_t count_max =
+        (size_t)FINDING_KIND_COUNT * FINDING_SEVERITY_COUNT * (FINDINGS_OF_KIND_MAX + 1);
+    for (size_t i = 0; i < json_array_size(list) && i < count_max; i++) {
+        json_t *finding = json_copy(json_array_get(list, i));
+        uint32_t kind = finding_kind_of(finding);
+        if (is_of_sibling && finding_severity_of(finding) == FINDING_SEVERITY_FAILED &&
+            !json_is_true(json_object_get(finding, "uncovered")) &&
+            (kind == FINDING_KIND_COUNT || finding_row(kind)->impact != FINDING_TRAFFIC_FAILS)) {
+            (void)json_object_set_new(finding, "severity", json_string("warning"));
+        }
+        json_t *original = find_original(by_kind[kind], finding);
+        if (original == NULL) {
+            (void)json_object_set_new(finding, "also_on", json_array());
+            (void)json_array_append(by_kind[kind], finding);
+        } else {
+            (void)json_array_append_new(json_object_get(original, "also_on"),
+                admin_text(admin_get_span(finding, "bridge")));
+            take_earlier_start(original, finding);
+        }
+        json_decref(finding);
+    }
+}
+
+json_t *
+findings_merge(const struct admin_bridge *admin)
+{
+    json_t *by_kind[FINDING_KIND_COUNT + 1];
+    for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
+        by_kind[i] = json_array();
+    }
+    add_findings(by_kind, findings_list(&admin->alerts.findings), false);
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        add_findings(by_kind, json_object_get(admin->siblings.slots[i].entry, "findings"), true);
+    }
+    json_t *all = json_array();
+    for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
+        (void)json_array_extend(all, by_kind[i]);
+        json_decref(by_kind[i]);
+    }
+    return all;
+}
+
+bool
+findings_has_sibling_finding(
+    const struct admin_bridge *admin, enum finding_kind kind, struct span subject)
+{
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        const json_t *list = json_object_get(admin->siblings.slots[i].entry, "findings");
+        for (size_t at = 0; at < json_array_size(list); at++) {
+            const json_t *finding = json_array_get(list, at);
+            if (span_equal(admin_get_span(finding, "subject"), subject) &&
+                finding_kind_of(finding) == kind) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* A server sends its calls to one bridge, so the last error is often a sibling's. */
+static json_t *
+merge_messages(const struct admin_bridge *admin)
+{
+    json_t *messages = json_object();
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        (void)json_object_update(messages, admin->siblings.slots[i].error_messages);
+    }
+    (void)json_object_update(messages, admin->alerts.findings.shown.messages);
+    return messages;
+}
+
+json_t *
+findings_describe_verdict(
+    const struct admin_bridge *admin, const struct admin_token *token, struct wall now)
+{
+    json_t *all = findings_merge(admin);
+    bool has_messages =
+        admin_token_is_given(token) && (admin->config == NULL || admin->config->error_messages);
+    json_t *messages = has_messages ? merge_messages(admin) : NULL;
+    json_t *verdict = verdict_describe(all, messages, now);
+    json_decref(messages);
+    json_decref(all);
+    return verdict;
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* findings_process.c - findings about the bridge itself: reloads and the webhook. */
+#include "admin/health/findings.h"
+#include "admin/views/admin_bridge.h"
+#include "config/policy_store.h"
+
+static void
+check_reloads(struct admin_bridge *admin)
+{
+    const struct admin *base = &admin->admin;
+    const char *of_policies =
+        admin->policies == NULL ? "" : policy_store_status(admin->policies)->refusal.text;
+    findings_report_error(
+        admin, FINDING_RELOAD_REFUSED, "The last reload of the policies was refused", of_policies);
+    if (of_policies[0] == '\0' && base->reloader != NULL) {
+        findings_report_error(admin, FINDING_RELOAD_REFUSED, "The last reload was refused",
+            reloader_status(base->reloader)->refusal.text);
+    }
+}
+
+void
+findings_check_process(struct admin_bridge *admin)
+{
+    const struct alert_sender *sender = &admin->alerts.sender;
+    check_reloads(admin);
+    findings_report_error(admin, FINDING_WEBHOOK_FAILING, "alerts do not reach the webhook",
+        sender->target.url == NULL ? NULL : sender->fault.text);
+}

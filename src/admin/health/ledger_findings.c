@@ -1,0 +1,489 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ledger_findings.c - findings for functions that fail more often, or are slower, than usual or than a rule allows.
+ *
+ * Findings go to webhooks and logs, and can be read without a token. So their cause names the type of an error, but never its message.
+ */
+#include <inttypes.h>
+#include <math.h>
+
+#include "admin/store/admin_state_parts.h"
+#include "admin/usage/ledger_rules.h"
+
+/* If the share of errors is so much above the usual one, doctor fails. Below, it warns. */
+#define OUTAGE_SHARE 0.15
+
+/* Failures within a shorter time are only a warning, even if no call has followed them. */
+#define BURST_NS (10 * SEC_NS)
+
+/* The share of an older deviation says little about the present, so the recent usage counts. */
+#define RECENT_NS (300 * SEC_NS)
+
+/* A run of failures counts for the siblings while its last one is this recent. A bridge lists so many runs. */
+#define RUN_SHARED_NS (900 * SEC_NS)
+#define RUNS_MAX      200u
+
+static void
+add_duration(struct reason *text, uint64_t time_us)
+{
+    double seconds = (double)time_us / 1e6;
+    if (seconds < 1) {
+        reason_add(text, "%.*f ms", seconds < 0.01, seconds * 1e3);
+    } else if (seconds < 120) {
+        reason_add(text, "%.*f s", seconds < 10, seconds);
+    } else {
+        reason_add(text, "%.0f min", seconds / 60);
+    }
+}
+
+static bool
+has_siblings(const struct admin_bridge *admin)
+{
+    bool is_found = false;
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX && !is_found; i++) {
+        is_found = admin->siblings.slots[i].entry != NULL;
+    }
+    return is_found;
+}
+
+/* "4 calls over link eu in the last 2 min". Siblings carry other calls of the function, so beside them the text names this bridge. */
+static void
+add_calls(struct reason *cause, const struct admin_bridge *admin, uint64_t calls, struct span link,
+    uint64_t period_ns)
+{
+    reason_add(cause, "%" PRIu64 " calls", calls);
+    if (has_siblings(admin)) {
+        reason_add(cause, " that %.*s carried", SPAN_ARGS(admin->name));
+    }
+    reason_add(cause, "%s%.*s in the last ", link.size > 0 ? " over link " : "", SPAN_ARGS(link));
+    add_duration(cause, period_ns / US_NS);
+}
+
+/* The provider of an export is in our cluster, unless this bridge is a hub that has imported the function. */
+static void
+blame_provider(
+    const struct admin_state *state, const struct usage_row *row, struct finding *finding)
+{
+    struct bridge *bridge = state->admin->bridge;
+    finding->party = row->direction == POLICY_EXPORT ? PARTY_CLUSTER : PARTY_PARTNER_CLUSTER;
+    if (row->direction == POLICY_IMPORT || row->key.function.size == 0) {
+        return;
+    }
+    const struct rib_offer *offer = rib_next_fitting_offer(
+        bridge_rib(bridge), &(struct catalog_query){ .function = row->key.function }, true, NULL);
+    if (offer != NULL && offer->chosen != NULL) {
+        finding->party = PARTY_PARTNER_CLUSTER;
+        finding->party_link = bridge_link_stats(bridge, rib_import_link(offer->chosen)).name;
+    }
+}
+
+static void
+blame_error(struct finding *finding, const struct ledger_error *error)
+{
+    finding->function.error_type = error->type;
+    finding->function.error_message = error->message;
+    switch (error->place) {
+    case LEDGER_AT_PROVIDER:
+        return;
+    case LEDGER_AT_OWN_BRIDGE:
+        finding->party = PARTY_BRIDGE;
+        break;
+    case LEDGER_AT_PATH:
+        finding->party = PARTY_PATH;
+        break;
+    case LEDGER_AT_PARTNER_BRIDGE:
+        finding->party = PARTY_PARTNER_BRIDGE;
+        break;
+    }
+    finding->party_link = SPAN_NONE;
+}
+
+static void
+describe_failures(struct finding *finding, struct reason *cause, const struct ledger_status *status)
+{
+    const struct baseline *baseline = status->baseline;
+    const struct ledger_error *error = status->error;
+    uint64_t of_type = error == NULL ? 0 : error->baseline.deviation.bad;
+    bool is_refused = of_type > 0 && error->is_refusal;
+    double usual = baseline_share(baseline->usual);
+    reason_add(cause, is_refused ? " were refused or timed out" : " failed");
+    if (of_type > 0) {
+        reason_add(
+            cause, "%s with %s", of_type < baseline->deviation.bad ? ", mostly" : "", error->type);
+        blame_error(finding, error);
+    }
+    if (baseline->usual.calls > 0) {
+        reason_add(cause, "; usually %.*f %%", usual > 0 && usual < 0.1, usual * 100);
+    }
+    finding->kind = is_refused ? FINDING_CALLS_REFUSED : FINDING_FUNCTION_FAILING;
+}
+
+static void
+weigh_failures(struct finding *finding, struct reason *cause, const struct baseline *baseline,
+    const struct usage_group *group, struct instant now)
+{
+    const struct usage_sums *recent = &group->recent;
+    double excess = baseline_share(baseline->deviation) - baseline_share(baseline->usual);
+    if (instant_between(baseline->since, now) > RECENT_NS && usage_sums_judged(recent) > 0) {
+        double share =
+            (double)(recent->failed + recent->refused) / (double)usage_sums_judged(recent);
+        excess = share - baseline_share(group->rows[0]->ledger_item->entry.failures.usual);
+        if (fabs(share - baseline_share(baseline->deviation)) >= 0.01) {
+            reason_add(cause, "; in the last minutes %.0f %%", share * 100);
+        }
+    }
+    finding->is_mild =
+        excess < OUTAGE_SHARE || instant_between(baseline->since, baseline->last_bad_at) < BURST_NS;
+}
+
+/* Say whether the path or the provider is slow. provider_us is 0 if the partner has not told it. */
+static void
+blame_time(struct finding *finding, struct reason *cause, const struct usage_row *row,
+    uint64_t path_us, uint64_t provider_us)
+{
+    finding->kind = FINDING_FUNCTION_SLOW;
+    if (row->direction == POLICY_EXPORT) {
+        reason_add(cause, ". The provider behind this bridge is slow");
+        finding->remedy = "ask the function's owner; mpregctl trace shows the hops of a call";
+    } else if (provider_us > 0) {
+        bool is_path = provider_us < path_us;
+        reason_add(cause, ". The %s is slow: the path took ", is_path ? "path" : "provider");
+        add_duration(cause, path_us);
+        reason_add(cause, ", and the provider ");
+        add_duration(cause, provider_us);
+        finding->party = is_path ? PARTY_PATH : finding->party;
+        finding->remedy = is_path ? "mpregctl links --wide shows the link's throughput and queue"
+                                  : "the link is fine: ask the partner";
+    }
+}
+
+static void
+describe_slowness(struct finding *finding, struct reason *cause, const struct usage_row *row)
+{
+    const struct ledger_entry *entry = &row->ledger_item->entry;
+    const struct ledger_slow_time time = entry->slow_time;
+    uint64_t calls = max_u64(time.calls, 1);
+    reason_add(cause, " were slow, with ");
+    add_duration(cause, time.total_us / calls);
+    reason_add(cause, " on average; usually ");
+    add_duration(cause, ledger_entry_typical_us(entry));
+    blame_time(
+        finding, cause, row, (time.total_us - time.provider_us) / calls, time.provider_us / calls);
+}
+
+/* A finding about one function, with the memory of its texts. */
+struct draft {
+    struct admin_bridge *admin;
+    struct finding finding;
+    struct reason subject;
+    struct reason cause;
+    struct usage_group group;
+};
+
+/* false: another row of the function reports, or its link is gone. */
+static bool
+begin_draft(struct draft *draft, struct admin_state *state, const struct usage_row *row)
+{
+    if (!usage_group_of(&state->usage, row, true, &draft->group) ||
+        (row->key.link.size > 0 && !usage_has_link(&state->usage, row))) {
+        return false;
+    }
+    draft->admin = state->admin;
+    const struct span name = row->key.function.size > 0 ? row->key.function : SPAN("(other)");
+    const char *direction = admin_bridge_direction(row->direction);
+    reason_set(&draft->cause, "%.*s: ", SPAN_ARGS(name));
+    reason_set(
+        &draft->subject, "%.*s:%s:%.*s", SPAN_ARGS(draft->group.link), direction, SPAN_ARGS(name));
+    draft->finding = (struct finding){
+        .subject = span_from_text(draft->subject.text),
+        .cause = draft->cause.text,
+        .link = draft->group.link,
+        .function = { .name = name, .direction = direction },
+    };
+    return true;
+}
+
+static void
+report_deviation(struct admin_state *state, const struct usage_row *row,
+    const struct ledger_status *status, bool of_speed, struct instant now)
+{
+    const struct baseline *baseline = status->baseline;
+    struct draft draft;
+    if (status->state == BASELINE_USUAL || !begin_draft(&draft, state, row)) {
+        return;
+    }
+    blame_provider(state, row, &draft.finding);
+    draft.finding.has_ended = status->state == BASELINE_ENDED;
+    draft.finding.since = status->state == BASELINE_ENDED ? baseline->since : baseline->resumed_at;
+    reason_add(&draft.cause, "%" PRIu64 " of ", baseline->deviation.bad);
+    add_calls(&draft.cause, state->admin, baseline->deviation.calls + baseline->recovery.calls,
+        draft.group.link, instant_between(baseline->since, now));
+    if (of_speed) {
+        describe_slowness(&draft.finding, &draft.cause, row);
+    } else {
+        describe_failures(&draft.finding, &draft.cause, status);
+        weigh_failures(&draft.finding, &draft.cause, baseline, &draft.group, now);
+    }
+    if (findings_may_name(state->admin, &draft.finding)) {
+        findings_report(state->admin, &draft.finding);
+    }
+}
+
+/* ---- Runs of failures that are spread over siblings ---- */
+
+/* The latest calls of a function, which have all failed with an error that it has never had. The times are wall times. */
+struct run {
+    uint64_t calls;
+    int64_t first_ms;
+    int64_t last_ms;
+};
+
+/* NULL: the function has no recent run on this bridge. */
+static const struct ledger_error *
+find_run(const struct ledger_entry *entry, struct instant now)
+{
+    const struct ledger_error *error = entry->errors;
+    while (error != NULL && (baseline_first_run_length(&error->baseline) == 0 ||
+                                instant_between(error->last_at.mono, now) > RUN_SHARED_NS)) {
+        error = error->next;
+    }
+    return error;
+}
+
+/* List this bridge's run as [calls, first_ms, last_ms], and return its sum with those that the siblings list. */
+static struct run
+share_run(struct admin_bridge *admin, struct span subject, const struct ledger_error *error)
+{
+    json_t *runs = admin->alerts.findings.next.runs;
+    uint64_t length_ns = instant_between(error->baseline.since, error->last_at.mono);
+    struct run sum = { .calls = baseline_first_run_length(&error->baseline),
+        .first_ms = (error->last_at.wall.ns - (int64_t)length_ns) / (int64_t)MS_NS,
+        .last_ms = error->last_at.wall.ns / (int64_t)MS_NS };
+    struct reason key;
+    reason_set(&key, "%.*s %s", SPAN_ARGS(subject), error->type);
+    if (json_object_size(runs) < RUNS_MAX) {
+        (void)json_object_set_new(runs, key.text,
+            json_pack("[I,I,I]", (json_int_t)sum.calls, (json_int_t)sum.first_ms,
+                (json_int_t)sum.last_ms));
+    }
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        const json_t *run =
+            json_object_get(json_object_get(admin->siblings.slots[i].entry, "runs"), key.text);
+        json_int_t calls = json_integer_value(json_array_get(run, 0));
+        json_int_t first_ms = json_integer_value(json_array_get(run, 1));
+        json_int_t last_ms = json_integer_value(json_array_get(run, 2));
+        if (calls > 0 && calls <= UINT32_MAX && first_ms > 0) {
+            sum.calls += (uint64_t)calls;
+            sum.first_ms = first_ms < sum.first_ms ? first_ms : sum.first_ms;
+            sum.last_ms = last_ms > sum.last_ms ? last_ms : sum.last_ms;
+        }
+    }
+    return sum;
+}
+
+/* The mean pause stands for the longest one, which the siblings do not list. The run has several calls. */
+static bool
+has_run_ended(struct run run, struct wall now)
+{
+    uint64_t pause_ms = ((uint64_t)run.last_ms - (uint64_t)run.first_ms) / (run.calls - 1);
+    uint64_t silence_ns = baseline_silence_ns(min_u64(pause_ms, UINT32_MAX) * MS_NS);
+    return (now.ns - (int64_t)silence_ns) / (int64_t)MS_NS >= run.last_ms;
+}
+
+/* A node spreads the calls of a quiet function over the siblings, so no baseline sees enough of them. `is_reported`: this bridge's baseline does. */
+static void
+evaluate_run(
+    struct admin_state *state, const struct usage_row *row, bool is_reported, struct instant now)
+{
+    const struct ledger_error *error = find_run(&row->ledger_item->entry, now);
+    struct draft draft;
+    if (error == NULL || !has_siblings(state->admin) || !begin_draft(&draft, state, row)) {
+        return;
+    }
+    const struct run run = share_run(state->admin, draft.finding.subject, error);
+    if (is_reported || error->baseline.is_significant || run.calls < LEDGER_RUN_CALLS ||
+        run.calls == baseline_first_run_length(&error->baseline) ||
+        run.last_ms - (int64_t)(LEDGER_RUN_NS / MS_NS) < run.first_ms) {
+        return;
+    }
+    blame_provider(state, row, &draft.finding);
+    draft.finding.since = error->baseline.since;
+    draft.finding.has_ended = has_run_ended(run, state->admin->alerts.findings.now.wall);
+    reason_add(&draft.cause, "the last %" PRIu64 " calls that this bridge and its siblings carried",
+        run.calls);
+    describe_failures(&draft.finding, &draft.cause,
+        &(struct ledger_status){ BASELINE_DEVIATES, &error->baseline, error });
+    if (findings_may_name(state->admin, &draft.finding)) {
+        findings_report(state->admin, &draft.finding);
+    }
+}
+
+/* ---- Rules ---- */
+
+static const struct ledger_error *
+find_last_error(const struct ledger_entry *entry)
+{
+    const struct ledger_error *last = entry->errors;
+    for (const struct ledger_error *error = last; error != NULL; error = error->next) {
+        last = error->last_at.mono.ns > last->last_at.mono.ns ? error : last;
+    }
+    return last;
+}
+
+/* A few failures keep the recent rate below a strict limit for minutes after they have stopped. */
+static bool
+has_recovered(const struct draft *draft)
+{
+    uint64_t bad = 0;
+    for (size_t i = 0; i < draft->group.count; i++) {
+        bad += draft->group.rows[i]->total.failed + draft->group.rows[i]->total.refused;
+    }
+    return findings_has_recovered(&draft->admin->alerts.findings, draft->finding.subject,
+        draft->group.total_calls - bad, bad);
+}
+
+static void
+describe_success_rate(struct draft *draft, struct alert_fault *fault,
+    const struct config_alert *rule, uint64_t period_ns)
+{
+    const struct usage_sums *recent = &draft->group.recent;
+    const struct ledger_error *error = find_last_error(&draft->group.rows[0]->ledger_item->entry);
+    uint64_t bad = recent->failed + recent->refused;
+    double rate = 1 - (double)bad / (double)usage_sums_judged(recent);
+    reason_add(&draft->cause, "%" PRIu64 " of ", bad);
+    add_calls(&draft->cause, draft->admin, usage_sums_judged(recent), draft->group.link, period_ns);
+    reason_add(&draft->cause, " failed");
+    if (error != NULL) {
+        reason_add(&draft->cause, ", the last with %s", error->type);
+        blame_error(&draft->finding, error);
+    }
+    reason_add(&draft->cause, "; rule %s demands that %s succeed", rule->name, rule->limit);
+    draft->finding.kind =
+        recent->refused > recent->failed ? FINDING_CALLS_REFUSED : FINDING_FUNCTION_FAILING;
+    draft->finding.is_mild = (double)rule->limit_value / 1e6 - rate < OUTAGE_SHARE;
+    draft->finding.has_ended = has_recovered(draft);
+    fault->value_billionths = (int64_t)(rate * 1e9);
+    fault->limit_billionths = (int64_t)rule->limit_value * 1000;
+}
+
+static void
+describe_latency(struct draft *draft, struct alert_fault *fault, const struct config_alert *rule,
+    uint64_t period_ns)
+{
+    const struct usage_group *group = &draft->group;
+    uint64_t p95_ns = ledger_rules_p95_ns(group, LATENCY_TOTAL);
+    reason_add(&draft->cause, "the p95 of ");
+    add_calls(&draft->cause, draft->admin, group->recent.calls, group->link, period_ns);
+    reason_add(&draft->cause, " is ");
+    add_duration(&draft->cause, p95_ns / US_NS);
+    reason_add(&draft->cause, "; rule %s allows %s", rule->name, rule->limit);
+    blame_time(&draft->finding, &draft->cause, group->rows[0],
+        ledger_rules_p95_ns(group, LATENCY_PATH) / US_NS,
+        ledger_rules_p95_ns(group, LATENCY_FAR) / US_NS);
+    fault->value_billionths = (int64_t)p95_ns;
+    fault->limit_billionths = (int64_t)rule->limit_value;
+}
+
+/* false: the function meets the rule, or another row of it reports. */
+static bool
+report_rule(struct admin_state *state, const struct usage_row *row,
+    const struct ledger_status *status, const struct config_alert *rule, struct instant now)
+{
+    uint64_t period_ns = instant_between(state->usage.period_start[0], now);
+    struct draft draft;
+    if (!begin_draft(&draft, state, row) || !ledger_rules_is_missed(rule, &draft.group)) {
+        return false;
+    }
+    struct alert_fault fault = { .rule = span_from_text(rule->name),
+        .subject = draft.finding.subject,
+        .condition = config_condition_name(rule->when),
+        .severity = rule->severity,
+        .for_ns = rule->for_ns,
+        .message = draft.cause.text };
+    blame_provider(state, row, &draft.finding);
+    if (rule->when == CONDITION_LATENCY) {
+        describe_latency(&draft, &fault, rule, period_ns);
+        /* The p95 stays high for minutes after the function has returned to a time that the rule allows. */
+        draft.finding.has_ended =
+            status->state == BASELINE_ENDED &&
+            ledger_entry_typical_us(&row->ledger_item->entry) * US_NS <= rule->limit_value;
+    } else {
+        describe_success_rate(&draft, &fault, rule, period_ns);
+    }
+    /* Several rules may select one function, and each has its own finding. */
+    reason_add(&draft.subject, ":%s", rule->name);
+    draft.finding.subject = span_from_text(draft.subject.text);
+    draft.finding.rule = &fault;
+    if (status->state != BASELINE_USUAL) {
+        draft.finding.since = status->baseline->resumed_at;
+    }
+    findings_report(state->admin, &draft.finding);
+    return true;
+}
+
+/* ---- Rounds ---- */
+
+/* The functions that each rule has named so far. A rule has its own count, so that no other fault hides its alert. */
+struct named {
+    uint32_t of_rules[CONFIG_RULES_IN_FORCE_MAX];
+    bool has_selected[CONFIG_RULES_IN_FORCE_MAX];
+};
+
+static void
+evaluate_row(struct admin_state *state, const struct usage_row *row, enum config_condition when,
+    struct named *named, struct instant now)
+{
+    const struct ledger_entry *entry = &row->ledger_item->entry;
+    bool of_speed = when == CONDITION_LATENCY;
+    const struct ledger_status status =
+        of_speed ? ledger_entry_speed_status(entry, now) : ledger_entry_failure_status(entry, now);
+    const struct config_alert *rule = ledger_rules_next(&state->usage, row, when, NULL);
+    if (rule == NULL) {
+        report_deviation(state, row, &status, of_speed, now);
+    }
+    if (rule == NULL && !of_speed) {
+        evaluate_run(state, row, status.state != BASELINE_USUAL, now);
+    }
+    for (; rule != NULL; rule = ledger_rules_next(&state->usage, row, when, rule)) {
+        size_t index = (size_t)(rule - state->admin->alerts.config->rules);
+        uint32_t *count = &named->of_rules[index];
+        named->has_selected[index] = true;
+        if (*count < FINDINGS_OF_KIND_MAX) {
+            *count += report_rule(state, row, &status, rule, now);
+        }
+    }
+}
+
+/* A rule with a mistyped name, or with the partner's name of a function, would watch nothing. */
+static void
+report_unused_rules(struct admin_bridge *admin, const struct named *named)
+{
+    const struct config_alerts *config = admin->alerts.config;
+    for (size_t i = 0; config != NULL && config->enabled && i < config->rule_count; i++) {
+        const struct config_alert *rule = &config->rules[i];
+        if (rule->function_count > 0 && !named->has_selected[i]) {
+            struct reason cause;
+            reason_set(
+                &cause, "alert rule %s selects no function that has been called", rule->name);
+            findings_report(admin, &(struct finding){ FINDING_RULE_UNUSED,
+                                       span_from_text(rule->name), .cause = cause.text });
+        }
+    }
+}
+
+void
+ledger_findings_evaluate(struct admin_state *state, struct now now)
+{
+    struct named named = { 0 };
+    bool has_calls = false;
+    LIST_EACH (struct usage_row, row, &state->usage.all, in_all) {
+        if (row->ledger_item != NULL) {
+            has_calls = true;
+            evaluate_row(state, row, CONDITION_SUCCESS_RATE, &named, now.mono);
+            evaluate_row(state, row, CONDITION_LATENCY, &named, now.mono);
+        }
+    }
+    if (has_calls) {
+        report_unused_rules(state->admin, &named);
+    }
+}

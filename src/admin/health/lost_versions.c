@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* lost_versions.c - alerts for an import that is still offered, but not with the version or resources that its callers ask for. */
+#include <inttypes.h>
+
+#include "admin/store/admin_state_parts.h"
+
+static struct catalog_query
+query_of(const struct required_function *function, const struct requirement *requirement)
+{
+    struct catalog_query query = { .function = function->name,
+        .resources = { requirement->resources, requirement->resource_count } };
+    bool is_valid = version_constraint_parse(requirement->constraint, &query.constraint);
+    CHECK(is_valid); /* the member has refused others */
+    return query;
+}
+
+/* The import of the first offer that fits; or NULL. */
+static const struct rib_import *
+find_import(const struct rib *rib, const struct catalog_query *query)
+{
+    const struct rib_offer *offer = rib_next_fitting_offer(rib, query, true, NULL);
+    while (offer != NULL && offer->chosen == NULL) {
+        offer = rib_next_fitting_offer(rib, query, true, offer);
+    }
+    return offer == NULL ? NULL : offer->chosen;
+}
+
+/* The search is repeated only when the RIB has changed. */
+static bool
+is_unmet_by_imports(const struct rib *rib, const struct required_function *function,
+    struct requirement *requirement, struct instant now)
+{
+    if (requirement->checked_changes != rib_changes(rib)) {
+        const struct catalog_query query = query_of(function, requirement);
+        const struct rib_import *import = find_import(rib, &query);
+        requirement->checked_changes = rib_changes(rib);
+        requirement->unmet_since = requirement->is_unmet ? requirement->unmet_since : now;
+        requirement->is_unmet = import == NULL;
+        requirement->link = import == NULL ? requirement->link : rib_import_link(import) + 1;
+    }
+    return requirement->is_unmet;
+}
+
+static uint64_t
+no_load(void *owner, struct span node_id)
+{
+    (void)owner;
+    (void)node_id;
+    return 0;
+}
+
+/* A server, node or sibling may provide what the link has lost. */
+static bool
+is_met_in_cluster(struct bridge *bridge, const struct catalog_query *query, struct instant now)
+{
+    const struct catalog_load load = { .score = no_load };
+    return catalog_select(member_catalog(bridge_member(bridge)), query, &load, now) != NULL;
+}
+
+/* Add "version 1.0.0 with resources db, gpu", or the part of it that is not empty. */
+static void
+add_description(struct reason *text, struct span version, struct text_list resources)
+{
+    if (version.size > 0) {
+        reason_add(
+            text, "version %s%s", reason_escape(version).text, resources.count > 0 ? " with " : "");
+    }
+    for (uint32_t i = 0; i < resources.count; i++) {
+        reason_add(text, "%s%s",
+            i > 0                 ? ", "
+            : resources.count > 1 ? "resources "
+                                  : "resource ",
+            reason_escape(resources.items[i]).text);
+    }
+}
+
+/* false: another finding explains the loss, as when the link is down or the whole function is gone. */
+static bool
+report(struct admin_bridge *admin, const struct required_function *function,
+    const struct requirement *requirement, struct instant now)
+{
+    const struct catalog_query query = query_of(function, requirement);
+    const struct rib_import *other = find_import(
+        bridge_rib(admin->bridge), &(struct catalog_query){ .function = function->name });
+    if (other == NULL || is_met_in_cluster(admin->bridge, &query, now)) {
+        return false;
+    }
+    /* A requirement that was unmet at its first check has no link of its own. */
+    uint32_t index = requirement->link == 0 ? rib_import_link(other) : requirement->link - 1;
+    if (!bridge_link_is_there(admin->bridge, index) ||
+        bridge_link_stats(admin->bridge, index).state != LINK_UP) {
+        return false;
+    }
+    const struct span link = bridge_link_stats(admin->bridge, index).name;
+    const struct advertisement offered = rib_import_out(other);
+    struct reason subject;
+    struct reason cause;
+    reason_set(&subject, "%.*s:import:%.*s", SPAN_ARGS(link), SPAN_ARGS(function->name));
+    reason_set(&cause, "Import %.*s of link %.*s is no longer offered %s ",
+        SPAN_ARGS(function->name), SPAN_ARGS(link),
+        requirement->constraint.size > 0 ? "in" : "with");
+    add_description(&cause, requirement->constraint, query.resources);
+    reason_add(&cause, ", which %" PRIu64 " call%s asked for; it now has ", requirement->calls,
+        requirement->calls == 1 ? "" : "s");
+    add_description(&cause, offered.identity.version_text, offered.resources);
+    const struct finding finding = { FINDING_FUNCTION_LOST, span_from_text(subject.text),
+        .cause = cause.text,
+        .remedy = "these callers get \"not found\": change what they ask for, or ask the "
+                  "partner to offer it again; if that was intended, acknowledge the alert",
+        .link = link, .function = { .name = function->name, .direction = "import" } };
+    if (findings_may_name(admin, &finding)) {
+        findings_report(admin, &finding);
+    }
+    return true;
+}
+
+/* A server sends its calls to one bridge, so only that one sees the callers move on. Its note tells the siblings. */
+static bool
+is_left(struct admin_bridge *admin, const struct required_function *function,
+    const struct requirement *requirement)
+{
+    struct reason subject;
+    struct reason cause;
+    reason_set(&subject, "%.*s ", SPAN_ARGS(function->name));
+    add_description(&subject, requirement->constraint, query_of(function, requirement).resources);
+    if (!requirement_is_replaced(function, requirement)) {
+        return findings_has_sibling_finding(
+            admin, FINDING_VERSION_LEFT, span_from_text(subject.text));
+    }
+    reason_set(&cause, "%s is no longer offered, and its callers have moved on", subject.text);
+    findings_report(admin, &(struct finding){ FINDING_VERSION_LEFT, span_from_text(subject.text),
+                               .cause = cause.text });
+    return true;
+}
+
+void
+lost_versions_evaluate(struct admin_state *state, struct now now)
+{
+    const struct rib *rib = bridge_rib(state->admin->bridge);
+    requirements_expire(&state->requirements, now.mono);
+    LIST_EACH (struct required_function, function, &state->requirements.all, in_all) {
+        bool is_reported = false;
+        for (size_t i = 0; i < COUNT_OF(function->slots); i++) {
+            struct requirement *slot = &function->slots[i];
+            if (slot->calls > 0 && is_unmet_by_imports(rib, function, slot, now.mono) &&
+                !is_left(state->admin, function, slot) && !is_reported) {
+                is_reported = report(state->admin, function, slot, now.mono);
+            }
+        }
+    }
+}

@@ -1,0 +1,378 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * verdict.c - see verdict.h.
+ *
+ * The *lead* is the first of the gravest findings, or among functions the oldest. It gives the harm. The outage that explains it, or else the lead itself, is the
+ * *cause*, and gives the party.
+ */
+#include "admin/health/verdict.h"
+
+#include <inttypes.h>
+
+#include "admin/health/findings.h"
+#include "base/minmax.h"
+#include "config/value/value.h"
+
+#define DAY_SECONDS 86400u
+
+static bool
+has_text(const json_t *finding, const char *key, const char *text)
+{
+    return span_is(admin_get_span(finding, key), text);
+}
+
+static bool
+have_same(const json_t *finding, const json_t *other, const char *key)
+{
+    return span_equal(admin_get_span(finding, key), admin_get_span(other, key));
+}
+
+/* A link that waits for its first connection has carried nothing, so it is only a warning. */
+static enum finding_severity
+weigh(const json_t *finding)
+{
+    return has_text(finding, "explained_by", FINDING_NEW_PARTNER) ? FINDING_SEVERITY_WARNING
+                                                                  : finding_severity_of(finding);
+}
+
+static bool
+has_stopped(const json_t *finding)
+{
+    return json_is_true(json_object_get(finding, "stopped"));
+}
+
+static enum finding_harm
+harm_of(const json_t *finding)
+{
+    uint32_t kind = finding_kind_of(finding);
+    return kind == FINDING_KIND_COUNT ? HARM_NONE : finding_row(kind)->harm;
+}
+
+/* An older sibling names no party, so the row's applies. */
+static enum finding_party
+party_of(const json_t *finding)
+{
+    for (enum finding_party party = PARTY_CLUSTER; party <= PARTY_PARTNER_CLUSTER; party++) {
+        if (has_text(finding, "party", finding_party_name(party))) {
+            return party;
+        }
+    }
+    uint32_t kind = finding_kind_of(finding);
+    return kind == FINDING_KIND_COUNT ? PARTY_BRIDGE : finding_row(kind)->party;
+}
+
+/* .ns is 0 if the finding does not say. */
+static struct wall
+since_of(const json_t *finding)
+{
+    struct wall since = { 0 };
+    return value_read_time(admin_get_text(finding, "since"), &since) == VALUE_OK && since.ns > 0
+               ? since
+               : (struct wall){ 0 };
+}
+
+/* A member whose clock differs drops the bridge's advertisements. That raises its own alert, so it has no `explained_by`. */
+static bool
+explains(const json_t *finding, const json_t *lead)
+{
+    if (harm_of(lead) == HARM_CLUSTER) {
+        return finding_kind_of(finding) == FINDING_CLOCK_DIFFERS &&
+               have_same(finding, lead, "subject");
+    }
+    return has_text(lead, "explained_by", admin_get_text(finding, "id")) &&
+           (have_same(finding, lead, "link") || has_text(finding, "link", ""));
+}
+
+static const json_t *
+find_cause(const json_t *findings, const json_t *lead)
+{
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        const json_t *finding = json_array_get(findings, i);
+        uint32_t kind = finding_kind_of(finding);
+        bool is_of_all_bridges =
+            kind != FINDING_KIND_COUNT && finding_row(kind)->impact == FINDING_TRAFFIC_FAILS;
+        if ((is_of_all_bridges || have_same(finding, lead, "bridge")) && explains(finding, lead)) {
+            return finding;
+        }
+    }
+    return lead;
+}
+
+/* The functions that share the lead's harm, link and direction. */
+struct extent {
+    size_t function_count;
+    struct wall since; /* the earliest */
+};
+
+static struct extent
+measure(const json_t *findings, const json_t *lead)
+{
+    struct extent extent = { .since = since_of(lead) };
+    json_t *names = json_object();
+    for (size_t i = 0; i < json_array_size(findings) && !has_text(lead, "direction", ""); i++) {
+        const json_t *finding = json_array_get(findings, i);
+        if (weigh(finding) >= FINDING_SEVERITY_WARNING && harm_of(finding) == harm_of(lead) &&
+            have_same(finding, lead, "link") && have_same(finding, lead, "direction") &&
+            has_stopped(finding) == has_stopped(lead)) {
+            const struct wall since = since_of(finding);
+            extent.since = since.ns != 0 && since.ns < extent.since.ns ? since : extent.since;
+            extent.function_count = max_u64(extent.function_count,
+                (uint64_t)json_integer_value(json_object_get(finding, "function_count")));
+            if (!has_text(finding, "function", "")) {
+                (void)json_object_set_new(names, admin_get_text(finding, "function"), json_true());
+            }
+        }
+    }
+    extent.function_count = max_u64(extent.function_count, json_object_size(names));
+    json_decref(names);
+    return extent;
+}
+
+static void
+add_functions(struct reason *text, const json_t *lead, size_t count, const char *state)
+{
+    const char *link = admin_get_text(lead, "link");
+    bool is_export = has_text(lead, "direction", "export");
+    if (count == 1) {
+        reason_add(text, "%s", admin_get_text(lead, "function"));
+    } else if (count > 1) {
+        reason_add(text, "%zu functions", count);
+    } else {
+        reason_add(text, "Functions");
+    }
+    /* The usual prefix of an import names the link already. */
+    const char *name = admin_get_text(lead, "function");
+    size_t size = strlen(link);
+    bool is_prefixed =
+        count == 1 && !is_export && strncmp(name, link, size) == 0 && name[size] == '.';
+    if (size > 0 && !is_prefixed) {
+        reason_add(text, " %s %s", is_export ? "for" : "of", link);
+    }
+    static const char *const verbs[2][2] = { { "are", "is" }, { "were", "was" } };
+    reason_add(text, " %s %s", verbs[has_stopped(lead)][count == 1], state);
+}
+
+/* false: the lead harms no traffic, or does not say so. */
+static bool
+add_harm(struct reason *text, const json_t *lead, size_t function_count)
+{
+    const char *link = admin_get_text(lead, "link");
+    bool has_failed = weigh(lead) == FINDING_SEVERITY_FAILED;
+    size_t other_count = json_array_size(json_object_get(lead, "also_on"));
+    switch (harm_of(lead)) {
+    case HARM_NONE:
+        break;
+    case HARM_CLUSTER:
+        if (has_failed && other_count > 0) {
+            reason_add(text, "Traffic between our cluster and %zu bridges is interrupted",
+                other_count + 1);
+        } else if (has_failed) {
+            reason_add(text, "Traffic between our cluster and %s is interrupted",
+                admin_get_text(lead, "bridge"));
+        }
+        break;
+    case HARM_LINK:
+        if (has_failed) {
+            reason_add(text, "Traffic with %s is interrupted", link);
+        }
+        break;
+    case HARM_CALLS:
+        add_functions(text, lead, function_count, "failing");
+        break;
+    case HARM_SPEED:
+        add_functions(text, lead, function_count, "slow");
+        break;
+    case HARM_TOPICS:
+        reason_add(text, "Publications%s%s are %s", link[0] == '\0' ? "" : " over link ", link,
+            finding_kind_of(lead) == FINDING_TWO_CARRIERS ? "doubled" : "lost");
+        break;
+    }
+    return text->text[0] != '\0';
+}
+
+/* ", since 09:42 UTC (4 min)" */
+static void
+add_since(struct reason *text, struct wall since, bool is_over, struct wall now)
+{
+    if (since.ns == 0) {
+        return;
+    }
+    /* A sibling's clock may be ahead. */
+    uint64_t age_s = since.ns < now.ns ? (uint64_t)(now.ns - since.ns) / SEC_NS : 0;
+    const struct value_text time = value_write_time(since);
+    if (age_s >= 2 * DAY_SECONDS) {
+        reason_add(text, ", since %.10s (%" PRIu64 " days)", time.text, age_s / DAY_SECONDS);
+        return;
+    }
+    uint64_t minute = (uint64_t)since.ns / SEC_NS % DAY_SECONDS / 60;
+    reason_add(text, ", since %02" PRIu64 ":%02" PRIu64 " UTC (", minute / 60, minute % 60);
+    if (is_over) {
+        reason_add(text, "that has stopped)");
+    } else if (age_s < 120) {
+        reason_add(text, "%" PRIu64 " s)", age_s);
+    } else if (age_s < 7200) {
+        reason_add(text, "%" PRIu64 " min)", age_s / 60);
+    } else {
+        reason_add(text, "%" PRIu64 " h)", age_s / 3600);
+    }
+}
+
+static bool
+is_clock_of_sibling(const json_t *cause)
+{
+    return finding_kind_of(cause) == FINDING_CLOCK_DIFFERS && !has_text(cause, "party_link", "");
+}
+
+static const char *
+party_link_of(const json_t *cause)
+{
+    bool has_own = !has_text(cause, "party_link", "") && !is_clock_of_sibling(cause);
+    return admin_get_text(cause, has_own ? "party_link" : "link");
+}
+
+/* A sibling that cannot be asked, or whose clock differs, has the fault, not the bridge that reports it. */
+static const char *
+party_bridge_of(const json_t *cause)
+{
+    return admin_get_text(cause, finding_kind_of(cause) == FINDING_SIBLING_UNREACHABLE ? "subject"
+                                 : is_clock_of_sibling(cause) ? "party_link"
+                                                              : "bridge");
+}
+
+static void
+add_party(struct reason *text, const json_t *cause)
+{
+    const char *partner = party_link_of(cause)[0] == '\0' ? "a partner" : party_link_of(cause);
+    switch (party_of(cause)) {
+    case PARTY_OF_ROW:
+    case PARTY_BRIDGE:
+        reason_add(text, "The fault is in our bridge %s", party_bridge_of(cause));
+        break;
+    case PARTY_CLUSTER:
+        reason_add(text, "The fault is in our cluster");
+        break;
+    case PARTY_PATH:
+        reason_add(text, "The fault is on the path to %s, or at its end", partner);
+        break;
+    case PARTY_PARTNER_BRIDGE:
+        reason_add(text, "The fault is at the bridge of %s", partner);
+        break;
+    case PARTY_PARTNER_CLUSTER:
+        reason_add(text, "The link is fine; the fault is in the cluster of %s", partner);
+        break;
+    }
+}
+
+static void
+add_detail(struct reason *text, const json_t *cause, size_t function_count, const json_t *messages)
+{
+    const char *type = admin_get_text(cause, "error_type");
+    const char *message =
+        admin_get_text(json_object_get(messages, admin_get_text(cause, "subject")), type);
+    if (json_is_true(json_object_get(cause, "covered")) &&
+        finding_kind_of(cause) == FINDING_LINK_DOWN) {
+        /* The link is up on other bridges, which may be where the operator reads this. */
+        reason_add(
+            text, ": on %s, %s", admin_get_text(cause, "bridge"), admin_get_text(cause, "cause"));
+    } else if (type[0] == '\0') {
+        reason_add(text, ": %s", admin_get_text(cause, "cause"));
+    } else {
+        reason_add(text, ". Last error%s%s: %s%s%s", function_count > 1 ? " of " : "",
+            function_count > 1 ? admin_get_text(cause, "function") : "", type,
+            message[0] == '\0' ? "" : ": ", message);
+    }
+}
+
+/* Callers may see no fault at all during such an outage, so the verdict names them whatever its lead is. */
+static void
+add_stale_answers(struct reason *text, const json_t *findings, const json_t *cause)
+{
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        const json_t *finding = json_array_get(findings, i);
+        if (finding_kind_of(finding) == FINDING_STALE_ANSWERS) {
+            if (finding != cause) {
+                reason_add(text, "%s. ", admin_get_text(finding, "cause"));
+            }
+            return;
+        }
+    }
+}
+
+static json_t *
+describe_problem(
+    const json_t *findings, const json_t *lead, const json_t *messages, struct wall now)
+{
+    const json_t *cause = find_cause(findings, lead);
+    const struct extent extent = measure(findings, lead);
+    struct reason text = { "" };
+    if (json_is_true(json_object_get(lead, "covered")) ||
+        finding_kind_of(lead) == FINDING_ADDRESS_FAILING) {
+        reason_add(&text, "Traffic passes with less redundancy");
+    } else if (!add_harm(&text, lead, extent.function_count)) {
+        reason_add(&text, "Bridge %s needs attention", party_bridge_of(lead));
+    }
+    add_since(&text, extent.since, has_stopped(lead), now);
+    reason_add(&text, ". ");
+    add_stale_answers(&text, findings, cause);
+    add_party(&text, cause);
+    add_detail(&text, cause, extent.function_count, messages);
+    return json_pack("{s:s,s:o,s:o,s:s,s:o,s:o,s:o}", "state", finding_severity_name(weigh(lead)),
+        "text", admin_string(text.text), "since", admin_time_or_null(extent.since), "party",
+        finding_party_name(party_of(cause)), "bridge", admin_text(admin_get_span(cause, "bridge")),
+        "link", admin_string_or_null(party_link_of(cause)), "finding",
+        admin_text(admin_get_span(cause, "id")));
+}
+
+/* `known` is the first finding that is acknowledged or silenced, or NULL. */
+static json_t *
+describe_health(const json_t *known)
+{
+    struct reason text = { "The bridges report no problem." };
+    if (known != NULL) {
+        reason_set(&text, "The bridges report only acknowledged or silenced problems, such as: %s",
+            admin_get_text(known, "cause"));
+    }
+    return json_pack("{s:s,s:o,s:n,s:n,s:n,s:n,s:n}", "state", "ok", "text",
+        admin_string(text.text), "since", "party", "bridge", "link", "finding");
+}
+
+/* Each bridge lists its own findings first, so among functions the order must not count. Else siblings would say different things. */
+static bool
+leads_before(const json_t *finding, const json_t *lead)
+{
+    if (weigh(finding) != weigh(lead)) {
+        return weigh(finding) > weigh(lead);
+    }
+    if (has_stopped(finding) != has_stopped(lead)) {
+        return has_stopped(lead);
+    }
+    if (!have_same(finding, lead, "id") || has_text(finding, "function", "")) {
+        return false;
+    }
+    int64_t since_ns = since_of(finding).ns;
+    return since_ns != since_of(lead).ns
+               ? since_ns != 0 && since_ns < since_of(lead).ns
+               : strcmp(admin_get_text(finding, "subject"), admin_get_text(lead, "subject")) < 0;
+}
+
+json_t *
+verdict_describe(const json_t *findings, const json_t *messages, struct wall now)
+{
+    const json_t *lead = NULL;
+    size_t count = 0;
+    const json_t *known = NULL;
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        const json_t *finding = json_array_get(findings, i);
+        known = known == NULL && weigh(finding) == FINDING_SEVERITY_ACKNOWLEDGED ? finding : known;
+        if (weigh(finding) >= FINDING_SEVERITY_WARNING) {
+            lead = lead == NULL || leads_before(finding, lead) ? finding : lead;
+            const json_t *cause =
+                has_text(finding, "explained_by", "") ? finding : find_cause(findings, finding);
+            count += cause == finding || weigh(cause) < FINDING_SEVERITY_WARNING;
+        }
+    }
+    json_t *verdict =
+        lead != NULL ? describe_problem(findings, lead, messages, now) : describe_health(known);
+    (void)json_object_set_new(verdict, "count", admin_u64(max_u64(count, lead != NULL)));
+    return verdict;
+}

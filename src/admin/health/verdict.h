@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * verdict.h - the findings of a federation in one line: what is harmed, since when, which party has the fault, and the last error.
+ *
+ * status, doctor, top, the web page and the webhook all show this line (docs/reference/admin-api.md#the-verdict).
+ */
+#ifndef ADMIN_HEALTH_VERDICT_H
+#define ADMIN_HEALTH_VERDICT_H
+
+#include "admin/common/admin_json.h"
+
+/*
+ * `findings` is the list of /v1/findings; those of an older sibling lack some members. `messages` has the last error message for
+ * the subject of a function's finding, and is NULL for a reader without a token. NULL: no memory.
+ */
+json_t *verdict_describe(const json_t *findings, const json_t *messages, struct wall now);
+
+#endif

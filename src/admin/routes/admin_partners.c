@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_partners.c - /v1/partners: what a bridge grants each partner, in a form that siblings can compare. */
+#include <inttypes.h>
+
+#include "admin/views/admin_bridge.h"
+#include "config/policy_store.h"
+
+static void
+add_to_set(json_t *partner, const char *set, const char *item)
+{
+    (void)json_object_set_new(json_object_get(partner, set), item, json_true());
+}
+
+static struct reason
+digest_policy(const struct admin_bridge *admin, uint32_t link)
+{
+    const struct policy_set *set =
+        admin->policies == NULL ? NULL : &policy_store_in_use(admin->policies)->set;
+    struct reason digest;
+    reason_set(&digest, "%016" PRIx64,
+        set == NULL || set->of_link[link] == NULL ? 0 : set->of_link[link]->rules_hash);
+    return digest;
+}
+
+static bool
+carries_traffic(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    return link->state == LINK_UP && !link->is_silent && !link->disabled && !link->drained &&
+           link->session->stalls == 0 && !bridge_is_stopping(admin->bridge) &&
+           cluster_verdict(bridge_member(admin->bridge)) == CLUSTER_USABLE;
+}
+
+/* {federation: {links, policy, working, trust, blocked}}. Siblings may name and count their links differently, so these are sets. */
+static json_t *
+describe_partners(const struct admin_bridge *admin)
+{
+    const struct policy_set *set = &policy_store_in_use(admin->policies)->set;
+    json_t *partners = json_object();
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        const struct policy_set_link *link = &set->bridge->links[i];
+        size_t index = link->name == NULL || admin->tls == NULL
+                           ? SIZE_MAX
+                           : tls_context_find_link(admin->tls, span_from_text(link->name));
+        if (index == SIZE_MAX) {
+            continue; /* a reload is replacing the link */
+        }
+        if (json_object_get(partners, link->federation) == NULL) {
+            (void)json_object_set_new(partners, link->federation,
+                json_pack("{s:{},s:{},s:{},s:{},s:b}", "links", "policy", "working", "trust",
+                    "blocked", true));
+        }
+        json_t *partner = json_object_get(partners, link->federation);
+        const struct bridge_link_stats stats = bridge_link_stats(admin->bridge, i);
+        if (!stats.disabled) {
+            (void)json_object_set_new(partner, "blocked", json_false());
+        }
+        struct reason hash = digest_policy(admin, i);
+        add_to_set(partner, "links", link->name);
+        add_to_set(partner, "policy", hash.text);
+        if (carries_traffic(admin, &stats)) {
+            add_to_set(partner, "working", hash.text);
+        }
+        const char *identity = tls_context_settings(admin->tls)->links[index].identity;
+        reason_set(&hash, "%016" PRIx64 " %s",
+            hash_bytes(&(struct hash_key){ 0 },
+                tls_context_trust_digest(admin->tls, span_from_text(link->name))),
+            identity == NULL ? "any" : identity);
+        add_to_set(partner, "trust", hash.text);
+    }
+    return partners;
+}
+
+/* The federations whose topics this bridge imports, as a set. */
+static json_t *
+describe_carried(const struct admin_bridge *admin)
+{
+    json_t *carried = json_object();
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        if (admin_bridge_is_carrying(admin, i)) {
+            const struct span name = bridge_link_stats(admin->bridge, i).federation;
+            (void)json_object_setn_new(carried, (const char *)name.data, name.size, json_true());
+        }
+    }
+    return carried;
+}
+
+json_t *
+admin_partners_describe(const struct admin_bridge *admin)
+{
+    return json_pack("{s:o,s:s?,s:o,s:b,s:O*,s:O*,s:o,s:o,s:O*,s:o,s:O*}", "bridge",
+        admin_text(admin->name), "url", admin->siblings.channel.url, "partners",
+        describe_partners(admin), "shares_blocks", true, "blocks", admin->blocks.set, "findings",
+        findings_list(&admin->alerts.findings), "carries", describe_carried(admin), "older_hubs",
+        admin_blocks_list_older_hubs(admin), "silences", admin->alerts.silences.set, "sends",
+        admin_alerts_list_sent(&admin->alerts), "runs", admin->alerts.findings.shown.runs);
+}
+
+const char *
+admin_partners_find_cover(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        const json_t *entry = admin->siblings.slots[i].entry;
+        const json_t *partner = json_object_getn(json_object_get(entry, "partners"),
+            (const char *)link->federation.data, link->federation.size);
+        if (partner != NULL && json_object_get(json_object_get(partner, "working"),
+                                   digest_policy(admin, link->index).text) != NULL) {
+            return admin_get_text(entry, "bridge");
+        }
+    }
+    return NULL;
+}
+
+void
+admin_partners_serve(void *self, const struct admin_call *call)
+{
+    const struct admin_bridge *admin = self;
+    json_t *answer = admin_partners_describe(admin);
+    if (admin_token_is_given(call->token)) {
+        (void)json_object_set(answer, "error_messages", admin->alerts.findings.shown.messages);
+    }
+    admin_reply_json(call->response, answer);
+}
+
+static void
+add_difference(json_t *differences, const char *partner, json_t *message)
+{
+    (void)json_array_append_new(
+        differences, json_pack("{s:s,s:o}", "partner", partner, "message", message));
+}
+
+void
+admin_partners_compare(json_t *differences, const json_t *a, const json_t *b, bool rules)
+{
+    static const char *const sets[] = { "policy", "trust" };
+    const char *names[] = { admin_get_text(a, "bridge"), admin_get_text(b, "bridge") };
+    const char *name = NULL;
+    const json_t *ours = NULL;
+    json_object_foreach(json_object_get(a, "partners"), name, ours)
+    {
+        const json_t *theirs = json_object_get(json_object_get(b, "partners"), name);
+        if (json_is_false(json_object_get(ours, "blocked")) &&
+            !json_is_false(json_object_get(theirs, "blocked"))) {
+            add_difference(differences, name,
+                json_sprintf("Partner %s is served by %s, but %s on %s", name, names[0],
+                    theirs == NULL ? "not configured" : "blocked", names[1]));
+        }
+        for (size_t i = 0; rules && theirs != NULL && i < COUNT_OF(sets); i++) {
+            if (!json_equal(json_object_get(ours, sets[i]), json_object_get(theirs, sets[i]))) {
+                add_difference(differences, name,
+                    json_sprintf("The %s for partner %s differs between %s and %s", sets[i], name,
+                        names[0], names[1]));
+            }
+        }
+    }
+}

@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ledger_route.c - /v1/ledger: asks each sibling for its part, and answers with the sum. */
+#include <stdlib.h>
+
+#include "admin/ledger/ledger_merge.h"
+#include "admin/store/admin_state_parts.h"
+#include "config/config_common.h"
+
+/* The answer is built in one step of the loop, so its size is limited. */
+#define ROWS_DEFAULT 200u
+#define ROWS_MAX     1000u
+
+#define POLL_MS            5u
+#define SIBLING_TIMEOUT_NS (3 * SEC_NS)
+
+struct asked_sibling {
+    json_t *status; /* its item in "bridges" */
+    json_t *url;    /* NULL: its request has ended, or it is not asked */
+    bool is_older;  /* it has no ledger, and is asked for its recent usage */
+    struct sibling_request request;
+};
+
+struct gathering {
+    struct http_stream http;
+    struct admin_bridge *admin;
+    struct ledger_request request;
+    struct admin_token token; /* of the client, without its text; a sibling needs its name */
+    json_t *sum;
+    json_t *bridges;
+    size_t count;
+    struct asked_sibling siblings[ADMIN_SIBLINGS_MAX];
+};
+
+static void
+release(struct http_stream *http)
+{
+    struct gathering *gathering = CONTAINER_OF(http, struct gathering, http);
+    for (size_t i = 0; i < gathering->count; i++) {
+        sibling_request_end(&gathering->siblings[i].request);
+        json_decref(gathering->siblings[i].url);
+        json_decref(gathering->siblings[i].status);
+    }
+    json_decref(gathering->sum);
+    json_decref(gathering->bridges);
+    free(gathering);
+}
+
+static void
+ask(struct gathering *gathering, struct asked_sibling *sibling)
+{
+    struct reason query;
+    reason_set(&query, "limit=%zu&federation=%s", gathering->request.limit,
+        gathering->request.federation.text);
+    const struct http_request http = { .query = sibling->is_older ? SPAN("details=0&view=partners")
+                                                                  : span_from_text(query.text) };
+    const struct admin_call call = { .request = &http,
+        .token = gathering->request.shows_messages ? &gathering->token : NULL };
+    sibling_request_begin(&sibling->request, &gathering->admin->siblings.channel,
+        json_string_value(sibling->url),
+        sibling->is_older ? SPAN("/v1/usage/recent") : SPAN("/v1/ledger"), &call);
+    sibling->request.deadline = instant_after(admin_now(gathering->admin).mono, SIBLING_TIMEOUT_NS);
+}
+
+/* A sibling that has not answered in the last round is not asked, so that it delays no answer. */
+static void
+add_sibling(struct gathering *gathering, const json_t *entry)
+{
+    struct asked_sibling *sibling = &gathering->siblings[gathering->count++];
+    json_t *error = json_object_get(entry, "error");
+    sibling->status =
+        json_pack("{s:O,s:O*}", "bridge", json_object_get(entry, "bridge"), "error", error);
+    sibling->url = error != NULL ? NULL : json_incref(json_object_get(entry, "url"));
+    (void)json_array_append(gathering->bridges, sibling->status);
+    if (sibling->url != NULL) {
+        ask(gathering, sibling);
+    }
+}
+
+/* An older sibling sends the rows of all federations. */
+static void
+keep_wanted(json_t *rows, const char *federation)
+{
+    for (size_t i = json_array_size(rows); federation[0] != '\0' && i-- > 0;) {
+        if (!span_is(admin_get_span(json_array_get(rows, i), "federation"), federation)) {
+            (void)json_array_remove(rows, i);
+        }
+    }
+}
+
+static void
+take_answer(struct gathering *gathering, struct asked_sibling *sibling)
+{
+    const struct reason fault = sibling->request.fault;
+    json_t *part = fault.text[0] != '\0' ? NULL : admin_parse(buf_span(&sibling->request.message));
+    /* The answer to an unknown route lists the known ones. */
+    bool lacks_route = !sibling->is_older && json_object_get(part, "pages") != NULL;
+    sibling_request_end(&sibling->request);
+    if (lacks_route) {
+        sibling->is_older = true;
+        ask(gathering, sibling);
+    } else if (json_is_array(json_object_get(part, "functions"))) {
+        keep_wanted(json_object_get(part, "functions"), gathering->request.federation.text);
+        keep_wanted(json_object_get(part, "links"), gathering->request.federation.text);
+        ledger_merge_add(gathering->sum, part);
+        (void)json_object_set_new(sibling->status, "has_ledger", json_boolean(!sibling->is_older));
+    } else {
+        (void)json_object_set_new(sibling->status, "error",
+            admin_string(fault.text[0] != '\0' ? fault.text : "it does not tell its usage"));
+    }
+    if (!lacks_route) {
+        json_decref(sibling->url);
+        sibling->url = NULL;
+    }
+    json_decref(part);
+}
+
+static bool
+send_sum(struct http_stream *http, struct buf *body)
+{
+    struct gathering *gathering = CONTAINER_OF(http, struct gathering, http);
+    bool is_waiting = false;
+    json_memory_begin_task();
+    for (size_t i = 0; i < gathering->count; i++) {
+        struct asked_sibling *sibling = &gathering->siblings[i];
+        if (sibling->url != NULL &&
+            sibling_request_is_done(&sibling->request, admin_now(gathering->admin).mono)) {
+            take_answer(gathering, sibling);
+        }
+        is_waiting = is_waiting || sibling->url != NULL;
+    }
+    if (is_waiting && !json_memory_has_failed()) {
+        http->pause_ms = POLL_MS;
+        return true;
+    }
+    json_t *answer = ledger_merge_finish(gathering->sum, gathering->request.limit);
+    gathering->sum = NULL;
+    (void)json_object_set(answer, "bridges", gathering->bridges);
+    (void)json_object_set_new(
+        answer, "has_messages", json_boolean(gathering->request.shows_messages));
+    body->overflowed |= !admin_dump(body, answer);
+    buf_add_u8(body, '\n');
+    return false;
+}
+
+static json_t *
+describe_own_part(struct admin_bridge *admin, const struct ledger_request *request, struct now now)
+{
+    return admin->state == NULL ? json_pack("{s:[],s:[]}", "functions", "links")
+                                : ledger_part_describe(&admin->state->usage, request, now);
+}
+
+/* Siblings may name their links differently, so a link stands for its federation. false: answered with an error. */
+static bool
+query_federation(
+    const struct admin_bridge *admin, const struct admin_call *call, struct reason *federation)
+{
+    uint32_t link = ADMIN_ANY_LINK;
+    struct span name = SPAN("");
+    if (!admin_bridge_query_link(admin, call, &link)) {
+        return false;
+    }
+    if (link != ADMIN_ANY_LINK) {
+        name = bridge_link_stats(admin->bridge, session_id_link(link)).federation;
+    } else {
+        (void)admin_query(call, "federation", &name);
+    }
+    reason_set(federation, "%.*s", SPAN_ARGS(name));
+    return name.size == 0 || config_check_federation(federation->text) == NULL ||
+           admin_reply_error(call->response, 400, "this is not the name of a federation");
+}
+
+void
+admin_state_serve_ledger(void *self, const struct admin_call *call)
+{
+    struct admin_bridge *admin = self;
+    uint64_t limit = ROWS_DEFAULT;
+    uint64_t asks_siblings = 1;
+    struct reason federation;
+    if (!query_federation(admin, call, &federation) ||
+        !admin_query_number(call, "limit", ROWS_MAX, &limit) ||
+        !admin_query_number(call, "siblings", 1, &asks_siblings)) {
+        return;
+    }
+    const struct ledger_request request = { .limit = limit,
+        .federation = federation,
+        .shows_messages = admin_token_is_given(call->token) && admin->state != NULL &&
+                          admin->state->usage.ledger.keeps_messages };
+    json_t *own = describe_own_part(admin, &request, call->now);
+    if (call->request->via != NULL) {
+        admin_reply_json(call->response, own);
+        return;
+    }
+    struct gathering *gathering = admin_reply_later(call, sizeof(*gathering), send_sum, release);
+    if (gathering != NULL) {
+        gathering->admin = admin;
+        gathering->request = request;
+        gathering->sum = json_object();
+        gathering->bridges =
+            json_pack("[{s:o,s:b}]", "bridge", admin_text(admin->name), "has_ledger", true);
+        if (request.shows_messages) {
+            memcpy(gathering->token.name, call->token->name, sizeof(gathering->token.name));
+        }
+        ledger_merge_add(gathering->sum, own);
+    }
+    for (size_t i = 0; gathering != NULL && asks_siblings == 1 && i < ADMIN_SIBLINGS_MAX; i++) {
+        if (admin->siblings.slots[i].entry != NULL) {
+            add_sibling(gathering, admin->siblings.slots[i].entry);
+        }
+    }
+    json_decref(own);
+}

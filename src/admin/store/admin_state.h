@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * admin_state.h - what a bridge remembers (docs/reference/state.md) and records (docs/reference/audit.md, docs/reference/usage.md).
+ *
+ * A change takes effect in memory first. Only the answer to its request waits for the disk. All functions may be called
+ * without admin_state_start().
+ */
+#ifndef ADMIN_STORE_ADMIN_STATE_H
+#define ADMIN_STORE_ADMIN_STATE_H
+
+#include "admin/views/admin_bridge.h"
+#include "bridge/topics/topic_results.h"
+#include "config/config_bridge.h"
+
+/* After the engine, its policies and the reloader exist, and before the first step. false: the bridge must not start. */
+MUST_CHECK bool admin_state_start(struct admin_bridge *admin, const struct config_bridge *config,
+    struct log *log, struct reason *reason);
+
+/* After the loop, while the engine and the alerts still exist. */
+void admin_state_stop(struct admin_bridge *admin);
+
+/* A reloaded configuration. Nothing is borrowed from it. */
+void admin_state_follow(struct admin_bridge *admin, const struct config_bridge *config);
+
+/* After each step of the bridge. Cheap. */
+void admin_state_notice(struct admin_bridge *admin, struct now now);
+struct instant admin_state_deadline(const struct admin_bridge *admin);
+
+/* In each round of alerts. */
+void admin_state_judge(struct admin_bridge *admin, struct now now);
+
+/* "state" of /v1/status. */
+json_t *admin_state_describe(const struct admin_bridge *admin);
+void admin_state_add_metrics(struct admin_metrics *metrics, const struct admin_bridge *admin);
+
+/* The metrics by function, in steps. *scrape starts zeroed. false: there are no more. */
+struct admin_usage_scrape {
+    uint64_t cursor;
+    uint32_t family;
+};
+bool admin_state_add_usage_metrics(
+    struct buf *out, const struct admin_bridge *admin, struct admin_usage_scrape *scrape);
+
+/*
+ * link_health_availability_ppm(), including what earlier processes stored. Time without a process does not count.
+ */
+uint32_t admin_state_availability_ppm(const struct admin_bridge *admin,
+    const struct bridge_link_stats *link, enum link_window window, struct instant now);
+
+/* Add what earlier processes stored for this export rule; with an empty `rule`, for all rules of the link. */
+void admin_state_add_earlier_books(
+    const struct admin_bridge *admin, struct span link, struct span rule, struct stream_books *sum);
+
+/* The recent losses of publications whose process or link is gone: a new array of {link, cause, count}. */
+json_t *admin_state_losses(const struct admin_bridge *admin, struct wall now);
+
+/* Before a reload, which may remove links with their counters. */
+void admin_state_save_statistics(struct admin_bridge *admin);
+
+/* `self` is a struct admin_bridge. */
+void admin_state_serve_audit(void *self, const struct admin_call *call);
+void admin_state_serve_verify(void *self, const struct admin_call *call);
+void admin_state_serve_usage(void *self, const struct admin_call *call);
+void admin_state_serve_busy(void *self, const struct admin_call *call);
+void admin_state_serve_recent(void *self, const struct admin_call *call);
+void admin_state_serve_ledger(void *self, const struct admin_call *call);
+void admin_state_serve_policy(void *self, const struct admin_call *call);
+
+/* In each round of the history: note the calls of single functions. */
+void admin_state_note_history(struct admin_bridge *admin, struct instant now);
+
+/* Add a function's items to the open list of /v1/history: one for each session and direction. */
+void admin_state_write_history(const struct admin_bridge *admin,
+    struct admin_history_answer *answer, struct span federation, struct span function);
+
+#endif

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* audit.h - the chain of audit records. A record's hash is SHA-256 over the previous hash and the record's JSON text. */
+#ifndef ADMIN_STORE_AUDIT_H
+#define ADMIN_STORE_AUDIT_H
+
+#include <jansson.h>
+
+#include "base/log.h"
+#include "base/sha256.h"
+#include "base/token_bucket.h"
+#include "config/config_diff.h"
+#include "config/policy/policy_set.h"
+#include "state/state.h"
+
+struct audit_hash {
+    char text[SHA256_TEXT_SIZE + 1]; /* empty: there is no record yet */
+};
+
+struct audit {
+    struct log *log;
+    uint64_t number; /* of the newest record */
+    struct audit_hash newest;
+    struct audit_hash submitted;
+    struct audit_hash stored;
+    json_t *unsaved; /* [[text, hash]], up to the newest */
+    size_t unsaved_size;
+    uint64_t
+        lost; /* records that did not fit into `unsaved`, and are not yet accounted for in the chain */
+    struct token_bucket refusals;
+    uint64_t unlisted; /* refused requests beyond that rate, likewise */
+};
+
+/* Continues the stored chain. */
+void audit_init(struct audit *audit, struct state *disk, struct log *log);
+void audit_destroy(struct audit *audit);
+
+/* Add a record with these members; those that it lacks are null. */
+void audit_take(struct audit *audit, json_t *members, struct now now);
+
+/* Whether a request without the right to change gets a record. Otherwise it is counted: a flood must not displace the rest. */
+bool audit_admits_refusal(struct audit *audit, struct instant now);
+
+/* Add records for what was only counted, as far as the limits allow; with `is_final` regardless of the rate. */
+void audit_summarize(struct audit *audit, bool is_final, struct now now);
+
+/* The unsaved records go into a batch; the disk takes it. */
+void audit_save(const struct audit *audit, struct state_batch *batch);
+void audit_note_submitted(struct audit *audit);
+
+/* ---- audit_difference.c: the "difference" of a record, a JSON array of lines as in a diff without context ---- */
+
+/* After so many lines, one more says that the rest is left out. */
+#define AUDIT_LINES_MAX 200u
+
+void audit_difference_of_texts(json_t *lines, struct span before, struct span after);
+
+/* Returns the names of the links that differ, as a text; NULL: none. */
+json_t *audit_difference_of_policies(
+    json_t *lines, const struct policy_set *before, const struct policy_set *after);
+
+void audit_difference_of_keys(json_t *lines, const struct config_changes *changes);
+
+#endif

@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* stored_books.c - the results of each export rule's stream, by hour, so that its books outlast the process. */
+#include "admin/store/admin_state_parts.h"
+#include "admin/views/admin_topics.h"
+#include "base/minmax.h"
+
+/* A rule's results come from its log and from its backlog, which begin and end at different times. */
+enum source { SOURCE_LOG, SOURCE_BACKLOG, SOURCE_COUNT };
+
+/* When the length of a backlog was noted. The file of an earlier process must still have what was waiting at its exit. */
+enum noted { NOTED_BEFORE = 0, NOTED_NOW, NOTED_BY_EARLIER_PROCESS, NOTED_AT_EXIT };
+
+/* The results of one rule on one link; with an empty rule, of the whole link. */
+struct stored_books {
+    struct span key;                                  /* "LINK RULE"; follows the struct */
+    uint64_t earlier[TOPIC_RESULT_COUNT];             /* of earlier processes */
+    uint64_t saved[SOURCE_COUNT][TOPIC_RESULT_COUNT]; /* of this process, as of the last save */
+    uint64_t waiting;                                 /* in its backlog */
+    enum noted noted;
+    uint64_t backlog_key; /* of its file; another federation makes it differ */
+    uint64_t abandoned;   /* of the whole link, as of the last save */
+};
+
+void
+stored_books_init(struct admin_state *state)
+{
+    map_init_by_text(&state->books, &state->mem, offsetof(struct stored_books, key));
+}
+
+void
+stored_books_destroy(struct admin_state *state)
+{
+    size_t cursor = 0;
+    for (struct stored_books *books; (books = map_next(&state->books, &cursor)) != NULL;) {
+        mem_give(&state->mem, books, sizeof(*books) + books->key.size);
+    }
+    map_destroy(&state->books);
+}
+
+/* NULL: there are none, and `adds` is false or there is no memory. */
+static struct stored_books *
+find_books(struct admin_state *state, struct span link, struct span rule, bool adds)
+{
+    struct reason text;
+    reason_set(&text, "%.*s %.*s", SPAN_ARGS(link), SPAN_ARGS(rule));
+    const struct span key = span_from_text(text.text);
+    uint64_t hash = hash_bytes(&state->usage.hash_key, key);
+    struct stored_books *books = map_find(&state->books, hash, &key);
+    return books != NULL || !adds ? books
+                                  : map_insert_new(&state->books, hash, sizeof(*books), key);
+}
+
+/* ---- Saving ---- */
+
+static void
+add_usage(const struct admin_state *state, struct state_batch *batch, struct span link,
+    struct span rule, enum topic_result result, uint64_t count)
+{
+    STATE_ADD(batch, STATE_ADD_STREAM_USAGE, STATE_NUMBER(state->usage.hour * USAGE_HOUR_MS),
+        STATE_SPAN(link), STATE_SPAN(rule), STATE_TEXT(topic_result_name(result)),
+        STATE_TEXT(admin_topics_outcome(result)), STATE_NUMBER(count));
+}
+
+static void
+save_rule(struct admin_state *state, struct state_batch *batch, struct span link, struct span rule,
+    enum source source, const struct stream_books *now)
+{
+    struct stored_books *books = find_books(state, link, rule, now->accepted > 0);
+    if (books == NULL) {
+        return;
+    }
+    uint64_t *saved = books->saved[source];
+    /* A link that was removed and added again counts from 0. */
+    for (enum topic_result i = 0; i < TOPIC_RESULT_COUNT; i++) {
+        if (now->results[i] < saved[i]) {
+            memset(saved, 0, sizeof(books->saved[source]));
+        }
+    }
+    for (enum topic_result i = 0; i < TOPIC_RESULT_COUNT; i++) {
+        if (now->results[i] > saved[i]) {
+            add_usage(state, batch, link, rule, i, now->results[i] - saved[i]);
+            saved[i] = now->results[i];
+        }
+    }
+}
+
+static void
+add_earlier(struct admin_state *state, struct span link, struct span rule, enum topic_result result,
+    uint64_t count)
+{
+    const struct span rules[] = { rule, SPAN("") };
+    for (size_t i = 0; i < COUNT_OF(rules); i++) {
+        struct stored_books *books = find_books(state, link, rules[i], true);
+        if (books != NULL) {
+            books->earlier[result] += count;
+        }
+    }
+}
+
+/* Count publications that are missing from a backlog. The engine cannot, since it lacks their file or their link. */
+static void
+save_missing(struct admin_state *state, struct state_batch *batch, struct span key,
+    enum topic_result result, uint64_t count)
+{
+    const struct span link = span_part(key, 0, span_find(key, ' '));
+    const struct span rule = span_after(key, min_u64(link.size + 1, key.size));
+    struct reason cause;
+    add_usage(state, batch, link, rule, result, count);
+    add_earlier(state, link, rule, result, count);
+    reason_set(&cause, "publications of the backlog of rule %.*s that %s", SPAN_ARGS(rule),
+        result == TOPIC_DISCARDED ? "were discarded with their link"
+                                  : "the start has not found in the folder keep of state_dir");
+    stored_losses_add(state, batch, link, cause.text, count);
+}
+
+/* The entry of the whole link is made too, so that save_backlogs() adds none while it walks the map. */
+static void
+note_backlog(struct admin_state *state, struct state_batch *batch, struct span link,
+    const struct backlog_view *stream)
+{
+    struct stored_books *books =
+        find_books(state, link, stream->rule_id, stream->books.waiting > 0);
+    if (books == NULL || find_books(state, link, SPAN(""), true) == NULL) {
+        return;
+    }
+    uint64_t missing = books->waiting - min_u64(books->waiting, stream->restored_count);
+    /* A file that is newer than the note belongs to a later run, as after a restore. */
+    if (missing > 0 && books->noted == NOTED_AT_EXIT &&
+        stream->restored_stamp / MS_NS <= state->backlogs_noted_ms) {
+        save_missing(state, batch, books->key, TOPIC_DISK_FAILED, missing);
+    } else if (missing > 0 && books->noted == NOTED_BY_EARLIER_PROCESS &&
+               stream->restored_stamp == 0) {
+        save_missing(state, batch, books->key, TOPIC_UNCERTAIN, missing);
+    } else if (books->waiting > 0 && books->noted == NOTED_BEFORE &&
+               books->backlog_key != stream->key) {
+        save_missing(state, batch, books->key, TOPIC_DISCARDED, books->waiting);
+    }
+    books->backlog_key = stream->key;
+    books->waiting = stream->books.waiting + (books->noted == NOTED_NOW ? books->waiting : 0);
+    books->noted = NOTED_NOW;
+}
+
+/* The setting "backlogs" is {"is_exit", "at_ms", "waiting": {"LINK RULE": count}}. A backlog that this save has not met is gone. */
+static void
+save_backlogs(struct admin_state *state, struct state_batch *batch)
+{
+    const struct keep_view keep = bridge_view_keep(state->admin->bridge);
+    json_t *waiting = json_object();
+    size_t cursor = 0;
+    bool has_any = keep.has_backlogs;
+    for (struct stored_books *books; (books = map_next(&state->books, &cursor)) != NULL;) {
+        if (books->noted == NOTED_NOW && books->waiting > 0) {
+            (void)json_object_setn_new(
+                waiting, (const char *)books->key.data, books->key.size, admin_u64(books->waiting));
+        } else if (books->waiting > 0) {
+            save_missing(state, batch, books->key, TOPIC_DISCARDED, books->waiting);
+            books->waiting = 0;
+            has_any = true;
+        }
+        books->noted = NOTED_BEFORE;
+    }
+    if (has_any) {
+        stored_put(batch, STATE_PUT_SETTING, "backlogs",
+            json_pack("{s:b,s:I,s:O}", "is_exit", keep.is_exiting, "at_ms",
+                (json_int_t)(admin_now(state->admin).wall.ns / (int64_t)MS_NS), "waiting",
+                waiting));
+    }
+    json_decref(waiting);
+}
+
+static void
+save_abandoned(
+    struct admin_state *state, struct state_batch *batch, struct span link, uint64_t count)
+{
+    struct stored_books *books = count == 0 ? NULL : find_books(state, link, SPAN(""), true);
+    if (books != NULL && count > books->abandoned) {
+        stored_losses_add(state, batch, link,
+            "publications that the partner had not confirmed when this bridge stopped",
+            count - books->abandoned);
+        books->abandoned = count;
+    }
+}
+
+void
+stored_books_save(struct admin_state *state, struct state_batch *batch)
+{
+    const struct now now = admin_now(state->admin);
+    const struct bridge *bridge = state->admin->bridge;
+    if (bridge_view_keep(bridge).awaits_links) {
+        return;
+    }
+    for (uint32_t link = 0; admin_bridge_seek_link(state->admin, &link); link++) {
+        const struct topics_view topics = bridge_view_topics(bridge, link);
+        struct session_name buffer;
+        const struct span name = bridge_session_name(bridge, link, &buffer);
+        for (uint32_t i = 0; i < topics.sides[POLICY_EXPORT].rule_count; i++) {
+            const struct topic_rule_view rule =
+                bridge_view_topic_rule(bridge, link, POLICY_EXPORT, i);
+            save_rule(state, batch, name, rule.id, SOURCE_LOG, &rule.log_books);
+        }
+        struct former_rule_view former = { .cursor = NULL };
+        while (bridge_next_former_rule(bridge, link, &former)) {
+            save_rule(state, batch, name, former.id, SOURCE_LOG, &former.log_books);
+        }
+        for (enum backlog_list which = BACKLOGS_PRESENT; which <= BACKLOGS_REMOVED; which++) {
+            struct backlog_view backlog = { .cursor = NULL };
+            while (bridge_next_backlog(bridge, link, which, now, &backlog)) {
+                save_rule(state, batch, name, backlog.rule_id, SOURCE_BACKLOG, &backlog.books);
+                note_backlog(state, batch, name, &backlog);
+            }
+        }
+        save_abandoned(state, batch, name, topics.abandoned);
+    }
+    save_backlogs(state, batch);
+}
+
+/* ---- Restoring ---- */
+
+/* A result that only a later version knows is left out. */
+static void
+restore_row(void *owner, const struct state_value *columns)
+{
+    enum topic_result result = 0;
+    while (result < TOPIC_RESULT_COUNT && !span_is(columns[2].bytes, topic_result_name(result))) {
+        result++;
+    }
+    if (result == TOPIC_RESULT_COUNT || columns[0].bytes.size == 0 || columns[1].bytes.size == 0 ||
+        columns[3].number <= 0) {
+        return;
+    }
+    add_earlier(owner, columns[0].bytes, columns[1].bytes, result, (uint64_t)columns[3].number);
+}
+
+void
+stored_books_restore(struct admin_state *state, const json_t *settings)
+{
+    const json_t *backlogs = json_object_get(settings, "backlogs");
+    const char *text;
+    json_t *count;
+    state->backlogs_noted_ms = (uint64_t)json_integer_value(json_object_get(backlogs, "at_ms"));
+    json_object_foreach(json_object_get(backlogs, "waiting"), text, count)
+    {
+        const struct span key = span_from_text(text);
+        const struct span link = span_part(key, 0, span_find(key, ' '));
+        struct stored_books *books =
+            find_books(state, link, span_after(key, min_u64(link.size + 1, key.size)), true);
+        if (books != NULL && find_books(state, link, SPAN(""), true) != NULL) {
+            books->waiting = (uint64_t)json_integer_value(count);
+            books->noted = json_is_true(json_object_get(backlogs, "is_exit"))
+                               ? NOTED_AT_EXIT
+                               : NOTED_BY_EARLIER_PROCESS;
+        }
+    }
+    state_read(state->disk, STATE_GET_STREAM_USAGE, restore_row, state);
+}
+
+void
+admin_state_add_earlier_books(
+    const struct admin_bridge *admin, struct span link, struct span rule, struct stream_books *sum)
+{
+    const struct stored_books *books =
+        admin->state == NULL ? NULL : find_books(admin->state, link, rule, false);
+    for (enum topic_result i = 0; books != NULL && i < TOPIC_RESULT_COUNT; i++) {
+        sum->accepted += books->earlier[i];
+        sum->results[i] += books->earlier[i];
+    }
+}

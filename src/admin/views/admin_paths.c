@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * admin_paths.c - /v1/paths: the ways by which functions of other federations come to us. Each is a list of federations,
+ * from the origin to our neighbour.
+ */
+#include "admin/views/admin_bridge.h"
+
+/* Looked at, so that the answer keeps nobody waiting; and listed. */
+#define ATTRIBUTES_SEEN_MAX 50000u
+#define PATHS_MAX           1000u
+
+static bool
+paths_same(const void *item, const void *key)
+{
+    return text_list_equal(item, key);
+}
+
+size_t
+admin_bridge_list_paths(
+    const struct admin_bridge *admin, struct mem *mem, struct text_list *paths, size_t path_max)
+{
+    const struct rib *rib = bridge_rib(admin->bridge);
+    const struct hash_key key = { .k0 = 0 };
+    const struct advertisement *attributes;
+    struct map known;
+    size_t cursor = 0;
+    size_t count = 0;
+    map_init(&known, mem, paths_same);
+    for (uint32_t seen = 0; seen < ATTRIBUTES_SEEN_MAX && count < path_max &&
+                            (attributes = rib_each_attributes(rib, &cursor)) != NULL;
+         seen++) {
+        struct text_list *path = &paths[count];
+        *path = attributes->path;
+        uint64_t hash = text_list_fold(&key, 0, path);
+        /* With ourselves in it, it is one that we announce. */
+        count += path->count > 0 && !text_list_has(path, admin->federation) &&
+                 map_find(&known, hash, path) == NULL && map_insert(&known, hash, path);
+    }
+    map_destroy(&known);
+    return count;
+}
+
+json_t *
+admin_bridge_list_hubs(const struct admin_bridge *admin)
+{
+    json_t *hubs = json_object();
+    const struct rib *rib = bridge_rib(admin->bridge);
+    const struct advertisement *attributes;
+    size_t cursor = 0;
+    for (uint32_t seen = 0;
+         seen < ATTRIBUTES_SEEN_MAX && (attributes = rib_each_attributes(rib, &cursor)) != NULL;
+         seen++) {
+        const struct text_list *path = &attributes->path;
+        if (path->count > 1) {
+            const struct span last = path->items[path->count - 1];
+            (void)json_object_setn_new(hubs, (const char *)last.data, last.size, json_true());
+        }
+    }
+    return hubs;
+}
+
+void
+admin_bridge_serve_paths(void *self, const struct admin_call *call)
+{
+    const struct admin_bridge *admin = self;
+    struct text_list paths[PATHS_MAX];
+    struct mem mem;
+    json_t *list = json_array();
+    mem_init(&mem, (size_t)1024 * 1024);
+    size_t count = admin_bridge_list_paths(admin, &mem, paths, PATHS_MAX);
+    for (size_t i = 0; i < count; i++) {
+        (void)json_array_append_new(list, admin_texts(&paths[i]));
+    }
+    admin_reply_json(call->response,
+        json_pack("{s:o,s:o}", "federation", admin_text(admin->federation), "paths", list));
+}

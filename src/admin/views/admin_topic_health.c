@@ -1,0 +1,257 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_topic_health.c - why publications do not pass or are lost. mpregctl, the page and the alert all show these texts. */
+#include <inttypes.h>
+
+#include "admin/views/admin_topics.h"
+
+#include "bridge/topics/origins/way_views.h"
+
+/* More than waits while a connection to a server is being opened. */
+#define STALLED_SIZE ((size_t)1024 * 1024)
+
+/* ---- The sessions of a link ---- */
+
+bool
+admin_topics_is_carrying(const struct admin_link *link)
+{
+    uint32_t id = bridge_carrying_session(link->admin->bridge, link->stats.index);
+    return id != SESSION_NONE &&
+           (link->is_sum ? session_id_link(id) == link->stats.index : id == link->stats.session_id);
+}
+
+struct session_topics_view
+admin_session_topics(const struct admin_link *link, enum policy_direction direction)
+{
+    const struct bridge *bridge = link->admin->bridge;
+    ADMIN_EACH_PART (link, id) {
+        const struct session_topics_view topics = bridge_view_session_topics(bridge, id);
+        if (direction == POLICY_IMPORT
+                ? id == bridge_carrying_session(bridge, link->stats.index)
+                : topics.heard->term != 0 && bridge_session_stats(bridge, id).state == LINK_UP) {
+            return topics;
+        }
+    }
+    return bridge_view_session_topics(bridge, link->stats.session_id);
+}
+
+struct topic_counters
+admin_topic_counters(const struct admin_link *link, enum policy_direction direction)
+{
+    struct topic_counters sums = { .bytes = 0 };
+    ADMIN_EACH_PART (link, id) {
+        const struct topic_counters *part =
+            &bridge_view_session_topics(link->admin->bridge, id).counters[direction];
+        sums.bytes += part->bytes;
+        sums.passed_over += part->passed_over;
+        for (size_t i = 0; i < TOPIC_RESULT_COUNT; i++) {
+            sums.results[i] += part->results[i];
+        }
+    }
+    return sums;
+}
+
+/* Released are those that no subscriber or policy wanted any more, and those that a sibling accounts for. */
+const char *
+admin_topics_outcome(enum topic_result result)
+{
+    if (result < TOPIC_FIRST_LOSS) {
+        return result == TOPIC_PASSED ? "delivered" : "released";
+    }
+    return result == TOPIC_UNCERTAIN ? "uncertain" : "lost";
+}
+
+/* ---- Obstacles ---- */
+
+/* `remedy` is NULL for a state that is normal, or that is reported elsewhere. */
+static json_t *
+obstacle(const char *name, const char *reason, const char *remedy)
+{
+    return json_pack(
+        "{s:s,s:o,s:s?}", "name", name, "reason", admin_string(reason), "remedy", remedy);
+}
+
+json_t *
+admin_link_obstacle(const struct admin_link *link)
+{
+    return !link->is_up             ? obstacle("link_down", "the link is not up", NULL)
+           : link->stats.has_topics ? json_null()
+                                    : obstacle("partner_too_old",
+                                          "the partner's bridge is too old for topics and services",
+                                          "ask the partner to upgrade to 0.4.0");
+}
+
+/* The link carries. */
+static json_t *
+export_obstacle(const struct admin_link *link, struct session_topics_view session)
+{
+    const struct text_list *wanted = &session.heard->patterns;
+    for (uint32_t i = 0; i < admin_topic_rule_count(link, POLICY_EXPORT); i++) {
+        const struct text_list made = admin_topic_rule(link, POLICY_EXPORT, i).resulting;
+        for (uint32_t k = 0; k < made.count * wanted->count; k++) {
+            if (pubsub_patterns_overlap(
+                    made.items[k / wanted->count], wanted->items[k % wanted->count])) {
+                return json_null();
+            }
+        }
+    }
+    return wanted->count == 0
+               ? obstacle("no_interest", "the partner has no subscriber", NULL)
+               : obstacle("no_common_topic", "no export rule makes a topic that the partner wants",
+                     "compare the rules with PARTNER WANTS in mpregctl topics");
+}
+
+/* Likewise. */
+static json_t *
+import_obstacle(const struct admin_link *link, struct session_topics_view session, bool is_hub)
+{
+    if (session.feed_size > STALLED_SIZE) {
+        return obstacle("slow_subscriber", "publications wait for a server or node of our cluster",
+            "look for a subscriber that does not read; the log names its server "
+            "(feed.interrupted)");
+    }
+    for (uint32_t i = 0; i < admin_topic_rule_count(link, POLICY_IMPORT); i++) {
+        if (admin_topic_rule(link, POLICY_IMPORT, i).is_wanted) {
+            return json_null();
+        }
+    }
+    return obstacle("no_interest",
+        is_hub ? "neither our cluster nor a partner asks for these topics: there is no subscriber, "
+                 "or a block or a rule on the path excludes them"
+               : "our cluster has no subscriber",
+        NULL);
+}
+
+json_t *
+admin_topics_obstacle(const struct admin_link *link, enum policy_direction direction)
+{
+    const struct topics_view topics = admin_topics_of(link);
+    const struct session_topics_view session = admin_session_topics(link, direction);
+    struct span sibling = bridge_carrying_sibling(link->admin->bridge, link->stats.index);
+    uint32_t carrying = bridge_carrying_session(link->admin->bridge, link->stats.index);
+    bool is_export = direction == POLICY_EXPORT;
+    bool has_carrier = carrying != SESSION_NONE || sibling.size > 0;
+    if (!topics.sides[direction].accepts) {
+        return obstacle("no_rules", "no rule accepts topics", NULL);
+    }
+    if (!link->is_up || !link->stats.has_topics) {
+        return admin_link_obstacle(link);
+    }
+    if (!is_export && has_carrier && !admin_topics_is_carrying(link)) {
+        struct reason reason;
+        bool is_here = carrying != SESSION_NONE;
+        struct span other =
+            is_here ? bridge_session_stats(link->admin->bridge, carrying).name : sibling;
+        reason_set(&reason, "%s %.*s carries", is_here ? "link" : "sibling", SPAN_ARGS(other));
+        return obstacle("not_carrier", reason.text, NULL);
+    }
+    if (!(is_export ? session.heard->imports : session.heard->exports)) {
+        return obstacle("partner_has_no_rules",
+            is_export ? "the partner imports no topics" : "the partner exports no topics",
+            "ask the partner to run mpregctl doctor: its bridge is not ready, or its policy has no "
+            "rule for these topics");
+    }
+    if (is_export && session.heard->term == 0) {
+        return obstacle("not_carrier", "the partner does not carry over this link", NULL);
+    }
+    if (!is_export && !has_carrier) {
+        return obstacle("no_carrier", "no bridge carries the partner's topics",
+            "mpregctl status --all shows whether the bridges have joined the cluster");
+    }
+    return is_export ? export_obstacle(link, session)
+                     : import_obstacle(link, session, bridge_passes_topics(link->admin->bridge));
+}
+
+/* ---- When counters grew ---- */
+
+struct reason
+admin_topics_key(const struct admin_link *link, enum policy_direction direction, const char *kind,
+    struct span name)
+{
+    struct reason key;
+    reason_set(&key, "%.*s %d %s %.*s", SPAN_ARGS(session_name_link(link->stats.name)),
+        (int)direction, kind, SPAN_ARGS(name));
+    return key;
+}
+
+uint64_t
+admin_topics_age(const struct admin_link *link, struct reason key, uint64_t count)
+{
+    const struct counter_log *log = &link->admin->alerts.findings.counters;
+    return counter_log_read(log, key.text, count, 0, link->now.mono).age_ns;
+}
+
+uint64_t
+admin_topics_rule_age(const struct admin_link *link, enum policy_direction direction,
+    const struct topic_rule_view *rule)
+{
+    return admin_topics_age(link, admin_topics_key(link, direction, "rule", rule->id),
+        rule->use.passed + rule->use.dropped);
+}
+
+/* The rules whose backlogs have dropped publications with this result at their limit, and that limit. Empty: there are none. */
+static struct reason
+describe_full_backlogs(const struct admin_link *link, enum topic_result result)
+{
+    struct reason text = { "" };
+    EACH_BACKLOG (link, stream) {
+        if ((result == TOPIC_QUEUE_FULL || result == TOPIC_EXPIRED) &&
+            stream.books.results[result] > 0 && stream.state != KEEP_LIVE) {
+            reason_add(&text, "%sthe backlog of rule %.*s has reached %s",
+                text.text[0] == '\0' ? "" : "; ", SPAN_ARGS(stream.rule_id),
+                result == TOPIC_EXPIRED ? "keep.for" : "keep.size");
+        }
+    }
+    return text;
+}
+
+json_t *
+admin_topics_losses(const struct admin_link *link, enum policy_direction direction)
+{
+    static const char slow[] = "publish less; mpregctl links shows a slow link, mpregctl topics a "
+                               "full backlog, and the log a server whose subscriber does not "
+                               "read (feed.interrupted)";
+    static const char raise_limit[] =
+        "raise that limit; mpregctl topics shows why the backlog waits";
+    static const char *const remedies[TOPIC_RESULT_COUNT] = {
+        [TOPIC_LINK_DOWN] = ("mpregctl links shows why the link was down; publications wait for it "
+                             "for 30 s, or longer with keep"),
+        [TOPIC_RATE_LIMITED] = "publish less, or raise limits.rate; mpregctl topics names the rule",
+        [TOPIC_TOO_LARGE] = "send smaller messages, or raise limits.size (docs/concepts/topics.md)",
+        [TOPIC_QUEUE_FULL] = slow,
+        [TOPIC_EXPIRED] = slow,
+        [TOPIC_NODE_DOWN] = "mpregctl status shows which node is not connected",
+        [TOPIC_INVALID] = "correct the publisher; the log names the topic (topic.dropped)",
+        [TOPIC_LATE_REPLY] = "reply within 60 s, and at most 64 times",
+        [TOPIC_NO_MEMORY] = "raise memory_max",
+        [TOPIC_DISCARDED] = "the log says why (keep.discarded)",
+        [TOPIC_DISK_FAILED] =
+            "check the free space, the speed and the health of the disk of state_dir",
+        [TOPIC_UNCERTAIN] = ("look for a bridge that was killed or stalled, or a server that was "
+                             "cut off; stop bridges with TERM"),
+    };
+    /* Losses are the partner's, and are listed once: with the link, or with the session that stands for it. */
+    struct admin_link whole = *link;
+    whole.is_sum = true;
+    uint32_t shown = admin_topics_is_carrying(&whole)
+                         ? bridge_carrying_session(link->admin->bridge, link->stats.index)
+                         : bridge_link_stats(link->admin->bridge, link->stats.index).session_id;
+    if (!link->is_sum && link->stats.session_id != shown) {
+        return json_array();
+    }
+    const struct topic_counters counters = admin_topic_counters(&whole, direction);
+    json_t *list = json_array();
+    for (enum topic_result i = TOPIC_FIRST_LOSS; i < TOPIC_RESULT_COUNT; i++) {
+        const char *name = topic_result_name(i);
+        uint64_t count = counters.results[i];
+        if (count > 0 && admin_topics_age(link, admin_topics_key(link, direction, name, SPAN("")),
+                             count) < ADMIN_TOPICS_LOSS_NS) {
+            const struct reason full = describe_full_backlogs(link, i);
+            bool is_of_backlog = direction == POLICY_EXPORT && full.text[0] != '\0';
+            (void)json_array_append_new(
+                list, json_pack("{s:s,s:o,s:o,s:s?}", "result", name, "count", admin_u64(count),
+                          "reason", admin_string(is_of_backlog ? full.text : topic_result_text(i)),
+                          "remedy", is_of_backlog ? raise_limit : remedies[i]));
+        }
+    }
+    return list;
+}

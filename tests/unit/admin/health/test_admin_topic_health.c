@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_admin_topic_health.c - a finding about publications names the party that has caused it. */
+#include "admin/views/admin_topics.h"
+#include "bridge/state/bridge_state.h"
+#include "tests/support/check_failed.h"
+#include "tests/support/test.h"
+#include "tests/support/topic_world.h"
+#include "tests/support/topics_inside.h"
+
+TEST_FIXTURE(set_up, tear_down)
+
+#define RULES   "topics: {import: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n"
+#define EXPORTS "topics: {export: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n"
+
+static const struct config_alerts no_alerts = { .enabled = false };
+static struct admin_bridge admin;
+
+/* Our cluster subscribes, and this bridge carries if the partner `exports`. */
+static struct session_topics *
+begin(bool exports)
+{
+    open_world(RULES);
+    (void)rig_peer_subscribe(&rig, node, "s", (struct text_list)LIST(T("a.#")), NO_TEXTS);
+    rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = exports });
+    pass(5 * SEC_NS);
+    ck_assert_uint_gt(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_INTEREST, &frame), 0);
+    admin = (struct admin_bridge){ .bridge = us(), .name = SPAN("us-1"), .federation = SPAN("us") };
+    admin.alerts.config = &no_alerts;
+    return &bridge_session(us(), TO_EU)->topics;
+}
+
+/* One round of the checks has one finding with this id for the link to eu. */
+static void
+expect_party(const char *id, const char *party)
+{
+    uint32_t count = 0;
+    const char *found = "";
+    findings_begin_round(&admin.alerts.findings, rig.now);
+    admin_topics_notice(&admin, rig.now);
+    for (size_t i = 0; i < json_array_size(admin.alerts.findings.next.list); i++) {
+        const json_t *finding = json_array_get(admin.alerts.findings.next.list, i);
+        if (strcmp(admin_get_text(finding, "id"), id) == 0 &&
+            strcmp(admin_get_text(finding, "link"), "eu") == 0) {
+            found = admin_get_text(finding, "party");
+            count++;
+        }
+    }
+    ck_assert_str_eq(found, party);
+    ck_assert_uint_eq(count, 1);
+    findings_end_round(&admin);
+    findings_destroy(&admin.alerts.findings);
+}
+
+static const struct {
+    enum policy_direction direction;
+    enum topic_result result;
+    const char *party;
+} losses[] = {
+    { POLICY_EXPORT, TOPIC_LINK_DOWN, "path" },
+    { POLICY_EXPORT, TOPIC_QUEUE_FULL, "path" },
+    { POLICY_EXPORT, TOPIC_INVALID, "cluster" },
+    { POLICY_EXPORT, TOPIC_RATE_LIMITED, "bridge" },
+    { POLICY_IMPORT, TOPIC_QUEUE_FULL, "cluster" },
+    { POLICY_IMPORT, TOPIC_NODE_DOWN, "cluster" },
+    { POLICY_IMPORT, TOPIC_UNCERTAIN, "cluster" },
+    { POLICY_IMPORT, TOPIC_LATE_REPLY, "partner_cluster" },
+    { POLICY_IMPORT, TOPIC_NO_MEMORY, "bridge" },
+};
+
+TEST_LOOP(a_loss_has_the_party_of_its_result_and_direction, 0, COUNT_OF(losses))
+{
+    begin(true)->counters[losses[_i].direction].results[losses[_i].result]++;
+    expect_party("publications-lost", losses[_i].party);
+}
+
+TEST(a_subscriber_that_does_not_read_is_a_fault_of_our_cluster)
+{
+    struct feed_account *feed = &begin(true)->feed;
+    feed->queued_size = PUBLICATIONS_QUEUE_MAX;
+    expect_party("topics-blocked", "cluster");
+    feed->queued_size = 0;
+}
+
+TEST(missing_export_rules_are_a_fault_of_the_partners_bridge)
+{
+    (void)begin(false);
+    expect_party("topics-blocked", "partner_bridge");
+}
+
+/* ---- Losses on export, over many rounds ---- */
+
+static void
+begin_exporting(void)
+{
+    far_features = LINK_FEATURE_STREAMS;
+    open_world(EXPORTS);
+    admin = (struct admin_bridge){ .bridge = us(), .name = SPAN("us-1"), .federation = SPAN("us") };
+    admin.alerts.config = &no_alerts;
+}
+
+/* Run a round after `pause_ns`. Returns the party of publications-lost on eu; "": there is no such finding. */
+static const char *
+party_after(uint64_t pause_ns)
+{
+    const char *party = "";
+    pass(pause_ns);
+    findings_begin_round(&admin.alerts.findings, rig.now);
+    admin_topics_notice(&admin, rig.now);
+    findings_end_round(&admin);
+    const json_t *list = findings_list(&admin.alerts.findings);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *finding = json_array_get(list, i);
+        if (strcmp(admin_get_text(finding, "id"), "publications-lost") == 0 &&
+            strcmp(admin_get_text(finding, "link"), "eu") == 0) {
+            party = admin_get_text(finding, "party");
+        }
+    }
+    return party;
+}
+
+static void
+lose(enum topic_result result)
+{
+    bridge_session(us(), TO_EU)->topics.counters[POLICY_EXPORT].results[result]++;
+}
+
+/* In row 0 the partner is new, and in row 1 it has been up before. */
+TEST_LOOP(publications_for_a_new_partner_are_not_lost, 0, 2)
+{
+    begin_exporting();
+    admin.alerts.findings.known_partners = _i == 0 ? json_object() : NULL;
+    (void)party_after(0);
+    rig_peer_publish(&rig, node,
+        (struct fabric_publication){ .published = { .topic = SPAN("a.x"), .payload = SPAN("1") } });
+    ck_assert_str_eq(party_after(40 * SEC_NS), _i == 0 ? "" : "path");
+    ck_assert_uint_eq(
+        bridge_link_topics(us(), TO_EU)->streams.books.results[TOPIC_NO_INTEREST], _i == 0);
+    findings_destroy(&admin.alerts.findings);
+}
+
+TEST_LOOP(the_losses_of_a_closed_link_are_not_reported_after_its_return_either, 0, 2)
+{
+    begin_exporting();
+    ck_assert_int_eq(
+        bridge_link_command(us(), TO_EU, _i == 0 ? LINK_VERB_DISABLE : LINK_VERB_DRAIN),
+        LINK_VERB_TAKEN);
+    pass(10 * SEC_NS);
+    lose(TOPIC_LINK_DOWN);
+    ck_assert_str_eq(party_after(SEC_NS), "");
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_ENABLE), LINK_VERB_TAKEN);
+    ck_assert_str_eq(party_after(SEC_NS), "");
+    lose(TOPIC_LINK_DOWN); /* it was waiting at the return */
+    ck_assert_str_eq(party_after(SEC_NS), "");
+    ck_assert_str_eq(party_after(60 * SEC_NS), "");
+    lose(TOPIC_LINK_DOWN);
+    ck_assert_str_eq(party_after(SEC_NS), "path");
+    findings_destroy(&admin.alerts.findings);
+}
+
+TEST(the_losses_during_a_silence_are_not_reported_after_it)
+{
+    begin_exporting();
+    admin.alerts.silences.active = json_pack("{s:b}", "link eu", true);
+    lose(TOPIC_LINK_DOWN);
+    (void)party_after(SEC_NS);
+    json_decref(admin.alerts.silences.active);
+    admin.alerts.silences.active = NULL;
+    ck_assert_str_eq(party_after(SEC_NS), "");
+    findings_destroy(&admin.alerts.findings);
+}
+
+/* In row 1 publications expire too, so the link is slow. */
+TEST_LOOP(uncertain_publications_on_a_link_that_stays_up_are_the_partners_fault, 0, 2)
+{
+    begin_exporting();
+    (void)party_after(0);
+    (void)party_after(40 * SEC_NS);
+    lose(TOPIC_UNCERTAIN);
+    if (_i == 1) {
+        lose(TOPIC_EXPIRED);
+    }
+    ck_assert_str_eq(party_after(SEC_NS), _i == 0 ? "partner_cluster" : "path");
+    ck_assert(bridge_link_topics(admin.bridge, 0)->export_fails == (_i == 1));
+    findings_destroy(&admin.alerts.findings);
+}

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_verdict.c - lists of findings, and the line that each becomes. */
+#include "admin/health/verdict.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "config/value/value.h"
+#include "tests/support/check_failed.h"
+#include "tests/support/test.h"
+
+#define NOW "2026-03-05T09:46:30Z"
+
+/* The lists have ' in place of ". A later member replaces an earlier one. */
+#define FINDING(id_, severity_, more_)                                                             \
+    "{'id':'" id_ "','severity':'" severity_ "','bridge':'us-1','link':'eu','cause':'why',"        \
+    "'since':'2026-03-05T09:42:00.000Z'" more_ "}"
+#define FAILING(name_, more_)                                                                      \
+    FINDING("function-failing", "failed",                                                          \
+        ",'subject':'" name_ "','function':'" name_ "','direction':'import',"                      \
+        "'error_type':'ConnectionError'" more_)
+
+/* clang-format off */
+static const struct {
+    const char *name;
+    const char *findings;
+    const char *state;
+    json_int_t count;
+    const char *party; /* "": none */
+    const char *text;
+} rows[] = {
+    { "nothing", "[]", "ok", 0, "", "The bridges report no problem." },
+    { "a note", "[" FINDING("link-flaps", "note", "") "]", "ok", 0, "", "The bridges report no problem." },
+    { "acknowledged", "[" FINDING("function-lost", "acknowledged", "") "]", "ok", 0, "",
+        "The bridges report only acknowledged or silenced problems, such as: why" },
+    { "two functions, by the earlier one", "[" FAILING("a", ",'since':'2026-03-05T09:45:00Z'") "," FAILING("b", "") ","
+        FAILING("c", ",'link':'ap'") "]", "failed", 3, "partner_cluster",
+        "2 functions of eu are failing, since 09:42 UTC (4 min). The link is fine; the fault is in the cluster of eu. "
+        "Last error of b: ConnectionError" },
+    { "the same in another order", "[" FAILING("b", "") "," FAILING("a", "") "]", "failed", 2, "partner_cluster",
+        "2 functions of eu are failing, since 09:42 UTC (4 min). The link is fine; the fault is in the cluster of eu. "
+        "Last error of a: ConnectionError: database is down" },
+    { "a function that has recovered", "[" FAILING("a", ",'stopped':true") "," FAILING("eu.b", "") "]", "failed", 2, "partner_cluster",
+        "eu.b is failing, since 09:42 UTC (4 min). The link is fine; the fault is in the cluster of eu. Last error: ConnectionError" },
+    { "only that one", "[" FAILING("b", ",'stopped':true") "]", "failed", 1, "partner_cluster",
+        "b of eu was failing, since 09:42 UTC (that has stopped). The link is fine; the fault is in the cluster of eu. Last error: ConnectionError" },
+    { "a covered link", "[" FINDING("link-down", "warning", ",'covered':true,'bridge':'us-2'") "]", "warning", 1, "path",
+        "Traffic passes with less redundancy, since 09:42 UTC (4 min). The fault is on the path to eu, or at its end: on us-2, why" },
+    { "an export without a message", "[" FAILING("b", ",'direction':'export','party':'cluster'") "]", "failed", 1, "cluster",
+        "b for eu is failing, since 09:42 UTC (4 min). The fault is in our cluster. Last error: ConnectionError" },
+    { "a hub", "[" FAILING("b", ",'direction':'export','party_link':'ap'") "]", "failed", 1, "partner_cluster",
+        "b for eu is failing, since 09:42 UTC (4 min). The link is fine; the fault is in the cluster of ap. Last error: ConnectionError" },
+    { "a failure before an earlier warning", "[" FINDING("seed-not-joined", "warning", "") "," FINDING("link-down", "failed", "") "]",
+        "failed", 2, "path", "Traffic with eu is interrupted, since 09:42 UTC (4 min). The fault is on the path to eu, or at its end: why" },
+    { "the outage behind a symptom", "[" FINDING("deferred", "warning", ",'link':null") "," FAILING("a", ",'explained_by':'deferred'") "]",
+        "failed", 1, "cluster", "a of eu is failing, since 09:42 UTC (4 min). The fault is in our cluster: why" },
+    { "the clock behind a member's fault", "[" FINDING("clock-differs", "warning", ",'subject':'ws://a','party':'bridge'") ","
+        FINDING("offers-not-listed", "failed", ",'subject':'ws://a'") "]", "failed", 2, "bridge",
+        "Traffic between our cluster and us-1 is interrupted, since 09:42 UTC (4 min). The fault is in our bridge us-1: why" },
+    { "covered", "[" FINDING("member-silent", "warning", ",'covered':true,'since':'2026-03-05T03:00:00Z'") "]", "warning", 1, "cluster",
+        "Traffic passes with less redundancy, since 03:00 UTC (6 h). The fault is in our cluster: why" },
+    { "a missing sibling", "[" FINDING("sibling-unreachable", "warning", ",'subject':'us-2'") "]", "warning", 1, "bridge",
+        "Bridge us-2 needs attention, since 09:42 UTC (4 min). The fault is in our bridge us-2: why" },
+    { "a sibling's wrong clock", "[" FINDING("clock-differs", "warning", ",'party':'bridge','party_link':'us-2'") "]", "warning", 1, "bridge",
+        "Bridge us-2 needs attention, since 09:42 UTC (4 min). The fault is in our bridge us-2: why" },
+    { "a member that two bridges miss", "[" FINDING("member-silent", "failed", ",'also_on':['us-2']") "]", "failed", 1, "cluster",
+        "Traffic between our cluster and 2 bridges is interrupted, since 09:42 UTC (4 min). The fault is in our cluster: why" },
+    { "a new partner", "[" FINDING("link-down", "failed", ",'explained_by':'new-partner','since':'2026-03-01T00:00:00Z'") "]", "warning", 1,
+        "path", "Bridge us-1 needs attention, since 2026-03-01 (4 days). The fault is on the path to eu, or at its end: why" },
+    { "a sibling's clock is ahead", "[" FINDING("partner-topics-failing", "failed", ",'since':'2026-03-05T10:00:00Z'") "]", "failed", 1,
+        "partner_bridge", "Publications over link eu are lost, since 10:00 UTC (0 s). The fault is at the bridge of eu: why" },
+    { "an older sibling", "[" FINDING("function-failing", "failed", ",'since':null") "]", "failed", 1, "partner_cluster",
+        "Functions of eu are failing. The link is fine; the fault is in the cluster of eu: why" },
+    { "a later sibling", "[" FINDING("new-kind", "new-severity", ",'party':'new-party','since':7") "]", "warning", 1, "bridge",
+        "Bridge us-1 needs attention. The fault is in our bridge us-1: why" },
+};
+/* clang-format on */
+
+static json_t *
+parse(const char *text)
+{
+    char *copy = strdup(text);
+    ck_assert_ptr_nonnull(copy);
+    for (char *quote = copy; (quote = strchr(quote, '\'')) != NULL;) {
+        *quote = '"';
+    }
+    json_t *json = json_loads(copy, 0, NULL);
+    ck_assert_msg(json != NULL, "no JSON: %s", copy);
+    free(copy);
+    return json;
+}
+
+TEST_LOOP(the_verdict_names_the_harm_its_start_and_the_party, 0, COUNT_OF(rows))
+{
+    struct wall now;
+    ck_assert_int_eq(value_read_time(NOW, &now), VALUE_OK);
+    json_t *findings = parse(rows[_i].findings);
+    json_t *messages = parse("{'a':{'ConnectionError':'database is down'},'b':{'Other':'old'}}");
+    json_t *verdict = verdict_describe(findings, messages, now);
+    ck_assert_msg(strcmp(admin_get_text(verdict, "text"), rows[_i].text) == 0, "%s: got %s",
+        rows[_i].name, admin_get_text(verdict, "text"));
+    ck_assert_str_eq(admin_get_text(verdict, "state"), rows[_i].state);
+    ck_assert_str_eq(admin_get_text(verdict, "party"), rows[_i].party);
+    ck_assert_int_eq(json_integer_value(json_object_get(verdict, "count")), rows[_i].count);
+    json_decref(verdict);
+    json_decref(messages);
+    json_decref(findings);
+}
