@@ -36,6 +36,10 @@ receive_refused(struct link_session *session, const struct link_turn *turn)
         if (!session->stopping) {
             link_session_recall_end(session);
         }
+        /* The dial has probably reached another session's bridge, so the path works again. Calls wait for this session. */
+        if (link_session_is_suspended(session)) {
+            link_retry_init(&session->retry, &config->retry);
+        }
         link_session_arm_retry(session, turn->now.mono);
         return;
     }

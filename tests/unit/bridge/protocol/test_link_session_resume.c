@@ -56,6 +56,19 @@ come_back(uint64_t received)
     hear(&hello);
 }
 
+TEST(a_suspended_session_does_not_back_off_from_dials_that_reach_another_bridge)
+{
+    bring_up_and_cut();
+    for (uint32_t i = 0; i < 5; i++) {
+        pass(3 * BASE_NS);
+        tick();
+        ck_assert_uint_ne(session.dial_ticket, 0);
+        session.retry.last_ns = CAP_NS;
+        refuse("");
+    }
+    ck_assert(link_session_is_suspended(&session));
+}
+
 TEST(session_goes_on_where_it_was)
 {
     bring_up_and_cut();
