@@ -265,6 +265,25 @@ TEST_LOOP(a_gap_is_passed_only_after_a_wait_for_the_sibling_that_has_it, 0, COUN
     ck_assert_uint_eq(backlog()->passed.until, gap.until);
 }
 
+TEST(siblings_that_missed_different_servers_both_send_their_part_of_that_time)
+{
+    open_with_backlog(ALL, "");
+    const struct keep_gap gap = { keep_now(us()), keep_now(us()) + 5 * SEC_NS, true };
+    pass(SEC_NS);
+    publish("x");
+    pass(9 * SEC_NS);
+    publish("y");
+    keep_gaps_add(backlog(), gap);
+    hear_sibling(gap.from + 1, (struct keep_gap){ 0 }, false);
+    backlog()->sibling.last_gap = gap;
+    tell_interest("a.#");
+    ck_assert_str_eq(exported(), "x");
+    ck_assert_int_eq(backlog()->state, KEEP_YIELDING);
+    hear_sibling(0, (struct keep_gap){ 0 }, false);
+    pass(SEC_NS);
+    ck_assert_str_eq(exported(), "xy");
+}
+
 TEST(publications_that_a_sibling_has_passed_over_are_not_called_delivered)
 {
     open_with_backlog(ALL, "xx");

@@ -76,14 +76,40 @@ sibling_has_older(const struct kept_stream *stream, uint64_t stamp)
     return stream->sibling.oldest_stamp != 0 && stream->sibling.oldest_stamp < stamp;
 }
 
-/* Whether the sibling is in a gap that ends later than ours. This bridge then sends, or the two would yield to each other for each record. */
+/* Whether the sibling is in a gap that ends later than ours. */
 static bool
-sibling_yields_to_us(const struct kept_stream *stream, const struct keep_gap *own)
+is_sibling_in_later_gap(const struct kept_stream *stream, const struct keep_gap *own)
 {
     const struct keep_sibling *sibling = &stream->sibling;
     return sibling->last_gap.from < sibling->oldest_stamp &&
            sibling->oldest_stamp <= doubt_end(&sibling->last_gap) &&
            sibling->last_gap.until >= own->until;
+}
+
+/* The stamp at which this source has come back within the gap; or else the gap's end. */
+static uint64_t
+find_return(const struct bridge *bridge, const struct keep_gap *gap, uint64_t source_id)
+{
+    const struct source *source = coverage_find(bridge, source_id);
+    uint64_t stamp = source == NULL || source->state != SENDING_BEGINS
+                         ? 0
+                         : (uint64_t)coverage_wall_of(bridge, source->changed_at).ns;
+    return stamp > gap->from ? min_u64(stamp, gap->until) : gap->until;
+}
+
+/*
+ * Whether the sibling has to send before this bridge sends `stamp`. Siblings whose gaps overlap would yield to each other for each
+ * record, so the one whose gap ends first goes on. It stops at `returned`, since a later position would cover what only the other has.
+ */
+static bool
+is_sibling_first(
+    const struct kept_stream *stream, const struct keep_gap *gap, uint64_t stamp, uint64_t returned)
+{
+    if (is_sibling_in_later_gap(stream, gap)) {
+        return stamp + STAMP_MARGIN_NS > returned &&
+               sibling_has_older(stream, min_u64(stamp, returned));
+    }
+    return sibling_has_older(stream, min_u64(stamp, doubt_end(gap)));
 }
 
 /* Whether a sibling that is not heard any more has taken a backlog of this gap with it. */
@@ -217,8 +243,10 @@ keep_gaps_review(struct bridge *bridge, struct kept_stream *stream)
 }
 
 bool
-keep_gaps_admit(struct bridge *bridge, struct kept_stream *stream, uint64_t stamp)
+keep_gaps_admit(
+    struct bridge *bridge, struct kept_stream *stream, const struct publication *publication)
 {
+    uint64_t stamp = publication->stamp;
     while (stream->gap_count > 0 && stream->gaps[0].from < stamp) {
         struct keep_gap *gap = &stream->gaps[0];
         bool is_known = is_heard(bridge, &stream->sibling);
@@ -227,8 +255,7 @@ keep_gaps_admit(struct bridge *bridge, struct kept_stream *stream, uint64_t stam
             return false;
         }
         if ((is_known || is_held_by_absent(bridge, stream, gap)) &&
-            sibling_has_older(stream, min_u64(stamp, doubt_end(gap))) &&
-            !sibling_yields_to_us(stream, gap)) {
+            is_sibling_first(stream, gap, stamp, find_return(bridge, gap, publication->source))) {
             stream->yields_since =
                 stream->yields_since.ns == 0 ? bridge->now.mono : stream->yields_since;
             if (instant_between(stream->yields_since, bridge->now.mono) <
@@ -261,7 +288,7 @@ keep_gaps_note_end(const struct bridge *bridge, struct kept_stream *stream, bool
     bool yields = is_read && stream->gap_count > 0 && is_past(bridge, gap) &&
                   is_heard(bridge, &stream->sibling) && stream->sibling.has_backlog &&
                   stream->sibling.oldest_stamp > gap->from &&
-                  sibling_has_older(stream, doubt_end(gap)) && !sibling_yields_to_us(stream, gap);
+                  is_sibling_first(stream, gap, doubt_end(gap), gap->until);
     stream->yields_since.ns = yields ? bridge->now.mono.ns : 0;
 }
 

@@ -16,8 +16,9 @@ void keep_gaps_add(struct kept_stream *stream, struct keep_gap gap);
 /* Once a second: end the gap of the start, and forget gaps that no sibling can fill. */
 void keep_gaps_review(struct bridge *bridge, struct kept_stream *stream);
 
-/* Whether the reader may send the record with this stamp. */
-bool keep_gaps_admit(struct bridge *bridge, struct kept_stream *stream, uint64_t stamp);
+/* Whether the reader may send this publication. */
+bool keep_gaps_admit(
+    struct bridge *bridge, struct kept_stream *stream, const struct publication *publication);
 
 /* The reader has sent all records. It yields if a sibling has later ones, and the partner has a subscriber (`is_read`). */
 void keep_gaps_note_end(const struct bridge *bridge, struct kept_stream *stream, bool is_read);

@@ -244,9 +244,13 @@ static bool
 is_passed_over(const struct bridge *bridge, const struct kept_stream *stream,
     const struct spool_record *record)
 {
+    const struct keep_gap *gap = &stream->sibling.last_gap;
+    uint64_t stamp = record->publication.stamp;
+    /* The sibling sends what it has of its gap, and then leaves the rest of that time to this bridge. */
+    stamp = gap->from < stamp ? max_u64(stamp, gap->until) : stamp;
     return stream->reader.session == NULL && !awaits_disk(&stream->spool) &&
            stream->newest_mark <= keep_now(bridge) + STAMP_MARGIN_NS &&
-           record->publication.stamp + PASSED_OVER_NS < stream->newest_mark;
+           stamp + PASSED_OVER_NS < stream->newest_mark;
 }
 
 /* Settle the head by the stamps. true: it has moved. */

@@ -284,7 +284,7 @@ send_wanted(struct bridge *bridge, struct kept_stream *stream, const struct cros
     }
     if (is_after_closing(reader->session, record, is_old) || has_predecessor(stream, record) ||
         lapses_hold(bridge, stream->link, record->publication.source) ||
-        !keep_gaps_admit(bridge, stream, record->publication.stamp) ||
+        !keep_gaps_admit(bridge, stream, &record->publication) ||
         !is_within_rate(bridge, crossing) || is_early ||
         !take_turn(bridge, reader, consent, age_ns) ||
         !offer_record(bridge, stream, crossing, &record->publication, age_ns)) {
