@@ -142,7 +142,11 @@ def check_accepted(record, flow, ruling):
         for bridge, own in siblings.items():
             was_away = any(event.hits_bridges and bridge.startswith(f"{site}-{event.host or ''}") for event in events)
             has_other_way = origin == "ap" and "two-hubs" in record.row.options
-            lacking = 0 if was_away or has_other_way else due - own["accepted"]
+            # What a separated host publishes reaches only its own bridge, which can deliver it later.
+            apart = sum(any(event.who == "host" and event.what in ("cut", "freeze") and publication.publisher == f"{site}-publisher-{event.host}"
+                            and event.began - MARGIN_SECONDS <= publication.at <= event.ended + ROUTE_SECONDS for event in events)
+                        for publication in sent if publication.arrivals)
+            lacking = 0 if was_away or has_other_way else due - apart - own["accepted"]
             steps = [event for event in events if event.who == "clock" and event.host and bridge != f"{site}-{event.host}"]
             unsent = sum(any(publication.publisher == f"{site}-publisher-{event.host}" and publication.at > event.began for event in steps)
                          for publication in sent if publication.arrivals)
