@@ -172,6 +172,14 @@ struct coverage {
     struct instant needed_until; /* a sibling leaves a lapse to this bridge */
 };
 
+/* A sibling's word that it has lost the carrier of an open term, and so sends nothing. */
+struct idle_exporter {
+    uint64_t term;
+    uint64_t sent_count;  /* its link_streams.sent_count */
+    struct instant since; /* the first note with these two numbers */
+    struct instant heard_at;
+};
+
 /* The exports of one link. Only streams.c writes it, but for the log's readers and the gaps. */
 struct link_streams {
     struct stream_log log;
@@ -187,7 +195,9 @@ struct link_streams {
     struct instant waits_until; /* a sibling has asked the first term to wait for it */
     uint64_t
         resumed_stamp; /* at which the first term began; before that, as bridge_report_former_exit() has said */
-    uint64_t served_term;        /* the last that a session has read for */
+    uint64_t served_term; /* the last that a session has read for */
+    uint64_t sent_count;  /* of entries, in all terms */
+    struct idle_exporter idle;
     uint64_t checkpoint_version; /* that the log has followed */
     uint64_t positions_term;     /* of that checkpoint, and: */
     uint64_t break_term;

@@ -357,7 +357,7 @@ confirm_before_start(void)
     return last;
 }
 
-enum { LACKS, COVERED, WAIT, LEAVES, LEFT };
+enum { LACKS, COVERED, WAIT, LEAVES, LEFT, IDLE };
 
 static void
 send_note(const struct rig_peer *sibling, unsigned kind, int64_t token, uint64_t age_ns)
@@ -542,4 +542,48 @@ TEST(an_exporter_that_exits_leaves_a_sibling_only_what_that_has_got)
     const struct stream_books *books = &bridge_link_topics(us(), TO_EU)->streams.books;
     ck_assert_uint_eq(books->results[TOPIC_LINK_DOWN], 2);
     ck_assert_uint_eq(books->results[TOPIC_NOT_CARRIER], 1);
+}
+
+static const struct {
+    int64_t term;
+    uint64_t last_count;
+    uint64_t silence_s;
+    const char *sent;
+} idle_notes[] = { { 5, 2, 0, "34" }, { 4, 2, 0, "" }, { 5, 4, 0, "" }, { 5, 2, 3, "" } };
+
+TEST_LOOP(after_a_break_a_sibling_sends_what_the_idle_exporter_has_not, 0, COUNT_OF(idle_notes))
+{
+    open_streams(EXPORTS);
+    const struct rig_peer *sibling = join_bridge();
+    us()->topics.has_met_sibling = true;
+    serve_only_ap();
+    publish("12");
+    confirm(position_of_sibling('1'), LINK_TERM_OPEN);
+    send_note(sibling, IDLE, idle_notes[_i].term, 2);
+    pass(2 * SEC_NS);
+    publish("34");
+    send_note(sibling, IDLE, idle_notes[_i].term, idle_notes[_i].last_count);
+    pass(idle_notes[_i].silence_s * SEC_NS);
+    begin_term(3, true);
+    ck_assert_str_eq(exported(), idle_notes[_i].sent);
+    expect_books(1, _i == 0 ? 2 : 0, TOPIC_UNCERTAIN, _i == 0 ? 1 : 3);
+}
+
+TEST(an_exporter_that_loses_its_carrier_tells_the_sibling_and_awaits_the_checkpoint)
+{
+    open_streams(EXPORTS);
+    const struct rig_peer *sibling = join_bridge();
+    us()->topics.has_met_sibling = true;
+    begin_term(5, true);
+    answer_echoes();
+    publish("1");
+    const struct link_position position = position_at(TO_EU, '1');
+    pass(2 * SEC_NS);
+    ck_assert_uint_eq(count_notes(sibling, IDLE, 5), 0);
+    tell_interest(0);
+    pass(35 * SEC_NS);
+    ck_assert_uint_gt(count_notes(sibling, IDLE, 5), 0);
+    expect_books(0, 1, TOPIC_UNCERTAIN, 0);
+    confirm(position, LINK_TERM_CLOSED);
+    expect_books(1, 0, TOPIC_UNCERTAIN, 0);
 }

@@ -38,6 +38,16 @@ streams_is_served_elsewhere(const struct bridge *bridge, const struct link *link
 }
 
 bool
+streams_has_lost_carrier(const struct link *link)
+{
+    const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
+    return checkpoint != NULL && checkpoint->version != 0 &&
+           checkpoint->is.state == LINK_TERM_OPEN &&
+           checkpoint->is.term == link->topics.streams.served_term &&
+           streams_active_readers(link) == 0;
+}
+
+bool
 streams_is_disabled(const struct link *link)
 {
     bool disabled = true;

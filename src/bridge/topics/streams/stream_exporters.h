@@ -18,6 +18,9 @@ bool streams_is_only_exporter(const struct bridge *bridge, const struct link *li
 bool streams_is_served_elsewhere(
     const struct bridge *bridge, const struct link *link, uint64_t age_ns);
 
+/* Whether this link has served the newest term, and has lost its connection before the term was closed. */
+bool streams_has_lost_carrier(const struct link *link);
+
 /* Whether an operator or a block has closed the link. */
 bool streams_is_disabled(const struct link *link);
 

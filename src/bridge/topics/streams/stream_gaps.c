@@ -17,6 +17,7 @@ enum note_kind {
     NOTE_WAIT, /* the other answer: the sibling has some, and a session over which it may soon send them */
     NOTE_LEAVES, /* the sender exits, and leaves its log to the siblings */
     NOTE_LEFT,   /* the sender still has such an entry, of this age */
+    NOTE_IDLE, /* as in struct idle_exporter; the token is the term, and the count replaces the age */
 };
 
 /* A first term waits for a sibling until its own oldest entry has this age, which leaves time to send the log. */
@@ -277,6 +278,15 @@ answer_lack(struct bridge *bridge, struct link *link, uint64_t token, uint64_t a
     }
 }
 
+static void
+note_idle(struct idle_exporter *idle, uint64_t term, uint64_t sent_count, struct instant now)
+{
+    if (idle->term != term || idle->sent_count != sent_count) {
+        *idle = (struct idle_exporter){ .term = term, .sent_count = sent_count, .since = now };
+    }
+    idle->heard_at = now;
+}
+
 /* An answer goes to all siblings, so its token has to be ours. */
 static void
 take_note(struct bridge *bridge, struct link *link, struct cursor cursor)
@@ -292,6 +302,8 @@ take_note(struct bridge *bridge, struct link *link, struct cursor cursor)
         answer_lack(bridge, link, token, age_ns);
     } else if (kind == NOTE_WAIT && token == streams->lacks_until) {
         streams->waits_until = instant_after(bridge->now.mono, 3 * TOPICS_REVIEW_NS);
+    } else if (kind == NOTE_IDLE) {
+        note_idle(&streams->idle, token, age_ns, bridge->now.mono);
     } else if (kind == NOTE_LEAVES) {
         streams->left_until = bridge->now.mono;
     } else if (kind == NOTE_COVERED && token == streams->lacks_until) {
@@ -334,6 +346,9 @@ stream_gaps_review(struct bridge *bridge)
             continue;
         }
         has_told = (!coverage->has_new_sibling || tell_left(bridge, link)) && has_told;
+        if (streams->books.waiting > 0 && streams_has_lost_carrier(link)) {
+            (void)send_note(bridge, link, NOTE_IDLE, streams->served_term, streams->sent_count);
+        }
         review_start(bridge, link);
         if (is_answered && stream_gaps_prefers_sibling(bridge, link)) {
             ask_siblings(bridge, link);

@@ -201,6 +201,7 @@ send_entry(
         return;
     }
     stream_log_mark_sent(log_of(session), entry, true);
+    session->link->topics.streams.sent_count++;
     if (!entry->has_crossed) {
         entry->has_crossed = true;
         topic_count(bridge, &crossing, TOPIC_PASSED);

@@ -57,11 +57,18 @@ note_break(struct bridge *bridge, struct link *link, const struct checkpoint *ch
     uint64_t unclosed = checkpoint->is.unclosed_term;
     /* Before the first term of all, nothing was promised. */
     enum topic_result skip = unclosed == 0 ? TOPIC_NOT_CARRIER : TOPIC_UNCERTAIN;
+    const struct idle_exporter *idle = &link->topics.streams.idle;
+    /* A member may send a publication to the sibling this much earlier than to us. */
+    const struct instant unsent_since = instant_after(idle->since, BARRIER_WAIT_NS);
     link->topics.streams.skipped_until =
         instant_after(checkpoint->break_at, unclosed == 0 ? 0 : BARRIER_WAIT_NS);
     if (streams_is_only_exporter(bridge, link) ||
         (unclosed != 0 && unclosed == link->topics.streams.served_term)) {
         skip_entries(link, (struct instant){ 0 }, skip);
+    } else if (unclosed != 0 && unclosed == idle->term &&
+               instant_between(idle->heard_at, checkpoint->break_at) < SIBLINGS_HEARD_NS &&
+               instant_reached(unsent_since, idle->heard_at)) {
+        skip_entries(link, unsent_since, skip);
     } else if (checkpoint->break_at.ns > bridge->started_at.ns &&
                instant_between(checkpoint->break_at, bridge->now.mono) < LAG_WAIT_NS) {
         skip_entries(link, INSTANT_NEVER, skip);
@@ -180,12 +187,17 @@ static void
 expire(struct bridge *bridge, struct link *link, uint64_t age_max_ns)
 {
     enum topic_result cause = streams_active_readers(link) == 0 ? TOPIC_LINK_DOWN : TOPIC_EXPIRED;
+    /* A sibling may go on while this bridge is cut off, so a sent entry is counted only when a checkpoint tells how the term has ended. */
+    bool awaits_checkpoint = bridge->topics.has_met_sibling && !streams_is_disabled(link) &&
+                             streams_has_lost_carrier(link);
     LIST_EACH (struct stream_entry, entry, &link->topics.streams.log.entries, in_log) {
         uint64_t age_ns = instant_between(entry->publication->arrived_at, bridge->now.mono);
         if (age_ns < age_max_ns) {
             break;
         }
-        streams_drop(bridge, link, entry, cause, age_ns);
+        if (!entry->is_sent || !awaits_checkpoint) {
+            streams_drop(bridge, link, entry, cause, age_ns);
+        }
     }
 }
 
