@@ -133,6 +133,25 @@ TEST_LOOP(
     ck_assert_uint_eq(imports(TOPIC_PASSED) + imports(TOPIC_NODE_DOWN), 1);
 }
 
+TEST(the_wait_for_a_silent_subscriber_ends_before_the_publication_expires)
+{
+    open_streams("topics: {import: {rules: [{id: x, match: {topic: a.x}, keep: {for: 70s}, action: "
+                 "accept}]}}\n");
+    become_carrier();
+    struct rig_peer *other = rig_peer_join(&rig, US, "ws://us-other:1");
+    rig_peer_subscribe(&rig, other, "o", (struct text_list)LIST(T("a.*")), NO_TEXTS);
+    pass(30 * SEC_NS);
+    rig_disconnect(&rig, other->conn, SPAN("reset"));
+    import_kept(1);
+    for (uint32_t i = 0; i < 4; i++) {
+        ck_assert_uint_eq(imports(TOPIC_PASSED) + imports(TOPIC_NODE_DOWN), 0);
+        rig_peer_describe(&rig, node);
+        answer_echoes();
+        pass(10 * SEC_NS);
+    }
+    ck_assert_uint_eq(imports(TOPIC_PASSED) + imports(TOPIC_NODE_DOWN), 1);
+}
+
 TEST(kept_publications_wait_for_fences_and_others_do_not)
 {
     open_streams(IMPORTS);
