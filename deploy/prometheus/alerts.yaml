@@ -55,6 +55,14 @@ groups:
           summary: "{{ $labels.instance }} cannot reach its sibling {{ $labels.subject }}"
           action: mpregctl doctor names the cause and the remedy
           runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
+      - alert: MpregBridgeCrashes
+        # The range bridges the scrapes that fail. Siblings report the same subject, and raise one alert together.
+        expr: max by (job, namespace, subject) (max_over_time(mpreg_findings{id="bridge-crashing", explained_by!="silence"}[3m]) > 0)
+        labels: {severity: error}
+        annotations:
+          summary: Bridge {{ $labels.subject }} crashes again and again
+          action: its journal, or kubectl describe pod, says how it ended
+          runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregLinkClockDiffers
         expr: mpreg_findings{id="clock-differs", link!="", explained_by!="silence"} > 0
         labels: {severity: warning}

@@ -87,6 +87,15 @@ static const char get_audit_head[] =
     "audit)),"
     " CAST(head_hash AS TEXT) FROM (SELECT 1) LEFT JOIN audit_chain";
 
+/* Only the newest records are read, so that a large audit does not delay a start. */
+static const char get_open_starts[] =
+    "WITH newest AS (SELECT * FROM audit ORDER BY number DESC LIMIT 2000),"
+    " acts AS (SELECT number, record,"
+    "  iif(json_valid(record), json_extract(record, '$.action'), '') AS act FROM newest)"
+    "SELECT ifnull(strftime('%s', json_extract(record, '$.at')), 0) * 1000 FROM acts"
+    " WHERE act = 'start' AND number > (SELECT ifnull(max(number), 0) FROM acts WHERE act = 'stop')"
+    " ORDER BY number DESC";
+
 static const char query_audit[] =
     "WITH newest AS (SELECT * FROM audit WHERE number < ?2"
     " AND iif(json_valid(record), json_extract(record, '$.at') >= ?1, 0)"
@@ -190,6 +199,7 @@ const char *const state_statements[STATE_STATEMENT_COUNT] = {
     [STATE_PUT_AUDIT] = "REPLACE INTO audit VALUES(?, ?, ?)",
     [STATE_PUT_AUDIT_HEAD] = "UPDATE audit_chain SET head = ?, head_hash = ?",
     [STATE_GET_AUDIT_HEAD] = get_audit_head,
+    [STATE_GET_OPEN_STARTS] = get_open_starts,
     [STATE_PUT_EVENT] = "INSERT INTO events(kind, at, event) VALUES(?, ?, ?)",
     [STATE_TRIM_EVENTS] = trim_events,
     [STATE_GET_EVENTS] = "SELECT kind, at, event FROM events ORDER BY at, id",

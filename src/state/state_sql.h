@@ -19,7 +19,8 @@ enum state_statement {
     STATE_PUT_AUDIT,          /* number, JSON, hash */
     STATE_PUT_AUDIT_HEAD,     /* number, hash */
     STATE_GET_AUDIT_HEAD,     /* -> number, hash */
-    STATE_PUT_EVENT,          /* kind, time, JSON */
+    STATE_GET_OPEN_STARTS, /* -> time of each start in the audit since its last stop, the newest first */
+    STATE_PUT_EVENT,       /* kind, time, JSON */
     STATE_TRIM_EVENTS,        /* kind, how many stay */
     STATE_GET_EVENTS,         /* -> kind, time, JSON */
     STATE_PUT_HISTORY,        /* length of the slot, its start, link, cells */

@@ -176,8 +176,8 @@ findings_is_silenced(const struct admin_bridge *admin, const struct finding *fin
     return admin_silences_cover(
         admin, (struct silence_subject){ .link = finding->link,
                    .function = finding->function.name,
-                   .sibling = finding->kind == FINDING_SIBLING_UNREACHABLE ? finding->subject
-                                                                           : SPAN_NONE });
+                   .sibling = finding_row(finding->kind)->is_about_bridge ? finding->subject
+                                                                          : SPAN_NONE });
 }
 
 const struct alert *

@@ -31,6 +31,7 @@ enum finding_kind {
     FINDING_SERVER_NOT_DIALED,
     FINDING_CLUSTER_LOST,
     FINDING_DEFERRED,
+    FINDING_BRIDGE_CRASHING,
     FINDING_SIBLING_UNREACHABLE,
     FINDING_TWO_CARRIERS,
     FINDING_JOINED_DIRECTLY,
@@ -142,6 +143,7 @@ struct finding_row {
     /* A symptom raises no alert while an outage of an earlier kind explains it (finding_causes.c). */
     bool is_outage; /* of its link, or without a link of all */
     bool is_symptom;
+    bool is_about_bridge; /* its subject is the bridge that has the fault, which may be a sibling */
     /* The built-in alert; without a condition there is none. */
     const char *alert; /* NULL: its name is `id` */
     const char *condition;

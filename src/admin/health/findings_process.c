@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* findings_process.c - findings about the bridge itself: reloads and the webhook. */
 #include "admin/health/findings.h"
+#include "admin/store/admin_state_parts.h"
 #include "admin/views/admin_bridge.h"
 #include "config/policy_store.h"
 
@@ -23,6 +24,9 @@ findings_check_process(struct admin_bridge *admin)
 {
     const struct alert_sender *sender = &admin->alerts.sender;
     check_reloads(admin);
+    if (admin->state != NULL) {
+        crashes_check(admin, &admin->state->crashes);
+    }
     findings_report_error(admin, FINDING_WEBHOOK_FAILING, "alerts do not reach the webhook",
         sender->target.url == NULL ? NULL : sender->fault.text);
 }

@@ -234,7 +234,9 @@ party_link_of(const json_t *cause)
 static const char *
 party_bridge_of(const json_t *cause)
 {
-    return admin_get_text(cause, finding_kind_of(cause) == FINDING_SIBLING_UNREACHABLE ? "subject"
+    uint32_t kind = finding_kind_of(cause);
+    return admin_get_text(cause, kind != FINDING_KIND_COUNT && finding_row(kind)->is_about_bridge
+                                     ? "subject"
                                  : is_clock_of_sibling(cause) ? "party_link"
                                                               : "bridge");
 }

@@ -50,6 +50,14 @@ log_applied(const struct admin_state *state)
     }
 }
 
+static void
+add_crash(void *owner, const struct state_value *columns)
+{
+    struct admin_state *state = owner;
+    crashes_add(&state->crashes,
+        wall_between(stored_wall(columns[0].number), state->admin->admin.started.wall));
+}
+
 static bool
 restore(struct admin_state *state, struct now now, struct reason *reason)
 {
@@ -63,6 +71,7 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
         done = json_object_setn_new(
                    state->link_indexes, (const char *)name.data, name.size, json_integer(i)) == 0;
     }
+    state_read(state->disk, STATE_GET_OPEN_STARTS, add_crash, state);
     audit_init(&state->audit, state->disk, state->log);
     audit_take(&state->audit,
         json_pack("{s:s,s:s,s:s}", "action", "start", "subject", BUILD_INFO_VERSION, "outcome",

@@ -3,6 +3,7 @@
 #ifndef ADMIN_STORE_ADMIN_STATE_PARTS_H
 #define ADMIN_STORE_ADMIN_STATE_PARTS_H
 
+#include "admin/health/crashes.h"
 #include "admin/ledger/requirements.h"
 #include "admin/store/admin_state.h"
 #include "admin/store/audit.h"
@@ -60,6 +61,7 @@ struct admin_state {
     struct instant statistics_due;
     struct instant ledger_due;
     struct audit audit;
+    struct crashes crashes;
     /* Changes are counted as they are made, handed to the disk, and known to be durable. */
     uint64_t changed;
     uint64_t submitted;

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* crashes.c - see crashes.h. */
+#include "admin/health/crashes.h"
+
+#include <inttypes.h>
+
+#include "admin/ledger/baseline.h"
+#include "admin/views/admin_bridge.h"
+
+/* Fewer may be a power cut, or a start from a backup. */
+#define CRASHES_MIN 3u
+
+void
+crashes_add(struct crashes *crashes, uint64_t age_ns)
+{
+    if (crashes->next_age_ns <= link_window_ns(LINK_WINDOW_1_HOUR)) {
+        crashes->count++;
+        crashes->period_ns = crashes->next_age_ns;
+        crashes->next_age_ns = age_ns;
+    }
+}
+
+/* The series is over when the next crash is overdue, by the ledger's rule for a series of failed calls. */
+static void
+check_own(struct admin_bridge *admin, const struct crashes *crashes)
+{
+    const struct instant started = admin->admin.started.mono;
+    if (crashes->count < CRASHES_MIN ||
+        instant_between(started, admin->alerts.findings.now.mono) >
+            baseline_silence_ns(crashes->period_ns / (crashes->count - 1))) {
+        return;
+    }
+    struct reason cause;
+    reason_set(&cause, "%.*s has crashed or was killed %" PRIu32 " times within %" PRIu64 " min",
+        SPAN_ARGS(admin->name), crashes->count, crashes->period_ns / SEC_NS / 60 + 1);
+    findings_report(admin,
+        &(struct finding){ FINDING_BRIDGE_CRASHING, admin->name, .cause = cause.text,
+            .value_billionths = (int64_t)(crashes->count * SEC_NS),
+            .since = { started.ns > crashes->period_ns ? started.ns - crashes->period_ns : 0 } });
+}
+
+/* What the sibling says of its own crashes; empty: nothing. */
+static const char *
+find_cause(const json_t *sibling)
+{
+    const json_t *list = json_object_get(sibling, "findings");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *item = json_array_get(list, i);
+        if (span_equal(admin_get_span(item, "subject"), admin_get_span(sibling, "bridge")) &&
+            finding_kind_of(item) == FINDING_BRIDGE_CRASHING) {
+            return admin_get_text(item, "cause");
+        }
+    }
+    return "";
+}
+
+/* Repeat a sibling's finding, also while that sibling is down. Its processes may be too short-lived to send an alert or be scraped. */
+static void
+check_sibling(struct admin_bridge *admin, const json_t *sibling)
+{
+    struct findings *findings = &admin->alerts.findings;
+    const char *name = admin_get_text(sibling, "bridge");
+    const char *reported = find_cause(sibling);
+    struct reason key;
+    struct reason cause;
+    reason_set(&key, "crashes of %s", name);
+    if (reported[0] != '\0') {
+        /* The text after a semicolon is the remark on a silence, which findings_report() adds again. */
+        reason_set(&cause, "%.*s", (int)strcspn(reported, ";"), reported);
+    } else if (json_object_get(sibling, "findings") == NULL &&
+               findings_had_key(findings, key.text)) {
+        reason_set(
+            &cause, "%s has crashed or was killed repeatedly, and does not answer now", name);
+    } else {
+        return;
+    }
+    findings_add_key(findings, key.text);
+    findings_report(admin,
+        &(struct finding){ FINDING_BRIDGE_CRASHING, span_from_text(name), .cause = cause.text });
+}
+
+void
+crashes_check(struct admin_bridge *admin, const struct crashes *own)
+{
+    check_own(admin, own);
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        if (admin->siblings.slots[i].entry != NULL) {
+            check_sibling(admin, admin->siblings.slots[i].entry);
+        }
+    }
+}
