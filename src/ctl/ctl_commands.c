@@ -186,6 +186,7 @@ static const struct command_option silence_options[] = {
     { 0, "link", "LINK", COMMAND_LINK, NULL, "silence this link's partner" },
     { 0, "function", "NAME", COMMAND_FUNCTION, NULL,
         "silence this function; use its name in the local cluster" },
+    { 0, "topic", "PATTERN", COMMAND_TEXT, NULL, "silence these topics; use their local names" },
     { 0, "bridge", "NAME", COMMAND_TEXT, NULL, "silence this bridge of the local federation" },
     { 0, "for", "DURATION", COMMAND_TEXT, NULL, "how long, such as 2h; at most 30d" },
     { 0, "comment", "TEXT", COMMAND_TEXT, NULL, "the reason, for the list and the audit" },
@@ -535,9 +536,10 @@ static const struct command verbs[] = {
     { .name = "silence",
         .usage = "[OPTION]...",
         .summary = "hold back alerts during planned work",
-        .text = "Holds back the alerts about a link, function or bridge on all siblings, for a "
-                "time (docs/tasks/planned-work.md). Without options, lists the silences.\n"
-                "Exit codes: 2 a sibling lacks the change, 1 failed, 0 otherwise.",
+        .text =
+            "Holds back the alerts about a link, function, topic or bridge on all siblings, for a "
+            "time (docs/tasks/planned-work.md). Without options, lists the silences.\n"
+            "Exit codes: 2 a sibling lacks the change, 1 failed, 0 otherwise.",
         .options = silence_options,
         .run = ctl_silence },
     { .name = "reload",

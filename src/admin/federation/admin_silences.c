@@ -4,13 +4,14 @@
 
 #include "admin/views/admin_bridge.h"
 #include "base/printable.h"
+#include "core/wire/pubsub.h"
 
 #define DAY_MS INT64_C(86400000)
 
 /* A sibling's clock may be ahead by this much. */
 #define CLOCK_SLACK_MS DAY_MS
 
-static const char *const kinds[] = { "partner", "function", "bridge" };
+static const char *const kinds[] = { "partner", "function", "topic", "bridge" };
 
 static int64_t
 until_ms_of(const json_t *entry)
@@ -92,6 +93,35 @@ admin_silences_update(struct admin_bridge *admin, struct wall now)
     }
 }
 
+/* Whether `pattern` matches all topics of `other`. A "*" must not pass for a match of the other's "#". */
+static bool
+pattern_covers(struct span pattern, struct span other)
+{
+    if (span_find(other, '#') == other.size) {
+        return pubsub_topic_matches(pattern, other, false);
+    }
+    return span_equal(pattern, other) ||
+           (span_find(pattern, '#') == pattern.size - 1 &&
+               pubsub_topic_matches(pattern, pubsub_pattern_prefix(other), false));
+}
+
+static bool
+covers_topic(const struct admin_silences *silences, struct span topic)
+{
+    const struct span prefix = SPAN("topic ");
+    const char *key = NULL;
+    const json_t *value = NULL;
+    json_object_foreach(silences->active, key, value)
+    {
+        const struct span text = span_from_text(key);
+        if (span_starts_with(text, prefix) &&
+            pattern_covers(span_after(text, prefix.size), topic)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool
 admin_silences_cover(const struct admin_bridge *admin, struct silence_subject subject)
 {
@@ -99,7 +129,8 @@ admin_silences_cover(const struct admin_bridge *admin, struct silence_subject su
     return is_active(silences, "bridge", admin->name) ||
            is_active(silences, "bridge", subject.sibling) ||
            is_active(silences, "link", subject.link) ||
-           is_active(silences, "function", subject.function);
+           is_active(silences, "function", subject.function) ||
+           (subject.topic.size > 0 && covers_topic(silences, subject.topic));
 }
 
 /* ---- Entries ---- */

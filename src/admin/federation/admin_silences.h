@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * admin_silences.h - silences: for a time, faults of a partner, function or bridge raise no alert on any sibling.
+ * admin_silences.h - silences: for a time, faults of a partner, function, topic or bridge raise no alert on any sibling.
  *
  * The set is one JSON object, in the same form in memory, in state_dir and on the sibling channel:
  *
  *     {ID: {"kind", "name", "until_ms", "author", "comment", "ended"}}
  *
  * Only "ended" ever changes, and only to true, so merging is a union. An entry is dropped at its `until_ms`, by the wall clock.
+ * A bridge ignores entries of a kind that it does not know.
  */
 #ifndef ADMIN_FEDERATION_ADMIN_SILENCES_H
 #define ADMIN_FEDERATION_ADMIN_SILENCES_H
@@ -38,6 +39,7 @@ void admin_silences_update(struct admin_bridge *admin, struct wall now);
 struct silence_subject {
     struct span link;
     struct span function;
+    struct span topic; /* or a pattern, which a silence must cover as a whole */
     struct span sibling;
 };
 
@@ -49,7 +51,7 @@ void admin_silences_merge(void *self, json_t *other, const char *via);
 
 struct silence {
     const char *id;
-    const char *kind; /* "partner", "function" or "bridge" */
+    const char *kind; /* "partner", "function", "topic" or "bridge" */
     struct span name;
     int64_t until_ms;
     const json_t *source; /* an object that may have "author" and "comment" */

@@ -176,6 +176,7 @@ findings_is_silenced(const struct admin_bridge *admin, const struct finding *fin
     return admin_silences_cover(
         admin, (struct silence_subject){ .link = finding->link,
                    .function = finding->function.name,
+                   .topic = finding->topic,
                    .sibling = finding_row(finding->kind)->is_about_bridge ? finding->subject
                                                                           : SPAN_NONE });
 }

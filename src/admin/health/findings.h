@@ -165,6 +165,7 @@ struct finding_function {
     const char *error_type;    /* or NULL */
     const char *error_message; /* or NULL. It may hold users' data, so it stays out of the list */
     uint32_t count; /* of the functions, for a finding about more than can be named; else 0 */
+    bool is_down;   /* nearly all of its calls fail */
 };
 
 /* The texts are copied. */
@@ -187,6 +188,8 @@ struct finding {
         party_link; /* the link, federation or sibling that the party belongs to; empty: `link` */
     struct instant since; /* .ns 0: the first round that has found it */
     struct finding_function function;
+    struct span
+        topic; /* the topic or pattern that it is about, as our cluster names it; or empty */
 };
 
 enum finding_severity {

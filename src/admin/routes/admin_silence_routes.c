@@ -26,6 +26,20 @@ reply_changed(
             : NULL);
 }
 
+/* "orders*" would match only a topic with that very name. */
+static bool
+has_whole_wildcards(struct span pattern)
+{
+    for (size_t i = 0; i < pattern.size; i++) {
+        bool is_segment = (i == 0 || pattern.data[i - 1] == '.') &&
+                          (i + 1 == pattern.size || pattern.data[i + 1] == '.');
+        if ((pattern.data[i] == '*' || pattern.data[i] == '#') && !is_segment) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Complete `silence` from its source. false: answered with an error. */
 static bool
 read_silence(
@@ -33,19 +47,27 @@ read_silence(
 {
     const struct span link = admin_get_span(silence->source, "link");
     const struct span function = admin_get_span(silence->source, "function");
+    const struct span topic = admin_get_span(silence->source, "topic");
     const struct span bridge = admin_get_span(silence->source, "bridge");
     double seconds = json_number_value(json_object_get(silence->source, "seconds"));
     uint32_t session = 0;
-    silence->kind = link.size > 0 ? "partner" : function.size > 0 ? "function" : "bridge";
-    silence->name = function.size > 0 ? function : bridge;
-    if ((link.size > 0) + (function.size > 0) + (bridge.size > 0) != 1 ||
+    silence->kind = link.size > 0       ? "partner"
+                    : function.size > 0 ? "function"
+                    : topic.size > 0    ? "topic"
+                                        : "bridge";
+    silence->name = function.size > 0 ? function : topic.size > 0 ? topic : bridge;
+    if ((link.size > 0) + (function.size > 0) + (topic.size > 0) + (bridge.size > 0) != 1 ||
         silence->name.size > SILENCE_TEXT_SIZE_MAX) {
         return admin_reply_error(call->response, 400,
-            "give exactly one of link, function and bridge, with a name of up to 255 bytes");
+            "give exactly one of link, function, topic and bridge, with a name of up to 255 bytes");
     }
-    if (span_find(silence->name, '*') < silence->name.size) {
+    if (!has_whole_wildcards(topic)) {
         return admin_reply_error(
-            call->response, 400, "a silence takes one exact name, and no pattern");
+            call->response, 400, "in a topic, * and # stand for whole segments, as in orders.#");
+    }
+    if (topic.size == 0 && span_find(silence->name, '*') < silence->name.size) {
+        return admin_reply_error(call->response, 400,
+            "a silence of a function or bridge takes one exact name, and no pattern");
     }
     if (seconds < 1 || seconds > SILENCE_DAYS_MAX * 86400.0) {
         return admin_reply_error(

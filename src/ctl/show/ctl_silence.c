@@ -2,6 +2,7 @@
 /* ctl_silence.c - `mpregctl silence`: lists, adds and ends the silences of a federation. */
 #include <stdio.h>
 
+#include "core/wire/pubsub.h"
 #include "ctl/show/ctl_view.h"
 
 static void
@@ -43,8 +44,9 @@ has_change(const json_t *bridge, const char *id, bool is_end)
 
 /* A fresh round of the siblings passes the change on. false: one of them lacks it, which is reported. */
 static bool
-pass_on(const struct ctl *ctl, const char *id, bool is_end)
+pass_on(const struct ctl *ctl, const json_t *silence, bool is_end)
 {
+    const char *id = ctl_text(silence, "id");
     json_t *answer = ctl_get(ctl, "/v1/siblings", "fresh=1");
     bool is_complete = answer != NULL;
     CTL_EACH (bridge, ctl_at(answer, "bridges")) {
@@ -56,8 +58,9 @@ pass_on(const struct ctl *ctl, const char *id, bool is_end)
                 ctl_text(bridge, "bridge"));
         } else if (!has_change(bridge, id, is_end)) {
             ctl_warn(ctl,
-                "sibling %s has not taken this: it has too many silences, or its clock differs",
-                ctl_text(bridge, "bridge"));
+                "sibling %s has not taken this: %sit has too many silences, or its clock differs",
+                ctl_text(bridge, "bridge"),
+                ctl_is(silence, "kind", "topic") ? "it is older than 0.7.0, " : "");
         } else {
             continue;
         }
@@ -99,6 +102,38 @@ warn_of_unknown(const struct ctl *ctl, const char *function, const char *bridge)
     json_decref(answer);
 }
 
+/* Whether one of the recent `topics` has a name under `key` that matches. */
+static bool
+has_topic(const json_t *topics, const char *key, const char *pattern)
+{
+    CTL_EACH (seen, topics) {
+        if (pubsub_topic_matches(
+                span_from_text(pattern), span_from_text(ctl_text(seen, key)), false)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A sibling may carry the topic, so one that this bridge has not seen is no error. */
+static void
+warn_of_unknown_topic(const struct ctl *ctl, const char *pattern)
+{
+    json_t *answer = ctl_get(ctl, "/v1/topics", NULL);
+    bool is_known = answer == NULL;
+    CTL_EACH (link, ctl_at(answer, "links")) {
+        is_known = is_known || has_topic(ctl_at(link, "export.topics"), "topic", pattern) ||
+                   has_topic(ctl_at(link, "import.topics"), "as", pattern);
+    }
+    if (!is_known) {
+        ctl_warn(ctl,
+            "this bridge has carried no topic named %s lately; a silence takes the names that "
+            "topics have in our cluster",
+            pattern);
+    }
+    json_decref(answer);
+}
+
 /* Takes `body`. */
 static int
 change(const struct ctl *ctl, const char *path, json_t *body, void (*print)(const json_t *answer))
@@ -108,7 +143,7 @@ change(const struct ctl *ctl, const char *path, json_t *body, void (*print)(cons
     (void)json_object_set_new(body, "author", json_string(author));
     bool is_end = ctl_at(body, "id") != NULL;
     json_t *answer = ctl_post(ctl, path, body);
-    bool is_complete = answer == NULL || pass_on(ctl, ctl_text(answer, "silence.id"), is_end);
+    bool is_complete = answer == NULL || pass_on(ctl, ctl_at(answer, "silence"), is_end);
     int code = ctl_present(ctl, answer, NULL, print);
     return code == APP_OK && !is_complete ? APP_DIFFERENT : code;
 }
@@ -121,29 +156,32 @@ ctl_silence(struct ctl *ctl)
     }
     const char *link = ctl_option(ctl, "link");
     const char *function = ctl_option(ctl, "function");
+    const char *topic = ctl_option(ctl, "topic");
     const char *bridge = ctl_option(ctl, "bridge");
     const char *duration = ctl_option(ctl, "for");
     const char *comment = ctl_option(ctl, "comment");
     const char *id = ctl_option(ctl, "end");
-    int subject_count = (link != NULL) + (function != NULL) + (bridge != NULL);
+    int subject_count = (link != NULL) + (function != NULL) + (topic != NULL) + (bridge != NULL);
     if (subject_count == 0 && duration == NULL && comment == NULL) {
         return id == NULL
                    ? ctl_present(ctl, ctl_get(ctl, "/v1/silences", NULL), "silences", print_list)
                    : change(ctl, "/v1/silences/end", json_pack("{s:s}", "id", id), print_ended);
     }
     if (subject_count != 1 || duration == NULL || id != NULL) {
-        return options_fault(
-            &ctl->line, "give --for with one of --link, --function and --bridge; or only --end");
+        return options_fault(&ctl->line,
+            "give --for with one of --link, --function, --topic and --bridge; or only --end");
     }
     uint64_t duration_ns = 0;
     enum value_result result = value_read_duration(duration, &duration_ns);
     if (result != VALUE_OK) {
         return ctl_value_fault(&ctl->line, VALUE_DURATION, result, duration);
     }
-    json_t *body = json_pack("{s:s?,s:s?,s:s?,s:f,s:s?}", "link", link, "function", function,
-        "bridge", bridge, "seconds", (double)duration_ns / 1e9, "comment", comment);
+    json_t *body = json_pack("{s:s?,s:s?,s:s?,s:s?,s:f,s:s?}", "link", link, "function", function,
+        "topic", topic, "bridge", bridge, "seconds", (double)duration_ns / 1e9, "comment", comment);
     int code = change(ctl, "/v1/silences/add", body, print_added);
-    if (code == APP_OK) {
+    if (code == APP_OK && topic != NULL) {
+        warn_of_unknown_topic(ctl, topic);
+    } else if (code == APP_OK) {
         warn_of_unknown(ctl, function, bridge);
     }
     return code;

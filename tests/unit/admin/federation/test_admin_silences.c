@@ -79,6 +79,7 @@ static const struct {
     { "{\"bridge\":\"us-1\",\"seconds\":60}", true },
     { "{\"function\":\"eu.other\",\"seconds\":60}", false },
     { "{\"function\":\"eu\",\"seconds\":60}", false },
+    { "{\"topic\":\"#\",\"seconds\":60}", false },
     { "{\"bridge\":\"us-2\",\"seconds\":60}", false },
 };
 
@@ -97,6 +98,33 @@ TEST_LOOP(a_silence_holds_back_the_alerts_of_its_subject_until_it_expires, 0, CO
     ck_assert(alerts_after(59) != subjects[_i].covers);
     ck_assert(alerts_after(60));
     ck_assert_uint_eq(json_object_size(admin_us.alerts.silences.set), 0);
+}
+
+static const struct {
+    const char *silenced;
+    const char *topic;
+    bool covers;
+} topics[] = {
+    { "eu.orders.new", "eu.orders.new", true },
+    { "eu.orders.*", "eu.orders.new", true },
+    { "eu.#", "eu.orders.#", true },
+    { "eu.orders", "eu.orders.new", false },
+    { "eu.orders.new", "eu.orders.*", false },
+    { "eu.orders.*", "eu.orders.#", false },
+};
+
+TEST_LOOP(a_silence_of_topics_must_cover_all_topics_of_a_finding, 0, COUNT_OF(topics))
+{
+    const struct finding stopped = { FINDING_TOPICS_STOPPED, SPAN("eu"), .cause = "test",
+        .link = SPAN("eu"), .topic = span_from_text(topics[_i].topic) };
+    struct reason body;
+    join_both();
+    reason_set(&body, "{\"topic\":\"%s\",\"seconds\":60}", topics[_i].silenced);
+    json_decref(post("/v1/silences/add", body.text, 200));
+    planted = &stopped;
+    ck_assert(alerts_after(1) != topics[_i].covers);
+    ck_assert(alerts_after(60));
+    planted = NULL;
 }
 
 static void
@@ -145,6 +173,8 @@ static const struct {
     uint16_t status;
 } mistakes[] = {
     { "no JSON", 400 },
+    { "{\"topic\":\"orders*\",\"seconds\":60}", 400 },
+    { "{\"topic\":\"a\",\"link\":\"eu\",\"seconds\":60}", 400 },
     { "{\"seconds\":60}", 400 },
     { "{\"link\":\"eu\",\"bridge\":\"us-1\",\"seconds\":60}", 400 },
     { "{\"link\":\"eu\"}", 400 },
