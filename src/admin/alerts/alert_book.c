@@ -14,6 +14,20 @@
 /* Resolved alerts that wait for a webhook leave this much to new ones. */
 #define MEMORY_RESERVE ((size_t)256 * 1024)
 
+const char *const alert_severities[ALERT_SEVERITY_COUNT] = { "critical", "error", "warning",
+    "info" };
+
+uint32_t
+alert_severity_bit(const char *severity)
+{
+    for (uint32_t i = 0; i < ALERT_SEVERITY_COUNT; i++) {
+        if (strcmp(severity, alert_severities[i]) == 0) {
+            return 1u << i;
+        }
+    }
+    return 0;
+}
+
 static bool
 is_same(const void *item, const void *key)
 {
@@ -147,21 +161,24 @@ find_or_begin(struct alert_book *book, const struct alert_fault *fault, struct n
 
 /* A warning that has become an outage is news, whoever has seen the warning. */
 static void
-follow_severity(struct alert *alert, const struct alert_fault *fault, struct instant now)
+follow_severity(struct alert *alert, const struct alert_fault *fault, struct now now)
 {
     bool rises = alert->state == ALERT_FIRING && strcmp(alert->severity, "warning") == 0 &&
                  strcmp(fault->severity, "critical") == 0;
     if (!rises) {
         alert->critical_at.ns = 0;
     } else if (alert->critical_at.ns == 0) {
-        alert->critical_at = instant_after(now, ALERT_RISE_NS);
+        alert->critical_at = instant_after(now.mono, ALERT_RISE_NS);
         return;
-    } else if (!instant_reached(alert->critical_at, now)) {
+    } else if (!instant_reached(alert->critical_at, now.mono)) {
         return;
     } else {
         alert->message_state = ALERT_PENDING;
         alert->is_sent = false;
         alert->acknowledged_at.ns = 0;
+    }
+    if (strcmp(alert->severity, fault->severity) != 0) {
+        alert->relabelled_at = now.wall;
     }
     copy_text(alert->severity, sizeof(alert->severity), span_from_text(fault->severity));
 }
@@ -177,7 +194,7 @@ alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct
     alert->awaited_until.ns = 0;
     alert->part_of = fault->part_of;
     alert->is_summary = fault->is_summary;
-    follow_severity(alert, fault, now.mono);
+    follow_severity(alert, fault, now);
     alert->value_billionths = fault->value_billionths;
     alert->limit_billionths = fault->limit_billionths;
     copy_text(alert->message, sizeof(alert->message), span_from_text(fault->message));
@@ -191,7 +208,7 @@ alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct
     return alert;
 }
 
-void
+struct alert *
 alert_book_restore(
     struct alert_book *book, const struct alert_fault *fault, struct wall fired_at, struct now now)
 {
@@ -202,7 +219,9 @@ alert_book_restore(
         alert->began_at = alert->fired_at = fired_at;
         alert->is_own = true;
         alert->awaited_until = instant_after(now.mono, ALERT_RESTORED_NS);
+        alert->open_severities |= alert_severity_bit(fault->severity);
     }
+    return alert;
 }
 
 static void
@@ -224,6 +243,8 @@ alert_book_end_round(struct alert_book *book, struct now now)
         /* The wall clock may be set back, and receivers reject an alert that ends before it starts. */
         alert->began_at = alert->began_at.ns > now.wall.ns ? now.wall : alert->began_at;
         alert->fired_at = alert->fired_at.ns > now.wall.ns ? now.wall : alert->fired_at;
+        alert->relabelled_at =
+            alert->relabelled_at.ns > now.wall.ns ? now.wall : alert->relabelled_at;
         if (instant_reached(alert->awaited_until, now.mono)) {
             alert->awaited_until.ns = 0;
         } else {

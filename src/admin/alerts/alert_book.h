@@ -51,6 +51,12 @@ enum alert_state {
     ALERT_RESOLVED,
 };
 
+#define ALERT_SEVERITY_COUNT 4u
+extern const char *const alert_severities[ALERT_SEVERITY_COUNT];
+
+/* The bit of a severity in a set of them: 1 << its index. 0 for an unknown one. */
+uint32_t alert_severity_bit(const char *severity);
+
 struct alert {
     struct list link;
     uint64_t number; /* rises along alert_book.now */
@@ -73,6 +79,11 @@ struct alert {
     bool is_sent_resolved; /* that it is resolved */
     bool is_own;           /* this bridge has sent it, or tried to, so no sibling takes it over */
     enum alert_state message_state; /* what the message under way says of it; PENDING: nothing */
+    /* A receiver tells alerts apart by their labels, so the sender must end each label set that it has used. */
+    uint32_t open_severities;  /* those that the receiver may hold */
+    uint32_t message_severity; /* that of the message under way */
+    bool has_former_name;      /* it was sent before this bridge or its federation was renamed */
+    struct wall relabelled_at;
     /* Private. */
     uint64_t hash;
     uint64_t part_of;
@@ -105,8 +116,8 @@ const struct alert *alert_book_find_firing(
     const struct alert_book *book, const struct alert_fault *fault);
 void alert_book_end_round(struct alert_book *book, struct now now);
 
-/* An alert that fired in the previous process. It is resolved unless a round finds it within ALERT_RESTORED_NS. */
-void alert_book_restore(
+/* An alert that fired in the previous process. It is resolved unless a round finds it within ALERT_RESTORED_NS. NULL: no memory. */
+struct alert *alert_book_restore(
     struct alert_book *book, const struct alert_fault *fault, struct wall fired_at, struct now now);
 
 /* Somebody cares for it, and so for its parts. A summary is acknowledged with its last part. NULL: no alert of this id fires. */

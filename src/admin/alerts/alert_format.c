@@ -15,6 +15,14 @@
 /* As with Prometheus, an alert survives three lost repetitions. */
 #define VALID_NS (4 * ALERT_REPEAT_NS)
 
+/* The labels that can change during the life of an alert. */
+struct labels {
+    struct span bridge;
+    struct span federation;
+    const char *severity;
+    bool are_outdated; /* the item ends the alert under these labels */
+};
+
 static void
 put_time(struct json_writer *json, const char *key, struct wall at)
 {
@@ -30,13 +38,12 @@ put_origin(const struct alert_sender *sender, struct json_writer *json)
 
 /* Of the labels, as Alertmanager has it: the same for the same rule and subject. */
 static void
-put_fingerprint(
-    const struct alert_sender *sender, const struct alert *alert, struct json_writer *json)
+put_fingerprint(const struct labels *labels, const struct alert *alert, struct json_writer *json)
 {
     static const struct hash_key key = { 0 };
     char text[17];
-    uint64_t hash = hash_fold(&key, 0, sender->federation);
-    hash = hash_fold(&key, hash, sender->bridge);
+    uint64_t hash = hash_fold(&key, 0, labels->federation);
+    hash = hash_fold(&key, hash, labels->bridge);
     hash = hash_fold(&key, hash, span_from_text(alert->rule));
     hash = hash_fold(&key, hash, span_from_text(alert->subject));
     (void)snprintf(text, sizeof(text), "%016" PRIx64, hash);
@@ -52,16 +59,20 @@ put_verdict(const struct alert_batch *batch, struct json_writer *json)
 }
 
 static void
-put_alert(const struct alert_batch *batch, const struct alert *alert, struct json_writer *json)
+put_alert(const struct alert_batch *batch, const struct alert *alert, const struct labels *labels,
+    struct json_writer *json)
 {
     const struct alert_sender *sender = batch->sender;
+    enum alert_state state = labels->are_outdated ? ALERT_RESOLVED : alert->state;
+    const struct wall ended_at = labels->are_outdated ? alert->relabelled_at : alert->resolved_at;
     json_begin_object(json);
     json_put_object(json, "labels");
     json_put_text(json, "alertname", alert->rule);
     json_put_text(json, "subject", alert->subject);
     json_put_text(json, "condition", alert->condition);
-    json_put_text(json, "severity", alert->severity);
-    put_origin(sender, json);
+    json_put_text(json, "severity", labels->severity);
+    json_put_string(json, "bridge", labels->bridge);
+    json_put_string(json, "federation", labels->federation);
     json_end_object(json);
     json_put_object(json, "annotations");
     json_put_text(json, "summary", alert->message);
@@ -71,23 +82,51 @@ put_alert(const struct alert_batch *batch, const struct alert *alert, struct jso
     json_end_object(json);
     put_time(json, "startsAt", alert->fired_at);
     if (sender->target.format == CONFIG_WEBHOOK_ALERTMANAGER) {
-        put_time(json, "endsAt",
-            alert->state == ALERT_FIRING ? wall_after(batch->now, VALID_NS) : alert->resolved_at);
+        put_time(
+            json, "endsAt", state == ALERT_FIRING ? wall_after(batch->now, VALID_NS) : ended_at);
     } else {
-        put_time(json, "endsAt", alert->resolved_at);
-        json_put_text(json, "status", alert_state_name(alert->state));
+        put_time(json, "endsAt", ended_at);
+        json_put_text(json, "status", alert_state_name(state));
         json_put_string(json, "generatorURL", SPAN(""));
-        put_fingerprint(sender, alert, json);
+        put_fingerprint(labels, alert, json);
     }
     json_end_object(json);
+}
+
+/* End the alert under these names, once for each severity in the set. */
+static void
+put_ends(const struct alert_batch *batch, const struct alert *alert, struct labels labels,
+    uint32_t severities, struct json_writer *json)
+{
+    labels.are_outdated = true;
+    for (uint32_t i = 0; i < ALERT_SEVERITY_COUNT; i++) {
+        if ((severities & (1u << i)) != 0) {
+            labels.severity = alert_severities[i];
+            put_alert(batch, alert, &labels, json);
+        }
+    }
 }
 
 static void
 write_alerts(const struct alert_batch *batch, struct json_writer *json)
 {
+    const struct alert_sender *sender = batch->sender;
+    const struct labels former = { .bridge = span_from_text(sender->former_bridge.text),
+        .federation = span_from_text(sender->former_federation.text) };
     json_begin_array(json);
     for (size_t i = 0; i < batch->count; i++) {
-        put_alert(batch, batch->alerts[i], json);
+        const struct alert *alert = batch->alerts[i];
+        const struct labels labels = { sender->bridge, sender->federation,
+            .severity = alert->severity };
+        if (alert->has_former_name) {
+            put_ends(batch, alert, former, alert->open_severities, json);
+        }
+        /* A webhook's fingerprint leaves out the severity, so there such an end would close the present alert. */
+        if (sender->target.format == CONFIG_WEBHOOK_ALERTMANAGER) {
+            put_ends(batch, alert, labels,
+                alert->open_severities & ~alert_severity_bit(alert->severity), json);
+        }
+        put_alert(batch, alert, &labels, json);
     }
     json_end_array(json);
 }

@@ -88,6 +88,8 @@ make_message(const struct alert_sender *sender, struct wall now)
     struct alert *alert = NULL;
     while (batch.count < count_max && (alert = next_news(sender->book, alert)) != NULL) {
         alert->message_state = alert->state;
+        alert->message_severity = alert_severity_bit(alert->severity);
+        alert->open_severities |= alert->message_severity;
         alert->is_own = true;
         alert->is_sent_resolved = false;
         alerts[batch.count++] = alert;
@@ -135,7 +137,11 @@ static void
 settle(struct alert_book *book, bool is_sent)
 {
     for (struct alert *alert = NULL; (alert = alert_book_next(book, alert)) != NULL;) {
-        alert->is_sent |= is_sent && alert->message_state != ALERT_PENDING;
+        if (is_sent && alert->message_state != ALERT_PENDING) {
+            alert->is_sent = true;
+            alert->open_severities = alert->message_severity;
+            alert->has_former_name = false;
+        }
         alert->is_sent_resolved |= is_sent && alert->message_state == ALERT_RESOLVED;
         alert->message_state = ALERT_PENDING;
     }
@@ -211,6 +217,17 @@ repeat_firing(struct alert_sender *sender, struct now now)
     }
 }
 
+/* Makes news of the alerts whose severity differs from the one that was sent. */
+static void
+repeat_relabelled(const struct alert_sender *sender)
+{
+    for (struct alert *alert = NULL; (alert = alert_next(&sender->book->now, alert)) != NULL;) {
+        if ((alert->open_severities & ~alert_severity_bit(alert->severity)) != 0) {
+            alert->is_sent = false;
+        }
+    }
+}
+
 /* An alert that the sibling no longer sends is news again. Its end is news only once this bridge has sent it. */
 static void
 leave_to_siblings(const struct alert_sender *sender)
@@ -239,6 +256,9 @@ alert_sender_notice(struct alert_sender *sender, struct now now)
     if (sender->target.format == CONFIG_WEBHOOK_ALERTMANAGER &&
         instant_reached(sender->repeat_at, now.mono)) {
         repeat_firing(sender, now);
+    }
+    if (sender->target.format == CONFIG_WEBHOOK_ALERTMANAGER) {
+        repeat_relabelled(sender);
     }
     if (sender->is_sent_by_sibling != NULL) {
         leave_to_siblings(sender);

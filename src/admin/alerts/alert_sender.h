@@ -56,6 +56,8 @@ struct alert_sender {
     uint32_t failures;             /* since the last message that arrived */
     struct instant repeat_at;      /* Alertmanager is told again what fires */
     bool is_over;
+    struct reason former_bridge; /* the labels of alerts with `has_former_name` */
+    struct reason former_federation;
     /* For reading. */
     uint64_t sent_count;
     uint64_t failed_count;

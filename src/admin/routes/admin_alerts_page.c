@@ -83,12 +83,11 @@ count_firing(const struct alert_book *book, bool by_rule, const char *name)
 void
 admin_alerts_add_metrics(struct admin_metrics *metrics, const struct admin_alerts *alerts)
 {
-    static const char *const severities[] = { "critical", "error", "warning", "info" };
     admin_metrics_family(
         metrics, "mpreg_alerts_firing", "Alerts of the bridge's own rules that fire, by severity.");
-    for (size_t i = 0; i < COUNT_OF(severities); i++) {
-        admin_metrics_by(
-            metrics, "severity", severities[i], count_firing(&alerts->book, false, severities[i]));
+    for (size_t i = 0; i < ALERT_SEVERITY_COUNT; i++) {
+        admin_metrics_by(metrics, "severity", alert_severities[i],
+            count_firing(&alerts->book, false, alert_severities[i]));
     }
     admin_metrics_family(
         metrics, "mpreg_builtin_alerts_firing", "Alerts of the built-in rules that fire, by rule.");

@@ -168,20 +168,42 @@ static json_t *
 list_firing(const struct admin_state *state, bool with_messages)
 {
     const struct alert_book *book = &state->admin->alerts.book;
+    const struct alert_sender *sender = &state->admin->alerts.sender;
     json_t *alerts = json_array();
     for (const struct alert *alert = NULL; (alert = alert_book_next(book, alert)) != NULL;) {
         /* A message that is under way may arrive. */
-        if (state->admin->alerts.sender.target.url != NULL && alert->state != ALERT_PENDING &&
+        if (sender->target.url != NULL && alert->state != ALERT_PENDING &&
             !alert->is_sent_resolved) {
             (void)json_array_append_new(
-                alerts, json_pack("{s:o,s:o,s:s,s:s,s:I,s:o*}", "rule", admin_string(alert->rule),
-                            "subject", admin_string(alert->subject), "condition", alert->condition,
-                            "severity", alert->severity, "fired_at",
+                alerts, json_pack("{s:o,s:o,s:s,s:s,s:I,s:o*,s:i,s:o,s:o}", "rule",
+                            admin_string(alert->rule), "subject", admin_string(alert->subject),
+                            "condition", alert->condition, "severity", alert->severity, "fired_at",
                             (json_int_t)stored_time(alert->fired_at), "message",
-                            with_messages ? admin_string(alert->message) : NULL));
+                            with_messages ? admin_string(alert->message) : NULL, "open_severities",
+                            (int)alert->open_severities, "bridge",
+                            alert->has_former_name ? admin_string(sender->former_bridge.text)
+                                                   : admin_text(sender->bridge),
+                            "federation",
+                            alert->has_former_name ? admin_string(sender->former_federation.text)
+                                                   : admin_text(sender->federation)));
         }
     }
     return alerts;
+}
+
+/* Versions before 0.7.0 stored none of these members. */
+static void
+restore_labels(struct alert_sender *sender, struct alert *alert, const json_t *stored)
+{
+    const struct span bridge = admin_get_span(stored, "bridge");
+    const struct span federation = admin_get_span(stored, "federation");
+    alert->open_severities |= (uint32_t)stored_number(stored, "open_severities");
+    if (bridge.size > 0 &&
+        !(span_equal(bridge, sender->bridge) && span_equal(federation, sender->federation))) {
+        alert->has_former_name = true;
+        reason_set(&sender->former_bridge, "%.*s", SPAN_ARGS(bridge));
+        reason_set(&sender->former_federation, "%.*s", SPAN_ARGS(federation));
+    }
 }
 
 static void
@@ -194,8 +216,11 @@ restore_firing(struct admin_state *state, const json_t *alerts, struct now now)
             .condition = admin_get_text(alert, "condition"),
             .severity = admin_get_text(alert, "severity"),
             .message = admin_get_text(alert, "message") };
-        alert_book_restore(
+        struct alert *restored = alert_book_restore(
             &state->admin->alerts.book, &fault, stored_wall(stored_number(alert, "fired_at")), now);
+        if (restored != NULL) {
+            restore_labels(&state->admin->alerts.sender, restored, alert);
+        }
     }
 }
 

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/value/value.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/test.h"
 
@@ -14,6 +15,7 @@ static struct log quiet = { .level = LOG_LEVEL_ERROR };
 static struct alert_book book;
 static struct alert_sender sender;
 static struct now now;
+static const char *severity;
 
 /* The server: what it heard last, and how it answers. */
 static json_t *heard;
@@ -57,6 +59,7 @@ static void
 set_up(void)
 {
     now = (struct now){ .mono = { 1000 * SEC_NS }, .wall = { (int64_t)(5000 * SEC_NS) } };
+    severity = "critical";
     alert_book_init(&book, &quiet);
     sender = (struct alert_sender){
         .book = &book,
@@ -110,7 +113,7 @@ judge(const char *link, const char *other)
             const struct alert_fault fault = { .rule = SPAN("link-down"),
                 .subject = span_from_text(links[i]),
                 .condition = "link_down",
-                .severity = "critical",
+                .severity = severity,
                 .message = "no \"answer\"" };
             alert_book_tell(&book, &fault, now);
         }
@@ -376,4 +379,64 @@ TEST(slack_gets_escaped_text)
     const char *text = json_string_value(json_object_get(heard, "text"));
     ck_assert_ptr_eq(strstr(text, "*Firing* "), text);
     ck_assert_ptr_nonnull(strstr(text, " on &lt;!channel&gt; &amp; \"x\" ("));
+}
+
+/* The last message to Alertmanager: "critical ends, warning fires". */
+static struct reason
+summarize_heard(void)
+{
+    struct reason summary = { "" };
+    for (size_t i = 0; i < json_array_size(heard); i++) {
+        const json_t *item = json_array_get(heard, i);
+        const char *end = json_string_value(json_object_get(item, "endsAt"));
+        reason_add(&summary, "%s%s %s", i == 0 ? "" : ", ",
+            json_string_value(json_object_get(json_object_get(item, "labels"), "severity")),
+            strcmp(end, value_write_time(now.wall).text) > 0 ? "fires" : "ends");
+    }
+    return summary;
+}
+
+static void
+expect_heard(const char *expected)
+{
+    const struct reason summary = summarize_heard();
+    ck_assert_str_eq(summary.text, expected);
+}
+
+TEST(another_severity_ends_the_old_one_at_alertmanager)
+{
+    sender.target.format = CONFIG_WEBHOOK_ALERTMANAGER;
+    (void)await_message("eu", NULL);
+    severity = "warning";
+    ck_assert_uint_eq(await_message("eu", NULL), 11);
+    expect_heard("critical ends, warning fires");
+    severity = "critical";
+    (void)await_message("eu", NULL);
+    expect_heard("warning ends, critical fires");
+    (void)await_message(NULL, NULL);
+    expect_heard("critical ends");
+}
+
+TEST(each_severity_that_may_have_arrived_is_ended)
+{
+    sender.target.format = CONFIG_WEBHOOK_ALERTMANAGER;
+    (void)await_message("eu", NULL);
+    refuses = true;
+    severity = "error";
+    (void)await_message("eu", NULL);
+    refuses = false;
+    severity = "info";
+    judge("eu", NULL);
+    (void)await_message(NULL, NULL);
+    expect_heard("critical ends, error ends, info ends");
+}
+
+TEST(a_webhook_gets_no_end_of_an_alert_that_has_become_critical)
+{
+    severity = "warning";
+    (void)await_message("eu", NULL);
+    severity = "critical";
+    (void)await_message("eu", NULL);
+    ck_assert_uint_eq(json_array_size(json_object_get(heard, "alerts")), 1);
+    ck_assert_str_eq(text_of("status", 0, NULL), "firing");
 }
