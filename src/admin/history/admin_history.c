@@ -9,6 +9,7 @@ admin_history_free(struct admin_history *history)
 {
     admin_history_forget(&history->totals);
     admin_history_forget(&history->cluster);
+    admin_history_forget(&history->traffic);
     for (uint32_t i = 0; i < RIB_LINKS_MAX; i++) {
         admin_history_forget(&history->links[i]);
     }

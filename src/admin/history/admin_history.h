@@ -44,6 +44,7 @@ struct admin_history {
     uint64_t round;              /* counts how often it was due */
     struct admin_subject totals; /* of the whole process (monitor_totals.h); they are not stored */
     struct admin_subject cluster;
+    struct admin_subject traffic; /* of a bridge: its publications, and its calls in transit */
     struct admin_subject links[RIB_LINKS_MAX];
     struct admin_function_subject functions[ADMIN_HISTORY_FUNCTIONS_MAX]; /* they are not stored */
     struct instant functions_noted_at; /* by admin_history_clock(); 0: never */

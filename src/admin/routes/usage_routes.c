@@ -84,8 +84,8 @@ admin_state_serve_recent(void *self, const struct admin_call *call)
     const struct admin_bridge *admin = self;
     uint64_t details = 1;
     bool is_of_partners;
-    struct instant from =
-        admin->state == NULL ? call->now.mono : admin->state->usage.period_start[0];
+    const struct usage *usage = admin->state == NULL ? NULL : &admin->state->usage;
+    struct instant from = usage == NULL ? call->now.mono : usage->period_start[0];
     struct listing *listing = admin_bridge_query_view(call, &is_of_partners) &&
                                       admin_query_number(call, "details", 1, &details)
                                   ? admin_stream_create(self, call, sizeof(*listing), list_recent)
@@ -94,7 +94,9 @@ admin_state_serve_recent(void *self, const struct admin_call *call)
         listing->is_of_partners = is_of_partners;
         listing->level = details == 1 ? USAGE_ROUTE : USAGE_FUNCTION;
         admin_stream_begin_list(&listing->stream,
-            json_pack("{s:o}", "seconds", admin_seconds(instant_between(from, call->now.mono))),
+            json_pack("{s:o,s:o}", "seconds", admin_seconds(instant_between(from, call->now.mono)),
+                "transit_calls",
+                admin_u64(usage == NULL ? 0 : usage->transit.calls - usage->transit_calls_at[0])),
             "functions");
     }
 }

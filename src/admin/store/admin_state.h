@@ -66,7 +66,7 @@ void admin_state_serve_recent(void *self, const struct admin_call *call);
 void admin_state_serve_ledger(void *self, const struct admin_call *call);
 void admin_state_serve_policy(void *self, const struct admin_call *call);
 
-/* In each round of the history: note the calls of single functions. */
+/* In each round of the history: note the calls of single functions, and the bridge's traffic. */
 void admin_state_note_history(struct admin_bridge *admin, struct instant now);
 
 /* Add a function's items to the open list of /v1/history: one for each session and direction. */

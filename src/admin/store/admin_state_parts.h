@@ -7,6 +7,7 @@
 #include "admin/ledger/requirements.h"
 #include "admin/store/admin_state.h"
 #include "admin/store/audit.h"
+#include "admin/usage/traffic_history.h"
 #include "admin/usage/usage.h"
 #include "base/minmax.h"
 #include "base/prng.h"
@@ -46,6 +47,7 @@ struct admin_state {
     struct log *log;
     struct mem mem;
     struct usage usage;
+    struct traffic_counts traffic;
     struct requirements requirements;
     struct map books;           /* stored_books.c */
     uint64_t backlogs_noted_ms; /* likewise: when the previous process last noted their lengths */

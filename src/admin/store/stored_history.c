@@ -73,6 +73,9 @@ stored_history_save(struct admin_state *state, struct state_batch *batch)
     for (enum history_range range = 0; range < HISTORY_RANGE_COUNT; range++) {
         uint64_t step_ms = history_step_ns(range) / MS_NS;
         save_slot(batch, &history->cluster, range);
+        if (history->traffic.history != NULL) {
+            save_slot(batch, &history->traffic, range);
+        }
         for (uint32_t i = 0; i < bridge_link_count(state->admin->bridge); i++) {
             if (history->links[i].history != NULL) {
                 save_slot(batch, &history->links[i], range);
@@ -114,12 +117,14 @@ restore_slot(void *owner, const struct state_value *columns)
     struct admin_history *history = &state->admin->history;
     uint32_t cells[CELLS_MAX] = { 0 };
     uint32_t link = 0;
-    if (columns[2].bytes.size > 0 &&
+    bool is_traffic = span_is(columns[2].bytes, TRAFFIC_HISTORY_NAME);
+    if (columns[2].bytes.size > 0 && !is_traffic &&
         !stored_link(state, session_name_link(columns[2].bytes), &link)) {
         return;
     }
-    struct admin_subject *subject =
-        columns[2].bytes.size == 0 ? &history->cluster : &history->links[link];
+    struct admin_subject *subject = is_traffic                   ? &history->traffic
+                                    : columns[2].bytes.size == 0 ? &history->cluster
+                                                                 : &history->links[link];
     if (subject->history == NULL ||
         decode_cells(columns[3].bytes, cells) != subject->columns->count + 1) {
         return;

@@ -228,6 +228,11 @@ admin_bridge_serve_history(void *self, const struct admin_call *call)
         !admin_history_begin(&admin->history, call, &listing.answer)) {
         return;
     }
+    const struct admin_subject *traffic = &admin->history.traffic;
+    json_put_object(&listing.answer.writer, "traffic");
+    admin_history_write_columns(
+        &listing.answer, traffic, traffic->history == NULL ? 0 : traffic->columns->count);
+    json_end_object(&listing.answer.writer);
     struct span function = SPAN_NONE;
     struct span federation = SPAN_NONE;
     if (admin_query(call, "function", &function) && admin_query(call, "federation", &federation)) {

@@ -345,6 +345,9 @@ usage_count(struct usage *usage, const struct call_record *call, struct now now)
     struct usage_row *row = find_row(usage, call);
     const struct usage_sums one = { 1, call->result == CALL_RESULT_FAILED,
         call->result > CALL_RESULT_FAILED, took_ns, 0 };
+    if (call->is_transit) {
+        add_sums(&usage->transit, &one);
+    }
     if (row == NULL) {
         return NULL;
     }
@@ -483,6 +486,8 @@ usage_turn(struct usage *usage, struct now now)
         (uint32_t)(instant_between(usage->period_start[1], now.mono) / USAGE_PERIOD_NS);
     usage->period_start[0] = usage->period_start[1];
     usage->period_start[1] = now.mono;
+    usage->transit_calls_at[0] = usage->transit_calls_at[1];
+    usage->transit_calls_at[1] = usage->transit.calls;
     size_t size = usage->size;
     LIST_EACH (struct usage_row, row, &usage->all, in_all) {
         row->period_start[0] = row->period_start[1];

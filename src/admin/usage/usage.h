@@ -121,7 +121,9 @@ struct usage {
     uint32_t series_count;
     uint32_t link_series_counts[RIB_LINKS_MAX + 1];
     struct instant period_start[2];
-    int64_t hour; /* since 1970 */
+    struct usage_sums transit;    /* the imports of calls that count as exports too */
+    uint64_t transit_calls_at[2]; /* at period_start */
+    int64_t hour;                 /* since 1970 */
     struct now saved;
     json_t *saved_topics; /* {admin_topics_key(): [passed, bytes, dropped]} as of then */
 };

@@ -34,6 +34,7 @@ admin_state_note_history(struct admin_bridge *admin, struct instant now)
         }
     }
     admin_history_end_functions(&admin->history, now);
+    traffic_history_note(admin->state, now);
 }
 
 void

@@ -64,6 +64,7 @@ count_outbound(struct bridge *bridge, const struct caller *caller, uint32_t resu
                          ? siblings_last_session(bridge, call->function)
                          : call->out.session;
     record.direction = POLICY_IMPORT;
+    record.is_transit = call->origin == CALL_FROM_LINK;
     record.cached = cache_note_of(caller, result);
     record.far_us = record.cached.use == CACHE_SHARED ? 0 : call->far_us;
     record.route_id = call->out.route_id;

@@ -111,6 +111,8 @@ struct call_record {
     struct span function_error;     /* the error object of a CALL_RESULT_FAILED */
     uint64_t route_id;
     bool is_probe;
+    bool
+        is_transit; /* an import that a partner has called, so the call has a record as an export too */
     size_t args_size; /* with kwargs */
     size_t result_size;
     uint32_t far_us;       /* the time that the far bridge reports for it; 0: unknown */
