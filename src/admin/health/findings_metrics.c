@@ -3,10 +3,22 @@
 #include "admin/common/admin_json.h"
 #include "admin/health/findings.h"
 
+/* The label "harm" of mpreg_finding_info. */
+static const char *
+harm_of(const struct finding *finding)
+{
+    if (finding->function.is_down && !finding->has_ended) {
+        return "all_calls";
+    }
+    return finding->is_mild && finding_row(finding->kind)->is_outage ? "redundancy" : "";
+}
+
 static void
 add_series(struct findings *findings, const struct finding *finding, struct span subject,
     const char *explained_by)
 {
+    const struct span function =
+        span_equal(subject, finding->subject) ? finding->function.name : SPAN_NONE;
     const char *id = finding_row(finding->kind)->id;
     struct reason key;
     reason_set(
@@ -16,11 +28,16 @@ add_series(struct findings *findings, const struct finding *finding, struct span
     }
     /* A hub may have a thousand lasting findings, and building their labels each second would stall its calls. */
     json_t *before = json_object_get(findings->shown.series, key.text);
-    bool is_unchanged = before != NULL && span_equal(admin_get_span(before, "link"), finding->link);
+    bool is_unchanged = before != NULL &&
+                        span_equal(admin_get_span(before, "link"), finding->link) &&
+                        span_is(admin_get_span(before, "harm"), harm_of(finding)) &&
+                        span_equal(admin_get_span(before, "function"), function);
     (void)json_object_set_new_nocheck(findings->next.series, key.text,
-        is_unchanged ? json_incref(before)
-                     : json_pack("{s:s,s:o,s:o,s:s?}", "id", id, "link", admin_text(finding->link),
-                           "subject", admin_text(subject), "explained_by", explained_by));
+        is_unchanged
+            ? json_incref(before)
+            : json_pack("{s:s,s:o,s:o,s:s?,s:o,s:s}", "id", id, "link", admin_text(finding->link),
+                  "subject", admin_text(subject), "explained_by", explained_by, "function",
+                  admin_text(function), "harm", harm_of(finding)));
 }
 
 void
@@ -55,6 +72,30 @@ add_sample(struct admin_metrics *metrics, struct span id, const json_t *series)
         series != NULL);
 }
 
+/* These labels have a metric of their own, since a new label would change the identity of each series of mpreg_findings. */
+static void
+add_details(struct admin_metrics *metrics, const struct findings *findings)
+{
+    const char *key = NULL;
+    const json_t *series = NULL;
+    admin_metrics_family(
+        metrics, "mpreg_finding_info", "1 for each finding with a function or a known harm.");
+    json_object_foreach(findings->shown.series, key, series)
+    {
+        const struct span function = admin_get_span(series, "function");
+        const struct span harm = admin_get_span(series, "harm");
+        if (function.size > 0 || harm.size > 0) {
+            admin_metrics_sample(metrics,
+                ADMIN_LABELS({ "id", admin_get_span(series, "id") },
+
+                    { "subject", admin_get_span(series, "subject") },
+
+                    { "function", function }, { "harm", harm }),
+                1);
+        }
+    }
+}
+
 /* An absent kind has a sample of 0, so that a bridge without findings differs from a program that has no such metric. */
 void
 findings_add_metrics(struct admin_metrics *metrics, const struct findings *findings)
@@ -74,4 +115,5 @@ findings_add_metrics(struct admin_metrics *metrics, const struct findings *findi
     {
         add_sample(metrics, admin_get_span(series, "id"), series);
     }
+    add_details(metrics, findings);
 }

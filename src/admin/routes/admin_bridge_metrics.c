@@ -18,6 +18,9 @@ add_bridge(struct admin_metrics *metrics, const struct admin_bridge *admin, stru
     const struct admin_engine_figures engine = { bridge_member(admin->bridge), &stats.member,
         bridge_ready(admin->bridge), stats.nodes_known, stats.memory_used, stats.memory_peak };
     admin_metrics_program(metrics, &admin->admin, &engine, now);
+    admin_metrics_family(metrics, "mpreg_bridge_info", "Always 1; its labels name the bridge.");
+    admin_metrics_sample(
+        metrics, ADMIN_LABELS({ "bridge", admin->name }, { "federation", admin->federation }), 1);
     admin_bridge_counters_add_metrics(metrics, &stats.counters);
     admin_metrics_family(metrics, "mpreg_link_handshakes_total",
         "Connections to link_listen, by result of the handshake.");
