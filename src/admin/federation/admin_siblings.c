@@ -9,7 +9,6 @@
 #include "config/config_bridge.h"
 
 #define ROUND_NS (5 * SEC_NS)
-#define POLL_MS  5u
 
 /* While the links wait for the siblings' answers. */
 #define START_ROUND_NS (100 * MS_NS)
@@ -21,10 +20,6 @@
 /* The cluster lists a bridge's former URL until that descriptor expires. */
 #define FORMER_URL_NS  CATALOG_TOMBSTONE_NS
 #define FORMER_URL_MAX 16u
-
-#define SIBLINGS_EACH(slot_, siblings_)                                                            \
-    for (size_t slot_ = 0; slot_ < ADMIN_SIBLINGS_MAX; slot_++)                                    \
-        if ((siblings_)->slots[slot_].entry != NULL)
 
 /* ---- Known bridges ---- */
 
@@ -411,7 +406,7 @@ admin_siblings_notice(struct admin_bridge *admin, struct instant now)
         end_round(admin, now);
     }
     bool is_urgent = is_waiting || siblings->rounds_wanted > siblings->rounds_ended;
-    siblings->due = instant_after(now, is_urgent                  ? POLL_MS * MS_NS
+    siblings->due = instant_after(now, is_urgent                  ? SIBLINGS_POLL_MS * MS_NS
                                        : admin->blocks.is_waiting ? START_ROUND_NS
                                                                   : ROUND_NS);
 }
@@ -514,7 +509,6 @@ admin_siblings_add_metrics(struct admin_metrics *metrics, const struct admin_sib
 struct waiting {
     struct http_stream http;
     struct admin_bridge *admin;
-    uint64_t round; /* whose end the client waits for */
     struct sibling_request request;
 };
 
@@ -526,47 +520,6 @@ release(struct http_stream *http)
     free(waiting);
 }
 
-static bool
-send_list(struct http_stream *http, struct buf *body)
-{
-    const struct waiting *waiting = CONTAINER_OF(http, struct waiting, http);
-    const struct admin_siblings *siblings = &waiting->admin->siblings;
-    if (siblings->rounds_ended < waiting->round) {
-        http->pause_ms = POLL_MS;
-        return true;
-    }
-    json_memory_begin_task();
-    json_t *bridges = json_pack("[o]", admin_partners_describe(waiting->admin));
-    SIBLINGS_EACH (i, siblings) {
-        (void)json_array_append(bridges, siblings->slots[i].entry);
-    }
-    if (siblings->is_full) {
-        (void)json_array_append_new(bridges, json_pack("{s:s,s:s}", "bridge", "(further bridges)",
-                                                 "error", "too many members claim to be bridges"));
-    }
-    body->overflowed |= !admin_dump(body,
-        json_pack("{s:o,s:o}", "bridges", bridges, "differences",
-            siblings->differences == NULL ? json_array() : json_incref(siblings->differences)));
-    return false;
-}
-
-void
-admin_siblings_serve(void *self, const struct admin_call *call)
-{
-    struct admin_siblings *siblings = &((struct admin_bridge *)self)->siblings;
-    uint64_t fresh = 0;
-    struct waiting *waiting = admin_query_number(call, "fresh", 1, &fresh)
-                                  ? admin_reply_later(call, sizeof(*waiting), send_list, release)
-                                  : NULL;
-    if (waiting == NULL) {
-        return;
-    }
-    waiting->admin = self;
-    if (fresh == 1) {
-        waiting->round = admin_siblings_want_round(siblings);
-    }
-}
-
 /* The status has left before the answer comes, so a fault is told by "error" alone. */
 static bool
 send_answer(struct http_stream *http, struct buf *body)
@@ -574,7 +527,7 @@ send_answer(struct http_stream *http, struct buf *body)
     struct waiting *waiting = CONTAINER_OF(http, struct waiting, http);
     const char *fault = waiting->request.fault.text;
     if (!sibling_request_is_done(&waiting->request, admin_now(waiting->admin).mono)) {
-        http->pause_ms = POLL_MS;
+        http->pause_ms = SIBLINGS_POLL_MS;
         return true;
     }
     if (fault[0] == '\0') {

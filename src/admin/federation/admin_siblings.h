@@ -64,6 +64,13 @@ void sibling_request_end(struct sibling_request *request);
 
 #define ADMIN_SIBLINGS_MAX 64u
 
+/* Between two looks at an open request. */
+#define SIBLINGS_POLL_MS 5u
+
+#define SIBLINGS_EACH(slot_, siblings_)                                                            \
+    for (size_t slot_ = 0; slot_ < ADMIN_SIBLINGS_MAX; slot_++)                                    \
+        if ((siblings_)->slots[slot_].entry != NULL)
+
 struct admin_bridge;
 struct bridge_link_stats;
 

@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/store/admin_state.h"
 #include "admin/views/admin_topics.h"
+#include "admin/views/earlier_figures.h"
 #include "base/printable.h"
 #include "host/link/link.h"
 
@@ -402,7 +402,7 @@ end_round(struct admin_bridge *admin, struct now now)
     if (alerts->judge_state != NULL) {
         alerts->judge_state(admin, now);
     }
-    admin_topics_notice(admin, now);
+    findings_check_topics(admin, now);
     findings_report_unnamed(admin);
     findings_end_round(admin);
     if (alerts->config->enabled && has_alert_to_resolve(&alerts->book)) {

@@ -17,6 +17,8 @@
 #include "admin/common/counter_log.h"
 
 struct admin_bridge;
+struct admin_link;
+struct admin_state;
 struct bridge_link_stats;
 struct recent_topics;
 
@@ -315,7 +317,7 @@ void findings_note_sibling_outages(struct admin_bridge *admin);
 /* Whether a configured rule of this round already alerts for the same calls. */
 bool findings_has_rule_alert(const struct findings *findings, const struct finding *finding);
 
-/* The checks of a round, each in the file of its name. Topics and stored state have theirs beside their data. */
+/* The checks of a round, each in the file of its name. */
 void findings_check_cluster(struct admin_bridge *admin);
 
 /* A member's finding stays in the next round, since an export was lost with that member. */
@@ -341,6 +343,16 @@ void findings_check_certificates(struct admin_bridge *admin);
 /* Whether the previous round has found our certificate for this link expired. */
 bool findings_has_expired_certificate(const struct findings *findings, struct span link);
 void findings_check_counters(struct admin_bridge *admin);
+/* Also notes when the counters of topics last grew. */
+void findings_check_topics(struct admin_bridge *admin, struct now now);
+void findings_check_backlogs(struct admin_bridge *admin, const struct admin_link *link);
+void findings_check_backlog_files(struct admin_bridge *admin, struct now now);
+void findings_check_transit(struct admin_bridge *admin, const struct admin_link *link);
+void findings_check_origins(struct admin_bridge *admin);
+void findings_check_records(struct admin_bridge *admin, struct now now);
+void lost_functions_judge(struct admin_state *state, struct now now);
+void lost_versions_evaluate(struct admin_state *state, struct now now);
+void ledger_findings_evaluate(struct admin_state *state, struct now now);
 
 /* Report a clock that differs by more than 5 s. `about` has the subject and the link, and for a sibling its name as `party_link`; `whose` follows "the clock of". */
 void findings_report_clock(

@@ -7,6 +7,7 @@
 
 #include "admin/store/admin_state.h"
 #include "admin/views/admin_bridge.h"
+#include "admin/views/earlier_figures.h"
 
 #define PPM 1000000u
 

@@ -150,26 +150,6 @@ reply_taken(const struct admin_bridge *admin, const struct admin_call *call, uin
                                                       : BRIDGE_LINK_DOWN)));
 }
 
-bool
-admin_link_check_taken(const struct admin_call *call, enum link_verb_result result)
-{
-    switch (result) {
-    case LINK_VERB_TAKEN:
-        break;
-    case LINK_VERB_NOT_UP:
-        admin_reply_error(
-            call->response, 409, "the link is not up; a new session begins with the whole table");
-        break;
-    case LINK_VERB_BUSY:
-        admin_reply_busy(call->response, "too many changes of this link at once; try again");
-        break;
-    case LINK_VERB_STOPPING:
-        admin_reply_error(call->response, 409, "the bridge is stopping");
-        break;
-    }
-    return result == LINK_VERB_TAKEN;
-}
-
 static void
 purge_link(const struct admin_bridge *admin, const struct admin_call *call, uint32_t link)
 {

@@ -10,7 +10,6 @@
 #define ROWS_DEFAULT 200u
 #define ROWS_MAX     1000u
 
-#define POLL_MS            5u
 #define SIBLING_TIMEOUT_NS (3 * SEC_NS)
 
 struct asked_sibling {
@@ -129,7 +128,7 @@ send_sum(struct http_stream *http, struct buf *body)
         is_waiting = is_waiting || sibling->url != NULL;
     }
     if (is_waiting && !json_memory_has_failed()) {
-        http->pause_ms = POLL_MS;
+        http->pause_ms = SIBLINGS_POLL_MS;
         return true;
     }
     json_t *answer = ledger_merge_finish(gathering->sum, gathering->request.limit);

@@ -86,7 +86,7 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
         stored_books_restore(state, settings);
         stored_gaps_restore(state, settings, now);
         stored_losses_restore(state, settings);
-        lost_functions_restore(state);
+        stored_usage_restore(state);
         log_applied(state);
     } else {
         reason_set(reason, "%s/" STATE_FILE_NAME " is damaged, or there is no memory to load it",
@@ -108,7 +108,7 @@ admin_state_start(struct admin_bridge *admin, const struct config_bridge *config
         return false;
     }
     admin->state = state;
-    admin->alerts.judge_state = admin_state_judge;
+    admin->alerts.judge_state = findings_check_records;
     state->admin = admin;
     state->log = log;
     mem_init(&state->mem, SIZE_MAX);

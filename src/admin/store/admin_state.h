@@ -26,9 +26,6 @@ void admin_state_follow(struct admin_bridge *admin, const struct config_bridge *
 void admin_state_notice(struct admin_bridge *admin, struct now now);
 struct instant admin_state_deadline(const struct admin_bridge *admin);
 
-/* In each round of alerts. */
-void admin_state_judge(struct admin_bridge *admin, struct now now);
-
 /* "state" of /v1/status. */
 json_t *admin_state_describe(const struct admin_bridge *admin);
 void admin_state_add_metrics(struct admin_metrics *metrics, const struct admin_bridge *admin);
@@ -41,19 +38,6 @@ struct admin_usage_scrape {
 bool admin_state_add_usage_metrics(
     struct buf *out, const struct admin_bridge *admin, struct admin_usage_scrape *scrape);
 
-/*
- * link_health_availability_ppm(), including what earlier processes stored. Time without a process does not count.
- */
-uint32_t admin_state_availability_ppm(const struct admin_bridge *admin,
-    const struct bridge_link_stats *link, enum link_window window, struct instant now);
-
-/* Add what earlier processes stored for this export rule; with an empty `rule`, for all rules of the link. */
-void admin_state_add_earlier_books(
-    const struct admin_bridge *admin, struct span link, struct span rule, struct stream_books *sum);
-
-/* The recent losses of publications whose process or link is gone: a new array of {link, cause, count}. */
-json_t *admin_state_losses(const struct admin_bridge *admin, struct wall now);
-
 /* Before a reload, which may remove links with their counters. */
 void admin_state_save_statistics(struct admin_bridge *admin);
 
@@ -65,12 +49,5 @@ void admin_state_serve_busy(void *self, const struct admin_call *call);
 void admin_state_serve_recent(void *self, const struct admin_call *call);
 void admin_state_serve_ledger(void *self, const struct admin_call *call);
 void admin_state_serve_policy(void *self, const struct admin_call *call);
-
-/* In each round of the history: note the calls of single functions, and the bridge's traffic. */
-void admin_state_note_history(struct admin_bridge *admin, struct instant now);
-
-/* Add a function's items to the open list of /v1/history: one for each session and direction. */
-void admin_state_write_history(const struct admin_bridge *admin,
-    struct admin_history_answer *answer, struct span federation, struct span function);
 
 #endif

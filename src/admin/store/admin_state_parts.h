@@ -7,40 +7,11 @@
 #include "admin/ledger/requirements.h"
 #include "admin/store/admin_state.h"
 #include "admin/store/audit.h"
+#include "admin/usage/access_log.h"
 #include "admin/usage/traffic_history.h"
 #include "admin/usage/usage.h"
 #include "base/minmax.h"
-#include "base/prng.h"
 #include "config/config_bridge.h"
-#include "host/loop/log_sink.h"
-#include "state/line_file.h"
-
-/* ---- access_log.c ---- */
-
-struct access_log {
-    const struct admin_bridge *admin;
-    char *path; /* NULL: it is off */
-    struct line_file
-        *file; /* stays once it exists; NULL: it was never on, or there was no memory */
-    uint32_t sample;
-    bool errors_only;
-    struct prng prng;
-    struct buf line;
-    int64_t time_ms; /* of `time` */
-    struct log_sink_time time;
-};
-
-void access_log_init(struct access_log *log, const struct admin_bridge *admin, struct mem *mem);
-void access_log_destroy(struct access_log *log);
-void access_log_follow(struct access_log *log, const struct config_access_log *config);
-
-/* While it is on. `row` is the one that counted the call, or NULL. */
-void access_log_write(struct access_log *log, const struct call_record *call,
-    const struct usage_row *row, struct now now);
-
-struct line_file_status access_log_status(const struct access_log *log);
-
-/* ---- The whole ---- */
 
 struct admin_state {
     struct admin_bridge *admin;
@@ -164,30 +135,9 @@ json_t *stored_members_list(const struct admin_state *state);
 /* Before the engine starts. `stored` is the setting, or NULL. */
 void stored_members_restore(struct admin_state *state, const json_t *stored);
 
-/* ---- lost_functions.c ---- */
+/* ---- stored_usage.c ---- */
 
-/* Watch the functions that the previous process carried calls for. */
-void lost_functions_restore(struct admin_state *state);
-
-/* In each round of alerts. */
-void lost_functions_judge(struct admin_state *state, struct now now);
-
-/* ---- lost_versions.c, ledger_findings.c: in each round of alerts ---- */
-
-void lost_versions_evaluate(struct admin_state *state, struct now now);
-void ledger_findings_evaluate(struct admin_state *state, struct now now);
-
-/* ---- ledger_part.c ---- */
-
-struct ledger_request {
-    size_t limit; /* of the rows of each list */
-    bool shows_messages;
-    struct reason federation; /* whose rows are wanted; empty: all */
-};
-
-/* The part that ledger_merge_add() takes, with the worst and the busiest rows. */
-json_t *ledger_part_describe(
-    struct usage *usage, const struct ledger_request *request, struct now now);
+void stored_usage_restore(struct admin_state *state);
 
 /* ---- stored_changes.c ---- */
 

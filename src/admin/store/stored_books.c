@@ -2,24 +2,8 @@
 /* stored_books.c - the results of each export rule's stream, by hour, so that its books outlast the process. */
 #include "admin/store/admin_state_parts.h"
 #include "admin/views/admin_topics.h"
+#include "admin/views/earlier_figures.h"
 #include "base/minmax.h"
-
-/* A rule's results come from its log and from its backlog, which begin and end at different times. */
-enum source { SOURCE_LOG, SOURCE_BACKLOG, SOURCE_COUNT };
-
-/* When the length of a backlog was noted. The file of an earlier process must still have what was waiting at its exit. */
-enum noted { NOTED_BEFORE = 0, NOTED_NOW, NOTED_BY_EARLIER_PROCESS, NOTED_AT_EXIT };
-
-/* The results of one rule on one link; with an empty rule, of the whole link. */
-struct stored_books {
-    struct span key;                                  /* "LINK RULE"; follows the struct */
-    uint64_t earlier[TOPIC_RESULT_COUNT];             /* of earlier processes */
-    uint64_t saved[SOURCE_COUNT][TOPIC_RESULT_COUNT]; /* of this process, as of the last save */
-    uint64_t waiting;                                 /* in its backlog */
-    enum noted noted;
-    uint64_t backlog_key; /* of its file; another federation makes it differ */
-    uint64_t abandoned;   /* of the whole link, as of the last save */
-};
 
 void
 stored_books_init(struct admin_state *state)
@@ -37,19 +21,6 @@ stored_books_destroy(struct admin_state *state)
     map_destroy(&state->books);
 }
 
-/* NULL: there are none, and `adds` is false or there is no memory. */
-static struct stored_books *
-find_books(struct admin_state *state, struct span link, struct span rule, bool adds)
-{
-    struct reason text;
-    reason_set(&text, "%.*s %.*s", SPAN_ARGS(link), SPAN_ARGS(rule));
-    const struct span key = span_from_text(text.text);
-    uint64_t hash = hash_bytes(&state->usage.hash_key, key);
-    struct stored_books *books = map_find(&state->books, hash, &key);
-    return books != NULL || !adds ? books
-                                  : map_insert_new(&state->books, hash, sizeof(*books), key);
-}
-
 /* ---- Saving ---- */
 
 static void
@@ -65,7 +36,7 @@ static void
 save_rule(struct admin_state *state, struct state_batch *batch, struct span link, struct span rule,
     enum source source, const struct stream_books *now)
 {
-    struct stored_books *books = find_books(state, link, rule, now->accepted > 0);
+    struct stored_books *books = admin_state_find_books(state, link, rule, now->accepted > 0);
     if (books == NULL) {
         return;
     }
@@ -90,7 +61,7 @@ add_earlier(struct admin_state *state, struct span link, struct span rule, enum 
 {
     const struct span rules[] = { rule, SPAN("") };
     for (size_t i = 0; i < COUNT_OF(rules); i++) {
-        struct stored_books *books = find_books(state, link, rules[i], true);
+        struct stored_books *books = admin_state_find_books(state, link, rules[i], true);
         if (books != NULL) {
             books->earlier[result] += count;
         }
@@ -119,8 +90,8 @@ note_backlog(struct admin_state *state, struct state_batch *batch, struct span l
     const struct backlog_view *stream)
 {
     struct stored_books *books =
-        find_books(state, link, stream->rule_id, stream->books.waiting > 0);
-    if (books == NULL || find_books(state, link, SPAN(""), true) == NULL) {
+        admin_state_find_books(state, link, stream->rule_id, stream->books.waiting > 0);
+    if (books == NULL || admin_state_find_books(state, link, SPAN(""), true) == NULL) {
         return;
     }
     uint64_t missing = books->waiting - min_u64(books->waiting, stream->restored_count);
@@ -172,7 +143,8 @@ static void
 save_abandoned(
     struct admin_state *state, struct state_batch *batch, struct span link, uint64_t count)
 {
-    struct stored_books *books = count == 0 ? NULL : find_books(state, link, SPAN(""), true);
+    struct stored_books *books =
+        count == 0 ? NULL : admin_state_find_books(state, link, SPAN(""), true);
     if (books != NULL && count > books->abandoned) {
         stored_losses_add(state, batch, link,
             "publications that the partner had not confirmed when this bridge stopped",
@@ -242,9 +214,9 @@ stored_books_restore(struct admin_state *state, const json_t *settings)
     {
         const struct span key = span_from_text(text);
         const struct span link = span_part(key, 0, span_find(key, ' '));
-        struct stored_books *books =
-            find_books(state, link, span_after(key, min_u64(link.size + 1, key.size)), true);
-        if (books != NULL && find_books(state, link, SPAN(""), true) != NULL) {
+        struct stored_books *books = admin_state_find_books(
+            state, link, span_after(key, min_u64(link.size + 1, key.size)), true);
+        if (books != NULL && admin_state_find_books(state, link, SPAN(""), true) != NULL) {
             books->waiting = (uint64_t)json_integer_value(count);
             books->noted = json_is_true(json_object_get(backlogs, "is_exit"))
                                ? NOTED_AT_EXIT
@@ -252,16 +224,4 @@ stored_books_restore(struct admin_state *state, const json_t *settings)
         }
     }
     state_read(state->disk, STATE_GET_STREAM_USAGE, restore_row, state);
-}
-
-void
-admin_state_add_earlier_books(
-    const struct admin_bridge *admin, struct span link, struct span rule, struct stream_books *sum)
-{
-    const struct stored_books *books =
-        admin->state == NULL ? NULL : find_books(admin->state, link, rule, false);
-    for (enum topic_result i = 0; books != NULL && i < TOPIC_RESULT_COUNT; i++) {
-        sum->accepted += books->earlier[i];
-        sum->results[i] += books->earlier[i];
-    }
 }

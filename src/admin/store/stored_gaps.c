@@ -9,6 +9,7 @@
 
 #include "admin/store/admin_state_parts.h"
 #include "admin/views/admin_topics.h"
+#include "admin/views/earlier_figures.h"
 
 /* A gap is shown for as long as the books of its time are kept. */
 #define GAP_AGE_MAX_NS (SEC_NS * 3600 * 24 * 30)

@@ -6,13 +6,11 @@
  * empty link name.
  */
 #include "admin/store/admin_state_parts.h"
+#include "admin/views/earlier_figures.h"
 #include "base/minmax.h"
 
 #define CELLS_MAX     64u
 #define CELL_SIZE_MAX 5u
-
-/* Of a link: the milliseconds in which it was up. */
-#define COLUMN_UP 0u
 
 /* Returns its size, at most CELL_SIZE_MAX. */
 static size_t
@@ -147,47 +145,4 @@ stored_history_restore(struct admin_state *state, struct now now)
     admin_bridge_note_history(state->admin, now.mono);
     state_read(state->disk, STATE_GET_HISTORY, restore_slot, state);
     state->saved_history = state->admin->history.due;
-}
-
-/*
- * The finest range that has all that is known of the window. Stored ranges can disagree, as after a write that was dropped, so
- * windows that cover the same time must read the same range.
- */
-static enum history_range
-range_of_window(const struct history *history, enum link_window window, struct instant clock)
-{
-    const struct instant oldest = { history_slots(history, HISTORY_DAY).first *
-                                    history_step_ns(HISTORY_DAY) };
-    bool has_older_slots = instant_between(oldest, clock) >= link_window_ns(LINK_WINDOW_1_HOUR);
-    return window == LINK_WINDOW_24_HOURS && has_older_slots ? HISTORY_DAY : HISTORY_HOUR;
-}
-
-uint32_t
-admin_state_availability_ppm(const struct admin_bridge *admin, const struct bridge_link_stats *link,
-    enum link_window window, struct instant now)
-{
-    const struct admin_subject *subject = &admin->history.links[link->index];
-    const struct link_health *health = link->availability;
-    /* The history is that of the whole link. */
-    bool is_whole = link->max_bridges == 1 || health != &link->session->health;
-    if (!subject->is_restored || !is_whole || !span_is(link->name, subject->name) ||
-        instant_between(admin->admin.started.mono, now) >= link_window_ns(window)) {
-        return link_health_availability_ppm(health, window, now);
-    }
-    struct instant clock = admin_history_clock(&admin->history, now);
-    enum history_range range = range_of_window(subject->history, window, clock);
-    if (window == LINK_WINDOW_24_HOURS && range == HISTORY_HOUR) {
-        window = LINK_WINDOW_1_HOUR;
-    }
-    struct instant noted_at;
-    uint64_t noted_ms = history_last(subject->history, COLUMN_UP, &noted_at);
-    uint64_t up_ms = link_health_up_ns(health, now) / MS_NS;
-    uint64_t known_ms = instant_between(noted_at, clock) / MS_NS;
-    up_ms -= noted_ms <= up_ms ? noted_ms : 0;
-    const struct history_sums sums = history_sum(subject->history, range,
-        admin_history_window(&admin->history, range, link_window_ns(window), now));
-    up_ms += sums.columns[COLUMN_UP];
-    known_ms += sums.covered_ms;
-    return known_ms == 0 ? 0
-                         : (uint32_t)((up_ms < known_ms ? up_ms : known_ms) * 1000000 / known_ms);
 }

@@ -2,7 +2,7 @@
 /* admin_bridge_history.c - what a bridge notes of its cluster and its links, and /v1/history. */
 #include <string.h>
 
-#include "admin/store/admin_state.h"
+#include "admin/usage/usage.h"
 #include "admin/views/admin_bridge.h"
 
 /* ---- The cluster ---- */

@@ -3,8 +3,9 @@
 #include <stdlib.h>
 
 #include "admin/ledger/ledger_merge.h"
-#include "admin/store/admin_state_parts.h"
 #include "admin/usage/ledger_rules.h"
+#include "admin/usage/usage.h"
+#include "base/minmax.h"
 
 struct ranked_row {
     uint64_t rank;

@@ -163,4 +163,25 @@ struct usage_sums usage_recent(const struct usage_row *row);
 /* The session that the row's calls would take now: the last one while it is up, else the link's best one. */
 uint32_t usage_session(const struct usage *usage, const struct usage_row *row);
 
+/* ---- ledger_part.c ---- */
+
+struct ledger_request {
+    size_t limit; /* of the rows of each list */
+    bool shows_messages;
+    struct reason federation; /* whose rows are wanted; empty: all */
+};
+
+/* The part that ledger_merge_add() takes, with the worst and the busiest rows. */
+json_t *ledger_part_describe(
+    struct usage *usage, const struct ledger_request *request, struct now now);
+
+/* ---- usage_history.c ---- */
+
+/* In each round of the history: note the calls of single functions, and the bridge's traffic. */
+void admin_state_note_history(struct admin_bridge *admin, struct instant now);
+
+/* Add a function's items to the open list of /v1/history: one for each session and direction. */
+void admin_state_write_history(const struct admin_bridge *admin,
+    struct admin_history_answer *answer, struct span federation, struct span function);
+
 #endif

@@ -2,8 +2,8 @@
 /* admin_link_stats.c - the table, after the readers of values that are more than one number. */
 #include "admin/views/admin_link_stats.h"
 
-#include "admin/store/admin_state.h"
 #include "admin/views/admin_topics.h"
+#include "admin/views/earlier_figures.h"
 #include "bridge/cache/cache_view.h"
 
 /* ---- Health ---- */

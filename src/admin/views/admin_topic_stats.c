@@ -2,9 +2,9 @@
 /* admin_topic_stats.c - topics and services in the statistics of a link. */
 #include <inttypes.h>
 
-#include "admin/store/admin_state.h"
 #include "admin/views/admin_backlogs.h"
 #include "admin/views/admin_topics.h"
+#include "admin/views/earlier_figures.h"
 
 /* ---- Metrics ---- */
 

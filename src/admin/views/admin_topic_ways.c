@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* admin_topic_ways.c - publications through hubs: the ways of a link, and the findings about origins. */
+/* admin_topic_ways.c - publications through hubs: the ways of a link. */
 #include "admin/views/admin_topics.h"
 #include "bridge/topics/origins/way_views.h"
-
-/* ---- /v1/topics ---- */
 
 static struct reason
 explain_way(const struct way_view *view)
@@ -53,48 +51,4 @@ admin_topics_describe_ways(const struct admin_link *link)
                       admin_string(explain_way(&view).text)));
     }
     return list;
-}
-
-/* ---- Findings ---- */
-
-static void
-check_missing(struct admin_bridge *admin, const struct incomplete_origin *origin)
-{
-    struct reason cause;
-    reason_set(&cause, "the topics of %.*s come through %.*s, which does not pass",
-        SPAN_ARGS(origin->federation), SPAN_ARGS(origin->chosen));
-    for (uint32_t i = 0; i < origin->missing_count && i < COUNT_OF(origin->missing); i++) {
-        reason_add(&cause, "%s %s (%.*s has it)", i == 0 ? "" : ",",
-            reason_escape(origin->missing[i].topic).text, SPAN_ARGS(origin->missing[i].partner));
-    }
-    reason_add(
-        &cause, "%s", origin->missing_count > COUNT_OF(origin->missing) ? ", and others" : "");
-    findings_report(
-        admin, &(struct finding){ FINDING_WAYS_DIFFER, origin->federation, .cause = cause.text });
-}
-
-void
-admin_topics_check_origins(struct admin_bridge *admin)
-{
-    struct incomplete_origin origin = { .cursor = NULL };
-    while (bridge_next_incomplete_origin(admin->bridge, &origin)) {
-        check_missing(admin, &origin);
-    }
-}
-
-void
-admin_topics_check_transit(struct admin_bridge *admin, const struct admin_link *link)
-{
-    const struct session_topics_view session = admin_session_topics(link, POLICY_EXPORT);
-    struct reason cause;
-    if (link->is_up && link->stats.has_topics && !session.has_transit &&
-        admin_topics_of(link).sides[POLICY_EXPORT].passes_through) {
-        reason_set(&cause,
-            "link %.*s: no topic passes in transit: the partner's bridge is older than 0.6.0",
-            SPAN_ARGS(link->stats.name));
-        findings_report(
-            admin, &(struct finding){ FINDING_TOPICS_BLOCKED, link->stats.name, .cause = cause.text,
-                       .remedy = "ask the partner to upgrade; it can be an origin meanwhile",
-                       .link = link->stats.name });
-    }
 }

@@ -111,13 +111,4 @@ uint64_t admin_topics_rule_age(const struct admin_link *link, enum policy_direct
 /* The ways of a session that carries: {origin, path, state, reason} for each. */
 json_t *admin_topics_describe_ways(const struct admin_link *link);
 
-/* Report the findings about origins, and about the transit rules of one link. */
-void admin_topics_check_origins(struct admin_bridge *admin);
-void admin_topics_check_transit(struct admin_bridge *admin, const struct admin_link *link);
-
-/* admin_topic_findings.c */
-
-/* Each second: note when the counters last grew, and report the findings about topics and services. */
-void admin_topics_notice(struct admin_bridge *admin, struct now now);
-
 #endif

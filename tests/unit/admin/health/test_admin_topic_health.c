@@ -36,7 +36,7 @@ expect_party(const char *id, const char *party)
     uint32_t count = 0;
     const char *found = "";
     findings_begin_round(&admin.alerts.findings, rig.now);
-    admin_topics_notice(&admin, rig.now);
+    findings_check_topics(&admin, rig.now);
     for (size_t i = 0; i < json_array_size(admin.alerts.findings.next.list); i++) {
         const json_t *finding = json_array_get(admin.alerts.findings.next.list, i);
         if (strcmp(admin_get_text(finding, "id"), id) == 0 &&
@@ -105,7 +105,7 @@ party_after(uint64_t pause_ns)
     const char *party = "";
     pass(pause_ns);
     findings_begin_round(&admin.alerts.findings, rig.now);
-    admin_topics_notice(&admin, rig.now);
+    findings_check_topics(&admin, rig.now);
     findings_end_round(&admin);
     const json_t *list = findings_list(&admin.alerts.findings);
     for (size_t i = 0; i < json_array_size(list); i++) {

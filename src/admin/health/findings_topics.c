@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* admin_topic_findings.c - the findings about the topics and services of each link. */
+/* findings_topics.c - the findings about the topics and services of each link. */
 #include <inttypes.h>
 
-#include "admin/store/admin_state.h"
-#include "admin/views/admin_backlogs.h"
 #include "admin/views/admin_topics.h"
+#include "admin/views/earlier_figures.h"
 
 /* A loss this recent is still going on. */
 #define ONGOING_NS (3 * SEC_NS)
@@ -367,8 +366,8 @@ note_link(struct admin_bridge *admin, const struct admin_link *link)
     }
     check_partner(admin, link);
     check_gap(admin, link);
-    admin_topics_check_transit(admin, link);
-    admin_backlogs_check_link(admin, link);
+    findings_check_transit(admin, link);
+    findings_check_backlogs(admin, link);
     EACH_DIRECTION (direction) {
         bool has_stopped = check_obstacle(admin, link, direction);
         bool loses = check_losses(admin, link, direction, &summary);
@@ -383,11 +382,11 @@ note_link(struct admin_bridge *admin, const struct admin_link *link)
 }
 
 void
-admin_topics_notice(struct admin_bridge *admin, struct now now)
+findings_check_topics(struct admin_bridge *admin, struct now now)
 {
-    admin_backlogs_check_store(admin, now);
+    findings_check_backlog_files(admin, now);
     check_stored_losses(admin, now);
-    admin_topics_check_origins(admin);
+    findings_check_origins(admin);
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         struct admin_link link = {
             .admin = admin, .stats = { .index = i, .session_id = i }, .is_sum = true

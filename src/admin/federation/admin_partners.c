@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* admin_partners.c - /v1/partners: what a bridge grants each partner, in a form that siblings can compare. */
+/* admin_partners.c - what a bridge grants each partner, in a form that siblings can compare. */
 #include <inttypes.h>
 
 #include "admin/views/admin_bridge.h"
@@ -87,12 +87,10 @@ describe_carried(const struct admin_bridge *admin)
 json_t *
 admin_partners_describe(const struct admin_bridge *admin)
 {
-    return json_pack("{s:o,s:s?,s:o,s:b,s:O*,s:O*,s:o,s:o,s:O*,s:o,s:O*}", "bridge",
-        admin_text(admin->name), "url", admin->siblings.channel.url, "partners",
-        describe_partners(admin), "shares_blocks", true, "blocks", admin->blocks.set, "findings",
-        findings_list(&admin->alerts.findings), "carries", describe_carried(admin), "older_hubs",
-        admin_blocks_list_older_hubs(admin), "silences", admin->alerts.silences.set, "sends",
-        admin_alerts_list_sent(&admin->alerts), "runs", admin->alerts.findings.shown.runs);
+    return json_pack("{s:o,s:s?,s:o,s:b,s:O*,s:o,s:o,s:O*}", "bridge", admin_text(admin->name),
+        "url", admin->siblings.channel.url, "partners", describe_partners(admin), "shares_blocks",
+        true, "blocks", admin->blocks.set, "carries", describe_carried(admin), "older_hubs",
+        admin_blocks_list_older_hubs(admin), "silences", admin->alerts.silences.set);
 }
 
 const char *
@@ -108,17 +106,6 @@ admin_partners_find_cover(const struct admin_bridge *admin, const struct bridge_
         }
     }
     return NULL;
-}
-
-void
-admin_partners_serve(void *self, const struct admin_call *call)
-{
-    const struct admin_bridge *admin = self;
-    json_t *answer = admin_partners_describe(admin);
-    if (admin_token_is_given(call->token)) {
-        (void)json_object_set(answer, "error_messages", admin->alerts.findings.shown.messages);
-    }
-    admin_reply_json(call->response, answer);
 }
 
 static void

@@ -3,7 +3,8 @@
  * access_log.c - one JSON line for each call that ends. A call's record has no payload, so no line can have one. A line
  * begins with the names that the call's usage row has ready.
  */
-#include "admin/store/admin_state_parts.h"
+
+#include "admin/usage/access_log.h"
 
 #include <stdlib.h>
 

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* findings_backlogs.c - findings about the streams with `keep`. */
+#include <inttypes.h>
+
+#include "admin/views/admin_backlogs.h"
+#include "admin/views/admin_topics.h"
+
+/* A backlog that has used this much of its size or time is reported. */
+#define FILLING_PERCENT 75u
+
+/* A file that the start could not read is reported for this long. */
+#define DAMAGE_SHOWN_NS (3600 * SEC_NS)
+
+/* A younger publication may only await its confirmation. */
+#define UNDER_WAY_NS (5 * SEC_NS)
+
+static void
+report(struct admin_bridge *admin, const struct admin_link *link, struct finding finding,
+    struct span rule_id)
+{
+    struct reason cause;
+    reason_set(&cause, "link %.*s, rule %.*s: %s", SPAN_ARGS(link->stats.name), SPAN_ARGS(rule_id),
+        finding.cause);
+    finding.subject = finding.link = link->stats.name;
+    finding.cause = cause.text;
+    findings_report(admin, &finding);
+}
+
+static void
+check_stream(
+    struct admin_bridge *admin, const struct admin_link *link, const struct backlog_view *stream)
+{
+    const char *fault = stream->disk_fault;
+    const struct link_interest *heard = admin_session_topics(link, POLICY_EXPORT).heard;
+    struct reason cause;
+    if (fault != NULL) {
+        reason_set(&cause, "the backlog is not stored: %s", fault);
+        report(admin, link,
+            (struct finding){ FINDING_BACKLOG_NOT_STORED, .cause = cause.text,
+                .remedy = "free or repair the disk of state_dir; the bridge tries again by itself, "
+                          "and a restart would lose what is not stored" },
+            stream->rule_id);
+    }
+    if (admin_backlog_used_percent(stream) >= FILLING_PERCENT) {
+        reason_set(&cause,
+            "the backlog of %" PRIu64 " publications has used %" PRIu64
+            " %% of keep.size or keep.for (%s)",
+            stream->books.waiting, admin_backlog_used_percent(stream),
+            admin_backlog_describe_state(link, stream));
+        report(admin, link, (struct finding){ FINDING_BACKLOG_FILLING, .cause = cause.text },
+            stream->rule_id);
+    }
+    if (stream->state == KEEP_YIELDING ||
+        (stream->is_only_copy && stream->oldest_ns > UNDER_WAY_NS)) {
+        reason_set(&cause, "only %s has some of the waiting publications",
+            stream->state == KEEP_YIELDING ? "a sibling" : "this bridge");
+        report(admin, link, (struct finding){ FINDING_BACKLOG_UNSHARED, .cause = cause.text },
+            stream->rule_id);
+    }
+    if (stream->state == KEEP_NO_CONSENT && link->is_up &&
+        (heard->imports || !link->stats.has_streams)) {
+        reason_set(&cause, "delivery is %s", admin_backlog_describe_state(link, stream));
+        report(admin, link, (struct finding){ FINDING_KEEP_UNUSED, .cause = cause.text },
+            stream->rule_id);
+    }
+}
+
+static void
+check_passed_over(
+    struct admin_bridge *admin, const struct admin_link *link, enum policy_direction direction)
+{
+    uint64_t count = admin_topic_counters(link, direction).passed_over;
+    struct reason cause;
+    if (admin_topics_age(link, admin_topics_key(link, direction, "passed_over", SPAN("")), count) >=
+        ADMIN_TOPICS_LOSS_NS) {
+        return;
+    }
+    reason_set(&cause,
+        "link %.*s: kept publications reached no subscriber %s (%" PRIu64
+        " since the start), since other topics of their rule had one",
+        SPAN_ARGS(link->stats.name), direction == POLICY_EXPORT ? "there" : "here", count);
+    findings_report(admin, &(struct finding){ FINDING_TOPICS_BLOCKED, link->stats.name,
+                               .cause = cause.text, .link = link->stats.name,
+                               .remedy = "give each subscriber's topics an export rule of their "
+                                         "own, and export with keep only what is read",
+                               .has_ended = true });
+}
+
+void
+findings_check_backlogs(struct admin_bridge *admin, const struct admin_link *link)
+{
+    const uint32_t rule_count = admin_topic_rule_count(link, POLICY_EXPORT);
+    EACH_BACKLOG (link, stream) {
+        check_stream(admin, link, &stream);
+    }
+    check_passed_over(admin, link, POLICY_EXPORT);
+    check_passed_over(admin, link, POLICY_IMPORT);
+    for (uint32_t i = 0; i < rule_count && !bridge_view_keep(admin->bridge).has_store; i++) {
+        const struct topic_rule_view rule = admin_topic_rule(link, POLICY_EXPORT, i);
+        if (rule.keeps) {
+            report(admin, link,
+                (struct finding){ FINDING_KEEP_UNUSED,
+                    .cause = "delivery is live only: " ADMIN_NO_STORE_TEXT,
+                    .remedy = "set state_dir, and restart the bridge" },
+                rule.id);
+        }
+    }
+}
+
+void
+findings_check_backlog_files(struct admin_bridge *admin, struct now now)
+{
+    const struct keep_view keep = bridge_view_keep(admin->bridge);
+    struct reason cause;
+    if (keep.damaged_files > 0 &&
+        instant_between(admin->admin.started.mono, now.mono) < DAMAGE_SHOWN_NS) {
+        reason_set(&cause,
+            "files of backlogs that were damaged or unreadable at the start: %" PRIu32,
+            keep.damaged_files);
+        findings_report(admin,
+            &(struct finding){ FINDING_BACKLOG_NOT_STORED, .cause = cause.text,
+                .remedy = "check the disk of state_dir; keep.damaged in the log names each file",
+                .has_ended = true });
+    }
+}

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* findings_records.c - the checks that need the bridge's records: its database, access log, applied policies and usage. */
+#include "admin/store/admin_state_parts.h"
+
+static void
+check_database(struct admin_bridge *admin, const char *error)
+{
+    struct reason cause;
+    struct finding finding = { .kind = FINDING_STATE_NOT_STORED, .cause = cause.text };
+    if (error[0] == '\0') {
+        return;
+    }
+    reason_set(&cause, "Changes and records are not stored: %s", error);
+    if (strstr(error, " is damaged") != NULL) {
+        finding.remedy = "stop the bridge, restore a backup or move state.db* away, and start it";
+    }
+    findings_report(admin, &finding);
+}
+
+static void
+check_access_log(struct admin_bridge *admin)
+{
+    const struct line_file_status log = access_log_status(&admin->state->access_log);
+    struct reason cause;
+    struct finding finding = { .kind = FINDING_ACCESS_LOG_FAILING, .cause = cause.text };
+    if (log.fault.text[0] == '\0') {
+        return;
+    }
+    reason_set(&cause, "The access log is not written: %s", log.fault.text);
+    if (log.has_lost_opener) {
+        finding.remedy = "restart the bridge; it cannot open a log without that process";
+    }
+    findings_report(admin, &finding);
+}
+
+static void
+check_policies(struct admin_bridge *admin)
+{
+    const struct policy_set_bridge *bridge = policy_store_files(admin->policies)->bridge;
+    for (uint32_t i = 0; i < bridge->link_count; i++) {
+        if (!policy_store_is_applied(admin->policies, i)) {
+            continue;
+        }
+        const char *link = bridge->links[i].name;
+        struct reason cause;
+        struct finding finding = { FINDING_POLICY_DIFFERS, span_from_text(link),
+            .cause = cause.text, .link = span_from_text(link) };
+        reason_set(&cause, "the policy in use on link %s differs from the files", link);
+        if (span_from_text(admin->state->directory).size == 0) {
+            finding.remedy = "put the change into the files: without state_dir the next reload or "
+                             "restart drops it";
+        }
+        findings_report(admin, &finding);
+    }
+}
+
+void
+findings_check_records(struct admin_bridge *admin, struct now now)
+{
+    struct admin_state *state = admin->state;
+    if (state == NULL) {
+        return;
+    }
+    check_database(admin, state->fault.text);
+    check_access_log(admin);
+    findings_report_error(admin, FINDING_STATE_ON_NETWORK,
+        "state_dir is on a network file system, which can damage its database",
+        state->is_remote ? state->directory : NULL);
+    check_policies(admin);
+    lost_functions_judge(state, now);
+    lost_versions_evaluate(state, now);
+    ledger_findings_evaluate(state, now);
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* earlier_figures.h - figures that include those of earlier processes, once admin/store has restored them. */
+#ifndef ADMIN_VIEWS_EARLIER_FIGURES_H
+#define ADMIN_VIEWS_EARLIER_FIGURES_H
+
+#include "admin/views/admin_bridge.h"
+
+/* Of a link's history: the milliseconds in which it was up. */
+#define COLUMN_UP 0u
+
+/* A rule's results come from its log and from its backlog, which begin and end at different times. */
+enum source { SOURCE_LOG, SOURCE_BACKLOG, SOURCE_COUNT };
+
+/* When the length of a backlog was noted. The file of an earlier process must still have what was waiting at its exit. */
+enum noted { NOTED_BEFORE = 0, NOTED_NOW, NOTED_BY_EARLIER_PROCESS, NOTED_AT_EXIT };
+
+/* The results of one rule on one link; with an empty rule, of the whole link. */
+struct stored_books {
+    struct span key;                                  /* "LINK RULE"; follows the struct */
+    uint64_t earlier[TOPIC_RESULT_COUNT];             /* of earlier processes */
+    uint64_t saved[SOURCE_COUNT][TOPIC_RESULT_COUNT]; /* of this process, as of the last save */
+    uint64_t waiting;                                 /* in its backlog */
+    enum noted noted;
+    uint64_t backlog_key; /* of its file; another federation makes it differ */
+    uint64_t abandoned;   /* of the whole link, as of the last save */
+};
+
+/* NULL: there are none, and `adds` is false or there is no memory. */
+struct stored_books *admin_state_find_books(
+    struct admin_state *state, struct span link, struct span rule, bool adds);
+
+/*
+ * link_health_availability_ppm(), including what earlier processes stored. Time without a process does not count.
+ */
+uint32_t admin_state_availability_ppm(const struct admin_bridge *admin,
+    const struct bridge_link_stats *link, enum link_window window, struct instant now);
+
+/* Add what earlier processes stored for this export rule; with an empty `rule`, for all rules of the link. */
+void admin_state_add_earlier_books(
+    const struct admin_bridge *admin, struct span link, struct span rule, struct stream_books *sum);
+
+/* The recent losses of publications whose process or link is gone: a new array of {link, cause, count}. */
+json_t *admin_state_losses(const struct admin_bridge *admin, struct wall now);
+
+#endif
