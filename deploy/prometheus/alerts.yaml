@@ -21,7 +21,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: Link {{ $labels.link }} of {{ $labels.instance }} is down, and a sibling carries its traffic
+          summary: Link {{ $labels.link }} of {{ $labels.instance }} is down, and a sibling or another hub carries its traffic
           action: mpregctl doctor names the cause; repair it before you stop that sibling
           runbook: docs/runbook/symptoms.md#a-link-is-down
       - alert: MpregLinkFlaps
@@ -48,7 +48,7 @@ groups:
           action: mpregctl doctor names the partner and the sibling
           runbook: docs/runbook/symptoms.md#siblings-differ
       - alert: MpregSiblingUnreachable
-        expr: mpreg_findings{id="sibling-unreachable", explained_by!="silence"} > 0 unless on (job) ALERTS{alertname="MpregDown", alertstate="firing"}
+        expr: mpreg_findings{id="sibling-unreachable", explained_by!="silence"} > 0 unless on (job) ALERTS{alertname=~"MpregDown|MpregBridgeRedundancyLost", alertstate="firing"}
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -109,9 +109,22 @@ groups:
           summary: Link {{ $labels.link }} of {{ $labels.instance }} refuses calls that it cannot carry in time
           action: mpregctl links --wide shows its throughput, mpregctl doctor what limits it
           runbook: docs/runbook/symptoms.md#calls-are-slow
+      - alert: MpregFunctionDown
+        # Once it fires, it stays with the finding. Otherwise a partial recovery would leave the function without an alert for 5 minutes.
+        expr: >-
+          max without (id) ((mpreg_findings{id=~"function-failing|calls-refused", explained_by=""} > 0)
+          * on (job, instance, id, subject) group_left (function) mpreg_finding_info)
+          and on (job, instance, subject) (mpreg_finding_info{harm="all_calls"} or ALERTS{alertname="MpregFunctionDown", alertstate="firing"})
+        for: 45s
+        labels: {severity: warning}
+        annotations:
+          summary: Nearly all calls of {{ $labels.function }} over link {{ $labels.link }} of {{ $labels.instance }} fail
+          action: mpregctl doctor names the error and whose fault it is
+          runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregCallsNotDelivered
         expr: >-
-          label_replace(max without (subject) (mpreg_findings{id="calls-refused", explained_by=""} > 0), "port", "$1", "link", "(.*)")
+          label_replace(max without (subject) (mpreg_findings{id="calls-refused", explained_by=""} > 0
+          unless on (job, instance, subject) ALERTS{alertname="MpregFunctionDown", alertstate="firing"}), "port", "$1", "link", "(.*)")
           unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregBreakersOpen|MpregProbeFails", alertstate="firing"}
         for: 5m
         labels: {severity: warning}
@@ -122,6 +135,7 @@ groups:
       - alert: MpregFunctionFails
         expr: >-
           mpreg_findings{id="function-failing", explained_by=""} > 0
+          unless on (job, instance, subject) ALERTS{alertname="MpregFunctionDown", alertstate="firing"}
           unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregBreakersOpen|MpregProbeFails", alertstate="firing"}
         for: 5m
         labels: {severity: warning}
@@ -182,10 +196,21 @@ groups:
           summary: A restart of {{ $labels.instance }} would undo its latest changes
           action: mpregctl status says what is wrong with state_dir
           runbook: docs/runbook/symptoms.md#state-is-not-stored
+      - alert: MpregClusterRedundancyLost
+        expr: >-
+          mpreg_findings{id=~"cluster-lost|member-silent|member-disconnected|server-cannot-dial|server-not-dialed|offers-not-listed", explained_by!="silence"} > 0
+          and on (job, instance, id, subject) mpreg_finding_info{harm="redundancy"}
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.id }} for {{ $labels.subject }}, and traffic takes another way"
+          action: mpregctl doctor names the cause; repair it before you stop a sibling
+          runbook: docs/runbook/alerts.md#alerts-about-the-cluster
       - alert: MpregBridgeFault
         expr: >-
           label_replace(
           mpreg_findings{id=~"cluster-lost|member-silent|member-disconnected|server-cannot-dial|server-not-dialed|offers-not-listed", explained_by!="silence"} > 0
+          unless on (job, instance, id, subject) mpreg_finding_info{harm="redundancy"}
           or mpreg_findings{id=~"link-stalls|reconnect-failing|certificate-refused|bridge-cloned|two-carriers", explained_by!="silence"} > 0
           or mpreg_findings{id=~"topics-stopped|state-on-network|access-log-failing", explained_by=""} > 0,
           "rule", "$1", "id", "(.*)")
@@ -290,11 +315,29 @@ groups:
   # What a program cannot say of itself: that it is gone, and how today compares with its past.
   - name: mpreg-outside
     rules:
+      - alert: MpregBridgeRedundancyLost
+        # The bridge had the same partners as its siblings, and one of them is ready and misses it.
+        expr: >-
+          up == 0 and on (job, instance) (last_over_time(mpreg_bridge_info[7d]) and on (job, federation, bridge) label_replace(
+          (mpreg_findings{id="sibling-unreachable", explained_by!="silence"} > 0 and on (job, instance) mpreg_ready == 1)
+          * on (job, instance) group_left (federation) mpreg_bridge_info, "bridge", "$1", "subject", "(.*)"))
+          and on (job, instance) last_over_time(mpreg_sibling_differences[7d]) == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer, and a sibling carries its traffic"
+          action: systemctl status and the log say why; repair it before you stop that sibling
+          runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregDown
+        # A stopped bridge cannot report its silence, so its siblings speak for it.
         # A replaced pod is a new instance that has never answered. The Prometheus Operator labels it with its container.
         expr: >-
-          up{job=~".*mpreg.*"} == 0 or up{container=~"mpreg-bridge|mpreg-node"} == 0
-          or (up == 0 and on (job, instance) last_over_time(mpreg_build_info[7d]))
+          (up{job=~".*mpreg.*"} == 0 or up{container=~"mpreg-bridge|mpreg-node"} == 0
+          or (up == 0 and on (job, instance) last_over_time(mpreg_build_info[7d])))
+          unless on (job, instance) ALERTS{alertname="MpregBridgeRedundancyLost"}
+          unless on (job, instance) (last_over_time(mpreg_bridge_info[7d]) and on (job, federation, bridge) label_replace(
+          (mpreg_findings{id="sibling-unreachable", explained_by="silence"} > 0 and on (job, instance) mpreg_ready == 1)
+          * on (job, instance) group_left (federation) mpreg_bridge_info, "bridge", "$1", "subject", "(.*)"))
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -311,7 +354,7 @@ groups:
           runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregNotReady
         expr: >-
-          mpreg_ready == 0 unless on (job, instance) ALERTS{alertname=~"MpregLinkDown|MpregLinkRedundancyLost|MpregBridgeFault", alertstate="firing"}
+          mpreg_ready == 0 unless on (job, instance) ALERTS{alertname=~"MpregLinkDown|MpregLinkRedundancyLost|MpregClusterRedundancyLost|MpregBridgeFault", alertstate="firing"}
           unless on (job, instance) mpreg_findings{explained_by="silence", id=~"link-down|link-stalls|cluster-lost|deferred|member-.*|server-.*|offers-not-listed"}
         for: 5m
         labels: {severity: error}
@@ -339,9 +382,12 @@ groups:
           action: mpregctl events --link {{ $labels.link }} shows when and why
           runbook: docs/runbook/symptoms.md#a-link-is-down
       - alert: MpregFunctionSlows
+        # A bridge of 0.6.0 names the function only in the subject, where the name of a rule may follow it.
         # A bridge before 0.6.0 lacks the finding, so each of its functions is compared here with its own last day.
         expr: >-
-          label_replace(mpreg_findings{id="function-slow", explained_by=""} > 0, "function", "$1", "subject", "[^:]*:[^:]*:(.*)")
+          (mpreg_findings{id="function-slow", explained_by=""} > 0) * on (job, instance, id, subject) group_left (function) mpreg_finding_info
+          or on (job, instance, id, subject)
+          label_replace(mpreg_findings{id="function-slow", explained_by=""} > 0, "function", "$1", "subject", "[^:]*:[^:]*:([^:]*).*")
           or histogram_quantile(0.95, rate(mpreg_function_call_seconds_bucket[5m])) > 1
           and histogram_quantile(0.95, rate(mpreg_function_call_seconds_bucket[5m]))
           > 4 * histogram_quantile(0.95, rate(mpreg_function_call_seconds_bucket[1d] offset 30m))

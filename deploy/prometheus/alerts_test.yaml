@@ -267,3 +267,115 @@ tests:
       - expr: ALERTS
         eval_time: 18m
         exp_samples: []
+
+  - name: a function that fails all calls alerts within a minute, and only once
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_findings{instance="us-1", id="function-failing", subject="eu:import:pay"}', values: "1x20"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="function-failing", subject="eu:import:pay", function="pay", harm="all_calls"}', values: "1x3 stale"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="function-failing", subject="eu:import:pay", function="pay"}', values: "_x4 1x16"}
+      - {series: 'mpreg_findings{instance="us-1", id="calls-refused", subject="eu:import:hang"}', values: "1x20"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="calls-refused", subject="eu:import:hang", function="hang", harm="all_calls"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="function-failing", subject="eu:import:some"}', values: "1x20"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="function-failing", subject="eu:import:some", function="some"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="function-failing", subject="eu:import:old", explained_by="silence"}', values: "1x20"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="function-failing", subject="eu:import:old", function="old", harm="all_calls"}', values: "1x20"}
+    promql_expr_test:
+      - expr: count by (alertname, function) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="MpregFunctionDown", function="pay"}', value: 1}
+          - {labels: '{alertname="MpregFunctionDown", function="hang"}', value: 1}
+      - expr: count by (alertname, function) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="MpregFunctionDown", function="pay"}', value: 1}
+          - {labels: '{alertname="MpregFunctionDown", function="hang"}', value: 1}
+          - {labels: '{alertname="MpregFunctionFails"}', value: 1}
+
+  - name: the name of a latency rule is no part of the function's
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_findings{instance="us-1", id="function-slow", subject="eu:import:shop:get:speed"}', values: "1x20"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="function-slow", subject="eu:import:shop:get:speed", function="shop:get"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-old", id="function-slow", subject="eu:import:price.get:speed"}', values: "1x20"}
+    promql_expr_test:
+      - expr: count by (function) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{function="shop:get"}', value: 1}
+          - {labels: '{function="price.get"}', value: 1}
+
+  - name: a dead bridge is a warning for as long as its sibling is ready
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="us-2"}', values: "1 0x19"}
+      - {series: 'mpreg_build_info{instance="us-2"}', values: "1 stale"}
+      - {series: 'mpreg_bridge_info{instance="us-2", bridge="b2", federation="us"}', values: "1 stale"}
+      - {series: 'mpreg_sibling_differences{instance="us-2"}', values: "0 stale"}
+      - {series: 'mpreg_bridge_info{instance="us-1", bridge="b1", federation="us"}', values: "1x20"}
+      - {series: 'mpreg_ready{instance="us-1"}', values: "1x17 0x2"}
+      - {series: 'mpreg_findings{instance="us-1", id="sibling-unreachable", subject="b2"}', values: "_ 1x19"}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 17m
+        exp_samples:
+          - {labels: '{alertname="MpregBridgeRedundancyLost", severity="warning"}', value: 1}
+      - expr: count by (alertname, severity) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="MpregDown", severity="critical"}', value: 1}
+
+  - name: a dead bridge with other partners than its sibling is down
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="us-2"}', values: "1 0x19"}
+      - {series: 'mpreg_build_info{instance="us-2"}', values: "1 stale"}
+      - {series: 'mpreg_bridge_info{instance="us-2", bridge="b2", federation="us"}', values: "1 stale"}
+      - {series: 'mpreg_sibling_differences{instance="us-2"}', values: "1 stale"}
+      - {series: 'mpreg_bridge_info{instance="us-1", bridge="b1", federation="us"}', values: "1x20"}
+      - {series: 'mpreg_ready{instance="us-1"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="sibling-unreachable", subject="b2"}', values: "_ 1x19"}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="MpregDown", severity="critical"}', value: 1}
+
+  - name: a silenced bridge may stop
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="us-2"}', values: "1 0x19"}
+      - {series: 'mpreg_build_info{instance="us-2"}', values: "1 stale"}
+      - {series: 'mpreg_bridge_info{instance="us-2", bridge="b2", federation="us"}', values: "1 stale"}
+      - {series: 'mpreg_sibling_differences{instance="us-2"}', values: "0 stale"}
+      - {series: 'mpreg_bridge_info{instance="us-1", bridge="b1", federation="us"}', values: "1x20"}
+      - {series: 'mpreg_ready{instance="us-1"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="sibling-unreachable", subject="b2", explained_by="silence"}', values: "_ 1x19"}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 18m
+        exp_samples: []
+
+  - name: a bridge that defers to a sibling only warns
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_findings{instance="us-1", id="server-cannot-dial", subject="ws://a"}', values: "1x20"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="server-cannot-dial", subject="ws://a", harm="redundancy"}', values: "1x20"}
+      - {series: 'mpreg_ready{instance="us-1"}', values: "0x20"}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="MpregClusterRedundancyLost", severity="warning"}', value: 1}
+
+  - name: the crashes of one bridge raise one alert
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_findings{instance="us-1", id="bridge-crashing", subject="us-2"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-2", id="bridge-crashing", subject="us-2"}', values: "1 stale 1 stale"}
+    promql_expr_test:
+      - expr: count by (alertname, subject) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="MpregBridgeCrashes", subject="us-2"}', value: 1}
