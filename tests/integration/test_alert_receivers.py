@@ -52,10 +52,19 @@ class AlertReceiverTest(AdminCase):
 
         def active():
             with urllib.request.urlopen(url, timeout=PATIENCE_SECONDS) as answer:
-                return [[alert["labels"][key] for key in ("alertname", "subject", "bridge")] for alert in json.load(answer)]
+                return [[alert["labels"][key] for key in ("alertname", "subject", "bridge", "severity")] for alert in json.load(answer)]
         await_that("Alertmanager answers", lambda: active() == [])
-        self.start(TOKENS, ALERTS % f"url: '{url}', format: alertmanager")
-        self.assertEqual(await_that("the alert arrives", active), [["gone", "eu", "us-1"]])
+        settings = "state_dir: state\n" + ALERTS % f"url: '{url}', format: alertmanager"
+        self.start(TOKENS, settings.replace("for: 0s", "for: 0s, severity: critical"))
+        self.assertEqual(await_that("the alert arrives", active), [["gone", "eu", "us-1", "critical"]])
+        self.configure(TOKENS, settings)
+        self.ctl("reload")
+        await_that("the warning replaces it", lambda: active() == [["gone", "eu", "us-1", "warning"]])
+        self.assertEqual(self.bridge.stop(), 0)
+        self.world.make_certificate("us", "us-9")
+        self.config = self.config.replace("us-1", "us-9")
+        self.start(TOKENS, settings)
+        await_that("the new name replaces the old one", lambda: active() == [["gone", "eu", "us-9", "warning"]])
         self.ctl("link", "disable", "eu")
         await_that("it is resolved", lambda: active() == [])
 

@@ -95,6 +95,13 @@ class SiblingsTest(unittest.TestCase):
             self.assertEqual(world.run(second, "silence", "--end", silence["id"]).returncode, 0)
             self.assertEqual(first.get_json("/v1/silences")["silences"], [])
 
+    def test_a_silence_of_topics_silences_nothing_else_on_a_sibling(self):
+        world = self.world = MixedSiblings()
+        self.addCleanup(world.close)
+        for bridge in (world.one, world.two):
+            world.run(bridge, "silence", "--for", "1h", "--topic", "#")
+        self.assertEqual({one["kind"] for bridge in (world.one, world.two) for one in bridge.get_json("/v1/silences")["silences"]}, {"topic"})
+
     def check_kept_stream_moves(self, *released):
         world = self.world = with_released(StoringWorld, *released)(pairs=2, servers=False, rules=test_keep.RULES, more="leave_time: 0s\n")
         self.addCleanup(world.close)
