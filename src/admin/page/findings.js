@@ -8,7 +8,7 @@ import { badge } from "./parts.js";
 
 /**
  * @typedef {{ id: string, bridge: string, also_on?: string[], subject: string, link: string | null, severity: string, cause: string, remedy: string,
- *   runbook?: string, since?: string | null, party?: string, party_link?: string | null, function?: string | null, explained_by?: string | null }} Finding
+ *   runbook?: string, since?: string | null, party?: string, party_link?: string | null, party_federation?: string | null, function?: string | null, explained_by?: string | null }} Finding
  */
 
 /** A banner names so many findings. */
@@ -18,8 +18,8 @@ const BANNER_MAX = 6;
 const tones = { failed: "bad", warning: "part", firing: "bad", pending: "part" };
 
 /** @param {Finding} finding */
-function partyOf({ party, party_link, link }) {
-  const partner = party_link ?? link ?? "a partner";
+function partyOf({ party, party_federation, party_link, link }) {
+  const partner = party_federation ?? party_link ?? link ?? "a partner";
   return { cluster: "our cluster", bridge: "our bridge", path: `path to ${partner}`, partner_bridge: `bridge of ${partner}`, partner_cluster: `cluster of ${partner}` }[party ?? ""];
 }
 

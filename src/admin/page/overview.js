@@ -7,16 +7,20 @@ import { some, time } from "./format.js";
 import { sign } from "./icons.js";
 import { functionTable, loadSparks, markUnreachable } from "./ledger.js";
 import { linkTable } from "./links.js";
+import { loadPaths } from "./origins.js";
 import { choices, needsAttention, RANGES, remarks } from "./parts.js";
 import { FEW_LINKS, sharedPast } from "./past.js";
 import { picture } from "./picture.js";
-import { loadTopics, topicTable } from "./topics.js";
-import { loadMarks, slotsOf, trafficCharts } from "./traffic.js";
+import { loadTopicLinks, sampleTopics, topicTable } from "./topics.js";
+import { loadMarks, publicationCharts, slotsOf, trafficCharts } from "./traffic.js";
 import { isFailing, usesOf } from "./usage.js";
 import { headline } from "./verdict.js";
 
 const SILENCES_SHOWN = 3;
 const FUNCTIONS_SHOWN = 8;
+
+/** The key of the series that belong to no link. */
+const TRAFFIC = "";
 
 /** Empty: the hour, or the day on a hub, whose hour is too large to be fetched often. */
 let range = "";
@@ -26,14 +30,16 @@ export async function load(_names, status) {
   const [{ bridges }, findings, ledger, { silences }] = await Promise.all([
     gather("/v1/links", { view: "partners" }), openFindings(), get("/v1/ledger", { limit: FUNCTIONS_SHOWN }), get("/v1/silences")]);
   const links = itemsOf(bridges, "links").filter((link) => !link.spare);
-  const [usage, past, marks, topics] = await Promise.all([
+  const [usage, past, marks, topicLinks] = await Promise.all([
     askEach(bridges, "/v1/usage/recent", { details: 0, view: "partners" }),
     sharedPast(bridges, { range: range || (status.links.total <= FEW_LINKS ? "hour" : "day") },
-      (answer) => answer.links.map((/** @type {any} */ one) => [one.link, one.series])),
-    loadMarks(bridges), links.some((link) => link.topics) ? loadTopics(bridges, findings) : []]);
+      (answer) => [[TRAFFIC, answer.traffic ?? {}], ...answer.links.map((/** @type {any} */ one) => [one.link, one.series])]),
+    loadMarks(bridges), links.some((link) => link.topics) ? loadTopicLinks(bridges) : []]);
   addRecentCalls(links, usage);
   ledger.functions = markUnreachable(ledger.functions, findings, links);
-  return { links, bridges, past, marks, ledger, topics, status, silences, sparks: await loadSparks(bridges, ledger.functions),
+  const [sparks, paths] = await Promise.all([loadSparks(bridges, ledger.functions), loadPaths(bridges, topicLinks)]);
+  return { links, past, marks, ledger, status, silences, sparks, paths, topics: sampleTopics(topicLinks, findings),
+    bridges: [...bridges].map((one, index) => ({ ...one, transitCalls: usage[index].answer?.transit_calls })),
     findings: [...findings, ...findingsOfOlderSiblings(links, bridges)] };
 }
 
@@ -99,13 +105,14 @@ export function draw(data, page) {
     findings.length === 0 && !(status.verdict?.count > 0) && summary(data),
     plannedWork(data.silences),
     blockedFederations(status),
-    links.length > 0 && picture(status, data.bridges, links, findings),
+    links.length > 0 && picture(status, data.bridges, links, findings, data.paths),
     links.length > 0 && [
       h("div", { class: "heading" }, h("h2", {}, "Traffic ", h("span", {}, chartedBridges(data.bridges))), choices(RANGES, past.range, (one) => { range = one; page.refresh(); })),
       h("div", {}, uncounted(ledger.functions)),
-      trafficCharts(slotsOf(past, [...past.series.values()]), ledger.functions.map((/** @type {any} */ one) => one.state), data.marks)],
+      trafficCharts(slotsOf(past, [...past.series.values()]), ledger.functions.map((/** @type {any} */ one) => one.state), data.marks,
+        publicationCharts(past, past.series.get(TRAFFIC) ?? {}, links, data.marks))],
     findings.length > 0 && banner(findings),
-    links.length > 0 && functionTable(ledger, data.sparks, h("a", { href: "#/calls" }, "All functions")),
+    links.length > 0 && (ledger.functions.length > 0 || data.topics.length === 0) && functionTable(ledger, data.sparks, h("a", { href: "#/calls" }, "All functions")),
     topicTable(data.topics),
     links.length > 0 && linkTable(links, past, page),
   ].map((part) => h("div", {}, part));

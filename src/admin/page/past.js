@@ -44,6 +44,7 @@ export async function history(range, link = "", prefix = "") {
 
 /**
  * The past of the federation. Counts are added up, and a link counts as up while it is up on one bridge.
+ * Siblings hold copies of one backlog, so the largest counts.
  * @param {any[]} bridges of /v1/siblings @param {Record<string, string>} query
  * @param {(answer: any) => [string, Series][]} subjectsOf those of one name are added up
  * @returns {Promise<Past>}
@@ -66,8 +67,8 @@ export async function sharedPast(bridges, query, subjectsOf) {
     for (const [name, series] of subjectsOf(answer)) {
       const sums = past.series.get(name) ?? {};
       past.series.set(name, sums);
-      for (const [column, values] of Object.entries(series).filter(([key]) => /^(up|call_ms|(\w+_)?(ok|failed|refused))$/.test(key))) {
-        sums[column] = add(sums[column] ?? Array(slots).fill(null), values, column === "up");
+      for (const [column, values] of Object.entries(series).filter(([key]) => /^(up|\w+_ms|publications_\w+|(\w+_)?(ok|failed|refused))$/.test(key))) {
+        sums[column] = add(sums[column] ?? Array(slots).fill(null), values, column === "up" || column === "publications_waiting");
       }
     }
   }

@@ -1,10 +1,11 @@
-// picture.js - the way of a call: our cluster, our bridges, the path, each partner's bridge and its cluster. The faulty party is marked.
+// picture.js - the way of a call: our cluster, our bridges, the path, each partner's bridge and its cluster, and the origins behind hubs. The faulty party is marked.
 import { h } from "./dom.js";
 import { duration, percent, some } from "./format.js";
 import { icon, sign } from "./icons.js";
+import { federationOf, originsOf } from "./origins.js";
 import { addressOfLink, bridgesOf, needsAttention, stateOf, toneOf } from "./parts.js";
 
-/** So many partners get a row. Further ones are tiles. */
+/** So many partners, and so many origins, get a row. Further ones are tiles. */
 const ROWS_MAX = 4;
 
 /** More tiles of healthy partners are folded away. */
@@ -25,11 +26,10 @@ function blamedBy(finding, links) {
     return [""];
   }
   if (finding.party === "bridge" || finding.party === undefined) {
-    const sibling = finding.id === "sibling-unreachable" ? finding.subject : finding.id === "clock-differs" && finding.party_link;
+    const sibling = ["sibling-unreachable", "bridge-crashing"].includes(finding.id) ? finding.subject : finding.id === "clock-differs" && finding.party_link;
     return sibling ? [sibling] : [finding.bridge, ...finding.also_on ?? []];
   }
-  const name = finding.party_link ?? finding.link;
-  return [links.find((link) => link.name === name && link.bridge === finding.bridge)?.federation ?? name];
+  return [finding.party_federation ?? federationOf(finding.party_link ?? finding.link, finding, links)];
 }
 
 /** A symptom marks nothing, since its outage marks the true party. @param {any[]} findings @param {any[]} links @returns {Faults} */
@@ -67,6 +67,9 @@ function worstOf(name, faults) {
   return tones.includes("bad") ? "bad" : tones.find((tone) => tone !== undefined);
 }
 
+/** @param {{ name: string, rank: number }} a @param {{ name: string, rank: number }} b */
+const byRank = (a, b) => b.rank - a.rank || a.name.localeCompare(b.name, "en", { numeric: true });
+
 /** Partners with a fault come first, then those with a link that is not up. @param {any[]} links @param {Faults} faults */
 function partnersOf(links, faults) {
   /** @type {Map<string, any[]>} */
@@ -78,40 +81,78 @@ function partnersOf(links, faults) {
     const tone = worstOf(name, faults);
     const rank = tone === "bad" ? 3 : tone || own.some(needsAttention) ? 2 : Number(own.some((link) => link.state !== "up"));
     return { name, own, tone, rank };
-  }).sort((a, b) => b.rank - a.rank || a.name.localeCompare(b.name, "en", { numeric: true }));
+  }).sort(byRank);
 }
 
-/** @param {{ name: string, own: any[] }} partner @param {Faults} faults */
-function partnerRow({ name, own }, faults) {
-  const up = own.filter((link) => stateOf(link) === "up");
-  const isReached = up.length > 0;
+/**
+ * The path to a federation, its bridge and its cluster.
+ * @param {string} name @param {Faults} faults @param {boolean} isReached
+ * @param {{ above: string, below: import("./dom.js").Child, bridge: string, cluster: string }} texts `above` and `below` the path
+ */
+function federationRow(name, faults, isReached, texts) {
   const tone = faults.get(`path ${name}`);
   const bridgeTone = faults.get(`partner_bridge ${name}`);
-  const trips = up.flatMap((link) => link.health.rtt_smoothed_seconds ?? []);
-  const bridges = [...new Set(own.flatMap((link) => bridgesOf(link).split(", ")).filter(Boolean))].join(", ");
   return h("li", { "data-key": name },
     h("div", { class: `path ${tone ? `fault mark-${tone}` : ""} ${isReached ? "" : "broken"}`, "data-party": "path" },
-      h("div", { class: "above" }, flag(tone), tone === undefined && trips.length > 0 && `${duration(Math.min(...trips))} round trip`),
+      h("div", { class: "above" }, flag(tone), tone === undefined && texts.above),
       h("div", { class: "wire" }, sign(tone ?? (isReached ? "good" : "off"))),
-      h("div", { class: "states" }, own.map((link) =>
-        h("a", { class: stateOf(link) !== "up" && `mark-${toneOf(stateOf(link))}`, href: addressOfLink(link.name, link.sibling) }, label(link))))),
-    box("partner_bridge", bridgeTone, isReached, ["Bridge of ", h("span", {}, name)], bridges || "not connected"),
+      h("div", { class: "states" }, texts.below)),
+    box("partner_bridge", bridgeTone, isReached, ["Bridge of ", h("span", {}, name)], texts.bridge),
     h("div", { class: "joint" }),
-    box("partner_cluster", faults.get(`partner_cluster ${name}`), isReached && bridgeTone !== "bad", ["Cluster of ", h("span", {}, name)], isReached ? traffic(own) : "out of reach"));
+    box("partner_cluster", faults.get(`partner_cluster ${name}`), isReached && bridgeTone !== "bad", ["Cluster of ", h("span", {}, name)], isReached ? texts.cluster : "out of reach"));
+}
+
+/** @param {any} link */
+const isUp = (link) => stateOf(link) === "up";
+
+/** The calls over a hub's link say nothing of its own cluster. @param {{ name: string, own: any[] }} partner @param {Faults} faults @param {boolean} isHub */
+function partnerRow({ name, own }, faults, isHub) {
+  const up = own.filter(isUp);
+  const trips = up.flatMap((link) => link.health.rtt_smoothed_seconds ?? []);
+  const bridges = [...new Set(own.flatMap((link) => bridgesOf(link).split(", ")).filter(Boolean))].join(", ");
+  return federationRow(name, faults, up.length > 0, {
+    above: trips.length > 0 ? `${duration(Math.min(...trips))} round trip` : "", bridge: bridges || "not connected", cluster: isHub ? "hub" : traffic(own),
+    below: own.map((link) => h("a", { class: !isUp(link) && `mark-${toneOf(stateOf(link))}`, href: addressOfLink(link.name, link.sibling) }, label(link))),
+  });
 }
 
 /** @param {{ name: string, own: any[], tone: string | undefined, rank: number }} partner */
 const tile = ({ name, own, tone, rank }) => h("li", { "data-key": name, class: tone && `fault mark-${tone}`, title: [...own.map(label), traffic(own)].join("\n") },
   h("a", { href: addressOfLink(own[0].name, own[0].sibling) }, sign(tone ?? ["good", "off"][rank] ?? "part"), name));
 
-/** @param {ReturnType<typeof partnersOf>} partners */
-function tiles(partners) {
+/** @param {ReturnType<typeof partnersOf>} partners @param {string} noun */
+function tiles(partners, noun) {
   const well = partners.filter((one) => one.rank === 0);
   /** @param {typeof partners} chosen */
   const list = (chosen) => chosen.length > 0 && h("ul", { class: "tiles" }, chosen.map(tile));
   return well.length <= TILES_MAX ? list(partners) : [list(partners.filter((one) => one.rank > 0)),
-    h("details", { "data-key": "well" }, h("summary", {}, `${well.length} more partners are well`), list(well))];
+    h("details", { "data-key": "well" }, h("summary", {}, `${well.length} more ${noun} are well`), list(well))];
 }
+
+/**
+ * The picture goes on from the hubs, so that an origin behind two of them is drawn once.
+ * @param {import("./origins.js").Origin[]} origins @param {ReturnType<typeof partnersOf>} hubs @param {Faults} faults
+ */
+function behindHubs(origins, hubs, faults) {
+  const ranked = origins.map((origin) => {
+    const own = hubs.filter((hub) => origin.ways.some((way) => way[0] === hub.name)).flatMap((hub) => hub.own);
+    const [tone, isReached] = [worstOf(origin.name, faults), origin.hasRoute && own.some(isUp)];
+    return { ...origin, own, tone, isReached, rank: tone === "bad" ? 3 : tone ? 2 : Number(!isReached) };
+  }).sort(byRank);
+  return [
+    h("div", { class: "flow behind" },
+      h("div", { class: "lead" }, h("strong", {}, hubs.length === 1 ? "Behind the hub" : "Behind the hubs"), h("small", {}, some(origins.length, "federation"))),
+      h("div", { class: "bridges" }, hubs.slice(0, ROWS_MAX).map(({ name, own }) =>
+        box("partner_bridge", faults.get(`partner_bridge ${name}`), own.some(isUp), ["Bridge of ", h("span", {}, name)], traffic(own)))),
+      h("div", { class: "joint trunk" }),
+      h("ul", { class: "partners" }, ranked.slice(0, ROWS_MAX).map(({ name, ways, isReached }) => federationRow(name, faults, isReached, {
+        above: "", below: h("span", { class: "hint" }, `through ${ways.map((way) => way.join(" → ")).join(" or ")}`), bridge: isReached ? "has routes to us" : "no route", cluster: "",
+      })))),
+    tiles(ranked.slice(ROWS_MAX), "federations")];
+}
+
+/** A call in transit is counted on two links. @param {any} bridge @param {any[]} links its own */
+const callsOf = (bridge, links) => Math.max(links.reduce((sum, link) => sum + link.recent.calls, 0) - (bridge.transitCalls ?? 0), 0);
 
 /** @param {any} cluster of /v1/status */
 function membersOf(cluster) {
@@ -120,19 +161,22 @@ function membersOf(cluster) {
   return `${up} of ${some(members.length + cluster.missing_seeds.length, cluster.has_servers ? "server" : "member")} up`;
 }
 
-/** @param {any} status @param {any[]} bridges @param {any[]} items their links, with `recent` @param {any[]} findings */
-export function picture(status, bridges, items, findings) {
+/** @param {any} status @param {any[]} bridges @param {any[]} items their links, with `recent` @param {any[]} findings @param {string[][]} paths of imports */
+export function picture(status, bridges, items, findings, paths = []) {
   const links = items.map((link) => ({ ...link, bridge: bridges[link.from].bridge }));
   const faults = faultsOf(findings, links);
   const partners = partnersOf(links, faults);
+  const origins = originsOf(status.federation, paths, findings, links);
+  const hubs = new Set(origins.flatMap((origin) => origin.ways.map((way) => way[0])));
   return h("figure", { class: "federation" },
     h("figcaption", {}, `${some(bridges.length, "bridge")}, ${some(partners.length, "partner")} · calls of the last minutes`),
     h("div", { class: "flow" },
       box("cluster", faults.get("cluster "), status.cluster.nodes.some((/** @type {any} */ node) => !node.is_bridge && node.state === "up"), "Our cluster", membersOf(status.cluster)),
       h("div", { class: "joint" }),
       h("div", { class: "bridges" }, bridges.map((one, index) => box("bridge", faults.get(`bridge ${one.bridge}`), !one.error, ["Bridge ", h("span", {}, one.bridge)],
-        one.error ? "cannot be asked" : some(links.filter((link) => link.from === index).reduce((sum, link) => sum + link.recent.calls, 0), "call")))),
+        one.error ? "cannot be asked" : some(callsOf(one, links.filter((link) => link.from === index)), "call")))),
       h("div", { class: "joint trunk" }),
-      h("ul", { class: "partners" }, partners.slice(0, ROWS_MAX).map((one) => partnerRow(one, faults)))),
-    tiles(partners.slice(ROWS_MAX)));
+      h("ul", { class: "partners" }, partners.slice(0, ROWS_MAX).map((one) => partnerRow(one, faults, hubs.has(one.name))))),
+    tiles(partners.slice(ROWS_MAX), "partners"),
+    origins.length > 0 && behindHubs(origins, partners.filter((one) => hubs.has(one.name)), faults));
 }

@@ -1,4 +1,4 @@
-// topics.js - the topics that pass the links, the worst first. A bridge keeps no past for them, so the page collects it while it is open.
+// topics.js - the topics that pass the links, the worst first. A bridge keeps no past for a single topic, so the page collects it while it is open.
 import { h, row, table } from "./dom.js";
 import { askEach, itemsOf } from "./federation.js";
 import { count, duration, rate } from "./format.js";
@@ -14,11 +14,14 @@ const SAMPLES_MAX = 90;
 /** The counts of the topics that were listed last. @type {Map<string, { at: number, passed: number }[]>} */
 let samples = new Map();
 
-/** @param {any[]} bridges @param {any[]} findings */
-export async function loadTopics(bridges, findings) {
+/** The links of /v1/topics on all bridges. @param {any[]} bridges */
+export const loadTopicLinks = async (bridges) => itemsOf(await askEach(bridges, "/v1/topics", {}, getKept), "links");
+
+/** @param {any[]} links of loadTopicLinks() @param {any[]} findings */
+export function sampleTopics(links, findings) {
   const quiet = new Set(findings.filter((one) => one.id === "topic-quiet").map((one) => one.subject));
   const sums = new Map();
-  for (const link of itemsOf(await askEach(bridges, "/v1/topics", {}, getKept), "links")) {
+  for (const link of links) {
     for (const direction of ["import", "export"]) {
       for (const seen of link[direction].topics) {
         const key = JSON.stringify([link.federation, direction, seen.topic]);

@@ -1,7 +1,7 @@
-// traffic.js - calls over time: rate, success rate and latency, with marks for reloads and link events.
+// traffic.js - calls, publications and backlogs over time, with marks for reloads and link events.
 import { h } from "./dom.js";
 import { askEach, itemsOf } from "./federation.js";
-import { duration, percent, rate } from "./format.js";
+import { count, duration, percent, rate } from "./format.js";
 import { getKept, newestOf } from "./past.js";
 import { trend } from "./trend.js";
 
@@ -22,10 +22,11 @@ export const sumOf = (slots) => slots.reduce((sum, one) =>
 /** @param {import("./past.js").Past} past @param {import("./past.js").Series[]} subjects links or functions, which are added up @returns {Slot[]} */
 export function slotsOf(past, subjects) {
   const columns = subjects.flatMap((series) => Object.entries(series));
-  /** @param {RegExp} names */
+  /** A call in transit is counted on two links, so one of them is subtracted. @param {RegExp} names */
   const sums = (names) => columns.filter(([name]) => names.test(name))
-    .reduce((totals, [, values]) => totals.map((total, slot) => total + (values[slot] ?? 0)), past.known.map(() => 0));
-  const [ok, calls, ms] = [sums(/ok$/), sums(/(ok|failed|refused)$/), sums(/^call_ms$/)];
+    .reduce((totals, [name, values]) => totals.map((total, slot) => total + (name.startsWith("transit_") ? -1 : 1) * (values[slot] ?? 0)), past.known.map(() => 0))
+    .map((total) => Math.max(total, 0));
+  const [ok, calls, ms] = [sums(/ok$/), sums(/(ok|failed|refused)$/), sums(/_ms$/)];
   return past.known.slice(0, newestOf(past) + 1).map((seconds, slot) => ({
     at: Date.parse(past.from) + (slot * past.step_seconds + (seconds ?? 0)) * 1000,
     seconds: seconds ?? 0, ok: ok[slot] ?? 0, calls: calls[slot] ?? 0, ms: ms[slot] ?? 0,
@@ -60,19 +61,46 @@ export async function loadMarks(bridges) {
   }));
 }
 
-/** @param {Slot[]} slots @param {string[]} states of the ledger's rows, which give the colours @param {import("./trend.js").Mark[]} marks */
-export function trafficCharts(slots, states, marks) {
-  const now = sumOf(slots.filter((slot) => Math.round(((slots.at(-1)?.at ?? 0) - slot.at) / 1000) < NOW_SECONDS));
-  const note = now.seconds === 0 ? "no data yet" : now.calls === 0 ? "no calls" : `last ${duration(Math.max(now.seconds, 1))}`;
+/** @param {Slot[]} slots */
+const latestOf = (slots) => sumOf(slots.filter((slot) => Math.round(((slots.at(-1)?.at ?? 0) - slot.at) / 1000) < NOW_SECONDS));
+
+/** @param {Slot} now @param {string} idle */
+const noteOf = (now, idle) => (now.seconds === 0 ? "no data yet" : now.calls === 0 ? idle : `last ${duration(Math.max(now.seconds, 1))}`);
+
+/**
+ * The charts of the directions in which a link has rules for topics.
+ * @param {import("./past.js").Past} past @param {import("./past.js").Series} traffic of /v1/history @param {any[]} links @param {import("./trend.js").Mark[]} marks
+ */
+export function publicationCharts(past, traffic, links, marks) {
+  /** The column takes the place of a slot's calls. @param {string} column */
+  const slotsIn = (column) => slotsOf(past, [{ ok: traffic[column] ?? [] }]);
+  /** @param {string} title @param {Slot[]} slots */
+  const rateChart = (title, slots) =>
+    trend({ title, note: noteOf(latestOf(slots), "none"), format: rate, tone: "one", now: measures.rate(latestOf(slots)), points: pointsOf(slots, "rate") }, marks);
+  const points = slotsIn("publications_waiting").map((slot) => ({ at: slot.at, value: slot.seconds === 0 ? null : slot.calls }));
+  return [
+    ...links.some((link) => link.topics?.import.accepts) ? [rateChart("Publications received", slotsIn("publications_imported"))] : [],
+    ...links.some((link) => link.topics?.export.accepts) ? [rateChart("Publications sent", slotsIn("publications_exported")),
+      trend({ title: "Backlog", note: "waiting for partners", format: count, tone: "one", now: points.at(-1)?.value ?? null, points }, marks)] : []];
+}
+
+/**
+ * @param {Slot[]} slots @param {string[]} states of the ledger's rows, which give the colours @param {import("./trend.js").Mark[]} marks
+ * @param {HTMLElement[]} ofTopics further charts; without any call, they stand alone
+ */
+export function trafficCharts(slots, states, marks, ofTopics = []) {
+  const now = latestOf(slots);
+  const note = noteOf(now, "no calls");
   /** @param {string} title @param {keyof typeof measures} measure @param {(value: number) => string} format @param {string} tone */
   const series = (title, measure, format, tone) => ({ title, note, format, tone, now: measures[measure](now), points: pointsOf(slots, measure) });
   const hasErrors = slots.some((slot) => slot.ok < slot.calls);
   const shown = new Set(marks.filter((mark) => mark.at >= (slots[0]?.at ?? Infinity)).map((mark) => mark.tone));
   return [
-    h("div", { class: "charts" },
+    (ofTopics.length === 0 || states.length > 0 || slots.some((slot) => slot.calls > 0)) && h("div", { class: "charts" },
       trend({ ...series("Calls", "rate", rate, "one"), errors: withoutZeros(pointsOf(slots, "errors")) }, marks),
       trend({ ...series("Success rate", "success", percent, states.includes("failing") ? "bad" : "good"), top: 1 }, marks),
       trend(series("Mean latency", "latency", duration, states.includes("slow") ? "part" : "one"), marks)),
+    ofTopics.length > 0 && h("div", { class: "charts" }, ofTopics),
     h("ul", { class: "legend marks" }, hasErrors && h("li", { class: "mark-bad errors" }, "failed calls"),
       Object.entries({ "series-2": "reload", bad: "link down", off: "link up" }).map(([tone, name]) => shown.has(tone) && h("li", { class: `mark-${tone}` }, name))),
   ];
