@@ -203,8 +203,9 @@ struct bridge_link_stats {
 
 /* Counters that belong to no link. All members are uint64_t, and each has a row in admin/views/admin_bridge_counters.c. */
 struct bridge_counters {
-    uint64_t calls_recognised; /* calls that came again, and were not executed again */
-    uint64_t links_refused;    /* connections that no link is configured for */
+    uint64_t calls_recognised;  /* calls that came again, and were not executed again */
+    uint64_t links_refused;     /* connections that no link is configured for */
+    uint64_t inquiries_dropped; /* questions and answers beyond a limit */
 };
 
 struct bridge_stats {

@@ -86,6 +86,10 @@
 #define ORIGIN_MARKS_MAX 1024u
 #define BRIDGE_MARKS_MAX 65536u
 
+/* The open questions of one session (docs/internals/inquiries.md): for one asking federation, and for all. Others get no evidence. */
+#define QUESTIONS_OF_ASKER_MAX 128u
+#define QUESTIONS_MAX          512u
+
 /* The topics of one link and direction that operators are shown. */
 #define TOPICS_RECENT_MAX 128u
 

@@ -161,6 +161,7 @@ check_delivery(struct world *world)
     case LINK_DELIVERS_PURGE:
     case LINK_DELIVERS_WAYS:
     case LINK_DELIVERS_SAMPLE:
+    case LINK_DELIVERS_INQUIRY:
         world->delivered++;
         CHECK(world->greeted);
         break;
@@ -483,6 +484,9 @@ draw_mark(struct world *world)
 static enum link_frame_type
 type_of_pick(uint8_t pick)
 {
+    if (pick == 249) {
+        return LINK_FRAME_INQUIRY;
+    }
     if (pick == 250 || pick == 251) {
         return pick == 250 ? LINK_FRAME_WAYS : LINK_FRAME_SAMPLE;
     }
@@ -528,6 +532,9 @@ draw_topics(struct world *world, enum link_frame_type type, uint8_t pick)
         /* Without a topic it cannot be read. */
         frame.publish =
             (struct link_publish){ .topic = span_part(far_path[0], 0, next_byte(world) % 3) };
+    } else if (type == LINK_FRAME_INQUIRY) {
+        frame.inquiry =
+            (struct link_inquiry){ .question.origin = far_path[0], .hops_left = next_byte(world) };
     } else if (type == LINK_FRAME_SAMPLE) {
         frame.sample = (struct link_sample){ .topic = far_path[0] };
     } else {
@@ -584,6 +591,7 @@ draw_frame(struct world *world)
     case LINK_FRAME_PUBLISH:
     case LINK_FRAME_WAYS:
     case LINK_FRAME_SAMPLE:
+    case LINK_FRAME_INQUIRY:
         return draw_topics(world, frame.type, pick);
     case LINK_FRAME_CHECKPOINT:
         frame.checkpoint = (struct link_checkpoint){ .epoch = pick, .term = 1 };

@@ -427,10 +427,25 @@ draw_error(struct world *world, struct link_error *error)
     error->retry_after_ns = prng_chance(&world->prng, 500) ? draw_number(world) : 0;
 }
 
+static void
+draw_inquiry(struct world *world, struct link_inquiry *inquiry)
+{
+    *inquiry = (struct link_inquiry){ .hops_left = (uint8_t)draw_number(world) };
+    inquiry->question.is_topic = prng_chance(&world->prng, 500);
+    inquiry->question.origin = draw_text(world, 1);
+    inquiry->question.name = draw_text(world, 0);
+    uint64_t cause = prng_below(&world->prng, LINK_CAUSE_NONE + 1);
+    if (cause != LINK_CAUSE_UNKNOWN) {
+        inquiry->answer.cause = (enum link_cause)cause;
+        inquiry->answer.at = draw_text(world, 1);
+        inquiry->answer.next = draw_text(world, 0);
+    }
+}
+
 static enum link_frame_type
 draw_type(struct world *world)
 {
-    uint64_t type = prng_below(&world->prng, LINK_FRAME_SAMPLE + 1);
+    uint64_t type = prng_below(&world->prng, LINK_FRAME_INQUIRY + 1);
     return (enum link_frame_type)type;
 }
 
@@ -450,6 +465,8 @@ draw_topics(struct world *world, struct link_frame *frame)
         draw_publish(world, &frame->publish);
     } else if (frame->type == LINK_FRAME_WAYS) {
         frame->ways = draw_ways(world);
+    } else if (frame->type == LINK_FRAME_INQUIRY) {
+        draw_inquiry(world, &frame->inquiry);
     } else if (frame->type == LINK_FRAME_SAMPLE) {
         draw_sample(world, &frame->sample);
     } else {
@@ -499,6 +516,7 @@ draw_frame(struct world *world)
     case LINK_FRAME_CHECKPOINT:
     case LINK_FRAME_WAYS:
     case LINK_FRAME_SAMPLE:
+    case LINK_FRAME_INQUIRY:
         draw_topics(world, &frame);
         break;
     case LINK_FRAME_PURGE:

@@ -57,6 +57,8 @@ link_frames_encode_topics(struct buf *out, const struct link_frame *frame)
         link_frames_encode_publish(out, &frame->publish);
     } else if (frame->type == LINK_FRAME_WAYS) {
         link_encode_ways(out, frame->ways);
+    } else if (frame->type == LINK_FRAME_INQUIRY) {
+        link_encode_inquiry(out, &frame->inquiry);
     } else if (frame->type == LINK_FRAME_SAMPLE) {
         link_encode_sample(out, &frame->sample);
     } else {
@@ -124,6 +126,7 @@ link_frames_encode(struct buf *out, const struct link_frame *frame)
     case LINK_FRAME_CHECKPOINT:
     case LINK_FRAME_WAYS:
     case LINK_FRAME_SAMPLE:
+    case LINK_FRAME_INQUIRY:
         link_frames_encode_topics(out, frame);
         break;
     case LINK_FRAME_SERVICES:
@@ -237,6 +240,7 @@ link_frames_same_interest(const struct link_interest *a, const struct link_inter
     return same && a->term == b->term && a->exports == b->exports && a->imports == b->imports &&
            a->degraded == b->degraded && a->export_fails == b->export_fails &&
            a->knows_subscribers == b->knows_subscribers && a->passes_on == b->passes_on &&
+           span_equal(a->receivers, b->receivers) && span_equal(a->rerouted, b->rerouted) &&
            text_list_equal(&a->patterns, &b->patterns);
 }
 
@@ -283,11 +287,22 @@ link_frames_same_purge(const struct link_purge *a, const struct link_purge *b)
 }
 
 static inline bool
+link_frames_same_inquiry(const struct link_inquiry *a, const struct link_inquiry *b)
+{
+    return a->question.is_topic == b->question.is_topic &&
+           span_equal(a->question.origin, b->question.origin) &&
+           span_equal(a->question.name, b->question.name) && a->hops_left == b->hops_left &&
+           a->answer.cause == b->answer.cause && span_equal(a->answer.at, b->answer.at) &&
+           span_equal(a->answer.next, b->answer.next);
+}
+
+static inline bool
 link_frames_same_topics(const struct link_frame *a, const struct link_frame *b)
 {
     return a->type == LINK_FRAME_INTEREST  ? link_frames_same_interest(&a->interest, &b->interest)
            : a->type == LINK_FRAME_PUBLISH ? link_frames_same_publish(&a->publish, &b->publish)
            : a->type == LINK_FRAME_WAYS    ? span_equal(a->ways, b->ways)
+           : a->type == LINK_FRAME_INQUIRY ? link_frames_same_inquiry(&a->inquiry, &b->inquiry)
            : a->type == LINK_FRAME_SAMPLE
                ? link_frames_same_sample(&a->sample, &b->sample)
                : link_frames_same_checkpoint(&a->checkpoint, &b->checkpoint);
@@ -340,6 +355,7 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
     case LINK_FRAME_CHECKPOINT:
     case LINK_FRAME_WAYS:
     case LINK_FRAME_SAMPLE:
+    case LINK_FRAME_INQUIRY:
         return link_frames_same_topics(a, b);
     case LINK_FRAME_PURGE:
         return link_frames_same_purge(&a->purge, &b->purge);
@@ -353,7 +369,7 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
         return a->reply.call_id == b->reply.call_id && a->reply.status == b->reply.status &&
                a->reply.code == b->reply.code && span_equal(a->reply.rule, b->reply.rule) &&
                a->reply.not_run == b->reply.not_run && a->reply.took_us == b->reply.took_us &&
-               span_equal(a->reply.body, b->reply.body);
+               a->reply.distance == b->reply.distance && span_equal(a->reply.body, b->reply.body);
     case LINK_FRAME_PING:
         return a->ping.number == b->ping.number && a->ping.has_table == b->ping.has_table &&
                a->ping.table.routes == b->ping.table.routes &&

@@ -26,6 +26,7 @@ link_frame_is_numbered(enum link_frame_type type)
     case LINK_FRAME_PURGE:
     case LINK_FRAME_WAYS:
     case LINK_FRAME_SAMPLE:
+    case LINK_FRAME_INQUIRY:
         return true;
     case LINK_FRAME_READY:
     case LINK_FRAME_HELLO:

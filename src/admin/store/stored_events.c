@@ -37,6 +37,7 @@ write_event(struct buf *text, const struct bridge *bridge, const struct admin_ev
     add_number(&json, "more", event->more);
     if (view->function != NULL) {
         json_put_nonempty(&json, "renamed_to", view->function->renamed_to);
+        json_put_nonempty(&json, "passed_as", view->function->passed_as);
         add_number(&json, "age_ns", view->function->age_ns);
     }
     json_end_object(&json);
@@ -96,6 +97,7 @@ restore_function_event(struct bridge *bridge, enum rib_event_kind kind,
         .rule_reason = common->text,
         .age_ns = (uint64_t)stored_number(json, "age_ns"),
         .renamed_to = admin_get_span(json, "renamed_to"),
+        .passed_as = admin_get_span(json, "passed_as"),
     };
     for (uint32_t reason = 0; reason < PRUNE_REASON_COUNT; reason++) {
         event.reason = (enum prune_reason)reason;

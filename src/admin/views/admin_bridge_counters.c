@@ -18,6 +18,8 @@ static const struct counter_row rows[] = {
     { AT(calls_recognised) },
     { AT(links_refused), .group = "links", .json = "refused", .metric = "mpreg_links_refused_total",
         .help = "Authenticated connections without a configured link." },
+    { AT(inquiries_dropped), .metric = "mpreg_inquiries_dropped_total",
+        .help = "Questions and answers about the cause of an outage that were beyond a limit." },
 };
 static_assert(
     COUNT_OF(rows) == sizeof(struct bridge_counters) / sizeof(uint64_t), "each counter has a row");

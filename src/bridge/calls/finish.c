@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "bridge/cache/cache.h"
 #include "bridge/calls/attempts.h"
+#include "bridge/calls/call_faults.h"
 #include "bridge/calls/calls_view.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/outbound.h"
@@ -71,6 +72,9 @@ count_outbound(struct bridge *bridge, const struct caller *caller, uint32_t resu
     record.function =
         call->origin == CALL_FROM_LINK ? identity_name(call->out.served_as) : call->function;
     record.error = call->origin == CALL_FROM_CLUSTER ? error : NULL; /* others report their own */
+    if (result != CALL_RESULT_OK) {
+        call_faults_assign(bridge, call, error, &record);
+    }
     bridge_record_call(bridge, &record);
 }
 
@@ -106,6 +110,10 @@ record_inbound(struct bridge *bridge, const struct caller *caller, uint32_t resu
     record.route_id = caller->route_id;
     record.function = function == NULL ? SPAN_NONE : identity_name(function);
     record.error = caller->is_gone ? NULL : error;
+    if (error != NULL && error->distance == 0 && error->rule.size > 0) {
+        record.fault = CALL_FAULT_OWN_RULE;
+        record.fault_at = bridge->config.federation;
+    }
     bridge_record_call(bridge, &record);
 }
 
@@ -213,7 +221,7 @@ reply_error(struct bridge *bridge, const struct caller *caller, const struct cal
     const struct span hops = hops_for_reply(bridge, caller, hops_of_error(bridge, caller, error));
     struct call_error told = *error;
     told.side = CALL_FAR;
-    /* A reply has no field for the bridge that made the error, so the text names one behind us. */
+    /* A reply has no field for the name of the bridge that made the error, so the text names one behind us. */
     if (!span_equal(error->hop, bridge->config.name)) {
         buf_reset(&bridge->out);
         buf_add(&bridge->out, error->hop);
@@ -229,6 +237,7 @@ reply_error(struct bridge *bridge, const struct caller *caller, const struct cal
             .code = (uint16_t)told.code,
             .rule = told.rule,
             .not_run = told.not_run,
+            .distance = told.distance,
             .body = told.text,
             .hops = hops,
         });

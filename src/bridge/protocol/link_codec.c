@@ -158,6 +158,8 @@ link_frame_type_name(enum link_frame_type type)
         return "ways";
     case LINK_FRAME_SAMPLE:
         return "sample";
+    case LINK_FRAME_INQUIRY:
+        return "inquiry";
     }
     return "unknown";
 }

@@ -85,6 +85,7 @@ enum link_frame_type {
     LINK_FRAME_PURGE,
     LINK_FRAME_WAYS,
     LINK_FRAME_SAMPLE,
+    LINK_FRAME_INQUIRY,
 };
 
 /* What the sender of a HELLO or MARK accepts. */
@@ -105,6 +106,9 @@ enum link_frame_type {
 
 /* SERVICES may carry changes, with paths. */
 #define LINK_FEATURE_RECORDS UINT64_C(4096)
+
+/* INQUIRY, and link_reply.distance. */
+#define LINK_FEATURE_CAUSES UINT64_C(8192)
 
 /* The bits that a MARK can change. The others stay as HELLO has set them. */
 #define LINK_FEATURES_OF_MARK UINT64_C(255)
@@ -256,6 +260,9 @@ struct link_hop {
     struct span rule; /* that let it pass; or empty */
 };
 
+/* In link_reply.distance: a hub without LINK_FEATURE_CAUSES has made the error or passed it on. */
+#define LINK_ERROR_DISTANCE_UNKNOWN UINT8_MAX
+
 struct link_reply {
     uint64_t call_id;
     enum link_reply_status status;
@@ -263,6 +270,7 @@ struct link_reply {
     struct span rule; /* LINK_REPLY_ERROR: the rule's id, or empty */
     struct span hops; /* of a traced call: see struct link_hop; or empty */
     bool not_run;     /* LINK_REPLY_ERROR: the function did not run, so the call may go elsewhere */
+    uint8_t distance; /* LINK_REPLY_ERROR: links from the sender to the bridge that made it */
     uint32_t took_us; /* from the call's arrival at the sender until this answer; 0: not said */
     struct span body;
     /* For the sender's scheduler; these do not cross the link. */
@@ -342,6 +350,16 @@ struct link_consent {
     uint64_t interval_ns; /* between two old publications; not 0 */
 };
 
+/* An entry of link_interest.receivers or .rerouted is a u64 id and this state as u8. */
+enum link_receiver_state {
+    LINK_RECEIVER_STANDBY = 0,
+    LINK_RECEIVER_TAKES,
+    LINK_RECEIVER_UNREACHED,
+};
+
+#define LINK_RECEIVER_SIZE ((size_t)9)
+#define LINK_RECEIVERS_MAX 32u
+
 /* Which publications the sender wants. It replaces the last one of the session. */
 struct link_interest {
     uint64_t
@@ -359,6 +377,10 @@ struct link_interest {
     struct span
         filter; /* of the kept publications within `patterns`, only those that pass it are wanted; empty: all */
     bool takes_filter; /* the sender's backlogs follow a filter */
+    struct span
+        receivers; /* of a hub: the federations that want the partner's own publications through it */
+    struct span
+        rerouted; /* of an origin: those of the hub's receivers that take them by another way */
 };
 
 /* In link_position.stream: every older publication of the source was sent before this one. */
@@ -445,6 +467,39 @@ struct link_sample {
     struct link_birth birth;
 };
 
+/* A function or topic of one origin. */
+struct link_question {
+    bool is_topic;
+    struct span origin;
+    struct span name; /* on the link. A topic may be a pattern, or empty for any topic */
+};
+
+/* The first obstacle on the path to an origin. Of the answers of several bridges, the highest counts. */
+enum link_cause {
+    LINK_CAUSE_UNKNOWN = 0,
+    LINK_CAUSE_DISABLED,    /* the link from `at` to `next` is disabled, drained or blocked */
+    LINK_CAUSE_DOWN,        /* that link is down or silent */
+    LINK_CAUSE_BEYOND,      /* the path is open up to the hub `at`, and `next` gives no evidence */
+    LINK_CAUSE_CLUSTER,     /* no server or node of `at` answers */
+    LINK_CAUSE_NO_PROVIDER, /* the cluster of `at` lacks the function */
+    LINK_CAUSE_POLICY,      /* the rules of `at` do not pass it */
+    LINK_CAUSE_NONE,        /* the whole path is open */
+};
+
+struct link_answer {
+    enum link_cause cause;
+    struct span at;   /* a federation; empty with LINK_CAUSE_UNKNOWN */
+    struct span next; /* its partner towards the origin, or empty */
+};
+
+/* A question, or its answer. */
+struct link_inquiry {
+    struct link_question question;
+    uint8_t
+        hops_left; /* links that the question may cross, this one included; 0: it is an answer */
+    struct link_answer answer;
+};
+
 /* One decoded frame. Spans borrow from the input, lists from the arena. */
 struct link_frame {
     enum link_frame_type type;
@@ -473,6 +528,7 @@ struct link_frame {
         struct link_publish publish;
         struct link_checkpoint checkpoint;
         struct link_sample sample;
+        struct link_inquiry inquiry;
         struct span ways;     /* all that the sender passes on, as in link_way.h */
         struct span services; /* JSON: all records that the sender exports, or changes of them */
     };
@@ -519,6 +575,7 @@ void link_encode_interest(struct buf *out, const struct link_interest *interest)
 void link_encode_checkpoint(struct buf *out, const struct link_checkpoint *checkpoint);
 void link_encode_ways(struct buf *out, struct span ways);
 void link_encode_sample(struct buf *out, const struct link_sample *sample);
+void link_encode_inquiry(struct buf *out, const struct link_inquiry *inquiry);
 void link_encode_services(struct buf *out, struct span records);
 
 /* The head only: the frame is head, args, kwargs; and head, body. Their sizes are in the head.

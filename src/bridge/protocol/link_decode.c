@@ -2,6 +2,7 @@
 /*
  * link_decode.c - bytes to frames.
  */
+#include "base/minmax.h"
 #include "bridge/protocol/link_field_reader.h"
 #include "core/wire/function_spec.h"
 
@@ -436,7 +437,10 @@ decode_reply_fields(struct span payload, struct link_reply *reply)
         reply->took_us = cursor_u32(&cursor);
         return LINK_OK;
     }
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_REPLY_TOOK), 0);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_REPLY_DISTANCE), 0);
+    if (reply->status == LINK_REPLY_ERROR && has(&fields, LINK_TAG_REPLY_DISTANCE)) {
+        reply->distance = (uint8_t)take_number(&fields, LINK_TAG_REPLY_DISTANCE, 1);
+    }
     reply->not_run = reply->status == LINK_REPLY_ERROR && has(&fields, LINK_TAG_REPLY_NOT_RUN);
     reply->took_us = optional_u32(&fields, LINK_TAG_REPLY_TOOK);
     reply->hops = fields.value[LINK_TAG_REPLY_HOPS];
@@ -534,6 +538,25 @@ decode_mark(struct span payload, struct link_mark *mark)
 }
 
 static enum link_result
+decode_inquiry(struct span payload, struct link_inquiry *inquiry)
+{
+    struct fields fields;
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_INQUIRY_NEXT), 0);
+    inquiry->question.origin = take_name(&fields, LINK_TAG_INQUIRY_ORIGIN);
+    inquiry->question.name = optional_text(&fields, LINK_TAG_INQUIRY_NAME, LINK_TEXT_NOT_EMPTY);
+    inquiry->question.is_topic = has(&fields, LINK_TAG_INQUIRY_TOPIC);
+    inquiry->hops_left =
+        (uint8_t)min_u64(optional_u32(&fields, LINK_TAG_INQUIRY_HOPS_LEFT), UINT8_MAX);
+    uint32_t cause = optional_u32(&fields, LINK_TAG_INQUIRY_CAUSE);
+    if (cause != LINK_CAUSE_UNKNOWN && cause <= LINK_CAUSE_NONE) {
+        inquiry->answer.cause = (enum link_cause)cause;
+        inquiry->answer.at = take_name(&fields, LINK_TAG_INQUIRY_AT);
+        inquiry->answer.next = optional_text(&fields, LINK_TAG_INQUIRY_NEXT, LINK_TEXT_NOT_EMPTY);
+    }
+    return fields.result;
+}
+
+static enum link_result
 decode_payload(
     struct span payload, uint32_t batch_max, struct arena *arena, struct link_frame *frame)
 {
@@ -585,6 +608,8 @@ decode_payload(
         return link_decode_ways(payload, &frame->ways);
     case LINK_FRAME_SAMPLE:
         return link_decode_sample(payload, arena, &frame->sample);
+    case LINK_FRAME_INQUIRY:
+        return decode_inquiry(payload, &frame->inquiry);
     case LINK_FRAME_PURGE:
         return decode_purge(payload, arena, &frame->purge);
     case LINK_FRAME_SERVICES:
@@ -614,7 +639,7 @@ decode_frame(struct span bytes, uint32_t batch_max, struct arena *arena, struct 
     if (result != LINK_OK) {
         return result;
     }
-    if (type > LINK_FRAME_SAMPLE) {
+    if (type > LINK_FRAME_INQUIRY) {
         return LINK_UNKNOWN_TYPE;
     }
     if (flags != 0 || zero != 0) {

@@ -33,11 +33,21 @@ take_consents(struct fields *fields, struct arena *arena, struct link_interest *
     interest->consent_count = count;
 }
 
+static struct span
+take_receivers(struct fields *fields, uint8_t tag)
+{
+    if (fields->value[tag].size % LINK_RECEIVER_SIZE != 0) {
+        fault(fields, LINK_BAD_FIELD);
+    }
+    return has(fields, tag) ? take_bytes(fields, tag, LINK_RECEIVERS_MAX * LINK_RECEIVER_SIZE)
+                            : SPAN_NONE;
+}
+
 enum link_result
 link_decode_interest(struct span payload, struct arena *arena, struct link_interest *interest)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_INTEREST_TAKES_FILTER),
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_INTEREST_REROUTED),
         TAG_BIT(LINK_TAG_INTEREST_PATTERN) | TAG_BIT(LINK_TAG_INTEREST_CONSENT));
     interest->term = take_u64(&fields, LINK_TAG_INTEREST_TERM);
     interest->exports = has(&fields, LINK_TAG_INTEREST_EXPORTS);
@@ -56,6 +66,8 @@ link_decode_interest(struct span payload, struct arena *arena, struct link_inter
         fault(&fields, LINK_TOO_LARGE);
     }
     take_consents(&fields, arena, interest);
+    interest->receivers = take_receivers(&fields, LINK_TAG_INTEREST_RECEIVERS);
+    interest->rerouted = take_receivers(&fields, LINK_TAG_INTEREST_REROUTED);
     return fields.result;
 }
 

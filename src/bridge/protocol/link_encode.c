@@ -437,6 +437,8 @@ link_encode_reply_head(struct buf *out, const struct link_reply *reply)
     size_t fields_size = field_size(reply->hops) + (not_run ? LINK_FIELD_HEADER_SIZE : 0) +
                          (reply->took_us > 0 ? LINK_FIELD_HEADER_SIZE + sizeof(uint32_t) : 0);
     CHECK(fields_size <= UINT16_MAX);
+    bool has_distance = is_error && reply->distance > 0;
+    fields_size += has_distance ? LINK_FIELD_HEADER_SIZE + 1 : 0;
     size_t start = begin_frame(out, LINK_FRAME_REPLY);
     buf_add_u64(out, reply->call_id);
     /* u8 status, u8 0, u16 code, u16 size of the rule, u16 size of the fields */
@@ -446,6 +448,9 @@ link_encode_reply_head(struct buf *out, const struct link_reply *reply)
     buf_add(out, rule);
     add_optional_text(out, LINK_TAG_REPLY_HOPS, reply->hops);
     add_flag(out, LINK_TAG_REPLY_NOT_RUN, not_run);
+    if (has_distance) {
+        add_text(out, LINK_TAG_REPLY_DISTANCE, span_from(&reply->distance, 1));
+    }
     if (reply->took_us > 0) {
         add_u32(out, LINK_TAG_REPLY_TOOK, reply->took_us);
     }
@@ -497,6 +502,8 @@ link_encode_interest(struct buf *out, const struct link_interest *interest)
         add_text(out, LINK_TAG_INTEREST_FILTER, interest->filter);
     }
     add_flag(out, LINK_TAG_INTEREST_TAKES_FILTER, interest->takes_filter);
+    add_optional_text(out, LINK_TAG_INTEREST_RECEIVERS, interest->receivers);
+    add_optional_text(out, LINK_TAG_INTEREST_REROUTED, interest->rerouted);
     end_frame(out, start, 0);
 }
 
@@ -549,6 +556,24 @@ link_encode_sample(struct buf *out, const struct link_sample *sample)
     add_list(out, LINK_TAG_SAMPLE_PATH, &sample->path);
     add_u64(out, LINK_TAG_SAMPLE_KEY, sample->birth.key);
     add_u64(out, LINK_TAG_SAMPLE_STAMP, sample->birth.stamp);
+    end_frame(out, start, 0);
+}
+
+void
+link_encode_inquiry(struct buf *out, const struct link_inquiry *inquiry)
+{
+    size_t start = begin_frame(out, LINK_FRAME_INQUIRY);
+    add_text(out, LINK_TAG_INQUIRY_ORIGIN, inquiry->question.origin);
+    add_optional_text(out, LINK_TAG_INQUIRY_NAME, inquiry->question.name);
+    add_flag(out, LINK_TAG_INQUIRY_TOPIC, inquiry->question.is_topic);
+    if (inquiry->hops_left > 0) {
+        add_u32(out, LINK_TAG_INQUIRY_HOPS_LEFT, inquiry->hops_left);
+    }
+    if (inquiry->answer.cause != LINK_CAUSE_UNKNOWN) {
+        add_u32(out, LINK_TAG_INQUIRY_CAUSE, inquiry->answer.cause);
+        add_text(out, LINK_TAG_INQUIRY_AT, inquiry->answer.at);
+        add_optional_text(out, LINK_TAG_INQUIRY_NEXT, inquiry->answer.next);
+    }
     end_frame(out, start, 0);
 }
 

@@ -111,6 +111,8 @@ enum link_tag_interest {
     LINK_TAG_INTEREST_PASSES_ON,
     LINK_TAG_INTEREST_FILTER,
     LINK_TAG_INTEREST_TAKES_FILTER,
+    LINK_TAG_INTEREST_RECEIVERS,
+    LINK_TAG_INTEREST_REROUTED,
 };
 
 enum link_tag_publish {
@@ -156,6 +158,16 @@ enum {
     LINK_TAG_SAMPLE_STAMP,
 };
 
+enum link_tag_inquiry {
+    LINK_TAG_INQUIRY_ORIGIN = 1,
+    LINK_TAG_INQUIRY_NAME,
+    LINK_TAG_INQUIRY_TOPIC,
+    LINK_TAG_INQUIRY_HOPS_LEFT,
+    LINK_TAG_INQUIRY_CAUSE,
+    LINK_TAG_INQUIRY_AT,
+    LINK_TAG_INQUIRY_NEXT,
+};
+
 enum link_tag_services {
     LINK_TAG_SERVICES_RECORDS = 1,
 };
@@ -167,6 +179,7 @@ enum link_tag_reply {
     LINK_TAG_REPLY_HOPS = 1,
     LINK_TAG_REPLY_NOT_RUN,
     LINK_TAG_REPLY_TOOK,
+    LINK_TAG_REPLY_DISTANCE,
 };
 
 enum link_tag_drain {

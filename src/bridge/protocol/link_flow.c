@@ -38,7 +38,7 @@ link_flow_offer_features(struct link_session *session)
                         LINK_FEATURE_LONG_VERSIONS | LINK_FEATURE_RECALL |
                         LINK_FEATURE_PATH_LIMITS | LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP |
                         LINK_FEATURE_CACHE | LINK_FEATURE_TRANSIT;
-    features |= LINK_FEATURE_RECORDS;
+    features |= LINK_FEATURE_RECORDS | LINK_FEATURE_CAUSES;
     if (session->config.fragment_size == 0) {
         return 0;
     }

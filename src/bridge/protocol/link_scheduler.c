@@ -119,7 +119,8 @@ add_whole(struct link_session *session, const struct link_outgoing *outgoing)
     link_frame_set_sequence(frame, outbox->added);
     session->stats.sequence_sent = outbox->added;
     if (outgoing->type != LINK_FRAME_PUBLISH && outgoing->type != LINK_FRAME_CHECKPOINT &&
-        outgoing->type != LINK_FRAME_WAYS && outgoing->type != LINK_FRAME_SAMPLE) {
+        outgoing->type != LINK_FRAME_WAYS && outgoing->type != LINK_FRAME_SAMPLE &&
+        outgoing->type != LINK_FRAME_INQUIRY) {
         session->sender.last_essential = outbox->added;
     }
     return true;

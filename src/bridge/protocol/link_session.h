@@ -153,6 +153,7 @@ enum link_delivery_kind {
     LINK_DELIVERS_PURGE,      /* frame */
     LINK_DELIVERS_WAYS,       /* frame */
     LINK_DELIVERS_SAMPLE,     /* frame */
+    LINK_DELIVERS_INQUIRY,    /* frame */
     LINK_DELIVERS_DRAIN,      /* the far side said DRAIN: no call starts any more, either way */
     LINK_DELIVERS_CUT,        /* the connection broke, the session is suspended; reason */
     LINK_DELIVERS_MOVING, /* likewise, but another connection takes its place: RESUMED, or CUT, GREETED or DOWN, follows soon */
@@ -437,6 +438,9 @@ bool link_session_has_transit(const struct link_session *session);
 bool link_session_has_cache(const struct link_session *session);
 /* Whether SERVICES may carry changes of records, and records in transit. */
 bool link_session_has_record_changes(const struct link_session *session);
+
+/* Both sides have LINK_FEATURE_CAUSES. */
+bool link_session_has_causes(const struct link_session *session);
 
 /*
  * Whether another publication may wait outside the session, where `queued` bytes of its direction wait already. The `opposite` bytes

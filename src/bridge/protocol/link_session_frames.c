@@ -369,6 +369,7 @@ deliver_message(const struct link_turn *turn, const struct link_frame *frame)
         [LINK_FRAME_PURGE] = LINK_DELIVERS_PURGE,
         [LINK_FRAME_WAYS] = LINK_DELIVERS_WAYS,
         [LINK_FRAME_SAMPLE] = LINK_DELIVERS_SAMPLE,
+        [LINK_FRAME_INQUIRY] = LINK_DELIVERS_INQUIRY,
     };
     deliver(turn, kinds[frame->type], frame);
 }
@@ -480,6 +481,7 @@ receive_negotiated(
                   : type == LINK_FRAME_RECALL     ? link_flow_has_recall(session)
                   : type == LINK_FRAME_CHECKPOINT ? link_session_has_streams(session)
                   : type == LINK_FRAME_PURGE      ? link_session_has_cache(session)
+                  : type == LINK_FRAME_INQUIRY    ? link_session_has_causes(session)
                   : type >= LINK_FRAME_WAYS       ? link_session_has_transit(session)
                   : type >= LINK_FRAME_INTEREST   ? link_session_has_topics(session)
                                                   : link_flow_has_segments(session);
@@ -540,6 +542,7 @@ receive_greeting_frame(
     case LINK_FRAME_PURGE:
     case LINK_FRAME_WAYS:
     case LINK_FRAME_SAMPLE:
+    case LINK_FRAME_INQUIRY:
         refuse_type(session, turn, frame);
         break;
     }
@@ -586,6 +589,7 @@ receive_greeted_frame(
     case LINK_FRAME_PURGE:
     case LINK_FRAME_WAYS:
     case LINK_FRAME_SAMPLE:
+    case LINK_FRAME_INQUIRY:
         receive_negotiated(session, turn, frame);
         break;
     case LINK_FRAME_REFRESH:

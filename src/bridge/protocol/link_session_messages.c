@@ -140,6 +140,12 @@ link_session_has_record_changes(const struct link_session *session)
 }
 
 bool
+link_session_has_causes(const struct link_session *session)
+{
+    return link_flow_has_segments(session) && (session->sender.features & LINK_FEATURE_CAUSES) != 0;
+}
+
+bool
 link_session_wants_table(const struct link_session *session)
 {
     size_t backlog = session->sender.queue.lanes[LINK_LANE_TABLE].backlog;

@@ -367,6 +367,7 @@ struct rib_event {
     struct span rule_reason; /* REJECTED; or empty */
     uint64_t age_ns;         /* PRUNED: for how long it had been let through */
     struct span renamed_to;  /* PRUNED: it is let through under this name now; or empty */
+    struct span passed_as;   /* PRUNED: the name that policy had given it; empty: unknown */
 };
 /* From the newest to the oldest; NULL: there is none. */
 const struct rib_event *rib_newest_event(const struct rib *rib, enum rib_event_kind kind);

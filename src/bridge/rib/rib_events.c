@@ -11,7 +11,7 @@ keep(struct rib *rib, const struct rib_event *event)
     struct fifo *events = &rib->events[event->kind];
     uint32_t link = session_id_link(event->session);
     size_t text_size = event->function.size + event->rule_id.size + event->rule_reason.size +
-                       event->renamed_to.size;
+                       event->renamed_to.size + event->passed_as.size;
     /* The oldest first, so that a full account has room for the newest. */
     if (events->count == RIB_EVENTS_MAX) {
         fifo_pop(events, link);
@@ -26,6 +26,7 @@ keep(struct rib *rib, const struct rib_event *event)
     kept->rule_id = pack_text(&packer, event->rule_id);
     kept->rule_reason = pack_text(&packer, event->rule_reason);
     kept->renamed_to = pack_text(&packer, event->renamed_to);
+    kept->passed_as = pack_text(&packer, event->passed_as);
     pack_done(&packer);
 }
 
@@ -96,6 +97,9 @@ static void
 note_pruned(struct rib *rib, const struct rib_import *import, enum prune_reason reason,
     struct span renamed_to)
 {
+    if (import->state != RIB_IMPORT_CANDIDATE) {
+        return;
+    }
     const struct rib_event event = {
         .kind = RIB_EVENT_PRUNED,
         .session = import->session,
@@ -105,10 +109,9 @@ note_pruned(struct rib *rib, const struct rib_import *import, enum prune_reason 
         .rule_id = rib_import_rule_id(rib, import),
         .age_ns = instant_between(import->since, rib->mono),
         .renamed_to = renamed_to,
+        .passed_as = identity_name(import->out.identity),
     };
-    if (import->state == RIB_IMPORT_CANDIDATE) {
-        rib_note_event(rib, &event);
-    }
+    rib_note_event(rib, &event);
 }
 
 /* If it had been let through, it is not any more. */

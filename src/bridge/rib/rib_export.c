@@ -465,6 +465,7 @@ rib_note_export_pruned(struct rib *rib, const struct rib_export *exported, enum 
         .rule_id = rib_export_rule_id(rib, exported),
         .age_ns = instant_between(exported->since, rib->mono),
         .renamed_to = renamed_to,
+        .passed_as = identity_name(exported->out.identity),
     };
     rib_note_event(rib, &event);
 }

@@ -109,6 +109,8 @@ struct call_record {
     uint32_t result;                /* call_result_name() */
     const struct call_error *error; /* becomes an event; or NULL */
     struct span function_error;     /* the error object of a CALL_RESULT_FAILED */
+    enum call_fault fault;          /* an export has only CALL_FAULT_OWN_RULE */
+    struct span fault_at;           /* the federation of that party, or empty */
     uint64_t route_id;
     bool is_probe;
     bool

@@ -33,9 +33,21 @@ enum call_side {
     CALL_FAR,
 };
 
+/* The party that has made a call over a link fail. */
+enum call_fault {
+    CALL_FAULT_NONE = 0,
+    CALL_FAULT_UNKNOWN,
+    CALL_FAULT_OWN_RULE,       /* a limit or the timeout of our rule */
+    CALL_FAULT_OWN_BRIDGE,     /* or its link */
+    CALL_FAULT_HUB,            /* its rule, its bridge or its next link */
+    CALL_FAULT_ORIGIN_BRIDGE,  /* or its rule */
+    CALL_FAULT_ORIGIN_CLUSTER, /* the function has raised, or its provider has failed */
+};
+
 struct call_error {
     enum call_code code;
     enum call_side side;
+    uint8_t distance; /* links to the bridge that made it, or LINK_ERROR_DISTANCE_UNKNOWN */
     struct span text; /* what happened and what to do */
     struct span hop;  /* name of the bridge that refused */
     struct span rule; /* id of the policy rule, or empty */

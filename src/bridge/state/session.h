@@ -21,6 +21,7 @@
 
 #include "bridge/bridge.h"
 #include "bridge/cache/cache_state.h"
+#include "bridge/control/inquiry/inquiries_state.h"
 #include "bridge/control/link/link_admin.h"
 #include "bridge/control/session/reporting.h"
 #include "bridge/control/session/table_receiver.h"
@@ -47,6 +48,7 @@ struct session {
     struct table_receiver receiver;
     struct table_sender sender;
     struct reporting reporting;
+    struct session_inquiries inquiries;
     struct session_topics topics;
     struct session_purges purges;
     struct session_services services;

@@ -20,6 +20,7 @@
 #include "bridge/topics/streams/stream_sender.h"
 #include "bridge/topics/streams/stream_terms.h"
 #include "bridge/topics/topic_drops.h"
+#include "bridge/topics/transit/receivers.h"
 #include "bridge/topics/transit/standby.h"
 #include "bridge/topics/transit/transit_demand.h"
 #include "bridge/topics/transit/transit_siblings.h"
@@ -56,6 +57,7 @@ topics_init_bridge(struct bridge *bridge)
     bridge->topics.source_seed =
         hash_bytes(&(struct hash_key){ .k0 = 0 }, bridge->config.member.cluster_id);
     list_init(&bridge->topics.transit.siblings);
+    list_init(&bridge->topics.transit.hubs);
     arena_init(&bridge->topics.transit.demand_memory, &bridge->mem);
     bridge->topics.transit.ways_version = 1;
     coverage_init(bridge);
@@ -97,6 +99,7 @@ topics_init_link(struct bridge *bridge, struct link *link)
     topics->policy_number = UINT32_MAX;
     streams_init(bridge, link);
     standby_init(bridge, link);
+    receivers_init(link);
     list_init(&topics->kept);
     list_init(&topics->former_kept);
 }
@@ -119,6 +122,7 @@ topics_destroy_link(struct bridge *bridge, struct link *link)
     keep_detach_link(bridge, link);
     gap_list_destroy(bridge, link);
     standby_destroy(bridge, link);
+    receivers_destroy(bridge, link);
     stream_log_destroy(&topics->streams.log);
     call_limits_destroy(&topics->limits);
     topic_side_destroy(bridge, &topics->sides[POLICY_EXPORT]);
@@ -183,6 +187,7 @@ topics_take_frame(struct bridge *bridge, struct session *session, const struct l
         checkpoints_receive(bridge, session, &frame->checkpoint);
     } else if (frame->type == LINK_FRAME_INTEREST) {
         interest_hear(bridge, session, &frame->interest);
+        receivers_hear(bridge, session, &frame->interest);
     } else if (frame->type == LINK_FRAME_WAYS) {
         return ways_hear(bridge, session, frame->ways);
     } else {
@@ -244,6 +249,17 @@ has_joined(const struct bridge *bridge)
     return has_cluster(bridge) && !bridge->health.is_cut_off;
 }
 
+/* false: it has to wait. */
+static bool
+tell_interest(struct bridge *bridge, struct session *session)
+{
+    struct receiver_list receivers;
+    struct receiver_list rerouted;
+    const struct interest_extras extras = { receivers_list(bridge, session->link, &receivers),
+        receivers_list_rerouted(bridge, session, &rerouted) };
+    return interest_tell(bridge, session, has_joined(bridge), &extras);
+}
+
 /* false: something has to wait. */
 static bool
 review_session(struct bridge *bridge, struct session *session)
@@ -262,7 +278,7 @@ review_session(struct bridge *bridge, struct session *session)
     }
     /* An exporter needs the checkpoint of a term before the INTEREST that names it. */
     return checkpoints_send(bridge, session) && ways_tell(bridge, session) &&
-           interest_tell(bridge, session, has_joined(bridge));
+           tell_interest(bridge, session);
 }
 
 /* After the carriers are elected. Returns when a timer ends. */
@@ -370,7 +386,7 @@ topics_flush_session(struct bridge *bridge, struct session *session)
     /* An exporter logs until it hears that nothing is wanted, so a bridge without topic rules answers too. */
     if (session->topics.heard.exports && session->topics.told_digest == 0 &&
         session->link->topics.carrier == NULL && checkpoints_send(bridge, session)) {
-        (void)interest_tell(bridge, session, has_joined(bridge));
+        (void)tell_interest(bridge, session);
     }
     (void)streams_follow_checkpoint(bridge, session->link, false);
     stream_sender_run(bridge, session);

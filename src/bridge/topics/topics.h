@@ -10,6 +10,7 @@
  *   interest.c      who wants what: our subscription in the cluster, and INTEREST on the links
  *   topic_rules.c   judging and counting a publication  replies.c       the way back of publish_with_reply
  *   wanted_topics.c what the subscribers of kept topics read   topic_filter.c  the same for the partner
+ *   topic_sources.c whether the rules would pass a topic
  *
  * streams/ (docs/internals/streams.md)
  *   streams.c        what enters and leaves a link's log   stream_log.c   the log

@@ -253,6 +253,7 @@ struct link_topics {
     struct checkpoint *checkpoints[2]; /* by enum policy_direction; NULL: it has no such rules */
     struct link_streams streams;
     struct standby standby;
+    struct link_receivers receivers;
     struct sample_pace sample_paces[2]; /* by enum policy_direction */
     struct list kept;                   /* of struct kept_stream */
     struct list former_kept; /* likewise: those that are removed, and stay for their books */

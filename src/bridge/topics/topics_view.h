@@ -138,6 +138,12 @@ struct span bridge_carrying_sibling(const struct bridge *bridge, uint32_t link);
 /* For how long a sibling may still get publications that the servers do not send to this bridge; 0: it can take over. */
 uint64_t bridge_topics_unready_ns(const struct bridge *bridge, struct instant now);
 
+/* Whether all who got publications over the link now take them by another way. Without evidence it is false. */
+bool bridge_exports_have_other_way(struct bridge *bridge, uint32_t link);
+
+/* At a hub: whether all who want the publications of the link's partner take them by a way that avoids this hub. */
+bool bridge_imports_have_other_way(struct bridge *bridge, uint32_t link);
+
 /* ---- Sessions ---- */
 
 struct session_topics_view {

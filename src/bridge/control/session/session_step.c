@@ -6,6 +6,8 @@
 #include "bridge/calls/inbound.h"
 #include "bridge/calls/probe_calls.h"
 #include "bridge/calls/retry.h"
+#include "bridge/control/inquiry/inquiries.h"
+#include "bridge/control/inquiry/questions.h"
 #include "bridge/control/reactions.h"
 #include "bridge/services/services.h"
 #include "bridge/topics/rules/interest.h"
@@ -46,6 +48,7 @@ session_init(struct bridge *bridge, struct session *session, struct link *link, 
     table_receiver_init(&session->receiver);
     reachability_init(&session->reachability);
     reporting_init(&session->reporting, &bridge->mem);
+    list_init(&session->inquiries.questions);
     probes_start(bridge, session);
     topics_init_session(bridge, session);
     purges_init_session(bridge, session);
@@ -60,6 +63,7 @@ session_destroy(struct bridge *bridge, struct session *session)
     purges_destroy_session(bridge, session);
     services_destroy_session(bridge, session);
     link_session_destroy(&session->protocol);
+    questions_clear(bridge, session);
     reporting_destroy(&session->reporting);
 }
 
@@ -93,6 +97,7 @@ on_greeted(struct bridge *bridge, struct session *session, const struct link_hel
     reporting_clear(&session->reporting);
     interest_hear(bridge, session, NULL);
     ways_reset(bridge, session);
+    questions_clear(bridge, session);
     services_reset_session(bridge, session);
     if (bridge->stopping) {
         link_session_drain(&session->protocol, &bridge->actions);
@@ -169,7 +174,8 @@ concerns_one_session(enum link_delivery_kind kind)
            kind == LINK_DELIVERS_TABLE || kind == LINK_DELIVERS_INTEREST ||
            kind == LINK_DELIVERS_PUBLISH || kind == LINK_DELIVERS_SERVICES ||
            kind == LINK_DELIVERS_CHECKPOINT || kind == LINK_DELIVERS_PURGE ||
-           kind == LINK_DELIVERS_WAYS || kind == LINK_DELIVERS_SAMPLE;
+           kind == LINK_DELIVERS_WAYS || kind == LINK_DELIVERS_SAMPLE ||
+           kind == LINK_DELIVERS_INQUIRY;
 }
 
 static void
@@ -227,6 +233,17 @@ on_topics(struct bridge *bridge, struct session *session, const struct link_fram
     }
 }
 
+/* These frames only inform operators. */
+static void
+on_diagnosis(struct bridge *bridge, struct session *session, const struct link_frame *frame)
+{
+    if (frame->type == LINK_FRAME_REPORT) {
+        reporting_receive(&session->reporting, &frame->report, bridge->now.mono);
+    } else {
+        inquiries_receive(bridge, session, &frame->inquiry);
+    }
+}
+
 static void
 dispatch(struct bridge *bridge, struct session *session, const struct link_delivery *delivery)
 {
@@ -257,7 +274,8 @@ dispatch(struct bridge *bridge, struct session *session, const struct link_deliv
         table_sender_refresh(bridge, session, frame->refresh);
         break;
     case LINK_DELIVERS_REPORT:
-        reporting_receive(&session->reporting, &frame->report, bridge->now.mono);
+    case LINK_DELIVERS_INQUIRY:
+        on_diagnosis(bridge, session, frame);
         break;
     case LINK_DELIVERS_CALL:
         inbound_from_link(bridge, session, &frame->call);
@@ -374,6 +392,7 @@ session_flush(struct bridge *bridge, struct session *session)
     protocol->table = rib_announced_table(bridge->rib, session->id);
     purges_flush(bridge, session);
     topics_flush_session(bridge, session);
+    questions_flush(bridge, session);
 }
 
 struct instant

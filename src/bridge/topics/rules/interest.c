@@ -310,7 +310,8 @@ interest_asks_for_kept(
 }
 
 bool
-interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
+interest_tell(struct bridge *bridge, struct session *session, bool has_joined,
+    const struct interest_extras *extras)
 {
     struct session_topics *topics = &session->topics;
     const struct topic_side *imports = &session->link->topics.sides[POLICY_IMPORT];
@@ -328,6 +329,8 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
                     session->link->topics.streams.leaves_lapse ||
                     stream_gaps_prefers_sibling(bridge, session->link),
         .takes_filter = !list_empty(&session->link->topics.kept),
+        .receivers = extras->receivers,
+        .rerouted = extras->rerouted,
         .export_fails = session->link->topics.export_fails,
         .passes_on = imports->accepts && transit_is_used(&bridge->topics.transit) &&
                      link_session_has_transit(&session->protocol),
@@ -424,7 +427,7 @@ interest_hear(struct bridge *bridge, struct session *session, const struct link_
         topics->ways.told_version = 0;
     }
     topics->heard = *fresh;
-    topics->heard.filter = SPAN_NONE;
+    topics->heard.filter = topics->heard.receivers = topics->heard.rerouted = SPAN_NONE;
     topics->heard.consents = NULL;
     topics->heard.consent_count = 0;
     session->link->topics.has_new_interest = true;

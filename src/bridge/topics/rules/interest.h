@@ -24,8 +24,15 @@ void interest_count_subscribers(struct bridge *bridge, struct link *link);
 /* A subscription of a client has changed. */
 void interest_notice(struct bridge *bridge, enum item_change change, const struct item *item);
 
+/* The fields of link_interest that transit/receivers.h composes. */
+struct interest_extras {
+    struct span receivers;
+    struct span rerouted;
+};
+
 /* Send INTEREST if it has changed. false: that has to wait. */
-bool interest_tell(struct bridge *bridge, struct session *session, bool has_joined);
+bool interest_tell(struct bridge *bridge, struct session *session, bool has_joined,
+    const struct interest_extras *extras);
 
 /* Whether an INTEREST that was sent now would ask for a kept publication of the topic, which has its name on the link. */
 bool interest_asks_for_kept(

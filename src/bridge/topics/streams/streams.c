@@ -7,6 +7,7 @@
 #include "bridge/topics/rules/interest.h"
 #include "bridge/topics/rules/provenance.h"
 #include "bridge/topics/streams/stream_gaps.h"
+#include "bridge/topics/transit/receivers.h"
 #include "core/member/topics/barrier.h"
 
 /* More than the head of any PUBLISH. */
@@ -249,6 +250,9 @@ streams_drop(struct bridge *bridge, struct link *link, struct stream_entry *entr
             stream_gaps_note_uncounted(link, entry);
         }
     }
+    if (result >= TOPIC_FIRST_LOSS && receivers_have_other_way(bridge, link, entry->publication)) {
+        result = TOPIC_NOT_CARRIER;
+    }
     streams_settle(bridge, streams_counting_session(link), entry, result);
 }
 
@@ -398,6 +402,10 @@ streams_accept(
         result = is_served                     ? TOPIC_NOT_CARRIER
                  : interest == INTEREST_WANTED ? result
                                                : TOPIC_NO_INTEREST;
+        if (result == TOPIC_LINK_DOWN &&
+            receivers_have_other_way(bridge, link, &arrival->borrowed)) {
+            result = TOPIC_NOT_CARRIER;
+        }
         book_result(link, stream, result);
     }
     struct crossing counted = *crossing;

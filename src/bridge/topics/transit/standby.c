@@ -124,6 +124,9 @@ review_floors(struct bridge *bridge, struct link *link)
             stream_gaps_report(bridge, link, (struct wall){ (int64_t)listed.stamp },
                 (struct wall){ (int64_t)floor->stamp }, GAP_NEW_WAY);
         }
+        if (listed.use == LINK_ORIGIN_TAKEN) {
+            link->topics.standby.taken_at = bridge->now.mono;
+        }
         map_remove(floors, hash_number(&bridge->hash_key, floor->origin_id), &floor->origin_id);
         mem_give(&bridge->mem, floor, sizeof(*floor));
     }

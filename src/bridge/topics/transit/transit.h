@@ -16,6 +16,7 @@
  *   standby.c          what a link holds while another way is chosen
  *   ways.c             WAYS on the links                  transit_demand.c  what the hub asks for
  *   transit_siblings.c what a hub's bridges tell each other, and relay
+ *   receivers.c        whether those behind a failed link have another way
  */
 #ifndef BRIDGE_TOPICS_TRANSIT_TRANSIT_H
 #define BRIDGE_TOPICS_TRANSIT_TRANSIT_H
@@ -116,8 +117,11 @@ struct origin {
     struct span way; /* owned: what we announce; empty: nothing */
     bool has_way;    /* during a review: this bridge or a sibling has one */
     bool has_own_way;
-    uint8_t own_distance; /* to the nearest subscriber beyond our links */
-    uint8_t distance;     /* to the nearest one beyond the links of any sibling */
+    uint8_t own_distance;                   /* to the nearest subscriber beyond our links */
+    uint8_t distance;                       /* to the nearest one beyond the links of any sibling */
+    uint16_t receivers[LINK_RECEIVERS_MAX]; /* the links whose partners want it */
+    uint32_t receiver_count;                /* may exceed that array */
+    uint32_t rerouting_link;                /* over which it has last named rerouted receivers */
     uint64_t relay_serial;
     uint64_t heard_serial;   /* of the last relay that has arrived */
     uint64_t heard_instance; /* of the process that has sent it */
@@ -145,6 +149,16 @@ struct standby {
     uint32_t count;
     struct map floors;        /* for each origin, the newest publication that is no longer held */
     uint64_t origins_version; /* of the checkpoint that it has followed */
+    struct instant
+        taken_at; /* when the partner last took an origin of which publications were dropped */
+};
+
+/* Who gets our own publications over one link. Only receivers.c writes it. */
+struct link_receivers {
+    uint64_t partner_id;        /* of the partner as a receiver; 0: it has not greeted */
+    struct list in_hubs;        /* once it has a list */
+    struct span behind;         /* owned: the partner's last link_interest.receivers */
+    struct instant valid_until; /* for publications that have arrived before */
 };
 
 /* The last note of a sibling. Its spans borrow from `note`. */
@@ -168,6 +182,7 @@ struct bridge_transit {
     struct map origins_by_id;
     struct map marks;
     struct list siblings;
+    struct list hubs;                               /* the links that have named receivers */
     struct span origin_headers[ORIGIN_HEADERS_MAX]; /* owned: the names that import rules give */
     uint32_t origin_header_count;
     bool has_rules; /* some link exports topics in transit */

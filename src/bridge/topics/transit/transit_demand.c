@@ -120,6 +120,25 @@ add_link(struct bridge *bridge, struct survey *survey, const struct link *link)
     }
 }
 
+/* Enter the link in origin.receivers. One that is disabled only here counts too, since a sibling serves its partner. */
+static void
+add_receiver(const struct bridge *bridge, const struct link *link)
+{
+    const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
+    if (checkpoint == NULL || !link->topics.sides[POLICY_EXPORT].passes_through ||
+        link->admin.block == LINK_BLOCK_FEDERATION) {
+        return;
+    }
+    for (uint32_t i = 0; i < link_origins_count(checkpoint->is.origins); i++) {
+        const struct link_origin listed = link_origins_at(checkpoint->is.origins, i);
+        struct origin *origin =
+            listed.distance == LINK_DISTANCE_NONE ? NULL : origins_find(bridge, listed.id);
+        if (origin != NULL && origin->receiver_count++ < LINK_RECEIVERS_MAX) {
+            origin->receivers[origin->receiver_count - 1] = (uint16_t)link->index;
+        }
+    }
+}
+
 /* ---- The review ---- */
 
 static void
@@ -176,12 +195,14 @@ transit_demand_review(struct bridge *bridge)
     struct survey survey = { .wants_all = false };
     BRIDGE_EACH_ORIGIN (bridge, origin) {
         origin->own_distance = LINK_DISTANCE_NONE;
+        origin->receiver_count = 0;
     }
     BRIDGE_EACH_LINK (bridge, link) {
         if (link->topics.sides[POLICY_EXPORT].passes_through && !streams_is_disabled(link) &&
             transit_reaches_link(link)) {
             add_link(bridge, &survey, link);
         }
+        add_receiver(bridge, link);
     }
     transit->wants_all = survey.wants_all;
     transit->own_demand_count = survey.patterns.list.count;

@@ -1,0 +1,339 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* receivers.c - see receivers.h. */
+#include "bridge/topics/transit/receivers.h"
+
+#include "base/cursor.h"
+#include "bridge/topics/origins/origins.h"
+#include "bridge/topics/rules/interest.h"
+#include "bridge/topics/rules/provenance.h"
+#include "bridge/topics/rules/topic_sources.h"
+#include "bridge/topics/streams/stream_exporters.h"
+#include "bridge/topics/transit/transit_siblings.h"
+
+/* A log keeps entries a little longer than a standby. So a new way counts only after this time, when it has had all that expires. */
+#define NEW_WAY_NS (2 * SIBLINGS_HEARD_NS)
+
+void
+receivers_init(struct link *link)
+{
+    link->topics.receivers = (struct link_receivers){ .partner_id = 0 };
+    list_init(&link->topics.receivers.in_hubs);
+}
+
+void
+receivers_destroy(struct bridge *bridge, struct link *link)
+{
+    list_remove(&link->topics.receivers.in_hubs);
+    mem_give_copy(&bridge->mem, link->topics.receivers.behind);
+    receivers_init(link);
+}
+
+/* ---- Lists ---- */
+
+/* Only a federation's partners get its cluster's digest, so its name alone does not give the id away. */
+static uint64_t
+id_of(struct span federation, uint64_t cluster_digest)
+{
+    return hash_bytes(&(struct hash_key){ .k0 = cluster_digest }, federation) | 1;
+}
+
+static void
+add_entry(struct receiver_list *list, uint64_t id, enum link_receiver_state state)
+{
+    CHECK(list->size < sizeof(list->bytes));
+    *buf_store(list->bytes + list->size, id, sizeof(id)) = (uint8_t)state;
+    list->size += LINK_RECEIVER_SIZE;
+}
+
+static bool
+is_listed_as_taking(struct span list, uint64_t id)
+{
+    for (struct cursor cursor = cursor_over(list); cursor.rest.size > 0;) {
+        uint64_t listed = cursor_u64(&cursor);
+        if (cursor_u8(&cursor) == LINK_RECEIVER_TAKES && listed == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void
+receivers_hear(struct bridge *bridge, struct session *session, const struct link_interest *interest)
+{
+    struct link *link = session->link;
+    struct link_receivers *known = &link->topics.receivers;
+    struct session_topics *topics = &session->topics;
+    known->partner_id = id_of(link_federation(link), session->protocol.far.cluster);
+    /* Only such an INTEREST has renewed heard_memory. */
+    if (topics->heard_age != INTEREST_CURRENT) {
+        return;
+    }
+    struct origin *origin = origins_find(bridge, link_origin_id(link_federation(link)));
+    if (interest->rerouted.size > 0 && origin != NULL) {
+        topics->heard.rerouted = arena_copy(&topics->heard_memory, interest->rerouted);
+        origin->rerouting_link = link->index;
+    }
+    if (interest->receivers.size > 0) {
+        topics->heard.receivers = arena_copy(&topics->heard_memory, interest->receivers);
+        mem_give_copy(&bridge->mem, known->behind);
+        known->behind = mem_copy(&bridge->mem, interest->receivers);
+        list_move(&bridge->topics.transit.hubs, &known->in_hubs);
+    }
+    /* A hub that has just restarted knows no receivers. Its former list still holds for what has waited meanwhile. */
+    bool is_listed = false;
+    LINK_EACH_SESSION (link, each) {
+        is_listed =
+            is_listed || (interest_is_current(each) && each->topics.heard.receivers.size > 0);
+    }
+    known->valid_until =
+        is_listed ? INSTANT_NEVER : instant_earlier(known->valid_until, bridge->now.mono);
+}
+
+/* ---- Our partners as receivers ---- */
+
+/* By the partner's checkpoint, whichever sibling has heard it. */
+static enum link_receiver_state
+state_of(const struct bridge *bridge, const struct link *link, uint64_t origin_id)
+{
+    const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
+    if (checkpoint == NULL || checkpoint->version == 0 ||
+        instant_between(checkpoint->changed_at, bridge->now.mono) >= TERM_SILENCE_NS) {
+        return LINK_RECEIVER_UNREACHED;
+    }
+    enum link_origin_use use = link_origins_find(checkpoint->is.origins, origin_id).use;
+    bool takes = use == LINK_ORIGIN_TAKEN ||
+                 (use == LINK_ORIGIN_UNLISTED && origin_id == bridge->topics.transit.own_id);
+    return takes ? LINK_RECEIVER_TAKES : LINK_RECEIVER_STANDBY;
+}
+
+static bool
+is_new_way(const struct bridge *bridge, const struct link *link)
+{
+    const struct instant taken_at = link->topics.standby.taken_at;
+    return taken_at.ns != 0 && instant_between(taken_at, bridge->now.mono) < NEW_WAY_NS;
+}
+
+static bool
+has_subscribers(const struct link *link)
+{
+    const struct topic_side *side = &link->topics.sides[POLICY_IMPORT];
+    bool has_any = false;
+    for (uint32_t i = 0; i < side->rule_count; i++) {
+        has_any = has_any || side->rules[i].subscribers > 0;
+    }
+    return has_any;
+}
+
+/* The link's partner as an origin. NULL unless it has receivers beyond this hub, and all of them are known. */
+static const struct origin *
+find_passed_origin(struct bridge *bridge, const struct link *link)
+{
+    const struct bridge_transit *transit = &bridge->topics.transit;
+    const struct origin *origin =
+        link->topics.carrier == NULL || !transit->has_rules || transit->wants_all
+            ? NULL
+            : origins_find(bridge, link->topics.carrier->id);
+    return origin != NULL && origin->receiver_count > 0 &&
+                   origin->receiver_count + has_subscribers(link) <= LINK_RECEIVERS_MAX &&
+                   !transit_siblings_are_divided(bridge)
+               ? origin
+               : NULL;
+}
+
+struct span
+receivers_list(struct bridge *bridge, const struct link *link, struct receiver_list *list)
+{
+    const struct origin *origin = find_passed_origin(bridge, link);
+    if (origin == NULL) {
+        return SPAN_NONE;
+    }
+    list->size = 0;
+    for (uint32_t i = 0; i < origin->receiver_count; i++) {
+        const struct link *to = bridge_link(bridge, origin->receivers[i]);
+        enum link_receiver_state state = state_of(bridge, to, origin->id);
+        if (to->topics.receivers.partner_id == 0) {
+            return SPAN_NONE;
+        }
+        if (state == LINK_RECEIVER_TAKES && (is_new_way(bridge, to) || origin->way.size == 0 ||
+                                                !provenance_may_export(bridge, to, origin->way))) {
+            state = LINK_RECEIVER_STANDBY;
+        }
+        add_entry(list, to->topics.receivers.partner_id, state);
+    }
+    if (has_subscribers(link)) {
+        add_entry(list,
+            id_of(bridge->config.federation, link->sessions[0]->protocol.config.own_cluster),
+            LINK_RECEIVER_STANDBY);
+    }
+    return span_from(list->bytes, list->size);
+}
+
+bool
+bridge_imports_have_other_way(struct bridge *bridge, uint32_t link)
+{
+    const struct link *from = bridge_link(bridge, link);
+    const struct origin *origin = find_passed_origin(bridge, from);
+    bool has_way = origin != NULL && !has_subscribers(from);
+    for (uint32_t i = 0; has_way && i < origin->receiver_count; i++) {
+        has_way = state_of(bridge, bridge_link(bridge, origin->receivers[i]), origin->id) ==
+                  LINK_RECEIVER_STANDBY;
+    }
+    return has_way;
+}
+
+/* ---- Other ways ---- */
+
+/* Checkpoints and their acknowledgements cross a working session more often. */
+static bool
+is_heard(const struct bridge *bridge, const struct session *session)
+{
+    return instant_between(session->protocol.stats.heard_at, bridge->now.mono) < TERM_SILENCE_NS;
+}
+
+static bool
+takes_through(const struct bridge *bridge, const struct link *hub, uint64_t id)
+{
+    LINK_EACH_SESSION (hub, session) {
+        if (is_heard(bridge, session) && is_listed_as_taking(session->topics.heard.receivers, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The link of another hub through which the receiver takes our publications, or NULL. */
+static const struct link *
+find_other_hub(const struct bridge *bridge, const struct link *link, uint64_t id)
+{
+    LIST_EACH (const struct link, hub, &bridge->topics.transit.hubs, topics.receivers.in_hubs) {
+        if (!span_equal(link_federation(hub), link_federation(link)) &&
+            takes_through(bridge, hub, id)) {
+            return hub;
+        }
+    }
+    return NULL;
+}
+
+/* The same, or the receiver's own link. Two ways that both claim it must not leave the counting to each other. */
+static const struct link *
+find_other_way(const struct bridge *bridge, const struct link *link, uint64_t id)
+{
+    if (takes_through(bridge, link, id)) {
+        return NULL;
+    }
+    BRIDGE_EACH_LINK (bridge, direct) {
+        if (direct->topics.receivers.partner_id == id &&
+            state_of(bridge, direct, bridge->topics.transit.own_id) == LINK_RECEIVER_TAKES) {
+            return id == link->topics.receivers.partner_id || is_new_way(bridge, direct) ? NULL
+                                                                                         : direct;
+        }
+    }
+    return find_other_hub(bridge, link, id);
+}
+
+static bool
+has_own_topic_other_way(
+    struct bridge *bridge, const struct link *link, struct span topic, struct instant arrived_at)
+{
+    const struct link_receivers *known = &link->topics.receivers;
+    const struct link *other = find_other_hub(bridge, link, known->partner_id);
+    if (other != NULL &&
+        state_of(bridge, link, bridge->topics.transit.own_id) != LINK_RECEIVER_TAKES) {
+        return topic_sources_is_sent(bridge, other, topic);
+    }
+    bool has_way = known->behind.size > 0 && arrived_at.ns < known->valid_until.ns;
+    for (struct cursor cursor = cursor_over(known->behind); has_way && cursor.rest.size > 0;
+         (void)cursor_u8(&cursor)) {
+        other = find_other_way(bridge, link, cursor_u64(&cursor));
+        has_way = other != NULL && topic_sources_is_sent(bridge, other, topic);
+    }
+    return has_way;
+}
+
+/* Whether the origin says that the link's partner takes its publications by another way. */
+static bool
+is_rerouted(const struct bridge *bridge, const struct link *link, struct span federation)
+{
+    const struct origin *origin = origins_find(bridge, link_origin_id(federation));
+    const struct link *from = origin == NULL ? NULL : bridge_link(bridge, origin->rerouting_link);
+    if (from == NULL || link_is_removed(from) || !span_equal(link_federation(from), federation)) {
+        return false;
+    }
+    LINK_EACH_SESSION (from, session) {
+        if (is_heard(bridge, session) && is_listed_as_taking(session->topics.heard.rerouted,
+                                             link->topics.receivers.partner_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+receivers_have_other_way(
+    struct bridge *bridge, const struct link *link, const struct publication *publication)
+{
+    return publication->way.size == 0
+               ? has_own_topic_other_way(bridge, link, publication->topic, publication->arrived_at)
+               : is_rerouted(bridge, link, provenance_origin(publication->way));
+}
+
+static bool
+is_wanted(const struct topic_seen *seen)
+{
+    return seen->result != TOPIC_DENIED && seen->result != TOPIC_NO_INTEREST;
+}
+
+/* Whether `other` gets each of our own topics that `link` has got lately. */
+static bool
+has_same_topics(struct bridge *bridge, const struct link *link, const struct link *other)
+{
+    LIST_EACH (
+        const struct topic_seen, seen, &link->topics.sides[POLICY_EXPORT].recent, in_recent) {
+        if (seen->way.size == 0 && is_wanted(seen) &&
+            !topic_sources_is_sent(bridge, other, seen->topic)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+struct span
+receivers_list_rerouted(
+    struct bridge *bridge, const struct session *session, struct receiver_list *list)
+{
+    const struct link *compared = NULL;
+    bool is_same = false;
+    list->size = 0;
+    for (struct cursor cursor = cursor_over(session->topics.heard.receivers);
+         cursor.rest.size > 0;) {
+        uint64_t id = cursor_u64(&cursor);
+        const struct link *other = cursor_u8(&cursor) == LINK_RECEIVER_UNREACHED
+                                       ? find_other_hub(bridge, session->link, id)
+                                       : NULL;
+        if (other != NULL && other != compared) {
+            compared = other;
+            is_same = has_same_topics(bridge, session->link, other);
+        }
+        if (other != NULL && is_same) {
+            add_entry(list, id, LINK_RECEIVER_TAKES);
+        }
+    }
+    return list->size == 0 ? SPAN_NONE : span_from(list->bytes, list->size);
+}
+
+bool
+bridge_exports_have_other_way(struct bridge *bridge, uint32_t link)
+{
+    const struct link *to = bridge_link(bridge, link);
+    bool has_way = false;
+    LIST_EACH (const struct topic_seen, seen, &to->topics.sides[POLICY_EXPORT].recent, in_recent) {
+        const struct publication next = {
+            .topic = seen->topic, .way = seen->way, .arrived_at = bridge->now.mono
+        };
+        if (is_wanted(seen) && !receivers_have_other_way(bridge, to, &next)) {
+            return false;
+        }
+        has_way = has_way || is_wanted(seen);
+    }
+    return has_way;
+}
