@@ -152,11 +152,11 @@ groups:
           action: mpregctl doctor names the side and the remedy
           runbook: docs/runbook/symptoms.md#a-publication-or-service-does-not-arrive
       - alert: MpregBacklogAtRisk
-        expr: mpreg_findings{id=~"backlog-filling|backlog-not-stored", explained_by!="silence"} > 0
+        expr: mpreg_findings{id=~"backlog-filling|backlog-not-stored|topic-unread", explained_by!="silence"} > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: A backlog of {{ $labels.instance }} is nearly full, or is not stored
+          summary: A backlog of {{ $labels.instance }} is nearly full, is not stored, or has no subscriber
           action: mpregctl doctor names the rule and the remedy
           runbook: docs/runbook/symptoms.md#a-publication-or-service-does-not-arrive
       - alert: MpregFunctionsDropped

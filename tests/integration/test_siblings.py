@@ -161,7 +161,7 @@ class ViewsTest(SiblingsCase):
         self.disable(0)
         self.differences()
         browser.open(self.world.one.admin_url)
-        browser.await_text("Partner eu is served by us-2, but blocked on us-1", "main")
+        browser.await_text("link eu is disabled on this bridge", "main")
         self.assertRegex(browser.run("return document.querySelector('.federation').textContent"),
                          r"2 bridges, 1 partner.*us-1: disabled.*us-2: up.*eu-1.*\d+ call")
         browser.open(self.world.one.admin_url + browser.run("return [...document.querySelectorAll('.flow a')].at(-1).getAttribute('href')"))
@@ -196,7 +196,8 @@ class BlocksTest(SiblingsCase):
     def test_a_block_of_one_bridge_names_the_other(self):
         self.assertIn("sibling us-2 still serves eu; for all bridges: mpregctl link disable eu --all", self.disable(0))
         self.assertEqual(self.world.two.link("europe")["state"], "up")
-        self.assertEqual(self.differences(), ["Partner eu is served by us-2, but blocked on us-1"])
+        self.assertEqual(self.differences(), [], "maintenance of one bridge must raise no alert")
+        await_that("the sibling names it", lambda: "link eu is disabled on us-1" in self.world.run(self.world.two, "doctor").stdout)
         self.ctl(0, "link", "disable", "europe", bridge=self.world.two)
         self.assertIn("sibling us-2 still blocks eu", self.ctl(0, "link", "enable", "eu"))
 

@@ -299,7 +299,10 @@ traffic_run_healthy(uint64_t seed, uint64_t seconds)
         run_second(&function);
         for (size_t kind = 0; kind < COUNT_OF(found_s); kind++) {
             enum baseline_state state = state_of(&function, kind == 1);
-            bool is_due = state == BASELINE_DEVIATES && found_s[kind] >= ALERT_AFTER_S;
+            bool is_due =
+                state == BASELINE_DEVIATES &&
+                (found_s[kind] >= ALERT_AFTER_S ||
+                    (kind == 0 && ledger_entry_is_down(&function.entry, now_of(&function).mono)));
             alarms.findings += state != BASELINE_USUAL && found_s[kind] == 0;
             alarms.alerts += is_due && !fires[kind];
             fires[kind] = state != BASELINE_USUAL && (fires[kind] || is_due);

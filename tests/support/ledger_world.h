@@ -5,6 +5,7 @@
 
 #include <check.h>
 
+#include "admin/health/flows.h"
 #include "admin/store/admin_state_parts.h"
 #include "tests/support/admin_world.h"
 
@@ -17,7 +18,7 @@ static struct now now; /* of the ledger; it runs ahead of the bridges, whose ste
 static inline void
 judge_functions(struct admin_bridge *admin, struct now time)
 {
-    lost_versions_evaluate(admin->state, time);
+    flow_versions_check(admin->state, time);
     ledger_findings_evaluate(admin->state, time);
 }
 

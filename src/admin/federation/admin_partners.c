@@ -30,7 +30,7 @@ carries_traffic(const struct admin_bridge *admin, const struct bridge_link_stats
            cluster_verdict(bridge_member(admin->bridge)) == CLUSTER_USABLE;
 }
 
-/* {federation: {links, policy, working, trust, blocked}}. Siblings may name and count their links differently, so these are sets. */
+/* {federation: {links, policy, working, trust, blocked, in_maintenance}}. Siblings may name and count their links differently, so these are sets. */
 static json_t *
 describe_partners(const struct admin_bridge *admin)
 {
@@ -53,6 +53,9 @@ describe_partners(const struct admin_bridge *admin)
         const struct bridge_link_stats stats = bridge_link_stats(admin->bridge, i);
         if (!stats.disabled) {
             (void)json_object_set_new(partner, "blocked", json_false());
+        }
+        if (stats.disabled && stats.block == LINK_BLOCK_NONE) {
+            (void)json_object_set_new(partner, "in_maintenance", json_true());
         }
         struct reason hash = digest_policy(admin, i);
         add_to_set(partner, "links", link->name);
@@ -125,11 +128,13 @@ admin_partners_compare(json_t *differences, const json_t *a, const json_t *b, bo
     json_object_foreach(json_object_get(a, "partners"), name, ours)
     {
         const json_t *theirs = json_object_get(json_object_get(b, "partners"), name);
+        /* A link that a verb has disabled on one bridge is no difference. It has the finding link-closed. */
         if (json_is_false(json_object_get(ours, "blocked")) &&
+            !json_is_true(json_object_get(theirs, "in_maintenance")) &&
             !json_is_false(json_object_get(theirs, "blocked"))) {
             add_difference(differences, name,
                 json_sprintf("Partner %s is served by %s, but %s on %s", name, names[0],
-                    theirs == NULL ? "not configured" : "blocked", names[1]));
+                    theirs == NULL ? "not configured" : "disabled or blocked", names[1]));
         }
         for (size_t i = 0; rules && theirs != NULL && i < COUNT_OF(sets); i++) {
             if (!json_equal(json_object_get(ours, sets[i]), json_object_get(theirs, sets[i]))) {

@@ -35,18 +35,21 @@ has_answered(const json_t *entry)
     return json_object_get(entry, "partners") != NULL;
 }
 
+/* The members of an answer that /v1/siblings does not show. `answer` may be NULL. */
 static void
-set_error_messages(struct admin_sibling *sibling, json_t *messages)
+set_unlisted(struct admin_sibling *sibling, const json_t *answer)
 {
     json_decref(sibling->error_messages);
-    sibling->error_messages = json_incref(messages);
+    json_decref(sibling->flows);
+    sibling->error_messages = json_incref(json_object_get(answer, "error_messages"));
+    sibling->flows = json_incref(json_object_get(answer, "flows"));
 }
 
 static void
 set_fault(struct admin_sibling *sibling, const char *fault)
 {
     json_t *entry = sibling->entry;
-    set_error_messages(sibling, NULL);
+    set_unlisted(sibling, NULL);
     (void)json_object_del(entry, "partners");
     (void)json_object_del(entry, "shares_blocks");
     (void)json_object_del(entry, "findings");
@@ -64,7 +67,7 @@ forget(struct admin_sibling *sibling)
     sibling_request_end(&sibling->request);
     json_decref(sibling->entry);
     sibling->entry = NULL;
-    set_error_messages(sibling, NULL);
+    set_unlisted(sibling, NULL);
 }
 
 /*
@@ -304,6 +307,26 @@ copy_optional(json_t *entry, const json_t *answer, const char *key)
     }
 }
 
+/* The cluster still lists a bridge that a sibling was told to forget. Forget it too, unless it has answered us or has started again. */
+static void
+follow_forgotten(struct admin_bridge *admin, const json_t *former_urls, struct instant now)
+{
+    if (json_memory_has_failed()) {
+        return; /* the sibling that answers may not be marked as proven */
+    }
+    SIBLINGS_EACH (i, &admin->siblings) {
+        struct admin_sibling *other = &admin->siblings.slots[i];
+        const char *url = admin_get_text(other->entry, "url");
+        json_t *forgotten_at = json_array_get(json_object_get(former_urls, url), 1);
+        if (!is_proven(other->entry) && json_is_integer(forgotten_at) &&
+            !member_connected(bridge_member(admin->bridge), span_from_text(url)) &&
+            advertised_at(admin, span_from_text(url)).ns <= json_integer_value(forgotten_at)) {
+            add_former_url(&admin->siblings, url, forgotten_at, now);
+            forget(other);
+        }
+    }
+}
+
 static void
 take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct instant now)
 {
@@ -318,7 +341,8 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
             json_boolean(json_is_object(json_object_get(answer, "blocks"))));
         (void)json_object_del(sibling->entry, "error");
         copy_optional(sibling->entry, answer, "findings");
-        set_error_messages(sibling, json_object_get(answer, "error_messages"));
+        set_unlisted(sibling, answer);
+        follow_forgotten(admin, json_object_get(answer, "former_urls"), now);
         copy_optional(sibling->entry, answer, "carries");
         copy_optional(sibling->entry, answer, "sends");
         copy_optional(sibling->entry, answer, "runs");

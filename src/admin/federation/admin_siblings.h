@@ -78,6 +78,7 @@ struct admin_sibling {
     json_t *entry; /* its item in /v1/siblings; NULL: the slot is free */
     json_t
         *error_messages; /* of its findings, or NULL; apart from `entry`, since they need a token */
+    json_t *flows;       /* of its last answer, or NULL (admin/health/flows.h) */
     struct instant seen_at; /* when it last answered or was a member */
     struct sibling_request request;
 };

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/health/flows.h"
 #include "admin/views/admin_topics.h"
 #include "admin/views/earlier_figures.h"
 #include "base/printable.h"
@@ -24,7 +25,8 @@ struct round {
     struct now now;
     struct span link;   /* empty: the rule concerns no single link */
     bool has_recovered; /* the rule's window still has the fault, but the link works again */
-    bool is_covered;    /* a sibling carries the link's traffic, so a critical rule only warns */
+    bool
+        is_covered; /* a sibling or another way carries the link's traffic, so a critical rule only warns */
 };
 
 static PRINTF(5) void tell(const struct round *round, struct span subject, int64_t value,
@@ -78,7 +80,7 @@ judge_state(const struct round *round, const struct bridge_link_stats *link)
         return;
     }
     const char *reason = link->session->last_reason;
-    const char *cover = admin_partners_find_cover(round->admin, link);
+    const char *cover = flow_ways_find_cover(round->admin, link);
     struct round with_state = *round;
     struct reason message;
     with_state.is_covered = cover != NULL;

@@ -2,6 +2,8 @@
 /*
  * finding_causes.c - which outage explains a symptom, so that one event raises one alert.
  *
+ * An outage has *scopes*: the traffic that passes through it. It explains only a symptom that lies in one of them.
+ *
  * A symptom can take up an outage only in its own first seconds, and only one that is new. Once that outage has ended, the symptom
  * is released and raises its own alert. So neither a member that is unreachable for days, nor one that is silent now and then,
  * hides other events.
@@ -10,18 +12,16 @@
 #include "admin/views/admin_bridge.h"
 #include "config/value/value.h"
 
-/* A symptom can appear this long before its outage is found, or this long after. */
-#define LOOKBACK_S   30u
+/* A symptom can appear this long after its outage. */
 #define OUTAGE_NEW_S 120u
-
-/* Traffic needs this long to recover after an outage, for instance from a server's route cache. */
-#define AFTERMATH_S 45u
 
 /* The delay of the default rule link-down. The finding does not know the alerts of rules. */
 #define LINK_DOWN_ALERT_S 60u
 
-/* The scope for calls whose link is unknown, as for those that a new process refuses before it has a table. */
-#define ANY_LINK SPAN("*")
+struct scopes {
+    size_t count;
+    struct reason keys[4];
+};
 
 static struct reason
 key_of(const char *what, struct span name)
@@ -55,10 +55,84 @@ read_note(const struct findings *findings, const char *key)
 }
 
 static void
+add_scope(struct scopes *scopes, const char *what, struct span link, struct span function)
+{
+    CHECK(scopes->count < COUNT_OF(scopes->keys));
+    reason_set(&scopes->keys[scopes->count++], "new outage of %s %.*s %.*s", what, SPAN_ARGS(link),
+        SPAN_ARGS(function));
+}
+
+static struct scopes
+scopes_of_outage(const struct finding *outage, bool is_new)
+{
+    struct scopes scopes = { .count = 0 };
+    /* A lost function explains its own calls at any age. Without a name, it stands for those beyond the quota. */
+    if (outage->kind == FINDING_FUNCTION_LOST) {
+        add_scope(&scopes, "function", outage->link, outage->function.name);
+    }
+    if (is_new) {
+        add_scope(&scopes, "any link", SPAN(""), SPAN(""));
+        add_scope(&scopes,
+            outage->kind == FINDING_FUNCTION_LOST         ? "some functions"
+            : outage->kind == FINDING_PARTNER_UNREACHABLE ? "partner"
+                                                          : "link",
+            outage->link, SPAN(""));
+    }
+    return scopes;
+}
+
+/* Whether any lost function of the link may explain it: it counts the calls of several, or their cluster has lost its publishers too. */
+static bool
+follows_any_function(const struct finding *symptom)
+{
+    if (span_is(span_from_text(finding_row(symptom->kind)->group), "topics")) {
+        return symptom->party == PARTY_PARTNER_CLUSTER && symptom->party_link.size == 0 &&
+               (symptom->has_evidence || symptom->origin.size == 0);
+    }
+    return symptom->kind != FINDING_FUNCTION_FAILING &&
+           (symptom->function.name.size == 0 || span_is(symptom->function.name, "(other)"));
+}
+
+static struct scopes
+scopes_of_symptom(const struct finding *symptom)
+{
+    struct scopes scopes = { .count = 0 };
+    /* A new process refuses calls before it knows their link. */
+    if (symptom->link.size == 0) {
+        add_scope(&scopes, "any link", SPAN(""), SPAN(""));
+        return scopes;
+    }
+    if (!symptom->has_evidence) {
+        add_scope(&scopes, "link", SPAN(""), SPAN(""));
+        add_scope(&scopes, "link", symptom->link, SPAN(""));
+    }
+    if (!symptom->has_evidence ||
+        (symptom->party == PARTY_PARTNER_CLUSTER && symptom->party_link.size == 0)) {
+        add_scope(&scopes, "partner", symptom->link, SPAN(""));
+    }
+    if (follows_any_function(symptom)) {
+        add_scope(&scopes, "some functions", symptom->link, SPAN(""));
+    } else if (symptom->kind == FINDING_CALLS_REFUSED || symptom->kind == FINDING_BREAKERS_OPEN) {
+        add_scope(&scopes, "function", symptom->link, SPAN(""));
+    }
+    return scopes;
+}
+
+/* The loss of the symptom's own function; or NULL. */
+static json_t *
+find_own_loss(const struct findings *findings, const struct finding *symptom)
+{
+    struct scopes own = { .count = 0 };
+    add_scope(&own, "function", symptom->link, symptom->function.name);
+    return symptom->function.name.size > 0 && symptom->kind > FINDING_FUNCTION_LOST
+               ? read_note(findings, own.keys[0].text)
+               : NULL;
+}
+
+static void
 note_outage(
     struct findings *findings, const struct finding *finding, bool is_firing, bool may_be_new)
 {
-    const struct span scopes[] = { finding->link, ANY_LINK };
     struct reason key;
     reason_set(&key, "outage %d %.*s", (int)finding->kind, SPAN_ARGS(finding->subject));
     bool is_new = !findings_has_lasted(findings, finding, "new", OUTAGE_NEW_S) && may_be_new;
@@ -68,23 +142,23 @@ note_outage(
     json_t *outage =
         json_pack("[o,i,b]", json_string_nocheck(key.text), (int)finding->kind, has_alerted);
     write_note(findings, key.text, outage);
-    for (size_t i = 0; is_new && i < COUNT_OF(scopes); i++) {
-        const struct reason first = key_of("new outage of", scopes[i]);
-        if (finding->kind < kind_of(json_object_get(findings->notes, first.text))) {
-            write_note(findings, first.text, outage);
+    const struct scopes scopes = scopes_of_outage(finding, is_new);
+    for (size_t i = 0; i < scopes.count; i++) {
+        if (finding->kind < kind_of(json_object_get(findings->notes, scopes.keys[i].text))) {
+            write_note(findings, scopes.keys[i].text, outage);
         }
     }
     json_decref(outage);
 }
 
-/* A new outage of the bridge or of the symptom's link, whose kind comes before `limit`; or NULL. */
+/* A new outage in one of the symptom's scopes, whose kind comes before `limit`; or NULL. */
 static json_t *
 find_new_outage(
     const struct findings *findings, const struct finding *symptom, enum finding_kind limit)
 {
-    const struct span scopes[] = { SPAN(""), symptom->link.size > 0 ? symptom->link : ANY_LINK };
-    for (size_t i = 0; i < COUNT_OF(scopes); i++) {
-        json_t *outage = read_note(findings, key_of("new outage of", scopes[i]).text);
+    const struct scopes scopes = scopes_of_symptom(symptom);
+    for (size_t i = 0; i < scopes.count; i++) {
+        json_t *outage = read_note(findings, scopes.keys[i].text);
         if (kind_of(outage) < limit) {
             return outage;
         }
@@ -106,23 +180,30 @@ follow_outage(struct findings *findings, const struct finding *symptom, json_t *
     if (nearer != NULL && !has_alerted) {
         return nearer;
     }
+    /* Evidence has come over the link, and shows the present. So only a lasting outage at the partner can still explain it. */
+    if (symptom->has_evidence && (same == NULL || kind_of(same) < FINDING_PARTNER_UNREACHABLE) &&
+        !symptom->has_ended) {
+        return NULL;
+    }
     if (same != NULL) {
         return same;
     }
-    bool is_aftermath = !findings_has_lasted(findings, symptom, "aftermath", AFTERMATH_S);
+    bool is_aftermath = !findings_has_lasted(findings, symptom, "aftermath", FINDINGS_AFTERMATH_S);
     return has_alerted && (is_aftermath || symptom->has_ended) ? before : NULL;
 }
 
 static enum finding_kind
 explain_symptom(struct findings *findings, const struct finding *symptom, bool is_firing)
 {
-    const struct reason key = key_of(finding_row(symptom->kind)->id, symptom->subject);
+    struct reason key = key_of(finding_row(symptom->kind)->id, symptom->subject);
+    reason_add(&key, " %.*s", SPAN_ARGS(symptom->topic));
     json_t *before = json_object_get(findings->notes_before, key.text);
-    bool is_young = !findings_has_lasted(findings, symptom, "open", LOOKBACK_S);
+    bool is_young = !findings_has_lasted(findings, symptom, "open", FINDINGS_TOGETHER_S);
     json_t *outage = json_is_array(before) ? follow_outage(findings, symptom, before) : NULL;
     if (outage == NULL && is_young && !is_firing) {
         outage = find_new_outage(findings, symptom, symptom->kind);
     }
+    outage = outage == NULL && !is_firing ? find_own_loss(findings, symptom) : outage;
     if (outage != NULL) {
         write_note(findings, key.text, outage);
     }
@@ -144,7 +225,7 @@ findings_explain(struct findings *findings, const struct finding *finding,
     }
     /* Once a sibling has taken over, calls that still fail have another cause, which a mere warning must not hide. */
     bool is_covered = finding->kind == FINDING_LINK_DOWN && finding->is_mild &&
-                      findings_has_lasted(findings, finding, "covered", AFTERMATH_S);
+                      findings_has_lasted(findings, finding, "covered", FINDINGS_AFTERMATH_S);
     if (row->is_outage && cause == FINDING_KIND_COUNT && !is_intended && !is_covered) {
         note_outage(findings, finding, firing != NULL, true);
     }
@@ -200,7 +281,7 @@ note_sibling_outage(struct admin_alerts *alerts, const json_t *sibling, const js
         return;
     }
     const struct finding outage = { (enum finding_kind)kind, admin_get_span(item, "subject"),
-        .link = admin_get_span(item, "link") };
+        .link = admin_get_span(item, "link"), .function.name = admin_get_span(item, "function") };
     const struct finding_row *row = finding_row(kind);
     const struct span rule = span_from_text(row->alert != NULL ? row->alert : row->id);
     const struct alert_fault fault = { .rule = rule,
@@ -239,5 +320,6 @@ bool
 findings_has_rule_alert(const struct findings *findings, const struct finding *finding)
 {
     return finding->kind == FINDING_CALLS_REFUSED && finding->rule == NULL &&
+           !finding->function.is_down &&
            findings_has_key(findings, key_of("rule on", finding->link).text);
 }

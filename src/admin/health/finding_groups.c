@@ -6,9 +6,6 @@
 
 #include "admin/views/admin_bridge.h"
 
-/* Findings begin together if none of them is older than this. */
-#define TOGETHER_S 30u
-
 json_int_t
 finding_group_get(const json_t *quota, const char *key)
 {
@@ -109,7 +106,7 @@ findings_join_group(struct findings *findings, const struct finding *finding, bo
     if (!may_share(finding)) {
         return;
     }
-    bool is_young = !findings_has_lasted(findings, finding, "together", TOGETHER_S);
+    bool is_young = !findings_has_lasted(findings, finding, "together", FINDINGS_TOGETHER_S);
     bool shares = finding_group_is_sharing(findings, finding);
     if (!shares && !(is_young && may_join)) {
         return;

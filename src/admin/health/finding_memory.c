@@ -2,8 +2,6 @@
 /* finding_memory.c - what a round remembers of the previous ones: how long a finding has lasted, and whether its harm has stopped. */
 #include "admin/health/findings.h"
 
-#define RECOVERED_NS (10 * SEC_NS)
-
 struct instant
 findings_first_seen(struct findings *findings, const struct finding *finding, const char *phase)
 {
@@ -72,5 +70,5 @@ findings_has_recovered(
     reason_set(&key, "failures of %.*s", SPAN_ARGS(subject));
     uint64_t failure_age_ns =
         counter_log_read(&findings->counters, key.text, failures, 0, findings->now.mono).age_ns;
-    return failure_age_ns >= RECOVERED_NS && success_age_ns < failure_age_ns;
+    return failure_age_ns >= FINDINGS_PRESENT_S * SEC_NS && success_age_ns < failure_age_ns;
 }

@@ -84,7 +84,8 @@ describe_alert(const struct admin_bridge *admin, const struct finding *finding,
         .subject = subject_of(admin, finding),
         .condition = row->condition,
         .severity = finding->is_mild ? "warning" : row->severity,
-        .for_ns = (row->fires_after_s + finding->alert_delay_s) * SEC_NS,
+        .for_ns =
+            finding->function.is_down ? 0 : (row->fires_after_s + finding->alert_delay_s) * SEC_NS,
         .value_billionths = finding->value_billionths,
         .message = finding->alert_message != NULL ? finding->alert_message : finding->cause,
     };
@@ -132,14 +133,16 @@ describe_fault(struct findings *findings, const struct finding *finding)
         finding->since.ns != 0 ? finding->since : findings_first_seen(findings, finding, "found");
     const struct wall since_at = { findings->now.wall.ns -
                                    (int64_t)instant_between(since, findings->now.mono) };
-    return json_pack("{s:s,s:o,s:o,s:b,s:o,s:s?,s:o,s:o,s:b}", "party",
+    return json_pack("{s:s,s:o,s:o,s:b,s:o,s:s?,s:o,s:o,s:b,s:o,s:o,s:o}", "party",
         finding_party_name(finding->party != PARTY_OF_ROW ? finding->party : row->party),
         "party_link", admin_text_or_null(finding->party_link), "since",
         since_at.ns > 0 ? admin_time(since_at) : json_null(), "covered",
         finding->is_mild && row->is_outage, "function", admin_text_or_null(function->name),
         "direction", function->direction, "error_type", admin_string_or_null(function->error_type),
         "function_count", function->count > 0 ? admin_u64(function->count) : json_null(), "stopped",
-        finding->has_ended);
+        finding->has_ended, "origin", admin_text_or_null(finding->origin), "topic",
+        admin_text_or_null(finding->topic), "party_federation",
+        admin_text_or_null(finding->party_federation));
 }
 
 static void

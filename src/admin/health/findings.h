@@ -20,7 +20,15 @@ struct admin_bridge;
 struct admin_link;
 struct admin_state;
 struct bridge_link_stats;
-struct recent_topics;
+
+/* Harm that is more recent than this still goes on. */
+#define FINDINGS_PRESENT_S 10u
+
+/* The findings of one event appear within this time. */
+#define FINDINGS_TOGETHER_S 30u
+
+/* An event still has effects for this long, for instance through a server's route cache. */
+#define FINDINGS_AFTERMATH_S 45u
 
 /* In the order in which they are shown: causes, their symptoms, and then what harms no traffic. */
 enum finding_kind {
@@ -61,6 +69,7 @@ enum finding_kind {
     FINDING_TOPICS_STOPPED,
     FINDING_PUBLICATIONS_LOST,
     FINDING_PARTNER_TOPICS_FAILING,
+    FINDING_TOPIC_UNREAD,
     FINDING_BACKLOG_FILLING,
     FINDING_BACKLOG_NOT_STORED,
     FINDING_BACKLOG_UNSHARED,
@@ -167,7 +176,7 @@ struct finding_function {
     const char *error_type;    /* or NULL */
     const char *error_message; /* or NULL. It may hold users' data, so it stays out of the list */
     uint32_t count; /* of the functions, for a finding about more than can be named; else 0 */
-    bool is_down;   /* nearly all of its calls fail */
+    bool is_down;   /* ledger_entry_is_down(): its alert fires at once */
 };
 
 /* The texts are copied. */
@@ -188,6 +197,9 @@ struct finding {
     enum finding_party party;
     struct span
         party_link; /* the link, federation or sibling that the party belongs to; empty: `link` */
+    struct span party_federation; /* of a party beyond our bridge; empty: ours, or unknown */
+    struct span origin;           /* of the harmed function or topic; or empty */
+    bool has_evidence; /* the party itself has shown the fault, so no nearer outage explains it */
     struct instant since; /* .ns 0: the first round that has found it */
     struct finding_function function;
     struct span
@@ -320,6 +332,9 @@ bool findings_has_rule_alert(const struct findings *findings, const struct findi
 /* The checks of a round, each in the file of its name. */
 void findings_check_cluster(struct admin_bridge *admin);
 
+bool findings_has_failed_member(const struct findings *findings, struct span url);
+/* The next round reports this member as silent, unless it is connected. */
+void findings_recall_member(struct findings *findings, struct span url);
 /* A member's finding stays in the next round, since an export was lost with that member. */
 void findings_keep_member(struct findings *findings, struct span url);
 
@@ -335,9 +350,6 @@ void findings_update_known_partners(struct admin_bridge *admin);
 void findings_check_link(struct admin_bridge *admin, uint32_t index);
 void findings_check_path(
     struct admin_bridge *admin, const struct bridge_link_stats *session, const char *label);
-/* For a link that carries its federation's topics. `recent` has its imports; `interest` changes with what we ask the partner for. */
-void findings_check_quiet_topics(struct admin_bridge *admin, struct span link,
-    const struct recent_topics *recent, uint64_t interest);
 void findings_check_process(struct admin_bridge *admin);
 void findings_check_certificates(struct admin_bridge *admin);
 /* Whether the previous round has found our certificate for this link expired. */
@@ -350,8 +362,6 @@ void findings_check_backlog_files(struct admin_bridge *admin, struct now now);
 void findings_check_transit(struct admin_bridge *admin, const struct admin_link *link);
 void findings_check_origins(struct admin_bridge *admin);
 void findings_check_records(struct admin_bridge *admin, struct now now);
-void lost_functions_judge(struct admin_state *state, struct now now);
-void lost_versions_evaluate(struct admin_state *state, struct now now);
 void ledger_findings_evaluate(struct admin_state *state, struct now now);
 
 /* Report a clock that differs by more than 5 s. `about` has the subject and the link, and for a sibling its name as `party_link`; `whose` follows "the clock of". */

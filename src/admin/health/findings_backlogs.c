@@ -37,6 +37,8 @@ check_stream(
         reason_set(&cause, "the backlog is not stored: %s", fault);
         report(admin, link,
             (struct finding){ FINDING_BACKLOG_NOT_STORED, .cause = cause.text,
+                /* Publications wait in memory for a slow disk, and a loss has its own alert. */
+                .alert_delay_s = strcmp(fault, KEEP_SLOW_DISK_TEXT) == 0 ? FINDINGS_AFTERMATH_S : 0,
                 .remedy = "free or repair the disk of state_dir; the bridge tries again by itself, "
                           "and a restart would lose what is not stored" },
             stream->rule_id);

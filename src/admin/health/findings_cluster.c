@@ -93,12 +93,19 @@ siblings_have_imports(const struct admin_bridge *admin)
     return has_all;
 }
 
+static struct reason
+member_key_of(struct span url)
+{
+    struct reason key;
+    reason_set(&key, MEMBER_KEY "%.*s", SPAN_ARGS(url));
+    return key;
+}
+
 /* A silent connection times out after 40 s, and then the same fault has another form. So a member's finding keeps its kind. */
 static void
 report_member(struct admin_bridge *admin, struct finding finding)
 {
-    struct reason key;
-    reason_set(&key, MEMBER_KEY "%.*s", SPAN_ARGS(finding.subject));
+    const struct reason key = member_key_of(finding.subject);
     finding.remedy = finding.remedy != NULL ? finding.remedy : finding_row(finding.kind)->remedy;
     finding.is_uncovered = !siblings_have_imports(admin);
     finding.kind = findings_keep_kind(
@@ -118,6 +125,20 @@ void
 findings_keep_member(struct findings *findings, struct span url)
 {
     findings_add_key(findings, kept_key_of(url).text);
+}
+
+bool
+findings_has_failed_member(const struct findings *findings, struct span url)
+{
+    return findings_has_key(findings, member_key_of(url).text);
+}
+
+void
+findings_recall_member(struct findings *findings, struct span url)
+{
+    (void)findings_keep_kind(
+        findings, member_key_of(url).text, FINDING_MEMBER_SILENT, FINDING_OFFERS_NOT_LISTED);
+    findings_keep_member(findings, url);
 }
 
 static bool
@@ -148,7 +169,7 @@ is_outlived(struct findings *findings, struct span url, bool has_cluster)
 
 /*
  * The bridge forgets a member whose connection has timed out. The member's finding stays while the bridge lacks members, or lacks
- * exports that went with this one. true: such a finding explains a lack of members.
+ * exports or subscribers that went with this one. true: such a finding explains a lack of members.
  */
 static bool
 report_lost_members(
@@ -395,7 +416,8 @@ findings_check_cluster(struct admin_bridge *admin)
                         has_failure;
     findings_check_entry(admin);
     check_skipped(admin);
-    check_cluster_lost(admin, lacks_member && !is_explained, is_covered);
+    check_cluster_lost(
+        admin, lacks_member && !is_explained && !bridge_is_stopping(admin->bridge), is_covered);
     if (is_deferred) {
         findings_report(admin, &(struct finding){ .kind = FINDING_DEFERRED,
                                    .cause = cluster_verdict_reason(verdict) });

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "admin/health/findings.h"
+#include "admin/health/flows.h"
 #include "admin/views/admin_bridge.h"
 #include "admin/views/admin_link_stats.h"
 #include "bridge/cache/cache_view.h"
@@ -52,12 +53,26 @@ report_closed(struct admin_bridge *admin, const struct bridge_link_stats *link)
     report(admin, FINDING_LINK_CLOSED, link, cause.text, remedy.text);
 }
 
+/* Whether this bridge's stop has ended the link, and not an earlier fault. Each round must ask. */
+static bool
+is_ended_by_stop(struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    struct reason key;
+    reason_set(&key, "down before a stop: %.*s", SPAN_ARGS(link->name));
+    bool is_of_stop =
+        bridge_is_stopping(admin->bridge) && !findings_had_key(&admin->alerts.findings, key.text);
+    if (!is_of_stop) {
+        findings_add_key(&admin->alerts.findings, key.text);
+    }
+    return is_of_stop;
+}
+
 /* A refusal counts against the bridge that refuses. Silence, a reset or a closed port may be the work of a firewall. */
 static enum finding_party
-party_of_end(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+party_of_end(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
     const char *error = link->session->last_reason;
-    if (bridge_is_stopping(admin->bridge) ||
+    if (is_ended_by_stop(admin, link) ||
         findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
         return PARTY_BRIDGE;
     }
@@ -80,14 +95,14 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     if (findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
         reason_add(&cause, "; our certificate has expired");
     }
-    const char *cover = admin_partners_find_cover(admin, link);
+    const char *cover = flow_ways_find_cover(admin, link);
     if (cover != NULL) {
         reason_add(&cause, "; %s carries its traffic", cover);
     }
     const char *remedy = error[0] == '\0' && link->dials
                              ? "look again when the first dial has ended"
                              : link_remedy(error);
-    if (error[0] == '\0' && !link->dials && cover != NULL) {
+    if (error[0] == '\0' && !link->dials && admin_partners_find_cover(admin, link) != NULL) {
         remedy = "the partner has not dialed this bridge since its start: if the bridge is new, "
                  "announce its address with mpregctl peer update; else check the firewall";
     }
@@ -211,8 +226,14 @@ check_counters(struct admin_bridge *admin, const struct bridge_link_stats *sessi
 
 static void
 report_breaker(
-    struct admin_bridge *admin, struct span link, const struct bridge_failing_provider *failing)
+    struct admin_bridge *admin, uint32_t index, const struct bridge_failing_provider *failing)
 {
+    const struct flow flow =
+        failing->is_in_cluster
+            ? (struct flow){ .direction = POLICY_EXPORT, .link = index, .name = failing->function }
+            : flow_of_import(admin, index, failing->function);
+    struct finding finding = flow_begin_finding(admin, &flow, FINDING_BREAKERS_OPEN);
+    const struct span link = finding.link;
     const struct span function =
         failing->function.size > 0 ? failing->function : SPAN("a function");
     const struct span provider = failing->provider.size > 0 ? failing->provider : SPAN("(unknown)");
@@ -228,12 +249,8 @@ report_breaker(
     reason_set(&cause, "%.*s keeps failing %s %.*s; calls over link %.*s prefer any other provider",
         SPAN_ARGS(function), failing->is_in_cluster ? "on member" : "behind bridge",
         SPAN_ARGS(provider), SPAN_ARGS(link));
-    const struct finding finding = { FINDING_BREAKERS_OPEN, span_from_text(subject.text),
-        .cause = cause.text, .link = link,
-        .party = failing->is_in_cluster ? PARTY_CLUSTER : PARTY_PARTNER_CLUSTER,
-        .function = { .name = failing->function,
-            .direction =
-                admin_bridge_direction(failing->is_in_cluster ? POLICY_EXPORT : POLICY_IMPORT) } };
+    finding.subject = span_from_text(subject.text);
+    finding.cause = cause.text;
     if (findings_may_name(admin, &finding)) {
         findings_report(admin, &finding);
     }
@@ -246,7 +263,7 @@ check_breakers(struct admin_bridge *admin, const struct bridge_link_stats *sessi
     size_t cursor = 0;
     while (session->counters.breakers_opened > 0 &&
            bridge_next_failing_provider(admin->bridge, session->session_id, &cursor, &failing)) {
-        report_breaker(admin, session_name_link(session->name), &failing);
+        report_breaker(admin, session->index, &failing);
     }
 }
 
@@ -344,18 +361,6 @@ findings_update_known_partners(struct admin_bridge *admin)
 }
 
 static void
-check_topics(struct admin_bridge *admin, const struct bridge_link_stats *link)
-{
-    if (admin_bridge_is_carrying(admin, link->index)) {
-        uint32_t session = bridge_carrying_session(admin->bridge, link->index);
-        struct recent_topics recent;
-        bridge_view_recent_topics(admin->bridge, link->index, POLICY_IMPORT, &recent);
-        findings_check_quiet_topics(admin, link->name, &recent,
-            bridge_view_session_topics(admin->bridge, session).interest_digest);
-    }
-}
-
-static void
 check_cache(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
     const struct cache_stats stats = bridge_cache_stats(admin->bridge, link->index);
@@ -375,7 +380,6 @@ findings_check_link(struct admin_bridge *admin, uint32_t index)
     const struct bridge_link_stats link = bridge_link_stats(admin->bridge, index);
     if (link.state == LINK_UP) {
         check_addresses(admin, &link);
-        check_topics(admin, &link);
     } else if (link.disabled || link.drained) {
         report_closed(admin, &link);
     } else {

@@ -11,6 +11,7 @@ find_original(const json_t *of_kind, const json_t *finding)
     for (size_t i = 0; i < json_array_size(of_kind); i++) {
         json_t *listed = json_array_get(of_kind, i);
         if (span_equal(admin_get_span(listed, "subject"), admin_get_span(finding, "subject")) &&
+            span_equal(admin_get_span(listed, "topic"), admin_get_span(finding, "topic")) &&
             !span_equal(admin_get_span(listed, "bridge"), admin_get_span(finding, "bridge")) &&
             finding_severity_of(listed) >= finding_severity_of(finding)) {
             return listed;
@@ -29,6 +30,21 @@ take_earlier_start(json_t *original, const json_t *finding)
     }
 }
 
+/* A sibling's finding is read on another host, where "this bridge" would be the wrong one. */
+static void
+name_bridge(json_t *finding)
+{
+    static const char words[] = "this bridge";
+    const char *cause = admin_get_text(finding, "cause");
+    const char *found = strstr(cause, words);
+    if (found != NULL) {
+        struct reason text;
+        reason_set(&text, "%.*s%s%s", (int)(found - cause), cause,
+            admin_get_text(finding, "bridge"), found + strlen(words));
+        (void)json_object_set_new(finding, "cause", admin_string(text.text));
+    }
+}
+
 static void
 add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling)
 {
@@ -41,6 +57,9 @@ add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling)
             !json_is_true(json_object_get(finding, "uncovered")) &&
             (kind == FINDING_KIND_COUNT || finding_row(kind)->impact != FINDING_TRAFFIC_FAILS)) {
             (void)json_object_set_new(finding, "severity", json_string("warning"));
+        }
+        if (is_of_sibling) {
+            name_bridge(finding);
         }
         json_t *original = find_original(by_kind[kind], finding);
         if (original == NULL) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* findings_records.c - the checks that need the bridge's records: its database, access log, applied policies and usage. */
+#include "admin/health/flows.h"
 #include "admin/store/admin_state_parts.h"
 
 static void
@@ -67,7 +68,6 @@ findings_check_records(struct admin_bridge *admin, struct now now)
         "state_dir is on a network file system, which can damage its database",
         state->is_remote ? state->directory : NULL);
     check_policies(admin);
-    lost_functions_judge(state, now);
-    lost_versions_evaluate(state, now);
+    flows_check(admin);
     ledger_findings_evaluate(state, now);
 }

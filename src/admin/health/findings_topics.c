@@ -2,82 +2,78 @@
 /* findings_topics.c - the findings about the topics and services of each link. */
 #include <inttypes.h>
 
+#include "admin/health/flows.h"
 #include "admin/views/admin_topics.h"
 #include "admin/views/earlier_figures.h"
 
 /* A loss this recent is still going on. */
 #define ONGOING_NS (3 * SEC_NS)
 
-/* The partner is told of a loss for this long. */
-#define REPORTED_NS (10 * SEC_NS)
-
-/* An obstacle is an outage if publications have passed within this time before it. */
-#define IN_USE_NS (3600 * SEC_NS)
-
-/* The bridge needs about this long to name a member that has no connection. */
-#define CLUSTER_CHECK_S 30u
-
-/* Whether the obstacle came with a new policy, and has stayed since. Each round must ask. */
+/* Whether the partner still wants what it wanted when our rules last passed some of it. Each round must ask. */
 static bool
-began_with_policy(struct findings *findings, const struct admin_link *link,
-    enum policy_direction direction, bool has_obstacle)
+is_interest_unchanged(struct findings *findings, const struct admin_link *link, bool is_open)
 {
-    const struct reason open = admin_topics_key(link, direction, "open", SPAN(""));
-    const struct reason closed = admin_topics_key(link, direction, "closed by policy", SPAN(""));
-    uint64_t number =
-        rib_policy_number(bridge_rib(link->admin->bridge), link->stats.index) + UINT64_C(1);
-    const struct counter_growth policy = counter_log_read(&findings->counters,
-        admin_topics_key(link, direction, "policy", SPAN("")).text, number, 0, link->now.mono);
-    bool has_changed = policy.age_ns < ONGOING_NS && policy.burst < number;
-    bool began = has_obstacle && (findings_had_key(findings, closed.text) ||
-                                     (has_changed && findings_had_key(findings, open.text)));
-    if (began || !has_obstacle) {
-        findings_add_key(findings, began ? closed.text : open.text);
+    struct reason key = admin_topics_key(link, POLICY_EXPORT, "open for", SPAN(""));
+    reason_add(&key, "%" PRIu64,
+        text_list_fold(&(struct hash_key){ 0 }, 0,
+            &admin_session_topics(link, POLICY_EXPORT).heard->patterns));
+    bool is_unchanged = is_open || findings_had_key(findings, key.text);
+    if (is_unchanged) {
+        findings_add_key(findings, key.text);
     }
-    return began;
+    return is_unchanged;
 }
 
-/* An obstacle has a remedy if it is a fault. true: it has stopped publications that used to pass. */
+/* The link's latest exported topic that no silence covers, or else one that is silenced. */
+static struct span
+find_exported_topic(const struct admin_link *link)
+{
+    struct recent_topics recent;
+    struct span topic = SPAN_NONE;
+    bridge_view_recent_topics(link->admin->bridge, link->stats.index, POLICY_EXPORT, &recent);
+    for (uint32_t i = 0; i < recent.count; i++) {
+        const struct recent_topic *seen = &recent.items[i];
+        if (seen->use.passed > 0 && instant_between(seen->at, link->now.mono) < FLOW_IN_USE_NS &&
+            (topic.size == 0 ||
+                admin_silences_cover(link->admin, (struct silence_subject){ .topic = topic }))) {
+            topic = seen->topic;
+        }
+    }
+    return topic;
+}
+
+/*
+ * An obstacle has a remedy if it is a fault. Only the importer knows whether a subscriber misses a topic (flow_topics.c). true: our
+ * export rules have stopped all that the partner gets and still wants.
+ */
 static bool
 check_obstacle(
     struct admin_bridge *admin, const struct admin_link *link, enum policy_direction direction)
 {
-    uint64_t idle_ns = admin_topics_age(link, admin_topics_key(link, direction, "passed", SPAN("")),
-        admin_topic_counters(link, direction).results[TOPIC_PASSED]);
+    struct findings *findings = &admin->alerts.findings;
     json_t *found = admin_topics_obstacle(link, direction);
-    const struct reason key = admin_topics_key(link, direction, "obstacle", SPAN(""));
-    const char *reason = admin_get_text(found, "reason");
-    struct reason cause;
-    struct finding finding = {
-        .subject = link->stats.name,
-        .link = link->stats.name,
-        .cause = cause.text,
-        .remedy = admin_get_text(found, "remedy"),
-    };
     const struct span name = admin_get_span(found, "name");
-    bool is_of_policy = began_with_policy(&admin->alerts.findings, link, direction, name.size > 0);
-    if (is_of_policy && direction == POLICY_IMPORT && span_is(name, "no_interest") &&
-        idle_ns != UINT64_MAX) {
-        reason = "since the last change of the policy, no rule makes a topic that has a subscriber";
-        finding.remedy = "compare the import rules in mpregctl topics with the subscriptions";
+    struct reason cause;
+    struct finding finding = { FINDING_TOPICS_BLOCKED, link->stats.name, .link = link->stats.name,
+        .cause = cause.text, .remedy = admin_get_text(found, "remedy"),
+        .party = span_is(name, "slow_subscriber")        ? PARTY_CLUSTER
+                 : span_is(name, "partner_has_no_rules") ? PARTY_PARTNER_BRIDGE
+                                                         : PARTY_OF_ROW };
+    if (direction == POLICY_EXPORT && is_interest_unchanged(findings, link, name.size == 0) &&
+        span_is(name, "no_common_topic")) {
+        finding.topic = find_exported_topic(link);
+        finding.kind = findings_keep_kind(findings,
+            admin_topics_key(link, direction, "obstacle", SPAN("")).text,
+            finding.topic.size > 0 ? FINDING_TOPICS_STOPPED : FINDING_TOPICS_BLOCKED,
+            FINDING_TOPICS_STOPPED);
     }
     if (finding.remedy[0] != '\0') {
-        bool was_in_use = idle_ns > ONGOING_NS && idle_ns < IN_USE_NS;
-        finding.kind = was_in_use ? FINDING_TOPICS_STOPPED : FINDING_TOPICS_BLOCKED;
-        /* Without a new policy, this obstacle may only mean that the partner's subscriber has left. */
-        if (is_of_policy || !span_is(name, "no_common_topic")) {
-            finding.kind = findings_keep_kind(
-                &admin->alerts.findings, key.text, finding.kind, FINDING_TOPICS_STOPPED);
-        }
-        finding.party = span_is(name, "slow_subscriber")        ? PARTY_CLUSTER
-                        : span_is(name, "partner_has_no_rules") ? PARTY_PARTNER_BRIDGE
-                                                                : PARTY_OF_ROW;
         reason_set(&cause, "link %.*s: no topic is %sed: %s", SPAN_ARGS(link->stats.name),
-            admin_bridge_direction(direction), reason);
+            admin_bridge_direction(direction), admin_get_text(found, "reason"));
         findings_report(admin, &finding);
     }
     json_decref(found);
-    return finding.kind == FINDING_TOPICS_STOPPED;
+    return finding.kind == FINDING_TOPICS_STOPPED && !findings_is_silenced(admin, &finding);
 }
 
 static void
@@ -85,6 +81,7 @@ check_partner(struct admin_bridge *admin, const struct admin_link *link)
 {
     struct reason cause;
     if (link->is_up && admin_topics_is_carrying(link) &&
+        !flow_topics_has_stopped(&admin->alerts.findings, link->stats.name) &&
         admin_session_topics(link, POLICY_IMPORT).heard->export_fails) {
         reason_set(&cause,
             "link %.*s: the partner's bridge loses publications for us, or exports no topic that "
@@ -217,7 +214,7 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
         /* A restart of a server is routine, so only a series of them alerts. */
         .alert_delay_s = gap.cause == GAP_MEMBER_DOWN
                              ? (uint32_t)(3 * ADMIN_TOPICS_LOSS_NS / SEC_NS)
-                             : CLUSTER_CHECK_S,
+                             : FINDINGS_TOGETHER_S,
         .alert_message = cause.text,
         .has_ended = true,
     };
@@ -300,7 +297,7 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             .remedy = json_string_value(json_object_get(loss, "remedy")),
             .party = party_of_loss(result, direction),
             .alert_message = message.text,
-            .alert_delay_s = is_of_lost_member(result) ? CLUSTER_CHECK_S : 0,
+            .alert_delay_s = is_of_lost_member(result) ? FINDINGS_TOGETHER_S : 0,
             .has_ended = age_ns > ONGOING_NS,
         };
         if (direction == POLICY_EXPORT && is_result(result, TOPIC_UNCERTAIN) &&
@@ -309,7 +306,7 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             finding.remedy = "ask the partner to run mpregctl doctor: one of its subscribers does "
                              "not read, or one of its servers or bridges has failed";
         } else {
-            is_recent = is_recent || age_ns < REPORTED_NS;
+            is_recent = is_recent || age_ns < FINDINGS_PRESENT_S * SEC_NS;
         }
         findings_report(admin, &finding);
     }

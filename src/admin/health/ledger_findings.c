@@ -7,14 +7,12 @@
 #include <inttypes.h>
 #include <math.h>
 
+#include "admin/health/flow.h"
 #include "admin/store/admin_state_parts.h"
 #include "admin/usage/ledger_rules.h"
 
 /* If the share of errors is so much above the usual one, doctor fails. Below, it warns. */
 #define OUTAGE_SHARE 0.15
-
-/* Failures within a shorter time are only a warning, even if no call has followed them. */
-#define BURST_NS (10 * SEC_NS)
 
 /* The share of an older deviation says little about the present, so the recent usage counts. */
 #define RECENT_NS (300 * SEC_NS)
@@ -22,6 +20,17 @@
 /* A run of failures counts for the siblings while its last one is this recent. A bridge lists so many runs. */
 #define RUN_SHARED_NS (900 * SEC_NS)
 #define RUNS_MAX      200u
+
+/* A finding about one function, with the memory of its texts. */
+struct draft {
+    struct admin_bridge *admin;
+    struct finding finding;
+    struct reason subject;
+    struct reason cause;
+    struct usage_group group;
+    struct flow flow; /* if the calls have a link */
+    struct flow_fault fault;
+};
 
 static void
 add_duration(struct reason *text, uint64_t time_us)
@@ -61,32 +70,70 @@ add_calls(struct reason *cause, const struct admin_bridge *admin, uint64_t calls
 
 /* The provider of an export is in our cluster, unless this bridge is a hub that has imported the function. */
 static void
-blame_provider(
-    const struct admin_state *state, const struct usage_row *row, struct finding *finding)
+begin_flow(struct draft *draft, const struct usage_row *row)
 {
-    struct bridge *bridge = state->admin->bridge;
-    finding->party = row->direction == POLICY_EXPORT ? PARTY_CLUSTER : PARTY_PARTNER_CLUSTER;
-    if (row->direction == POLICY_IMPORT || row->key.function.size == 0) {
-        return;
+    struct bridge *bridge = draft->admin->bridge;
+    struct flow *flow = &draft->flow;
+    *flow = (struct flow){ .direction = row->direction,
+        .link = session_id_link(row->last_session),
+        .name = row->key.function,
+        .remote_name = row->key.link_function,
+        .origin = row->key.origin };
+    if (row->direction == POLICY_IMPORT && !row->key.is_routed) {
+        *flow = flow_of_import(draft->admin, flow->link, flow->name);
     }
-    const struct rib_offer *offer = rib_next_fitting_offer(
-        bridge_rib(bridge), &(struct catalog_query){ .function = row->key.function }, true, NULL);
+    draft->finding = flow_begin_finding(draft->admin, flow, FINDING_FUNCTION_FAILING);
+    const struct rib_offer *offer =
+        row->direction == POLICY_IMPORT || flow->name.size == 0
+            ? NULL
+            : rib_next_fitting_offer(bridge_rib(bridge),
+                  &(struct catalog_query){ .function = flow->name }, true, NULL);
     if (offer != NULL && offer->chosen != NULL) {
-        finding->party = PARTY_PARTNER_CLUSTER;
-        finding->party_link = bridge_link_stats(bridge, rib_import_link(offer->chosen)).name;
+        const struct advertisement route = rib_import_in(offer->chosen);
+        draft->finding.party = PARTY_PARTNER_CLUSTER;
+        draft->finding.party_link = bridge_link_stats(bridge, rib_import_link(offer->chosen)).name;
+        draft->finding.origin = route.origin;
+        draft->finding.party_federation = route.path.count > 1 ? SPAN_NONE : route.origin;
+    }
+}
+
+/* A refusal that names no party may come from an obstacle on the path. */
+static void
+ask_path(struct draft *draft)
+{
+    if (draft->flow.remote_name.size > 0 && !draft->finding.has_ended) {
+        draft->fault = flow_find_fault(draft->admin, &draft->flow);
+        if (draft->fault.party != PARTY_OF_ROW) {
+            flow_blame(draft->admin, &draft->flow, &draft->finding, draft->fault.party,
+                span_from_text(draft->fault.federation.text));
+        }
     }
 }
 
 static void
-blame_error(struct finding *finding, const struct ledger_error *error)
+blame_error(struct draft *draft, const struct ledger_error *error)
 {
+    struct finding *finding = &draft->finding;
     finding->function.error_type = error->type;
     finding->function.error_message = error->message;
     switch (error->place) {
+    case LEDGER_BEYOND_LINK:
+        ask_path(draft);
+        return;
     case LEDGER_AT_PROVIDER:
+    case LEDGER_AT_ORIGIN_BRIDGE:
+        if (finding->origin.size > 0 && finding->party_federation.size == 0) {
+            finding->party_link = finding->party_federation = finding->origin;
+        }
+        finding->party = error->place == LEDGER_AT_PROVIDER ? finding->party : PARTY_PARTNER_BRIDGE;
+        finding->has_evidence = !error->is_refusal && finding->party == PARTY_PARTNER_CLUSTER;
         return;
     case LEDGER_AT_OWN_BRIDGE:
         finding->party = PARTY_BRIDGE;
+        if (strcmp(error->type, call_result_name(call_result_index(CALL_DEADLINE_EXCEEDED))) == 0) {
+            finding->remedy = "our rule's limits.timeout is too short for this function: raise it; "
+                              "mpregctl events --kind call names the rule";
+        }
         break;
     case LEDGER_AT_PATH:
         finding->party = PARTY_PATH;
@@ -95,12 +142,13 @@ blame_error(struct finding *finding, const struct ledger_error *error)
         finding->party = PARTY_PARTNER_BRIDGE;
         break;
     }
-    finding->party_link = SPAN_NONE;
+    finding->party_link = finding->party_federation = SPAN_NONE;
 }
 
 static void
-describe_failures(struct finding *finding, struct reason *cause, const struct ledger_status *status)
+describe_failures(struct draft *draft, const struct ledger_status *status)
 {
+    struct reason *cause = &draft->cause;
     const struct baseline *baseline = status->baseline;
     const struct ledger_error *error = status->error;
     uint64_t of_type = error == NULL ? 0 : error->baseline.deviation.bad;
@@ -110,12 +158,12 @@ describe_failures(struct finding *finding, struct reason *cause, const struct le
     if (of_type > 0) {
         reason_add(
             cause, "%s with %s", of_type < baseline->deviation.bad ? ", mostly" : "", error->type);
-        blame_error(finding, error);
+        blame_error(draft, error);
     }
     if (baseline->usual.calls > 0) {
         reason_add(cause, "; usually %.*f %%", usual > 0 && usual < 0.1, usual * 100);
     }
-    finding->kind = is_refused ? FINDING_CALLS_REFUSED : FINDING_FUNCTION_FAILING;
+    draft->finding.kind = is_refused ? FINDING_CALLS_REFUSED : FINDING_FUNCTION_FAILING;
 }
 
 static void
@@ -132,8 +180,8 @@ weigh_failures(struct finding *finding, struct reason *cause, const struct basel
             reason_add(cause, "; in the last minutes %.0f %%", share * 100);
         }
     }
-    finding->is_mild =
-        excess < OUTAGE_SHARE || instant_between(baseline->since, baseline->last_bad_at) < BURST_NS;
+    finding->is_mild = excess < OUTAGE_SHARE ||
+                       instant_between(baseline->since, baseline->last_bad_at) < LEDGER_RUN_NS;
 }
 
 /* Say whether the path or the provider is slow. provider_us is 0 if the partner has not told it. */
@@ -147,9 +195,11 @@ blame_time(struct finding *finding, struct reason *cause, const struct usage_row
         finding->remedy = "ask the function's owner; mpregctl trace shows the hops of a call";
     } else if (provider_us > 0) {
         bool is_path = provider_us < path_us;
-        reason_add(cause, ". The %s is slow: the path took ", is_path ? "path" : "provider");
+        /* The time of a hub includes its further links. */
+        const char *rest = row->key.origin.size > 0 ? "part behind the hub" : "provider";
+        reason_add(cause, ". The %s is slow: the path took ", is_path ? "path" : rest);
         add_duration(cause, path_us);
-        reason_add(cause, ", and the provider ");
+        reason_add(cause, ", and the %s ", rest);
         add_duration(cause, provider_us);
         finding->party = is_path ? PARTY_PATH : finding->party;
         finding->remedy = is_path ? "mpregctl links --wide shows the link's throughput and queue"
@@ -171,15 +221,6 @@ describe_slowness(struct finding *finding, struct reason *cause, const struct us
         finding, cause, row, (time.total_us - time.provider_us) / calls, time.provider_us / calls);
 }
 
-/* A finding about one function, with the memory of its texts. */
-struct draft {
-    struct admin_bridge *admin;
-    struct finding finding;
-    struct reason subject;
-    struct reason cause;
-    struct usage_group group;
-};
-
 /* false: another row of the function reports, or its link is gone. */
 static bool
 begin_draft(struct draft *draft, struct admin_state *state, const struct usage_row *row)
@@ -194,12 +235,16 @@ begin_draft(struct draft *draft, struct admin_state *state, const struct usage_r
     reason_set(&draft->cause, "%.*s: ", SPAN_ARGS(name));
     reason_set(
         &draft->subject, "%.*s:%s:%.*s", SPAN_ARGS(draft->group.link), direction, SPAN_ARGS(name));
-    draft->finding = (struct finding){
-        .subject = span_from_text(draft->subject.text),
-        .cause = draft->cause.text,
-        .link = draft->group.link,
-        .function = { .name = name, .direction = direction },
-    };
+    draft->flow = (struct flow){ .direction = row->direction };
+    draft->finding =
+        (struct finding){ .party = row->direction == POLICY_EXPORT ? PARTY_CLUSTER
+                                                                   : PARTY_PARTNER_CLUSTER };
+    if (row->key.link.size > 0) {
+        begin_flow(draft, row);
+    }
+    draft->finding.subject = span_from_text(draft->subject.text);
+    draft->finding.cause = draft->cause.text;
+    draft->finding.function = (struct finding_function){ .name = name, .direction = direction };
     return true;
 }
 
@@ -212,7 +257,6 @@ report_deviation(struct admin_state *state, const struct usage_row *row,
     if (status->state == BASELINE_USUAL || !begin_draft(&draft, state, row)) {
         return;
     }
-    blame_provider(state, row, &draft.finding);
     draft.finding.has_ended = status->state == BASELINE_ENDED;
     draft.finding.since = status->state == BASELINE_ENDED ? baseline->since : baseline->resumed_at;
     reason_add(&draft.cause, "%" PRIu64 " of ", baseline->deviation.bad);
@@ -221,8 +265,9 @@ report_deviation(struct admin_state *state, const struct usage_row *row,
     if (of_speed) {
         describe_slowness(&draft.finding, &draft.cause, row);
     } else {
-        describe_failures(&draft.finding, &draft.cause, status);
+        describe_failures(&draft, status);
         weigh_failures(&draft.finding, &draft.cause, baseline, &draft.group, now);
+        draft.finding.function.is_down = ledger_entry_is_down(&row->ledger_item->entry, now);
     }
     if (findings_may_name(state->admin, &draft.finding)) {
         findings_report(state->admin, &draft.finding);
@@ -306,13 +351,12 @@ evaluate_run(
         run.last_ms - (int64_t)(LEDGER_RUN_NS / MS_NS) < run.first_ms) {
         return;
     }
-    blame_provider(state, row, &draft.finding);
     draft.finding.since = error->baseline.since;
     draft.finding.has_ended = has_run_ended(run, state->admin->alerts.findings.now.wall);
     reason_add(&draft.cause, "the last %" PRIu64 " calls that this bridge and its siblings carried",
         run.calls);
-    describe_failures(&draft.finding, &draft.cause,
-        &(struct ledger_status){ BASELINE_DEVIATES, &error->baseline, error });
+    describe_failures(
+        &draft, &(struct ledger_status){ BASELINE_DEVIATES, &error->baseline, error });
     if (findings_may_name(state->admin, &draft.finding)) {
         findings_report(state->admin, &draft.finding);
     }
@@ -355,7 +399,7 @@ describe_success_rate(struct draft *draft, struct alert_fault *fault,
     reason_add(&draft->cause, " failed");
     if (error != NULL) {
         reason_add(&draft->cause, ", the last with %s", error->type);
-        blame_error(&draft->finding, error);
+        blame_error(draft, error);
     }
     reason_add(&draft->cause, "; rule %s demands that %s succeed", rule->name, rule->limit);
     draft->finding.kind =
@@ -400,7 +444,6 @@ report_rule(struct admin_state *state, const struct usage_row *row,
         .severity = rule->severity,
         .for_ns = rule->for_ns,
         .message = draft.cause.text };
-    blame_provider(state, row, &draft.finding);
     if (rule->when == CONDITION_LATENCY) {
         describe_latency(&draft, &fault, rule, period_ns);
         /* The p95 stays high for minutes after the function has returned to a time that the rule allows. */

@@ -3,7 +3,7 @@
  * verdict.c - see verdict.h.
  *
  * The *lead* is the first of the gravest findings, or among functions the oldest. It gives the harm. The outage that explains it, or else the lead itself, is the
- * *cause*, and gives the party.
+ * *cause*, and gives the party. A last sentence names the next function or topic that is harmed for another reason.
  */
 #include "admin/health/verdict.h"
 
@@ -79,7 +79,10 @@ explains(const json_t *finding, const json_t *lead)
         return finding_kind_of(finding) == FINDING_CLOCK_DIFFERS &&
                have_same(finding, lead, "subject");
     }
-    return has_text(lead, "explained_by", admin_get_text(finding, "id")) &&
+    bool is_of_other_function =
+        !has_text(finding, "function", "") && !has_text(lead, "function", "") &&
+        !has_text(lead, "function", "(other)") && !have_same(finding, lead, "function");
+    return has_text(lead, "explained_by", admin_get_text(finding, "id")) && !is_of_other_function &&
            (have_same(finding, lead, "link") || has_text(finding, "link", ""));
 }
 
@@ -98,7 +101,26 @@ find_cause(const json_t *findings, const json_t *lead)
     return lead;
 }
 
-/* The functions that share the lead's harm, link and direction. */
+/* The name of the function or topic that a finding is about; or "". */
+static const char *
+flow_of(const json_t *finding)
+{
+    return admin_get_text(finding, has_text(finding, "topic", "") ? "function" : "topic");
+}
+
+/* Whether both have the same harm, link and direction, and the same party. A finding that only counts functions has not looked for theirs. */
+static bool
+is_same_event(const json_t *finding, const json_t *lead)
+{
+    return harm_of(finding) == harm_of(lead) && have_same(finding, lead, "link") &&
+           have_same(finding, lead, "direction") && has_stopped(finding) == has_stopped(lead) &&
+           (flow_of(finding)[0] == '\0' ||
+               (party_of(finding) == party_of(lead) && have_same(finding, lead, "party_link") &&
+                   (finding_kind_of(finding) == FINDING_FUNCTION_LOST) ==
+                       (finding_kind_of(lead) == FINDING_FUNCTION_LOST)));
+}
+
+/* The functions or topics of the lead's event. */
 struct extent {
     size_t function_count;
     struct wall since; /* the earliest */
@@ -109,17 +131,16 @@ measure(const json_t *findings, const json_t *lead)
 {
     struct extent extent = { .since = since_of(lead) };
     json_t *names = json_object();
-    for (size_t i = 0; i < json_array_size(findings) && !has_text(lead, "direction", ""); i++) {
+    bool has_flows = !has_text(lead, "direction", "") || !has_text(lead, "topic", "");
+    for (size_t i = 0; i < json_array_size(findings) && has_flows; i++) {
         const json_t *finding = json_array_get(findings, i);
-        if (weigh(finding) >= FINDING_SEVERITY_WARNING && harm_of(finding) == harm_of(lead) &&
-            have_same(finding, lead, "link") && have_same(finding, lead, "direction") &&
-            has_stopped(finding) == has_stopped(lead)) {
+        if (weigh(finding) >= FINDING_SEVERITY_WARNING && is_same_event(finding, lead)) {
             const struct wall since = since_of(finding);
             extent.since = since.ns != 0 && since.ns < extent.since.ns ? since : extent.since;
             extent.function_count = max_u64(extent.function_count,
                 (uint64_t)json_integer_value(json_object_get(finding, "function_count")));
-            if (!has_text(finding, "function", "")) {
-                (void)json_object_set_new(names, admin_get_text(finding, "function"), json_true());
+            if (flow_of(finding)[0] != '\0') {
+                (void)json_object_set_new(names, flow_of(finding), json_true());
             }
         }
     }
@@ -131,8 +152,12 @@ measure(const json_t *findings, const json_t *lead)
 static void
 add_functions(struct reason *text, const json_t *lead, size_t count, const char *state)
 {
-    const char *link = admin_get_text(lead, "link");
     bool is_export = has_text(lead, "direction", "export");
+    const char *link = admin_get_text(
+        lead, !is_export && has_text(lead, "origin", admin_get_text(lead, "party_link")) &&
+                      !has_text(lead, "origin", "")
+                  ? "origin"
+                  : "link");
     if (count == 1) {
         reason_add(text, "%s", admin_get_text(lead, "function"));
     } else if (count > 1) {
@@ -152,6 +177,21 @@ add_functions(struct reason *text, const json_t *lead, size_t count, const char 
     reason_add(text, " %s %s", verbs[has_stopped(lead)][count == 1], state);
 }
 
+static void
+add_topics(struct reason *text, const json_t *lead, size_t count)
+{
+    const char *link = admin_get_text(lead, "link");
+    if (has_text(lead, "origin", "")) {
+        reason_add(text, "Publications%s%s are %s", link[0] == '\0' ? "" : " over link ", link,
+            finding_kind_of(lead) == FINDING_TWO_CARRIERS ? "doubled" : "lost");
+    } else if (count == 1) {
+        reason_add(
+            text, "Topic %s of %s does not arrive", flow_of(lead), admin_get_text(lead, "origin"));
+    } else {
+        reason_add(text, "Topics of %s do not arrive", admin_get_text(lead, "origin"));
+    }
+}
+
 /* false: the lead harms no traffic, or does not say so. */
 static bool
 add_harm(struct reason *text, const json_t *lead, size_t function_count)
@@ -161,6 +201,9 @@ add_harm(struct reason *text, const json_t *lead, size_t function_count)
     size_t other_count = json_array_size(json_object_get(lead, "also_on"));
     switch (harm_of(lead)) {
     case HARM_NONE:
+        if (finding_kind_of(lead) == FINDING_TOPIC_UNREAD) {
+            reason_add(text, "Topic %s has no subscriber", flow_of(lead));
+        }
         break;
     case HARM_CLUSTER:
         if (has_failed && other_count > 0) {
@@ -183,8 +226,7 @@ add_harm(struct reason *text, const json_t *lead, size_t function_count)
         add_functions(text, lead, function_count, "slow");
         break;
     case HARM_TOPICS:
-        reason_add(text, "Publications%s%s are %s", link[0] == '\0' ? "" : " over link ", link,
-            finding_kind_of(lead) == FINDING_TWO_CARRIERS ? "doubled" : "lost");
+        add_topics(text, lead, function_count);
         break;
     }
     return text->text[0] != '\0';
@@ -248,7 +290,10 @@ add_party(struct reason *text, const json_t *cause)
     switch (party_of(cause)) {
     case PARTY_OF_ROW:
     case PARTY_BRIDGE:
-        reason_add(text, "The fault is in our bridge %s", party_bridge_of(cause));
+        reason_add(text, "The fault is in our bridge %s%s", party_bridge_of(cause),
+            has_text(cause, "error_type", "deadline_exceeded")
+                ? ", whose rule has too short a timeout"
+                : "");
         break;
     case PARTY_CLUSTER:
         reason_add(text, "The fault is in our cluster");
@@ -260,7 +305,11 @@ add_party(struct reason *text, const json_t *cause)
         reason_add(text, "The fault is at the bridge of %s", partner);
         break;
     case PARTY_PARTNER_CLUSTER:
-        reason_add(text, "The link is fine; the fault is in the cluster of %s", partner);
+        reason_add(text, "The link is fine; the fault is %s %s",
+            !has_text(cause, "origin", "") && has_text(cause, "party_federation", "")
+                ? "at or behind"
+                : "in the cluster of",
+            partner);
         break;
     }
 }
@@ -300,6 +349,22 @@ add_stale_answers(struct reason *text, const json_t *findings, const json_t *cau
     }
 }
 
+/* The harm of the first function or topic that is no part of the lead's event, and that no outage explains. Empty: there is none. */
+static struct reason
+describe_other_harm(const json_t *findings, const json_t *lead)
+{
+    struct reason text = { "" };
+    for (size_t i = 0; i < json_array_size(findings) && text.text[0] == '\0'; i++) {
+        const json_t *finding = json_array_get(findings, i);
+        if (weigh(finding) >= FINDING_SEVERITY_WARNING && flow_of(finding)[0] != '\0' &&
+            strcmp(flow_of(finding), flow_of(lead)) != 0 && !has_stopped(finding) &&
+            has_text(finding, "explained_by", "") && !is_same_event(finding, lead)) {
+            (void)add_harm(&text, finding, measure(findings, finding).function_count);
+        }
+    }
+    return text;
+}
+
 static json_t *
 describe_problem(
     const json_t *findings, const json_t *lead, const json_t *messages, struct wall now)
@@ -318,11 +383,20 @@ describe_problem(
     add_stale_answers(&text, findings, cause);
     add_party(&text, cause);
     add_detail(&text, cause, extent.function_count, messages);
-    return json_pack("{s:s,s:o,s:o,s:s,s:o,s:o,s:o}", "state", finding_severity_name(weigh(lead)),
-        "text", admin_string(text.text), "since", admin_time_or_null(extent.since), "party",
-        finding_party_name(party_of(cause)), "bridge", admin_text(admin_get_span(cause, "bridge")),
-        "link", admin_string_or_null(party_link_of(cause)), "finding",
-        admin_text(admin_get_span(cause, "id")));
+    const struct reason other = describe_other_harm(findings, lead);
+    if (other.text[0] != '\0') {
+        reason_add(&text, ". Also: %s", other.text);
+    }
+    return json_pack("{s:s,s:o,s:o,s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "state",
+        finding_severity_name(weigh(lead)), "text", admin_string(text.text), "since",
+        admin_time_or_null(extent.since), "party", finding_party_name(party_of(cause)), "bridge",
+        admin_text(admin_get_span(cause, "bridge")), "link",
+        admin_string_or_null(party_link_of(cause)), "finding",
+        admin_text(admin_get_span(cause, "id")), "origin",
+        admin_text_or_null(admin_get_span(lead, "origin")), "function",
+        admin_text_or_null(admin_get_span(lead, "function")), "topic",
+        admin_text_or_null(admin_get_span(lead, "topic")), "party_federation",
+        admin_text_or_null(admin_get_span(cause, "party_federation")));
 }
 
 /* `known` is the first finding that is acknowledged or silenced, or NULL. */
@@ -334,8 +408,9 @@ describe_health(const json_t *known)
         reason_set(&text, "The bridges report only acknowledged or silenced problems, such as: %s",
             admin_get_text(known, "cause"));
     }
-    return json_pack("{s:s,s:o,s:n,s:n,s:n,s:n,s:n}", "state", "ok", "text",
-        admin_string(text.text), "since", "party", "bridge", "link", "finding");
+    return json_pack("{s:s,s:o,s:n,s:n,s:n,s:n,s:n,s:n,s:n,s:n,s:n}", "state", "ok", "text",
+        admin_string(text.text), "since", "party", "bridge", "link", "finding", "origin",
+        "function", "topic", "party_federation");
 }
 
 /* Each bridge lists its own findings first, so among functions the order must not count. Else siblings would say different things. */
@@ -347,6 +422,12 @@ leads_before(const json_t *finding, const json_t *lead)
     }
     if (has_stopped(finding) != has_stopped(lead)) {
         return has_stopped(lead);
+    }
+    /* "Traffic passes" must not lead while a function or topic does not. */
+    if (json_is_true(json_object_get(lead, "covered")) ||
+        finding_kind_of(lead) == FINDING_ADDRESS_FAILING) {
+        return flow_of(finding)[0] != '\0' && harm_of(finding) != HARM_NONE &&
+               has_text(finding, "explained_by", "");
     }
     if (!have_same(finding, lead, "id") || has_text(finding, "function", "")) {
         return false;

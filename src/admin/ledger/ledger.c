@@ -138,22 +138,43 @@ place_of_refusal(const struct call_record *call)
         CALL_DEADLINE_EXCEEDED, CALL_BREAKER_OPEN, CALL_REMOTE_FAILED };
     for (size_t i = 0; i < COUNT_OF(of_provider); i++) {
         if (call->result == call_result_index(of_provider[i])) {
-            return LEDGER_AT_PROVIDER;
+            return call->direction == POLICY_EXPORT || call->fault == CALL_FAULT_ORIGIN_CLUSTER
+                       ? LEDGER_AT_PROVIDER
+                       : LEDGER_BEYOND_LINK;
         }
     }
     if (call->result == call_result_index(CALL_LINK_DOWN)) {
-        return LEDGER_AT_PATH;
+        /* A far bridge could answer, so the link that is down is a later one. */
+        return call->direction == POLICY_IMPORT && call->error != NULL &&
+                       call->error->side == CALL_FAR
+                   ? LEDGER_BEYOND_LINK
+                   : LEDGER_AT_PATH;
     }
     if (call->error == NULL || call->direction == POLICY_EXPORT) {
         return LEDGER_AT_OWN_BRIDGE;
     }
     if (call->error->side == CALL_FAR) {
-        return LEDGER_AT_PARTNER_BRIDGE;
+        return call->fault == CALL_FAULT_ORIGIN_BRIDGE || call->fault == CALL_FAULT_ORIGIN_CLUSTER
+                   ? LEDGER_AT_ORIGIN_BRIDGE
+                   : LEDGER_AT_PARTNER_BRIDGE;
     }
     /* Without a rule's limit, the link itself is full. */
     return call->error->code == CALL_OVERLOADED && call->error->rule.size == 0
                ? LEDGER_AT_PATH
                : LEDGER_AT_OWN_BRIDGE;
+}
+
+/* The party whose rule has set a deadline that was too short. `otherwise` applies if that is not known. */
+static enum ledger_place
+place_of_deadline(const struct call_record *call, enum ledger_place otherwise)
+{
+    if (call->fault == CALL_FAULT_OWN_RULE) {
+        return LEDGER_AT_OWN_BRIDGE;
+    }
+    if (call->direction == POLICY_EXPORT || call->fault == CALL_FAULT_HUB) {
+        return LEDGER_AT_PARTNER_BRIDGE;
+    }
+    return call->fault == CALL_FAULT_ORIGIN_BRIDGE ? LEDGER_AT_ORIGIN_BRIDGE : otherwise;
 }
 
 void
@@ -174,6 +195,10 @@ ledger_count_failure(
     if (call->result == call_result_index(CALL_TIMED_OUT) ||
         call->result == call_result_index(CALL_DEADLINE_EXCEEDED)) {
         failure.waited_ns = instant_between(call->started_at, now.mono);
+    }
+    if (call->result == call_result_index(CALL_DEADLINE_EXCEEDED) &&
+        ledger_entry_needs_longer(&item->entry, failure.waited_ns)) {
+        failure.place = place_of_deadline(call, failure.place);
     }
     failure.message = ledger->keeps_messages ? failure.message : SPAN_NONE;
     ledger_entry_count_failure(&item->entry, &ledger->error_memory, &failure, now);

@@ -153,6 +153,10 @@ ledger_entry_count_failure(struct ledger_entry *entry, struct mem *mem,
 {
     char own_type[LEDGER_TYPE_SIZE_MAX + 1];
     copy_printable(own_type, LEDGER_TYPE_SIZE_MAX, failure->type);
+    /* The successes before a new type of error are no part of the run that may begin with it. */
+    if (entry->pending_errors == 0 && find_error(entry, own_type, failure->is_refusal) == NULL) {
+        ledger_entry_update(entry, now.mono);
+    }
     entry->pending_errors += failure->count;
     bool has_own_group = find_error(entry, own_type, failure->is_refusal) != NULL ||
                          make_space(entry, mem, now.mono);
@@ -210,6 +214,13 @@ ledger_entry_update(struct ledger_entry *entry, struct instant now)
         (struct baseline_counts){
             .calls = successes + entry->pending_errors, .bad = entry->pending_errors },
         waited_ns, now);
+    /* Two bursts with a long pause between them are not one run. */
+    if (entry->run.calls == 0 || instant_between(entry->run.last_at, now) > LEDGER_DOWN_NS) {
+        entry->run.calls = 0;
+        entry->run.since.ns = now.ns - min_u64(waited_ns, now.ns);
+    }
+    entry->run.calls = successes > 0 ? 0 : entry->run.calls + entry->pending_errors;
+    entry->run.last_at = now;
     baseline_add(&entry->slowness, &slow_rule, entry->pending_successes, 0, now);
     if (entry->slowness.deviation.calls == 0) {
         entry->slow_time = (struct ledger_slow_time){ 0 };
@@ -262,4 +273,21 @@ uint64_t
 ledger_entry_typical_us(const struct ledger_entry *entry)
 {
     return entry->slowness.usual.calls == 0 ? 0 : latency_bucket_middle_us(typical_bucket(entry));
+}
+
+bool
+ledger_entry_is_down(const struct ledger_entry *entry, struct instant now)
+{
+    uint64_t length_ns = instant_between(entry->run.since, entry->run.last_at);
+    return entry->run.calls >= LEDGER_DOWN_CALLS && length_ns >= LEDGER_DOWN_NS &&
+           instant_between(entry->run.last_at, now) <=
+               LEDGER_RUN_NS + 2 * length_ns / entry->run.calls;
+}
+
+bool
+ledger_entry_needs_longer(const struct ledger_entry *entry, uint64_t time_ns)
+{
+    /* Without a usual time, only a limit below a second is taken as too short. */
+    uint64_t typical_ns = ledger_entry_typical_us(entry) * US_NS;
+    return time_ns < (typical_ns == 0 ? SEC_NS : 2 * typical_ns);
 }

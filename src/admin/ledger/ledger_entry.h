@@ -25,12 +25,18 @@
 #define LEDGER_RUN_CALLS 3u
 #define LEDGER_RUN_NS    (10 * SEC_NS)
 
+/* A function is down once so many calls in a row have failed, over so long. */
+#define LEDGER_DOWN_CALLS 5u
+#define LEDGER_DOWN_NS    (60 * SEC_NS)
+
 /* Where a call has failed. */
 enum ledger_place {
     LEDGER_AT_PROVIDER = 0, /* it has returned an error, has not answered in time, or is gone */
     LEDGER_AT_OWN_BRIDGE,
     LEDGER_AT_PATH,
     LEDGER_AT_PARTNER_BRIDGE,
+    LEDGER_AT_ORIGIN_BRIDGE, /* the partner's, unless the function has passed a hub */
+    LEDGER_BEYOND_LINK,      /* no party has shown the fault */
 };
 
 /* The errors of one type. Its texts are printable (base/printable.h). */
@@ -70,6 +76,11 @@ struct ledger_entry {
     struct baseline failures; /* all errors among all calls */
     struct baseline slowness; /* slow calls among the successes */
     struct ledger_slow_time slow_time;
+    struct {
+        uint64_t calls;
+        struct instant since;
+        struct instant last_at;
+    } run; /* the failures since the last success */
     struct ledger_error *errors;
 };
 
@@ -122,6 +133,12 @@ struct ledger_status {
 /* Whether the function has more errors than usual, in all or of one type. */
 struct ledger_status ledger_entry_failure_status(
     const struct ledger_entry *entry, struct instant now);
+
+/* Whether each call fails, and the calls go on. */
+bool ledger_entry_is_down(const struct ledger_entry *entry, struct instant now);
+
+/* Whether a call that was given this time had no fair chance: the function usually needs nearly as long, or longer. */
+bool ledger_entry_needs_longer(const struct ledger_entry *entry, uint64_t time_ns);
 
 /* Whether more of its calls than usual take over 2.5 times its typical time, and over 0.1 s. */
 struct ledger_status ledger_entry_speed_status(

@@ -177,7 +177,7 @@ read_error(struct ledger *ledger, const json_t *array, const struct clock *clock
         const struct instant last_at = read_instant(array, 5, clock);
         (void)snprintf(error->type, sizeof(error->type), "%s", type);
         error->is_refusal = json_is_true(json_array_get(array, 1));
-        error->place = (enum ledger_place)min_u64(read_number(array, 2), LEDGER_AT_PARTNER_BRIDGE);
+        error->place = (enum ledger_place)min_u64(read_number(array, 2), LEDGER_BEYOND_LINK);
         error->count = read_number(array, 3);
         error->first_at.ns = (int64_t)(read_number(array, 4) * MS_NS);
         error->last_at = (struct now){ last_at,

@@ -2,6 +2,7 @@
 /* sibling_routes.c - /v1/partners and /v1/siblings: what this bridge tells its siblings, and what they have told it. */
 #include <stdlib.h>
 
+#include "admin/health/flows.h"
 #include "admin/views/admin_bridge.h"
 
 struct waiting {
@@ -31,6 +32,8 @@ admin_partners_serve(void *self, const struct admin_call *call)
 {
     const struct admin_bridge *admin = self;
     json_t *answer = describe_bridge(admin);
+    (void)json_object_set_new(answer, "flows", flows_describe(admin, call->now.mono));
+    (void)json_object_set(answer, "former_urls", admin->siblings.former_urls);
     if (admin_token_is_given(call->token)) {
         (void)json_object_set(answer, "error_messages", admin->alerts.findings.shown.messages);
     }

@@ -87,6 +87,7 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
         stored_gaps_restore(state, settings, now);
         stored_losses_restore(state, settings);
         stored_usage_restore(state);
+        flow_table_restore(&state->flows, json_object_get(settings, "flows"), now);
         log_applied(state);
     } else {
         reason_set(reason, "%s/" STATE_FILE_NAME " is damaged, or there is no memory to load it",
@@ -115,6 +116,7 @@ admin_state_start(struct admin_bridge *admin, const struct config_bridge *config
     usage_init(&state->usage, admin, &state->mem, admin_now(admin));
     ledger_keep_messages(&state->usage.ledger, config->error_messages);
     requirements_init(&state->requirements, state->usage.hash_key);
+    flow_table_init(&state->flows, state->usage.hash_key);
     stored_books_init(state);
     access_log_init(&state->access_log, admin, &state->mem);
     access_log_follow(&state->access_log, &config->access_log);
@@ -240,6 +242,7 @@ admin_state_stop(struct admin_bridge *admin)
     admin->state = NULL;
     state_close(state->disk);
     access_log_destroy(&state->access_log);
+    flow_table_destroy(&state->flows);
     stored_books_destroy(state);
     json_decref(state->gaps);
     json_decref(state->losses);

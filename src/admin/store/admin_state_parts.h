@@ -4,6 +4,7 @@
 #define ADMIN_STORE_ADMIN_STATE_PARTS_H
 
 #include "admin/health/crashes.h"
+#include "admin/health/flow_table.h"
 #include "admin/ledger/requirements.h"
 #include "admin/store/admin_state.h"
 #include "admin/store/audit.h"
@@ -24,7 +25,7 @@ struct admin_state {
     uint64_t backlogs_noted_ms; /* likewise: when the previous process last noted their lengths */
     json_t *gaps;               /* stored_gaps.c: as they were last saved */
     json_t *losses;             /* stored_losses.c; NULL: none */
-    struct instant unreachable_until[RIB_LINKS_MAX]; /* of each link's partner; lost_functions.c */
+    struct flow_table flows;
     struct access_log access_log;
     struct state *disk; /* NULL: no state_dir; of the rest only `due` is used */
     const char *directory;

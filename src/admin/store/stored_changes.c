@@ -14,7 +14,7 @@
 /* Less than HISTORY_STEP_NS, so that each slot is saved. */
 #define STATISTICS_NS (5 * SEC_NS)
 
-/* A baseline changes slowly. An alert that fires stores it sooner. */
+/* Baselines and the pace of flows change slowly. An alert that fires stores them sooner. */
 #define LEDGER_NS (300 * SEC_NS)
 
 static void
@@ -400,7 +400,13 @@ stored_statistics_submit(struct admin_state *state, struct now now)
         usage_save(&state->usage, batch, now);
         stored_books_save(state, batch);
         stored_gaps_save(state, batch);
-        if (instant_reached(state->ledger_due, now.mono) && state->usage.ledger.items.count > 0) {
+        bool is_due = instant_reached(state->ledger_due, now.mono);
+        if (state->flows.has_news || (is_due && state->flows.by_key.count > 0)) {
+            stored_put(batch, STATE_PUT_SETTING, "flows", flow_table_save(&state->flows, now));
+            state->flows.has_news = false;
+            state->ledger_due = is_due ? instant_after(now.mono, LEDGER_NS) : state->ledger_due;
+        }
+        if (is_due && state->usage.ledger.items.count > 0) {
             save_ledger(state, batch, now);
         }
         stored_events_save(state, batch);

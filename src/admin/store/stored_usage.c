@@ -21,6 +21,7 @@ restore_row(void *owner, const struct state_value *columns)
     if (function != NULL && link_function != NULL && facts != NULL && function < link_function &&
         admin_get_span(json, "link_function").size > 0 &&
         stored_session(state, link, &first.session)) {
+        const json_t *route = json_array_get(json_object_get(json, "facts"), 0);
         const struct usage_key key = { .text = text,
             .names_size = (size_t)(facts - text.data),
             .function_size = (size_t)(link_function - text.data),
@@ -28,6 +29,9 @@ restore_row(void *owner, const struct state_value *columns)
             .link = link,
             .function = admin_get_span(json, "function"),
             .link_function = admin_get_span(json, "link_function"),
+            .origin = json_array_size(json_object_get(route, "path")) > 1
+                          ? admin_get_span(route, "origin")
+                          : SPAN_NONE,
             .is_routed = true };
         usage_restore(&state->usage, &first, &key, (uint64_t)columns[1].number,
             (uint64_t)columns[3].number * MS_NS);

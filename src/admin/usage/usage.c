@@ -73,7 +73,7 @@ static size_t
 row_size(const struct usage_key *key)
 {
     return sizeof(struct usage_row) + key->text.size + key->link.size + key->function.size +
-           key->link_function.size;
+           key->link_function.size + key->origin.size;
 }
 
 /* Also frees the parents that have no other child. They stand before it in the list. */
@@ -171,6 +171,7 @@ row_like(struct usage *usage, const struct usage_row *like)
     row->key.link = pack_text(&packer, like->key.link);
     row->key.function = pack_text(&packer, like->key.function);
     row->key.link_function = pack_text(&packer, like->key.link_function);
+    row->key.origin = pack_text(&packer, like->key.origin);
     list_push(&usage->all, &row->in_all);
     usage->size += size;
     usage->link_sizes[row->link] += size;

@@ -26,7 +26,8 @@ struct usage_key {
     struct span link;     /* the name of the session */
     struct span function;
     struct span link_function;
-    bool is_routed; /* false: the route is gone, and only the call's own name is known */
+    struct span origin; /* of a function that has passed a hub; else empty */
+    bool is_routed;     /* false: the route is gone, and only the call's own name is known */
 };
 
 /* The text is in `out`; the names live until the next step. `is_named` false: the key that the link's calls share when there is no room for more. */
@@ -89,7 +90,6 @@ struct usage_row {
     uint64_t reported;        /* rib_report_version() when the far side was told of its loss */
     uint64_t checked_changes; /* rib_changes() when is_withdrawn was set */
     bool is_withdrawn;
-    struct instant unreachable_until; /* its loss counts as that of the partner; lost_functions.c */
     /* The total, and its value at earlier times. */
     struct usage_sums total;
     struct usage_sums saved;

@@ -93,6 +93,7 @@ usage_key_write(struct buf *out, const struct admin_bridge *admin, const struct 
         .link = link.name,
         .function = route.function,
         .link_function = route.link_function,
+        .origin = route.fact_count > 0 && facts[0].path.count > 1 ? facts[0].origin : SPAN_NONE,
         .is_routed = route.fact_count > 0 };
     json_put_optional(&json, "function", route.function);
     key.function_size = out->size;

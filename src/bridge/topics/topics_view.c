@@ -133,10 +133,23 @@ bridge_view_session_topics(const struct bridge *bridge, uint32_t session)
     return (struct session_topics_view){
         .counters = topics->counters,
         .heard = &topics->heard,
-        .interest_digest = topics->told_digest,
         .feed_size = topics->feed.queued_size,
         .has_transit = topics->has_transit,
     };
+}
+
+struct span
+bridge_find_subscriber(struct bridge *bridge, struct span topic)
+{
+    const struct subscription *match =
+        subscriptions_match(&bridge->topics.subscribers.table, topic);
+    for (; match != NULL; match = match->next_match) {
+        const struct item *item = match->owner;
+        if (member_connected(bridge->member, item->is.key.node_id)) {
+            return item->is.key.node_id;
+        }
+    }
+    return SPAN_NONE;
 }
 
 uint32_t

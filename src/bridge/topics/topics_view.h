@@ -129,6 +129,9 @@ struct recent_topics {
 void bridge_view_recent_topics(const struct bridge *bridge, uint32_t link,
     enum policy_direction direction, struct recent_topics *recent);
 
+/* The URL of a connected member that has a subscriber of this topic, or empty. */
+struct span bridge_find_subscriber(struct bridge *bridge, struct span topic);
+
 /* The id of the session that imports the publications of the link's federation, perhaps of another link; or SESSION_NONE. */
 uint32_t bridge_carrying_session(const struct bridge *bridge, uint32_t link);
 
@@ -149,10 +152,9 @@ bool bridge_imports_have_other_way(struct bridge *bridge, uint32_t link);
 struct session_topics_view {
     const struct topic_counters *counters; /* by enum policy_direction */
     const struct link_interest
-        *heard;               /* the partner's last INTEREST; it stays when the session ends */
-    uint64_t interest_digest; /* changes with our own INTEREST */
-    size_t feed_size;         /* bytes that wait for members of our cluster */
-    bool has_transit;         /* the remote bridge takes publications in transit */
+        *heard;       /* the partner's last INTEREST; it stays when the session ends */
+    size_t feed_size; /* bytes that wait for members of our cluster */
+    bool has_transit; /* the remote bridge takes publications in transit */
 };
 struct session_topics_view bridge_view_session_topics(
     const struct bridge *bridge, uint32_t session);

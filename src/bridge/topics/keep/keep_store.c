@@ -443,7 +443,7 @@ keep_disk_fault(
     const struct bridge_keep *keep, const struct kept_stream *stream, struct instant now)
 {
     if (keep->has_task && instant_between(keep->tasked_at, now) > SLOW_NS) {
-        return "the disk has not answered for more than 5 s";
+        return KEEP_SLOW_DISK_TEXT;
     }
     const char *fault =
         stream->fault.text[0] != '\0' ? stream->fault.text : keep->journal.fault.text;

@@ -19,6 +19,9 @@ enum keep_state {
     KEEP_YIELDING, /* a sibling has publications that this bridge has missed */
 };
 
+/* The disk_fault of a disk that is only slow. */
+#define KEEP_SLOW_DISK_TEXT "the disk has not answered for more than 5 s"
+
 struct backlog_view {
     const void *cursor;
     struct span rule_id;

@@ -270,13 +270,14 @@ TEST(short_outages_hold_back_no_alert)
     ck_assert_int_eq(alert_next(&admin_us.alerts.book.now, NULL)->state, ALERT_FIRING);
 }
 
-TEST(a_lost_function_explains_later_symptoms_of_its_link_but_no_other_lost_function)
+TEST(a_lost_function_explains_refused_calls_of_its_link_but_no_topic_and_no_other_lost_function)
 {
     begin_rounds();
     const struct finding lost = ON_LINK(FINDING_FUNCTION_LOST, "eu");
     struct finding other = lost;
     other.subject = SPAN("eu:import:g");
-    ck_assert(!symptom_alerts(&lost, ON_LINK(FINDING_TOPICS_STOPPED, "eu"), 1));
+    ck_assert(!symptom_alerts(&lost, ON_LINK(FINDING_CALLS_REFUSED, "eu"), 1));
+    ck_assert(symptom_alerts(&lost, ON_LINK(FINDING_TOPICS_STOPPED, "eu"), 1));
     ck_assert(symptom_alerts(&lost, other, 1));
 }
 
@@ -284,14 +285,14 @@ TEST(an_intended_loss_explains_nothing)
 {
     begin_rounds();
     const struct finding lost = ON_LINK(FINDING_FUNCTION_LOST, "eu");
-    const struct finding stopped = ON_LINK(FINDING_TOPICS_STOPPED, "eu");
+    const struct finding refused = ON_LINK(FINDING_CALLS_REFUSED, "eu");
     for (int i = 0; i < 3; i++) {
-        ck_assert(!symptom_alerts(&lost, stopped, 10));
+        ck_assert(!symptom_alerts(&lost, refused, 10));
     }
     alert_next(&admin_us.alerts.book.now, NULL)->acknowledged_at = rig->now.wall;
-    (void)symptom_alerts(&lost, stopped, 1);
-    (void)symptom_alerts(&lost, stopped, 1);
-    ck_assert(symptom_alerts(&lost, stopped, 45));
+    (void)symptom_alerts(&lost, refused, 1);
+    (void)symptom_alerts(&lost, refused, 1);
+    ck_assert(symptom_alerts(&lost, refused, 45));
 }
 
 TEST(a_link_that_a_sibling_covers_hides_no_lasting_failures)

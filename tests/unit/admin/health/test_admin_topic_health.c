@@ -183,3 +183,29 @@ TEST_LOOP(uncertain_publications_on_a_link_that_stays_up_are_the_partners_fault,
     ck_assert(bridge_link_topics(admin.bridge, 0)->export_fails == (_i == 1));
     findings_destroy(&admin.alerts.findings);
 }
+
+/* In row 0 our rule ends the topic that the partner wants. In row 1 the partner wants another one, and in row 2 it imports none. */
+TEST_LOOP(an_exporter_has_stopped_a_topic_only_if_the_partner_still_wants_it, 0, 3)
+{
+    struct link_interest interest = { .term = 1, .imports = true, .patterns = LIST(T("a.x")) };
+    const struct span other = SPAN("b.x");
+    open_world(EXPORTS);
+    admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &no_alerts };
+    rig_far_interest(&rig, far[TO_EU], interest);
+    rig_peer_publish(&rig, node, (struct fabric_publication){ .published.topic = SPAN("a.x") });
+    (void)party_after(SEC_NS);
+    if (_i == 0) {
+        struct policy *policy = load_policy(
+            "topics: {export: {rules: [{id: all, match: {topic: a.y}, action: accept}]}}\n");
+        struct policy *policies[] = { policy, policy };
+        ck_assert(bridge_reload_begin(
+            us(), &(struct reload_request){ .policies = policies, .apply = true, .force = true }));
+    } else {
+        interest.imports = _i == 1;
+        interest.patterns = (struct text_list){ &other, interest.imports };
+        rig_far_interest(&rig, far[TO_EU], interest);
+    }
+    pass(5 * SEC_NS);
+    expect_party(
+        _i == 0 ? "topics-stopped" : "topics-blocked", _i == 2 ? "partner_bridge" : "bridge");
+}

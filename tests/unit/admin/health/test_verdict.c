@@ -36,7 +36,7 @@ static const struct {
     { "two functions, by the earlier one", "[" FAILING("a", ",'since':'2026-03-05T09:45:00Z'") "," FAILING("b", "") ","
         FAILING("c", ",'link':'ap'") "]", "failed", 3, "partner_cluster",
         "2 functions of eu are failing, since 09:42 UTC (4 min). The link is fine; the fault is in the cluster of eu. "
-        "Last error of b: ConnectionError" },
+        "Last error of b: ConnectionError. Also: c of ap is failing" },
     { "the same in another order", "[" FAILING("b", "") "," FAILING("a", "") "]", "failed", 2, "partner_cluster",
         "2 functions of eu are failing, since 09:42 UTC (4 min). The link is fine; the fault is in the cluster of eu. "
         "Last error of a: ConnectionError: database is down" },

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* lost_versions.c - alerts for an import that is still offered, but not with the version or resources that its callers ask for. */
+/* flow_versions.c - the harm of an import that is still offered, but not with the version or resources that its callers ask for. */
 #include <inttypes.h>
 
+#include "admin/health/flows.h"
 #include "admin/store/admin_state_parts.h"
 
 static struct catalog_query
@@ -103,11 +104,12 @@ report(struct admin_bridge *admin, const struct required_function *function,
     reason_add(&cause, ", which %" PRIu64 " call%s asked for; it now has ", requirement->calls,
         requirement->calls == 1 ? "" : "s");
     add_description(&cause, offered.identity.version_text, offered.resources);
-    const struct finding finding = { FINDING_FUNCTION_LOST, span_from_text(subject.text),
-        .cause = cause.text,
-        .remedy = "these callers get \"not found\": change what they ask for, or ask the "
-                  "partner to offer it again; if that was intended, acknowledge the alert",
-        .link = link, .function = { .name = function->name, .direction = "import" } };
+    const struct flow flow = flow_of_import(admin, index, function->name);
+    struct finding finding = flow_begin_finding(admin, &flow, FINDING_FUNCTION_LOST);
+    finding.subject = span_from_text(subject.text);
+    finding.cause = cause.text;
+    finding.remedy = "these callers get \"not found\": change what they ask for, or ask the "
+                     "partner to offer it again; if that was intended, acknowledge the alert";
     if (findings_may_name(admin, &finding)) {
         findings_report(admin, &finding);
     }
@@ -134,7 +136,7 @@ is_left(struct admin_bridge *admin, const struct required_function *function,
 }
 
 void
-lost_versions_evaluate(struct admin_state *state, struct now now)
+flow_versions_check(struct admin_state *state, struct now now)
 {
     const struct rib *rib = bridge_rib(state->admin->bridge);
     requirements_expire(&state->requirements, now.mono);

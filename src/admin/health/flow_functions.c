@@ -1,0 +1,395 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * flow_functions.c - the harm of a function that was called in the last hour and is gone.
+ *
+ * Once it is gone, its calls fail at the callers' nodes and never reach a bridge, so no count of failures shows it.
+ */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "admin/health/flows.h"
+#include "admin/store/admin_state_parts.h"
+
+struct used_function {
+    struct flow flow;
+    uint32_t session;
+    const struct rib_import *import; /* over that session; or NULL */
+    struct usage_row *row;           /* NULL: only a sibling has carried its calls */
+    bool is_withdrawn;
+};
+
+/* ---- Whether it is lost ---- */
+
+/* A drain is meant to leave the traffic to another link or bridge. If it takes an import away, somebody has forgotten it. */
+static bool
+is_drained(const struct admin_bridge *admin, uint32_t link)
+{
+    const struct bridge_link_stats stats = bridge_link_stats(admin->bridge, link);
+    return stats.drained && !stats.disabled && !bridge_is_stopping(admin->bridge);
+}
+
+/* The far bridge names the rejected functions that its callers miss, unless its import policy has `report: none`. */
+static bool
+is_rejected_there(const struct bridge *bridge, uint32_t session, const struct usage_row *row)
+{
+    uint64_t ago_ns = 0;
+    const struct link_report *report = bridge_link_told(bridge, session, &ago_ns);
+    bool found = false;
+    for (uint32_t i = 0; report != NULL && i < report->route_count && !found; i++) {
+        found = report->routes[i].route_id == row->route_id;
+    }
+    return found;
+}
+
+static struct reason
+key_of(const struct flow *flow)
+{
+    struct reason key;
+    reason_set(
+        &key, "lost %" PRIu32 " %d %.*s", flow->link, (int)flow->direction, SPAN_ARGS(flow->name));
+    return key;
+}
+
+/* An import is not lost while another link, bridge or node provides its name. */
+static bool
+is_lost(const struct admin_bridge *admin, const struct used_function *used)
+{
+    struct bridge *bridge = admin->bridge;
+    if (used->row != NULL && used->flow.direction == POLICY_EXPORT) {
+        /* The sibling that has taken over knows whether the cluster still has the function. */
+        return (used->is_withdrawn && cluster_verdict(bridge_member(bridge)) != CLUSTER_DEFERRED) ||
+               is_rejected_there(bridge, used->session, used->row);
+    }
+    if (used->import == NULL) {
+        return catalog_named(member_catalog(bridge_member(bridge)), used->flow.name) == NULL;
+    }
+    const struct rib_offer *offer = used->import->offer;
+    /* A stale route is that of a bridge that restarts, which neither begins nor ends a loss. */
+    return offer->chosen != NULL && offer->standing != RIB_WITHDRAWN &&
+           rib_import_is_lost(bridge_rib(bridge), offer->chosen) &&
+           (!rib_import_is_stale(bridge_rib(bridge), used->import) ||
+               findings_had_key(&admin->alerts.findings, key_of(&used->flow).text));
+}
+
+static bool
+has_other_link(const struct flow_round *round, const struct flow *flow)
+{
+    const struct rib *rib = bridge_rib(round->admin->bridge);
+    const struct catalog_query query = { .function = flow->name };
+    for (const struct rib_offer *offer = NULL;
+         (offer = rib_next_fitting_offer(rib, &query, true, offer)) != NULL;) {
+        if (offer->chosen != NULL && round->links[rib_import_link(offer->chosen)].is_up &&
+            !rib_import_is_lost(rib, offer->chosen)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- Why ---- */
+
+static const struct rib_event *
+find_event(const struct rib *rib, const struct flow *flow, enum rib_event_kind kind)
+{
+    struct span name = flow->direction == POLICY_EXPORT ? flow->name : flow->remote_name;
+    const struct rib_event *event = rib_newest_event(rib, kind);
+    while (event != NULL &&
+           (session_id_link(event->session) != flow->link || event->direction != flow->direction ||
+               !span_equal(event->function, name))) {
+        event = rib_older_event(event);
+    }
+    return event;
+}
+
+/* Name a member that was lost just before the export. The roster soon forgets it, so the rounds remember it. */
+static void
+add_lost_member(struct reason *message, struct admin_bridge *admin, const struct finding *finding,
+    struct wall pruned_at)
+{
+    struct findings *findings = &admin->alerts.findings;
+    struct member_node node;
+    struct reason key;
+    reason_set(&key, "lost member of %.*s", SPAN_ARGS(finding->subject));
+    json_t *url = json_incref(json_object_get(findings->notes_before, key.text));
+    for (size_t cursor = 0; url == NULL && member_next_node(bridge_member(admin->bridge), &cursor,
+                                               findings->now, &node);) {
+        if (!node.dialed_up && !node.inbound_up && node.lost_at.ns != 0 &&
+            llabs(pruned_at.ns - node.lost_at.ns) <= (int64_t)(FINDINGS_AFTERMATH_S * SEC_NS)) {
+            url = admin_text(node.url);
+        }
+    }
+    if (url != NULL && !findings_is_silenced(admin, finding)) {
+        findings_keep_member(findings, span_from_text(json_string_value(url)));
+    }
+    if (url != NULL) {
+        reason_add(message, "; member %s was lost at that time",
+            reason_escape(span_from_text(json_string_value(url))).text);
+        (void)json_object_set_new_nocheck(findings->notes, key.text, url);
+    }
+}
+
+/* What this bridge's events say of a withdrawn function. */
+static void
+add_withdrawal(struct reason *message, struct finding *finding, struct admin_bridge *admin,
+    const struct flow *flow)
+{
+    bool is_export = flow->direction == POLICY_EXPORT;
+    const struct rib_event *event = find_event(bridge_rib(admin->bridge), flow, RIB_EVENT_PRUNED);
+    const struct rib_event *rejected =
+        find_event(bridge_rib(admin->bridge), flow, RIB_EVENT_REJECTED);
+    event =
+        rejected != NULL && (event == NULL || rejected->number > event->number) ? rejected : event;
+    if (event == NULL) {
+        reason_add(message, "it is not advertised");
+    } else if (event->renamed_to.size > 0) {
+        reason_add(message, "renamed to %.*s", SPAN_ARGS(event->renamed_to));
+        flow_blame(admin, flow, finding, PARTY_BRIDGE, SPAN_NONE);
+    } else if (event->reason == PRUNE_POLICY_REJECTED) {
+        reason_add(message, "our %s policy rejects it", finding->function.direction);
+        flow_blame(admin, flow, finding, PARTY_BRIDGE, SPAN_NONE);
+        finding->has_evidence = true;
+        finding->remedy = is_export ? "mpregctl functions --side denied names the rule; correct "
+                                      "it, or acknowledge the alert"
+                                    : "mpregctl functions --side rejected names the rule; correct "
+                                      "it, or acknowledge the alert";
+    } else if (event->reason != PRUNE_WITHDRAWN) {
+        reason_add(message, "%s", prune_reason_name(event->reason));
+    } else if (is_export && flow->origin.size > 0) {
+        reason_add(message, "this bridge has lost its route to it in federation %.*s",
+            SPAN_ARGS(flow->origin));
+        flow_blame(admin, flow, finding, PARTY_PATH, flow->origin);
+    } else {
+        reason_add(message,
+            is_export ? "its provider has withdrawn it or is gone" : "withdrawn by the partner");
+    }
+    if (event != NULL && finding->party == PARTY_CLUSTER) {
+        add_lost_member(message, admin, finding, event->at);
+    }
+}
+
+/* Whether the import is announced as unreachable and has consent to caching. Its owner does that in place of a withdrawal. */
+static bool
+may_lack_provider(const struct rib *rib, const struct rib_import *import)
+{
+    return import != NULL && !rib_session_is_unreachable(rib, import->session) &&
+           kept_attributes(&import->in)->unreachable &&
+           kept_attributes(&import->in)->cache.is_allowed;
+}
+
+/* What the route of an unreachable import says by itself. */
+static void
+add_unreachable(struct reason *message, struct finding *finding, const struct admin_bridge *admin,
+    const struct used_function *used)
+{
+    bool is_cached = may_lack_provider(bridge_rib(admin->bridge), used->import);
+    finding->remedy = "ask the partner to run mpregctl doctor";
+    if (used->flow.origin.size > 0) {
+        reason_add(message, "a link on the way to federation %.*s is down%s",
+            SPAN_ARGS(used->flow.origin), is_cached ? ", or its provider there is gone" : "");
+        flow_blame(admin, &used->flow, finding, PARTY_PATH, used->flow.origin);
+    } else if (is_cached) {
+        reason_add(message, "its provider is gone, or does not answer the partner's bridge");
+    } else {
+        reason_add(message, "the partner's bridge is silent, or gets no answer from its cluster");
+        finding->party = PARTY_PARTNER_BRIDGE;
+    }
+}
+
+/* Follow the path from our side on. Also sets the finding's party and remedy, which borrow from `fault`. */
+static void
+add_cause(struct reason *message, struct finding *finding, struct admin_bridge *admin,
+    const struct used_function *used, const struct flow_fault *fault)
+{
+    bool has_fault = fault->party != PARTY_OF_ROW && !fault->is_own_link;
+    if (is_drained(admin, used->flow.link)) {
+        reason_add(
+            message, "the link is drained on this bridge, and no other way has the function");
+        flow_blame(admin, &used->flow, finding, PARTY_BRIDGE, SPAN_NONE);
+        finding->remedy = "mpregctl link enable LINK ends the drain";
+    } else if (used->is_withdrawn) {
+        add_withdrawal(message, finding, admin, &used->flow);
+    } else if (used->flow.direction == POLICY_EXPORT) {
+        reason_add(message, "the partner rejects it");
+        finding->party = PARTY_PARTNER_BRIDGE;
+    } else if (!has_fault) {
+        add_unreachable(message, finding, admin, used);
+    }
+    if (has_fault && finding->party != PARTY_BRIDGE) {
+        reason_add(message, "%s%s", used->is_withdrawn ? "; " : "", fault->text.text);
+        flow_blame_fault(admin, &used->flow, finding, fault);
+    }
+}
+
+/* ---- Findings ---- */
+
+static void
+add_calls(struct reason *message, const struct flow_round *round, const struct usage_row *row)
+{
+    if (row == NULL) {
+        reason_add(message, "calls that a sibling carried: ");
+        return;
+    }
+    uint64_t calls = row->parent->total.calls;
+    uint64_t age_ns = round->now.ns - row->parent->since_ns;
+    reason_add(message, "%" PRIu64 " call%s", calls, calls == 1 ? "" : "s");
+    /* The stored usage has only the hour of a call. */
+    if (age_ns > instant_between(round->admin->admin.started.mono, round->now)) {
+        reason_add(message, ", counting those before the restart: ");
+    } else {
+        reason_add(message, " in the last %" PRIu64 " min: ", age_ns / (60 * SEC_NS) + 1);
+    }
+}
+
+static void
+report(struct flow_round *round, const struct used_function *used)
+{
+    struct admin_bridge *admin = round->admin;
+    const struct flow *flow = &used->flow;
+    const struct reason key = key_of(flow);
+    /* A function has a row for each of its rules, versions and sessions, but one finding. */
+    if (findings_has_key(&admin->alerts.findings, key.text)) {
+        return;
+    }
+    findings_add_key(&admin->alerts.findings, key.text);
+    struct finding finding = flow_begin_finding(admin, flow, FINDING_FUNCTION_LOST);
+    struct flow_fault fault = { .cause = LINK_CAUSE_UNKNOWN };
+    struct reason subject;
+    struct reason message;
+    reason_set(&subject, "%.*s:%s:%.*s", SPAN_ARGS(finding.link), finding.function.direction,
+        SPAN_ARGS(flow->name));
+    reason_set(&message, "%s %.*s of link %.*s is gone after ",
+        flow->direction == POLICY_EXPORT ? "Export" : "Import", SPAN_ARGS(flow->name),
+        SPAN_ARGS(finding.link));
+    finding.subject = span_from_text(subject.text);
+    finding.cause = message.text;
+    if (!findings_may_name(admin, &finding)) {
+        return;
+    }
+    if (flow->direction == POLICY_IMPORT) {
+        fault = flow_find_fault(admin, flow);
+        round->links[flow->link].blames_cluster |=
+            flow->origin.size == 0 && fault.cause == LINK_CAUSE_CLUSTER;
+        round->links[flow->link].lacks_cluster |=
+            flow->origin.size == 0 &&
+            (fault.cause == LINK_CAUSE_CLUSTER ||
+                (fault.cause == LINK_CAUSE_UNKNOWN &&
+                    bridge_link_stats(admin->bridge, flow->link).import_accepted == 0));
+    }
+    add_calls(&message, round, used->row);
+    add_cause(&message, &finding, admin, used, &fault);
+    findings_report(admin, &finding);
+}
+
+/* The search takes time in a large table, so it is repeated only when the link's rejections have changed. */
+static void
+tell_far_side(struct bridge *bridge, uint32_t session, struct usage_row *row)
+{
+    const struct rib *rib = bridge_rib(bridge);
+    if (row->direction == POLICY_IMPORT && row->is_withdrawn &&
+        row->reported != rib_report_version(rib, session)) {
+        bridge_report_missed(bridge, session, row->key.link_function);
+        row->reported = rib_report_version(rib, session);
+    }
+}
+
+/* A link that is down or disabled explains its losses. */
+static void
+check_function(struct flow_round *round, const struct used_function *used)
+{
+    struct admin_bridge *admin = round->admin;
+    struct flow_link *link = &round->links[used->flow.link];
+    bool is_import = used->flow.direction == POLICY_IMPORT;
+    link->is_needed =
+        link->is_needed || (is_import && !link->is_up && !has_other_link(round, &used->flow));
+    if (!is_lost(admin, used) ||
+        !(link->is_up || (is_import && is_drained(admin, used->flow.link)))) {
+        return;
+    }
+    link->is_unreachable |= used->import != NULL && used->flow.origin.size == 0 &&
+                            !may_lack_provider(bridge_rib(admin->bridge), used->import) &&
+                            !rib_import_is_stale(bridge_rib(admin->bridge), used->import);
+    report(round, used);
+    if (link->is_up && used->row != NULL) {
+        tell_far_side(admin->bridge, used->session, used->row);
+    }
+}
+
+void
+flow_functions_check_own(struct flow_round *round)
+{
+    struct usage *usage = &round->admin->state->usage;
+    LIST_EACH (struct usage_row, row, &usage->all, in_all) {
+        if (row->level != USAGE_ROUTE || !row->key.is_routed || !usage_has_link(usage, row)) {
+            continue;
+        }
+        struct used_function used = {
+            .flow = { .direction = row->direction,
+                .link = session_id_link(row->last_session),
+                .name = row->key.function,
+                .remote_name = row->key.link_function,
+                .origin = row->key.origin },
+            .session = usage_session(usage, row),
+            .row = row,
+        };
+        if (row->direction == POLICY_IMPORT) {
+            used.import = rib_route_over(usage->rib, row->key.function, used.session);
+        }
+        used.is_withdrawn = usage_is_withdrawn(usage, row);
+        check_function(round, &used);
+    }
+}
+
+void
+flow_functions_check(struct flow_round *round, const struct flow *flow)
+{
+    const struct bridge *bridge = round->admin->bridge;
+    struct used_function used = { *flow,
+        .session = bridge_link_stats(bridge, flow->link).session_id };
+    used.import = rib_route_over(bridge_rib(bridge), flow->name, used.session);
+    used.is_withdrawn = used.import == NULL;
+    check_function(round, &used);
+}
+
+/*
+ * One finding for all of a partner's functions. It stays when the partner withdraws them, as it does once its connections time
+ * out. A sibling's offer can then hide the loss for a moment. false: it has ended.
+ */
+static bool
+check_partner(struct admin_bridge *admin, const struct flow_link *link, struct span name)
+{
+    struct reason cause;
+    const struct finding finding = { FINDING_PARTNER_UNREACHABLE, name, .cause = cause.text,
+        .link = name, .party = link->blames_cluster ? PARTY_PARTNER_CLUSTER : PARTY_OF_ROW,
+        .has_ended = !link->is_unreachable && !link->lacks_cluster };
+    if (finding.has_ended &&
+        findings_has_lasted(&admin->alerts.findings, &finding, "ended", FINDINGS_PRESENT_S)) {
+        return false;
+    }
+    reason_set(&cause,
+        "link %.*s: the partner's bridge is silent, or gets no answer from its cluster",
+        SPAN_ARGS(name));
+    if (link->is_up) {
+        findings_report(admin, &finding);
+    }
+    return true;
+}
+
+void
+flow_functions_check_partners(struct flow_round *round)
+{
+    struct flow_table *table = round->table;
+    json_t *unreachable = json_object();
+    for (uint32_t i = 0; admin_bridge_seek_link(round->admin, &i); i++) {
+        struct session_name memory;
+        const struct span name = bridge_session_name(round->admin->bridge, i, &memory);
+        if ((round->links[i].is_unreachable ||
+                json_object_getn(table->unreachable, (const char *)name.data, name.size) != NULL) &&
+            check_partner(round->admin, &round->links[i], name)) {
+            (void)json_object_setn_new(
+                unreachable, (const char *)name.data, name.size, json_true());
+        }
+    }
+    table->has_news |= !json_equal(table->unreachable, unreachable);
+    json_decref(table->unreachable);
+    table->unreachable = unreachable;
+}

@@ -1,0 +1,384 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * flow_topics.c - the harm of an imported topic: an obstacle stops it, it has gone quiet, or it has lost its subscriber.
+ *
+ * No counter shows these, since this bridge loses nothing.
+ */
+#include <inttypes.h>
+
+#include "admin/health/flows.h"
+#include "admin/views/admin_topics.h"
+#include "base/minmax.h"
+#include "bridge/topics/origins/way_views.h"
+#include "core/wire/pubsub.h"
+
+/* A topic is steady after publications in so many rounds, over so long. */
+#define STEADY_ROUNDS 20u
+#define STEADY_NS     (600 * SEC_NS)
+
+/* A topic is overdue after so many times its longest pause. A steady one is then quiet, but not before QUIET_MIN_NS. */
+#define OVERDUE_PAUSES 5u
+#define QUIET_MIN_NS   (120 * SEC_NS)
+
+/* Of each link. Its other questions are left to functions. */
+#define ASKED_MAX 96u
+#define NAMED_MAX 5
+
+/* ---- Arrivals ---- */
+
+static uint64_t
+quiet_limit_ns(const struct flow_pace *pace)
+{
+    return max_u64(OVERDUE_PAUSES * pace->longest_pause_ns, QUIET_MIN_NS);
+}
+
+static void
+note_pace(struct known_flow *known, struct instant at)
+{
+    struct flow_pace *pace = &known->pace;
+    if (pace->rounds++ > 0 && known->open_since.ns <= pace->used_at.ns) {
+        pace->watched_ns += instant_between(pace->used_at, at);
+        pace->longest_pause_ns =
+            max_u64(pace->longest_pause_ns, instant_between(pace->used_at, at));
+    }
+    pace->used_at = at;
+    pace->in_use_until = instant_after(at, quiet_limit_ns(pace) + FLOW_IN_USE_NS);
+    known->is_own = true;
+    known->left_until.ns = 0;
+}
+
+static void
+note_arrival(struct flow_round *round, uint32_t link, const struct recent_topic *seen)
+{
+    const struct bridge *bridge = round->admin->bridge;
+    const struct policy *section =
+        policy_section(rib_policy(bridge_rib(bridge), link), POLICY_TOPICS);
+    struct link_way_names names;
+    const struct text_list path = bridge_topic_path(bridge, link, POLICY_IMPORT, seen, &names);
+    struct policy_verdict verdict;
+    struct arena arena;
+    arena_init(&arena, &round->table->mem);
+    if (section != NULL && path.count > 0 &&
+        policy_evaluate_item(section, POLICY_IMPORT, (struct policy_item){ seen->topic, &path },
+            round->admin->alerts.findings.now.wall, &arena, &verdict) == POLICY_EVALUATED &&
+        verdict.action == POLICY_ACCEPT) {
+        const struct flow flow = { .is_topic = true,
+            .name = verdict.out.identity.name,
+            .remote_name = seen->topic,
+            .origin = path.count > 1 ? path.items[0] : SPAN_NONE };
+        /* A rule that was changed after the publication may give a name that nobody has used. */
+        bool is_used = bridge_passes_topics(bridge) ||
+                       bridge_find_subscriber(round->admin->bridge, flow.name).size > 0;
+        struct known_flow *known =
+            is_used ? flow_table_put(round->table, &flow, path.items[path.count - 1], seen->at)
+                    : NULL;
+        if (known != NULL && known->pace.used_at.ns < seen->at.ns) {
+            note_pace(known, seen->at);
+        }
+    }
+    arena_destroy(&arena);
+}
+
+void
+flow_topics_note_arrivals(struct flow_round *round, uint32_t link)
+{
+    struct recent_topics recent;
+    bridge_view_recent_topics(round->admin->bridge, link, POLICY_IMPORT, &recent);
+    for (uint32_t i = recent.count; i-- > 0;) {
+        const struct recent_topic *seen = &recent.items[i];
+        if (seen->at.ns >= round->table->noted_at.ns &&
+            (seen->result == TOPIC_PASSED || seen->result >= TOPIC_FIRST_LOSS)) {
+            note_arrival(round, link, seen);
+        }
+    }
+}
+
+/* ---- Faults ---- */
+
+static bool
+matches(struct text_list patterns, struct span topic)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; i < patterns.count && !is_found; i++) {
+        is_found = pubsub_topic_matches(patterns.items[i], topic, false);
+    }
+    return is_found;
+}
+
+/* The first import rule that can give the topic its name. Its id is empty if there is none. */
+static struct topic_rule_view
+find_rule(const struct bridge *bridge, const struct flow *flow)
+{
+    uint32_t count = bridge_view_topics(bridge, flow->link).sides[POLICY_IMPORT].rule_count;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct topic_rule_view rule =
+            bridge_view_topic_rule(bridge, flow->link, POLICY_IMPORT, i);
+        if (matches(rule.matched, flow->remote_name) && matches(rule.resulting, flow->name)) {
+            return rule;
+        }
+    }
+    return (struct topic_rule_view){ .id = SPAN_NONE };
+}
+
+static struct admin_link
+link_of(const struct flow_round *round, const struct flow *flow)
+{
+    return (struct admin_link){ .admin = round->admin,
+        .stats = bridge_link_stats(round->admin->bridge, flow->link),
+        .is_sum = true,
+        .is_up = round->links[flow->link].is_up };
+}
+
+/* What this bridge sees itself. That is all the evidence beside a partner of 0.6.0 or earlier. */
+static void
+find_local_fault(const struct flow_round *round, const struct flow *flow, struct flow_fault *fault)
+{
+    const struct admin_link link = link_of(round, flow);
+    json_t *obstacle = admin_topics_obstacle(&link, POLICY_IMPORT);
+    const struct span name = admin_get_span(obstacle, "name");
+    if (admin_get_span(obstacle, "remedy").size > 0) {
+        *fault =
+            (struct flow_fault){ .party = span_is(name, "slow_subscriber") ? PARTY_CLUSTER
+                                          : span_is(name, "no_carrier")    ? PARTY_BRIDGE
+                                                                           : PARTY_PARTNER_BRIDGE };
+        reason_set(&fault->text, "%s", admin_get_text(obstacle, "reason"));
+    } else if (fault->cause != LINK_CAUSE_NONE && flow->origin.size > 0 &&
+               admin_topics_is_carrying(&link) &&
+               json_object_getn(round->taken, (const char *)flow->origin.data, flow->origin.size) ==
+                   NULL) {
+        *fault = (struct flow_fault){ .party = PARTY_PARTNER_CLUSTER,
+            .text = { "the hub offers no usable way to its origin" },
+            .remedy = "ask the partner to run mpregctl doctor" };
+    }
+    json_decref(obstacle);
+}
+
+static struct flow_fault
+find_fault(struct flow_round *round, const struct flow *flow, const struct topic_rule_view *rule)
+{
+    struct flow_link *link = &round->links[flow->link];
+    struct flow_fault fault = { .cause = LINK_CAUSE_UNKNOWN };
+    if (rule->id.size == 0) {
+        return (struct flow_fault){ LINK_CAUSE_POLICY, PARTY_BRIDGE,
+            .text = { "since a change of our policy, no rule makes a topic that has a subscriber" },
+            .remedy = "compare the import rules in mpregctl topics with the subscriptions" };
+    }
+    if (link->asked_count++ < ASKED_MAX) {
+        fault = flow_find_fault(round->admin, flow);
+    }
+    if (fault.party == PARTY_OF_ROW) {
+        find_local_fault(round, flow, &fault);
+    }
+    return fault;
+}
+
+/* ---- Findings ---- */
+
+/* A silenced topic takes no place from another. */
+static void
+report(struct admin_bridge *admin, const struct finding *finding)
+{
+    json_t *notes = admin->alerts.findings.notes;
+    struct reason key;
+    reason_set(&key, "topics named %d %d %.*s %.*s", (int)finding->kind,
+        findings_is_silenced(admin, finding), SPAN_ARGS(finding->link), SPAN_ARGS(finding->origin));
+    json_int_t count = json_integer_value(json_object_get(notes, key.text));
+    if (count < NAMED_MAX) {
+        (void)json_object_set_new_nocheck(notes, key.text, json_integer(count + 1));
+        findings_report(admin, finding);
+    }
+}
+
+static struct reason
+stopped_key_of(struct span link)
+{
+    struct reason key;
+    reason_set(&key, "stopped topic of %.*s", SPAN_ARGS(link));
+    return key;
+}
+
+bool
+flow_topics_has_stopped(const struct findings *findings, struct span link)
+{
+    return findings_has_key(findings, stopped_key_of(link).text);
+}
+
+/* The topics of a link share one alert. A fault beyond the partner has one for each origin. */
+static void
+report_stopped(
+    struct flow_round *round, const struct known_flow *known, const struct flow_fault *fault)
+{
+    const struct admin_link link = link_of(round, &known->is);
+    struct finding finding = flow_begin_finding(round->admin, &known->is, FINDING_TOPICS_STOPPED);
+    struct reason subject;
+    struct reason cause;
+    flow_blame_fault(round->admin, &known->is, &finding, fault);
+    reason_set(&subject, "%.*s", SPAN_ARGS(finding.link));
+    reason_set(&cause, "link %s: ", subject.text);
+    if (finding.party_link.size > 0) {
+        reason_add(&subject, ":%s", reason_escape(finding.origin).text);
+    } else if (finding.party == PARTY_PARTNER_BRIDGE &&
+               admin_session_topics(&link, POLICY_IMPORT).heard->export_fails) {
+        finding.kind = FINDING_PARTNER_TOPICS_FAILING;
+        reason_add(&cause, "the partner's bridge reports a fault, and ");
+    }
+    reason_add(&cause, "topic %s of %s does not arrive: %s", reason_escape(finding.topic).text,
+        reason_escape(finding.origin).text, fault->text.text);
+    finding.subject = span_from_text(subject.text);
+    finding.cause = cause.text;
+    finding.since = known->stopped_since;
+    finding.alert_delay_s = known->open_since.ns < round->now.ns ? FINDINGS_AFTERMATH_S : 0;
+    findings_add_key(&round->admin->alerts.findings, stopped_key_of(finding.link).text);
+    report(round->admin, &finding);
+}
+
+static void
+check_quiet(struct flow_round *round, const struct known_flow *known, enum link_cause answer)
+{
+    const struct flow_pace *pace = &known->pace;
+    const struct instant since = { max_u64(pace->used_at.ns, known->open_since.ns) };
+    if (pace->rounds < STEADY_ROUNDS || pace->watched_ns < STEADY_NS ||
+        instant_between(since, round->now) < quiet_limit_ns(pace)) {
+        return;
+    }
+    struct finding finding = flow_begin_finding(round->admin, &known->is, FINDING_TOPIC_QUIET);
+    const struct reason_escaped topic = reason_escape(known->is.remote_name);
+    struct reason subject;
+    struct reason cause;
+    reason_set(&subject, "%.*s:%s", SPAN_ARGS(finding.link), topic.text);
+    reason_set(&cause,
+        "link %.*s: the partner's topic %s has not arrived for %" PRIu64
+        " min; its longest pause before was %" PRIu64 " s",
+        SPAN_ARGS(finding.link), topic.text,
+        instant_between(pace->used_at, round->now) / (60 * SEC_NS),
+        (pace->longest_pause_ns + SEC_NS / 2) / SEC_NS);
+    if (answer == LINK_CAUSE_NONE) {
+        flow_blame(round->admin, &known->is, &finding, PARTY_PARTNER_CLUSTER, finding.origin);
+    }
+    finding.subject = span_from_text(subject.text);
+    finding.cause = cause.text;
+    finding.since = pace->used_at;
+    report(round->admin, &finding);
+}
+
+/* Whether a frequent topic has not returned after a long outage. The origin's servers may still have routes without it. */
+static bool
+awaits_return(const struct known_flow *known, struct instant now)
+{
+    return known->stopped_since.ns != 0 &&
+           instant_between(known->stopped_since, now) >= FINDINGS_TOGETHER_S * SEC_NS &&
+           instant_between(known->open_since, now) < FINDINGS_AFTERMATH_S * SEC_NS &&
+           known->pace.rounds >= OVERDUE_PAUSES &&
+           known->pace.longest_pause_ns < FINDINGS_PRESENT_S * SEC_NS;
+}
+
+static void
+keep_in_use(struct known_flow *known, struct instant now)
+{
+    known->pace.in_use_until.ns = max_u64(known->pace.in_use_until.ns, now.ns + FLOW_IN_USE_NS);
+}
+
+static void
+check_idle(struct flow_round *round, struct known_flow *known, const struct topic_rule_view *rule)
+{
+    struct flow_fault fault = find_fault(round, &known->is, rule);
+    if (fault.party != PARTY_OF_ROW) {
+        known->stopped_since = known->stopped_since.ns != 0 ? known->stopped_since : round->now;
+        known->open_since = round->now;
+        known->party = fault.party;
+        flow_table_set_text(
+            round->table, &known->party_federation, span_from_text(fault.federation.text));
+        /* A rule may end a topic for good, but an outage lasts until it is repaired. */
+        if (fault.cause == LINK_CAUSE_DOWN || fault.cause == LINK_CAUSE_CLUSTER) {
+            keep_in_use(known, round->now);
+        }
+    } else if (awaits_return(known, round->now)) {
+        fault = (struct flow_fault){ .party = known->party,
+            .text = { "it has not returned since its obstacle ended" },
+            .remedy = "wait: an MPREG server keeps a topic's route for 30 s" };
+        reason_set(&fault.federation, "%.*s", SPAN_ARGS(known->party_federation));
+    } else {
+        known->stopped_since.ns = 0;
+    }
+    if (!round->links[known->is.link].is_up || fault.is_own_link ||
+        !instant_reached(known->left_until, round->now)) {
+        return;
+    }
+    if (fault.party != PARTY_OF_ROW) {
+        report_stopped(round, known, &fault);
+    } else {
+        check_quiet(round, known, fault.cause);
+    }
+}
+
+/* The backlog of a kept topic grows at the partner, unless a rule has ended the topic. */
+static void
+check_unread(struct flow_round *round, struct known_flow *known, const struct topic_rule_view *rule)
+{
+    if (!rule->keeps || !instant_reached(known->left_until, round->now) ||
+        !member_has_provider(bridge_member(round->admin->bridge))) {
+        return;
+    }
+    const struct flow_fault fault = find_fault(round, &known->is, rule);
+    if (fault.party == PARTY_PARTNER_BRIDGE || fault.cause == LINK_CAUSE_POLICY ||
+        fault.cause == LINK_CAUSE_DISABLED) {
+        return;
+    }
+    struct finding finding = flow_begin_finding(round->admin, &known->is, FINDING_TOPIC_UNREAD);
+    const struct reason_escaped topic = reason_escape(finding.topic);
+    struct reason subject;
+    struct reason cause;
+    reason_set(&subject, "%.*s:%s", SPAN_ARGS(finding.link), topic.text);
+    reason_set(&cause,
+        "link %.*s: the kept topic %s has lost its last subscriber; its publications wait only "
+        "until the partner's backlog is full",
+        SPAN_ARGS(finding.link), topic.text);
+    flow_blame(round->admin, &known->is, &finding, PARTY_CLUSTER, SPAN_NONE);
+    finding.subject = span_from_text(subject.text);
+    finding.cause = cause.text;
+    keep_in_use(known, round->now);
+    report(round->admin, &finding);
+}
+
+/* The subscriber of a member that has stopped answering may still wait there, so that member's finding stays. false: no subscriber is reached. */
+static bool
+follow_subscriber(struct flow_round *round, struct known_flow *known)
+{
+    struct findings *findings = &round->admin->alerts.findings;
+    const struct span member = bridge_find_subscriber(round->admin->bridge, known->is.name);
+    bool is_cut_off = member.size == 0 && known->member.size > 0 &&
+                      !member_connected(bridge_member(round->admin->bridge), known->member) &&
+                      (known->is_cut_off || findings_has_failed_member(findings, known->member));
+    round->table->has_news |= is_cut_off != known->is_cut_off;
+    known->is_cut_off = is_cut_off;
+    if (!is_cut_off) {
+        flow_table_set_text(round->table, &known->member, member);
+    } else if (!admin_silences_cover(
+                   round->admin, (struct silence_subject){ .topic = known->is.name })) {
+        findings_recall_member(findings, known->member);
+    }
+    return member.size > 0;
+}
+
+void
+flow_topics_check(struct flow_round *round, struct known_flow *known)
+{
+    const struct topic_rule_view rule = find_rule(round->admin->bridge, &known->is);
+    struct flow_link *link = &round->links[known->is.link];
+    bool is_hub = bridge_passes_topics(round->admin->bridge);
+    if (!follow_subscriber(round, known) && !(is_hub && rule.is_wanted)) {
+        known->open_since = round->now;
+        known->stopped_since.ns = 0;
+        /* A hub's subscribers are in other federations, which warn themselves. */
+        if (!is_hub) {
+            check_unread(round, known, &rule);
+        }
+        return;
+    }
+    link->is_needed |= !link->is_up;
+    if (instant_between(known->pace.used_at, round->now) >= FINDINGS_PRESENT_S * SEC_NS) {
+        check_idle(round, known, &rule);
+    } else {
+        known->stopped_since.ns = 0;
+    }
+}

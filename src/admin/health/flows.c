@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* flows.c - see flows.h. */
+#include "admin/health/flows.h"
+
+#include "admin/store/admin_state_parts.h"
+
+static void
+list_called_functions(const struct admin_bridge *admin, json_t *list, struct instant now)
+{
+    const struct usage *usage = &admin->state->usage;
+    uint32_t counts[RIB_LINKS_MAX] = { 0 };
+    LIST_EACH (const struct usage_row, row, &usage->all, in_all) {
+        uint32_t link = session_id_link(row->last_session);
+        uint64_t idle_ns = row->idle_periods * USAGE_PERIOD_NS;
+        if (row->level != USAGE_ROUTE || !row->key.is_routed || row->direction != POLICY_IMPORT ||
+            idle_ns >= FLOW_IN_USE_NS || json_array_size(list) >= FLOWS_MAX ||
+            counts[link]++ >= FLOWS_OF_PARTNER_MAX || !usage_has_link(usage, row)) {
+            continue;
+        }
+        const struct known_flow known = {
+            .is = { .name = row->key.function,
+                .remote_name = row->key.link_function,
+                .origin = row->key.origin },
+            .partner = bridge_link_stats(admin->bridge, link).federation,
+            .pace = { .used_at = { now.ns - min_u64(idle_ns, now.ns) },
+                .in_use_until = instant_after(now, FLOW_IN_USE_NS - idle_ns) },
+        };
+        (void)json_array_append_new(list, flow_table_write(&known, now));
+    }
+}
+
+json_t *
+flows_describe(const struct admin_bridge *admin, struct instant now)
+{
+    if (admin->state == NULL) {
+        return json_object();
+    }
+    const struct flow_table *table = &admin->state->flows;
+    json_t *list = json_array();
+    LIST_EACH (const struct known_flow, known, &table->all, in_all) {
+        if (known->is_own && flow_is_in_use(known, now)) {
+            (void)json_array_append_new(list, flow_table_write(known, now));
+        }
+    }
+    list_called_functions(admin, list, now);
+    return json_pack(
+        "{s:o,s:O*,s:O*}", "list", list, "origins", table->origins, "taken", table->taken);
+}
+
+/* A sibling evaluates its flows while it has a working link to their partner. Each of its lists is read once. */
+static void
+merge_sibling(struct flow_round *round, const struct admin_sibling *sibling)
+{
+    const json_t *list = json_object_get(sibling->flows, "list");
+    for (size_t i = 0; i < min_u64(json_array_size(list), FLOWS_MAX); i++) {
+        const json_t *item = json_array_get(list, i);
+        const json_t *partner = json_object_get(
+            json_object_get(sibling->entry, "partners"), admin_get_text(item, "partner"));
+        struct known_flow *known = flow_table_read(
+            round->table, item, instant_between(sibling->seen_at, round->now), round->now);
+        if (known != NULL && json_object_size(json_object_get(partner, "working")) > 0) {
+            known->left_until = instant_after(round->now, FINDINGS_PRESENT_S * SEC_NS);
+        }
+    }
+    (void)json_object_del(sibling->flows, "list");
+}
+
+static void
+check_known(struct flow_round *round, struct known_flow *known)
+{
+    bool is_in_use = flow_is_in_use(known, round->now);
+    /* An unused topic keeps its pace while there is room, since it may come only once a day. */
+    bool stays = is_in_use || (known->is.is_topic && round->table->by_key.count < FLOWS_MAX / 2);
+    if (!stays || !flow_ways_place(round, known)) {
+        flow_table_remove(round->table, known);
+    } else if (is_in_use && known->is.is_topic) {
+        flow_topics_check(round, known);
+    } else if (is_in_use && instant_reached(known->left_until, round->now)) {
+        flow_functions_check(round, &known->is);
+    }
+}
+
+void
+flows_check(struct admin_bridge *admin)
+{
+    const struct now now = admin->alerts.findings.now;
+    struct flow_round round = { .admin = admin, .table = &admin->state->flows, .now = now.mono };
+    flow_ways_begin(&round);
+    SIBLINGS_EACH (i, &admin->siblings) {
+        merge_sibling(&round, &admin->siblings.slots[i]);
+    }
+    for (uint32_t link = 0; admin_bridge_seek_link(admin, &link); link++) {
+        flow_topics_note_arrivals(&round, link);
+    }
+    round.table->noted_at = now.mono;
+    flow_functions_check_own(&round);
+    LIST_EACH (struct known_flow, known, &round.table->all, in_all) {
+        /* Without memory, a partner may be missing from the round. */
+        if (!json_memory_has_failed()) {
+            check_known(&round, known);
+        }
+    }
+    flow_functions_check_partners(&round);
+    flow_versions_check(admin->state, now);
+    flow_ways_end(&round);
+}

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* flows.h - a round over all flows: which are harmed, and which failed links have another way. */
+#ifndef ADMIN_HEALTH_FLOWS_H
+#define ADMIN_HEALTH_FLOWS_H
+
+#include "admin/health/flow_table.h"
+#include "admin/views/admin_bridge.h"
+
+/* What a round finds out about a link. */
+struct flow_link {
+    bool is_up;
+    bool is_needed;       /* it is not up, and an import in use has no other way */
+    bool is_unreachable;  /* the partner cannot reach one of its own functions */
+    bool lacks_cluster;   /* a lost function suggests that the partner has no server or node */
+    bool blames_cluster;  /* the partner's bridge has said so itself */
+    uint32_t asked_count; /* of its idle topics */
+};
+
+struct flow_round {
+    struct admin_bridge *admin;
+    struct flow_table *table;
+    struct instant now;
+    json_t *partners; /* {federation: the index of its best link} */
+    json_t *taken;    /* flow_table.taken of all siblings */
+    struct flow_link links[RIB_LINKS_MAX];
+};
+
+/* In each round of findings. The bridge has its records. */
+void flows_check(struct admin_bridge *admin);
+
+/* The member "flows" of /v1/partners: those that this bridge has carried last, and its ways. */
+json_t *flows_describe(const struct admin_bridge *admin, struct instant now);
+
+/* ---- flow_ways.c ---- */
+
+/* Fill the round's `partners` and `taken`, and note the origins behind each hub. */
+void flow_ways_begin(struct flow_round *round);
+/* Set the link over which the flow must come now. false: its partner is not configured. */
+bool flow_ways_place(const struct flow_round *round, struct known_flow *known);
+/* After all flows: note the failed links whose flows have another way. */
+void flow_ways_end(struct flow_round *round);
+
+/* What carries the traffic of a link that is down: a sibling's name, or another way. NULL: nothing. It lives until the round ends. */
+const char *flow_ways_find_cover(
+    const struct admin_bridge *admin, const struct bridge_link_stats *link);
+
+/* ---- flow_functions.c, flow_versions.c ---- */
+
+/* The functions of the usage; then each that a sibling has left to this bridge; last their partners. */
+void flow_functions_check_own(struct flow_round *round);
+void flow_functions_check(struct flow_round *round, const struct flow *flow);
+void flow_functions_check_partners(struct flow_round *round);
+void flow_versions_check(struct admin_state *state, struct now now);
+
+/* ---- flow_topics.c ---- */
+
+void flow_topics_note_arrivals(struct flow_round *round, uint32_t link);
+void flow_topics_check(struct flow_round *round, struct known_flow *known);
+/* Whether this round has named a stopped topic of the link. */
+bool flow_topics_has_stopped(const struct findings *findings, struct span link);
+
+#endif
