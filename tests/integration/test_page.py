@@ -171,6 +171,24 @@ class PageTest(SharedTest):
           ).map((one) => `${one.function}: ${one.state}`))""")
         self.assertEqual(states, ["lost: gone", "far: cut off", "well: usual"])
 
+    def test_a_finding_marks_only_its_topics(self):
+        self.show()
+        self.browser.await_text("Availability")
+        states = self.browser.run("""return import("/page/topics.js").then(({ sampleTopics }) => sampleTopics(
+            [{ name: "hub~2", federation: "hub", export: { topics: [] }, import: { losses: [],
+              topics: [["a.x", "ap"], ["b.x", "eu"], ["c.x", "eu"], ["a.y.z", "eu"]].map(([topic, origin]) => ({ topic, origin, passed: 1 })) } }],
+            [{ id: "topics-stopped", severity: "failed", link: "hub", origin: "eu", topic: "a.#" }, { id: "topic-quiet", link: "hub", subject: "hub:c.x" }],
+          ).map((one) => [one.name, one.state]))""")
+        self.assertEqual(states, [["a.y.z", "stopped"], ["c.x", "quiet"], ["a.x", None], ["b.x", None]])
+
+    def test_an_origin_is_listed_once_with_all_its_hubs(self):
+        self.show()
+        self.browser.await_text("Availability")
+        origins = self.browser.run("""return import("/page/origins.js").then(({ originsOf }) => originsOf("us",
+            [["ap", "h2"], ["ap", "h1"], ["sa", "ap", "h1"], ["h2", "h1"]], [{ link: "h1", origin: "af" }, { link: "h1", origin: "us" }],
+            ["h1", "h2"].map((name) => ({ name, federation: name }))).map(Object.values))""")
+        self.assertEqual(origins, [["ap", [["h1"], ["h2"]], True], ["sa", [["h1", "ap"]], True], ["af", [["h1"]], False]])
+
     def test_the_histories_of_siblings_add_up(self):
         self.show()
         self.browser.await_text("Availability")

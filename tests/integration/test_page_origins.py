@@ -46,7 +46,7 @@ class PageOriginsTest(HostsCase):
 
         self.hub.await_far("us-1", "ap-1")
         self.browser.open(self.ap.admin_url)
-        self.browser.await_text("has routes to us", ".behind [data-key=us]")
+        self.browser.await_text("reachable", ".behind [data-key=us]")
         self.assertIn("through hb", self.browser.text(".behind"))
         self.us.kill()
         await_that("only the origin is marked", lambda: len(self.texts(".flow .fault")) == len(self.texts(".behind [data-key=us] .fault")) > 0)

@@ -136,7 +136,10 @@ function tiles(partners, noun) {
 function behindHubs(origins, hubs, faults) {
   const ranked = origins.map((origin) => {
     const own = hubs.filter((hub) => origin.ways.some((way) => way[0] === hub.name)).flatMap((hub) => hub.own);
-    const [tone, isReached] = [worstOf(origin.name, faults), origin.hasRoute && own.some(isUp)];
+    const tone = worstOf(origin.name, faults);
+    // A hub keeps the routes of a lost origin for a while, and an origin that has withdrawn its last route is still connected.
+    const isHeardOf = origin.hasRoute || faults.has(`partner_bridge ${origin.name}`) || faults.has(`partner_cluster ${origin.name}`);
+    const isReached = isHeardOf && own.some(isUp) && faults.get(`path ${origin.name}`) !== "bad";
     return { ...origin, own, tone, isReached, rank: tone === "bad" ? 3 : tone ? 2 : Number(!isReached) };
   }).sort(byRank);
   return [
@@ -146,7 +149,7 @@ function behindHubs(origins, hubs, faults) {
         box("partner_bridge", faults.get(`partner_bridge ${name}`), own.some(isUp), ["Bridge of ", h("span", {}, name)], traffic(own)))),
       h("div", { class: "joint trunk" }),
       h("ul", { class: "partners" }, ranked.slice(0, ROWS_MAX).map(({ name, ways, isReached }) => federationRow(name, faults, isReached, {
-        above: "", below: h("span", { class: "hint" }, `through ${ways.map((way) => way.join(" → ")).join(" or ")}`), bridge: isReached ? "has routes to us" : "no route", cluster: "",
+        above: "", below: h("span", { class: "hint" }, `through ${ways.map((way) => way.join(" → ")).join(" or ")}`), bridge: isReached ? "reachable" : "out of reach", cluster: "origin",
       })))),
     tiles(ranked.slice(ROWS_MAX), "federations")];
 }

@@ -14,27 +14,53 @@ const SAMPLES_MAX = 90;
 /** The counts of the topics that were listed last. @type {Map<string, { at: number, passed: number }[]>} */
 let samples = new Map();
 
+/** The state of a topic, by the id of a finding about it. The first that applies is shown. */
+const STATES = new Map([["topics-stopped", "stopped"], ["partner-topics-failing", "failing"], ["topic-unread", "unread"], ["topic-quiet", "quiet"]]);
+
+/** Whether a topic's segments match a pattern's, where "*" is one segment and "#" any number. @param {string[]} pattern @param {string[]} topic */
+function matches(pattern, topic) {
+  let ends = [true, ...topic.map(() => false)];
+  for (const part of pattern) {
+    const first = ends.indexOf(true);
+    ends = ends.map((_, at, before) => (part === "#" ? first >= 0 && at >= first : before[at - 1] === true && (part === "*" || part === topic[at - 1])));
+  }
+  return ends.at(-1);
+}
+
+/** A finding without a topic or direction is about all of its link. @param {any} finding @param {any} one a row */
+function concerns(finding, one) {
+  const direction = finding.direction ?? (finding.id === "topics-stopped" ? one.direction : "import");
+  const isOfTopic = finding.topic ? matches(finding.topic.split("."), one.name.split(".")) : finding.id !== "topic-quiet" || finding.subject === `${finding.link}:${one.topic}`;
+  return one.linkNames.includes(finding.link) && direction === one.direction && (finding.origin ?? one.origin) === one.origin && isOfTopic;
+}
+
+/** @param {any} one a row @param {any[]} findings @returns {{ state?: string, tone?: string }} */
+function troubleOf(one, findings) {
+  const [finding] = [...STATES.keys()].flatMap((id) => findings.filter((other) => other.id === id && concerns(other, one)));
+  return finding === undefined ? {} : { state: STATES.get(finding.id) ?? "", tone: finding.severity === "failed" ? "bad" : "part" };
+}
+
 /** The links of /v1/topics on all bridges. @param {any[]} bridges */
 export const loadTopicLinks = async (bridges) => itemsOf(await askEach(bridges, "/v1/topics", {}, getKept), "links");
 
 /** @param {any[]} links of loadTopicLinks() @param {any[]} findings */
 export function sampleTopics(links, findings) {
-  const quiet = new Set(findings.filter((one) => one.id === "topic-quiet").map((one) => one.subject));
   const sums = new Map();
   for (const link of links) {
     for (const direction of ["import", "export"]) {
       for (const seen of link[direction].topics) {
         const key = JSON.stringify([link.federation, direction, seen.topic]);
-        const sum = sums.get(key) ?? { key, federation: link.federation, direction, link, passed: 0, dropped: 0, seconds_ago: Infinity };
+        const sum = sums.get(key) ?? { key, federation: link.federation, direction, link, linkNames: [], topic: seen.topic, origin: seen.origin, passed: 0, dropped: 0, seconds_ago: Infinity };
         const loss = link[direction].losses.find((/** @type {any} */ one) => one.result === seen.result);
         sums.set(key, { ...sum, name: (direction === "import" && seen.as) || seen.topic, passed: sum.passed + seen.passed, dropped: sum.dropped + seen.dropped,
-          seconds_ago: Math.min(sum.seconds_ago, seen.seconds_ago), loss: sum.loss ?? loss, isQuiet: sum.isQuiet || quiet.has(`${link.name}:${seen.topic}`) });
+          seconds_ago: Math.min(sum.seconds_ago, seen.seconds_ago), loss: sum.loss ?? loss, linkNames: [...sum.linkNames, link.name.split("~")[0]] });
       }
     }
   }
   /** @param {any} one */
-  const rank = (one) => (one.loss ? 2 : Number(one.isQuiet));
-  const topics = [...sums.values()].filter((one) => one.passed > 0 || one.loss).sort((a, b) => rank(b) - rank(a) || b.passed - a.passed).slice(0, ROWS_MAX);
+  const rank = (one) => (one.loss || one.tone === "bad" ? 2 : Number(one.tone === "part"));
+  const topics = [...sums.values()].filter((one) => one.passed > 0 || one.loss).map((one) => ({ ...one, ...troubleOf(one, findings) }))
+    .sort((a, b) => rank(b) - rank(a) || b.passed - a.passed).slice(0, ROWS_MAX);
   const at = Date.now();
   samples = new Map(topics.map(({ key, passed }) => {
     const before = samples.get(key) ?? [];
@@ -54,8 +80,9 @@ function topicRow(one) {
   const rates = ratesOf(one.key);
   const now = rates.at(-1)?.value ?? null;
   return row(one.key, [
-    [h("a", { href: addressOfLink(one.link.name, one.link.sibling) }, one.name), " ", h("span", { class: "hint" }, partnerOf(one))],
-    one.loss ? [badge("losing", "bad"), h("small", {}, one.loss.reason)] : one.isQuiet ? badge("quiet", "part") : badge("no losses", "good"),
+    [h("a", { href: addressOfLink(one.link.name, one.link.sibling) }, one.name), " ", h("span", { class: "hint" }, one.direction === "import" && one.origin && one.origin !== one.federation
+      ? `from ${one.origin} through ${one.federation}` : partnerOf(one))],
+    one.loss ? [badge("losing", "bad"), h("small", {}, one.loss.reason)] : badge(one.state ?? "no losses", one.tone ?? "good"),
     withSpark(now === null ? "–" : rate(now), rates.length > 1 && sparkline(rates, "one", "rate since the page was opened")),
     count(one.passed), count(one.dropped), one.seconds_ago < 10 ? "just now" : `${duration(one.seconds_ago)} ago`]);
 }

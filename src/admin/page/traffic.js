@@ -98,7 +98,7 @@ export function trafficCharts(slots, states, marks, ofTopics = []) {
   return [
     (ofTopics.length === 0 || states.length > 0 || slots.some((slot) => slot.calls > 0)) && h("div", { class: "charts" },
       trend({ ...series("Calls", "rate", rate, "one"), errors: withoutZeros(pointsOf(slots, "errors")) }, marks),
-      trend({ ...series("Success rate", "success", percent, states.includes("failing") ? "bad" : "good"), top: 1 }, marks),
+      trend({ ...series("Success rate", "success", percent, states.some((state) => ["failing", "gone", "cut off"].includes(state)) ? "bad" : "good"), top: 1 }, marks),
       trend(series("Mean latency", "latency", duration, states.includes("slow") ? "part" : "one"), marks)),
     ofTopics.length > 0 && h("div", { class: "charts" }, ofTopics),
     h("ul", { class: "legend marks" }, hasErrors && h("li", { class: "mark-bad errors" }, "failed calls"),
