@@ -110,15 +110,15 @@ groups:
           action: mpregctl links --wide shows its throughput, mpregctl doctor what limits it
           runbook: docs/runbook/symptoms.md#calls-are-slow
       - alert: MpregFunctionDown
+        # The bridge has waited a minute before it says "all_calls".
         # Once it fires, it stays with the finding. Otherwise a partial recovery would leave the function without an alert for 5 minutes.
         expr: >-
           max without (id) ((mpreg_findings{id=~"function-failing|calls-refused", explained_by=""} > 0)
           * on (job, instance, id, subject) group_left (function) mpreg_finding_info)
           and on (job, instance, subject) (mpreg_finding_info{harm="all_calls"} or ALERTS{alertname="MpregFunctionDown", alertstate="firing"})
-        for: 45s
         labels: {severity: warning}
         annotations:
-          summary: Nearly all calls of {{ $labels.function }} over link {{ $labels.link }} of {{ $labels.instance }} fail
+          summary: All calls of {{ $labels.function }} over link {{ $labels.link }} of {{ $labels.instance }} fail
           action: mpregctl doctor names the error and whose fault it is
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregCallsNotDelivered

@@ -268,7 +268,7 @@ tests:
         eval_time: 18m
         exp_samples: []
 
-  - name: a function that fails all calls alerts within a minute, and only once
+  - name: a function that fails all calls alerts without a further delay, and only once
     interval: 1m
     input_series:
       - {series: 'mpreg_findings{instance="us-1", id="function-failing", subject="eu:import:pay"}', values: "1x20"}
@@ -282,7 +282,7 @@ tests:
       - {series: 'mpreg_finding_info{instance="us-1", id="function-failing", subject="eu:import:old", function="old", harm="all_calls"}', values: "1x20"}
     promql_expr_test:
       - expr: count by (alertname, function) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
-        eval_time: 1m
+        eval_time: 0m
         exp_samples:
           - {labels: '{alertname="MpregFunctionDown", function="pay"}', value: 1}
           - {labels: '{alertname="MpregFunctionDown", function="hang"}', value: 1}
