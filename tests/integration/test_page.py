@@ -181,6 +181,18 @@ class PageTest(SharedTest):
           ).map((one) => [one.name, one.state]))""")
         self.assertEqual(states, [["a.y.z", "stopped"], ["c.x", "quiet"], ["a.x", None], ["b.x", None]])
 
+    def test_a_fault_behind_a_hub_marks_a_cluster_only_with_evidence(self):
+        self.show()
+        self.browser.await_text("Availability")
+        marked = self.browser.run("""return Promise.all([import("/page/picture.js"), import("/page/overview.js"),
+              fetch("/v1/status").then((answer) => answer.json())]).then(async ([{ picture }, { load }, status]) => {
+            const { links, bridges } = await load([], status);
+            return ["ap", null].map((party_federation) => [...picture(status, bridges, links,
+              [{ id: "x", severity: "failed", party: "partner_cluster", link: "eu", origin: "ap", party_federation }], [["ap", "eu"]],
+            ).querySelectorAll(".fault :is(strong, .above)")].map((one) => one.textContent));
+          })""")
+        self.assertEqual(marked, [["Cluster of ap"], ["fault somewhere on this way"]])
+
     def test_an_origin_is_listed_once_with_all_its_hubs(self):
         self.show()
         self.browser.await_text("Availability")

@@ -4,6 +4,7 @@ import { h, row, table } from "./dom.js";
 import { gather, itemsOf } from "./federation.js";
 import { duration, some, time } from "./format.js";
 import { sign } from "./icons.js";
+import { isSomewhereBehind } from "./origins.js";
 import { badge } from "./parts.js";
 
 /**
@@ -33,7 +34,7 @@ function sentence(text, finding) {
 /** The findings of an older sibling have no start and no party. @param {Finding} finding */
 function item(finding) {
   const { id, bridge, severity, since, runbook } = finding;
-  const party = partyOf(finding);
+  const party = isSomewhereBehind(finding) ? `at or behind ${finding.link}` : partyOf(finding);
   const isKnown = severity === "acknowledged";
   return h("li", { "data-key": `${id} ${bridge} ${finding.subject}` }, sign(tones[severity] ?? "off"),
     h("div", {}, h("p", {}, sentence(finding.cause, finding)), !isKnown && h("p", { class: "hint" }, sentence(finding.remedy, finding)),

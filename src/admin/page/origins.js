@@ -17,6 +17,9 @@ export async function loadPaths(bridges, topicLinks) {
 /** Siblings may name their links differently. A name that is no link is a federation's. @param {string} name @param {any} finding @param {any[]} links @returns {string} */
 export const federationOf = (name, finding, links) => links.find((link) => link.name === name && link.bridge === finding.bridge)?.federation ?? name;
 
+/** Whether the bridge knows only that the fault is somewhere from the hub to the origin. @param {any} finding */
+export const isSomewhereBehind = (finding) => finding.party === "partner_cluster" && Boolean(finding.origin) && !finding.party_federation;
+
 /**
  * A failed origin has no route any more, so only its findings keep it in the picture.
  * @param {string} own our federation @param {string[][]} paths @param {any[]} findings @param {any[]} links @returns {Origin[]}

@@ -2,7 +2,7 @@
 import { h } from "./dom.js";
 import { duration, percent, some } from "./format.js";
 import { icon, sign } from "./icons.js";
-import { federationOf, originsOf } from "./origins.js";
+import { federationOf, isSomewhereBehind, originsOf } from "./origins.js";
 import { addressOfLink, bridgesOf, needsAttention, stateOf, toneOf } from "./parts.js";
 
 /** So many partners, and so many origins, get a row. Further ones are tiles. */
@@ -11,7 +11,7 @@ const ROWS_MAX = 4;
 /** More tiles of healthy partners are folded away. */
 const TILES_MAX = 24;
 
-/** @typedef {Map<string, string>} Faults the tone of each marked party, by "PARTY NAME" */
+/** @typedef {Map<string, string>} Faults the tone of each marked party, by "PARTY NAME"; "somewhere" is the whole way from a hub to an origin */
 
 /** @param {any[]} links */
 function traffic(links) {
@@ -38,7 +38,8 @@ function faultsOf(findings, links) {
   /** @type {Faults} */
   const faults = new Map();
   for (const finding of findings.filter((one) => !ids.has(one.explained_by))) {
-    for (const key of blamedBy(finding, links).map((name) => `${finding.party ?? "bridge"} ${name}`)) {
+    const keys = isSomewhereBehind(finding) ? [`somewhere ${finding.origin}`] : blamedBy(finding, links).map((name) => `${finding.party ?? "bridge"} ${name}`);
+    for (const key of keys) {
       faults.set(key, finding.severity === "failed" || faults.get(key) === "bad" ? "bad" : "part");
     }
   }
@@ -63,7 +64,7 @@ const label = (link) => `${link.bridge}: ${stateOf(link)}`;
 
 /** @param {string} name @param {Faults} faults @returns {string | undefined} the worst tone of the partner's three parties */
 function worstOf(name, faults) {
-  const tones = ["path", "partner_bridge", "partner_cluster"].map((party) => faults.get(`${party} ${name}`));
+  const tones = ["somewhere", "path", "partner_bridge", "partner_cluster"].map((party) => faults.get(`${party} ${name}`));
   return tones.includes("bad") ? "bad" : tones.find((tone) => tone !== undefined);
 }
 
@@ -90,16 +91,17 @@ function partnersOf(links, faults) {
  * @param {{ above: string, below: import("./dom.js").Child, bridge: string, cluster: string }} texts `above` and `below` the path
  */
 function federationRow(name, faults, isReached, texts) {
-  const tone = faults.get(`path ${name}`);
+  const tone = faults.get(`path ${name}`) ?? faults.get(`somewhere ${name}`);
+  const isVague = tone !== undefined && !faults.has(`path ${name}`);
   const bridgeTone = faults.get(`partner_bridge ${name}`);
   return h("li", { "data-key": name },
     h("div", { class: `path ${tone ? `fault mark-${tone}` : ""} ${isReached ? "" : "broken"}`, "data-party": "path" },
-      h("div", { class: "above" }, flag(tone), tone === undefined && texts.above),
+      h("div", { class: "above" }, flag(tone), isVague ? " somewhere on this way" : tone === undefined && texts.above),
       h("div", { class: "wire" }, sign(tone ?? (isReached ? "good" : "off"))),
       h("div", { class: "states" }, texts.below)),
-    box("partner_bridge", bridgeTone, isReached, ["Bridge of ", h("span", {}, name)], texts.bridge),
+    box("partner_bridge", bridgeTone, isReached && !isVague, ["Bridge of ", h("span", {}, name)], texts.bridge),
     h("div", { class: "joint" }),
-    box("partner_cluster", faults.get(`partner_cluster ${name}`), isReached && bridgeTone !== "bad", ["Cluster of ", h("span", {}, name)], isReached ? texts.cluster : "out of reach"));
+    box("partner_cluster", faults.get(`partner_cluster ${name}`), isReached && !isVague && bridgeTone !== "bad", ["Cluster of ", h("span", {}, name)], isReached ? texts.cluster : "out of reach"));
 }
 
 /** @param {any} link */
