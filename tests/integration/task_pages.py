@@ -32,6 +32,7 @@ ELSEWHERE = {
     ("tasks/kubernetes.md", "Replace the authority"): "tests/kube/federations.py",
     ("tasks/partners.md", "Two sides that only dial"): "tests/integration/test_peer_transit.py",
     ("tasks/planned-work.md", "Retire a function or version"): "tests/integration/test_planned_work.py",
+    ("tasks/planned-work.md", "Retire a topic"): "tests/integration/test_planned_work.py",
     ("tasks/planned-work.md", "Take a bridge out for maintenance"): "tests/integration/test_planned_work.py",
     ("tasks/rename.md", "Steps"): "tests/integration/test_setup_mistakes.py",
     ("tasks/second-bridge.md", "Keep them alike"): "tests/integration/hosts.py",

@@ -6,6 +6,7 @@ Also the tasks that involve siblings and a partner, whose operator takes a day f
 import re
 import shutil
 
+import pubsub
 from days import Days
 from hosts import HostsCase, printed_commands
 from test_findings import findings, replace
@@ -64,6 +65,26 @@ class PlannedWorkTest(HostsCase):
             await_that("the loss is silenced", lambda bridge=bridge: "function-lost" in silenced(bridge))
             self.assertIn("this is silenced", str([one["cause"] for one in findings(bridge)]))
         self.assertNotIn("function-lost", alerts(self.us, self.eu))
+
+
+class RetiredTopicTest(HostsCase):
+    def test_a_retired_topic_raises_no_alert_on_either_side(self):
+        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(eu, us, "--export-topic 'orders.**'", "--import-topic 'orders.**' --prefix eu.")
+        subscriber = self.enterContext(pubsub.Subscriber(us.node, "eu.orders.#"))
+        await_that("a publication arrives", lambda: (pubsub.publish(eu.node, "orders.new", 1), subscriber.messages)[1])
+        self.assertIn("no topic named orders.new", us.ctl("silence --topic orders.new --for 1m"))
+        for host, command in printed_commands("tasks/planned-work.md", "Retire a topic"):
+            self.assertNotIn(" named ", {"us": us, "eu": eu}[host].shell(command))
+        for bridge in (us, eu):
+            self.assertEqual(silenced(bridge), set())
+        replace(eu, "peers/us.d/policy.yaml", "orders.**", "stock.**")
+        eu.ctl("reload --force")
+        await_that("the loss is silenced", lambda: (pubsub.publish(eu.node, "orders.new", 2), silenced(us))[1])
+        self.assertEqual([one["cause"] for bridge in (us, eu) for one in findings(bridge) if one["alert"]], [])
+
+        self.assertEqual(us.stop(), 0)
+        self.assertIn(("topic", "eu.orders.#"), [(one["kind"], one["name"]) for one in us.start().json("silence")["silences"]])
 
 
 class SlowPartnerTest(HostsCase):
