@@ -205,7 +205,8 @@ def may_lose(record, event, flow, at=None):
 
 def may_leave_gap(record, event, flow):
     """Only an exporter that was without its source has a time without figures, or an importer that was without a running server."""
-    if event.site == "us" and event.who in ("server", "host") and event.what in ("cut", "freeze"):
+    is_apart = event.who in ("server", "host") or (event.who == "bridge" and record.takes_all_bridges(event))
+    if event.site == "us" and is_apart and event.what in ("cut", "freeze"):
         return event.seconds > REDIAL_SECONDS
     if (event.who, event.what, event.site) == ("policy", "add", origin_of(flow)):
         return True  # the servers' cached routes may lack the new topic, and a gap is that of a whole link
