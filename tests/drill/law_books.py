@@ -247,7 +247,11 @@ def check_promise(record, flow, missed, ruling):
     causes = [event for event in record.events_of(flow) if may_lose(record, event, flow)]
     if broken := [publication for publication in missed if not any(can_reach(record, event, publication) for event in causes)]:
         ruling.breach("1:kept-lost" if record.is_kept(flow) else "1:live-lost", f"{describe(broken)} are missing")
-    uncertain = max((own["uncertain"] for siblings in read_books(record, flow).values() for own in siblings.values()), default=0)
+    # A hub that loses all its links cannot learn whether the other hub has delivered what was under way.
+    under_way = sum(event.began - 2 * MARGIN_SECONDS <= publication.at <= event.struck for publication in record.publications[flow].values()
+                    for event in record.events_of(flow) if (event.who, event.host) == ("hub", 0) and event.what in ("cut", "freeze") and event not in causes)
+    uncertain = max((own["uncertain"] - under_way * (site == "hub") for (site, _), siblings in read_books(record, flow).items() for own in siblings.values()),
+                    default=0)
     reached = sum(any(can_reach(record, event, publication) for event in causes) for publication in record.publications[flow].values())
     if uncertain > max(reached, len(missed)):
         ruling.breach("1:false-doubt", f"{uncertain} of {flow} are uncertain, and the promise leaves {reached} in doubt")
