@@ -36,6 +36,19 @@ draw_origins(void)
     return world_encode_origins(ids, count, use, (uint8_t)choose(LINK_DISTANCE_NONE + 1));
 }
 
+/* A question about any origin, or an answer that nobody has asked for. */
+static inline void
+inquire(void)
+{
+    static const struct span names[] = { T(""), T("#"), T("ap.news"), T("zz.*"), T("..") };
+    struct link_frame frame = { .type = LINK_FRAME_INQUIRY };
+    frame.inquiry.question.is_topic = one_in(2);
+    frame.inquiry.question.origin = span_from_text(PICK(federations));
+    frame.inquiry.question.name = PICK(names);
+    frame.inquiry.hops_left = (uint8_t)choose(3);
+    partner_send(liar, &frame);
+}
+
 static inline void
 announce_ways(void)
 {
@@ -52,6 +65,9 @@ announce_ways(void)
     }
     struct span bytes = rig_keep(&rig, buf_span(&rig.wire.out));
     partner_send(liar, &(struct link_frame){ .type = LINK_FRAME_WAYS, .ways = bytes });
+    if (one_in(2)) {
+        inquire();
+    }
 }
 
 static inline void

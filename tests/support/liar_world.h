@@ -28,7 +28,8 @@
 #define CALL_TIME_NS     (3 * SEC_NS)
 
 #define HUB_FEATURES                                                                               \
-    (LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP | LINK_FEATURE_TRANSIT | LINK_FEATURE_RECORDS)
+    (LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP | LINK_FEATURE_TRANSIT | LINK_FEATURE_RECORDS |      \
+        LINK_FEATURE_CAUSES)
 
 /* Of the publications of ap. The liar knows it. */
 #define AP_SOURCE UINT64_C(7)
