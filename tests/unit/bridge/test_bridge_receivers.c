@@ -88,14 +88,18 @@ TEST_LOOP(one_failed_link_loses_nothing_in_the_books, 0, 4)
         bridge_imports_have_other_way(bridge_at(rows[_i].hub), UPSTREAM), rows[_i].site == AP);
 }
 
-TEST_LOOP(a_loss_is_counted_if_the_second_way_fails_too, 0, 6)
+TEST_LOOP(a_loss_is_counted_if_the_second_way_fails_too, 0, 10)
 {
     bool is_at_origin = _i % 2 == 0;
     open_stream(1u << US);
     if (_i < 4) {
         cut(_i < 2 ? (uint32_t)AP : (uint32_t)US, SPARE);
-    } else {
+    } else if (_i < 6) {
         set_policy(AP, TO_SPARE, PASSES("export", "a.y", ""));
+    } else if (_i < 8) {
+        set_policy(SPARE, DOWNSTREAM, PASSES("export", "a.y", TRANSIT));
+    } else {
+        set_policy(US, TO_SPARE, PASSES("import", "a.y", ""));
     }
     cut(is_at_origin ? (uint32_t)AP : (uint32_t)US, HUB);
     publish_until_expired();

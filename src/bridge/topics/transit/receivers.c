@@ -13,6 +13,9 @@
 /* A log keeps entries a little longer than a standby. So a new way counts only after this time, when it has had all that expires. */
 #define NEW_WAY_NS (2 * SIBLINGS_HEARD_NS)
 
+/* These bits of a listed id are a digest of the topics that the hub passes to the receiver. So only equal ways have equal ids. */
+#define TOPIC_BITS UINT64_C(0xffffff)
+
 void
 receivers_init(struct link *link)
 {
@@ -34,7 +37,7 @@ receivers_destroy(struct bridge *bridge, struct link *link)
 static uint64_t
 id_of(struct span federation, uint64_t cluster_digest)
 {
-    return hash_bytes(&(struct hash_key){ .k0 = cluster_digest }, federation) | 1;
+    return hash_bytes(&(struct hash_key){ .k0 = cluster_digest }, federation) | TOPIC_BITS;
 }
 
 static void
@@ -46,11 +49,12 @@ add_entry(struct receiver_list *list, uint64_t id, enum link_receiver_state stat
 }
 
 static bool
-is_listed_as_taking(struct span list, uint64_t id)
+is_listed_as_taking(struct span list, uint64_t id, uint64_t ignored_bits)
 {
     for (struct cursor cursor = cursor_over(list); cursor.rest.size > 0;) {
         uint64_t listed = cursor_u64(&cursor);
-        if (cursor_u8(&cursor) == LINK_RECEIVER_TAKES && listed == id) {
+        if (cursor_u8(&cursor) == LINK_RECEIVER_TAKES &&
+            (listed | ignored_bits) == (id | ignored_bits)) {
             return true;
         }
     }
@@ -140,6 +144,42 @@ find_passed_origin(struct bridge *bridge, const struct link *link)
                : NULL;
 }
 
+/* The patterns of the rules that admit the path, and the ids of those that reject, in any order. */
+static uint64_t
+digest_rules(const struct bridge *bridge, const struct link *link, enum policy_direction direction,
+    const struct text_list *path)
+{
+    const struct topic_side *side = &link->topics.sides[direction];
+    const struct policy *section = policy_section(link_policy(bridge, link), POLICY_TOPICS);
+    bool is_current = link->topics.policy_number == rib_policy_number(bridge->rib, link->index);
+    uint64_t digest = 0;
+    for (uint32_t i = 0; is_current && i < side->rule_count; i++) {
+        const struct topic_rule *rule = &side->rules[i];
+        const struct hash_key key = { direction,
+            text_list_hash_set(&(struct hash_key){ .k0 = 0 }, &rule->resulting) };
+        if (rule->matched.count == 0) {
+            digest += hash_bytes(&key, rule->id);
+        } else if (policy_rule_admits_path(section, direction, i, path)) {
+            digest += text_list_hash_set(&key, &rule->matched);
+        }
+    }
+    return digest;
+}
+
+/* All that decides which topics pass from an origin's link to a receiver's: our rules on both, and what the receiver asks for. */
+static uint64_t
+digest_topics(const struct bridge *bridge, const struct link *from, const struct link *to)
+{
+    const struct span path[] = { link_federation(from), bridge->config.federation };
+    const struct session *asking = link_best_session(to);
+    LINK_EACH_SESSION (to, session) {
+        asking = !interest_is_current(asking) && interest_is_current(session) ? session : asking;
+    }
+    return digest_rules(bridge, from, POLICY_IMPORT, &(struct text_list){ path, 1 }) +
+           digest_rules(bridge, to, POLICY_EXPORT, &(struct text_list){ path, 2 }) +
+           text_list_hash_set(&(struct hash_key){ .k0 = 0 }, &asking->topics.heard.patterns);
+}
+
 struct span
 receivers_list(struct bridge *bridge, const struct link *link, struct receiver_list *list)
 {
@@ -158,7 +198,9 @@ receivers_list(struct bridge *bridge, const struct link *link, struct receiver_l
                                                 !provenance_may_export(bridge, to, origin->way))) {
             state = LINK_RECEIVER_STANDBY;
         }
-        add_entry(list, to->topics.receivers.partner_id, state);
+        add_entry(list,
+            to->topics.receivers.partner_id ^ (digest_topics(bridge, link, to) & TOPIC_BITS),
+            state);
     }
     if (has_subscribers(link)) {
         add_entry(list,
@@ -194,7 +236,8 @@ static bool
 takes_through(const struct bridge *bridge, const struct link *hub, uint64_t id)
 {
     LINK_EACH_SESSION (hub, session) {
-        if (is_heard(bridge, session) && is_listed_as_taking(session->topics.heard.receivers, id)) {
+        if (is_heard(bridge, session) &&
+            is_listed_as_taking(session->topics.heard.receivers, id, 0)) {
             return true;
         }
     }
@@ -222,10 +265,12 @@ find_other_way(const struct bridge *bridge, const struct link *link, uint64_t id
         return NULL;
     }
     BRIDGE_EACH_LINK (bridge, direct) {
-        if (direct->topics.receivers.partner_id == id &&
+        if (direct->topics.receivers.partner_id == (id | TOPIC_BITS) &&
             state_of(bridge, direct, bridge->topics.transit.own_id) == LINK_RECEIVER_TAKES) {
-            return id == link->topics.receivers.partner_id || is_new_way(bridge, direct) ? NULL
-                                                                                         : direct;
+            return span_equal(link_federation(direct), link_federation(link)) ||
+                           is_new_way(bridge, direct)
+                       ? NULL
+                       : direct;
         }
     }
     return find_other_hub(bridge, link, id);
@@ -236,15 +281,10 @@ has_own_topic_other_way(
     struct bridge *bridge, const struct link *link, struct span topic, struct instant arrived_at)
 {
     const struct link_receivers *known = &link->topics.receivers;
-    const struct link *other = find_other_hub(bridge, link, known->partner_id);
-    if (other != NULL &&
-        state_of(bridge, link, bridge->topics.transit.own_id) != LINK_RECEIVER_TAKES) {
-        return topic_sources_is_sent(bridge, other, topic);
-    }
     bool has_way = known->behind.size > 0 && arrived_at.ns < known->valid_until.ns;
     for (struct cursor cursor = cursor_over(known->behind); has_way && cursor.rest.size > 0;
          (void)cursor_u8(&cursor)) {
-        other = find_other_way(bridge, link, cursor_u64(&cursor));
+        const struct link *other = find_other_way(bridge, link, cursor_u64(&cursor));
         has_way = other != NULL && topic_sources_is_sent(bridge, other, topic);
     }
     return has_way;
@@ -261,7 +301,7 @@ is_rerouted(const struct bridge *bridge, const struct link *link, struct span fe
     }
     LINK_EACH_SESSION (from, session) {
         if (is_heard(bridge, session) && is_listed_as_taking(session->topics.heard.rerouted,
-                                             link->topics.receivers.partner_id)) {
+                                             link->topics.receivers.partner_id, TOPIC_BITS)) {
             return true;
         }
     }
