@@ -174,6 +174,11 @@ def is_separated(record, sample):
                and event.began < sample["at"] < event.ended + START_SECONDS for event in record.events)
 
 
+def is_isolated_hub(record, sample):
+    return sample["site"] == "hub" and any(event.who == "hub" and event.what == "cut" and not event.host
+                                           and event.began < sample["at"] < event.ended + START_SECONDS for event in record.events)
+
+
 def check_naming(record, attempts, ruling):
     """An omission counts if two samples in a row have it, since siblings hear of each other's findings late."""
     processes = collections.defaultdict(list)
@@ -200,6 +205,8 @@ def check_pages(record, attempts, ruling):
                 continue
             if is_separated(record, sample):
                 ruling.excuse("separated")
+            elif alert["rule"] == "link-down" and is_isolated_hub(record, sample):
+                ruling.excuse("isolated-hub")
             elif any(event.who in ("server", "host") and event.what != "add" and event.site == sample["site"]
                      and event.began < sample["at"] < event.ended + CALM_SECONDS for event in record.events):
                 ruling.excuse("unseen-clients")

@@ -372,6 +372,15 @@ class DrillVerdictTest(LawCase):
         self.check(Story("path-cut-eu1-150").alert("warning"))
         self.check(Story("bridge-edit-us1-150").alert("warning"), "3:false-page")
 
+    def test_only_a_hub_that_has_lost_all_links_may_page_without_harm(self):
+        self.check(Story("hub-cut-hub-150").alert("critical"), "3:false-page")
+        for name, breaches in (("hub-cut-hub-150", ()), ("path-cut-hub-150", ("3:false-page",))):
+            story = Story(name).alert("critical")
+            for sample in story.samples:
+                if sample["alerts"]:
+                    sample["site"] = "hub"
+            self.check(story, *breaches)
+
 
 class DrillRowsTest(unittest.TestCase):
     def test_a_seed_draws_the_same_rows_and_each_has_a_name(self):
