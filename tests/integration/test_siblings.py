@@ -161,7 +161,7 @@ class ViewsTest(SiblingsCase):
         self.disable(0)
         self.differences()
         browser.open(self.world.one.admin_url)
-        browser.await_text("link eu is disabled on this bridge", "main")
+        browser.await_text("Link eu is disabled on this bridge", "main")
         self.assertRegex(browser.run("return document.querySelector('.federation').textContent"),
                          r"2 bridges, 1 partner.*us-1: disabled.*us-2: up.*eu-1.*\d+ call")
         browser.open(self.world.one.admin_url + browser.run("return [...document.querySelectorAll('.flow a')].at(-1).getAttribute('href')"))
@@ -494,6 +494,12 @@ class TrustTest(TrustCase):
         self.assertIsNone(self.ask("eu-1"))
         self.assertEqual(one.metric(name), before + 1)
         one.await_fact("sibling.refused")
+
+    def test_a_bridge_that_never_answered_is_forgotten_on_all_siblings(self):
+        world = self.world
+        with ws_member(world, capabilities=self.BRIDGE) as (url, _):
+            await_that("both list it", lambda: url in world.errors(world.one) and url in world.errors(world.two))
+        await_that("us-2 follows us-1", lambda: world.run(world.one, "status", "--forget", url) and url not in world.errors(world.two))
 
     def test_a_member_cannot_take_the_address_of_a_sibling(self):
         world = self.world

@@ -201,6 +201,9 @@ add_cause(struct reason *message, struct finding *finding, struct admin_bridge *
     const struct used_function *used, const struct flow_fault *fault)
 {
     bool has_fault = fault->party != PARTY_OF_ROW && !fault->is_own_link;
+    /* The route of a hub only guesses, so evidence replaces it. A partner's route tells how its cluster has failed. */
+    bool has_own_text = used->is_withdrawn || !has_fault ||
+                        (used->flow.origin.size == 0 && fault->cause == LINK_CAUSE_CLUSTER);
     if (is_drained(admin, used->flow.link)) {
         reason_add(
             message, "the link is drained on this bridge, and no other way has the function");
@@ -211,11 +214,11 @@ add_cause(struct reason *message, struct finding *finding, struct admin_bridge *
     } else if (used->flow.direction == POLICY_EXPORT) {
         reason_add(message, "the partner rejects it");
         finding->party = PARTY_PARTNER_BRIDGE;
-    } else if (!has_fault) {
+    } else if (has_own_text) {
         add_unreachable(message, finding, admin, used);
     }
     if (has_fault && finding->party != PARTY_BRIDGE) {
-        reason_add(message, "%s%s", used->is_withdrawn ? "; " : "", fault->text.text);
+        reason_add(message, "%s%s", has_own_text ? "; " : "", fault->text.text);
         flow_blame_fault(admin, &used->flow, finding, fault);
     }
 }
@@ -382,11 +385,13 @@ flow_functions_check_partners(struct flow_round *round)
     for (uint32_t i = 0; admin_bridge_seek_link(round->admin, &i); i++) {
         struct session_name memory;
         const struct span name = bridge_session_name(round->admin->bridge, i, &memory);
-        if ((round->links[i].is_unreachable ||
-                json_object_getn(table->unreachable, (const char *)name.data, name.size) != NULL) &&
-            check_partner(round->admin, &round->links[i], name)) {
-            (void)json_object_setn_new(
-                unreachable, (const char *)name.data, name.size, json_true());
+        struct flow_link *link = &round->links[i];
+        const json_t *before =
+            json_object_getn(table->unreachable, (const char *)name.data, name.size);
+        link->blames_cluster |= json_is_true(before);
+        if ((link->is_unreachable || before != NULL) && check_partner(round->admin, link, name)) {
+            (void)json_object_setn_new(unreachable, (const char *)name.data, name.size,
+                json_boolean(link->blames_cluster));
         }
     }
     table->has_news |= !json_equal(table->unreachable, unreachable);

@@ -54,8 +54,8 @@ struct flow_table {
     uint64_t rib_changes;
     json_t *taken; /* {origin: partner}: the ways by which this bridge takes topics */
     json_t *
-        unreachable; /* {link: true}: the partner's cluster has gone silent, and has not returned */
-    bool has_news;   /* that the store lacks */
+        unreachable; /* {link: whether it has blamed its cluster}: the partners that cannot reach their functions */
+    bool has_news; /* that the store lacks */
 };
 
 void flow_table_init(struct flow_table *table, struct hash_key hash_key);

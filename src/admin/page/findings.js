@@ -9,7 +9,7 @@ import { badge } from "./parts.js";
 
 /**
  * @typedef {{ id: string, bridge: string, also_on?: string[], subject: string, link: string | null, severity: string, cause: string, remedy: string,
- *   runbook?: string, since?: string | null, party?: string, party_link?: string | null, party_federation?: string | null, function?: string | null, explained_by?: string | null }} Finding
+ *   runbook?: string, since?: string | null, party?: string, party_link?: string | null, party_federation?: string | null, function?: string | null, topic?: string | null, explained_by?: string | null }} Finding
  */
 
 /** A banner names so many findings. */
@@ -36,7 +36,7 @@ function item(finding) {
   const { id, bridge, severity, since, runbook } = finding;
   const party = isSomewhereBehind(finding) ? `at or behind ${finding.link}` : partyOf(finding);
   const isKnown = severity === "acknowledged";
-  return h("li", { "data-key": `${id} ${bridge} ${finding.subject}` }, sign(tones[severity] ?? "off"),
+  return h("li", { "data-key": `${id} ${bridge} ${finding.subject} ${finding.topic ?? ""}` }, sign(tones[severity] ?? "off"),
     h("div", {}, h("p", {}, sentence(finding.cause, finding)), !isKnown && h("p", { class: "hint" }, sentence(finding.remedy, finding)),
       h("small", {}, [isKnown && finding.explained_by === "silence" ? "silenced" : severity, party, `seen by ${[...new Set([bridge, ...finding.also_on ?? []])].join(", ")}`, id].filter(Boolean).join(" · "))),
     h("div", { class: "aside" }, since && h("span", { class: "age", title: `since ${time(since)} UTC` }, `for ${duration(Math.max((Date.now() - Date.parse(since)) / 1000, 1))}`),

@@ -295,3 +295,23 @@ TEST(a_stop_takes_no_blame_for_a_link_that_was_down_before)
     us()->stopping = false;
     expect_verdict("on the path to hub");
 }
+
+TEST(a_silent_member_is_missed_until_its_subscriber_returns_elsewhere)
+{
+    open_flows(SITE_COUNT);
+    rig_peer_unadvertise(&rig, nodes[US], subscription);
+    struct rig_peer *other = rig_peer_join(&rig, US, "ws://other:1");
+    (void)rig_peer_subscribe(&rig, other, "t", (struct text_list)LIST(T("a.x")), NO_TEXTS);
+    serve(other);
+    watch(2);
+    use_topic();
+    watch(20);
+    rig_disconnect(&rig, other->conn, SPAN("timed out"));
+    watch(60);
+    restart_admin();
+    watch(10);
+    expect_verdict("Member ws://other:1 has stopped answering");
+    subscribe_to("a.x");
+    watch(15);
+    ck_assert_ptr_null(find_finding("member-silent"));
+}
