@@ -108,6 +108,33 @@ TEST_LOOP(a_loss_is_counted_if_the_second_way_fails_too, 0, 10)
     ck_assert(!bridge_exports_have_other_way(bridge_at(is_at_origin ? AP : HUB), 0));
 }
 
+#define PASSES_ALL_BUT(name)                                                                       \
+    "topics: {export: {rules: [{id: private, match: {topic: " name "}, action: reject}, "          \
+    "{id: news, match: {topic: 'a.*'}, action: accept, transit: true}]}}\n"
+
+TEST_LOOP(the_rules_of_two_hubs_are_compared_as_written, 0, 4)
+{
+    static const struct {
+        const char *hub;
+        const char *spare;
+        uint64_t missed;
+    } rows[] = {
+        { PASSES_ALL_BUT("a.y"), PASSES_ALL_BUT("a.y"), 0 },
+        { PASSES_ALL_BUT("a.y"), PASSES_ALL_BUT("a.x"), PUBLISHED },
+        { PASSES("export", "a.*", TRANSIT), PASSES("export", "a.y*", TRANSIT), PUBLISHED },
+        { PASSES("export", "a.*", TRANSIT),
+            PASSES("export", "a.*", TRANSIT ", valid: {until: 2001-01-01T00:00:00Z}"), PUBLISHED },
+    };
+    open_stream(1u << US);
+    set_policy(HUB, DOWNSTREAM, rows[_i].hub);
+    set_policy(SPARE, DOWNSTREAM, rows[_i].spare);
+    run_for(2, false);
+    cut(AP, HUB);
+    publish_until_expired();
+    ck_assert_uint_eq(imported_over(TO_SPARE), PUBLISHED - rows[_i].missed);
+    ck_assert_uint_eq(missed_on(AP, TO_HUB), rows[_i].missed);
+}
+
 TEST(a_subscriber_at_the_hub_has_no_other_way)
 {
     open_stream(1u << US | 1u << HUB);

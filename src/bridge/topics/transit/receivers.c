@@ -9,6 +9,7 @@
 #include "bridge/topics/rules/topic_sources.h"
 #include "bridge/topics/streams/stream_exporters.h"
 #include "bridge/topics/transit/transit_siblings.h"
+#include "policy/policy_digest.h"
 
 /* A log keeps entries a little longer than a standby. So a new way counts only after this time, when it has had all that expires. */
 #define NEW_WAY_NS (2 * SIBLINGS_HEARD_NS)
@@ -144,29 +145,15 @@ find_passed_origin(struct bridge *bridge, const struct link *link)
                : NULL;
 }
 
-/* The patterns of the rules that admit the path, and the ids of those that reject, in any order. */
 static uint64_t
 digest_rules(const struct bridge *bridge, const struct link *link, enum policy_direction direction,
     const struct text_list *path)
 {
-    const struct topic_side *side = &link->topics.sides[direction];
-    const struct policy *section = policy_section(link_policy(bridge, link), POLICY_TOPICS);
-    bool is_current = link->topics.policy_number == rib_policy_number(bridge->rib, link->index);
-    uint64_t digest = 0;
-    for (uint32_t i = 0; is_current && i < side->rule_count; i++) {
-        const struct topic_rule *rule = &side->rules[i];
-        const struct hash_key key = { direction,
-            text_list_hash_set(&(struct hash_key){ .k0 = 0 }, &rule->resulting) };
-        if (rule->matched.count == 0) {
-            digest += hash_bytes(&key, rule->id);
-        } else if (policy_rule_admits_path(section, direction, i, path)) {
-            digest += text_list_hash_set(&key, &rule->matched);
-        }
-    }
-    return digest;
+    return policy_digest_names(policy_section(link_policy(bridge, link), POLICY_TOPICS), direction,
+        path, bridge->now.wall);
 }
 
-/* All that decides which topics pass from an origin's link to a receiver's: our rules on both, and what the receiver asks for. */
+/* What decides which topics pass from an origin's link to a receiver's: our rules on both, and what the receiver asks for. */
 static uint64_t
 digest_topics(const struct bridge *bridge, const struct link *from, const struct link *to)
 {
