@@ -146,15 +146,15 @@ def check_accepted(record, flow, ruling):
             apart = sum(any(event.who == "host" and event.what in ("cut", "freeze") and publication.publisher == f"{site}-publisher-{event.host}"
                             and event.began - MARGIN_SECONDS <= publication.at <= event.ended + ROUTE_SECONDS for event in events)
                         for publication in sent if publication.arrivals)
-            lacking = 0 if was_away or has_other_way else due - apart - own["accepted"]
+            lacking = 0 if was_away or has_other_way else due - own["accepted"]
             steps = [event for event in events if event.who == "clock" and event.host and bridge != f"{site}-{event.host}"]
             unsent = sum(any(publication.publisher == f"{site}-publisher-{event.host}" and publication.at > event.began for event in steps)
                          for publication in sent if publication.arrivals)
             edits = [event for event in record.events if (event.who, event.what, event.site, name_of(flow)) == ("policy", "edit", site, flows.LIVE)]
             # Siblings reload one after the other, so one still or already denies what the other passes.
             denied = sum(any(event.began <= publication.at <= event.ended for event in edits) for publication in sent if publication.arrivals)
-            if 0 < lacking <= unsent + denied:
-                ruling.excuse("clock-ahead" if unsent else "denied", lacking)
+            if 0 < lacking <= unsent + denied + apart:
+                ruling.excuse("clock-ahead" if unsent else "denied" if denied else "cut-off", lacking)
             elif lacking > 0 or own["accepted"] > len(sent) + copies:
                 ruling.breach("1:miscounted", f"{bridge} has accepted {own['accepted']} of {flow} for {partner}; {len(sent)} were published, and {due} are due")
 
@@ -250,8 +250,10 @@ def check_promise(record, flow, missed, ruling):
     # A hub that loses all its links cannot learn whether the other hub has delivered what was under way.
     under_way = sum(event.began - 2 * MARGIN_SECONDS <= publication.at <= event.struck for publication in record.publications[flow].values()
                     for event in record.events_of(flow) if (event.who, event.host) == ("hub", 0) and event.what in ("cut", "freeze") and event not in causes)
-    uncertain = max((own["uncertain"] - under_way * (site == "hub") for (site, _), siblings in read_books(record, flow).items() for own in siblings.values()),
-                    default=0)
+    doubts = [(own["uncertain"], under_way * (site == "hub")) for (site, _), siblings in read_books(record, flow).items() for own in siblings.values()]
+    uncertain = max((count - allowed for count, allowed in doubts), default=0)
+    if excused := max(map(min, doubts), default=0):
+        ruling.excuse("cut-off", excused)
     reached = sum(any(can_reach(record, event, publication) for event in causes) for publication in record.publications[flow].values())
     if uncertain > max(reached, len(missed)):
         ruling.breach("1:false-doubt", f"{uncertain} of {flow} are uncertain, and the promise leaves {reached} in doubt")
