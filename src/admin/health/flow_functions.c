@@ -302,8 +302,13 @@ check_function(struct flow_round *round, const struct used_function *used)
     struct admin_bridge *admin = round->admin;
     struct flow_link *link = &round->links[used->flow.link];
     bool is_import = used->flow.direction == POLICY_IMPORT;
-    link->is_needed =
-        link->is_needed || (is_import && !link->is_up && !has_other_link(round, &used->flow));
+    if (is_import && !link->is_up && !has_other_link(round, &used->flow)) {
+        link->is_needed = true;
+        /* Its calls no longer reach a bridge, so an outage must not let it fall out of use. */
+        if (used->row != NULL && !bridge_link_stats(admin->bridge, used->flow.link).disabled) {
+            used->row->idle_periods = 0;
+        }
+    }
     if (!is_lost(admin, used) ||
         !(link->is_up || (is_import && is_drained(admin, used->flow.link)))) {
         return;

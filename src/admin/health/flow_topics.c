@@ -32,6 +32,12 @@ quiet_limit_ns(const struct flow_pace *pace)
     return max_u64(OVERDUE_PAUSES * pace->longest_pause_ns, QUIET_MIN_NS);
 }
 
+static bool
+is_frequent(const struct flow_pace *pace)
+{
+    return pace->rounds >= OVERDUE_PAUSES && pace->longest_pause_ns < FINDINGS_PRESENT_S * SEC_NS;
+}
+
 static void
 note_pace(struct known_flow *known, struct instant at)
 {
@@ -129,6 +135,21 @@ link_of(const struct flow_round *round, const struct flow *flow)
         .is_up = round->links[flow->link].is_up };
 }
 
+/* Whether the link's carrier is this bridge, or a sibling that lists its ways. */
+static bool
+knows_ways(const struct admin_link *link)
+{
+    const struct span partner = link->stats.federation;
+    bool knows = admin_topics_is_carrying(link);
+    SIBLINGS_EACH (i, &link->admin->siblings) {
+        const struct admin_sibling *sibling = &link->admin->siblings.slots[i];
+        knows |=
+            sibling->flows != NULL && json_object_getn(json_object_get(sibling->entry, "carries"),
+                                          (const char *)partner.data, partner.size) != NULL;
+    }
+    return knows;
+}
+
 /* What this bridge sees itself. That is all the evidence beside a partner of 0.6.0 or earlier. */
 static void
 find_local_fault(const struct flow_round *round, const struct flow *flow, struct flow_fault *fault)
@@ -142,8 +163,7 @@ find_local_fault(const struct flow_round *round, const struct flow *flow, struct
                                           : span_is(name, "no_carrier")    ? PARTY_BRIDGE
                                                                            : PARTY_PARTNER_BRIDGE };
         reason_set(&fault->text, "%s", admin_get_text(obstacle, "reason"));
-    } else if (fault->cause != LINK_CAUSE_NONE && flow->origin.size > 0 &&
-               admin_topics_is_carrying(&link) &&
+    } else if (fault->cause != LINK_CAUSE_NONE && flow->origin.size > 0 && knows_ways(&link) &&
                json_object_getn(round->taken, (const char *)flow->origin.data, flow->origin.size) ==
                    NULL) {
         *fault = (struct flow_fault){ .party = PARTY_PARTNER_CLUSTER,
@@ -226,7 +246,7 @@ report_stopped(
         reason_escape(finding.origin).text, fault->text.text);
     finding.subject = span_from_text(subject.text);
     finding.cause = cause.text;
-    finding.since = known->stopped_since;
+    finding.since = is_frequent(&known->pace) ? known->pace.used_at : known->stopped_since;
     finding.alert_delay_s = known->open_since.ns < round->now.ns ? FINDINGS_AFTERMATH_S : 0;
     findings_add_key(&round->admin->alerts.findings, stopped_key_of(finding.link).text);
     report(round->admin, &finding);
@@ -268,8 +288,7 @@ awaits_return(const struct known_flow *known, struct instant now)
     return known->stopped_since.ns != 0 &&
            instant_between(known->stopped_since, now) >= FINDINGS_TOGETHER_S * SEC_NS &&
            instant_between(known->open_since, now) < FINDINGS_AFTERMATH_S * SEC_NS &&
-           known->pace.rounds >= OVERDUE_PAUSES &&
-           known->pace.longest_pause_ns < FINDINGS_PRESENT_S * SEC_NS;
+           is_frequent(&known->pace);
 }
 
 static void
@@ -282,6 +301,13 @@ static void
 check_idle(struct flow_round *round, struct known_flow *known, const struct topic_rule_view *rule)
 {
     struct flow_fault fault = find_fault(round, &known->is, rule);
+    /* Our own closed link is intended. And only its subscribers can tell whether a topic in transit has ended by agreement. */
+    if ((fault.is_own_link && fault.cause == LINK_CAUSE_DISABLED) ||
+        (fault.cause == LINK_CAUSE_POLICY && known->member.size == 0)) {
+        known->open_since = round->now;
+        known->stopped_since.ns = 0;
+        return;
+    }
     if (fault.party != PARTY_OF_ROW) {
         known->stopped_since = known->stopped_since.ns != 0 ? known->stopped_since : round->now;
         known->open_since = round->now;
@@ -336,7 +362,10 @@ check_unread(struct flow_round *round, struct known_flow *known, const struct to
     flow_blame(round->admin, &known->is, &finding, PARTY_CLUSTER, SPAN_NONE);
     finding.subject = span_from_text(subject.text);
     finding.cause = cause.text;
-    keep_in_use(known, round->now);
+    /* The publisher may be gone too, which this side cannot see. So the warning ends after a day. */
+    if (instant_between(known->pace.used_at, round->now) < 23 * FLOW_IN_USE_NS) {
+        keep_in_use(known, round->now);
+    }
     report(round->admin, &finding);
 }
 

@@ -114,6 +114,7 @@ TEST_LOOP(a_stopped_topic_is_named_with_its_party_also_after_a_restart, 0, FAULT
     restart_admin();
     watch(5);
     expect_verdict("Topic a.x of ap does not arrive");
+    expect_verdict("(86 s)");
     expect_verdict(party);
 }
 
@@ -314,4 +315,51 @@ TEST(a_silent_member_is_missed_until_its_subscriber_returns_elsewhere)
     subscribe_to("a.x");
     watch(15);
     ck_assert_ptr_null(find_finding("member-silent"));
+}
+
+/* Only the admin interface sees this time pass. */
+static void
+skip_hours(uint32_t hours)
+{
+    const struct now before = rig.now;
+    for (uint32_t i = 0; i < 4 * hours; i++) {
+        rig.now = (struct now){ instant_after(rig.now.mono, 900 * SEC_NS),
+            wall_after(rig.now.wall, 900 * SEC_NS) };
+        usage_turn(&admin.state->usage, rig.now);
+        run_round();
+    }
+    rig.now = before;
+}
+
+TEST(a_function_without_another_way_is_still_needed_after_hours)
+{
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    set_policy(US, TO_SPARE, PASSES("import", "a.x", ""));
+    command(US, TO_SPARE, LINK_VERB_ENABLE);
+    cut(US, HUB);
+    watch(40);
+    skip_hours(3);
+    expect_verdict("Traffic with hub is interrupted");
+}
+
+TEST_LOOP(an_unread_topic_is_named_for_a_day, 0, 2)
+{
+    open_flows(SITE_COUNT);
+    set_policy(US, TO_HUB, KEEPS);
+    use_topic();
+    rig_peer_unadvertise(&rig, nodes[US], subscription);
+    skip_hours(_i == 0 ? 23 : 25);
+    ck_assert((find_finding("topic-unread") != NULL) == (_i == 0));
+}
+
+TEST(an_idle_topic_is_not_missed_after_our_link_was_disabled)
+{
+    open_flows(SITE_COUNT);
+    use_topic();
+    command(US, TO_HUB, LINK_VERB_DISABLE);
+    watch(60);
+    command(US, TO_HUB, LINK_VERB_ENABLE);
+    watch(20);
+    expect_verdict("no problem");
 }
