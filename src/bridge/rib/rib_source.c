@@ -29,11 +29,9 @@ find_former_source(const struct rib *rib, uint32_t link, struct span name, bool 
     if (end == NULL || end->reason == PRUNE_POLICY_REJECTED) {
         return (struct rib_source){ .kind = end == NULL ? RIB_SOURCE_UNKNOWN : RIB_SOURCE_DENIED };
     }
+    /* The partner must not learn that the function has returned under a rule that denies it, so the cause stays that of its end. */
     if (is_own) {
-        const struct rib_name *known = rib_name_find(rib, end->function);
-        return (struct rib_source){ .kind = known != NULL && known->services != NULL
-                                                ? RIB_SOURCE_DENIED
-                                                : RIB_SOURCE_CLUSTER };
+        return (struct rib_source){ .kind = RIB_SOURCE_CLUSTER };
     }
     end = find_end(rib, POLICY_IMPORT, link, end->function);
     if (end == NULL) {

@@ -126,6 +126,16 @@ TEST(a_question_follows_the_renames_of_a_hub)
     expect_both("a.z", "policy ap");
 }
 
+TEST(an_answer_does_not_show_that_a_denied_function_has_returned)
+{
+    open_flows(SITE_COUNT);
+    rig_peer_retract(&rig, nodes[AP], function);
+    ck_assert_str_eq(ask(false, "ap", "a.x"), "no_provider ap");
+    set_policy(AP, TO_HUB, PASSES("export", "a.y", ""));
+    rig_peer_offer(&rig, nodes[AP], function);
+    ck_assert_str_eq(ask(false, "ap", "a.x"), "no_provider ap");
+}
+
 TEST(an_answer_does_not_show_whether_a_denied_name_exists)
 {
     open_flows(SITE_COUNT);
