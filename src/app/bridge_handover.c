@@ -7,20 +7,19 @@
 #include "bridge/control/unclaimed.h"
 #include "host/loop/memory_trim.h"
 
-/* A container ends with its first process: us, or a small init that has started us. systemd, too, is process 1. */
-static bool
-ends_container(const struct daemon *daemon)
-{
-    return getppid() == 0 || (getppid() == 1 && daemon->notify.socket < 0);
-}
-
 void
 bridge_handover_begin(
     struct handover *handover, struct daemon *daemon, const struct config_bridge *config)
 {
     handover_init(handover, &daemon->mem, span_from_text(config->cluster.advertise.text));
     /* The state of a TLS session cannot leave its process. */
-    if (!config->cluster.listen.secure && !ends_container(daemon)) {
+    if (config->cluster.listen.secure) {
+        LOG_INFO(&daemon->sink.log, "bridge.no_handover",
+            LOG_TEXT("reason", "the cluster port has TLS"));
+    } else if (handover_ends_container(getpid(), getppid(), daemon->notify.socket >= 0)) {
+        LOG_INFO(&daemon->sink.log, "bridge.no_handover",
+            LOG_TEXT("reason", "its container ends with it"));
+    } else {
         runtime_use_handover(daemon->runtime, handover);
     }
 }

@@ -24,10 +24,19 @@
 /* The child examines at least the descriptors below this one by one, and closes the rest at once. */
 #define LOW_DESCRIPTORS 1024
 
+/* A container's init starts its child at once. A daemon that process 1 has adopted, as under an init script, comes much later. */
+#define FIRST_CHILD_PID_MAX 64
+
 struct record {
     uint64_t note_size;
     uint64_t unread_size;
 };
+
+bool
+handover_ends_container(pid_t own, pid_t parent, bool has_service_manager)
+{
+    return parent == 0 || (parent == 1 && own <= FIRST_CHILD_PID_MAX && !has_service_manager);
+}
 
 void
 handover_init(struct handover *handover, struct mem *mem, struct span name)

@@ -33,6 +33,9 @@ struct handover {
     struct list connections;
 };
 
+/* Whether a container ends with this process, so that no child outlives it. It is then the first process, or the child of a small init. */
+bool handover_ends_container(pid_t own, pid_t parent, bool has_service_manager);
+
 /* `name` tells this program from others of the same user and network namespace. */
 void handover_init(struct handover *handover, struct mem *mem, struct span name);
 /* Closes what is left. */

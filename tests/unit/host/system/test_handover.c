@@ -165,3 +165,12 @@ TEST_IF(another_user_gets_nothing, geteuid() == 0)
     handover_destroy(&next);
     expect_child(0);
 }
+
+TEST(a_daemon_that_init_has_adopted_ends_no_container)
+{
+    ck_assert(!handover_ends_container(1200, 1, false));
+    ck_assert(!handover_ends_container(40, 1, true));
+    ck_assert(!handover_ends_container(9, 7, false));
+    ck_assert(handover_ends_container(7, 1, false));
+    ck_assert(handover_ends_container(1, 0, false));
+}
