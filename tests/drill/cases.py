@@ -193,7 +193,7 @@ case("bridge-killed", "bridge", "cannot be asked", is_covered=True, bridge_count
 case("partner-bridge-frozen", "path|partner_bridge", "link eu", is_covered=True, may_pass_unnoticed=True)(lambda world: world.freeze(victim(world, "eu")))
 case("member-frozen", "cluster", MEMBER, watch_seconds=55)(lambda world: world.freeze(world.members["us"][-1]))
 case("member-killed", "cluster", MEMBER)(lambda world: world.members["us"][-1].kill())
-case("partner-member-frozen", "partner_cluster", "link eu: the partner's bridge is silent", watch_seconds=55)(lambda world: world.freeze(world.members["eu"][-1]))
+case("partner-member-frozen", "partner_cluster", "link eu: the partner's bridge gets no answer from its cluster", watch_seconds=55)(lambda world: world.freeze(world.members["eu"][-1]))
 case("partner-member-killed", "partner_cluster", "withdrawn by the partner")(lambda world: world.members["eu"][-1].kill())
 
 

@@ -8,6 +8,7 @@
 #include "tests/support/hub_world.h"
 
 static struct admin_bridge admin;
+static uint32_t admin_site; /* US, unless a test has moved the interface */
 static struct item_key subscription;
 
 static inline struct now
@@ -24,11 +25,13 @@ start_admin(void)
     static const struct beside beside = { 0 };
     static const struct config_alerts alerts = { .enabled = true };
     static const struct config_bridge config = { .error_messages = true };
+    static const char *const names[SITE_COUNT][2] = { { "us", "us-1" }, { "hub", "hub-1" },
+        { "spare", "spare-1" }, { "ap", "ap-1" } };
     struct reason reason;
     admin = (struct admin_bridge){ .admin = { .started = rig.now, .source.now = read_rig_clock },
-        .bridge = us(),
-        .name = SPAN("us-1"),
-        .federation = SPAN("us") };
+        .bridge = bridge_at(admin_site),
+        .name = span_from_text(names[admin_site][1]),
+        .federation = span_from_text(names[admin_site][0]) };
     admin_alerts_begin(&admin, &alerts, &beside, &quiet);
     ck_assert(admin_state_start(&admin, &config, &quiet, &reason));
 }
@@ -45,7 +48,16 @@ static inline void
 close_flows(void)
 {
     stop_admin();
+    admin_site = US;
     tear_down();
+}
+
+static inline void
+move_admin(uint32_t site)
+{
+    stop_admin();
+    admin_site = site;
+    start_admin();
 }
 
 /* One round of the checks that concern flows. */
@@ -55,7 +67,7 @@ run_round(void)
     ledger_update(&admin.state->usage.ledger, rig.now.mono);
     findings_begin_round(&admin.alerts.findings, rig.now);
     findings_check_cluster(&admin);
-    findings_check_link(&admin, TO_HUB);
+    findings_check_link(&admin, admin_site == HUB ? UPSTREAM : TO_HUB);
     flows_check(&admin);
     ledger_findings_evaluate(admin.state, rig.now);
     findings_check_topics(&admin, rig.now);

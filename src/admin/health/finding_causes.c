@@ -129,12 +129,47 @@ find_own_loss(const struct findings *findings, const struct finding *symptom)
                : NULL;
 }
 
+static struct reason
+outage_key_of(enum finding_kind kind, struct span subject)
+{
+    struct reason key;
+    reason_set(&key, "outage %d %.*s", (int)kind, SPAN_ARGS(subject));
+    return key;
+}
+
+void
+findings_note_lost_source(struct findings *findings, struct span function, struct span link)
+{
+    (void)json_object_set_new_nocheck(
+        findings->notes, key_of("lost source of", function).text, admin_text(link));
+}
+
+/* For a function that this hub passes on: the outage, of any age, that has taken its import away. Else NULL. */
+static json_t *
+find_source_outage(const struct findings *findings, const struct finding *symptom)
+{
+    const struct span link = span_from_text(json_string_value(
+        read_note(findings, key_of("lost source of", symptom->function.name).text)));
+    if (link.size == 0 || span_equal(link, symptom->link) || symptom->origin.size == 0 ||
+        !span_is(span_from_text(symptom->function.direction), "export")) {
+        return NULL;
+    }
+    struct scopes own = { .count = 0 };
+    add_scope(&own, "function", link, symptom->function.name);
+    const struct reason keys[] = { outage_key_of(FINDING_LINK_DOWN, link),
+        outage_key_of(FINDING_PARTNER_UNREACHABLE, link), own.keys[0] };
+    json_t *outage = NULL;
+    for (size_t i = 0; i < COUNT_OF(keys) && outage == NULL; i++) {
+        outage = read_note(findings, keys[i].text);
+    }
+    return outage;
+}
+
 static void
 note_outage(
     struct findings *findings, const struct finding *finding, bool is_firing, bool may_be_new)
 {
-    struct reason key;
-    reason_set(&key, "outage %d %.*s", (int)finding->kind, SPAN_ARGS(finding->subject));
+    const struct reason key = outage_key_of(finding->kind, finding->subject);
     bool is_new = !findings_has_lasted(findings, finding, "new", OUTAGE_NEW_S) && may_be_new;
     bool has_alerted = finding->kind == FINDING_LINK_DOWN
                            ? findings_has_lasted(findings, finding, "alerted", LINK_DOWN_ALERT_S)
@@ -204,6 +239,7 @@ explain_symptom(struct findings *findings, const struct finding *symptom, bool i
         outage = find_new_outage(findings, symptom, symptom->kind);
     }
     outage = outage == NULL && !is_firing ? find_own_loss(findings, symptom) : outage;
+    outage = outage == NULL && !is_firing ? find_source_outage(findings, symptom) : outage;
     if (outage != NULL) {
         write_note(findings, key.text, outage);
     }
@@ -226,7 +262,10 @@ findings_explain(struct findings *findings, const struct finding *finding,
     /* Once a sibling has taken over, calls that still fail have another cause, which a mere warning must not hide. */
     bool is_covered = finding->kind == FINDING_LINK_DOWN && finding->is_mild &&
                       findings_has_lasted(findings, finding, "covered", FINDINGS_AFTERMATH_S);
-    if (row->is_outage && cause == FINDING_KIND_COUNT && !is_intended && !is_covered) {
+    /* An export that went with its import still explains the calls of its own link. */
+    if (row->is_outage &&
+        (cause == FINDING_KIND_COUNT || find_source_outage(findings, finding) != NULL) &&
+        !is_intended && !is_covered) {
         note_outage(findings, finding, firing != NULL, true);
     }
     return cause == FINDING_KIND_COUNT ? NULL : finding_row(cause)->id;

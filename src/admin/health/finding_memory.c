@@ -2,11 +2,31 @@
 /* finding_memory.c - what a round remembers of the previous ones: how long a finding has lasted, and whether its harm has stopped. */
 #include "admin/health/findings.h"
 
-struct instant
-findings_first_seen(struct findings *findings, const struct finding *finding, const char *phase)
+static struct reason
+timer_key_of(const struct finding *finding, const char *phase)
 {
     struct reason key;
     reason_set(&key, "%d %s %.*s", (int)finding->kind, phase, SPAN_ARGS(finding->subject));
+    return key;
+}
+
+void
+findings_backdate(struct findings *findings, const struct finding *finding)
+{
+    static const char *const phases[] = { "found", "grave" };
+    if (findings->notes_before == NULL) {
+        findings->notes_before = json_object();
+    }
+    for (size_t i = 0; i < COUNT_OF(phases); i++) {
+        (void)json_object_set_new_nocheck(findings->notes_before,
+            timer_key_of(finding, phases[i]).text, json_integer((json_int_t)finding->since.ns));
+    }
+}
+
+struct instant
+findings_first_seen(struct findings *findings, const struct finding *finding, const char *phase)
+{
+    const struct reason key = timer_key_of(finding, phase);
     const json_t *known = json_object_get(findings->notes_before, key.text);
     const struct instant since = { known == NULL ? findings->now.mono.ns
                                                  : (uint64_t)json_integer_value(known) };

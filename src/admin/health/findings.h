@@ -294,7 +294,9 @@ void findings_destroy(struct findings *findings);
 /* finding_memory.c: since when each round has asked this for the finding. `phase` tells its timers apart. .ns 0: no memory. */
 struct instant findings_first_seen(
     struct findings *findings, const struct finding *finding, const char *phase);
-/* Whether that is at least `seconds` ago. */
+/* The finding is shown and fails as if each round had found it from its `since` on. */
+void findings_backdate(struct findings *findings, const struct finding *finding);
+/* Whether findings_first_seen() is at least `seconds` ago. */
 bool findings_has_lasted(
     struct findings *findings, const struct finding *finding, const char *phase, uint32_t seconds);
 
@@ -322,6 +324,9 @@ const char *findings_explain(struct findings *findings, const struct finding *fi
  * the breaker under it, since Prometheus alerts for the breaker in its place.
  */
 const char *findings_explain_breaker(struct findings *findings, const struct finding *finding);
+
+/* A hub has lost the import of this function over `link`. So an outage there explains the symptoms of its exports. */
+void findings_note_lost_source(struct findings *findings, struct span function, struct span link);
 
 /* At the start of a round: note the siblings' outages that harm the whole federation, so that they explain symptoms here too. */
 void findings_note_sibling_outages(struct admin_bridge *admin);

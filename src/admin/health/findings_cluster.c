@@ -400,6 +400,23 @@ check_cluster_lost(struct admin_bridge *admin, bool is_lost, bool is_covered)
     }
 }
 
+/* Whether a new process still waits for the first result of its dials. Each round must ask. */
+static bool
+is_joining(struct admin_bridge *admin)
+{
+    struct findings *findings = &admin->alerts.findings;
+    const struct member *member = bridge_member(admin->bridge);
+    struct member_seed seed;
+    size_t cursor = 0;
+    if (findings_had_key(findings, "has tried to join") || member_has_provider(member) ||
+        member_next_missing_seed(member, &cursor, &seed)) {
+        findings_add_key(findings, "has tried to join");
+        return false;
+    }
+    return instant_between(admin->admin.started.mono, findings->now.mono) <
+           FINDINGS_PRESENT_S * SEC_NS;
+}
+
 void
 findings_check_cluster(struct admin_bridge *admin)
 {
@@ -416,8 +433,9 @@ findings_check_cluster(struct admin_bridge *admin)
                         has_failure;
     findings_check_entry(admin);
     check_skipped(admin);
-    check_cluster_lost(
-        admin, lacks_member && !is_explained && !bridge_is_stopping(admin->bridge), is_covered);
+    check_cluster_lost(admin,
+        !is_joining(admin) && lacks_member && !is_explained && !bridge_is_stopping(admin->bridge),
+        is_covered);
     if (is_deferred) {
         findings_report(admin, &(struct finding){ .kind = FINDING_DEFERRED,
                                    .cause = cluster_verdict_reason(verdict) });

@@ -116,6 +116,7 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     findings_report(
         admin, &(struct finding){ FINDING_LINK_DOWN, name, .cause = cause.text, .remedy = remedy,
                    .link = name, .party = party_of_end(admin, link), .is_mild = cover != NULL,
+                   .origin = flow_ways_find_lost_origin(admin, link),
                    .is_of_new_partner = findings_is_new_partner(&admin->alerts.findings, link) });
 }
 

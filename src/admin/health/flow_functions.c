@@ -183,7 +183,8 @@ add_unreachable(struct reason *message, struct finding *finding, const struct ad
 {
     bool is_cached = may_lack_provider(bridge_rib(admin->bridge), used->import);
     finding->remedy = "ask the partner to run mpregctl doctor";
-    if (used->flow.origin.size > 0) {
+    if (used->flow.origin.size > 0 &&
+        !rib_session_is_unreachable(bridge_rib(admin->bridge), used->session)) {
         reason_add(message, "a link on the way to federation %.*s is down%s",
             SPAN_ARGS(used->flow.origin), is_cached ? ", or its provider there is gone" : "");
         flow_blame(admin, &used->flow, finding, PARTY_PATH, used->flow.origin);
@@ -201,9 +202,8 @@ add_cause(struct reason *message, struct finding *finding, struct admin_bridge *
     const struct used_function *used, const struct flow_fault *fault)
 {
     bool has_fault = fault->party != PARTY_OF_ROW && !fault->is_own_link;
-    /* The route of a hub only guesses, so evidence replaces it. A partner's route tells how its cluster has failed. */
-    bool has_own_text = used->is_withdrawn || !has_fault ||
-                        (used->flow.origin.size == 0 && fault->cause == LINK_CAUSE_CLUSTER);
+    /* An unreachable route leaves the cause open, so evidence replaces its text. */
+    bool has_own_text = used->is_withdrawn || !has_fault;
     if (is_drained(admin, used->flow.link)) {
         reason_add(
             message, "the link is drained on this bridge, and no other way has the function");
@@ -221,6 +221,33 @@ add_cause(struct reason *message, struct finding *finding, struct admin_bridge *
         reason_add(message, "%s%s", has_own_text ? "; " : "", fault->text.text);
         flow_blame_fault(admin, &used->flow, finding, fault);
     }
+}
+
+/* A hub of 0.6.0 or earlier answers no inquiry. It marks the routes behind a broken link as unreachable, and later withdraws them. */
+static void
+note_broken_path(struct flow_round *round, const struct used_function *used)
+{
+    const struct rib_import *import = used->import;
+    if (import == NULL ? flow_ways_is_cut_off(round, used->flow.origin)
+                       : kept_attributes(&import->in)->unreachable &&
+                             !may_lack_provider(bridge_rib(round->admin->bridge), import)) {
+        flow_ways_note_break(round, used->flow.origin);
+    }
+}
+
+static struct flow_fault
+find_fault(struct flow_round *round, const struct used_function *used)
+{
+    struct flow_fault fault = flow_find_fault(round->admin, &used->flow);
+    if ((fault.cause == LINK_CAUSE_UNKNOWN || fault.cause == LINK_CAUSE_BEYOND) &&
+        used->is_withdrawn && flow_ways_is_cut_off(round, used->flow.origin)) {
+        fault = (struct flow_fault){ .party = PARTY_PATH,
+            .remedy = "ask the partner to run mpregctl doctor" };
+        reason_set(&fault.federation, "%.*s", SPAN_ARGS(used->flow.origin));
+        reason_set(&fault.text, "a link on the way to federation %s went down before",
+            fault.federation.text);
+    }
+    return fault;
 }
 
 /* ---- Findings ---- */
@@ -269,7 +296,7 @@ report(struct flow_round *round, const struct used_function *used)
         return;
     }
     if (flow->direction == POLICY_IMPORT) {
-        fault = flow_find_fault(admin, flow);
+        fault = find_fault(round, used);
         round->links[flow->link].blames_cluster |=
             flow->origin.size == 0 && fault.cause == LINK_CAUSE_CLUSTER;
         round->links[flow->link].lacks_cluster |=
@@ -278,6 +305,7 @@ report(struct flow_round *round, const struct used_function *used)
                 (fault.cause == LINK_CAUSE_UNKNOWN &&
                     bridge_link_stats(admin->bridge, flow->link).import_accepted == 0));
     }
+    flow_conditions_date(round, &finding, finding.subject);
     add_calls(&message, round, used->row);
     add_cause(&message, &finding, admin, used, &fault);
     findings_report(admin, &finding);
@@ -302,15 +330,19 @@ check_function(struct flow_round *round, const struct used_function *used)
     struct admin_bridge *admin = round->admin;
     struct flow_link *link = &round->links[used->flow.link];
     bool is_import = used->flow.direction == POLICY_IMPORT;
-    if (is_import && !link->is_up && !has_other_link(round, &used->flow)) {
-        link->is_needed = true;
-        /* Its calls no longer reach a bridge, so an outage must not let it fall out of use. */
-        if (used->row != NULL && !bridge_link_stats(admin->bridge, used->flow.link).disabled) {
-            used->row->idle_periods = 0;
-        }
+    bool is_stranded = is_import && !link->is_up && !has_other_link(round, &used->flow);
+    bool is_missed =
+        is_lost(admin, used) && (link->is_up || (is_import && is_drained(admin, used->flow.link)));
+    link->is_needed |= is_stranded;
+    if (is_import && link->is_up && used->flow.origin.size > 0) {
+        note_broken_path(round, used);
     }
-    if (!is_lost(admin, used) ||
-        !(link->is_up || (is_import && is_drained(admin, used->flow.link)))) {
+    if (is_stranded || (is_import && is_missed)) {
+        struct session_name memory;
+        findings_note_lost_source(&admin->alerts.findings, used->flow.name,
+            bridge_session_name(admin->bridge, used->flow.link, &memory));
+    }
+    if (!is_missed) {
         return;
     }
     link->is_unreachable |= used->import != NULL && used->flow.origin.size == 0 &&
@@ -360,46 +392,41 @@ flow_functions_check(struct flow_round *round, const struct flow *flow)
 
 /*
  * One finding for all of a partner's functions. It stays when the partner withdraws them, as it does once its connections time
- * out. A sibling's offer can then hide the loss for a moment. false: it has ended.
+ * out. A sibling's offer can then hide the loss for a moment.
  */
-static bool
-check_partner(struct admin_bridge *admin, const struct flow_link *link, struct span name)
+static void
+check_partner(struct flow_round *round, const struct flow_link *link, struct span name)
 {
+    static const char blames[] = "blames its cluster";
     struct reason cause;
-    const struct finding finding = { FINDING_PARTNER_UNREACHABLE, name, .cause = cause.text,
-        .link = name, .party = link->blames_cluster ? PARTY_PARTNER_CLUSTER : PARTY_OF_ROW,
+    bool blames_cluster = link->blames_cluster || flow_conditions_has(round, blames, name);
+    struct finding finding = { FINDING_PARTNER_UNREACHABLE, name, .cause = cause.text, .link = name,
+        .party = blames_cluster ? PARTY_PARTNER_CLUSTER : PARTY_OF_ROW,
         .has_ended = !link->is_unreachable && !link->lacks_cluster };
-    if (finding.has_ended &&
-        findings_has_lasted(&admin->alerts.findings, &finding, "ended", FINDINGS_PRESENT_S)) {
-        return false;
+    if (finding.has_ended && findings_has_lasted(&round->admin->alerts.findings, &finding, "ended",
+                                 FINDINGS_PRESENT_S)) {
+        return;
     }
-    reason_set(&cause,
-        "link %.*s: the partner's bridge is silent, or gets no answer from its cluster",
-        SPAN_ARGS(name));
+    flow_conditions_date(round, &finding, name);
+    if (blames_cluster) {
+        flow_conditions_note(round, blames, name);
+    }
+    reason_set(&cause, "link %.*s: the partner's bridge %sgets no answer from its cluster",
+        SPAN_ARGS(name), blames_cluster ? "" : "is silent, or ");
     if (link->is_up) {
-        findings_report(admin, &finding);
+        findings_report(round->admin, &finding);
     }
-    return true;
 }
 
 void
 flow_functions_check_partners(struct flow_round *round)
 {
-    struct flow_table *table = round->table;
-    json_t *unreachable = json_object();
     for (uint32_t i = 0; admin_bridge_seek_link(round->admin, &i); i++) {
         struct session_name memory;
         const struct span name = bridge_session_name(round->admin->bridge, i, &memory);
-        struct flow_link *link = &round->links[i];
-        const json_t *before =
-            json_object_getn(table->unreachable, (const char *)name.data, name.size);
-        link->blames_cluster |= json_is_true(before);
-        if ((link->is_unreachable || before != NULL) && check_partner(round->admin, link, name)) {
-            (void)json_object_setn_new(unreachable, (const char *)name.data, name.size,
-                json_boolean(link->blames_cluster));
+        if (round->links[i].is_unreachable ||
+            flow_conditions_has(round, finding_row(FINDING_PARTNER_UNREACHABLE)->id, name)) {
+            check_partner(round, &round->links[i], name);
         }
     }
-    table->has_news |= !json_equal(table->unreachable, unreachable);
-    json_decref(table->unreachable);
-    table->unreachable = unreachable;
 }

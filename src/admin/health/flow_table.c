@@ -14,11 +14,14 @@ void
 flow_table_init(struct flow_table *table, struct hash_key hash_key)
 {
     *table = (struct flow_table){
-        .hash_key = hash_key, .origins = json_object(), .unreachable = json_object()
+        .hash_key = hash_key, .origins = json_object(), .conditions = json_object()
     };
     mem_init(&table->mem, MEMORY_MAX);
     map_init_by_text(&table->by_key, &table->mem, offsetof(struct known_flow, key));
     list_init(&table->all);
+    for (size_t i = 0; i < COUNT_OF(table->buckets); i++) {
+        list_init(&table->buckets[i]);
+    }
 }
 
 void
@@ -31,6 +34,7 @@ flow_table_remove(struct flow_table *table, struct known_flow *known)
     }
     (void)map_remove(&table->by_key, hash_bytes(&table->hash_key, known->key), &known->key);
     list_remove(&known->in_all);
+    list_remove(&known->in_bucket);
     mem_give(&table->mem, known, sizeof(*known) + known->key.size);
 }
 
@@ -44,7 +48,7 @@ flow_table_destroy(struct flow_table *table)
     json_decref(table->origins);
     json_decref(table->routes);
     json_decref(table->taken);
-    json_decref(table->unreachable);
+    json_decref(table->conditions);
 }
 
 void
@@ -56,13 +60,30 @@ flow_table_set_text(struct flow_table *table, struct span *owned, struct span te
     }
 }
 
-/* The flow that a new one must replace: itself under a former name, or the partner's oldest. NULL: none. */
-static struct known_flow *
-find_replaced(struct flow_table *table, const struct flow *flow, struct span partner)
+static struct list *
+bucket_of(struct flow_table *table, struct span partner)
 {
-    struct known_flow *oldest = NULL;
+    return &table->buckets[hash_bytes(&table->hash_key, partner) % COUNT_OF(table->buckets)];
+}
+
+/* Topics with an id in their names come only once, and must not displace the steady ones. */
+static bool
+is_worth_less(const struct known_flow *a, const struct known_flow *b, struct instant now)
+{
+    int a_rank = flow_is_in_use(a, now) ? 1 + (a->pace.rounds > 1) : 0;
+    int b_rank = flow_is_in_use(b, now) ? 1 + (b->pace.rounds > 1) : 0;
+    return a_rank != b_rank ? a_rank < b_rank : a->pace.used_at.ns < b->pace.used_at.ns;
+}
+
+/* The flow that a new one must replace: itself under a former name, or another of its partner. NULL: none. */
+static struct known_flow *
+find_replaced(
+    struct flow_table *table, const struct flow *flow, struct span partner, struct instant now)
+{
+    struct list *bucket = bucket_of(table, partner);
+    struct known_flow *least = NULL;
     uint32_t count = 0;
-    LIST_EACH (struct known_flow, known, &table->all, in_all) {
+    LIST_EACH (struct known_flow, known, bucket, in_bucket) {
         if (known->is.is_topic != flow->is_topic || !span_equal(known->partner, partner)) {
             continue;
         }
@@ -70,9 +91,9 @@ find_replaced(struct flow_table *table, const struct flow *flow, struct span par
             span_equal(known->is.origin, flow->origin)) {
             return known;
         }
-        oldest = count++ == 0 || known->pace.used_at.ns < oldest->pace.used_at.ns ? known : oldest;
+        least = count++ == 0 || is_worth_less(known, least, now) ? known : least;
     }
-    return count >= FLOWS_OF_PARTNER_MAX || table->by_key.count >= FLOWS_MAX ? oldest : NULL;
+    return count >= FLOWS_OF_PARTNER_MAX || table->by_key.count >= FLOWS_MAX ? least : NULL;
 }
 
 struct known_flow *
@@ -89,7 +110,7 @@ flow_table_put(
         return NULL;
     }
     if (known == NULL) {
-        struct known_flow *replaced = find_replaced(table, flow, partner);
+        struct known_flow *replaced = find_replaced(table, flow, partner, used_at);
         if (replaced != NULL ? replaced->pace.used_at.ns >= used_at.ns
                              : table->by_key.count >= FLOWS_MAX) {
             return NULL;
@@ -103,7 +124,9 @@ flow_table_put(
             return NULL;
         }
         list_push(&table->all, &known->in_all);
+        list_init(&known->in_bucket);
     }
+    list_move(bucket_of(table, partner), &known->in_bucket);
     known->is.is_topic = flow->is_topic;
     known->is.direction = POLICY_IMPORT;
     flow_table_set_text(table, &known->is.name, flow->name);
@@ -131,10 +154,16 @@ flow_table_write(const struct known_flow *known, struct instant now)
 }
 
 static uint64_t
+read_number(const json_t *value)
+{
+    json_int_t number = json_integer_value(value);
+    return number < 0 ? 0 : min_u64((uint64_t)number, NUMBER_MAX);
+}
+
+static uint64_t
 read_pace(const json_t *item, size_t index)
 {
-    json_int_t number = json_integer_value(json_array_get(json_object_get(item, "pace"), index));
-    return number < 0 ? 0 : min_u64((uint64_t)number, NUMBER_MAX);
+    return read_number(json_array_get(json_object_get(item, "pace"), index));
 }
 
 struct known_flow *
@@ -164,6 +193,33 @@ flow_table_read(struct flow_table *table, const json_t *item, uint64_t age_ns, s
     return known;
 }
 
+/* {key: its age in ms} */
+static json_t *
+save_conditions(const struct flow_table *table, struct instant now)
+{
+    json_t *ages = json_object();
+    const char *key = NULL;
+    const json_t *value = NULL;
+    json_object_foreach(table->conditions, key, value)
+    {
+        const struct instant since = { (uint64_t)json_integer_value(value) };
+        (void)json_object_set_new(ages, key, admin_u64(instant_between(since, now) / MS_NS));
+    }
+    return ages;
+}
+
+static void
+restore_conditions(struct flow_table *table, json_t *ages, uint64_t age_ns, struct instant now)
+{
+    const char *key = NULL;
+    const json_t *value = NULL;
+    json_object_foreach(ages, key, value)
+    {
+        uint64_t since_ns = now.ns - min_u64(read_number(value) * MS_NS + age_ns, now.ns);
+        (void)json_object_set_new(table->conditions, key, json_integer((json_int_t)since_ns));
+    }
+}
+
 json_t *
 flow_table_save(const struct flow_table *table, struct now now)
 {
@@ -177,8 +233,8 @@ flow_table_save(const struct flow_table *table, struct now now)
             (void)json_array_append_new(list, item);
         }
     }
-    return json_pack("{s:I,s:o,s:O*,s:O*}", "at", (json_int_t)(now.wall.ns / (int64_t)MS_NS),
-        "list", list, "origins", table->origins, "unreachable", table->unreachable);
+    return json_pack("{s:I,s:o,s:O*,s:o}", "at", (json_int_t)(now.wall.ns / (int64_t)MS_NS), "list",
+        list, "origins", table->origins, "conditions", save_conditions(table, now.mono));
 }
 
 void
@@ -199,5 +255,5 @@ flow_table_restore(struct flow_table *table, const json_t *stored, struct now no
         }
     }
     (void)json_object_update(table->origins, json_object_get(stored, "origins"));
-    (void)json_object_update(table->unreachable, json_object_get(stored, "unreachable"));
+    restore_conditions(table, json_object_get(stored, "conditions"), age_ns, now.mono);
 }

@@ -12,7 +12,7 @@
 #include "base/list.h"
 #include "base/map.h"
 
-/* A partner has so many topics, and so many functions. A further one replaces the one that was used longest ago. */
+/* A partner has so many topics, and so many functions. A further one replaces an unused one, else one that came once, else the oldest. */
 #define FLOWS_OF_PARTNER_MAX 128u
 #define FLOWS_MAX            2048u
 
@@ -26,6 +26,7 @@ struct flow_pace {
 
 struct known_flow {
     struct list in_all;
+    struct list in_bucket;
     struct span key;     /* behind the struct */
     struct flow is;      /* its texts are owned; a round sets `link` */
     struct span partner; /* the federation that it last came from; owned */
@@ -47,15 +48,15 @@ struct flow_table {
     struct hash_key hash_key;
     struct map by_key;
     struct list all;
-    struct instant noted_at; /* earlier publications have been noted */
-    json_t *origins;         /* {partner: {origin: true}}: all that each hub has offered */
+    struct list buckets[256]; /* by a hash of the partner, so a new flow searches few others */
+    struct instant noted_at;  /* earlier publications have been noted */
+    json_t *origins;          /* {partner: {origin: true}}: all that each hub has offered */
     json_t *
         routes; /* {origin: {partner: true}}: who offers functions of an origin, as of `rib_changes` */
     uint64_t rib_changes;
-    json_t *taken; /* {origin: partner}: the ways by which this bridge takes topics */
-    json_t *
-        unreachable; /* {link: whether it has blamed its cluster}: the partners that cannot reach their functions */
-    bool has_news; /* that the store lacks */
+    json_t *taken;      /* {origin: partner}: the ways by which this bridge takes topics */
+    json_t *conditions; /* {key: since when, in monotonic ns}; see flow_conditions.c */
+    bool has_news;      /* that the store lacks */
 };
 
 void flow_table_init(struct flow_table *table, struct hash_key hash_key);

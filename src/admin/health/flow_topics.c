@@ -24,6 +24,9 @@
 #define ASKED_MAX 96u
 #define NAMED_MAX 5
 
+/* The condition of a topic whose path has broken twice in a short time. */
+#define FLAPPING "flapping"
+
 /* ---- Arrivals ---- */
 
 static uint64_t
@@ -247,6 +250,8 @@ report_stopped(
     finding.subject = span_from_text(subject.text);
     finding.cause = cause.text;
     finding.since = is_frequent(&known->pace) ? known->pace.used_at : known->stopped_since;
+    flow_conditions_date(round, &finding, known->key);
+    finding.has_ended = known->stopped_since.ns == 0;
     finding.alert_delay_s = known->open_since.ns < round->now.ns ? FINDINGS_AFTERMATH_S : 0;
     findings_add_key(&round->admin->alerts.findings, stopped_key_of(finding.link).text);
     report(round->admin, &finding);
@@ -297,6 +302,31 @@ keep_in_use(struct known_flow *known, struct instant now)
     known->pace.in_use_until.ns = max_u64(known->pace.in_use_until.ns, now.ns + FLOW_IN_USE_NS);
 }
 
+static bool
+has_broken_lately(const struct known_flow *known, struct instant now)
+{
+    return known->party == PARTY_PATH &&
+           instant_between(known->open_since, now) < FINDINGS_TOGETHER_S * SEC_NS;
+}
+
+/* An origin in a crash loop is never away for as long as the alert waits. So between the breaks, the finding stays as one that has stopped. */
+static void
+check_flapping(struct flow_round *round, const struct known_flow *known)
+{
+    if (!has_broken_lately(known, round->now) || !round->links[known->is.link].is_up ||
+        !flow_conditions_has(round, FLAPPING, known->key)) {
+        return;
+    }
+    flow_conditions_note(round, FLAPPING, known->key);
+    if (known->stopped_since.ns == 0 && instant_reached(known->left_until, round->now)) {
+        struct flow_fault fault = { .party = PARTY_PATH,
+            .text = { "a link on its way keeps breaking" },
+            .remedy = "ask the partner to run mpregctl doctor" };
+        reason_set(&fault.federation, "%.*s", SPAN_ARGS(known->party_federation));
+        report_stopped(round, known, &fault);
+    }
+}
+
 static void
 check_idle(struct flow_round *round, struct known_flow *known, const struct topic_rule_view *rule)
 {
@@ -306,9 +336,17 @@ check_idle(struct flow_round *round, struct known_flow *known, const struct topi
         (fault.cause == LINK_CAUSE_POLICY && known->member.size == 0)) {
         known->open_since = round->now;
         known->stopped_since.ns = 0;
+        known->party = PARTY_OF_ROW;
         return;
     }
+    if (fault.cause == LINK_CAUSE_DOWN && !fault.is_own_link && known->is.origin.size > 0) {
+        flow_ways_note_break(round, known->is.origin);
+    }
     if (fault.party != PARTY_OF_ROW) {
+        if (known->stopped_since.ns == 0 && fault.party == PARTY_PATH && !fault.is_own_link &&
+            has_broken_lately(known, round->now)) {
+            flow_conditions_note(round, FLAPPING, known->key);
+        }
         known->stopped_since = known->stopped_since.ns != 0 ? known->stopped_since : round->now;
         known->open_since = round->now;
         known->party = fault.party;
@@ -341,13 +379,7 @@ check_idle(struct flow_round *round, struct known_flow *known, const struct topi
 static void
 check_unread(struct flow_round *round, struct known_flow *known, const struct topic_rule_view *rule)
 {
-    if (!rule->keeps || !instant_reached(known->left_until, round->now) ||
-        !member_has_provider(bridge_member(round->admin->bridge))) {
-        return;
-    }
-    const struct flow_fault fault = find_fault(round, &known->is, rule);
-    if (fault.party == PARTY_PARTNER_BRIDGE || fault.cause == LINK_CAUSE_POLICY ||
-        fault.cause == LINK_CAUSE_DISABLED) {
+    if (!rule->keeps || !member_has_provider(bridge_member(round->admin->bridge))) {
         return;
     }
     struct finding finding = flow_begin_finding(round->admin, &known->is, FINDING_TOPIC_UNREAD);
@@ -362,6 +394,16 @@ check_unread(struct flow_round *round, struct known_flow *known, const struct to
     flow_blame(round->admin, &known->is, &finding, PARTY_CLUSTER, SPAN_NONE);
     finding.subject = span_from_text(subject.text);
     finding.cause = cause.text;
+    /* The time runs on while a sibling reports the topic, or the partner restarts. */
+    flow_conditions_date(round, &finding, known->key);
+    if (!instant_reached(known->left_until, round->now)) {
+        return;
+    }
+    const struct flow_fault fault = find_fault(round, &known->is, rule);
+    if (fault.party == PARTY_PARTNER_BRIDGE || fault.cause == LINK_CAUSE_POLICY ||
+        fault.cause == LINK_CAUSE_DISABLED) {
+        return;
+    }
     /* The publisher may be gone too, which this side cannot see. So the warning ends after a day. */
     if (instant_between(known->pace.used_at, round->now) < 23 * FLOW_IN_USE_NS) {
         keep_in_use(known, round->now);
@@ -395,19 +437,27 @@ flow_topics_check(struct flow_round *round, struct known_flow *known)
     const struct topic_rule_view rule = find_rule(round->admin->bridge, &known->is);
     struct flow_link *link = &round->links[known->is.link];
     bool is_hub = bridge_passes_topics(round->admin->bridge);
+    bool had_subscriber = known->member.size > 0;
     if (!follow_subscriber(round, known) && !(is_hub && rule.is_wanted)) {
         known->open_since = round->now;
         known->stopped_since.ns = 0;
-        /* A hub's subscribers are in other federations, which warn themselves. */
-        if (!is_hub) {
+        /* The federations behind a hub warn of their own subscribers. */
+        if (!is_hub || had_subscriber ||
+            flow_conditions_has(round, finding_row(FINDING_TOPIC_UNREAD)->id, known->key)) {
             check_unread(round, known, &rule);
         }
         return;
     }
     link->is_needed |= !link->is_up;
-    if (instant_between(known->pace.used_at, round->now) >= FINDINGS_PRESENT_S * SEC_NS) {
+    uint64_t idle_s = instant_between(known->pace.used_at, round->now) / SEC_NS;
+    if (idle_s >= FINDINGS_PRESENT_S) {
         check_idle(round, known, &rule);
     } else {
         known->stopped_since.ns = 0;
+        /* An answer takes a round for each link, and the first finding should have the right party. */
+        if (idle_s >= FINDINGS_PRESENT_S / 2) {
+            (void)find_fault(round, &known->is, &rule);
+        }
     }
+    check_flapping(round, known);
 }

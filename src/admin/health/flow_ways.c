@@ -8,6 +8,10 @@
 #define ORIGINS_OF_HUB_MAX 32u
 #define ROUTES_SEEN_MAX    2000u
 
+/* Conditions: of an origin, and of a link that has had another way since it went down. */
+#define CUT_OFF     "cut off"
+#define WAS_COVERED "was covered"
+
 static json_t *
 get(const json_t *object, struct span key)
 {
@@ -146,43 +150,119 @@ flow_ways_place(const struct flow_round *round, struct known_flow *known)
     return link != NULL;
 }
 
-/* Whether all that the failed link has exported lately is also exported over `other`. Of topics, only the engine can tell. */
+/* false: no link to this partner is up. */
 static bool
-has_same_exports(const struct flow_round *round, uint32_t failed, uint32_t other)
+find_working_link(const struct flow_round *round, const char *partner, uint32_t *index)
+{
+    const json_t *link = json_object_get(round->partners, partner);
+    *index = (uint32_t)json_integer_value(link);
+    return link != NULL && round->links[*index].is_up;
+}
+
+void
+flow_ways_note_break(struct flow_round *round, struct span origin)
+{
+    const char *partner = NULL;
+    const json_t *value = NULL;
+    uint32_t link = 0;
+    json_object_foreach(get(round->table->routes, origin), partner, value)
+    {
+        if (find_working_link(round, partner, &link)) {
+            return;
+        }
+    }
+    flow_conditions_note(round, CUT_OFF, origin);
+}
+
+bool
+flow_ways_is_cut_off(const struct flow_round *round, struct span origin)
+{
+    return flow_conditions_has(round, CUT_OFF, origin);
+}
+
+/* Whether the link's partner has wanted a publication lately. */
+static bool
+exports_topics(const struct bridge *bridge, uint32_t link)
+{
+    struct recent_topics recent;
+    bool is_found = false;
+    bridge_view_recent_topics(bridge, link, POLICY_EXPORT, &recent);
+    for (uint32_t i = 0; i < recent.count && !is_found; i++) {
+        is_found =
+            recent.items[i].result != TOPIC_DENIED && recent.items[i].result != TOPIC_NO_INTEREST;
+    }
+    return is_found;
+}
+
+/* What another link must offer to take the place of one that has failed. */
+struct demand {
+    const struct bridge_link_stats *failed;
+    bool has_transit; /* also the functions that this hub passes on */
+    bool has_topics;
+};
+
+/* Whether `other` exports each function that was called over the failed link lately. */
+static bool
+meets_demand(const struct flow_round *round, struct demand demand, uint32_t other)
 {
     const struct bridge *bridge = round->admin->bridge;
+    if (demand.has_topics && !exports_topics(bridge, other)) {
+        return false;
+    }
     LIST_EACH (const struct usage_row, row, &round->admin->state->usage.all, in_all) {
         if (row->level == USAGE_ROUTE && row->key.is_routed && row->direction == POLICY_EXPORT &&
-            session_id_link(row->last_session) == failed &&
+            session_id_link(row->last_session) == demand.failed->index &&
+            (demand.has_transit || row->key.origin.size == 0) &&
             rib_export_named(
                 bridge_rib(bridge), other, row->key.function, row->key.link_function) == NULL) {
             return false;
         }
     }
-    return bridge_view_topics(bridge, failed).sides[POLICY_EXPORT].recent_count == 0;
+    return true;
 }
 
+/* The keys of `partners` are the candidates. */
 static bool
-can_replace(
-    const struct flow_round *round, const struct bridge_link_stats *failed, const char *partner)
-{
-    const json_t *link = json_object_get(round->partners, partner);
-    uint32_t index = (uint32_t)json_integer_value(link);
-    return link != NULL && !span_is(failed->federation, partner) && round->links[index].is_up &&
-           has_same_exports(round, failed->index, index);
-}
-
-static bool
-is_reached_otherwise(
-    const struct flow_round *round, const struct bridge_link_stats *failed, struct span origin)
+has_replacement(const struct flow_round *round, struct demand demand, json_t *partners)
 {
     const char *partner = NULL;
     const json_t *value = NULL;
-    bool is_reached = can_replace(round, failed, json_string_value(get(round->taken, origin)));
-    json_object_foreach(get(round->table->routes, origin), partner, value)
+    uint32_t link = 0;
+    json_object_foreach(partners, partner, value)
     {
-        is_reached = is_reached || can_replace(round, failed, partner);
+        if (!span_is(demand.failed->federation, partner) &&
+            find_working_link(round, partner, &link) && meets_demand(round, demand, link)) {
+            return true;
+        }
     }
+    return false;
+}
+
+static void
+add_partners_of(const struct flow_round *round, struct span origin, json_t *partners)
+{
+    const char *taken = json_string_value(get(round->taken, origin));
+    (void)json_object_update(partners, get(round->table->routes, origin));
+    if (taken != NULL && !flow_ways_is_cut_off(round, origin)) {
+        (void)json_object_set_new(partners, taken, json_true());
+    }
+}
+
+/* Whether another partner leads to the link's partner or an origin behind it, and gets the same functions. */
+static bool
+is_reached_otherwise(const struct flow_round *round, const struct bridge_link_stats *link)
+{
+    json_t *partners = json_object();
+    const char *origin = NULL;
+    const json_t *value = NULL;
+    add_partners_of(round, link->federation, partners);
+    json_object_foreach(get(round->table->origins, link->federation), origin, value)
+    {
+        add_partners_of(round, span_from_text(origin), partners);
+    }
+    bool is_reached =
+        has_replacement(round, (struct demand){ link, .has_transit = true }, partners);
+    json_decref(partners);
     return is_reached;
 }
 
@@ -191,52 +271,99 @@ static bool
 has_other_way(const struct flow_round *round, const struct bridge_link_stats *link)
 {
     struct bridge *bridge = round->admin->bridge;
-    const char *origin = NULL;
-    const json_t *value = NULL;
-    if (round->links[link->index].is_needed) {
-        /* A hub without members needs its imports only for others. */
-        return !member_has_provider(bridge_member(bridge)) &&
-               bridge_imports_have_other_way(bridge, link->index);
+    bool are_imports_rerouted = bridge_imports_have_other_way(bridge, link->index);
+    bool are_exports_rerouted = bridge_exports_have_other_way(bridge, link->index);
+    /* A hub without members needs its imports only for others. */
+    if (round->links[link->index].is_needed &&
+        (member_has_provider(bridge_member(bridge)) || !are_imports_rerouted)) {
+        return false;
     }
-    bool is_found = bridge_exports_have_other_way(bridge, link->index) ||
-                    bridge_imports_have_other_way(bridge, link->index) ||
-                    is_reached_otherwise(round, link, link->federation);
-    json_object_foreach(get(round->table->origins, link->federation), origin, value)
-    {
-        is_found = is_found || is_reached_otherwise(round, link, span_from_text(origin));
+    /* Only the hub can tell a new process who is behind it. Until then, the stored judgement holds while another link gets publications. */
+    if (link_health_up_ns(link->availability, round->now) == 0 &&
+        flow_conditions_has(round, WAS_COVERED, link->name) &&
+        get(round->table->origins, link->federation) == NULL &&
+        has_replacement(round, (struct demand){ link, .has_topics = true }, round->partners)) {
+        return true;
     }
-    return is_found;
+    if (!are_exports_rerouted && exports_topics(bridge, link->index)) {
+        return false;
+    }
+    /* A hub cannot see calls that avoid it, and assumes that they take the way of the topics. */
+    return are_imports_rerouted || are_exports_rerouted
+               ? has_replacement(round, (struct demand){ .failed = link }, round->partners)
+               : is_reached_otherwise(round, link);
 }
 
 static struct reason
-cover_key_of(const struct bridge_link_stats *link)
+key_of(const char *what, const struct bridge_link_stats *link)
 {
     struct reason key;
-    reason_set(&key, "other way for %.*s", SPAN_ARGS(link->name));
+    reason_set(&key, "%s of %.*s", what, SPAN_ARGS(link->name));
     return key;
+}
+
+static void
+note_lost_origin(struct flow_round *round, const struct bridge_link_stats *link)
+{
+    const char *origin = NULL;
+    const json_t *value = NULL;
+    json_object_foreach(get(round->table->origins, link->federation), origin, value)
+    {
+        if (flow_ways_is_cut_off(round, span_from_text(origin))) {
+            (void)json_object_set_new(round->admin->alerts.findings.notes,
+                key_of("lost origin", link).text, json_string(origin));
+        }
+    }
+}
+
+/* true: the link is enabled, and nothing carries its traffic. */
+static bool
+check_failed_link(struct flow_round *round, uint32_t index)
+{
+    const struct bridge_link_stats link = bridge_link_stats(round->admin->bridge, index);
+    if (has_other_way(round, &link) && !json_memory_has_failed()) {
+        findings_add_key(&round->admin->alerts.findings, key_of("other way", &link).text);
+        flow_conditions_note(round, WAS_COVERED, link.name);
+        return false;
+    }
+    if (flow_conditions_has(round, WAS_COVERED, link.name)) {
+        flow_conditions_note(round, WAS_COVERED, link.name);
+        note_lost_origin(round, &link);
+    }
+    return !link.disabled && admin_partners_find_cover(round->admin, &link) == NULL;
 }
 
 void
 flow_ways_end(struct flow_round *round)
 {
+    bool is_interrupted[RIB_LINKS_MAX] = { false };
     for (uint32_t index = 0; admin_bridge_seek_link(round->admin, &index); index++) {
-        if (round->links[index].is_up) {
-            continue;
-        }
-        const struct bridge_link_stats link = bridge_link_stats(round->admin->bridge, index);
-        if (has_other_way(round, &link) && !json_memory_has_failed()) {
-            findings_add_key(&round->admin->alerts.findings, cover_key_of(&link).text);
+        is_interrupted[index] = !round->links[index].is_up && check_failed_link(round, index);
+    }
+    /* The calls of such a link reach no bridge, so its functions would fall out of use, and the link would look redundant. */
+    struct usage *usage = &round->admin->state->usage;
+    LIST_EACH (struct usage_row, row, &usage->all, in_all) {
+        if (row->key.is_routed && row->last_session != SESSION_NONE &&
+            is_interrupted[session_id_link(row->last_session)] && usage_has_link(usage, row)) {
+            row->idle_periods = 0;
         }
     }
     json_decref(round->partners);
     json_decref(round->taken);
 }
 
+struct span
+flow_ways_find_lost_origin(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    return admin_get_span(admin->alerts.findings.notes_before, key_of("lost origin", link).text);
+}
+
 const char *
 flow_ways_find_cover(const struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
     const char *sibling = admin_partners_find_cover(admin, link);
-    return sibling == NULL && findings_had_key(&admin->alerts.findings, cover_key_of(link).text)
+    return sibling == NULL &&
+                   findings_had_key(&admin->alerts.findings, key_of("other way", link).text)
                ? "another way"
                : sibling;
 }

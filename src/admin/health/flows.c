@@ -103,4 +103,5 @@ flows_check(struct admin_bridge *admin)
     flow_functions_check_partners(&round);
     flow_versions_check(admin->state, now);
     flow_ways_end(&round);
+    flow_conditions_expire(&round);
 }

@@ -31,17 +31,33 @@ void flows_check(struct admin_bridge *admin);
 /* The member "flows" of /v1/partners: those that this bridge has carried last, and its ways. */
 json_t *flows_describe(const struct admin_bridge *admin, struct instant now);
 
+/* ---- flow_conditions.c ---- */
+
+void flow_conditions_note(struct flow_round *round, const char *what, struct span name);
+bool flow_conditions_has(const struct flow_round *round, const char *what, struct span name);
+/* Note a finding as a condition, with its id as `what`, and give it the condition's start. */
+void flow_conditions_date(struct flow_round *round, struct finding *finding, struct span name);
+/* Last in a round. */
+void flow_conditions_expire(struct flow_round *round);
+
 /* ---- flow_ways.c ---- */
 
 /* Fill the round's `partners` and `taken`, and note the origins behind each hub. */
 void flow_ways_begin(struct flow_round *round);
 /* Set the link over which the flow must come now. false: its partner is not configured. */
 bool flow_ways_place(const struct flow_round *round, struct known_flow *known);
+/* A link between a hub and this origin is down. That cuts the origin off, unless another partner offers its functions. */
+void flow_ways_note_break(struct flow_round *round, struct span origin);
+bool flow_ways_is_cut_off(const struct flow_round *round, struct span origin);
 /* After all flows: note the failed links whose flows have another way. */
 void flow_ways_end(struct flow_round *round);
 
 /* What carries the traffic of a link that is down: a sibling's name, or another way. NULL: nothing. It lives until the round ends. */
 const char *flow_ways_find_cover(
+    const struct admin_bridge *admin, const struct bridge_link_stats *link);
+
+/* Of a link that is down: the origin that another way carried, until it was cut off there too. Else empty. It lives as long. */
+struct span flow_ways_find_lost_origin(
     const struct admin_bridge *admin, const struct bridge_link_stats *link);
 
 /* ---- flow_functions.c, flow_versions.c ---- */

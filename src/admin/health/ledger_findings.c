@@ -97,16 +97,37 @@ begin_flow(struct draft *draft, const struct usage_row *row)
     }
 }
 
-/* A refusal that names no party may come from an obstacle on the path. */
-static void
-ask_path(struct draft *draft)
+static bool
+has_code(const struct ledger_error *error, enum call_code code)
 {
-    if (draft->flow.remote_name.size > 0 && !draft->finding.has_ended) {
-        draft->fault = flow_find_fault(draft->admin, &draft->flow);
-        if (draft->fault.party != PARTY_OF_ROW) {
-            flow_blame(draft->admin, &draft->flow, &draft->finding, draft->fault.party,
-                span_from_text(draft->fault.federation.text));
-        }
+    return strcmp(error->type, call_result_name(call_result_index(code))) == 0;
+}
+
+/*
+ * A refusal that names no party may come from an obstacle on the path, and then ends with that obstacle. If each bridge up to the
+ * origin answers, a call that gets no answer hangs in the origin's cluster.
+ */
+static void
+ask_path(struct draft *draft, const struct ledger_error *error)
+{
+    struct findings *findings = &draft->admin->alerts.findings;
+    struct finding *finding = &draft->finding;
+    struct reason key;
+    if (draft->flow.remote_name.size == 0 || finding->has_ended) {
+        return;
+    }
+    /* The key has the time of the last error, so that a further one drops it. */
+    reason_set(&key, "obstacle at %" PRIu64 " %s", error->last_at.mono.ns, draft->subject.text);
+    draft->fault = flow_find_fault(draft->admin, &draft->flow);
+    if (draft->fault.party != PARTY_OF_ROW) {
+        findings_add_key(findings, key.text);
+        flow_blame(draft->admin, &draft->flow, finding, draft->fault.party,
+            span_from_text(draft->fault.federation.text));
+    } else if (findings_had_key(findings, key.text)) {
+        findings_add_key(findings, key.text);
+        finding->has_ended = draft->fault.cause == LINK_CAUSE_NONE;
+    } else if (draft->fault.cause == LINK_CAUSE_NONE && !has_code(error, CALL_LINK_DOWN)) {
+        flow_blame(draft->admin, &draft->flow, finding, PARTY_PARTNER_CLUSTER, finding->origin);
     }
 }
 
@@ -118,7 +139,7 @@ blame_error(struct draft *draft, const struct ledger_error *error)
     finding->function.error_message = error->message;
     switch (error->place) {
     case LEDGER_BEYOND_LINK:
-        ask_path(draft);
+        ask_path(draft, error);
         return;
     case LEDGER_AT_PROVIDER:
     case LEDGER_AT_ORIGIN_BRIDGE:
@@ -130,7 +151,7 @@ blame_error(struct draft *draft, const struct ledger_error *error)
         return;
     case LEDGER_AT_OWN_BRIDGE:
         finding->party = PARTY_BRIDGE;
-        if (strcmp(error->type, call_result_name(call_result_index(CALL_DEADLINE_EXCEEDED))) == 0) {
+        if (has_code(error, CALL_DEADLINE_EXCEEDED)) {
             finding->remedy = "our rule's limits.timeout is too short for this function: raise it; "
                               "mpregctl events --kind call names the rule";
         }
@@ -139,7 +160,17 @@ blame_error(struct draft *draft, const struct ledger_error *error)
         finding->party = PARTY_PATH;
         break;
     case LEDGER_AT_PARTNER_BRIDGE:
+        if (error->hub[0] != '\0' && finding->link.size > 0) {
+            flow_blame(draft->admin, &draft->flow, finding, PARTY_PARTNER_BRIDGE,
+                span_from_text(error->hub));
+            return;
+        }
         finding->party = PARTY_PARTNER_BRIDGE;
+        if (draft->flow.direction == POLICY_EXPORT) {
+            reason_add(&draft->cause, ", as the caller's deadline is too short");
+            finding->remedy =
+                "ask the partner to raise the timeout of its callers or its import rule";
+        }
         break;
     }
     finding->party_link = finding->party_federation = SPAN_NONE;

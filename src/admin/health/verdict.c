@@ -82,8 +82,11 @@ explains(const json_t *finding, const json_t *lead)
     bool is_of_other_function =
         !has_text(finding, "function", "") && !has_text(lead, "function", "") &&
         !has_text(lead, "function", "(other)") && !have_same(finding, lead, "function");
-    return has_text(lead, "explained_by", admin_get_text(finding, "id")) && !is_of_other_function &&
-           (have_same(finding, lead, "link") || has_text(finding, "link", ""));
+    bool is_of_source = has_text(lead, "direction", "export") &&
+                        has_text(finding, "link", admin_get_text(lead, "party_link"));
+    return finding != lead && has_text(lead, "explained_by", admin_get_text(finding, "id")) &&
+           !is_of_other_function &&
+           (have_same(finding, lead, "link") || has_text(finding, "link", "") || is_of_source);
 }
 
 static const json_t *
@@ -428,6 +431,11 @@ leads_before(const json_t *finding, const json_t *lead)
         finding_kind_of(lead) == FINDING_ADDRESS_FAILING) {
         return flow_of(finding)[0] != '\0' && harm_of(finding) != HARM_NONE &&
                has_text(finding, "explained_by", "");
+    }
+    /* Another way had replaced this link, so the harm began when that way lost the origin. */
+    if (finding_kind_of(lead) == FINDING_LINK_DOWN && !has_text(lead, "origin", "")) {
+        return flow_of(finding)[0] != '\0' && have_same(finding, lead, "origin") &&
+               !have_same(finding, lead, "link");
     }
     if (!have_same(finding, lead, "id") || has_text(finding, "function", "")) {
         return false;

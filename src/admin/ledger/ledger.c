@@ -185,6 +185,7 @@ ledger_count_failure(
         .type = span_from_text(call_result_name(call->result)),
         .message = call->error == NULL ? SPAN_NONE : call->error->text,
         .is_refusal = true,
+        .hub = call->fault == CALL_FAULT_HUB ? call->fault_at : SPAN_NONE,
         .count = 1,
     };
     if (call->result == CALL_RESULT_FAILED) {
@@ -196,7 +197,10 @@ ledger_count_failure(
         call->result == call_result_index(CALL_DEADLINE_EXCEEDED)) {
         failure.waited_ns = instant_between(call->started_at, now.mono);
     }
-    if (call->result == call_result_index(CALL_DEADLINE_EXCEEDED) &&
+    /* A partner cancels a call at its deadline, which the exporter counts as timed out. */
+    bool is_cancelled = call->result == call_result_index(CALL_TIMED_OUT) &&
+                        call->direction == POLICY_EXPORT && call->error == NULL;
+    if ((is_cancelled || call->result == call_result_index(CALL_DEADLINE_EXCEEDED)) &&
         ledger_entry_needs_longer(&item->entry, failure.waited_ns)) {
         failure.place = place_of_deadline(call, failure.place);
     }

@@ -172,6 +172,7 @@ ledger_entry_count_failure(struct ledger_entry *entry, struct mem *mem,
     }
     error->is_refusal = failure->is_refusal;
     error->place = failure->place;
+    copy_printable(error->hub, sizeof(error->hub) - 1, failure->hub);
     error->count += failure->count;
     error->pending += failure->count;
     error->pending_wait_ns = max_u64(error->pending_wait_ns, failure->waited_ns);

@@ -46,6 +46,7 @@ struct ledger_error {
     char message[LEDGER_MESSAGE_SIZE_MAX + 1]; /* of the last one; it may hold users' data */
     bool is_refusal;                           /* a bridge made it, not the function */
     enum ledger_place place;                   /* of the last one */
+    char hub[LEDGER_TYPE_SIZE_MAX + 1];        /* the federation of a hub that made it; or empty */
     uint64_t count;
     struct wall first_at;
     struct now last_at;
@@ -110,6 +111,7 @@ struct ledger_failure {
     struct span message;
     bool is_refusal;
     enum ledger_place place;
+    struct span hub;
     uint64_t count;
     uint64_t
         waited_ns; /* for an answer that never came; the failure dates from the start of that wait */

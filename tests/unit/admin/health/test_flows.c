@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_flows.c - us uses a function and a topic of ap through a hub. Each fault on that path is named with its party. */
+#include "bridge/topics/transit/receivers.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/flow_world.h"
 #include "tests/support/test.h"
@@ -227,8 +228,8 @@ TEST_LOOP(our_timeout_has_the_fault_only_if_it_is_too_short, 0, 2)
         _i == 0 ? "import: {rules: [{id: r, limits: {timeout: 100ms}, action: accept}]}\n"
                 : "import: {rules: [{id: r, limits: {timeout: 1s}, action: accept}]}\n");
     call_for(12, "a.f", _i == 0 ? 300 : 1200, NULL);
-    expect_verdict(
-        _i == 0 ? "in our bridge us-1, whose rule has too short a timeout" : "The link is fine");
+    expect_verdict(_i == 0 ? "in our bridge us-1, whose rule has too short a timeout"
+                           : "in the cluster of ap");
 }
 
 /* In row 1 spare lacks the function, and in row 2 the topic. */
@@ -274,7 +275,7 @@ TEST(a_damaged_table_loses_only_its_damaged_items)
 {
     open_flows(SITE_COUNT);
     json_t *stored = admin_parse(
-        SPAN("{\"at\":-1,\"origins\":{\"hub\":7},\"unreachable\":[],\"list\":[7,{\"topic\":7,"
+        SPAN("{\"at\":-1,\"origins\":{\"hub\":7},\"conditions\":[7],\"list\":[7,{\"topic\":7,"
              "\"pace\":[0,9999]},"
              "{\"topic\":\"a.y\",\"pace\":[0,9999]},{\"topic\":\"a.x\",\"remote_name\":\"a.x\","
              "\"origin\":\"ap\",\"partner\":\"hub\","
@@ -362,4 +363,279 @@ TEST(an_idle_topic_is_not_missed_after_our_link_was_disabled)
     command(US, TO_HUB, LINK_VERB_ENABLE);
     watch(20);
     expect_verdict("no problem");
+}
+
+/* Both hubs pass everything, unless a test has changed that. Then the link of this site to hub fails. */
+static void
+fail_over(uint32_t site)
+{
+    command(US, TO_SPARE, LINK_VERB_ENABLE);
+    watch(10);
+    cut(site, HUB);
+    watch(40);
+    use_topic();
+}
+
+/* In row 1 spare gets only the topic. */
+TEST_LOOP(an_origin_needs_another_way_for_its_functions_too_even_after_hours, 0, 2)
+{
+    open_flows(SITE_COUNT);
+    move_admin(AP);
+    if (_i == 1) {
+        set_policy(AP, TO_SPARE, PASSES("export", "a.x", ""));
+    }
+    use_function("a.f");
+    use_topic();
+    fail_over(AP);
+    ck_assert(bridge_exports_have_other_way(bridge_at(AP), TO_HUB));
+    skip_hours(3);
+    expect_verdict(_i == 0 ? "less redundancy" : "Traffic with hub is interrupted");
+}
+
+TEST(an_origin_that_starts_while_a_hub_is_down_still_knows_the_other_way)
+{
+    open_flows(SITE_COUNT);
+    move_admin(AP);
+    use_topic();
+    fail_over(AP);
+    restart_admin();
+    /* A new engine has neither seen this link up, nor heard who is behind it. */
+    struct link *link = bridge_link(bridge_at(AP), TO_HUB);
+    receivers_destroy(bridge_at(AP), link);
+    link->health.up_ns = 0;
+    watch(60);
+    expect_verdict("less redundancy");
+    cut(AP, SPARE);
+    watch(5);
+    expect_verdict("Traffic with hub is interrupted");
+}
+
+/* In row 1 us has carried no calls, like a sibling that has only the topics. */
+TEST_LOOP(an_origin_that_dies_behind_the_last_hub_has_the_fault, 0, 2)
+{
+    open_flows(SITE_COUNT);
+    if (_i == 0) {
+        use_function("a.f");
+    }
+    use_topic();
+    fail_over(US);
+    expect_verdict("less redundancy");
+    cut(AP, SPARE);
+    watch(35);
+    expect_verdict("The fault is on the path to ap");
+    ck_assert(json_is_false(json_object_get(find_finding("link-down"), "covered")));
+}
+
+TEST_LOOP(a_hub_raises_no_alert_for_the_exports_of_a_lost_import, FAR_LINK, FAULT_COUNT)
+{
+    open_flows(SITE_COUNT);
+    move_admin(HUB);
+    use_function("a.f");
+    (void)plant(_i);
+    watch(200);
+    const json_t *list = findings_list(&admin.alerts.findings);
+    size_t count = 0;
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *finding = json_array_get(list, i);
+        if (span_is(admin_get_span(finding, "direction"), "export")) {
+            ck_assert_str_eq(admin_get_text(finding, "alert"), "");
+            count++;
+        }
+    }
+    ck_assert_uint_eq(count, 1);
+    ck_assert(_i == FAR_LINK || fires("function-lost") || fires("partner-unreachable"));
+}
+
+TEST(a_hub_raises_no_alert_when_the_origin_ends_a_topic)
+{
+    open_flows(SITE_COUNT);
+    move_admin(HUB);
+    use_topic();
+    ck_assert_uint_eq(admin.state->flows.by_key.count, 1);
+    (void)plant(ORIGIN_RULE);
+    watch(90);
+    expect_verdict("no problem");
+}
+
+/* In row 1 only us has subscribed. */
+TEST_LOOP(a_hub_warns_only_of_its_own_subscribers_of_a_kept_topic, 0, 2)
+{
+    open_flows(SITE_COUNT);
+    move_admin(HUB);
+    set_policy(HUB, UPSTREAM, KEEPS);
+    if (_i == 0) {
+        rig_peer_unadvertise(&rig, nodes[US], subscription);
+        subscription =
+            rig_peer_subscribe(&rig, nodes[HUB], "s", (struct text_list)LIST(T("a.x")), NO_TEXTS);
+    }
+    use_topic();
+    rig_peer_unadvertise(&rig, nodes[_i == 0 ? HUB : US], subscription);
+    watch(70);
+    ck_assert((find_finding("topic-unread") != NULL) == (_i == 0));
+}
+
+TEST_LOOP(a_harm_keeps_its_start_and_severity_through_a_restart, 0, 3)
+{
+    const char *id = (const char *[]){ "function-lost", "topics-stopped", "topic-unread" }[_i];
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    publish_at_ap();
+    watch(1);
+    if (_i == 2) {
+        set_policy(US, TO_HUB, KEEPS);
+        rig_peer_unadvertise(&rig, nodes[US], subscription);
+    } else {
+        (void)plant(ORIGIN_RULE);
+    }
+    watch(80);
+    json_t *before = json_deep_copy(find_finding(id));
+    json_t *flows = flows_describe(&admin, rig.now.mono);
+    restart_admin();
+    /* This list stands for the stored usage. */
+    admin.siblings.slots[0] =
+        (struct admin_sibling){ .flows = flows, .seen_at = rig.now.mono, .entry = json_object() };
+    watch(2);
+    ck_assert_ptr_nonnull(before);
+    ck_assert_str_eq(admin_get_text(find_finding(id), "since"), admin_get_text(before, "since"));
+    ck_assert_str_eq(
+        admin_get_text(find_finding(id), "severity"), admin_get_text(before, "severity"));
+    json_decref(before);
+}
+
+TEST(topics_that_come_once_displace_no_steady_one)
+{
+    open_flows(SITE_COUNT);
+    use_topic();
+    for (uint32_t i = 1; i <= 2 * FLOWS_OF_PARTNER_MAX; i++) {
+        struct reason topic;
+        reason_set(&topic, "a.n%u", i);
+        rig_peer_publish(&rig, nodes[AP],
+            (struct fabric_publication){ .published.topic = span_from_text(topic.text) });
+        watch(i % 8 == 0);
+    }
+    (void)plant(OUR_RULE);
+    watch(15);
+    ck_assert_str_eq(admin_get_text(find_finding("topics-stopped"), "topic"), "a.x");
+}
+
+/* A call of a.f over the link to hub ends like this every 10 s. */
+static void
+count_failures(struct call_record record)
+{
+    struct ledger *ledger = &admin.state->usage.ledger;
+    struct ledger_item *item = ledger_hold(ledger, SPAN("hub"), record.direction, SPAN("a.f"));
+    for (int i = 0; i < 5; i++) {
+        watch(9);
+        record.started_at.ns = rig.now.mono.ns - 100 * MS_NS;
+        ledger_count_failure(ledger, item, &record, rig.now);
+        watch(1);
+    }
+    ledger_release(ledger, item);
+}
+
+TEST(the_refusals_of_a_further_hub_are_not_put_on_our_partner)
+{
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    count_failures((struct call_record){ .direction = POLICY_IMPORT,
+        .result = call_result_index(CALL_RATE_LIMITED),
+        .error = &(struct call_error){ .code = CALL_RATE_LIMITED, .side = CALL_FAR },
+        .fault = CALL_FAULT_HUB,
+        .fault_at = SPAN("far") });
+    expect_verdict("at the bridge of far");
+}
+
+TEST(an_exporter_puts_calls_that_are_cancelled_early_on_the_partner)
+{
+    open_flows(SITE_COUNT);
+    move_admin(AP);
+    use_function("a.f");
+    count_failures((struct call_record){
+        .direction = POLICY_EXPORT, .result = call_result_index(CALL_TIMED_OUT) });
+    expect_verdict("at the bridge of hub");
+    ck_assert_ptr_nonnull(
+        strstr(admin_get_text(find_finding("calls-refused"), "cause"), "the caller's deadline"));
+}
+
+TEST(refusals_end_with_their_obstacle_without_a_further_call)
+{
+    const struct call_record refusal = { .direction = POLICY_IMPORT,
+        .result = call_result_index(CALL_LINK_DOWN),
+        .error = &(struct call_error){ .code = CALL_LINK_DOWN, .side = CALL_FAR } };
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    command(AP, TO_HUB, LINK_VERB_DISABLE);
+    count_failures(refusal);
+    command(AP, TO_HUB, LINK_VERB_ENABLE);
+    watch(8);
+    ck_assert(json_is_true(json_object_get(find_finding("calls-refused"), "stopped")));
+    count_failures(refusal);
+    expect_verdict("is failing");
+}
+
+TEST(a_partner_that_blames_its_cluster_is_not_called_silent)
+{
+    open_flows(SITE_COUNT);
+    move_admin(HUB);
+    use_function("a.f");
+    for (int i = 0; i < 25; i++) {
+        rig_pass(&rig, SEC_NS);
+        serve(nodes[HUB]);
+        run_round();
+    }
+    expect_verdict("in the cluster of ap: link ap: the partner's bridge gets no answer");
+}
+
+/* The engine passes for one that does not carry this link. A sibling does, and takes nothing of ap. */
+TEST(behind_an_older_hub_a_bridge_that_does_not_carry_misses_an_origin_too)
+{
+    open_flows(SITE_COUNT);
+    use_topic();
+    wait_seconds(15);
+    admin.siblings.slots[0] = (struct admin_sibling){ .flows = json_object(),
+        .entry = json_pack("{s:{s:b}}", "carries", "hub", true) };
+    struct carrier *carrier = bridge_link(us(), TO_HUB)->topics.carrier;
+    struct session *session = carrier->session;
+    carrier->session = bridge_session(us(), TO_SPARE);
+    run_round();
+    carrier->session = session;
+    expect_verdict("no usable way");
+}
+
+/* The engine is not started, so it stays before its first connection. */
+TEST(a_bridge_blames_its_cluster_only_after_it_has_had_time_to_join)
+{
+    rig_add_bridge(&rig, "us", &(struct rig_link){ "hub", NULL, load_policy("") }, 1);
+    start_admin();
+    run_round();
+    ck_assert_ptr_null(find_finding("cluster-lost"));
+    rig.now.mono.ns += FINDINGS_PRESENT_S * SEC_NS;
+    run_round();
+    ck_assert_ptr_nonnull(find_finding("cluster-lost"));
+}
+
+/* The origin is away for 14 s at a time: once in row 0, and six times in row 1. */
+TEST_LOOP(a_path_that_breaks_again_and_again_alerts, 0, 2)
+{
+    open_flows(SITE_COUNT);
+    use_topic();
+    for (int i = 0; i <= 5 * _i; i++) {
+        command(AP, TO_HUB, LINK_VERB_DISABLE);
+        watch(14);
+        command(AP, TO_HUB, LINK_VERB_ENABLE);
+        watch(4);
+        use_topic();
+    }
+    ck_assert(_i == 0 ? find_finding("topics-stopped") == NULL : fires("topics-stopped"));
+    watch(30);
+    ck_assert_ptr_null(find_finding("topics-stopped"));
+}
+
+TEST(a_silent_hub_is_not_taken_for_a_broken_link_behind_it)
+{
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    rib_mark_unreachable(us()->rib, TO_HUB, true);
+    run_round();
+    expect_verdict("at the bridge of hub");
 }
