@@ -142,8 +142,9 @@ def check_accepted(record, flow, ruling):
         for bridge, own in siblings.items():
             was_away = any(event.hits_bridges and bridge.startswith(f"{site}-{event.host or ''}") for event in events)
             has_other_way = origin == "ap" and "two-hubs" in record.row.options
-            # What a separated host publishes reaches only its own bridge, which can deliver it later.
-            apart = sum(any(event.who == "host" and event.what in ("cut", "freeze") and publication.publisher == f"{site}-publisher-{event.host}"
+            # What a separated server publishes may reach only one of the siblings, which then delivers it.
+            apart = sum(any((event.who, event.what) in (("host", "cut"), ("host", "freeze"), ("server", "cut"))
+                            and publication.publisher.startswith(f"{site}-publisher-{event.host or ''}")
                             and event.began - MARGIN_SECONDS <= publication.at <= event.ended + ROUTE_SECONDS for event in events)
                         for publication in sent if publication.arrivals)
             lacking = 0 if was_away or has_other_way else due - own["accepted"]
