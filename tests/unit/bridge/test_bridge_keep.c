@@ -550,6 +550,44 @@ TEST_LOOP(a_stop_waits_while_the_disk_makes_progress, 0, 2)
     ck_assert(bridge_keep(us())->has_task == (_i == 1));
 }
 
+TEST_LOOP(a_stop_on_a_very_slow_disk_writes_only_the_journal, 0, 2)
+{
+    open_with_backlog(ALL, "");
+    rig.store_hangs = true;
+    publish("x");
+    pass(_i == 0 ? SEC_NS / 2 : 2 * SEC_NS);
+    rig_finish_store_task(us());
+    rig_step(&rig, US, &(struct event){ .kind = EVENT_STOP, .for_good = true });
+    while (!bridge_view_keep(us()).is_exiting) {
+        rig_pass(&rig, 100 * MS_NS);
+    }
+    bool writes_file = false;
+    while (!rig.bridges[US].finished) {
+        writes_file |= bridge_keep(us())->tasked != NULL;
+        rig_finish_store_task(us());
+        rig_pass(&rig, 100 * MS_NS);
+    }
+    ck_assert(writes_file == (_i == 0));
+    ck_assert((bridge_keep(us())->journal.end == 0) == (_i == 0));
+}
+
+TEST(a_backlog_does_not_wait_for_a_suspended_session_beside_a_new_carrier)
+{
+    rig.max_bridges = 2;
+    rig.resume_window_ns = 30 * SEC_NS;
+    open_with_backlog(ALL, "x");
+    tell_interest("a.#");
+    const struct session *former = backlog()->reader.session;
+    rig_disconnect(&rig, far[TO_EU], SPAN("silent"));
+    far[TO_EU] = rig_far_join_with(&rig, US, "eu", "eu-2", RIG_TOPIC_FEATURES | far_features);
+    publish("y");
+    told.epoch = told.term = told.break_term = 2;
+    tell_checkpoint();
+    tell_interest("a.#");
+    ck_assert(link_session_is_suspended(&former->protocol));
+    ck_assert_str_eq(exported(), "xy");
+}
+
 TEST(a_backlog_catches_up_until_its_old_publications_are_confirmed)
 {
     struct backlog_view view = { .cursor = NULL };

@@ -170,6 +170,7 @@ struct keep_journal {
     uint64_t next_first;     /* likewise, once the task under way has succeeded */
     uint64_t end;            /* 0: there is no file */
     uint64_t restored_stamp; /* of its last write by the previous process */
+    uint64_t write_ns;       /* that the last write before the exit has taken */
     struct instant written_at;
     struct instant retry_at;
     struct reason fault; /* of the last task; empty: none */

@@ -19,7 +19,8 @@
 #define FREE_SIZE 4096u
 
 /* Each file costs an exit several syncs, and the next process has to be there within restart_grace. */
-#define ENDING_COUNT_MAX 32u
+#define ENDING_COUNT_MAX    32u
+#define ENDING_WRITE_MAX_NS (1500 * MS_NS)
 
 static uint64_t
 size_after(const struct kept_stream *stream, struct spool_place place)
@@ -36,7 +37,8 @@ keep_journal_is_bypassed(const struct kept_stream *stream)
 bool
 keep_journal_is_ending(const struct bridge_keep *keep)
 {
-    return keep_is_exiting(keep) && keep->stream_count <= ENDING_COUNT_MAX;
+    return keep_is_exiting(keep) && keep->stream_count <= ENDING_COUNT_MAX &&
+           keep->journal.write_ns <= ENDING_WRITE_MAX_NS;
 }
 
 static bool
@@ -202,6 +204,9 @@ keep_journal_finish(struct bridge *bridge, const struct store_result *result)
     /* A write that has needed a repair of the file may have lost earlier rows. */
     bool is_intact = result->is_written && result->fault.text[0] == '\0';
     bool is_gone = result->is_erased && keep->task.summary.size == 0;
+    if (is_intact && !keep->task.erases && !keep_is_exiting(keep)) {
+        journal->write_ns = instant_between(journal->written_at, bridge->now.mono);
+    }
     if (is_gone) {
         *journal = (struct keep_journal){ .end = 0 };
     } else if (!is_intact) {

@@ -30,7 +30,7 @@ void keep_journal_finish(struct bridge *bridge, const struct store_result *resul
 /* The journal leaves so many new records to the backlog's own file, which saves writing them twice. */
 bool keep_journal_is_bypassed(const struct kept_stream *stream);
 
-/* Whether the process exits with so few backlogs that it completes their files, and removes the journal. */
+/* Whether the process exits with so few backlogs, and so fast a disk, that it completes their files, and removes the journal. */
 bool keep_journal_is_ending(const struct bridge_keep *keep);
 
 /* false: the journal's own summary is invalid, and *journal is untouched. */

@@ -55,21 +55,35 @@ term_of(const struct session *session)
                : 0;
 }
 
-/* If siblings of the partner both carry, the first stays the only reader. */
+/* If siblings of the partner both carry, the first stays the only reader while it has a connection. NULL: no session has a term. */
+static struct session *
+choose_reader(const struct kept_stream *stream)
+{
+    struct session *chosen = stream->reader.session;
+    chosen = chosen != NULL && term_of(chosen) == stream->reader.term ? chosen : NULL;
+    LINK_EACH_SESSION (stream->link, session) {
+        if (chosen != NULL && link_session_is_greeted(&chosen->protocol)) {
+            break;
+        }
+        if (term_of(session) != 0 &&
+            (chosen == NULL || link_session_is_greeted(&session->protocol))) {
+            chosen = session;
+        }
+    }
+    return chosen;
+}
+
 static void
 follow_term(struct kept_stream *stream)
 {
     struct keep_reader *reader = &stream->reader;
-    if (reader->session != NULL && term_of(reader->session) == reader->term) {
+    struct session *session = choose_reader(stream);
+    if (session != NULL && session == reader->session && term_of(session) == reader->term) {
         return;
     }
     keep_sender_reset(stream);
-    LINK_EACH_SESSION (stream->link, session) {
-        if (reader->session == NULL && term_of(session) != 0) {
-            reader->session = session;
-            reader->term = term_of(session);
-        }
-    }
+    reader->session = session;
+    reader->term = session == NULL ? 0 : term_of(session);
     if (reader->session != NULL && stream->break_term != stream->link->topics.streams.break_term) {
         stream->break_term = stream->link->topics.streams.break_term;
         stream->doubtful_end = stream->sent_end;
