@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """A bridge that crashes again and again is named, by itself and by its sibling."""
+import contextlib
+import sqlite3
+
 from hosts import HostsCase
+from test_alerts import Webhook
 from test_findings import findings
 from world import await_that
 
@@ -11,6 +15,11 @@ def crashing(bridge):
 
 def count_stored_starts(bridge):
     return sum(one["action"] == "start" for one in bridge.get_json("/v1/audit")["records"])
+
+
+def has_stored_alert(bridge):
+    with contextlib.closing(sqlite3.connect(f"file:{bridge.path('state/state.db')}?mode=ro", uri=True)) as database:
+        return "bridge-crashing" in str(database.execute("SELECT * FROM settings WHERE name = 'firing_alerts'").fetchall())
 
 
 class CrashFindingTest(HostsCase):
@@ -42,3 +51,16 @@ class CrashFindingTest(HostsCase):
         self.restart(second, stay_away)
         self.restart(second, second.stop)
         await_that("an orderly restart ends the finding", lambda: crashing(first) + crashing(second) == [])
+
+    def test_the_webhook_hears_of_crashes_that_come_sooner_than_its_wait(self):
+        webhook = Webhook()
+        self.addCleanup(webhook.close)
+        bridge = self.first_bridge("us")
+        bridge.append("bridge.yaml", f"alerts:\n  webhook: {{url: '{webhook.url}', wait: 5m}}\n")
+        bridge.start()
+        self.starts = 1
+        for _ in range(3):
+            self.restart(bridge, bridge.kill)
+        await_that("the alert is stored", lambda: has_stored_alert(bridge))
+        self.restart(bridge, bridge.kill)
+        await_that("it is sent", lambda: ("bridge-crashing", "us-1") in webhook.alerts("firing"))

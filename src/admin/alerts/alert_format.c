@@ -182,17 +182,34 @@ add_slack_text(struct buf *body, const char *text)
     }
 }
 
+/* Whether the batch has the alert's summary, in the same state. */
+static bool
+is_summarized(const struct alert_batch *batch, const struct alert *alert)
+{
+    for (size_t i = 0; i < batch->count; i++) {
+        if (batch->alerts[i]->number == alert->part_of) {
+            return batch->alerts[i]->state == alert->state;
+        }
+    }
+    return false;
+}
+
 static void
 write_slack(const struct alert_batch *batch, struct buf *body)
 {
+    const char *separator = "";
     buf_add_text(body, "{\"text\":\"");
     for (size_t i = 0; i < batch->count; i++) {
         const struct alert *alert = batch->alerts[i];
         struct reason line;
-        reason_set(&line, "%s*%s* %s on %.*s (%s): %s", i == 0 ? "" : "\n",
+        if (is_summarized(batch, alert)) {
+            continue;
+        }
+        reason_set(&line, "%s*%s* %s on %.*s (%s): %s", separator,
             alert->state == ALERT_FIRING ? "Firing" : "Resolved", alert->rule,
             SPAN_ARGS(batch->sender->bridge), alert->severity, alert->message);
         add_slack_text(body, line.text);
+        separator = "\n";
     }
     if (batch->verdict.text[0] != '\0') {
         add_slack_text(body, "\n");

@@ -195,13 +195,13 @@ begin(struct alert_sender *sender, struct now now)
     sender->message = message;
 }
 
-/* Nobody was to hear of them; of those that still fire, whoever is named later will. */
+/* Drop the ends that no receiver waits for. A stopping bridge keeps the others in its state, so that the next process sends them. */
 static void
 keep_quiet(struct alert_sender *sender)
 {
     struct alert *alert = NULL;
     while ((alert = alert_next(&sender->book->past, alert)) != NULL) {
-        alert->is_sent_resolved = true;
+        alert->is_sent_resolved |= sender->target.url == NULL || !alert->is_own;
     }
     sender->due = (struct instant){ 0 };
 }

@@ -221,6 +221,11 @@ restore_firing(struct admin_state *state, const json_t *alerts, struct now now)
         if (restored != NULL) {
             restore_labels(&state->admin->alerts.sender, restored, alert);
         }
+        /* An alert that was never sent has waited already. This process too may crash before another wait ends. */
+        const json_t *sent_as = json_object_get(alert, "open_severities");
+        if (sent_as != NULL && json_integer_value(sent_as) == 0) {
+            state->admin->alerts.sender.due = now.mono;
+        }
     }
 }
 

@@ -440,3 +440,41 @@ TEST(a_webhook_gets_no_end_of_an_alert_that_has_become_critical)
     ck_assert_uint_eq(json_array_size(json_object_get(heard, "alerts")), 1);
     ck_assert_str_eq(text_of("status", 0, NULL), "firing");
 }
+
+/* The state stores the alerts whose end is not sent. In row 1 the alert ends just before the stop. */
+TEST_LOOP(a_stop_leaves_an_unsent_end_to_the_next_process, 0, 2)
+{
+    judge_for(15, "eu", NULL);
+    judge_for(_i == 0 ? 0 : 4, NULL, NULL);
+    alert_sender_stop(&sender);
+    judge_for(2, "asia", NULL);
+    judge_for(30, NULL, NULL);
+    ck_assert_uint_eq(heard_count, 1);
+    const struct alert *sent = alert_next(&book.past, NULL);
+    ck_assert(!sent->is_sent_resolved);
+    ck_assert_msg(alert_next(&book.past, sent)->is_sent_resolved, "nobody has heard of asia");
+}
+
+/* A round finds a summary with this part, and sends its news. */
+static const char *
+send_part(const char *name)
+{
+    struct alert_fault fault = { SPAN("lost"), SPAN("eu"), "lost", "warning", .message = "all" };
+    fault.part_of = alert_book_tell(&book, &fault, now)->number;
+    fault.subject = span_from_text(name);
+    fault.message = name;
+    alert_book_tell(&book, &fault, now);
+    judge_for(1, NULL, NULL);
+    return json_string_value(json_object_get(heard, "text"));
+}
+
+TEST(slack_gets_no_line_for_a_part_that_changes_with_its_summary)
+{
+    sender.target.format = CONFIG_WEBHOOK_SLACK;
+    sender.target.wait_ns = 0;
+    const char *text = send_part("f");
+    ck_assert_str_eq(text, "*Firing* lost on us-1 (warning): all");
+    text = send_part("g");
+    ck_assert_str_eq(
+        text, "*Resolved* lost on us-1 (warning): f\n*Firing* lost on us-1 (warning): g");
+}
