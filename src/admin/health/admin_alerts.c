@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "admin/health/flows.h"
+#include "admin/ledger/baseline.h"
 #include "admin/views/admin_topics.h"
 #include "admin/views/earlier_figures.h"
 #include "base/printable.h"
@@ -115,6 +116,17 @@ judge_table(const struct round *round, const struct bridge_link_stats *link)
     }
 }
 
+/* Whether no call was refused for the ledger's shortest silence. A link that has become idle has no success to show its recovery. */
+static bool
+have_refusals_ceased(const struct round *round, uint64_t total)
+{
+    struct reason key;
+    reason_set(&key, "refusals of %.*s", SPAN_ARGS(round->link));
+    const struct counter_growth growth = counter_log_read(
+        &round->admin->alerts.findings.counters, key.text, total, 0, round->now.mono);
+    return growth.age_ns > baseline_silence_ns(0);
+}
+
 static void
 judge_calls(const struct round *round, const struct bridge_link_stats *link)
 {
@@ -124,10 +136,11 @@ judge_calls(const struct round *round, const struct bridge_link_stats *link)
     if (past.calls > 0 && past.lost * PPM > past.calls * limit_ppm) {
         const struct bridge_call_stats *out = &link->counters.to_link;
         const struct bridge_call_stats *in = &link->counters.from_link;
+        uint64_t refused = admin_bridge_refused(out) + admin_bridge_refused(in);
         struct round with_state = *round;
         with_state.has_recovered = findings_has_recovered(&round->admin->alerts.findings,
-            link->name, out->by_result[CALL_RESULT_OK] + in->by_result[CALL_RESULT_OK],
-            admin_bridge_refused(out) + admin_bridge_refused(in));
+            link->name, out->by_result[CALL_RESULT_OK] + in->by_result[CALL_RESULT_OK], refused);
+        with_state.has_recovered |= have_refusals_ceased(round, refused);
         tell(&with_state, link->name, (int64_t)(past.lost * SEC_NS / past.calls),
             (int64_t)limit_ppm * 1000,
             "%" PRIu64 " of %" PRIu64

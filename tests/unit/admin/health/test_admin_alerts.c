@@ -677,3 +677,18 @@ TEST(dropped_functions_alert_whatever_the_rules)
     ck_assert(has_line(text, "mpreg_functions_dropped_total 1"));
     free(text);
 }
+
+TEST(a_rule_for_failures_waits_on_an_idle_link_until_the_next_refusal)
+{
+    const struct alert_fault fault = { SPAN("watch"), SPAN("eu"), .condition = "failures" };
+    begin(CONDITION_FAILURES, 10000, LINK_WINDOW_5_MINUTES);
+    rule.for_ns = 90 * SEC_NS;
+    join_both();
+    judge_with_node(2);
+    for (int i = 0; i < 2; i++) {
+        bridge_session(admin_us.bridge, 0)
+            ->counters.to_link.by_result[call_result_index(CALL_DEADLINE_EXCEEDED)]++;
+        judge_with_node(110);
+        ck_assert((alert_book_find_firing(&admin_us.alerts.book, &fault) != NULL) == (i == 1));
+    }
+}
