@@ -97,12 +97,13 @@ admin_silences_update(struct admin_bridge *admin, struct wall now)
 static bool
 pattern_covers(struct span pattern, struct span other)
 {
-    if (span_find(other, '#') == other.size) {
+    size_t hash_at = span_find(other, '#');
+    if (hash_at == other.size) {
         return pubsub_topic_matches(pattern, other, false);
     }
-    return span_equal(pattern, other) ||
-           (span_find(pattern, '#') == pattern.size - 1 &&
-               pubsub_topic_matches(pattern, pubsub_pattern_prefix(other), false));
+    const struct span head = span_part(other, 0, hash_at > 0 ? hash_at - 1 : 0);
+    return span_equal(pattern, other) || (span_find(pattern, '#') == pattern.size - 1 &&
+                                             pubsub_topic_matches(pattern, head, false));
 }
 
 static bool
@@ -126,8 +127,8 @@ bool
 admin_silences_cover(const struct admin_bridge *admin, struct silence_subject subject)
 {
     const struct admin_silences *silences = &admin->alerts.silences;
-    return is_active(silences, "bridge", admin->name) ||
-           is_active(silences, "bridge", subject.sibling) ||
+    return is_active(
+               silences, "bridge", subject.sibling.size > 0 ? subject.sibling : admin->name) ||
            is_active(silences, "link", subject.link) ||
            is_active(silences, "function", subject.function) ||
            (subject.topic.size > 0 && covers_topic(silences, subject.topic));

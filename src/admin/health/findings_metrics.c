@@ -78,13 +78,18 @@ add_details(struct admin_metrics *metrics, const struct findings *findings)
 {
     const char *key = NULL;
     const json_t *series = NULL;
+    json_t *written = json_object();
     admin_metrics_family(
         metrics, "mpreg_finding_info", "1 for each finding with a function or a known harm.");
     json_object_foreach(findings->shown.series, key, series)
     {
         const struct span function = admin_get_span(series, "function");
         const struct span harm = admin_get_span(series, "harm");
-        if (function.size > 0 || harm.size > 0) {
+        /* The rules join by id and subject, and fail if two samples share them. */
+        struct reason pair;
+        reason_set(&pair, "%s %s", admin_get_text(series, "id"), admin_get_text(series, "subject"));
+        if ((function.size > 0 || harm.size > 0) && json_object_get(written, pair.text) == NULL) {
+            (void)json_object_set_new_nocheck(written, pair.text, json_true());
             admin_metrics_sample(metrics,
                 ADMIN_LABELS({ "id", admin_get_span(series, "id") },
 
@@ -94,6 +99,7 @@ add_details(struct admin_metrics *metrics, const struct findings *findings)
                 1);
         }
     }
+    json_decref(written);
 }
 
 /* An absent kind has a sample of 0, so that a bridge without findings differs from a program that has no such metric. */

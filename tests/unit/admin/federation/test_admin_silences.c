@@ -108,6 +108,10 @@ static const struct {
     { "eu.orders.new", "eu.orders.new", true },
     { "eu.orders.*", "eu.orders.new", true },
     { "eu.#", "eu.orders.#", true },
+    { "eu.*.#", "eu.*.new.#", true },
+    { "eu.*.new.#", "eu.#.new", false },
+    { "eu.orders.#", "eu.*.#", false },
+    { "#", "#.new", true },
     { "eu.orders", "eu.orders.new", false },
     { "eu.orders.new", "eu.orders.*", false },
     { "eu.orders.*", "eu.orders.#", false },
@@ -219,4 +223,35 @@ TEST(a_sibling_adds_and_ends_a_silence_but_cannot_revive_it)
     merge("partner", 60, true);
     merge("partner", 60, false);
     ck_assert(alerts_after(2));
+}
+
+TEST_LOOP(only_its_own_silence_covers_an_unreachable_sibling, 1, 3)
+{
+    static const struct finding gone = { FINDING_SIBLING_UNREACHABLE, T("us-2"), .cause = "test" };
+    struct reason body;
+    reason_set(&body, "{\"bridge\":\"us-%d\",\"seconds\":60}", _i);
+    json_decref(post("/v1/silences/add", body.text, 200));
+    (void)alerts_after(1);
+    ck_assert(findings_is_silenced(&admin_us, &gone) == (_i == 2));
+}
+
+static void
+report_same_subject(struct admin_bridge *admin, struct now now)
+{
+    struct finding other = lost;
+    (void)now;
+    other.function.name = SPAN("eu.other");
+    findings_report(admin, &lost);
+    findings_report(admin, &other);
+}
+
+TEST(series_that_differ_only_in_their_silence_have_one_info)
+{
+    join_both();
+    admin_us.alerts.judge_state = report_same_subject;
+    json_decref(post("/v1/silences/add", subjects[1].body, 200));
+    (void)alerts_after(1);
+    const char *first = strstr(metrics_text(), "\nmpreg_finding_info{");
+    ck_assert_ptr_nonnull(first);
+    ck_assert_ptr_null(strstr(first + 1, "\nmpreg_finding_info{"));
 }
