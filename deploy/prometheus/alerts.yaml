@@ -111,11 +111,17 @@ groups:
           runbook: docs/runbook/symptoms.md#calls-are-slow
       - alert: MpregFunctionDown
         # The bridge has waited a minute before it says "all_calls".
+        # It does not begin while the function's breaker, or the overload that refuses its calls, has an alert.
         # Once it fires, it stays with the finding. Otherwise a partial recovery would leave the function without an alert for 5 minutes.
         expr: >-
           max without (id) ((mpreg_findings{id=~"function-failing|calls-refused", explained_by=""} > 0)
           * on (job, instance, id, subject) group_left (function) mpreg_finding_info)
-          and on (job, instance, subject) (mpreg_finding_info{harm="all_calls"} or ALERTS{alertname="MpregFunctionDown", alertstate="firing"})
+          and on (job, instance, subject) (mpreg_finding_info{harm="all_calls"}
+          unless on (job, instance, function) (mpreg_finding_info
+          and on (job, instance, id, subject) ALERTS{alertname="MpregBreakersOpen", alertstate="firing"})
+          unless on (job, instance, id, subject) (mpreg_findings{id="calls-refused"}
+          and on (job, instance, link) ALERTS{alertname="MpregLinkOverloaded", alertstate="firing"})
+          or ALERTS{alertname="MpregFunctionDown", alertstate="firing"})
         labels: {severity: warning}
         annotations:
           summary: All calls of {{ $labels.function }} over link {{ $labels.link }} of {{ $labels.instance }} fail

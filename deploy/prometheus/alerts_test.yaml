@@ -293,6 +293,29 @@ tests:
           - {labels: '{alertname="MpregFunctionDown", function="hang"}', value: 1}
           - {labels: '{alertname="MpregFunctionFails"}', value: 1}
 
+  - name: a function whose breaker or overloaded link has alerted raises no second alert, and hides no other function
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_findings{instance="us-1", link="eu", id="breakers-open", subject="eu:pay:a"}', values: "1x20"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="breakers-open", subject="eu:pay:a", function="pay"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", link="ap", id="link-overloaded", subject="ap"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", link="eu", id="calls-refused", subject="eu:import:pay"}', values: "_x8 1x12"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="calls-refused", subject="eu:import:pay", function="pay", harm="all_calls"}', values: "_x8 1x12"}
+      - {series: 'mpreg_findings{instance="us-1", link="eu", id="calls-refused", subject="eu:import:other"}', values: "_x8 1x12"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="calls-refused", subject="eu:import:other", function="other", harm="all_calls"}', values: "_x8 1x12"}
+      - {series: 'mpreg_findings{instance="us-1", link="ap", id="calls-refused", subject="ap:import:big"}', values: "_x8 1x12"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="calls-refused", subject="ap:import:big", function="big", harm="all_calls"}', values: "_x8 1x12"}
+      - {series: 'mpreg_findings{instance="us-1", link="ap", id="function-failing", subject="ap:import:raises"}', values: "_x8 1x12"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="function-failing", subject="ap:import:raises", function="raises", harm="all_calls"}', values: "_x8 1x12"}
+    promql_expr_test:
+      - expr: count by (alertname, function) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="MpregBreakersOpen"}', value: 1}
+          - {labels: '{alertname="MpregLinkOverloaded"}', value: 1}
+          - {labels: '{alertname="MpregFunctionDown", function="other"}', value: 1}
+          - {labels: '{alertname="MpregFunctionDown", function="raises"}', value: 1}
+
   - name: the name of a latency rule is no part of the function's
     interval: 1m
     input_series:

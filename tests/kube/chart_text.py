@@ -79,12 +79,14 @@ class Text(ChartCase):
                 for name, pod in (("us", bridge_pod(objects)), ("us-node", pod_of(objects["StatefulSet", "us-node"])))
                 for ordinal in range(objects["StatefulSet", name]["spec"]["replicas"])}
 
-        def case(broken, values, alert):
+        def case(broken, values, alert, severities=("critical",), ready="1x20"):
             series = [{"series": "up" + labels, "values": values if pod == broken else "1x20"} for pod, labels in pods.items()]
+            series.append({"series": "mpreg_ready" + pods["us-0"], "values": ready})
             return {"interval": "1m", "input_series": [*series, {"series": "mpreg_build_info" + pods["us-0"], "values": "1x20"}],
-                    "promql_expr_test": [{"expr": 'count by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "20m",
-                                          "exp_samples": [{"labels": f'{{alertname="{alert}"}}', "value": 1}] if alert else []}]}
-        tests = [case(None, "", None)] + [case(pod, values, alert) for pod in ("us-1", "us-node-0")
-                                          for values, alert in (("0x20", "MpregDown"), ("1 stale", "MpregPodMissing"))]
+                    "promql_expr_test": [{"expr": 'count by (alertname, severity) (ALERTS{alertname!="MpregNotReady", alertstate="firing"})', "eval_time": "20m",
+                                          "exp_samples": [{"labels": f'{{alertname="{alert}", severity="{one}"}}', "value": 1} for one in severities]}]}
+        tests = [case(None, "", None, []), case("us-1", "0x20", "MpregDown"), case("us-node-0", "0x20", "MpregDown"),
+                 case("us-node-0", "1 stale", "MpregPodMissing"), case("us-1", "1 stale", "MpregPodMissing", ["warning"]),
+                 *(case("us-1", "1 stale", "MpregPodMissing", ["warning", "critical"], ready) for ready in ("0x20", "1 stale"))]
         pathlib.Path("test.yaml").write_text(json.dumps({"rule_files": ["rules.yaml"], "tests": tests}))
         sh("promtool test rules test.yaml")

@@ -59,14 +59,23 @@ spec:
         {{- $_ := set $sets (print (include "mpreg.name" .) "-node") .Values.node.replicas }}
         {{- end }}
         {{- range $name, $replicas := $sets }}
+        {{- $pods := printf `{namespace="%s", pod=~"%s-[0-9]+"}` $.Release.Namespace $name }}
+        {{- $missing := printf "(count(count by (pod) (up%s)) or vector(0)) < %v" $pods $replicas }}
+        {{- $rules := dict "critical" $missing }}
+        {{- /* A ready sibling carries the traffic. The warning stays beside the critical alert, so that no gap lies between them. */}}
+        {{- if and (eq $name (include "mpreg.name" $)) (gt (int $replicas) 1) }}
+        {{- $rules = dict "warning" $missing "critical" (printf "%s unless on () mpreg_ready%s == 1" $missing $pods) }}
+        {{- end }}
+        {{- range $severity, $expr := $rules }}
         - alert: MpregPodMissing
-          expr: (count(count by (pod) (up{namespace="{{ $.Release.Namespace }}", pod=~"{{ $name }}-[0-9]+"})) or vector(0)) < {{ $replicas }}
+          expr: {{ $expr }}
           for: 5m
-          labels: {severity: critical, namespace: {{ quote $.Release.Namespace }}, statefulset: {{ quote $name }}}
+          labels: {severity: {{ $severity }}, namespace: {{ quote $.Release.Namespace }}, statefulset: {{ quote $name }}}
           annotations:
             summary: A pod of {{ $name }} does not exist, or has no address
             action: kubectl describe statefulset {{ $name }} and kubectl describe pod say why
             runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
+        {{- end }}
         {{- end }}
 {{- end }}
 {{- end }}
