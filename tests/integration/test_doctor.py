@@ -5,10 +5,11 @@ import os
 import re
 import shutil
 import socket
+import unittest
 
 from authority import DAY, Authority
 from case import SharedTest
-from world import POLICIES, await_that
+from world import POLICIES, await_that, free_port
 
 
 class DoctorTest(SharedTest):
@@ -122,6 +123,15 @@ class DoctorTest(SharedTest):
         path = self.config("keyless.yaml", {"us-1.key": "eu-1.key"})
         _, found = self.doctor(path)
         self.expect(found, "files", "failed", "does not belong to certificate")
+
+    @unittest.skipIf(os.path.exists("/etc/mpreg/bridge.yaml"), "this host has a configuration")
+    def test_a_remote_bridge_needs_no_local_files(self):
+        bridge = self.world.us_bridge.admin_url
+        await_that("nothing fails", lambda: self.doctor("--admin", bridge)[0] != 1)
+        self.expect(self.doctor("--admin", bridge)[1], "files", "skipped", "does not exist")
+        self.expect(self.doctor("--admin", bridge, self.world.path("missing.yaml"))[1], "files", "failed", "cannot be read")
+        for other in (f"127.0.0.1:{free_port()}", self.world.us_node_1.admin_url):
+            self.expect(self.doctor("--admin", other)[1], "findings", "failed", "no bridge reports")
 
     def test_what_else_is_missing(self):
         path = self.config("poor.yaml", {

@@ -2,7 +2,9 @@
 /* ctl_doctor.c - `mpregctl doctor`: all that goes wrong between two federations in practice, in order. */
 #include "ctl/doctor/ctl_doctor.h"
 
+#include <errno.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "ctl/common/ctl_local.h"
 #include "ctl/show/ctl_verdict.h"
@@ -53,13 +55,38 @@ conclude(struct doctor *doctor)
     return code;
 }
 
+/* Whether --admin names a bridge from a host that has no configuration. */
+static bool
+is_remote(const struct doctor *doctor)
+{
+    return doctor->ctl->admin != NULL && doctor->ctl->config_file == NULL &&
+           access(doctor->path, F_OK) != 0 && errno == ENOENT;
+}
+
+static void
+examine_remote(struct doctor *doctor)
+{
+    doctor_begin(doctor, "files");
+    doctor_find(doctor, DOCTOR_SKIPPED, "run mpregctl doctor on the bridge's host for all checks",
+        "%s does not exist, so only the bridge's findings are checked", doctor->path);
+    doctor_show_findings_without_files(doctor);
+    if (!doctor->has_findings) {
+        doctor_begin(doctor, "findings");
+        doctor_find(doctor, DOCTOR_FAULT,
+            "mpregctl status with the same options shows what answers there",
+            "no bridge reports its findings at %s", doctor->ctl->admin);
+    }
+}
+
 static int
 examine(struct doctor *doctor)
 {
     doctor->findings = doctor->ctl->json ? json_array() : NULL;
     doctor->hides_passed =
         !doctor->ctl->json && ctl_screen_of(stdout).is_terminal && !doctor->shows_passed;
-    if (doctor_look_at_files(doctor)) {
+    if (is_remote(doctor)) {
+        examine_remote(doctor);
+    } else if (doctor_look_at_files(doctor)) {
         doctor_look_at_access(doctor);
         doctor_find_running(doctor);
         doctor_show_findings(doctor);
