@@ -228,7 +228,8 @@ static void
 note_broken_path(struct flow_round *round, const struct used_function *used)
 {
     const struct rib_import *import = used->import;
-    if (import == NULL ? flow_ways_is_cut_off(round, used->flow.origin)
+    if (import == NULL ? flow_ways_is_cut_off(round, used->flow.origin) &&
+                             !flow_ways_is_offered(round, used->flow.origin)
                        : kept_attributes(&import->in)->unreachable &&
                              !may_lack_provider(bridge_rib(round->admin->bridge), import)) {
         flow_ways_note_break(round, used->flow.origin);
@@ -334,7 +335,8 @@ check_function(struct flow_round *round, const struct used_function *used)
     bool is_missed =
         is_lost(admin, used) && (link->is_up || (is_import && is_drained(admin, used->flow.link)));
     link->is_needed |= is_stranded;
-    if (is_import && link->is_up && used->flow.origin.size > 0) {
+    if (is_import && link->is_up && used->flow.origin.size > 0 &&
+        (is_missed || used->import == NULL)) {
         note_broken_path(round, used);
     }
     if (is_stranded || (is_import && is_missed)) {

@@ -162,16 +162,22 @@ find_working_link(const struct flow_round *round, const char *partner, uint32_t 
 void
 flow_ways_note_break(struct flow_round *round, struct span origin)
 {
+    flow_conditions_note(round, CUT_OFF, origin);
+}
+
+bool
+flow_ways_is_offered(const struct flow_round *round, struct span origin)
+{
     const char *partner = NULL;
     const json_t *value = NULL;
     uint32_t link = 0;
     json_object_foreach(get(round->table->routes, origin), partner, value)
     {
         if (find_working_link(round, partner, &link)) {
-            return;
+            return true;
         }
     }
-    flow_conditions_note(round, CUT_OFF, origin);
+    return false;
 }
 
 bool
@@ -242,8 +248,11 @@ static void
 add_partners_of(const struct flow_round *round, struct span origin, json_t *partners)
 {
     const char *taken = json_string_value(get(round->taken, origin));
+    if (flow_ways_is_cut_off(round, origin)) {
+        return;
+    }
     (void)json_object_update(partners, get(round->table->routes, origin));
-    if (taken != NULL && !flow_ways_is_cut_off(round, origin)) {
+    if (taken != NULL) {
         (void)json_object_set_new(partners, taken, json_true());
     }
 }

@@ -46,9 +46,11 @@ void flow_conditions_expire(struct flow_round *round);
 void flow_ways_begin(struct flow_round *round);
 /* Set the link over which the flow must come now. false: its partner is not configured. */
 bool flow_ways_place(const struct flow_round *round, struct known_flow *known);
-/* A link between a hub and this origin is down. That cuts the origin off, unless another partner offers its functions. */
+/* A flow is harmed by a broken link between a hub and its origin. The origin is *cut off* while each round notes that. */
 void flow_ways_note_break(struct flow_round *round, struct span origin);
 bool flow_ways_is_cut_off(const struct flow_round *round, struct span origin);
+/* Whether a partner whose link is up has a route to a function of the origin. */
+bool flow_ways_is_offered(const struct flow_round *round, struct span origin);
 /* After all flows: note the failed links whose flows have another way. */
 void flow_ways_end(struct flow_round *round);
 

@@ -413,6 +413,7 @@ TEST(an_origin_that_starts_while_a_hub_is_down_still_knows_the_other_way)
 /* In row 1 us has carried no calls, like a sibling that has only the topics. */
 TEST_LOOP(an_origin_that_dies_behind_the_last_hub_has_the_fault, 0, 2)
 {
+    rig.resume_window_ns = rig.stale_time_ns = 60 * SEC_NS;
     open_flows(SITE_COUNT);
     if (_i == 0) {
         use_function("a.f");
@@ -424,6 +425,22 @@ TEST_LOOP(an_origin_that_dies_behind_the_last_hub_has_the_fault, 0, 2)
     watch(35);
     expect_verdict("The fault is on the path to ap");
     ck_assert(json_is_false(json_object_get(find_finding("link-down"), "covered")));
+}
+
+TEST(behind_an_older_hub_a_broken_link_stays_the_cause_until_the_origin_returns)
+{
+    rig.resume_window_ns = rig.stale_time_ns = 30 * SEC_NS;
+    open_flows(SITE_COUNT);
+    bridge_session(us(), TO_HUB)->protocol.sender.features &= ~(uint64_t)LINK_FEATURE_CAUSES;
+    use_function("a.f");
+    rig_peer_offer(&rig, nodes[AP], (struct rib_facts){ .name = "a.y" });
+    cut(AP, HUB);
+    watch(200);
+    expect_verdict("withdrawn by the partner; a link on the way to federation ap went down");
+    (void)plant(ORIGIN_RULE);
+    rig.bridges[HUB].unreachable = false;
+    watch(70);
+    expect_verdict("at or behind hub");
 }
 
 TEST_LOOP(a_hub_raises_no_alert_for_the_exports_of_a_lost_import, FAR_LINK, FAULT_COUNT)
