@@ -107,6 +107,14 @@ leave_to_sibling(struct bridge *bridge, struct lapse lapse, bool is_of_start)
     }
 }
 
+void
+lapses_note_missed_term(struct bridge *bridge, struct instant since)
+{
+    leave_to_sibling(bridge,
+        (struct lapse){ .from = since, .until = bridge->now.mono, .cause = GAP_BESIDE_SIBLING },
+        false);
+}
+
 /* After the life of a log, a sibling that had the publications has sent or counted them, or has them in its backlog. */
 static void
 review_left(struct bridge *bridge, struct link *link)

@@ -30,8 +30,14 @@ lapses_hold(const struct bridge *bridge, const struct link *link, uint64_t sourc
     bool is_left = link->topics.streams.leaves_lapse;
     const struct source *source =
         coverage->awaits_siblings || is_left ? coverage_find(bridge, source_id) : NULL;
-    return source != NULL && (source->lapse == LAPSE_OF_BREAK ||
-                                 (is_left && source->covered_since.ns >= coverage->left.from.ns));
+    if (source == NULL) {
+        return is_left; /* an origin in transit */
+    }
+    return source->lapse == LAPSE_OF_BREAK ||
+           (is_left && source->covered_since.ns >= coverage->left.from.ns);
 }
+
+/* A hub's sibling has imported since that time, and could not relay the publications to this bridge. */
+void lapses_note_missed_term(struct bridge *bridge, struct instant since);
 
 #endif

@@ -3,6 +3,8 @@
 #include "bridge/topics/streams/checkpoints.h"
 
 #include "base/minmax.h"
+#include "bridge/topics/carrier/carriers.h"
+#include "bridge/topics/coverage/lapses.h"
 #include "bridge/topics/topics.h"
 
 /* A partner decides how often its checkpoint changes, so siblings get it no more often than this. */
@@ -156,6 +158,20 @@ is_newer(const struct link_checkpoint *a, const struct link_checkpoint *b)
     return a->term != b->term ? a->term > b->term : a->revision > b->revision;
 }
 
+/* Whether a hub's carrier that was cut off hears that a sibling has replaced it. A sibling that reaches it says so at once. */
+static bool
+has_missed_term(const struct bridge *bridge, const struct checkpoint *known,
+    const struct link_checkpoint *heard)
+{
+    if (known->direction != POLICY_IMPORT || !known->is_own || !bridge->topics.transit.has_rules ||
+        heard->break_term == known->is.break_term ||
+        heard->break_age_ms * MS_NS <= TOPICS_REVIEW_NS / 4) {
+        return false;
+    }
+    const struct carrier *carrier = carriers_find(bridge, known->federation);
+    return bridge->topics.has_met_sibling && carrier != NULL && !carrier->is_working;
+}
+
 /* true: the checkpoint is the one that was heard, so its sender need not get it back. */
 static bool
 adopt(struct bridge *bridge, struct checkpoint *checkpoint, const struct link_checkpoint *heard)
@@ -167,6 +183,9 @@ adopt(struct bridge *bridge, struct checkpoint *checkpoint, const struct link_ch
     const struct instant break_at = { now.ns - min_u64(now.ns, heard->break_age_ms * MS_NS) };
     if (!is_newer(heard, &checkpoint->is)) {
         return true;
+    }
+    if (has_missed_term(bridge, checkpoint, heard)) {
+        lapses_note_missed_term(bridge, break_at);
     }
     bool is_written = checkpoint_write(bridge, checkpoint, heard, break_at);
     checkpoint->is_own = checkpoint->is_own && !is_written;
