@@ -458,6 +458,9 @@ class TrustTest(TrustCase):
         self.assertEqual(heard, [])
 
     def test_an_answer_is_limited_in_size(self):
+        """A bridge waits only 3 s for the answer. So the frame is ready before, and the bridge that is served first counts."""
+        size = 2**24 + 1
+        frame = b"\x82\x7f" + size.to_bytes(8, "big") + b"x" * size
         port, context = free_port(), self.context(ssl.PROTOCOL_TLS_SERVER, "us-2")
         def serve(listener):
             with contextlib.suppress(OSError):
@@ -468,12 +471,12 @@ class TrustTest(TrustCase):
                                 key = re.search(r"Key: (\S+)", ws.read_head(session)[0])[1]
                                 session.sendall(b"HTTP/1.1 101 OK\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
                                                 b"Sec-WebSocket-Accept: %s\r\n\r\n" % ws.accept_key(key).encode())
-                                connection = ws.Connection(session, masks=False)
-                                connection.send("x" * 2**24)
-                                connection.receive_close()
+                                session.sendall(frame)
+                                ws.Connection(session, masks=False).receive_close()
         with socket.create_server(("127.0.0.1", port)) as listener, ws_member(self.world, port, self.BRIDGE) as (url, _):
             threading.Thread(target=serve, args=(listener,), daemon=True).start()
-            await_that("the answer is refused", lambda: self.world.errors(self.world.one).get(url) == "its answer is too large")
+            await_that("the answer is refused", lambda: any(self.world.errors(bridge).get(url) == "its answer is too large"
+                                                            for bridge in (self.world.one, self.world.two)))
             listener.shutdown(socket.SHUT_RDWR)
 
     def test_a_revoked_sibling_is_refused(self):
