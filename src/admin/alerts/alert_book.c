@@ -7,6 +7,7 @@
 
 #include "base/hash.h"
 #include "base/printable.h"
+#include "base/reason.h"
 
 /* Of some thousand alerts: more than all rules have subjects. */
 #define MEMORY_MAX ((size_t)4 * 1024 * 1024)
@@ -159,6 +160,15 @@ find_or_begin(struct alert_book *book, const struct alert_fault *fault, struct n
     return alert;
 }
 
+/* Send it again, and end its acknowledgement. */
+static void
+reopen(struct alert *alert)
+{
+    alert->message_state = ALERT_PENDING;
+    alert->is_sent = false;
+    alert->acknowledged_at.ns = 0;
+}
+
 /* A warning that has become an outage is news, whoever has seen the warning. */
 static void
 follow_severity(struct alert *alert, const struct alert_fault *fault, struct now now)
@@ -173,14 +183,44 @@ follow_severity(struct alert *alert, const struct alert_fault *fault, struct now
     } else if (!instant_reached(alert->critical_at, now.mono)) {
         return;
     } else {
-        alert->message_state = ALERT_PENDING;
-        alert->is_sent = false;
-        alert->acknowledged_at.ns = 0;
+        reopen(alert);
     }
     if (strcmp(alert->severity, fault->severity) != 0) {
         alert->relabelled_at = now.wall;
     }
     copy_text(alert->severity, sizeof(alert->severity), span_from_text(fault->severity));
+}
+
+/* false: the alert has had this item before, or has no room for it. */
+static bool
+remember_item(struct alert *alert, struct span item)
+{
+    uint32_t hash = (uint32_t)hash_bytes(&(struct hash_key){ 0 }, item) | 1u;
+    for (size_t i = 0; i < COUNT_OF(alert->item_hashes) && alert->item_hashes[i] != hash; i++) {
+        if (alert->item_hashes[i] == 0) {
+            alert->item_hashes[i] = hash;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The round's first item gives the message, and the others add their names. An item that joins later is news. */
+static void
+follow_items(struct alert *alert, const struct alert_fault *fault)
+{
+    if (alert->item_count == 0) {
+        copy_text(alert->message, sizeof(alert->message), span_from_text(fault->message));
+    } else if (fault->item.size > 0) {
+        struct reason text;
+        reason_set(&text, "%s%s %s", alert->message,
+            alert->item_count == 1 ? "; also affected:" : ",", reason_escape(fault->item).text);
+        copy_text(alert->message, sizeof(alert->message), span_from_text(text.text));
+    }
+    alert->item_count += fault->item.size > 0;
+    if (fault->item.size > 0 && remember_item(alert, fault->item) && alert->had_items) {
+        reopen(alert);
+    }
 }
 
 const struct alert *
@@ -197,7 +237,7 @@ alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct
     follow_severity(alert, fault, now);
     alert->value_billionths = fault->value_billionths;
     alert->limit_billionths = fault->limit_billionths;
-    copy_text(alert->message, sizeof(alert->message), span_from_text(fault->message));
+    follow_items(alert, fault);
     if (alert->state == ALERT_PENDING &&
         instant_reached(instant_after(alert->since, fault->for_ns), now.mono)) {
         alert->state = ALERT_FIRING;
@@ -259,6 +299,8 @@ alert_book_end_round(struct alert_book *book, struct now now)
             resolve(book, alert, now);
         } else {
             alert->is_found = false;
+            alert->had_items |= alert->item_count > 0;
+            alert->item_count = 0;
         }
     }
     trim_past(book, false);

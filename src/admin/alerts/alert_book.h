@@ -43,6 +43,7 @@ struct alert_fault {
     const char *message; /* for people; cut to ALERT_MESSAGE_SIZE_MAX */
     uint64_t part_of;    /* the number of an alert that covers this fault and others; 0: none */
     bool is_summary;     /* it covers only faults that are its parts */
+    struct span item;    /* what it harms, if several faults of a round share the alert; or empty */
 };
 
 enum alert_state {
@@ -84,9 +85,12 @@ struct alert {
     uint32_t message_severity; /* that of the message under way */
     bool has_former_name;      /* it was sent before this bridge or its federation was renamed */
     struct wall relabelled_at;
+    uint64_t part_of;
     /* Private. */
     uint64_t hash;
-    uint64_t part_of;
+    uint32_t item_count;      /* in this round */
+    bool had_items;           /* in an earlier round */
+    uint32_t item_hashes[16]; /* of the first items that it has had; 0: free */
     bool is_summary;
     struct instant since;
     struct instant awaited_until; /* restored and not found yet: it stays until then */

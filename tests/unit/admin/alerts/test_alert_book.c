@@ -170,3 +170,29 @@ TEST(states_have_names)
     ck_assert_str_eq(alert_state_name(ALERT_FIRING), "firing");
     ck_assert_str_eq(alert_state_name(ALERT_RESOLVED), "resolved");
 }
+
+/* A round in which each letter is an item of one alert. */
+static struct alert *
+find_items(const char *items)
+{
+    struct alert_fault fault = { SPAN("stopped"), SPAN("eu"), "topics", "warning", .message = "m" };
+    for (; *items != '\0'; items++) {
+        fault.item = span_from(items, 1);
+        alert_book_tell(&book, &fault, now);
+    }
+    alert_book_end_round(&book, now);
+    return alert_next(&book.now, NULL);
+}
+
+TEST(only_an_item_that_the_alert_has_never_had_reopens_it)
+{
+    struct alert *alert = find_items("abc");
+    ck_assert_str_eq(alert->message, "m; also affected: b, c");
+    (void)alert_book_acknowledge(&book, span_from_text(alert->id), now.wall);
+    alert->is_sent = true;
+    (void)find_items("a");
+    (void)find_items("cb");
+    ck_assert(alert->is_sent && alert->acknowledged_at.ns != 0);
+    (void)find_items("ad");
+    ck_assert(!alert->is_sent && alert->acknowledged_at.ns == 0);
+}

@@ -255,3 +255,34 @@ TEST(series_that_differ_only_in_their_silence_have_one_info)
     ck_assert_ptr_nonnull(first);
     ck_assert_ptr_null(strstr(first + 1, "\nmpreg_finding_info{"));
 }
+
+/* Each letter is a topic. */
+static const char *stopped_topics;
+
+static void
+report_stopped(struct admin_bridge *admin, struct now now)
+{
+    (void)now;
+    for (const char *topic = stopped_topics; *topic != '\0'; topic++) {
+        findings_report(
+            admin, &(struct finding){ FINDING_TOPICS_STOPPED, SPAN("eu"), .cause = "test",
+                       .link = SPAN("eu"), .topic = span_from(topic, 1) });
+    }
+}
+
+TEST(an_alert_names_its_topics_and_reopens_for_a_new_one_that_is_not_silenced)
+{
+    join_both();
+    admin_us.alerts.judge_state = report_stopped;
+    json_decref(post("/v1/silences/add", "{\"topic\":\"s\",\"seconds\":600}", 200));
+    stopped_topics = "abc";
+    ck_assert(alerts_after(1) && alerts_after(70));
+    struct alert *alert = alert_next(&admin_us.alerts.book.now, NULL);
+    ck_assert_str_eq(alert->message, "test; also affected: b, c");
+    (void)alert_book_acknowledge(&admin_us.alerts.book, span_from_text(alert->id), rig->now.wall);
+    alert->is_sent = true;
+    stopped_topics = "cas";
+    ck_assert(alerts_after(71) && alert->is_sent && alert->acknowledged_at.ns != 0);
+    stopped_topics = "ad";
+    ck_assert(alerts_after(72) && !alert->is_sent && alert->acknowledged_at.ns == 0);
+}
