@@ -197,13 +197,18 @@ find_fault(struct flow_round *round, const struct flow *flow, const struct topic
 
 /* ---- Findings ---- */
 
-/* A silenced topic takes no place from another. */
+/* Silenced topics have their own places. So have those that stop after the alert has fired, or its acknowledgement would hide them. */
 static void
 report(struct admin_bridge *admin, const struct finding *finding)
 {
     json_t *notes = admin->alerts.findings.notes;
     struct reason key;
-    reason_set(&key, "topics named %d %d %.*s %.*s", (int)finding->kind,
+    const struct now now = admin->alerts.findings.now;
+    const struct alert *firing = findings_find_firing(admin, finding);
+    bool is_later =
+        firing != NULL &&
+        firing->fired_at.ns < now.wall.ns - (int64_t)instant_between(finding->since, now.mono);
+    reason_set(&key, "topics named %d %d %d %.*s %.*s", (int)finding->kind, is_later,
         findings_is_silenced(admin, finding), SPAN_ARGS(finding->link), SPAN_ARGS(finding->origin));
     json_int_t count = json_integer_value(json_object_get(notes, key.text));
     if (count < NAMED_MAX) {

@@ -519,17 +519,36 @@ TEST_LOOP(a_harm_keeps_its_start_and_severity_through_a_restart, 0, 3)
     json_decref(before);
 }
 
-TEST(topics_that_come_once_displace_no_steady_one)
+static void
+use_numbered_topics(uint32_t count)
 {
-    open_flows(SITE_COUNT);
-    use_topic();
-    for (uint32_t i = 1; i <= 2 * FLOWS_OF_PARTNER_MAX; i++) {
+    for (uint32_t i = 1; i <= count; i++) {
         struct reason topic;
         reason_set(&topic, "a.n%u", i);
         rig_peer_publish(&rig, nodes[AP],
             (struct fabric_publication){ .published.topic = span_from_text(topic.text) });
         watch(i % 8 == 0);
     }
+}
+
+TEST(a_topic_that_stops_later_is_named_beside_five_others)
+{
+    open_flows(SITE_COUNT);
+    use_numbered_topics(8);
+    set_policy(AP, TO_HUB, PASSES("export", "a.x", ""));
+    watch(80);
+    use_topic();
+    (void)plant(ORIGIN_RULE);
+    watch(15);
+    ck_assert_str_eq(
+        admin_get_text(json_array_get(findings_list(&admin.alerts.findings), 5), "topic"), "a.x");
+}
+
+TEST(topics_that_come_once_displace_no_steady_one)
+{
+    open_flows(SITE_COUNT);
+    use_topic();
+    use_numbered_topics(2 * FLOWS_OF_PARTNER_MAX);
     (void)plant(OUR_RULE);
     watch(15);
     ck_assert_str_eq(admin_get_text(find_finding("topics-stopped"), "topic"), "a.x");
