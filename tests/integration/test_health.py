@@ -401,8 +401,10 @@ class RefusalTest(PartnersCase):
         self.assertRegex(alert["message"], "Import math.add of link us .*: a link on the way to federation eu is down")
         self.assertIn(alert["message"], complaints(self.world, caller))
         self.ctl(hub, "link", "forget", "eu")
-        [alert] = await_that("the hub tells", lambda: alerts(hub, "function-lost"))
-        self.assertRegex(alert["message"], "Export math.add of link ap .*: this bridge has lost its route to it in federation eu")
+        [finding] = await_that("the hub tells", lambda: [one for one in hub.get_json("/v1/findings")["findings"]
+                                                         if (one["id"], one["direction"], one["explained_by"]) == ("function-lost", "export", "link-down")])
+        self.assertIsNone(finding["alert"])
+        self.assertRegex(finding["cause"], "Export math.add of link ap .*: this bridge has lost its route to it in federation eu")
 
     def test_an_enabled_link_gets_no_advice_to_enable_it(self):
         hub = self.hub(self.link("eu"))
