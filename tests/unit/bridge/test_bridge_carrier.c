@@ -57,13 +57,14 @@ TEST(the_carrier_confirms_what_was_before_an_answered_fence)
     ck_assert_uint_eq(confirmed_stamp(), 2);
 }
 
-/* Row 0: the news is late. Row 1: it comes at once. Row 2: this carrier has kept working. */
-TEST_LOOP(a_hub_that_was_replaced_while_it_was_cut_off_leaves_that_time_to_its_sibling, 0, 3)
+/* Row 0: the news is late. Row 1: its frame has waited. Row 2: this carrier has kept working. Row 3: it carries again. */
+TEST_LOOP(a_hub_that_was_replaced_while_it_was_cut_off_leaves_that_time_to_its_sibling, 0, 4)
 {
     open_streams("topics: {import: " RULE("a.x") ", export: {rules: [{id: t, match: {topic: a.x}, "
                                                  "transit: true, action: accept}]}}\n");
     become_carrier();
     us()->topics.has_met_sibling = true;
+    pass(2 * SEC_NS);
     const struct link_checkpoint replacement = { .is_of_exports = true,
         .epoch = last_checkpoint()->epoch + 1,
         .term = 7,
@@ -72,11 +73,13 @@ TEST_LOOP(a_hub_that_was_replaced_while_it_was_cut_off_leaves_that_time_to_its_s
         .break_age_ms = _i == 1 ? 10 : 900 };
     rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = _i == 2 });
     pass(SEC_NS);
+    rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = _i >= 2 });
+    pass(300 * MS_NS);
     rig_far_send(&rig, far[TO_EU],
         &(struct link_frame){ .type = LINK_FRAME_CHECKPOINT, .checkpoint = replacement });
     pass(SEC_NS);
     ck_assert_uint_gt(rig_far_heard(&rig, far[TO_AP], LINK_FRAME_INTEREST, &frame), 0);
-    ck_assert(frame.interest.degraded == (_i == 0));
+    ck_assert(frame.interest.degraded == (_i != 2));
 }
 
 TEST(a_position_from_a_clock_that_was_ahead_stops_no_confirmation)

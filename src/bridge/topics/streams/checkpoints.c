@@ -158,34 +158,57 @@ is_newer(const struct link_checkpoint *a, const struct link_checkpoint *b)
     return a->term != b->term ? a->term > b->term : a->revision > b->revision;
 }
 
-/* Whether a hub's carrier that was cut off hears that a sibling has replaced it. A sibling that reaches it says so at once. */
+static bool
+has_live_sibling(const struct bridge *bridge)
+{
+    BRIDGE_EACH_SIBLING(bridge, sibling)
+    {
+        if (sibling->liveness.state == SIBLING_ALIVE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Whether a sibling has replaced a hub's carrier while that was cut off, or still carries beside it. The carrier may have begun its
+ * next term already. A frame that has waited in a silent connection gives a `break_at` that is too late.
+ */
 static bool
 has_missed_term(const struct bridge *bridge, const struct checkpoint *known,
-    const struct link_checkpoint *heard)
+    const struct link_checkpoint *heard, struct instant break_at)
 {
-    if (known->direction != POLICY_IMPORT || !known->is_own || !bridge->topics.transit.has_rules ||
-        heard->break_term == known->is.break_term ||
-        heard->break_age_ms * MS_NS <= TOPICS_REVIEW_NS / 4) {
+    const struct bridge_topics *topics = &bridge->topics;
+    if (known->direction != POLICY_IMPORT || !known->is_own || !topics->transit.has_rules ||
+        !topics->has_met_sibling || heard->break_term == known->is.break_term ||
+        (has_live_sibling(bridge) &&
+            instant_between(break_at, bridge->now.mono) < TOPICS_REVIEW_NS)) {
         return false;
     }
     const struct carrier *carrier = carriers_find(bridge, known->federation);
-    return bridge->topics.has_met_sibling && carrier != NULL && !carrier->is_working;
+    bool is_replaced = break_at.ns > known->break_at.ns && carrier != NULL &&
+                       instant_between(carrier->able_since, break_at) < TOPICS_REVIEW_NS;
+    return is_replaced ||
+           (topics->coverage.left.until.ns != 0 &&
+               instant_between(topics->coverage.left.until, bridge->now.mono) < SIBLINGS_HEARD_NS);
 }
 
 /* true: the checkpoint is the one that was heard, so its sender need not get it back. */
 static bool
 adopt(struct bridge *bridge, struct checkpoint *checkpoint, const struct link_checkpoint *heard)
 {
-    if (checkpoint == NULL || is_newer(&checkpoint->is, heard)) {
+    if (checkpoint == NULL) {
         return false;
     }
     struct instant now = bridge->now.mono;
     const struct instant break_at = { now.ns - min_u64(now.ns, heard->break_age_ms * MS_NS) };
-    if (!is_newer(heard, &checkpoint->is)) {
-        return true;
+    if (has_missed_term(bridge, checkpoint, heard, break_at)) {
+        lapses_note_missed_term(bridge, break_at.ns > checkpoint->break_at.ns
+                                            ? instant_earlier(break_at, checkpoint->changed_at)
+                                            : checkpoint->changed_at);
     }
-    if (has_missed_term(bridge, checkpoint, heard)) {
-        lapses_note_missed_term(bridge, break_at);
+    if (!is_newer(heard, &checkpoint->is)) {
+        return !is_newer(&checkpoint->is, heard);
     }
     bool is_written = checkpoint_write(bridge, checkpoint, heard, break_at);
     checkpoint->is_own = checkpoint->is_own && !is_written;
