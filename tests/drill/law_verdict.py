@@ -116,7 +116,10 @@ def find_omission(record, sample, flow):
         return "3:unnamed", verdict["text"]
     active = [event for event in record.events if event.began < sample["at"] < event.ended]
     causes = [event for event in active if can_harm(event, flow)]
-    if not causes or any(blames(event, verdict["party"], verdict["link"], verdict["text"]) for event in causes):
+    # Cached routes prolong the harm of a repaired event, so it need not be that of another event that still lasts.
+    is_aftermath = any(event.ended < sample["at"] < event.ended + ROUTE_SECONDS and event.seconds >= LASTING_SECONDS and can_harm(event, flow)
+                       for event in record.events)
+    if not causes or is_aftermath or any(blames(event, verdict["party"], verdict["link"], verdict["text"]) for event in causes):
         return None
     # The verdict has room for one cause. Beside another, a finding that no other explains will do.
     if len(record.events) - ("restart" in record.row.options) > 1 and any(
