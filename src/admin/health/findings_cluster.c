@@ -269,6 +269,20 @@ expects_member(const struct admin_bridge *admin)
     return expects;
 }
 
+/* Whether the cluster consists of bridges, as at a hub. Such a bridge loses its last connection with its sibling, and works on. */
+static bool
+has_only_siblings(const struct admin_bridge *admin)
+{
+    const struct member *member = bridge_member(admin->bridge);
+    const struct member_config *config = member_config_of(member);
+    bool has_only = config->seeds.count > 0 && !cluster_verdict_rounds(member)->had_member;
+    for (uint32_t i = 0; has_only && i < config->seeds.count; i++) {
+        has_only = span_equal(config->seeds.items[i], config->url) ||
+                   is_sibling_url(admin, config->seeds.items[i]);
+    }
+    return has_only;
+}
+
 static void
 check_skipped(struct admin_bridge *admin)
 {
@@ -425,8 +439,9 @@ findings_check_cluster(struct admin_bridge *admin)
     bool is_deferred = verdict == CLUSTER_DEFERRED;
     bool is_covered = is_deferred && siblings_have_imports(admin);
     bool lacks_member =
-        verdict == CLUSTER_LOST ||
-        (!member_has_provider(member) && (verdict != CLUSTER_USABLE || expects_member(admin)));
+        verdict == CLUSTER_LOST
+            ? !has_only_siblings(admin)
+            : !member_has_provider(member) && (verdict != CLUSTER_USABLE || expects_member(admin));
     bool has_failure = check_members(admin, is_covered);
     bool is_explained = report_lost_members(admin, !has_failure && (lacks_member || is_deferred),
                             !lacks_member && member_has_provider(member), is_covered) ||

@@ -650,6 +650,22 @@ TEST(a_bridge_blames_its_cluster_only_after_it_has_had_time_to_join)
     ck_assert_ptr_nonnull(find_finding("cluster-lost"));
 }
 
+/* Its only seed is away. In row 0 that is a known sibling. */
+TEST_LOOP(a_hub_without_servers_does_not_lose_its_cluster_with_its_sibling, 0, 2)
+{
+    static const struct span seed = T("ws://us-2:1");
+    rig_add_bridge(&rig, "us", &(struct rig_link){ "hub", NULL, load_policy("") }, 1);
+    struct bridge_config config = rig.bridges[US].config;
+    config.member.seeds = (struct text_list){ &seed, 1 };
+    ck_assert(bridge_reconfigure(us(), &config));
+    start_admin();
+    admin.siblings.slots[0].entry =
+        json_pack("{s:s,s:s}", "bridge", "us-2", "url", _i == 0 ? "ws://us-2:1" : "ws://us-3:1");
+    rig.now.mono.ns += FINDINGS_PRESENT_S * SEC_NS;
+    run_round();
+    ck_assert((find_finding("cluster-lost") == NULL) == (_i == 0));
+}
+
 /* The origin is away for 14 s at a time: once in row 0, and six times in row 1. */
 TEST_LOOP(a_path_that_breaks_again_and_again_alerts, 0, 2)
 {
