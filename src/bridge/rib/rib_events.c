@@ -5,6 +5,9 @@
 #include "base/log.h"
 #include "bridge/rib/rib_state.h"
 
+/* Under a small memory_max, the rejections of one link must not take the memory that is reserved for the others. */
+#define MEMORY_DIVISOR 8u
+
 static void
 keep(struct rib *rib, const struct rib_event *event)
 {
@@ -13,7 +16,8 @@ keep(struct rib *rib, const struct rib_event *event)
     size_t text_size = event->function.size + event->rule_id.size + event->rule_reason.size +
                        event->renamed_to.size + event->passed_as.size;
     /* The oldest first, so that a full account has room for the newest. */
-    if (events->count == RIB_EVENTS_MAX) {
+    if (events->count == RIB_EVENTS_MAX ||
+        events->count * sizeof(*event) > rib->config.mem->cap / MEMORY_DIVISOR) {
         fifo_pop(events, link);
     }
     struct rib_event *kept = fifo_push(events, link, sizeof(*kept) + text_size);
