@@ -172,15 +172,13 @@ check_delivery(struct world *world)
         CHECK(world->greeted);
         break;
     case LINK_DELIVERS_MOVING:
-        CHECK(world->greeted);
-        CHECK(delivery->reason.size > 0);
+        CHECK(world->greeted && delivery->reason.size > 0);
         world->greeted = false;
         world->suspended = true;
         world->moving = true;
         break;
     case LINK_DELIVERS_CUT:
-        CHECK(world->greeted || world->moving);
-        CHECK(delivery->reason.size > 0);
+        CHECK((world->greeted || world->moving) && delivery->reason.size > 0);
         world->greeted = false;
         world->suspended = true;
         world->moving = false;

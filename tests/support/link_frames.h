@@ -309,6 +309,14 @@ link_frames_same_topics(const struct link_frame *a, const struct link_frame *b)
 }
 
 static inline bool
+link_frames_same_reply(const struct link_reply *a, const struct link_reply *b)
+{
+    return a->call_id == b->call_id && a->status == b->status && a->code == b->code &&
+           span_equal(a->rule, b->rule) && a->not_run == b->not_run && a->took_us == b->took_us &&
+           a->distance == b->distance && span_equal(a->body, b->body);
+}
+
+static inline bool
 link_frames_same(const struct link_frame *a, const struct link_frame *b)
 {
     if (a->type != b->type) {
@@ -366,10 +374,7 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
     case LINK_FRAME_CALL:
         return link_frames_same_call(&a->call, &b->call);
     case LINK_FRAME_REPLY:
-        return a->reply.call_id == b->reply.call_id && a->reply.status == b->reply.status &&
-               a->reply.code == b->reply.code && span_equal(a->reply.rule, b->reply.rule) &&
-               a->reply.not_run == b->reply.not_run && a->reply.took_us == b->reply.took_us &&
-               a->reply.distance == b->reply.distance && span_equal(a->reply.body, b->reply.body);
+        return link_frames_same_reply(&a->reply, &b->reply);
     case LINK_FRAME_PING:
         return a->ping.number == b->ping.number && a->ping.has_table == b->ping.has_table &&
                a->ping.table.routes == b->ping.table.routes &&

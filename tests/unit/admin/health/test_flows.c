@@ -454,10 +454,9 @@ TEST_LOOP(a_hub_raises_no_alert_for_the_exports_of_a_lost_import, FAR_LINK, FAUL
     size_t count = 0;
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *finding = json_array_get(list, i);
-        if (span_is(admin_get_span(finding, "direction"), "export")) {
-            ck_assert_str_eq(admin_get_text(finding, "alert"), "");
-            count++;
-        }
+        bool is_export = span_is(admin_get_span(finding, "direction"), "export");
+        ck_assert(!is_export || admin_get_span(finding, "alert").size == 0);
+        count += is_export;
     }
     ck_assert_uint_eq(count, 1);
     ck_assert(_i == FAR_LINK || fires("function-lost") || fires("partner-unreachable"));

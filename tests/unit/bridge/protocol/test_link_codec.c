@@ -661,14 +661,14 @@ TEST(names_are_distinct)
 {
     for (int a = LINK_FRAME_READY; a <= LINK_FRAME_ERROR; a++) {
         for (int b = a + 1; b <= LINK_FRAME_ERROR; b++) {
-            ck_assert_str_ne(link_frame_type_name((enum link_frame_type)a),
-                link_frame_type_name((enum link_frame_type)b));
+            ck_assert(strcmp(link_frame_type_name((enum link_frame_type)a),
+                          link_frame_type_name((enum link_frame_type)b)) != 0);
         }
     }
     for (int a = LINK_OK; a <= LINK_NO_MEMORY; a++) {
         for (int b = a + 1; b <= LINK_NO_MEMORY; b++) {
-            ck_assert_str_ne(
-                link_result_name((enum link_result)a), link_result_name((enum link_result)b));
+            ck_assert(strcmp(link_result_name((enum link_result)a),
+                          link_result_name((enum link_result)b)) != 0);
         }
     }
 }
