@@ -251,9 +251,11 @@ TEST(series_that_differ_only_in_their_silence_have_one_info)
     admin_us.alerts.judge_state = report_same_subject;
     json_decref(post("/v1/silences/add", subjects[1].body, 200));
     (void)alerts_after(1);
-    const char *first = strstr(metrics_text(), "\nmpreg_finding_info{");
+    char *metrics = metrics_text();
+    const char *first = strstr(metrics, "\nmpreg_finding_info{");
     ck_assert_ptr_nonnull(first);
     ck_assert_ptr_null(strstr(first + 1, "\nmpreg_finding_info{"));
+    free(metrics);
 }
 
 /* Each letter is a topic. */
