@@ -33,7 +33,7 @@ struct known_flow {
     struct flow_pace pace;
     bool is_own;               /* this bridge has carried it last */
     struct instant left_until; /* the sibling that has carried it last evaluates it */
-    /* Of a topic. */
+    /* Only topics use the members below. */
     struct instant open_since; /* it has had a subscriber and no obstacle since then */
     struct instant
         stopped_since;        /* an obstacle appeared, and nothing has arrived since; or .ns 0 */

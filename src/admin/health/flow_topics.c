@@ -20,7 +20,7 @@
 #define OVERDUE_PAUSES 5u
 #define QUIET_MIN_NS   (120 * SEC_NS)
 
-/* Of each link. Its other questions are left to functions. */
+/* The most topics of a link that a round asks about. The link's other questions are left to functions. */
 #define ASKED_MAX 96u
 #define NAMED_MAX 5
 
@@ -153,7 +153,7 @@ knows_ways(const struct admin_link *link)
     return knows;
 }
 
-/* What this bridge sees itself. That is all the evidence beside a partner of 0.6.0 or earlier. */
+/* Find a fault that this bridge sees itself. That is all the evidence beside a partner of 0.6.0 or earlier. */
 static void
 find_local_fault(const struct flow_round *round, const struct flow *flow, struct flow_fault *fault)
 {

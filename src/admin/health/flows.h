@@ -6,7 +6,7 @@
 #include "admin/health/flow_table.h"
 #include "admin/views/admin_bridge.h"
 
-/* What a round finds out about a link. */
+/* The state of a link and its flows in one round. */
 struct flow_link {
     bool is_up;
     bool is_needed;       /* it is not up, and an import in use has no other way */
@@ -54,11 +54,11 @@ bool flow_ways_is_offered(const struct flow_round *round, struct span origin);
 /* After all flows: note the failed links whose flows have another way. */
 void flow_ways_end(struct flow_round *round);
 
-/* What carries the traffic of a link that is down: a sibling's name, or another way. NULL: nothing. It lives until the round ends. */
+/* The replacement of a link that is down: a sibling's name, or another way. NULL: nothing. It lives until the round ends. */
 const char *flow_ways_find_cover(
     const struct admin_bridge *admin, const struct bridge_link_stats *link);
 
-/* Of a link that is down: the origin that another way carried, until it was cut off there too. Else empty. It lives as long. */
+/* A failed link's origin that another way carried, until it was cut off there too; or empty. It lives until the round ends. */
 struct span flow_ways_find_lost_origin(
     const struct admin_bridge *admin, const struct bridge_link_stats *link);
 
