@@ -193,46 +193,43 @@ print_options(const struct command_option *options, FILE *out)
     }
 }
 
-struct verb_list {
-    struct term terms[64];
-    const char *summaries[64];
-    size_t count;
-    size_t width;
-};
-
-/* Core verbs of a group are listed with the group's name, as in "peer invite". */
-static void
-list_verbs(struct verb_list *list, const struct command *verbs, const char *group, bool core)
+/* "status", or "peer ..." for a verb that has verbs. */
+static struct term
+verb_term(const struct command *verb)
 {
-    for (const struct command *verb = verbs; verb->name != NULL; verb++) {
-        if (core && verb->verbs != NULL) {
-            list_verbs(list, verb->verbs, verb->name, core);
-        } else if (verb->is_core == core && !verb->hidden) {
-            CHECK(list->count < sizeof(list->terms) / sizeof(list->terms[0]));
-            char *term = list->terms[list->count].text;
-            (void)snprintf(term, LINE_WIDTH, "%s%s%s%s", group, group[0] == '\0' ? "" : " ",
-                verb->name, verb->verbs == NULL ? "" : " ...");
-            list->width = widened(list->width, strlen(term));
-            list->summaries[list->count++] = verb->summary;
-        }
-    }
+    struct term term;
+    (void)snprintf(
+        term.text, sizeof(term.text), "%s%s", verb->name, verb->verbs == NULL ? "" : " ...");
+    return term;
 }
 
 static void
 print_verbs(const struct command *verbs, const char *program, FILE *out)
 {
-    struct verb_list list = { .count = 0 };
-    list_verbs(&list, verbs, "", true);
-    size_t core_count = list.count;
-    list_verbs(&list, verbs, "", false);
-    for (size_t i = 0; i < list.count; i++) {
-        if (i == 0 || i == core_count) {
-            (void)fputs(i == 0 ? "\nVerbs:\n" : "\nMore verbs:\n", out);
-        }
-        print_row(
-            list.terms[i].text, list.width, list.summaries[i], strlen(list.summaries[i]), out);
+    size_t width = 0;
+    for (const struct command *verb = verbs; verb->name != NULL; verb++) {
+        width = verb->hidden ? width : widened(width, strlen(verb_term(verb).text));
     }
-    (void)fprintf(out, "\n%s VERB --help shows the arguments and options of a verb.\n", program);
+    for (const struct command *verb = verbs; verb->name != NULL; verb++) {
+        if (verb == verbs || verb->heading != NULL) {
+            (void)fprintf(out, "\n%s:\n", verb->heading == NULL ? "Verbs" : verb->heading);
+        }
+        if (!verb->hidden) {
+            print_row(verb_term(verb).text, width, verb->summary, strlen(verb->summary), out);
+        }
+    }
+    (void)fprintf(out, "\n%s VERB --help shows the examples and options of a verb.\n", program);
+}
+
+static void
+print_examples(const char *text, FILE *out)
+{
+    (void)fputs("\nExamples:\n", out);
+    while (text[0] != '\0') {
+        size_t size = strcspn(text, "\n");
+        (void)fprintf(out, "  %.*s\n", (int)size, text);
+        text += size + (text[size] == '\n' ? 1 : 0);
+    }
 }
 
 void
@@ -243,6 +240,9 @@ command_print_help(const struct command *command, const char *program, FILE *out
     print_text(command->text, out);
     if (command->verbs != NULL) {
         print_verbs(command->verbs, program, out);
+    }
+    if (command->examples != NULL) {
+        print_examples(command->examples, out);
     }
     if (command->options != NULL) {
         print_options(command->options, out);

@@ -51,13 +51,14 @@ struct command {
     const char *usage; /* what follows the name: "[OPTION]... FILE..." */
     const char *summary;
     const char *text;
-    const char *files; /* of a program: a text about the files that it uses; or NULL */
+    const char *examples; /* lines for a shell, each of at most 78 columns; or NULL */
+    const char *heading;  /* in --help, above this verb and those that follow it; or NULL */
+    const char *files;    /* of a program: a text about the files that it uses; or NULL */
     const struct command_option *options; /* NULL: only those of all verbs */
     struct command_argument arguments[COMMAND_ARGUMENTS_MAX + 1];
     const struct command *verbs; /* NULL: none */
     int (*run)(struct ctl *ctl); /* of a verb of mpregctl; NULL: it only has verbs */
     bool hidden;                 /* for programs: it works, and nobody is told */
-    bool is_core;                /* most users need it, so --help lists it first */
 };
 
 /* For getopt. */
@@ -73,7 +74,7 @@ struct command_line {
 struct options command_read(const struct command *command, const struct command_option *common,
     struct command_line *line, int argc, char **argv);
 
-/* "Usage: PROGRAM ...", the text, the verbs and the options; PROGRAM includes the verb. */
+/* "Usage: PROGRAM ...", the text, the verbs, the examples and the options; PROGRAM includes the verb. */
 void command_print_help(const struct command *command, const char *program, FILE *out);
 
 /* Whether a command has an option of that name itself. */

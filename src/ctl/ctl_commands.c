@@ -62,10 +62,11 @@ static const struct command_option program_options[] = { CONFIG_OPTION, ADMIN_OP
 
 /* ---- A running program ---- */
 
-#define LINK_VERB(verb, core, takes, what, says)                                                   \
+#define LINK_VERB(verb, takes, what, lines, says)                                                  \
     {                                                                                              \
         .name = (verb), .usage = "NAME", .summary = (what), .text = (says), .options = (takes),    \
-        .arguments = { { "NAME", COMMAND_LINK, NULL } }, .run = ctl_link_change, .is_core = (core) \
+        .arguments = { { "NAME", COMMAND_LINK, NULL } }, .run = ctl_link_change,                   \
+        .examples = (lines)                                                                        \
     }
 #define UNTIL_RESTART                                                                              \
     "\nNAME is a link of mpregctl links. With state_dir, a disabled link stays so after a "        \
@@ -87,19 +88,27 @@ static const struct command_option discard_options[] = {
 };
 
 static const struct command link_verbs[] = {
-    LINK_VERB("enable", true, enable_options, "put a link back into service",
+    LINK_VERB("enable", enable_options, "put a link back into service",
+        "mpregctl link enable eu\n"
+        "# End the block of a partner\n"
+        "mpregctl link enable eu --all",
         "Starts the link again, even if import.limits has stopped it." UNTIL_RESTART),
-    LINK_VERB("disable", true, disable_options, "take a link out of service; block a partner",
+    LINK_VERB("disable", disable_options, "take a link out of service; block a partner",
+        "# On this bridge only\n"
+        "mpregctl link disable eu\n"
+        "# Block the partner on all bridges\n"
+        "mpregctl link disable eu --all",
         "Ends the session and its calls, removes the imported functions, and refuses "
         "connections. With --all, the partner is blocked until link enable --all. NAME may "
         "then also be a federation behind a hub." UNTIL_RESTART),
-    LINK_VERB("drain", false, NULL, "disable a link when its calls have ended",
+    LINK_VERB("drain", NULL, "disable a link when its calls have ended", "mpregctl link drain eu",
         "Removes the imported functions and starts no new call. When the open calls have ended, "
         "the "
         "link is disabled." UNTIL_RESTART),
-    LINK_VERB("refresh", false, NULL, "request the partner's whole table again",
+    LINK_VERB("refresh", NULL, "request the partner's whole table again",
+        "mpregctl link refresh eu",
         "Requests the partner's whole table again; the link stays up." UNTIL_RESTART),
-    LINK_VERB("forget", false, NULL, "remove the imported functions",
+    LINK_VERB("forget", NULL, "remove the imported functions", "mpregctl link forget eu",
         "Removes the imported functions, even while the link is down. If it is up, they are "
         "requested again." UNTIL_RESTART),
     { .name = "discard",
@@ -107,6 +116,7 @@ static const struct command link_verbs[] = {
         .summary = "drop the publications that a rule has kept",
         .text = "Drops the backlog of a rule with keep, and counts it as lost. Each exporting "
                 "sibling has its own copy, so use --all with several bridges.",
+        .examples = "mpregctl link discard eu --rule export-1 --all",
         .options = discard_options,
         .arguments = { { "NAME", COMMAND_LINK, NULL } },
         .run = ctl_link_discard },
@@ -115,6 +125,7 @@ static const struct command link_verbs[] = {
         .summary = "compare what both ends accept",
         .text = "Shows how many functions each end accepted, and which rules rejected others.\n"
                 "Exit codes: 0 nothing is rejected, 2 something is, 1 failed.",
+        .examples = "mpregctl link agree eu",
         .arguments = { { "NAME", COMMAND_LINK, NULL } },
         .run = ctl_link_agreement },
     END,
@@ -127,6 +138,7 @@ static const struct command cache_verbs[] = {
         .text = "Drops the answers that our bridges have stored of the partner, and tells the "
                 "partner's bridges to drop those of our functions. It needs the token.\n"
                 "Exit codes: 0 done, 2 a sibling has not done it, 1 failed.",
+        .examples = "mpregctl cache purge eu",
         .arguments = { { "NAME", COMMAND_LINK, NULL } },
         .run = ctl_cache_purge },
     END,
@@ -309,6 +321,7 @@ static const struct command cert_verbs[] = {
         .summary = "make a certificate authority",
         .text =
             "Makes a certificate authority: DIR/ca.pem, and DIR/ca.key, which must stay secret.",
+        .examples = "mpregctl cert ca --out ca",
         .options = ca_options,
         .run = ctl_cert_make },
     { .name = "issue",
@@ -317,6 +330,8 @@ static const struct command cert_verbs[] = {
         .text =
             "Makes a certificate, PATH.pem, and its key, PATH.key. With --federation and --bridge "
             "it is for a bridge, with --name for a node of a cluster that uses wss://.",
+        .examples = "mpregctl cert issue --ca ca --federation us --bridge us-2 --out us-2\n"
+                    "mpregctl cert issue --ca ca --name node-1 --dns node-1.example --out node-1",
         .options = issue_options,
         .run = ctl_cert_make },
     { .name = "renew",
@@ -326,6 +341,9 @@ static const struct command cert_verbs[] = {
             "Renews each certificate that has used two thirds of its lifetime. A running bridge "
             "takes it by itself.\n"
             "The exit code is 2 when another authority has to sign the request that was written.",
+        .examples = "mpregctl cert renew\n"
+                    "# Also those that are not due\n"
+                    "mpregctl cert renew --force",
         .options = renew_options,
         .run = ctl_cert_renew },
     { .name = "show",
@@ -336,6 +354,8 @@ static const struct command cert_verbs[] = {
             "or, with FILE, those in PEM files.\n"
             "The exit code is 2 when something has expired or expires within 7 days, or when the "
             "program has refused newer files.",
+        .examples = "mpregctl cert show\n"
+                    "mpregctl cert show /etc/mpreg/us-1.pem",
         .options = cert_show_options,
         .arguments = { { "FILE", COMMAND_FILE, NULL } },
         .run = ctl_cert_show },
@@ -408,45 +428,83 @@ static const struct command_option usage_options[] = {
 
 static const struct command verbs[] = {
     { .name = "init",
-        .is_core = true,
+        .heading = "Set up",
         .usage = "[OPTION]...",
         .summary = "create the files for a new bridge",
         .text = "Creates a folder with the files that a bridge needs: bridge.yaml, an authority, a "
                 "certificate and a token for changes. Add partners with mpregctl peer. Existing "
                 "files are kept, unless --force is given. --force keeps the authority, and a "
                 "numbered copy of each file that it replaces.",
+        .examples = "# Write the folder ap, for a bridge beside the server on this host\n"
+                    "mpregctl init --federation ap --cluster shop --seed ws://127.0.0.1:9001",
         .options = init_options,
         .run = ctl_init },
     { .name = "peer",
         .usage = "VERB [OPTION]...",
-        .summary = "list partners; send them a new address or authority",
+        .summary = "invite, accept, list, update or remove a partner",
         .text = "Links this federation with another in three commands (docs/tasks/partners.md).",
+        .examples = "mpregctl peer list",
         .verbs = ctl_peer_verbs },
-    { .name = "doctor",
-        .is_core = true,
-        .usage = "[FILE [FUNCTION [ARGUMENT]...]]",
-        .summary = "diagnose a bridge and suggest fixes",
-        .text = "Checks for common problems, in this order: files, ports, host names, clocks, "
-                "certificates of both ends, both policies, a call. It works both before the bridge "
-                "starts and while it runs.\n"
-                "FILE\tthe configuration of the bridge (as --config)\n"
-                "FUNCTION\ta function of the partner, to be called through the local cluster\n"
-                "Exit codes: 0 nothing is wrong, 2 only warnings, 1 something does not work.",
-        .arguments = { { "FILE", COMMAND_FILE, NULL }, { "FUNCTION", COMMAND_FUNCTION, NULL },
-            { "ARGUMENT", COMMAND_TEXT, NULL } },
-        .options = doctor_options,
-        .run = ctl_doctor },
+    { .name = "cert",
+        .usage = "VERB [OPTION]...",
+        .summary = "issue, renew and list certificates",
+        .text = "Runs a small certificate authority, and lists certificates.",
+        .examples = "mpregctl cert show",
+        .verbs = cert_verbs },
+    { .name = "policy",
+        .heading = "Share",
+        .usage = "VERB [ARGUMENT]...",
+        .summary = "show, check, compare, apply and roll back policies",
+        .text = "Works on policy files, or changes the policies of a running bridge.",
+        .examples = "mpregctl policy show",
+        .verbs = ctl_policy_verbs },
+    { .name = "functions",
+        .usage = "[OPTION]...",
+        .summary = "exported, imported and rejected functions",
+        .text = "Lists a bridge's functions by link and side, or those of a node's cluster.\n"
+                "exported\tfunctions of the local cluster, announced to the link\n"
+                "denied\tfunctions of the local cluster, not exported\n"
+                "imported\tfunctions of the partner, accepted\n"
+                "rejected\tfunctions of the partner, not accepted",
+        .examples = "mpregctl functions --search math\n"
+                    "# What eu does not get from us\n"
+                    "mpregctl functions --link eu --side denied",
+        .options = functions_options,
+        .run = ctl_functions },
+    { .name = "topics",
+        .usage = "[OPTION]... [NAME]",
+        .summary = "which topics pass, and why others do not",
+        .text = "Shows the state of each link, its topic rules and its recent topics. With NAME, "
+                "shows whether that topic would cross, even if it was never published.",
+        .examples = "mpregctl topics\n"
+                    "# Would this topic cross?\n"
+                    "mpregctl topics orders.created",
+        .options = topics_options,
+        .arguments = { { "NAME", COMMAND_TEXT, NULL } },
+        .run = ctl_topics },
+    { .name = "services",
+        .usage = "[OPTION]... [NAME]",
+        .summary = "which service records pass, and why others do not",
+        .text = "Lists the service records of each link. With NAME, such as db.shop, shows whether "
+                "that service would cross, even if it is not registered.",
+        .examples = "mpregctl services --link eu\n"
+                    "# Would this service cross?\n"
+                    "mpregctl services db.shop",
+        .options = &topics_options[1],
+        .arguments = { { "NAME", COMMAND_TEXT, NULL } },
+        .run = ctl_topics },
     { .name = "status",
-        .is_core = true,
+        .heading = "Watch",
         .usage = "",
         .summary = "a bridge or node at a glance",
         .text =
             "Shows a node or bridge at a glance: whether it is ready, and if not why, its cluster "
             "and the nodes of that cluster.",
+        .examples = "mpregctl status\n"
+                    "mpregctl status --all -o json",
         .options = status_options,
         .run = ctl_status },
     { .name = "links",
-        .is_core = true,
         .usage = "",
         .summary = "the links of a bridge",
         .text =
@@ -465,134 +523,83 @@ static const struct command verbs[] = {
             "RETRANS\tTCP segments sent again\n"
             "REFUSED\tcalls that did not reach their function, or got no answer\n"
             "-o json has more: results of calls, and why functions were pruned or rejected.",
+        .examples = "mpregctl links\n"
+                    "# All columns, of all siblings\n"
+                    "mpregctl links --all --wide",
         .options = links_options,
         .run = ctl_links },
     { .name = "top",
-        .is_core = true,
         .usage = "[OPTION]...",
         .summary = "links, calls and busy functions, live",
         .text = "Refreshes every 2 s, until Ctrl-C. For a bridge it shows links with their call "
                 "rates, the busiest functions and the latest events; for a node, its request and "
                 "call rates.",
+        .examples = "mpregctl top\n"
+                    "mpregctl top --all --times 1",
         .options = top_options,
         .run = ctl_top },
-    { .name = "functions",
-        .is_core = true,
+    { .name = "alerts",
         .usage = "[OPTION]...",
-        .summary = "exported, imported and rejected functions",
-        .text = "Lists a bridge's functions by link and side, or those of a node's cluster.\n"
-                "exported\tfunctions of the local cluster, announced to the link\n"
-                "denied\tfunctions of the local cluster, not exported\n"
-                "imported\tfunctions of the partner, accepted\n"
-                "rejected\tfunctions of the partner, not accepted",
-        .options = functions_options,
-        .run = ctl_functions },
-    { .name = "topics",
-        .is_core = true,
-        .usage = "[OPTION]... [NAME]",
-        .summary = "which topics pass, and why others do not",
-        .text = "Shows the state of each link, its topic rules and its recent topics. With NAME, "
-                "shows whether that topic would cross, even if it was never published.",
-        .options = topics_options,
-        .arguments = { { "NAME", COMMAND_TEXT, NULL } },
-        .run = ctl_topics },
-    { .name = "services",
-        .usage = "[OPTION]... [NAME]",
-        .summary = "which service records pass, and why others do not",
-        .text = "Lists the service records of each link. With NAME, such as db.shop, shows whether "
-                "that service would cross, even if it is not registered.",
-        .options = &topics_options[1],
-        .arguments = { { "NAME", COMMAND_TEXT, NULL } },
-        .run = ctl_topics },
+        .summary = "list and acknowledge the alerts of a bridge",
+        .text = "Lists the alerts of a bridge that have not been resolved.\n"
+                "Exit codes: 2 an unacknowledged alert is firing, 1 failed, 0 otherwise.",
+        .examples = "mpregctl alerts\n"
+                    "mpregctl alerts --all --resolved",
+        .options = alerts_options,
+        .run = ctl_alerts },
+    { .name = "usage",
+        .usage = "[OPTION]...",
+        .summary = "calls by link and function, publications by rule",
+        .text =
+            "Shows calls, failures, bytes and latency from the hourly sums of a bridge with "
+            "state_dir. With --recent, shows what callers get now: each function's success rate, "
+            "latency and errors, and whether that is usual for it (docs/reference/usage.md).",
+        .examples = "mpregctl usage --since 7d --link eu\n"
+                    "# What callers get now\n"
+                    "mpregctl usage --recent",
+        .options = usage_options,
+        .run = ctl_usage },
+    { .name = "audit",
+        .usage = "[OPTION]... [verify]",
+        .summary = "who changed what, and who was refused",
+        .text =
+            "Shows the audit records of a bridge with state_dir (docs/reference/audit.md). With "
+            "verify, checks their hash chain.\n"
+            "Exit codes: 0 success, 2 the chain is broken, 1 failure.",
+        .examples = "mpregctl audit --since 7d\n"
+                    "mpregctl audit verify",
+        .options = audit_options,
+        .arguments = { { "verify", COMMAND_WORD, "verify" } },
+        .run = ctl_audit },
+    { .name = "doctor",
+        .heading = "Find a fault",
+        .usage = "[FILE [FUNCTION [ARGUMENT]...]]",
+        .summary = "diagnose a bridge and suggest fixes",
+        .text = "Checks for common problems, in this order: files, ports, host names, clocks, "
+                "certificates of both ends, both policies, a call. It works both before the bridge "
+                "starts and while it runs.\n"
+                "FILE\tthe configuration of the bridge (as --config)\n"
+                "FUNCTION\ta function of the partner, to be called through the local cluster\n"
+                "Exit codes: 0 nothing is wrong, 2 only warnings, 1 something does not work.",
+        .examples = "mpregctl doctor\n"
+                    "# Also call a function of the partner\n"
+                    "mpregctl doctor /etc/mpreg/bridge.yaml eu.text.upper hello",
+        .arguments = { { "FILE", COMMAND_FILE, NULL }, { "FUNCTION", COMMAND_FUNCTION, NULL },
+            { "ARGUMENT", COMMAND_TEXT, NULL } },
+        .options = doctor_options,
+        .run = ctl_doctor },
     { .name = "explain",
-        .is_core = true,
         .usage = "FUNCTION|--topic NAME|--service NAME --export LINK|--import LINK",
         .summary = "why a function passes or does not",
         .text =
             "Shows each rule that was tried, the first condition that failed, the verdict, the "
             "resulting function and its state. The function must exist; for others see mpregctl "
             "policy explain.",
+        .examples = "mpregctl explain vault.open --export eu\n"
+                    "mpregctl explain --topic orders.created --export eu",
         .options = explain_options,
         .arguments = { { "FUNCTION", COMMAND_FUNCTION, NULL } },
         .run = ctl_explain },
-    { .name = "call",
-        .is_core = true,
-        .usage = "[OPTION]... FUNCTION [ARGUMENT]...",
-        .summary = "call a function of a cluster",
-        .text =
-            "Calls a function as any client of a node does. An ARGUMENT that is valid JSON is sent "
-            "as it is, any other as a string: 5 is a number, five is a string.",
-        .options = call_options,
-        .arguments = { { "FUNCTION", COMMAND_FUNCTION, NULL }, { "ARGUMENT", COMMAND_TEXT, NULL } },
-        .run = ctl_call },
-    { .name = "alerts",
-        .is_core = true,
-        .usage = "[OPTION]...",
-        .summary = "list and acknowledge the alerts of a bridge",
-        .text = "Lists the alerts of a bridge that have not been resolved.\n"
-                "Exit codes: 2 an unacknowledged alert is firing, 1 failed, 0 otherwise.",
-        .options = alerts_options,
-        .run = ctl_alerts },
-    { .name = "silence",
-        .usage = "[OPTION]...",
-        .summary = "hold back alerts during planned work",
-        .text =
-            "Holds back the alerts about a link, function, topic or bridge on all siblings, for a "
-            "time (docs/tasks/planned-work.md). Without options, lists the silences.\n"
-            "Exit codes: 2 a sibling lacks the change, 1 failed, 0 otherwise.",
-        .options = silence_options,
-        .run = ctl_silence },
-    { .name = "reload",
-        .is_core = true,
-        .usage = "[OPTION]...",
-        .summary = "read the configuration and the policies again",
-        .text = "Makes a node or bridge read its whole configuration again, policies included. If "
-                "anything is wrong, nothing changes. Shows each key that differs, and whether it "
-                "needs a restart.\n"
-                "Exit codes: 0 no restart is needed, 2 some keys need a restart, 1 nothing was "
-                "changed; with --dry-run 0 no difference, 2 differences, 1 errors.",
-        .options = reload_options,
-        .run = ctl_reload },
-    { .name = "policy",
-        .usage = "VERB [ARGUMENT]...",
-        .summary = "test, prove, apply and roll back policies",
-        .text = "Works on policy files, or changes the policies of a running bridge.",
-        .verbs = ctl_policy_verbs },
-    { .name = "link",
-        .usage = "VERB NAME",
-        .summary = "drain, refresh or forget a link; compare its ends",
-        .text =
-            "Changes a link of a bridge, or compares its ends. All verbs but agree need the token "
-            "of admin.token_file (--token-file).",
-        .verbs = link_verbs },
-    { .name = "cache",
-        .usage = "VERB NAME",
-        .summary = "purge the stored answers of a link",
-        .text = "Works on the answers that rules with cache have stored (docs/tasks/cache.md).",
-        .verbs = cache_verbs },
-    { .name = "backup",
-        .is_core = true,
-        .usage = "[OPTION]... FILE",
-        .summary = "save a bridge, or write the files for a sibling",
-        .text = "Writes configuration, keys, partners, policies and state into FILE, which is "
-                "secret; - is standard output. Exit code 2: files outside the folder are left out.",
-        .options = ctl_backup_options,
-        .arguments = { { "FILE", COMMAND_FILE, NULL } },
-        .run = ctl_peer_run },
-    { .name = "restore",
-        .is_core = true,
-        .usage = "[OPTION]... FILE",
-        .summary = "install a backup, or set up or update a sibling",
-        .text = "Writes the files of a backup into the folder of --config; - is standard input. "
-                "Exit code 2: something is left to do, or a block is lost.",
-        .options = ctl_restore_options,
-        .arguments = { { "FILE", COMMAND_FILE, NULL } },
-        .run = ctl_peer_run },
-    { .name = "cert",
-        .usage = "VERB [OPTION]...",
-        .summary = "issue, renew and list certificates",
-        .text = "Runs a small certificate authority, and lists certificates.",
-        .verbs = cert_verbs },
     { .name = "events",
         .usage = "[OPTION]...",
         .summary = "what happened to functions, links and calls",
@@ -601,27 +608,11 @@ static const struct command verbs[] = {
             "had been let through), link state changes, refused calls, policy changes and clock "
             "offsets, newest last. With -w and -o json, each event "
             "is one line.",
+        .examples = "mpregctl events --link eu --limit 20\n"
+                    "# Which functions were removed, and why\n"
+                    "mpregctl events --kind pruned",
         .options = events_options,
         .run = ctl_events },
-    { .name = "audit",
-        .usage = "[OPTION]... [verify]",
-        .summary = "who changed what, and who was refused",
-        .text =
-            "Shows the audit records of a bridge with state_dir (docs/reference/audit.md). With "
-            "verify, checks their hash chain.\n"
-            "Exit codes: 0 success, 2 the chain is broken, 1 failure.",
-        .options = audit_options,
-        .arguments = { { "verify", COMMAND_WORD, "verify" } },
-        .run = ctl_audit },
-    { .name = "usage",
-        .usage = "[OPTION]...",
-        .summary = "calls by link and function, publications by rule",
-        .text =
-            "Shows calls, failures, bytes and latency from the hourly sums of a bridge with "
-            "state_dir. With --recent, shows what callers get now: each function's success rate, "
-            "latency and errors, and whether that is usual for it (docs/reference/usage.md).",
-        .options = usage_options,
-        .run = ctl_usage },
     { .name = "trace",
         .usage = "[OPTION]... FUNCTION [ARGUMENT]... | --id TRACE",
         .summary = "call a function, and see where its time went",
@@ -629,7 +620,80 @@ static const struct command verbs[] = {
             "Calls a function as call does, and shows the bridges on the way: the rule that let "
             "the call pass, and how long it was in the bridge, on the next link, and in "
             "the node. --url is a node of the cluster, --admin the cluster's bridge.",
+        .examples = "mpregctl trace eu.text.upper hello",
         .options = trace_options,
+        .arguments = { { "FUNCTION", COMMAND_FUNCTION, NULL }, { "ARGUMENT", COMMAND_TEXT, NULL } },
+        .run = ctl_call },
+    { .name = "reload",
+        .heading = "Operate",
+        .usage = "[OPTION]...",
+        .summary = "read the configuration and the policies again",
+        .text = "Makes a node or bridge read its whole configuration again, policies included. If "
+                "anything is wrong, nothing changes. Shows each key that differs, and whether it "
+                "needs a restart.\n"
+                "Exit codes: 0 no restart is needed, 2 some keys need a restart, 1 nothing was "
+                "changed; with --dry-run 0 no difference, 2 differences, 1 errors.",
+        .examples = "mpregctl reload --dry-run\n"
+                    "mpregctl reload",
+        .options = reload_options,
+        .run = ctl_reload },
+    { .name = "link",
+        .usage = "VERB NAME",
+        .summary = "disable, enable or drain a link; block a partner",
+        .text =
+            "Changes a link of a bridge, or compares its ends. All verbs but agree need the token "
+            "of admin.token_file (--token-file).",
+        .examples = "mpregctl link agree eu",
+        .verbs = link_verbs },
+    { .name = "silence",
+        .usage = "[OPTION]...",
+        .summary = "hold back alerts during planned work",
+        .text =
+            "Holds back the alerts about a link, function, topic or bridge on all siblings, for a "
+            "time (docs/tasks/planned-work.md). Without options, lists the silences.\n"
+            "Exit codes: 2 a sibling lacks the change, 1 failed, 0 otherwise.",
+        .examples = "mpregctl silence --link eu --for 2h --comment \"eu moves its bridge\"\n"
+                    "mpregctl silence --function eu.text.upper --for 30m\n"
+                    "# List the silences\n"
+                    "mpregctl silence",
+        .options = silence_options,
+        .run = ctl_silence },
+    { .name = "cache",
+        .usage = "VERB NAME",
+        .summary = "purge the stored answers of a link",
+        .text = "Works on the answers that rules with cache have stored (docs/tasks/cache.md).",
+        .examples = "mpregctl cache purge eu",
+        .verbs = cache_verbs },
+    { .name = "backup",
+        .usage = "[OPTION]... FILE",
+        .summary = "save a bridge, or write the files for a sibling",
+        .text = "Writes configuration, keys, partners, policies and state into FILE, which is "
+                "secret; - is standard output. Exit code 2: files outside the folder are left out.",
+        .examples = "mpregctl backup us.backup\n"
+                    "# The files for a second bridge\n"
+                    "mpregctl backup --sibling us-2 us-2.bundle",
+        .options = ctl_backup_options,
+        .arguments = { { "FILE", COMMAND_FILE, NULL } },
+        .run = ctl_peer_run },
+    { .name = "restore",
+        .usage = "[OPTION]... FILE",
+        .summary = "install a backup, or set up or update a sibling",
+        .text = "Writes the files of a backup into the folder of --config; - is standard input. "
+                "Exit code 2: something is left to do, or a block is lost.",
+        .examples = "mpregctl restore us.backup",
+        .options = ctl_restore_options,
+        .arguments = { { "FILE", COMMAND_FILE, NULL } },
+        .run = ctl_peer_run },
+    { .name = "call",
+        .heading = "Act as a client",
+        .usage = "[OPTION]... FUNCTION [ARGUMENT]...",
+        .summary = "call a function of a cluster",
+        .text =
+            "Calls a function as any client of a node does. An ARGUMENT that is valid JSON is sent "
+            "as it is, any other as a string: 5 is a number, five is a string.",
+        .examples = "mpregctl call eu.text.upper hello\n"
+                    "mpregctl call math.add 2 3 --timeout 10s",
+        .options = call_options,
         .arguments = { { "FUNCTION", COMMAND_FUNCTION, NULL }, { "ARGUMENT", COMMAND_TEXT, NULL } },
         .run = ctl_call },
     { .name = "publish",
@@ -637,6 +701,7 @@ static const struct command verbs[] = {
         .summary = "publish a message on a topic",
         .text = "A PAYLOAD that is valid JSON is sent as it is, any other as a string. Without "
                 "PAYLOAD, one JSON value is read from standard input.",
+        .examples = "mpregctl publish orders.created '{\"id\": 7}'",
         .options = publish_options,
         .arguments = { { "TOPIC", COMMAND_TEXT, NULL }, { "PAYLOAD", COMMAND_TEXT, NULL } },
         .run = ctl_pubsub },
@@ -645,9 +710,26 @@ static const struct command verbs[] = {
         .summary = "print the messages of topics",
         .text = "Prints the topic and payload of each new message, until Ctrl-C; with -o json, the "
                 "whole message. In a PATTERN, * is one segment and # is zero or more.",
+        .examples = "mpregctl subscribe 'orders.#'\n"
+                    "mpregctl subscribe orders.created --count 1 -o json",
         .options = subscribe_options,
         .arguments = { { "PATTERN", COMMAND_TEXT, NULL } },
         .run = ctl_pubsub },
+    { .name = "help",
+        .heading = "About mpregctl",
+        .usage = "[VERB]...",
+        .summary = "examples and options of a verb",
+        .text = "Prints the same as --help, for mpregctl or for a verb.",
+        .examples = "mpregctl help links\n"
+                    "mpregctl help peer invite",
+        .arguments = { { "VERB", COMMAND_TEXT, NULL } },
+        .run = ctl_help },
+    { .name = "version",
+        .usage = "",
+        .summary = "the version of mpregctl",
+        .text = "Prints the version of mpregctl. mpregctl status shows that of the bridge.",
+        .examples = "mpregctl version",
+        .run = ctl_version },
     { .name = "complete",
         .usage = "links|functions|rules",
         .summary = "names for shell completion",

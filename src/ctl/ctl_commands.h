@@ -3,6 +3,7 @@
  * ctl_commands.h - the table of commands: all that mpregctl understands (config/command.h).
  *
  * A new verb is a row here and a function; its options are read, explained, completed and documented by that row.
+ * tests/integration/test_help.py runs its examples on a bridge of us that has the partner eu.
  */
 #ifndef CTL_CTL_COMMANDS_H
 #define CTL_CTL_COMMANDS_H

@@ -85,13 +85,13 @@ static const struct command_option suggest_options[] = {
 };
 
 const struct command ctl_policy_verbs[] = {
-    /* Files. */
     { .name = "check",
-        .is_core = true,
+        .heading = "Policy files",
         .usage = "FILE...",
         .summary = "look for errors and likely mistakes in policy files",
         .text = "Checks policy files (docs/reference/policy.md), but runs no tests or asserts.\n"
                 "Exit codes: 0 no errors, 2 only warnings, 1 errors.",
+        .examples = "mpregctl policy check us-eu.yaml",
         .arguments = FILES,
         .run = ctl_policy_check },
     { .name = "test",
@@ -101,6 +101,8 @@ const struct command ctl_policy_verbs[] = {
                 "that decides it. It warns of asserts that do not hold.\n"
                 "Exit codes: 0 all passed, 1 a test failed, a file has errors, or the "
                 "coverage is too low.",
+        .examples = "mpregctl policy test us-eu.yaml\n"
+                    "mpregctl policy test us-eu.yaml -o junit",
         .options = test_options,
         .arguments = FILES,
         .run = ctl_policy_test },
@@ -121,6 +123,7 @@ const struct command ctl_policy_verbs[] = {
             "path=A,B\tfederations that it passed, the origin first; or only origin=A\n"
             "spec_digest=HEX\tthe digest of its spec (none)\n"
             "at=TIME\ttime of the verdict, such as 2026-12-01 or 2026-12-01T08:00:00Z (now)",
+        .examples = "mpregctl policy explain us-eu.yaml export function=math.add tags=public",
         .arguments = { { "FILE", COMMAND_FILE, NULL },
             { "DIRECTION", COMMAND_WORD, "export|import" }, { "KEY=VALUE", COMMAND_TEXT, NULL } },
         .run = ctl_policy_explain },
@@ -134,6 +137,7 @@ const struct command ctl_policy_verbs[] = {
             "reach which. With -o json, each assert and each path from one federation to another "
             "is one line.\n"
             "Exit codes: 0 all hold, 1 one does not or cannot be decided, or a file has errors.",
+        .examples = "mpregctl policy prove us-eu.yaml",
         .arguments = FILES,
         .run = ctl_policy_prove },
     { .name = "fmt",
@@ -142,32 +146,38 @@ const struct command ctl_policy_verbs[] = {
         .text = "Prints a policy file in its canonical form (docs/reference/policy.md), which has "
                 "no comments.\n"
                 "Exit codes: 0 done, 1 the file has errors or was not written.",
+        .examples = "mpregctl policy fmt us-eu.yaml",
         .options = fmt_options,
         .arguments = FILES,
         .run = ctl_policy_fmt },
-
-    /* A running bridge. */
     { .name = "show",
+        .heading = "Look at a running bridge",
         .usage = "",
         .summary = "the policies in use",
         .text =
             "Shows the policies in use, since when and by whom, and whether a change is under way.",
+        .examples = "mpregctl policy show",
         .run = ctl_policy_show },
     { .name = "stats",
         .usage = "[OPTION]... [RULE]",
         .summary = "how often each rule decided",
         .text = "Shows how often each rule decided, or only RULE, and when it last did.",
+        .examples = "mpregctl policy stats\n"
+                    "# Rules that may be needless\n"
+                    "mpregctl policy stats --never-hit 24h",
         .options = stats_options,
         .arguments = { { "RULE", COMMAND_RULE, NULL } },
         .run = ctl_policy_stats },
     { .name = "diff",
-        .is_core = true,
         .usage = "FILE...",
         .summary = "what policy files would change in a running bridge",
         .text =
             "Shows what would change if these files replaced the policies of the links that they "
             "name. Nothing is changed.\n"
             "Exit codes: 0 no difference, 2 differences, 1 failed.",
+        .examples = "mpregctl policy diff us-eu.yaml\n"
+                    "# Also try the calls of the last week\n"
+                    "mpregctl policy diff us-eu.yaml --since 7d",
         .arguments = FILES,
         .options = diff_options,
         .run = ctl_policy_apply },
@@ -176,6 +186,7 @@ const struct command ctl_policy_verbs[] = {
         .summary = "the narrowest policy for the recorded calls",
         .text = "Prints the policy of a link narrowed to the functions that were called, with "
                 "tests, and lists exports that nobody called (docs/reference/usage.md).",
+        .examples = "mpregctl policy suggest --link eu --since 30d >narrow.yaml",
         .options = suggest_options,
         .run = ctl_policy_suggest },
     { .name = "shadow",
@@ -185,14 +196,20 @@ const struct command ctl_policy_verbs[] = {
             "With files: evaluates existing and new functions against these files as well as the "
             "active policies, without applying them.\n"
             "Without: shows the differences so far. Exit codes: 0 none, 2 differences, 1 failed.",
+        .examples = "mpregctl policy shadow us-eu.yaml\n"
+                    "# Later: see the differences, and end the comparison\n"
+                    "mpregctl policy shadow\n"
+                    "mpregctl policy shadow --stop",
         .options = shadow_options,
         .arguments = FILES,
         .run = ctl_policy_shadow },
     { .name = "apply",
+        .heading = "Change a running bridge",
         .usage = "[OPTION]... FILE...",
         .summary = "apply policy files to a running bridge",
         .text =
             "Replaces the policies of the links that the files name, and shows the differences.",
+        .examples = "mpregctl policy apply us-eu.yaml",
         .options = apply_options,
         .arguments = FILES,
         .run = ctl_policy_apply },
@@ -201,12 +218,15 @@ const struct command ctl_policy_verbs[] = {
         .summary = "read the configured policy files again",
         .text =
             "Makes the bridge read its configured policy files again, and shows the differences.",
+        .examples = "mpregctl policy reload",
         .options = reload_options,
         .run = ctl_policy_reload },
     { .name = "confirm",
         .usage = "",
         .summary = "keep what was applied with --confirm-within",
         .text = "Keeps what was applied with --confirm-within.",
+        .examples = "mpregctl policy apply us-eu.yaml --confirm-within 5m\n"
+                    "mpregctl policy confirm",
         .run = ctl_policy_confirm },
     { .name = "rollback",
         .usage = "[OPTION]... [VERSION]",
@@ -215,6 +235,7 @@ const struct command ctl_policy_verbs[] = {
             "Returns to VERSION, one of mpregctl policy versions. Without VERSION, rolls back the "
             "change that waits for confirmation, or if none does, returns to the version before "
             "the current one. The guard of the policy (guard.withdraw_max) does not apply.",
+        .examples = "mpregctl policy rollback",
         .options = rollback_options,
         .arguments = { { "VERSION", COMMAND_TEXT, NULL } },
         .run = ctl_policy_rollback },
@@ -224,6 +245,7 @@ const struct command ctl_policy_verbs[] = {
         .text =
             "Shows the last versions of the policies, the newest first. To return to one: mpregctl "
             "policy rollback VERSION",
+        .examples = "mpregctl policy versions",
         .run = ctl_policy_versions },
     END,
 };

@@ -18,6 +18,8 @@ write_line(const char *text, size_t size, FILE *out)
             (void)fputs("\\e", out);
         } else if (text[i] == '-') {
             (void)fputs("\\-", out);
+        } else if (text[i] == '\'') {
+            (void)fputs("\\(aq", out); /* a shell does not take a typographic quote */
         } else {
             (void)fputc(text[i], out);
         }
@@ -67,6 +69,18 @@ write_options(const struct command_option *options, FILE *out)
     }
 }
 
+static void
+write_examples(const char *text, FILE *out)
+{
+    (void)fputs(".PP\nExamples:\n.PP\n.RS\n.nf\n", out);
+    while (text[0] != '\0') {
+        size_t size = strcspn(text, "\n");
+        write_line(text, size, out);
+        text += size + (text[size] == '\n' ? 1 : 0);
+    }
+    (void)fputs(".fi\n.RE\n", out);
+}
+
 /* `path` is the name of the outer verb with a blank behind it, or empty. */
 static void
 write_verbs(const struct command *verbs, const char *path, FILE *out)
@@ -86,6 +100,9 @@ write_verbs(const struct command *verbs, const char *path, FILE *out)
         write_words(name, out);
         write_text(verb->text, out);
         write_options(verb->options, out);
+        if (verb->examples != NULL) {
+            write_examples(verb->examples, out);
+        }
     }
 }
 

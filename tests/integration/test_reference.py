@@ -103,17 +103,18 @@ class KeysTest(unittest.TestCase):
 
 
 class VerbsTest(unittest.TestCase):
-    def listed(self, heading):
-        return {name for _, cell in rows(task_pages.sections("reference/mpregctl.md")[heading], r"\w+") for name in NAME.findall(cell)}
+    def listed(self):
+        return {purpose: NAME.findall(cell) for purpose, cell in rows(task_pages.sections("reference/mpregctl.md")["Commands"], "purpose")}
 
     def test_the_page_lists_each_command(self):
         commands = {" ".join(command[1:]) for command in all_commands() if command[0] == "mpregctl"}
-        self.assertEqual(self.listed("Core commands") | self.listed("More commands"), commands - {"", "peer", "link", "policy", "cert", "cache"})
+        groups = {command.rpartition(" ")[0] for command in commands}
+        self.assertEqual({name for names in self.listed().values() for name in names}, commands - groups)
 
-    def test_help_begins_with_the_twenty_core_commands(self):
-        first = run(program("mpregctl"), "--help").stdout.partition("\nVerbs:\n")[2].partition("\n\n")[0]
-        self.assertEqual(set(re.findall(r"(?m)^  (\S+(?: \S+)?)  ", first)), self.listed("Core commands"))
-        self.assertEqual(len(self.listed("Core commands")), 20)
+    def test_help_and_page_group_the_verbs_alike(self):
+        groups = re.findall(r"(?m)^(\w.*):\n((?:  [a-z].*\n)+)", run(program("mpregctl"), "--help").stdout)
+        self.assertEqual({heading.lower(): set(re.findall(r"(?m)^  (\S+)", lines)) for heading, lines in groups},
+                         {purpose: {name.split()[0] for name in names} for purpose, names in self.listed().items()})
 
     def test_each_option_on_the_page_exists(self):
         known = "".join(run(program(command[0]), *command[1:], "--help").stdout for command in all_commands())

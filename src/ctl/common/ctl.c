@@ -36,10 +36,16 @@ print_help(const struct ctl *ctl, FILE *out)
 {
     command_print_help(ctl->command, ctl->program, out);
     if (strcmp(ctl->program, ctl->command->name) != 0) {
-        (void)fputs("\nEvery verb also takes --config, --admin, --token-file and --output; see "
-                    "mpregctl --help.\n",
+        (void)fputs(
+            "\nmpregctl --help lists the options of all verbs, such as --config and --output.\n",
             out);
     }
+}
+
+static void
+print_version(void)
+{
+    (void)printf("mpregctl %s (%s)\n", BUILD_INFO_VERSION, BUILD_INFO_COMPILER);
 }
 
 /* The options of all verbs that only set something. false: it is none of them. */
@@ -97,7 +103,7 @@ next_option(struct ctl *ctl, int *code)
         print_help(ctl, stdout);
         *code = APP_OK;
     } else if (options_is(line, "version")) {
-        (void)printf("%s %s (%s)\n", ctl->program, BUILD_INFO_VERSION, BUILD_INFO_COMPILER);
+        print_version();
         *code = APP_OK;
     } else if (*code == OPTIONS_BAD) {
         *code = APP_USAGE;
@@ -326,7 +332,7 @@ ctl_duration(double seconds)
 
 /* ---- Verbs ---- */
 
-static int
+static void
 report_unknown(const struct ctl *ctl, const char *name, const char *best)
 {
     const char *before = "allowed: ";
@@ -342,33 +348,88 @@ report_unknown(const struct ctl *ctl, const char *name, const char *best)
         }
     }
     (void)fprintf(stderr, ")\n");
-    return APP_USAGE;
+}
+
+#define PROGRAM_NAME_SIZE 128
+
+/* Make the verb `name` of ctl->command the current command; its full name goes into `program`. false: reported. */
+static bool
+enter_verb(struct ctl *ctl, const char *name, char program[PROGRAM_NAME_SIZE])
+{
+    struct suggest suggest;
+    suggest_init(&suggest, name);
+    for (const struct command *verb = ctl->command->verbs; verb->name != NULL; verb++) {
+        if (strcmp(verb->name, name) == 0) {
+            (void)snprintf(program, PROGRAM_NAME_SIZE, "%.64s %s", ctl->program, verb->name);
+            ctl->program = program;
+            ctl->command = verb;
+            return true;
+        }
+        if (!verb->hidden) {
+            suggest_offer(&suggest, verb->name);
+        }
+    }
+    report_unknown(ctl, name, suggest.best);
+    return false;
 }
 
 /* The verb that argv[0] names. */
 static int
 dispatch(struct ctl *ctl, int argc, char **argv)
 {
-    char name[128];
+    char name[PROGRAM_NAME_SIZE];
     const char *program = ctl->program;
     const struct command *command = ctl->command;
-    struct suggest suggest;
-    suggest_init(&suggest, argv[0]);
-    for (const struct command *verb = ctl->command->verbs; verb->name != NULL; verb++) {
-        if (strcmp(verb->name, argv[0]) == 0) {
-            (void)snprintf(name, sizeof(name), "%s %s", program, verb->name);
-            ctl->program = name;
-            ctl->command = verb;
-            int code = ctl_run(ctl, argc, argv);
-            ctl->program = program;
-            ctl->command = command;
-            return code;
-        }
-        if (!verb->hidden) {
-            suggest_offer(&suggest, verb->name);
-        }
+    ctl->parent = command;
+    int code = enter_verb(ctl, argv[0], name) ? ctl_run(ctl, argc, argv) : APP_USAGE;
+    ctl->program = program;
+    ctl->command = command;
+    return code;
+}
+
+/* The command that the arguments of `help` have named so far. */
+struct help_subject {
+    struct ctl ctl;
+    char names[2][PROGRAM_NAME_SIZE];
+    size_t depth;
+};
+
+static int
+take_help_verb(void *owner, const struct options *line)
+{
+    struct help_subject *subject = owner;
+    if (subject->ctl.command->verbs == NULL || subject->depth == COUNT_OF(subject->names)) {
+        return options_fault(line, "unexpected argument '%s'", line->value);
     }
-    return report_unknown(ctl, argv[0], suggest.best);
+    return enter_verb(&subject->ctl, line->value, subject->names[subject->depth++]) ? APP_OK
+                                                                                    : APP_USAGE;
+}
+
+int
+ctl_help(struct ctl *ctl)
+{
+    struct help_subject subject = { .ctl = {
+                                        .command = ctl->parent, .program = ctl->parent->name } };
+    if (!ctl_read(ctl, take_help_verb, &subject)) {
+        return ctl->exit_code;
+    }
+    print_help(&subject.ctl, stdout);
+    return APP_OK;
+}
+
+int
+ctl_version(struct ctl *ctl)
+{
+    if (!ctl_read(ctl, NULL, NULL)) {
+        return ctl->exit_code;
+    }
+    if (ctl->json) {
+        ctl_print_json(
+            json_pack("{s:s,s:s}", "version", BUILD_INFO_VERSION, "compiler", BUILD_INFO_COMPILER));
+    } else {
+        print_version();
+    }
+    return APP_OK;
 }
 
 int

@@ -49,6 +49,7 @@ struct ctl {
     json_t *bridges;      /* with --all, while a view is shown: the array of /v1/siblings */
     const char *program;  /* "mpregctl links" */
     const struct command *command;               /* its row in the table */
+    const struct command *parent;                /* the command that has this verb */
     const struct command_option *common_options; /* of every verb */
     bool quiet;                                  /* say nothing when something fails */
     struct reason
@@ -139,6 +140,8 @@ int ctl_cert_show(struct ctl *ctl);
 int ctl_init(struct ctl *ctl);
 int ctl_doctor(struct ctl *ctl);
 int ctl_complete(struct ctl *ctl);
+int ctl_help(struct ctl *ctl);
+int ctl_version(struct ctl *ctl);
 
 /*
  * Run ctl->command: its function, or the verb of its that the line names; common options may stand before that.

@@ -349,17 +349,16 @@ static const struct command_option remove_options[] = {
 
 const struct command ctl_peer_verbs[] = {
     { .name = "invite",
-        .is_core = true,
         .usage = "[OPTION]... FEDERATION",
         .summary = "write an invitation for a new partner",
         .text = "Writes a file with the name, address and authority of this federation, and no "
                 "secret. Its operator answers "
                 "with mpregctl peer accept. Nothing is trusted until you accept that reply.",
+        .examples = "mpregctl peer invite ap --address us.example:9443 --export 'math.*'",
         .options = invite_options,
         .arguments = { { "FEDERATION", COMMAND_TEXT, NULL } },
         .run = ctl_peer_run },
     { .name = "accept",
-        .is_core = true,
         .usage = "[OPTION]... FILE",
         .summary = "accept an invitation, a reply or an update",
         .text = "Writes the link with its own authority and policy into peers_dir, reloads the "
@@ -368,6 +367,7 @@ const struct command ctl_peer_verbs[] = {
                 "what is shared, repeat the command with other options.\n"
                 "Exit codes: 0 done, 2 written, but the bridge does not answer or the link has not "
                 "come up, 1 not accepted.",
+        .examples = "mpregctl peer accept ap-to-us.reply --import 'text.*' --prefix ap.",
         .options = accept_options,
         .arguments = { { "FILE", COMMAND_FILE, NULL } },
         .run = ctl_peer_run },
@@ -376,6 +376,7 @@ const struct command ctl_peer_verbs[] = {
         .summary = "write a new address or authority for a partner",
         .text = "Writes a file and prints its code. The partner runs mpregctl peer accept FILE "
                 "--code CODE, which changes nothing else of the link.",
+        .examples = "mpregctl peer update ap --address new.us.example:9443",
         .options = update_options,
         .arguments = { { "NAME", COMMAND_LINK, NULL } },
         .run = ctl_peer_run },
@@ -384,14 +385,15 @@ const struct command ctl_peer_verbs[] = {
         .summary = "partners and open invitations",
         .text = "Shows each link with its state and its file, and the invitations that wait for a "
                 "reply.",
+        .examples = "mpregctl peer list",
         .options = config_options,
         .run = ctl_peer_run },
     { .name = "remove",
-        .is_core = true,
         .usage = "[OPTION]... NAME",
         .summary = "end a partnership, or withdraw an invitation",
         .text =
             "Takes the link out of peers_dir and reloads the bridge. Its files are kept in NAME.d.",
+        .examples = "mpregctl peer remove ap",
         .options = remove_options,
         .arguments = { { "NAME", COMMAND_LINK, NULL } },
         .run = ctl_peer_run },

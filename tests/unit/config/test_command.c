@@ -25,13 +25,18 @@ static const struct command_option own[] = {
 
 static const struct command group_verbs[] = {
     { .name = "rare", .usage = "", .summary = "for few", .text = "" },
-    { .name = "daily", .usage = "", .summary = "for most", .text = "", .is_core = true },
+    { .name = "daily", .usage = "", .summary = "for most", .text = "" },
     { .name = NULL },
 };
 
 static const struct command verbs[] = {
     { .name = "seen", .usage = "FILE", .summary = "what it does", .text = "" },
-    { .name = "group", .usage = "VERB", .summary = "several", .text = "", .verbs = group_verbs },
+    { .name = "group",
+        .heading = "Others",
+        .usage = "VERB",
+        .summary = "several",
+        .text = "",
+        .verbs = group_verbs },
     { .name = "secret", .usage = "", .summary = "nobody is told", .text = "", .hidden = true },
     { .name = NULL },
 };
@@ -41,6 +46,7 @@ static const struct command command = {
     .usage = "[OPTION]...",
     .summary = "a program",
     .text = "One paragraph.\nONE\tthe first\nANOTHER\tthe second",
+    .examples = "# A comment\nprog seen x",
     .options = own,
     .verbs = verbs,
 };
@@ -72,13 +78,16 @@ TEST(help_has_columns)
                                "  ANOTHER   the second\n"
                                "\n"
                                "Verbs:\n"
-                               "  group daily   for most\n"
+                               "  seen        what it does\n"
                                "\n"
-                               "More verbs:\n"
-                               "  seen          what it does\n"
-                               "  group ...     several\n"
+                               "Others:\n"
+                               "  group ...   several\n"
                                "\n"
-                               "prog VERB --help shows the arguments and options of a verb.\n"
+                               "prog VERB --help shows the examples and options of a verb.\n"
+                               "\n"
+                               "Examples:\n"
+                               "  # A comment\n"
+                               "  prog seen x\n"
                                "\n"
                                "Options:\n"
                                "  -o, --output KIND   table or tap\n"
