@@ -119,7 +119,7 @@ struct hash_key daemon_hash_key(void);
 
 /* "http://127.0.0.1:9180", or "" when the port is 0. For logs. */
 struct daemon_url {
-    char text[VALUE_HOST_SIZE_MAX + 32];
+    char text[sizeof(struct value_address_text) + 16];
 };
 struct daemon_url daemon_url(const char *scheme, const struct value_address *address);
 

@@ -141,6 +141,8 @@ static const struct yaml_key file_keys[] = {
     YAML_GROUP(struct config_bridge, link_handshakes, &handshake_shape, "link_handshakes"),
     YAML_TEXTS(struct config_bridge, proxies, proxy_count, "proxy_protocol_from", .or_one = true,
         .max = 64, .check = check_network, .on_reload = YAML_RESTART),
+    YAML_TEXTS(struct config_bridge, front_ends, front_end_count, "forwarded_for_from",
+        .or_one = true, .max = 64, .check = check_network, .on_reload = YAML_LIVE),
     YAML_GROUPS(struct config_bridge, links, link_count, &config_link_shape, "links",
         .max = RIB_LINKS_MAX, .on_reload = YAML_LIVE),
     YAML_TEXT(struct config_bridge, peers_dir, "peers_dir", .on_reload = YAML_LIVE),
@@ -455,9 +457,10 @@ load_policies(struct loader *loader)
 
 /* Keys that may be written without a value, as templates leave them. Not those whose absence opens something. */
 static const char *const may_be_empty[] = { "cluster.seeds", "cluster.resources", "cluster.tags",
-    "cluster.allowed_origins", "link_handshakes", "proxy_protocol_from", "links", "links.connect",
-    "links.probes", "links.probes.args", "retry", "damping", "breaker", "policies", "admin",
-    "admin.allowed_hosts", "monitoring", "alerts", "alerts.rules", "access_log", "log", NULL };
+    "cluster.allowed_origins", "link_handshakes", "proxy_protocol_from", "forwarded_for_from",
+    "links", "links.connect", "links.probes", "links.probes.args", "retry", "damping", "breaker",
+    "policies", "admin", "admin.allowed_hosts", "monitoring", "alerts", "alerts.rules",
+    "access_log", "log", NULL };
 static const char *const may_be_empty_in_peer[] = { "connect", "probes", "probes.args", NULL };
 
 static void

@@ -105,6 +105,8 @@ struct config_bridge {
     struct config_link_handshakes link_handshakes;
     const char *const *proxies; /* networks whose connections begin with a PROXY header */
     size_t proxy_count;
+    const char *const *front_ends; /* networks whose X-Forwarded-For counts */
+    size_t front_end_count;
     struct config_link *links;
     size_t link_count;
     const char *peers_dir; /* each *.yaml in it is a further link; NULL: none */

@@ -70,19 +70,29 @@ describe_link(const struct config_bridge *config, size_t index, uint64_t boot,
     return link->probes != NULL && describe_addresses(config, from, &link->session);
 }
 
+/* NULL: no memory. */
+static const struct link_network *
+describe_networks(const struct config_bridge *config, const char *const *texts, size_t count)
+{
+    struct link_network *networks = yaml_doc_take(config->doc, (count + 1) * sizeof(*networks));
+    for (size_t i = 0; networks != NULL && i < count; i++) {
+        CHECK(link_network_read(texts[i], &networks[i]));
+    }
+    return networks;
+}
+
 bool
 config_bridge_link_port(const struct config_bridge *config, struct runtime_link_port *port)
 {
     struct link_options *links =
         yaml_doc_take(config->doc, (config->link_count + 1) * sizeof(*links));
-    struct link_network *proxies =
-        yaml_doc_take(config->doc, (config->proxy_count + 1) * sizeof(*proxies));
-    bool done = links != NULL && proxies != NULL;
+    const struct link_network *proxies =
+        describe_networks(config, config->proxies, config->proxy_count);
+    const struct link_network *front_ends =
+        describe_networks(config, config->front_ends, config->front_end_count);
+    bool done = links != NULL && proxies != NULL && front_ends != NULL;
     for (size_t i = 0; done && i < config->link_count; i++) {
         done = config_link_options(&config->links[i], &links[i]);
-    }
-    for (size_t i = 0; done && i < config->proxy_count; i++) {
-        done = link_network_read(config->proxies[i], &proxies[i]);
     }
     *port = (struct runtime_link_port){
         .address = config->link_listen.port == 0 ? NULL : config->link_listen.host,
@@ -94,6 +104,8 @@ config_bridge_link_port(const struct config_bridge *config, struct runtime_link_
             .patient_frames = LINK_FRAMES_PATIENT,
             .proxies = proxies,
             .proxy_count = config->proxy_count,
+            .front_ends = front_ends,
+            .front_end_count = config->front_end_count,
             .links = links,
             .link_count = config->link_count },
     };

@@ -14,6 +14,7 @@
 
 static_assert(TLS_IDENTITY_NAME_MAX == 255, "the size is written out below");
 static_assert(CONFIG_NAME_SIZE_MAX < LINK_NAME_SIZE, "the transport has room for a link's name");
+static_assert(VALUE_PATH_SIZE_MAX < LINK_PATH_SIZE, "the transport has room for a path");
 
 /* Bytes a second: 64 kbit. Below that, keepalives and tables leave no room for calls. */
 #define BANDWIDTH_MIN 8000u
@@ -275,7 +276,7 @@ static const struct yaml_key link_keys[] = {
     YAML_NUMBER(struct config_link, bridge_max, "max_bridges", .fallback = "1", .min = 1,
         .max = LINK_SESSIONS_MAX, .omit_absent = true),
     YAML_ADDRESSES(struct config_link, connect, connect_count, "connect", .or_one = true,
-        .max = LINK_ADDRESSES_MAX),
+        .or_wss = true, .max = LINK_ADDRESSES_MAX),
     YAML_BOOLEAN(struct config_link, accept, "accept", .omit_absent = true),
     YAML_BOOLEAN(struct config_link, enabled, "enabled", .fallback = "true", .omit_absent = true),
     YAML_TEXT(struct config_link, ca_file, "ca_file"),
@@ -286,6 +287,9 @@ static const struct yaml_key link_keys[] = {
     YAML_TEXT(struct config_link, server_name, "server_name", .check = check_host_name),
     YAML_TEXT(struct config_link, proxy, "proxy", .check = check_proxy, .free_text = true,
         .secret = true),
+    YAML_BOOLEAN(struct config_link, wss_accept, "wss_accept", .omit_absent = true),
+    YAML_TEXT(struct config_link, wss_ca_file, "wss_ca_file"),
+    YAML_TEXT(struct config_link, wss_headers_file, "wss_headers_file"),
     YAML_TEXT(
         struct config_link, bandwidth, "bandwidth", .check = check_bandwidth, .free_text = true),
     YAML_CHOICE(struct config_link, compression, compressions, "compression", .fallback = "auto"),
@@ -301,6 +305,29 @@ const struct yaml_shape config_link_shape =
     YAML_SHAPE(struct config_link, link_keys, "this link", .on_reload = YAML_LIVE);
 
 /* ---- Checks ---- */
+
+static bool
+dials_wss(const struct config_link *link)
+{
+    for (size_t i = 0; i < link->connect_count; i++) {
+        if (link->connect[i].path != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+check_wss(struct config_link *link, const char *folder, struct yaml_errors *errors)
+{
+    if (link->wss_accept && !link->accept) {
+        YAML_WARN(errors, link->yaml, "%s: wss_accept has no effect without accept: true",
+            yaml_path(link->yaml).text);
+    }
+    link->wss_ca_file = config_path(link->yaml, folder, link->wss_ca_file, errors);
+    link->wss_headers_file = config_path(link->yaml, folder, link->wss_headers_file, errors);
+    config_warn_of_readers(link->yaml, "wss_headers_file", link->wss_headers_file, errors);
+}
 
 void
 config_link_check(struct config_link *link, const char *folder, struct yaml_errors *errors)
@@ -337,6 +364,7 @@ config_link_check(struct config_link *link, const char *folder, struct yaml_erro
     link->cert_file = config_path(link->yaml, folder, link->cert_file, errors);
     link->key_file = config_path(link->yaml, folder, link->key_file, errors);
     config_warn_of_readers(link->yaml, "key_file", link->key_file, errors);
+    check_wss(link, folder, errors);
     check_probes(link->probes, link->probe_count, errors);
 }
 
@@ -413,7 +441,8 @@ config_link_options(const struct config_link *link, struct link_options *options
         return false;
     }
     for (size_t i = 0; i < link->connect_count; i++) {
-        addresses[i] = (struct link_address){ link->connect[i].host, link->connect[i].port };
+        addresses[i] = (struct link_address){ link->connect[i].host, link->connect[i].port,
+            link->connect[i].path };
     }
     *options = (struct link_options){
         .name = link->name,
@@ -453,5 +482,9 @@ config_link_tls(const struct config_link *link)
         .cert_file = link->cert_file,
         .key_file = link->key_file,
         .refuses_dials = !link->accept && yaml_find(link->yaml, "accept") != NULL,
+        .accepts_wss = link->accept && link->wss_accept,
+        .dials_wss = dials_wss(link),
+        .wss_ca_file = link->wss_ca_file,
+        .wss_headers_file = link->wss_headers_file,
     };
 }

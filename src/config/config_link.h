@@ -45,6 +45,9 @@ struct config_link {
     const char *key_file;
     const char *server_name;
     const char *proxy;
+    bool wss_accept;
+    const char *wss_ca_file;
+    const char *wss_headers_file;
     const char *bandwidth;
     enum config_compression compression;
     const char *congestion_control;

@@ -70,6 +70,8 @@ config_renames_follow_links(struct config_bridge *config, const struct config_br
                 follow(config, ".", &link->crl_file, renamed->crl_file);
                 follow(config, ".", &link->cert_file, renamed->cert_file);
                 follow(config, ".", &link->key_file, renamed->key_file);
+                follow(config, ".", &link->wss_ca_file, renamed->wss_ca_file);
+                follow(config, ".", &link->wss_headers_file, renamed->wss_headers_file);
             }
         }
     }

@@ -135,6 +135,21 @@ find_remedy(const struct bridge_link_stats *stats)
     return is_fault ? link_remedy(stats->session->last_reason) : NULL;
 }
 
+/* Add the configured addresses, and whether the partner may come through a front end. */
+static void
+add_addresses(json_t *json, const struct admin_link *link)
+{
+    const struct config_link *config = admin_bridge_link_config(link->admin, link->stats.index);
+    json_t *addresses = json_array();
+    for (size_t i = 0; config != NULL && i < config->connect_count; i++) {
+        (void)json_array_append_new(
+            addresses, json_string(value_write_address(&config->connect[i]).text));
+    }
+    set_path(json, "connect", addresses);
+    set_path(
+        json, "wss_accept", json_boolean(config != NULL && config->accept && config->wss_accept));
+}
+
 static json_t *
 describe_row(const struct admin_link *link)
 {
@@ -162,6 +177,7 @@ describe_row(const struct admin_link *link)
                              : stats->block == LINK_BLOCK_FILES    ? "files"
                                                                    : NULL));
     set_path(json, "link_closed", admin_bridge_describe_closed(stats));
+    add_addresses(json, link);
     set_path(json, "max_bridges", admin_u64(stats->max_bridges));
     set_path(json, "search_error",
         admin_string_or_null(admin_link_search_error(link->admin, stats->index)));

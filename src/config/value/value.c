@@ -18,6 +18,7 @@
 
 /* More digits after the point than any quantity of 2^63 can use. */
 #define FRACTION_DIGITS_MAX 18
+#define HTTPS_PORT          443
 #define PORT_MAX            65535
 #define LABEL_SIZE_MAX      63
 
@@ -391,6 +392,46 @@ value_read_address(const char *text, struct value_address *address)
     return result;
 }
 
+/* RFC 3986 3.3. */
+static bool
+is_path(const char *path)
+{
+    for (const char *at = path; *at != '\0'; at++) {
+        bool is_escape = at[0] == '%' && ascii_hex_value((uint8_t)at[1]) >= 0 &&
+                         ascii_hex_value((uint8_t)at[2]) >= 0;
+        if (!is_escape && !ascii_is_word(*at) && strchr("/-.~!$&'()*+,;=:@", *at) == NULL) {
+            return false;
+        }
+    }
+    return strlen(path) <= VALUE_PATH_SIZE_MAX;
+}
+
+enum value_result
+value_read_link_address(const char *text, struct value_address *address)
+{
+    char authority[VALUE_HOST_SIZE_MAX + sizeof("[]:65535")];
+    if (strncasecmp(text, "wss://", strlen("wss://")) != 0) {
+        return strstr(text, "://") != NULL ? VALUE_NOT_WSS : value_read_address(text, address);
+    }
+    const char *rest = &text[strlen("wss://")];
+    size_t size = strcspn(rest, "/?#@");
+    if (rest[size] == '@' || !is_path(&rest[size])) {
+        return VALUE_BAD_PATH;
+    }
+    if (snprintf(authority, sizeof(authority), "%.*s", (int)size, rest) >= (int)sizeof(authority)) {
+        return VALUE_BAD_HOST;
+    }
+    enum value_result result = value_read_address(authority, address);
+    if (result == VALUE_NO_PORT) {
+        (void)snprintf(&authority[size], sizeof(authority) - size, ":%d", HTTPS_PORT);
+        result = value_read_address(authority, address);
+    }
+    if (result == VALUE_OK) {
+        address->path = rest[size] == '\0' ? "/" : &rest[size];
+    }
+    return result;
+}
+
 enum value_result
 value_read_url(const char *text, struct value_url *url)
 {
@@ -442,7 +483,12 @@ struct value_address_text
 value_write_address(const struct value_address *address)
 {
     struct value_address_text written;
-    (void)snprintf(written.text, sizeof(written.text), address->is_ipv6 ? "[%s]:%u" : "%s:%u",
-        address->host, (unsigned)address->port);
+    char port[sizeof(":65535")] = "";
+    bool is_url = address->path != NULL;
+    if (!is_url || address->port != HTTPS_PORT) {
+        (void)snprintf(port, sizeof(port), ":%u", (unsigned)address->port);
+    }
+    (void)snprintf(written.text, sizeof(written.text), address->is_ipv6 ? "%s[%s]%s%s" : "%s%s%s%s",
+        is_url ? "wss://" : "", address->host, port, is_url ? address->path : "");
     return written;
 }

@@ -22,6 +22,8 @@
 
 /* What DNS allows for a name, less the final dot. */
 #define VALUE_HOST_SIZE_MAX 253
+/* The longest path of a link's wss:// address. */
+#define VALUE_PATH_SIZE_MAX 200
 
 enum value_kind {
     VALUE_BOOLEAN = 0, /* true or false */
@@ -52,6 +54,8 @@ enum value_result {
     VALUE_IS_URL,      /* a URL where an address is expected */
     VALUE_BAD_SCHEME,  /* neither ws:// nor wss:// */
     VALUE_NOT_BARE,    /* a URL with a path, query, fragment or user: MPREG's have none */
+    VALUE_NOT_WSS,     /* a link's URL with another scheme */
+    VALUE_BAD_PATH,    /* a link's URL with a user, query or fragment, or with a malformed path */
 };
 
 /* Of times in UTC: these fit into a struct wall. */
@@ -62,6 +66,7 @@ struct value_address {
     char host[VALUE_HOST_SIZE_MAX + 1]; /* a name, or an IP address without brackets */
     bool is_ipv6;                       /* written back, the host needs brackets */
     uint16_t port;                      /* 1 to 65535 */
+    const char *path; /* of a link's wss:// address, else NULL; borrows from the input */
 };
 
 struct value_url {
@@ -80,6 +85,9 @@ MUST_CHECK enum value_result value_read_rate(const char *text, struct rate *rate
 MUST_CHECK enum value_result value_read_percent(const char *text, uint32_t *percent);
 MUST_CHECK enum value_result value_read_time(const char *text, struct wall *time);
 MUST_CHECK enum value_result value_read_address(const char *text, struct value_address *address);
+/* host:port, or wss://host[:port][/path] for a link through an HTTPS front end. */
+MUST_CHECK enum value_result value_read_link_address(
+    const char *text, struct value_address *address);
 MUST_CHECK enum value_result value_read_url(const char *text, struct value_url *url);
 
 /* Long texts from users are cut to this many bytes in messages. */
@@ -110,10 +118,10 @@ struct value_text value_write_rate(const struct rate *rate);
 struct value_text value_write_time(struct wall time);
 
 struct value_address_text {
-    char text[VALUE_HOST_SIZE_MAX + sizeof("[]:65535")];
+    char text[VALUE_HOST_SIZE_MAX + sizeof("wss://[]:65535") + VALUE_PATH_SIZE_MAX];
 };
 
-/* host:port, with brackets around an IPv6 address. */
+/* host:port, with brackets around an IPv6 address. With a path it is a wss:// URL. */
 struct value_address_text value_write_address(const struct value_address *address);
 
 struct value_quoted {

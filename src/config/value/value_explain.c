@@ -225,6 +225,16 @@ explain(enum value_kind kind, enum value_result result, const char *text, struct
         return "is a URL";
     case VALUE_NO_PORT:
     case VALUE_BAD_SCHEME:
+    case VALUE_NOT_WSS:
+        add_hint(
+            words, "write HOST:PORT, without a scheme, or wss://HOST/PATH for an HTTPS front end");
+        return "is a URL";
+    case VALUE_BAD_PATH:
+        add_hint(words,
+            "write wss://HOST/PATH with a path of at most %d characters; credentials belong in "
+            "wss_headers_file",
+            VALUE_PATH_SIZE_MAX);
+        return "has a user, a query or an invalid path";
     case VALUE_NOT_BARE:
         add_hint(words, "write %s", value_kind_words(kind));
         return result == VALUE_NO_PORT      ? "has no port"

@@ -262,7 +262,10 @@ yaml_read_value(const struct yaml_node *node, const struct yaml_key *key,
     case YAML_TYPE_TIME:
         return judge(node, VALUE_TIME, value_read_time(node->text, field), errors);
     case YAML_TYPE_ADDRESS:
-        return judge(node, VALUE_ADDRESS, value_read_address(node->text, field), errors);
+        return judge(node, VALUE_ADDRESS,
+            key->or_wss ? value_read_link_address(node->text, field)
+                        : value_read_address(node->text, field),
+            errors);
     case YAML_TYPE_URL:
         return read_url(node, errors, field);
     case YAML_TYPE_CHOICE:

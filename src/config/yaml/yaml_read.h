@@ -101,6 +101,7 @@ struct yaml_key {
     const char *name;
     bool required;
     bool or_one;       /* a list: one item alone may stand without brackets */
+    bool or_wss;       /* addresses: as value_read_link_address() reads them */
     bool may_be_empty; /* texts: "" is good. It must be written with quotes */
     bool any_type;     /* texts: 5 and true are a number and a boolean, and are written so */
     bool secret;       /* a single text: a URL that is only ever shown through redact_url() */

@@ -87,3 +87,15 @@ ctl_socket_try_connect(const struct value_address *address)
     freeaddrinfo(found);
     return result == 0 ? NULL : strerror(result);
 }
+
+struct reason
+ctl_socket_describe(const struct value_address *address)
+{
+    struct reason text;
+    if (address->path != NULL) {
+        reason_set(&text, "%s", value_write_address(address).text);
+    } else {
+        reason_set(&text, "%s port %u", address->host, (unsigned)address->port);
+    }
+    return text;
+}

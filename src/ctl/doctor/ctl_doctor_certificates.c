@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ctl/common/ctl_problems.h"
+#include "ctl/common/ctl_socket.h"
 #include "ctl/doctor/ctl_doctor.h"
 #include "host/link/link_remedy.h"
 #include "host/link/link_visit.h"
@@ -84,17 +85,18 @@ visit(struct doctor *doctor, const struct config_link *link, const struct value_
     const struct link_target target = { .link = span_from_text(link->name),
         .host = address->host,
         .port = address->port,
+        .path = address->path,
         .federation = link->federation,
         .mss = link->mss };
-    if (config_link_options(link, &options) &&
-        link_visit(doctor->tls, &options, &target, &far, &reason)) {
+    bool has_options = config_link_options(link, &options);
+    options.takes_many = false; /* otherwise another address could answer for this one */
+    if (has_options && link_visit(doctor->tls, &options, &target, &far, &reason)) {
         report_far(doctor, link, far.bridge, far.expiries.of[TLS_ITEM_CERTIFICATE].end);
         tls_expiries_list(&far.expiries, link->name, true, warn_of_expiry, doctor);
         return;
     }
-    doctor_find(doctor, DOCTOR_FAULT, link_remedy(reason.text),
-        "link %s: no connection to %s port %u: %s", link->name, address->host,
-        (unsigned)address->port, reason.text);
+    doctor_find(doctor, DOCTOR_FAULT, link_remedy(reason.text), "link %s: no connection to %s: %s",
+        link->name, ctl_socket_describe(address).text, reason.text);
 }
 
 /* The running bridge knows: a visitor with its certificate would take the place of its connection. */

@@ -18,6 +18,9 @@ add_listener_hint(const struct doctor *doctor, const char *name, struct reason *
         }
         if (link->accept && alert[0] != '\0') {
             reason_add(remedy, "; but at a recent dial of this bridge, %s", alert);
+        } else if (link->wss_accept) {
+            reason_add(remedy, "; the front end must route the partner's WebSocket to port %u",
+                (unsigned)listen->port);
         } else if (link->connect_count == 0 && listen->port != 0 &&
                    ctl_integer(doctor_link(doctor, name), "session.count") == 0 &&
                    config_is_numeric(listen->host) && strcmp(listen->host, "::") != 0) {

@@ -70,7 +70,7 @@ parse_address(struct peering *peer, const struct options *line)
                          line, "--address %s is not an IP address", value_quote(line->value).text);
     }
     struct value_address address;
-    enum value_result result = value_read_address(line->value, &address);
+    enum value_result result = value_read_link_address(line->value, &address);
     (void)json_array_append_new(peer->addresses, json_string(line->value));
     return result == VALUE_OK ? APP_OK : ctl_value_fault(line, VALUE_ADDRESS, result, line->value);
 }
@@ -276,7 +276,7 @@ ctl_peer_run(struct ctl *ctl)
     { 0, "prefix", "TEXT", COMMAND_TEXT, NULL, \
         "put this before the names of imports, such as eu.; a service gets eu-" }, \
     { 0, "address", "HOST:PORT", COMMAND_TEXT, NULL, \
-        "where the partner dials this bridge; repeatable" }, \
+        "where the partner dials this bridge, or wss://HOST/PATH; repeatable" }, \
     { 0, "authority", "FILE", COMMAND_FILE, NULL, \
         "the authority that has issued this bridge's certificate (that of init)" }, \
     { 0, "out", "FILE", COMMAND_FILE, NULL, \
@@ -307,7 +307,7 @@ static const struct command_option accept_options[] = {
 
 static const struct command_option update_options[] = {
     { 0, "address", "HOST:PORT", COMMAND_TEXT, NULL,
-        "where the partner dials this bridge from now on; repeatable" },
+        "where the partner dials this bridge from now on, or wss://HOST/PATH; repeatable" },
     { 0, "authority", "FILE", COMMAND_FILE, NULL,
         "an authority to trust; the only one, once it has issued this bridge's certificate" },
     { 0, "out", "FILE", COMMAND_FILE, NULL, "the file for the partner (OWN-to-FAR.update)" },

@@ -79,6 +79,9 @@ peering_card_is_update(const json_t *card)
     return span_is(span_from_text(ctl_text(card, "format")), PEERING_UPDATE_FORMAT);
 }
 
+/* Whether one of the card's addresses is that of an HTTPS front end. */
+bool peering_card_has_wss(const json_t *card);
+
 /* If `earlier` differs from peer->own only in its id and times, it takes the place of peer->own. */
 MUST_CHECK bool peering_card_reuse(struct peering *peer, json_t *earlier);
 
@@ -212,7 +215,7 @@ MUST_CHECK bool peering_write_link(struct peering *peer, const char *name);
 /* Put the addresses of peer->far into the link, unless its addresses were edited. */
 MUST_CHECK bool peering_write_addresses(struct peering *peer, const struct config_link *link);
 
-/* Let the link accept dials, unless that key was edited. */
+/* Let the link accept dials at the addresses of peer->own, unless those keys were edited. */
 MUST_CHECK bool peering_write_accept(struct peering *peer, const struct config_link *link);
 
 /* ---- ctl_peer_bridge.c ---- */

@@ -113,6 +113,30 @@ peering_card_expired(const json_t *card)
 }
 
 bool
+peering_card_has_wss(const json_t *card)
+{
+    CTL_EACH (item, ctl_at(card, "addresses")) {
+        struct value_address address;
+        if (json_is_string(item) &&
+            value_read_link_address(json_string_value(item), &address) == VALUE_OK &&
+            address.path != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An older mpregctl refuses a wss:// address, but cannot say what to do. So the file says it. */
+static void
+add_requirement(json_t *card)
+{
+    if (peering_card_has_wss(card)) {
+        (void)json_object_set_new(
+            card, "requires", json_string("a version after 0.6.0, for its wss:// address"));
+    }
+}
+
+bool
 peering_card_reuse(struct peering *peer, json_t *earlier)
 {
     json_t *content = json_deep_copy(earlier);
@@ -206,9 +230,10 @@ check(struct peering *peer, json_t *card, const char *what)
     for (size_t i = 0; i < json_array_size(addresses); i++) {
         const char *text = json_string_value(json_array_get(addresses, i));
         if (text == NULL || i >= LINK_ADDRESSES_MAX ||
-            value_read_address(text, &address) != VALUE_OK) {
-            reason_set(
-                &fault, "it may have up to %u addresses, each as HOST:PORT", LINK_ADDRESSES_MAX);
+            value_read_link_address(text, &address) != VALUE_OK) {
+            reason_set(&fault,
+                "it may have up to %u addresses, each as HOST:PORT or wss://HOST/PATH",
+                LINK_ADDRESSES_MAX);
         }
     }
     for (size_t i = 0; i < COUNT_OF(texts); i++) {
@@ -274,6 +299,7 @@ peering_card_make(struct peering *peer, const char *far)
         "addresses", peer->addresses, "identity", name.text, "authority",
         (const char *)peer->text.data, peer->text.size);
     add_next_authority(peer, card);
+    add_requirement(card);
     if (peer->far != NULL) {
         (void)json_object_set_new(card, "reply_to", json_string(peering_card_code(peer->far).text));
     }
@@ -325,6 +351,7 @@ peering_card_make_update(struct peering *peer, const char *far, json_t *earlier)
         (void)json_object_set(card, "authority", ctl_at(earlier, "authority"));
         (void)json_object_set(card, "keep_authorities", ctl_at(earlier, "keep_authorities"));
     }
+    add_requirement(card);
     return check(peer, card, "the file for the partner");
 }
 

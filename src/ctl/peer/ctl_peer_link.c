@@ -15,6 +15,8 @@
 /* Two bridges, and room to replace both. */
 #define BRIDGES_DEFAULT 4u
 
+#define WSS_ACCEPT_LINE "wss_accept: true\n"
+
 /* The lines of a top-level key, with those that continue it. An absent key is the empty span at the end. */
 static struct span
 find_key(const char *text, const char *key)
@@ -112,6 +114,7 @@ generate(struct peering *peer, const char *name)
     add_addresses(peer);
     buf_add_text(out,
         json_array_size(ctl_at(peer->own, "addresses")) > 0 ? "accept: true\n" : "accept: false\n");
+    buf_add_text(out, peering_card_has_wss(peer->own) ? WSS_ACCEPT_LINE : "");
     if (!tls_identity_matches(span_from_text(peer->config->tls.identity), span_from_text(name),
             span_from_text(identity))) {
         peering_add_line(out, "identity: ", identity, "\n");
@@ -145,7 +148,7 @@ read_link(struct peering *peer, const char *path)
 bool
 peering_write_link(struct peering *peer, const char *name)
 {
-    static const char *const keys[] = { "connect", "accept", "identity", "ca_file" };
+    static const char *const keys[] = { "connect", "accept", "wss_accept", "identity", "ca_file" };
     const struct ctl_path path = peering_path(peer, name, ".yaml");
     const struct ctl_path removed = peering_path(peer, name, PEERING_REMOVED_LINK);
     json_t *generated = generate(peer, name);
@@ -185,11 +188,19 @@ peering_write_accept(struct peering *peer, const struct config_link *link)
 {
     const char *path = yaml_doc_name(link->yaml->doc);
     json_t *text = link->yaml->doc == peer->config->doc ? NULL : read_link(peer, path);
-    bool is_merged = text != NULL && merge_key(peer, text, "accept", "accept: true\n");
+    bool has_wss = peering_card_has_wss(peer->own);
+    /* The manual has the operator delete this line after leaving a front end, so its absence is no edit. */
+    if (has_wss && yaml_find(link->yaml, "wss_accept") == NULL) {
+        (void)json_object_del(ctl_at(peer->record, "written"), "wss_accept");
+    }
+    bool is_merged =
+        text != NULL && (link->accept || merge_key(peer, text, "accept", "accept: true\n")) &&
+        (!has_wss || link->wss_accept || merge_key(peer, text, "wss_accept", WSS_ACCEPT_LINE));
     json_decref(text);
-    return is_merged ? peering_write_text(peer, path, path)
-                     : peering_fail(peer, "the link %s refuses dials; set accept: true in %s first",
-                           link->name, path);
+    return is_merged
+               ? peering_write_text(peer, path, path)
+               : peering_fail(peer, "the link %s refuses dials; set accept: true%s in %s first",
+                     link->name, has_wss ? " and wss_accept: true" : "", path);
 }
 
 bool

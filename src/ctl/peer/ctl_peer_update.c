@@ -47,8 +47,10 @@ peering_update(struct peering *peer)
     for (size_t i = 0; done && json_array_size(peer->addresses) > 0 && i < peer->config->link_count;
          i++) {
         const struct config_link *link = &peer->config->links[i];
-        if (strcmp(link->federation, name) == 0 && !link->accept &&
-            yaml_find(link->yaml, "accept") != NULL) {
+        bool refuses = peering_card_has_wss(peer->own)
+                           ? !link->accept || !link->wss_accept
+                           : !link->accept && yaml_find(link->yaml, "accept") != NULL;
+        if (strcmp(link->federation, name) == 0 && refuses) {
             done = peering_write_accept(peer, link) &&
                    peering_write_json(
                        peer, peering_path(peer, name, PEERING_RECORD).text, peer->record);
@@ -177,8 +179,7 @@ print_changes(const struct peering *peer, const struct config_link *link, bool s
     bool sets_authority)
 {
     for (size_t i = 0; sets_addresses && i < link->connect_count; i++) {
-        ctl_print_line(
-            "Former address: %s port %u", link->connect[i].host, (unsigned)link->connect[i].port);
+        ctl_print_line("Former address: %s", ctl_socket_describe(&link->connect[i]).text);
     }
     if (sets_addresses) {
         peering_print_addresses(peer->far);
@@ -204,9 +205,9 @@ try_addresses(const struct peering *peer, const char *name)
             const char *error = ctl_socket_try_connect(&link->connect[j]);
             if (error != NULL) {
                 ctl_warn(peer->ctl,
-                    "nothing answers at %s port %u: %s. Without a working address the link stays "
+                    "nothing answers at %s: %s. Without a working address the link stays "
                     "down after its next break; ask the operator of %s to check it",
-                    link->connect[j].host, (unsigned)link->connect[j].port, error, name);
+                    ctl_socket_describe(&link->connect[j]).text, error, name);
             }
         }
     }

@@ -84,6 +84,11 @@ peering_print_addresses(const json_t *card)
         (void)printf("%s dials %s at %s.\n", ctl_text(card, "to"), ctl_text(card, "from"),
             json_string_value(address));
     }
+    if (peering_card_has_wss(card)) {
+        (void)printf("The front end of %s must route WebSockets to the link port, and %s needs a "
+                     "version after 0.6.0 (docs/tasks/network.md).\n",
+            ctl_text(card, "from"), ctl_text(card, "to"));
+    }
 }
 
 /* ---- invite ---- */

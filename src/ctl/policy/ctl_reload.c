@@ -46,7 +46,8 @@ static bool
 awaits_connection(const char *key)
 {
     static const char *const of_link[] = { "].keepalive", "].frame_max", "].congestion_control",
-        "].mss", "].server_name", "].proxy", "].connect" };
+        "].mss", "].server_name", "].proxy", "].connect", "].wss_accept", "].wss_ca_file",
+        "].wss_headers_file" };
     const char *rest = strrchr(key, ']');
     return rest == NULL ? strcmp(key, "keepalive") == 0
                         : span_is_one_of(span_from_text(rest), of_link, COUNT_OF(of_link));

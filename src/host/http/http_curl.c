@@ -3,8 +3,8 @@
 #include "host/http/http_curl.h"
 
 #include <pthread.h>
-#include <stdlib.h>
-#include <unistd.h>
+
+#include "host/tls/tls_front.h"
 
 /* Before version 7.84, libcurl must not be initialised by two threads at once. */
 static void
@@ -17,18 +17,7 @@ init_library(void)
 static const char *
 find_authorities(void)
 {
-    const char *const files[] = {
-        getenv("SSL_CERT_FILE"), curl_version_info(CURLVERSION_NOW)->cainfo,
-        "/etc/ssl/certs/ca-certificates.crt",                /* Debian, Ubuntu, Arch */
-        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* RHEL, Fedora, Amazon Linux */
-        "/etc/ssl/ca-bundle.pem",                            /* SUSE */
-    };
-    for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
-        if (files[i] != NULL && access(files[i], R_OK) == 0) {
-            return files[i];
-        }
-    }
-    return NULL;
+    return tls_front_find_authorities(curl_version_info(CURLVERSION_NOW)->cainfo);
 }
 
 CURL *

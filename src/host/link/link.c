@@ -152,6 +152,7 @@ link_host_create(struct uv_loop_s *loop, struct mem *mem, struct tls_context *tl
     list_init(&host->waiting);
     list_init(&host->patient);
     host->tls = tls_context_ref(tls);
+    link_claim_init(host);
     start_turns(host);
     return host;
 }
@@ -164,6 +165,7 @@ link_host_free(struct link_host *host)
     }
     CHECK(host->stopped);
     tls_context_unref(host->tls);
+    buf_destroy(&host->places);
     mem_give(host->mem, host, sizeof(*host));
 }
 

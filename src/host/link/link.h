@@ -14,6 +14,8 @@
  *   received; the dialer's goes out with the end of its handshake, so this costs no round trip.
  *   Nothing else may come before READY, and nothing of type 0 after it.
  *
+ * Through an HTTPS front end, the same TLS runs inside a WebSocket (link_tunnel.h).
+ *
  * States of a connection:
  *   dialed:   resolving -> connecting -> handshaking -> admitting -> open -> closing -> gone
  *   accepted:                            handshaking -> admitting -> open -> closing -> gone
@@ -66,7 +68,8 @@
 #define LINK_HANDSHAKE_BURST_DEFAULT      200
 
 #define LINK_LINKS_MAX 1024u
-#define LINK_NAME_SIZE 65u /* with its NUL */
+#define LINK_NAME_SIZE 65u  /* with its NUL */
+#define LINK_PATH_SIZE 201u /* likewise */
 
 /* A peer whose chain has expired has so long to connect with another. */
 #define LINK_EXPIRED_GRACE_NS (4 * SEC_NS)
@@ -138,6 +141,7 @@ struct link_proxy {
 struct link_address {
     const char *host;
     uint16_t port;
+    const char *path; /* of a wss:// address; NULL: plain TCP */
 };
 
 /* The settings of one link, but for its trust (host/tls/tls.h). */
@@ -173,6 +177,9 @@ struct link_config {
     uint64_t key_records_max; /* after so many a session renews its keys (host/tls/tls_stream.h) */
     const struct link_network *proxies; /* who dials from here sends a PROXY header; borrowed */
     size_t proxy_count;
+    const struct link_network
+        *front_ends; /* whose X-Forwarded-For counts; borrowed as `links` is */
+    size_t front_end_count;
     const struct link_options *links; /* borrowed, until others are set */
     size_t link_count;
     /* Whether a session may keep its dial to this bridge: no other session has that bridge. NULL: it may. */
@@ -185,6 +192,7 @@ struct link_target {
     struct span link; /* the configured link that dials; empty: none */
     const char *host; /* a name or an IP address */
     uint16_t port;
+    const char *path;              /* as in link_address */
     const char *federation;        /* what the peer's certificate must name; NULL: any */
     uint64_t connect_timeout_ns;   /* 0: the configuration's */
     uint64_t handshake_timeout_ns; /* 0: the configuration's */
@@ -230,7 +238,8 @@ void link_host_set_tls(struct link_host *host, struct tls_context *tls);
 /* For the handshakes that begin from now on. */
 void link_host_set_handshake_timeout(struct link_host *host, uint64_t timeout_ns);
 
-void link_host_set_options(struct link_host *host, const struct link_options *links, size_t count);
+/* Take `links` and `front_ends` from this configuration. */
+void link_host_set_options(struct link_host *host, const struct link_config *config);
 /* NULL: there is no such link. */
 const struct link_options *link_host_options(const struct link_host *host, struct span name);
 
@@ -239,7 +248,7 @@ bool link_host_is_stranded(const struct link_host *host, struct span link);
 
 /*
  * Call every second. Tells once of each connection whose peer's chain has expired, and closes it LINK_EXPIRED_GRACE_NS later. Also
- * tells once of one whose handshake began before our certificate was renewed.
+ * tells once of one whose handshake began before our certificate was renewed, and of one that has to move to or from a front end.
  */
 void link_host_end_expired(struct link_host *host, struct now now,
     void (*on_expired)(void *owner, const char *link), void *owner);

@@ -5,16 +5,32 @@
  * The engine has a session for each, "eu", "eu~2" and so on, and each dials by itself. Here a session skips the addresses that
  * others are connected to. Two addresses may still lead to one bridge, or that bridge may have dialed us. The handshake shows
  * it, and the second connection ends before READY: after that the far side would let it replace the first.
+ *
+ * An address that has led to several bridges is a balancer. Any session may dial it while one of those bridges is not connected.
  */
 
 #include <string.h>
 
 #include "host/link/link_conn.h"
 
+/* A link's only wss:// address may be a balancer, so it is dialed this often before a session has it alone. */
+#define PROBE_DIALS 6u
+
+/* Addresses that are remembered. Beyond that, all are forgotten. */
+#define PLACES_MAX (8 * (size_t)LINK_LINKS_MAX)
+
+/* What the handshakes at one address have shown. */
+struct place {
+    uint64_t id;
+    uint64_t bridges[8]; /* hashes of the latest names; 0: none */
+    size_t bridge_count;
+    size_t dial_count;
+};
+
 static uint64_t
-place_of(const char *address)
+hash_of(const char *text)
 {
-    return hash_bytes(&(struct hash_key){ .k0 = 0 }, span_from_text(address)) | 1;
+    return hash_bytes(&(struct hash_key){ .k0 = 0 }, span_from_text(text)) | 1;
 }
 
 /* Another living connection of the same link. */
@@ -41,14 +57,97 @@ is_at(const struct link_conn *conn, uint64_t place)
     return found;
 }
 
+/* ---- Balancers ---- */
+
+void
+link_claim_init(struct link_host *host)
+{
+    buf_init(&host->places, host->mem, PLACES_MAX * sizeof(struct place));
+}
+
+static struct place *
+find_place(const struct link_host *host, uint64_t id)
+{
+    struct place *places = (void *)host->places.data;
+    for (size_t i = 0; i < host->places.size / sizeof(*places); i++) {
+        if (places[i].id == id) {
+            return &places[i];
+        }
+    }
+    return NULL;
+}
+
+static void
+note_bridge(const struct link_conn *conn)
+{
+    struct buf *places = &conn->host->places;
+    struct place *place = find_place(conn->host, conn->setup.place);
+    uint64_t bridge = hash_of(conn->identity.bridge);
+    if (place == NULL) {
+        const struct place first = { conn->setup.place, { bridge }, 1, 1 };
+        if (places->overflowed) {
+            buf_reset(places);
+        }
+        buf_add(places, span_from(&first, sizeof(first)));
+        return;
+    }
+    place->dial_count++;
+    for (size_t i = 0; i < COUNT_OF(place->bridges); i++) {
+        if (place->bridges[i] == bridge) {
+            return;
+        }
+    }
+    place->bridges[place->bridge_count++ % COUNT_OF(place->bridges)] = bridge;
+}
+
+static bool
+is_held_by_other_session(const struct link_conn *conn, uint64_t bridge)
+{
+    LIST_EACH (const struct link_conn, other, &conn->host->conns, link) {
+        if (is_sibling(conn, other) && !is_same_member(conn, other) &&
+            link_conn_is_identified(other) && hash_of(other->identity.bridge) == bridge) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether an address may lead to a bridge for this dial, although another session is connected there. */
+static bool
+may_lead_elsewhere(const struct link_conn *conn, uint64_t id)
+{
+    const struct place *place = find_place(conn->host, id);
+    if (place == NULL) {
+        return false;
+    }
+    for (size_t i = 0; place->bridge_count > 1 && i < COUNT_OF(place->bridges); i++) {
+        if (place->bridges[i] != 0 && !is_held_by_other_session(conn, place->bridges[i])) {
+            return true;
+        }
+    }
+    const struct link_options *link =
+        link_host_options(conn->host, span_from_text(conn->setup.link));
+    return conn->setup.path[0] != '\0' && link != NULL && link->address_count == 1 &&
+           place->dial_count < PROBE_DIALS;
+}
+
+/* ---- Claims ---- */
+
+/* Whether another connection of the link keeps a dial from an address. */
+static bool
+excludes(const struct link_conn *other, const struct link_conn *conn, uint64_t place)
+{
+    /* A session that dials while it is connected moves, and must reach the same bridge. */
+    return is_same_member(conn, other) ? !is_at(other, place) && !other->setup.is_displaced
+                                       : is_at(other, place) && !may_lead_elsewhere(conn, place);
+}
+
 bool
 link_claim_claim(struct link_conn *conn, const char *address)
 {
-    uint64_t place = place_of(address);
+    uint64_t place = hash_of(address) ^ hash_of(conn->setup.link) << 1;
     LIST_EACH (const struct link_conn, other, &conn->host->conns, link) {
-        /* A session that dials while it is connected moves, and must reach the same bridge. */
-        if (conn->setup.takes_many && is_sibling(conn, other) &&
-            is_at(other, place) != is_same_member(conn, other)) {
+        if (conn->setup.takes_many && is_sibling(conn, other) && excludes(other, conn, place)) {
             conn->setup.has_skipped |= other->state == LINK_CONN_OPEN;
             return false;
         }
@@ -117,6 +216,9 @@ link_claim_admit(struct link_conn *conn)
         return true;
     }
     memcpy(conn->setup.link, link->name, strlen(link->name) + 1);
+    if (link->takes_many && conn->dialed) {
+        note_bridge(conn);
+    }
     if (!link->takes_many || is_needed(conn)) {
         return true;
     }

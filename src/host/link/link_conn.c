@@ -26,7 +26,8 @@ link_conn_create(struct link_host *host, bool dialed)
     list_init(&conn->racing);
     list_init(&conn->lookup.link);
     conn->outcome = LINK_HANDSHAKE_FAILED;
-    buf_init(&conn->later, host->mem, LINK_READ_SIZE);
+    buf_init(
+        &conn->later, host->mem, 2 * LINK_READ_SIZE); /* with the bytes of LINK_SETUP_OPENING */
     buf_init(&conn->in, host->mem,
         LINK_PIECE_HEADER_SIZE + host->config.frame_size_max + TLS_RECORD_SIZE_MAX);
     /* Up to half of it may be what was sent already: link_send(). */
@@ -47,6 +48,7 @@ free_if_done(struct link_conn *conn)
     }
     struct link_host *host = conn->host;
     tls_stream_close(&conn->stream);
+    link_tunnel_free(conn->tunnel);
     tls_context_unref(conn->tls);
     buf_destroy(&conn->later);
     buf_destroy(&conn->in);
@@ -160,7 +162,8 @@ link_conn_drop(struct link_conn *conn, const char *reason)
     uint64_t patience_ns = min_u64(conn->handshake_timeout_ns, LINK_HANDSHAKE_TIMEOUT_NS_DEFAULT);
     conn->stalled =
         (conn->state == LINK_CONN_HANDSHAKING || conn->state == LINK_CONN_ADMITTING) &&
-        conn->setup.state == LINK_SETUP_DONE &&
+        (conn->setup.state == LINK_SETUP_DONE ||
+            (conn->tunnel != NULL && conn->tunnel->state == LINK_TUNNEL_SECURING)) &&
         uv_timer_get_due_in(&conn->timer) * MS_NS + patience_ns / 2 < conn->handshake_timeout_ns;
     if (conn->state != LINK_CONN_CLOSING) {
         reason_set(&conn->reason, "%s", reason);
@@ -214,7 +217,9 @@ on_timer(uv_timer_t *timer)
         break;
     case LINK_CONN_HANDSHAKING:
     case LINK_CONN_ADMITTING:
-        reason_set(&reason, "the handshake was not over within %llu ms",
+        reason_set(&reason, "%s within %llu ms",
+            conn->dialed && conn->setup.state == LINK_SETUP_TUNNEL ? "the front end did not answer"
+                                                                   : "the handshake was not over",
             (unsigned long long)(conn->handshake_timeout_ns / MS_NS));
         link_conn_drop(conn, reason.text);
         break;

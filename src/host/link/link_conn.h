@@ -25,6 +25,7 @@
 #include "host/link/link.h"
 #include "host/link/link_gate.h"
 #include "host/link/link_tcp.h"
+#include "host/link/link_tunnel.h"
 #include "host/link/yield.h"
 #include "host/system/address.h"
 #include "host/system/names.h"
@@ -80,7 +81,8 @@ struct link_host {
     uint64_t patience_ns;   /* of yield_may_begin() */
     size_t handshake_count; /* accepted connections that are not open yet */
     uint64_t handshakes[LINK_HANDSHAKE_COUNT];
-    bool is_paused; /* link_host_pause() */
+    struct buf places; /* the bridges that each address has led to (link_claim.c) */
+    bool is_paused;    /* link_host_pause() */
     bool stopping;
     bool stopped;
     uint8_t read_buffer[LINK_READ_SIZE];
@@ -121,18 +123,25 @@ enum link_setup_state {
     LINK_SETUP_HEADER,   /* accepted from a proxy: its PROXY header comes first */
     LINK_SETUP_RESPONSE, /* dialed to a proxy: its response to CONNECT comes first */
     LINK_SETUP_DIAL,     /* the TLS session needs its link and server name */
+    LINK_SETUP_OPENING, /* accepted: the first bytes tell a front end from a bridge; they wait in `later` */
+    LINK_SETUP_TUNNEL, /* the WebSocket is not open yet */
 };
 
 /* A member of each connection; zero at first. */
 struct link_setup {
     enum link_setup_state state;
-    struct link_gate *gate;      /* LINK_SETUP_HEADER: of its listener */
-    uint64_t source;             /* accepted: link_gate_source() */
-    char link[LINK_NAME_SIZE];   /* as configured; "": none, or not known yet */
-    char member[LINK_NAME_SIZE]; /* dialed: the engine's name for it (link_claim.c) */
-    char server_name[256];       /* dialed; "": none */
-    bool takes_many;             /* dialed for a link with max_bridges */
-    size_t address_first;        /* of the link's addresses */
+    struct link_gate *gate;         /* accepted: its listener's, until it has passed */
+    struct link_ip ip;              /* accepted: the dialer, as far as it is known */
+    uint64_t source;                /* accepted: link_gate_source() */
+    char link[LINK_NAME_SIZE];      /* as configured; "": none, or not known yet */
+    char member[LINK_NAME_SIZE];    /* dialed: the engine's name for it (link_claim.c) */
+    char server_name[256];          /* dialed; "": none */
+    char host[LINK_HOST_NAME_SIZE]; /* dialed: the link_address */
+    uint16_t port;
+    char path[LINK_PATH_SIZE]; /* "": plain TCP */
+    bool is_displaced;         /* that address is no longer the link's, and the session moves */
+    bool takes_many;           /* dialed for a link with max_bridges */
+    size_t address_first;      /* of the link's addresses */
     size_t addresses_tried;
     uint64_t place;      /* a hash of the address that is dialed */
     uint64_t aliases[4]; /* other addresses that have led to the same bridge */
@@ -193,21 +202,22 @@ struct link_conn {
     struct list racing;     /* sockets that connect */
 
     struct link_setup setup;
+    struct link_tunnel *tunnel; /* NULL: the TLS runs directly on the socket */
     struct tls_context *tls;
     struct tls_stream stream; /* its input is set during a turn only */
     struct tls_identity identity;
     struct wall peer_expiry;
-    bool is_outdated;         /* our certificate was renewed after the handshake began */
-    bool has_old_certificate; /* that happened during the handshake, and is not yet reported */
-    struct buf later;         /* ciphertext that TLS has not taken yet, between two turns */
-    struct buf in;            /* plaintext: less than one frame and one record between two turns */
-    struct buf out;           /* plaintext to send */
-    size_t out_used;          /* bytes of `out` that are encrypted */
-    bool tells_drained;       /* link_tell_drained(), after: */
-    size_t until_drained;     /* bytes of `out` that are not encrypted yet */
-    struct buf wire;          /* ciphertext to send; TLS writes here at any time */
-    struct buf flying;        /* ciphertext that uv_write() is reading */
-    size_t flying_used;       /* bytes of `flying` that were sent before uv_write() got it */
+    bool is_outdated; /* our certificate was renewed after the handshake began */
+    bool needs_move;  /* that happened during the handshake, or it is displaced; not yet reported */
+    struct buf later; /* ciphertext that TLS has not taken yet, between two turns */
+    struct buf in;    /* plaintext: less than one frame and one record between two turns */
+    struct buf out;   /* plaintext to send */
+    size_t out_used;  /* bytes of `out` that are encrypted */
+    bool tells_drained;   /* link_tell_drained(), after: */
+    size_t until_drained; /* bytes of `out` that are not encrypted yet */
+    struct buf wire;      /* ciphertext to send; TLS writes here at any time */
+    struct buf flying;    /* ciphertext that uv_write() is reading */
+    size_t flying_used;   /* bytes of `flying` that were sent before uv_write() got it */
     struct link_stats stats;
     uint64_t read_at_ms;  /* by the loop's clock */
     uint64_t recent_size; /* bytes read since the connection was last idle */
@@ -287,26 +297,42 @@ void link_host_settle(struct link_host *host);
 
 /* ---- link_setup.c ---- */
 
+bool link_address_equal(const struct link_address *a, const struct link_address *b);
+
 /* Set whom a new connection dials: the target, or its link's proxy. NULL, or why it cannot. */
 MUST_CHECK const char *link_setup_aim(struct link_conn *conn, const struct link_target *target);
 
 /* With max_bridges, go on to the link's next address. false: there is none. */
 MUST_CHECK bool link_setup_aim_next(struct link_conn *conn);
 
-/*
- * Apply the handshake limits to an accepted connection from `ip`, which is counted already.
- * false: it was reset.
- */
-MUST_CHECK bool link_setup_admit(
-    struct link_conn *conn, struct link_gate *gate, const struct link_ip *ip);
+/* An accepted connection, which is counted already, comes from setup.ip. false: it was reset. */
+MUST_CHECK bool link_setup_accept(struct link_conn *conn);
 
-/*
- * Call before each step of the handshake. May consume conn->stream.input.
- * false: the handshake must wait for more bytes, or the connection has failed.
- */
-bool link_setup_step(struct link_conn *conn);
+/* Apply the handshake limits to setup.ip, unless the connection has passed them. false: it was reset. */
+MUST_CHECK bool link_setup_admit(struct link_conn *conn);
+
+/* Call before each step of the handshake, which waits for LINK_SETUP_DONE. May consume conn->stream.input. */
+void link_setup_step(struct link_conn *conn);
+
+/* ---- link_front.c ---- */
+
+/* Give a dial its tunnel; likewise an accepted connection, if its first bytes are those of a front end. */
+void link_front_dial(struct link_conn *conn);
+void link_front_accept(struct link_conn *conn);
+
+/* Before a step of reading: replace conn->stream.input with what the tunnel carries. After it: keep the rest, and act on an end. */
+void link_front_unwrap(struct link_conn *conn);
+void link_front_settle(struct link_conn *conn);
+
+/* Whether the link of an identified peer accepts the way by which it came. false: *reason says why not. */
+MUST_CHECK bool link_front_is_allowed(const struct link_conn *conn, struct reason *reason);
+
+/* The links have new options. Ask for a move if the connection's address is gone, and the old or a new one is a front end. */
+void link_front_follow_addresses(struct link_conn *conn);
 
 /* ---- link_claim.c ---- */
+
+void link_claim_init(struct link_host *host);
 
 /* Whether a dial may try this address. If so, it is the dial's from now on. Always true without max_bridges. */
 bool link_claim_claim(struct link_conn *conn, const char *address);

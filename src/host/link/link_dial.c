@@ -79,7 +79,8 @@ static bool
 claim(struct link_conn *conn, const char *address)
 {
     struct reason place;
-    reason_set(&place, "%s %s", address, conn->setup.server_name);
+    reason_set(&place, "%s %s%s", address,
+        conn->setup.path[0] == '\0' ? conn->setup.server_name : conn->setup.host, conn->setup.path);
     return conn->setup.state == LINK_SETUP_RESPONSE || link_claim_claim(conn, place.text);
 }
 

@@ -80,17 +80,6 @@ turn_away(struct link_listener *listener)
         "too many handshakes are under way, or no memory is left for another");
 }
 
-static bool
-is_proxy(const struct link_host *host, const struct link_ip *ip)
-{
-    for (size_t i = 0; i < host->config.proxy_count; i++) {
-        if (link_network_has(&host->config.proxies[i], ip)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void
 on_knock(uv_stream_t *stream, int status)
 {
@@ -142,9 +131,11 @@ on_knock(uv_stream_t *stream, int status)
         link_conn_drop(conn, "too few file descriptors are left: raise the limit of open files");
         return;
     }
-    if (is_proxy(host, &ip)) {
-        conn->setup = (struct link_setup){ .state = LINK_SETUP_HEADER, .gate = &listener->gate };
-    } else if (!link_setup_admit(conn, &listener->gate, &ip)) {
+    conn->setup.gate = &listener->gate;
+    conn->setup.ip = ip;
+    if (link_networks_have(host->config.proxies, host->config.proxy_count, &ip)) {
+        conn->setup.state = LINK_SETUP_HEADER;
+    } else if (!link_setup_accept(conn)) {
         return;
     }
     link_conn_start(conn);
@@ -175,7 +166,7 @@ link_listener_close(struct link_listener *listener)
         uv_close(handle, on_listener_closed);
     }
     LIST_EACH (struct link_conn, conn, &listener->host->conns, link) {
-        if (conn->setup.state == LINK_SETUP_HEADER && conn->setup.gate == &listener->gate) {
+        if (conn->setup.gate == &listener->gate) {
             link_conn_drop(conn, "the listener has closed");
         }
     }

@@ -2,6 +2,7 @@
 /* link_proxy.c - see link_proxy.h. The formats are those of RFC 9110 section 9.3.6 and HAProxy's proxy-protocol.txt. */
 #include "host/link/link_proxy.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include <arpa/inet.h>
@@ -49,6 +50,19 @@ link_ip_is_v4(const struct link_ip *ip)
     return memcmp(mapped.bytes, ip->bytes, sizeof(ip->bytes)) == 0;
 }
 
+void
+link_ip_show(const struct link_ip *ip, uint16_t port, char *text, size_t size)
+{
+    char name[INET6_ADDRSTRLEN] = "";
+    bool is_v4 = link_ip_is_v4(ip);
+    (void)inet_ntop(is_v4 ? AF_INET : AF_INET6, &ip->bytes[is_v4 ? 12 : 0], name, sizeof(name));
+    if (port == 0) {
+        (void)snprintf(text, size, "%s", name);
+    } else {
+        (void)snprintf(text, size, is_v4 ? "%s:%u" : "[%s]:%u", name, (unsigned)port);
+    }
+}
+
 static bool
 read_ip(struct span text, bool is_v4, struct link_ip *ip)
 {
@@ -85,6 +99,50 @@ link_network_has(const struct link_network *network, const struct link_ip *ip)
     unsigned rest = network->prefix_bits % 8;
     return memcmp(network->ip.bytes, ip->bytes, whole) == 0 &&
            (rest == 0 || (network->ip.bytes[whole] ^ ip->bytes[whole]) >> (8 - rest) == 0);
+}
+
+bool
+link_networks_have(const struct link_network *networks, size_t count, const struct link_ip *ip)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (link_network_has(&networks[i], ip)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- X-Forwarded-For ---- */
+
+/* Some front ends write a port after the address. */
+static bool
+read_forwarded_item(struct span item, struct link_ip *ip)
+{
+    if (span_starts_with(item, SPAN("["))) {
+        return read_ip(span_after(span_take_until(&item, ']'), 1), false, ip);
+    }
+    return read_ip(item, false, ip) || read_ip(span_take_until(&item, ':'), true, ip);
+}
+
+bool
+link_proxy_read_forwarded(
+    struct span list, const struct link_network *trusted, size_t count, struct link_ip *ip)
+{
+    bool has_changed = false;
+    while (list.size > 0 && link_networks_have(trusted, count, ip)) {
+        struct link_ip client;
+        size_t start = list.size;
+        while (start > 0 && list.data[start - 1] != ',') {
+            start--;
+        }
+        if (!read_forwarded_item(ascii_trim(span_after(list, start), ascii_is_blank), &client)) {
+            break;
+        }
+        *ip = client;
+        has_changed = true;
+        list.size = start == 0 ? 0 : start - 1;
+    }
+    return has_changed;
 }
 
 /* ---- The PROXY protocol ---- */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* link_proxy.h - the bytes that proxies exchange before TLS: HTTP CONNECT, and the PROXY protocol. No I/O. */
+/* link_proxy.h - the bytes that proxies exchange before TLS: HTTP CONNECT, the PROXY protocol, and X-Forwarded-For. No I/O. */
 #ifndef HOST_LINK_LINK_PROXY_H
 #define HOST_LINK_LINK_PROXY_H
 
@@ -27,9 +27,21 @@ struct link_network {
 struct link_ip link_ip_from_v4(const void *four_bytes);
 bool link_ip_is_v4(const struct link_ip *ip);
 
+/* "192.0.2.1:80" or "[2001:db8::1]:80". Port 0 is left out. */
+void link_ip_show(const struct link_ip *ip, uint16_t port, char *text, size_t size);
+
 /* "10.0.0.0/8", "2001:db8::/32", or one address. false: it is none of these. */
 MUST_CHECK bool link_network_read(const char *text, struct link_network *network);
 bool link_network_has(const struct link_network *network, const struct link_ip *ip);
+bool link_networks_have(
+    const struct link_network *networks, size_t count, const struct link_ip *ip);
+
+/*
+ * Follow X-Forwarded-For from its end, for as long as *ip is in `trusted`: each front end appends its own client, and anyone
+ * may have written what stands before. true: *ip has changed.
+ */
+bool link_proxy_read_forwarded(
+    struct span list, const struct link_network *trusted, size_t count, struct link_ip *ip);
 
 enum link_proxy_result {
     LINK_PROXY_OK = 0,

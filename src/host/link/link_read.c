@@ -158,7 +158,8 @@ on_handshaken(struct link_conn *conn)
 {
     struct reason reason;
     struct span expected = span_from_text(conn->expected);
-    if (!tls_session_identify(conn->tls, conn->stream.ssl, expected, &conn->identity, &reason)) {
+    if (!tls_session_identify(conn->tls, conn->stream.ssl, expected, &conn->identity, &reason) ||
+        !link_front_is_allowed(conn, &reason)) {
         say_refused(conn, &reason);
         link_conn_fail(conn, reason.text);
         return;
@@ -175,7 +176,7 @@ on_handshaken(struct link_conn *conn)
 static bool
 shake_hands(struct link_conn *conn)
 {
-    if (!link_setup_step(conn)) {
+    if (conn->setup.state != LINK_SETUP_DONE) {
         return false;
     }
     struct reason reason;
@@ -224,11 +225,21 @@ void
 link_read_step(struct link_conn *conn, struct yield *yield)
 {
     conn->yield = yield;
+    if (conn->state == LINK_CONN_HANDSHAKING) {
+        link_setup_step(conn);
+    }
+    bool unwraps = conn->tunnel != NULL && conn->state != LINK_CONN_CLOSING;
+    if (unwraps) {
+        link_front_unwrap(conn);
+    }
     if (conn->state != LINK_CONN_HANDSHAKING || shake_hands(conn)) {
         deliver(conn);
     }
     while (goes_on(conn) && decrypt(conn)) {
         deliver(conn);
+    }
+    if (unwraps) {
+        link_front_settle(conn);
     }
     if (conn->wire.size > 0) {
         link_conn_touch(conn);
@@ -250,13 +261,17 @@ stop_reading(struct link_conn *conn)
 }
 
 static const char *
-end_meaning(enum link_conn_state state, ssize_t status)
+end_meaning(const struct link_conn *conn, ssize_t status)
 {
+    if (conn->tunnel != NULL && (status == UV_EOF || status == UV_ECONNRESET)) {
+        return "the front end closed the connection";
+    }
     if (status != UV_EOF) {
         return uv_strerror((int)status);
     }
-    return state == LINK_CONN_OPEN ? "the other end went away without closing the link"
-                                   : "the other end closed the connection during the handshake";
+    return conn->state == LINK_CONN_OPEN
+               ? "the other end went away without closing the link"
+               : "the other end closed the connection during the handshake";
 }
 
 static bool
@@ -287,6 +302,9 @@ fit_buffers(struct link_conn *conn, size_t count)
     conn->read_at_ms = now_ms;
     bool is_busy = conn->recent_size > TLS_RECORD_SIZE_MAX;
     tls_stream_set_busy(&conn->stream, is_busy);
+    if (conn->tunnel != NULL) {
+        link_tunnel_set_busy(conn->tunnel, is_busy);
+    }
     if (!is_busy && conn->in.size == 0) {
         buf_destroy(&conn->in);
     }
@@ -305,7 +323,7 @@ on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *place)
         bool is_silent = conn->stats.bytes_in == 0 && is_closed;
         conn->was_closed_by_peer = is_closed && conn->state != LINK_CONN_CLOSING;
         conn->outcome = is_silent ? LINK_HANDSHAKE_SILENT : conn->outcome;
-        link_conn_drop(conn, end_meaning(conn->state, count));
+        link_conn_drop(conn, end_meaning(conn, count));
         return;
     }
     conn->turn = conn->host->turn;
@@ -351,7 +369,8 @@ link_read_rest(struct link_conn *conn, bool at_leisure, struct yield *yield)
         *yield = brief; /* else the caller would come back at once */
     }
     conn->at_leisure = false;
-    buf_drop(&conn->later, conn->later.size - (conn->waits ? conn->stream.input.size : 0));
+    bool keeps_input = conn->waits || conn->setup.state == LINK_SETUP_OPENING;
+    buf_drop(&conn->later, conn->later.size - (keeps_input ? conn->stream.input.size : 0));
     conn->stream.input = SPAN_NONE;
     int status = 0;
     if (conn->waits) {

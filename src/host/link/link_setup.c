@@ -7,6 +7,7 @@
 #include <openssl/ssl.h>
 
 #include "host/link/link_conn.h"
+#include "host/tls/tls_front.h"
 
 static bool
 copy_text(char *place, size_t room, const char *text)
@@ -33,6 +34,14 @@ tidy_server_name(char *name)
     }
 }
 
+bool
+link_address_equal(const struct link_address *a, const struct link_address *b)
+{
+    return a->port == b->port && strcmp(a->host, b->host) == 0 &&
+           (a->path == NULL || b->path == NULL ? a->path == b->path
+                                               : strcmp(a->path, b->path) == 0);
+}
+
 /* `link` may be NULL. */
 static const char *
 aim_at(struct link_conn *conn, const struct link_options *link, struct link_address address)
@@ -44,9 +53,14 @@ aim_at(struct link_conn *conn, const struct link_options *link, struct link_addr
     if (!copy_text(conn->host_name, sizeof(conn->host_name),
             has_proxy ? link->proxy.host : address.host) ||
         !copy_text(setup->server_name, sizeof(setup->server_name),
-            has_name ? link->server_name : address.host)) {
+            has_name ? link->server_name : address.host) ||
+        !copy_text(setup->host, sizeof(setup->host), address.host)) {
         return "the host's name is too long";
     }
+    if (!copy_text(setup->path, sizeof(setup->path), address.path == NULL ? "" : address.path)) {
+        return "the path is too long";
+    }
+    setup->port = address.port;
     tidy_server_name(setup->server_name);
     conn->port = has_proxy ? link->proxy.port : address.port;
     setup->state = has_proxy ? LINK_SETUP_RESPONSE : LINK_SETUP_DIAL;
@@ -54,7 +68,7 @@ aim_at(struct link_conn *conn, const struct link_options *link, struct link_addr
     if (!has_proxy) {
         return NULL;
     }
-    reason_set(&place, "%s:%u", address.host, (unsigned)address.port);
+    reason_set(&place, "%s:%u%s", address.host, (unsigned)address.port, setup->path);
     if (!link_claim_claim(conn, place.text)) {
         return "";
     }
@@ -91,13 +105,13 @@ link_setup_aim(struct link_conn *conn, const struct link_target *target)
             target->federation == NULL ? "" : target->federation)) {
         return "the federation's name is too long for any certificate";
     }
+    const struct link_address address = { target->host, target->port, target->path };
     if (link == NULL || !link->takes_many) {
-        return aim_at(conn, link, (struct link_address){ target->host, target->port });
+        return aim_at(conn, link, address);
     }
     /* The engine takes the addresses in turn, so one that fails its handshake does not hide the others. */
     for (size_t i = 0; i < link->address_count; i++) {
-        if (link->addresses[i].port == target->port &&
-            strcmp(link->addresses[i].host, target->host) == 0) {
+        if (link_address_equal(&link->addresses[i], &address)) {
             setup->address_first = i;
         }
     }
@@ -120,11 +134,16 @@ count_handshakes_of(const struct link_host *host, uint64_t source)
 }
 
 bool
-link_setup_admit(struct link_conn *conn, struct link_gate *gate, const struct link_ip *ip)
+link_setup_admit(struct link_conn *conn)
 {
+    struct link_gate *gate = conn->setup.gate;
+    if (gate == NULL) {
+        return true;
+    }
+    conn->setup.gate = NULL;
     const struct linger reset = { .l_onoff = 1, .l_linger = 0 };
     uv_os_fd_t descriptor = -1;
-    uint64_t source = link_gate_source(gate, ip);
+    uint64_t source = link_gate_source(gate, &conn->setup.ip);
     enum link_gate_result result = link_gate_enter(gate, source, conn->host->handshake_count - 1,
         count_handshakes_of(conn->host, source), (struct instant){ .ns = uv_hrtime() });
     if (result == LINK_GATE_OK) {
@@ -140,6 +159,18 @@ link_setup_admit(struct link_conn *conn, struct link_gate *gate, const struct li
                              ? "too many handshakes are under way"
                              : "more handshakes come than link_handshakes allows");
     return false;
+}
+
+bool
+link_setup_accept(struct link_conn *conn)
+{
+    const struct link_config *config = &conn->host->config;
+    bool speaks_http = tls_front_is_accepted(conn->host->tls);
+    conn->setup.state = speaks_http ? LINK_SETUP_OPENING : LINK_SETUP_DONE;
+    /* A listed front end names the dialer in its request, so the limits wait for that. */
+    return (speaks_http &&
+               link_networks_have(config->front_ends, config->front_end_count, &conn->setup.ip)) ||
+           link_setup_admit(conn);
 }
 
 /* ---- A proxy's header ---- */
@@ -173,27 +204,22 @@ consume(struct link_conn *conn, enum link_proxy_result result, size_t used, cons
     return true;
 }
 
-static void
+/* false: the header is not complete, or the connection has failed. */
+static bool
 read_header(struct link_conn *conn)
 {
     struct link_proxy_header header;
-    char name[INET6_ADDRSTRLEN] = "";
     size_t before = conn->in.size;
     enum link_proxy_result result = link_proxy_read_header(collect(conn), &header);
     if (!consume(conn, result, header.size - before,
             "the address is in proxy_protocol_from, but sent no valid PROXY header")) {
-        return;
+        return false;
     }
     if (header.has_source) {
-        bool is_v4 = link_ip_is_v4(&header.source);
-        (void)uv_inet_ntop(
-            is_v4 ? AF_INET : AF_INET6, &header.source.bytes[is_v4 ? 12 : 0], name, sizeof(name));
-        (void)snprintf(conn->address, sizeof(conn->address), is_v4 ? "%s:%u" : "[%s]:%u", name,
-            (unsigned)header.port);
+        link_ip_show(&header.source, header.port, conn->address, sizeof(conn->address));
     }
-    if (link_setup_admit(conn, conn->setup.gate, &header.source)) {
-        conn->setup.state = LINK_SETUP_DONE;
-    }
+    conn->setup.ip = header.source;
+    return link_setup_accept(conn);
 }
 
 static void
@@ -229,21 +255,25 @@ prepare_session(struct link_conn *conn)
     } else if (setup->server_name[0] != '\0' &&
                SSL_set_tlsext_host_name(conn->stream.ssl, setup->server_name) != 1) {
         link_conn_drop(conn, "out of memory for TLS");
+    } else if (setup->path[0] != '\0') {
+        link_front_dial(conn);
     } else {
         setup->state = LINK_SETUP_DONE;
     }
 }
 
-bool
+void
 link_setup_step(struct link_conn *conn)
 {
-    if (conn->setup.state == LINK_SETUP_HEADER) {
-        read_header(conn);
+    if (conn->setup.state == LINK_SETUP_HEADER && !read_header(conn)) {
+        return;
+    }
+    if (conn->setup.state == LINK_SETUP_OPENING) {
+        link_front_accept(conn);
     } else if (conn->setup.state == LINK_SETUP_RESPONSE) {
         read_response(conn);
     }
     if (conn->setup.state == LINK_SETUP_DIAL) {
         prepare_session(conn);
     }
-    return conn->setup.state == LINK_SETUP_DONE;
 }

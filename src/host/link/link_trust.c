@@ -3,10 +3,15 @@
 #include "host/link/link_conn.h"
 
 void
-link_host_set_options(struct link_host *host, const struct link_options *links, size_t count)
+link_host_set_options(struct link_host *host, const struct link_config *config)
 {
-    host->config.links = links;
-    host->config.link_count = count;
+    host->config.links = config->links;
+    host->config.link_count = config->link_count;
+    host->config.front_ends = config->front_ends;
+    host->config.front_end_count = config->front_end_count;
+    LIST_EACH (struct link_conn, conn, &host->conns, link) {
+        link_front_follow_addresses(conn);
+    }
     LIST_EACH (struct link_listener, listener, &host->listeners, link) {
         link_listener_set_mss(listener);
     }
@@ -50,7 +55,7 @@ link_host_set_tls(struct link_host *host, struct tls_context *tls)
         }
         if (!tls_context_same_own(tls, conn->tls, span_from_text(link_conn_link(conn)))) {
             conn->is_outdated = true;
-            conn->has_old_certificate |= conn->state != LINK_CONN_OPEN;
+            conn->needs_move |= conn->state != LINK_CONN_OPEN;
         }
         tls_context_unref(conn->tls);
         conn->tls = tls_context_ref(tls);
@@ -69,8 +74,8 @@ link_host_end_expired(struct link_host *host, struct now now,
 {
     LIST_EACH (struct link_conn, conn, &host->conns, link) {
         struct instant *until = &conn->setup.expired_until;
-        if (conn->state == LINK_CONN_OPEN && conn->has_old_certificate) {
-            conn->has_old_certificate = false;
+        if (conn->state == LINK_CONN_OPEN && conn->needs_move) {
+            conn->needs_move = false;
             on_expired(owner, link_conn_link(conn));
         }
         if (conn->state != LINK_CONN_OPEN ||

@@ -3,6 +3,7 @@
  * link_write.c - what leaves a connection: queued frames are encrypted, a bounded piece each turn, and
  * written. Start at link_write_turn().
  */
+#include "base/minmax.h"
 #include "host/link/link_conn.h"
 
 /* Encrypt up to LINK_WRITE_SIZE of what is queued. */
@@ -10,8 +11,9 @@ static void
 encrypt(struct link_conn *conn)
 {
     size_t left = LINK_WRITE_SIZE;
+    size_t record_max = conn->tunnel == NULL ? TLS_RECORD_SIZE_MAX : LINK_TUNNEL_RECORD_SIZE_MAX;
     while (left > 0 && conn->out_used < conn->out.size) {
-        size_t size = conn->out.size - conn->out_used;
+        size_t size = min_u64(conn->out.size - conn->out_used, record_max);
         const struct span bytes =
             span_part(buf_span(&conn->out), conn->out_used, size < left ? size : left);
         struct reason reason;
@@ -22,6 +24,9 @@ encrypt(struct link_conn *conn)
             link_conn_fail(
                 conn, result == TLS_STREAM_FAILED ? reason.text : "the other end closed the link");
             return;
+        }
+        if (conn->tunnel != NULL) {
+            link_tunnel_flush(conn->tunnel);
         }
         conn->out_used += size;
         conn->until_drained -= size < conn->until_drained ? size : conn->until_drained;
@@ -143,6 +148,13 @@ transmit(struct link_conn *conn)
     if (closing && !conn->goodbye && conn->out.size == 0) {
         conn->goodbye = true;
         tls_stream_shutdown(&conn->stream);
+        if (conn->tunnel != NULL) {
+            link_tunnel_close(conn->tunnel);
+        }
+    }
+    if (conn->tunnel != NULL && conn->wire.overflowed) {
+        link_conn_drop(conn, "out of memory for what waits to be sent");
+        return;
     }
     if (conn->wire.size > 0) {
         write_wire(conn);

@@ -65,18 +65,41 @@ dial_cluster(struct runtime *runtime, struct runtime_dial *dial, const struct ac
                secure ? runtime->tls_dialer : runtime->dialer, action->address, config) != NULL;
 }
 
+/* wss://host[:port]/path -> host:port, and the path. false: it is no such address. */
+static bool
+split_front_end(struct span url, struct reason *address, struct reason *path)
+{
+    if (!span_starts_with(url, SPAN("wss://"))) {
+        return false;
+    }
+    struct span rest = span_after(url, strlen("wss://"));
+    const struct span authority = span_take_until(&rest, '/');
+    reason_set(address, "%.*s", SPAN_ARGS(authority));
+    const char *colon = strrchr(address->text, ':');
+    if (colon == NULL || strchr(colon, ']') != NULL) {
+        reason_add(address, ":443");
+    }
+    reason_set(path, "/%.*s", SPAN_ARGS(rest));
+    return true;
+}
+
 static bool
 dial_link(struct runtime *runtime, struct runtime_dial *dial, const struct action *action)
 {
     char host[256];
     uint16_t port;
-    if (runtime->links == NULL || !split_address(action->address, host, sizeof(host), &port)) {
+    struct reason front_end;
+    struct reason path;
+    bool has_path = split_front_end(action->address, &front_end, &path);
+    const struct span address = has_path ? span_from_text(front_end.text) : action->address;
+    if (runtime->links == NULL || !split_address(address, host, sizeof(host), &port)) {
         return false;
     }
     struct link_target target = {
         .link = action->link,
         .host = host,
         .port = port,
+        .path = has_path ? path.text : NULL,
         .connect_timeout_ns = action->timeout_ns,
         .mss = action->mss,
         .user = dial,

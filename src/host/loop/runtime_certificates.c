@@ -15,8 +15,8 @@
 
 #define SETTLE_MS 1000u
 #define CLOCK_MS  1000u
-/* watch_all(): four of tls, three of each port, and four of each link. */
-#define FILES_MAX(link_count) (10u + 4u * (link_count))
+/* watch_all(): four of tls, three of each port, and six of each link. */
+#define FILES_MAX(link_count) (10u + 6u * (link_count))
 
 /* The cluster's or the admin interface's. */
 struct port {
@@ -494,6 +494,8 @@ watch_all(struct runtime_keeper *keeper, struct reason *reason)
         files[count++] = tls->links[i].key_file;
         files[count++] = tls->links[i].ca_file;
         files[count++] = tls->links[i].crl_file;
+        files[count++] = tls->links[i].wss_ca_file;
+        files[count++] = tls->links[i].wss_headers_file;
     }
     return file_watches_set(&keeper->watches, files, count, !keeper->runtime->started, reason);
 }

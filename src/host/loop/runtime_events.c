@@ -322,7 +322,7 @@ void
 runtime_set_links(struct runtime *runtime, const struct link_config *config)
 {
     if (runtime->links != NULL) {
-        link_host_set_options(runtime->links, config->links, config->link_count);
+        link_host_set_options(runtime->links, config);
         link_host_set_handshake_timeout(runtime->links, config->handshake_timeout_ns);
     }
 }

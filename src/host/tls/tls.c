@@ -36,9 +36,11 @@ tls_context_unref(struct tls_context *context)
         tls_bundle_unref(link->bundle);
         SSL_CTX_free(link->own == NULL ? NULL : link->own->ssl);
         OPENSSL_free(link->own);
+        tls_front_free(link->front);
     }
     tls_bundle_unref(context->bundle);
     SSL_CTX_free(context->own.ssl);
+    SSL_CTX_free(context->front_server);
     sk_OPENSSL_STRING_pop_free(context->texts, free_text);
     OPENSSL_free(context->link_settings);
     OPENSSL_free(context->links);
@@ -105,7 +107,8 @@ tls_context_link_fault(const struct tls_context *context, struct span name)
         return NULL;
     }
     const char *fault = text_or_null(&tls_bundle_of(context, link)->fault);
-    return fault != NULL || link->own == NULL ? fault : text_or_null(&link->own->fault);
+    fault = fault != NULL || link->own == NULL ? fault : text_or_null(&link->own->fault);
+    return fault != NULL || link->front == NULL ? fault : text_or_null(&link->front->fault);
 }
 
 const char *

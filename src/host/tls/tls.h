@@ -49,6 +49,11 @@ struct tls_link_settings {
     const char *cert_file; /* NULL, and key_file too: the shared ones */
     const char *key_file;
     bool refuses_dials;
+    /* Links through HTTPS front ends: tls_front.h. */
+    bool accepts_wss;
+    bool dials_wss;
+    const char *wss_ca_file;      /* NULL: the system's authorities */
+    const char *wss_headers_file; /* NULL: none */
 };
 
 struct tls_settings {

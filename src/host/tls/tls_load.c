@@ -49,7 +49,8 @@ copy_settings(struct tls_context *context, const struct tls_settings *from)
     for (size_t i = 0; done && i < to->link_count; i++) {
         struct tls_link_settings *link = &context->link_settings[i];
         const char **const of_link[] = { &link->name, &link->federation, &link->bridge,
-            &link->ca_file, &link->crl_file, &link->identity, &link->cert_file, &link->key_file };
+            &link->ca_file, &link->crl_file, &link->identity, &link->cert_file, &link->key_file,
+            &link->wss_ca_file, &link->wss_headers_file };
         *link = from->links[i];
         CHECK(link->ca_file != NULL || to->ca_file != NULL);
         context->links[i].settings = link;
@@ -255,7 +256,8 @@ read_context(const struct tls_settings *settings, struct wall now)
         done = context->bundle != NULL;
     }
     for (size_t i = 0; done && i < settings->link_count; i++) {
-        done = read_link(context, &context->links[i]);
+        done =
+            read_link(context, &context->links[i]) && tls_front_read(context, &context->links[i]);
     }
     if (!done) {
         tls_context_unref(context);

@@ -18,10 +18,18 @@ struct tls_own {
     struct tls_expiries expiries;
 };
 
+/* What a link needs to dial a front end. */
+struct tls_front {
+    SSL_CTX *ssl;        /* NULL: its authorities cannot be read */
+    char *headers;       /* whole lines; NULL: none */
+    struct reason fault; /* of the files; "": none */
+};
+
 struct tls_link {
     const struct tls_link_settings *settings;
     struct tls_bundle *bundle; /* NULL: the shared one */
     struct tls_own *own;       /* likewise */
+    struct tls_front *front;   /* NULL: it has no wss:// address */
 };
 
 struct tls_context {
@@ -36,6 +44,7 @@ struct tls_context {
     struct reason bundle_fault;
     struct reason mixed_trust; /* tls_context_mixes_trust() */
     struct tls_link *links;    /* as settings.links */
+    SSL_CTX *front_server;     /* NULL: no link accepts WebSockets */
 };
 
 /* What counts for a link; `link` may be NULL. */
@@ -72,6 +81,10 @@ MUST_CHECK bool tls_own_use_chain(struct tls_own *own, const struct tls_settings
 /* tls_load.c: only the check of the leaf's names. Sets own->is_named. */
 MUST_CHECK bool tls_own_check_name(
     struct tls_own *own, const struct tls_settings *settings, const struct tls_chain *chain);
+
+/* tls_front.c: read what a link needs for front ends. false: no memory. */
+MUST_CHECK bool tls_front_read(struct tls_context *context, struct tls_link *link);
+void tls_front_free(struct tls_front *front);
 
 /* tls_sibling.c: find the authorities of the shared own certificate, which has been read as `own`. */
 void tls_sibling_set_trust(const struct tls_context *context, const struct tls_chain *own);

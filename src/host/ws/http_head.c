@@ -234,6 +234,8 @@ read_field(struct span line, struct fields *fields, struct http_head *head)
         head->accept = value;
     } else if (is_word(name, "origin")) {
         head->origin = value;
+    } else if (is_word(name, "x-forwarded-for")) {
+        head->forwarded_for = value;
     } else if (is_word(name, "authorization")) {
         head->authorization = value;
     } else if (is_word(name, "content-type")) {
@@ -358,6 +360,7 @@ http_answer_head_read(struct span bytes, struct http_answer_head *head)
             return HTTP_HEAD_MALFORMED;
         }
         read_upgrade(name, value, &words, &head->upgrade);
+        head->location = is_word(name, "location") ? value : head->location;
     }
     return result;
 }

@@ -65,12 +65,14 @@ struct http_head {
     struct span content_type;
     struct span turn; /* Mpreg-Turn */
     struct span origin;
+    struct span forwarded_for; /* the last line of X-Forwarded-For */
     struct http_upgrade upgrade;
 };
 
 struct http_answer_head {
     uint16_t status;
     size_t size;
+    struct span location; /* empty when absent */
     struct http_upgrade upgrade;
 };
 

@@ -4,30 +4,12 @@
 
 #include <stdio.h>
 
-#include <openssl/evp.h>
-#include <openssl/sha.h>
-
 #include "host/ws/http_head.h"
 #include "host/ws/http_reply.h"
+#include "host/ws/ws_handshake.h"
 
 /* What we are called where a client asks for a name (Sec-WebSocket-Protocol). */
 #define SUBPROTOCOL "mpreg"
-/* In base64: of the 16 bytes that a client chooses, and of the 20 that answer them. */
-#define KEY_SIZE    ((size_t)24)
-#define ACCEPT_SIZE ((size_t)28)
-
-static void
-answer_key(struct span key, char accept[static ACCEPT_SIZE + 1])
-{
-    static const char suffix[] = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
-    uint8_t text[KEY_SIZE + sizeof(suffix) - 1];
-    uint8_t digest[SHA_DIGEST_LENGTH];
-    CHECK(key.size == KEY_SIZE);
-    memcpy(text, key.data, KEY_SIZE);
-    memcpy(&text[KEY_SIZE], suffix, sizeof(suffix) - 1);
-    (void)SHA1(text, sizeof(text), digest);
-    (void)EVP_EncodeBlock((uint8_t *)accept, digest, sizeof(digest));
-}
 
 /* ---- As a server ---- */
 
@@ -94,38 +76,24 @@ may_call(struct ws_conn *conn, const struct http_head *head)
 static bool
 is_upgrade(struct ws_conn *conn, const struct http_head *head)
 {
-    const struct http_upgrade *upgrade = &head->upgrade;
-    if (head->method != HTTP_GET || head->is_head || !upgrade->is_wanted) {
-        refuse(conn, HTTP_REPLY_UPGRADE_REQUIRED,
-            "this port speaks WebSocket: connect to it with ws:// or wss://\n");
-        return false;
+    uint16_t status = 0;
+    const char *fault = ws_handshake_request_fault(head, &status);
+    if (fault != NULL) {
+        refuse(conn, status, fault);
     }
-    if (!span_is(upgrade->version, "13")) {
-        refuse(conn, HTTP_REPLY_UPGRADE_REQUIRED, "this port speaks version 13 of WebSocket\n");
-        return false;
-    }
-    if (upgrade->key.size != KEY_SIZE || head->content_length > 0 || head->in_chunks) {
-        refuse(conn, HTTP_REPLY_BAD_REQUEST,
-            "a request to upgrade has no body, and a Sec-WebSocket-Key of 24 characters\n");
-        return false;
-    }
-    return true;
+    return fault == NULL;
 }
 
 /* Extensions are declined, and so are subprotocols that we do not know: the client hears so by their absence. */
 static void
 accept_client(struct ws_conn *conn, const struct http_head *head)
 {
-    char accept[ACCEPT_SIZE + 1];
-    answer_key(head->upgrade.key, accept);
     ws_queue_open(conn);
-    buf_add_text(&conn->out, "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\n"
-                             "Connection: Upgrade\r\nSec-WebSocket-Accept: ");
-    buf_add_text(&conn->out, accept);
+    ws_handshake_begin_answer(&conn->out, head);
     if (http_list_has(head->upgrade.protocols, SUBPROTOCOL)) {
-        buf_add_text(&conn->out, "\r\nSec-WebSocket-Protocol: " SUBPROTOCOL);
+        http_reply_header(&conn->out, "Sec-WebSocket-Protocol", SUBPROTOCOL);
     }
-    buf_add_text(&conn->out, "\r\n\r\n");
+    buf_add_text(&conn->out, "\r\n");
     if (conn->out.overflowed) {
         ws_conn_lose(conn);
         return;
@@ -156,21 +124,10 @@ void
 ws_upgrade_ask(struct ws_conn *conn)
 {
     const struct ws_dial *dial = conn->dial;
-    uint64_t random[2];
-    char key[KEY_SIZE + 1];
-    const struct reason host = address_join(dial->host_name, dial->port);
-    for (size_t i = 0; i < COUNT_OF(random); i++) {
-        random[i] = prng_next(&conn->door->host->mask_keys);
-    }
-    (void)EVP_EncodeBlock((uint8_t *)key, (const uint8_t *)random, sizeof(random));
-    answer_key(span_from_text(key), conn->accept);
     ws_queue_open(conn);
-    const char *const parts[] = { "GET ", dial->path, " HTTP/1.1\r\nHost: ", host.text,
-        "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: ", key,
-        "\r\nSec-WebSocket-Version: 13\r\n\r\n" };
-    for (size_t i = 0; i < COUNT_OF(parts); i++) {
-        buf_add_text(&conn->out, parts[i]);
-    }
+    ws_handshake_begin_request(&conn->out, address_join(dial->host_name, dial->port).text,
+        dial->path, &conn->door->host->mask_keys, conn->accept);
+    buf_add_text(&conn->out, "\r\n");
     if (conn->out.overflowed) {
         ws_dial_note(conn->dial, "no memory for a request");
         ws_conn_lose(conn);
@@ -187,12 +144,7 @@ judge_answer(const struct ws_conn *conn, const struct http_answer_head *head, ch
             (unsigned int)head->status);
         return room;
     }
-    if (!head->upgrade.is_wanted || !span_is(head->upgrade.accept, conn->accept)) {
-        return "the server's answer is not the one to our request for WebSocket";
-    }
-    return head->upgrade.extensions.size == 0
-               ? NULL
-               : "the server uses an extension of WebSocket that was not offered";
+    return ws_handshake_answer_fault(head, conn->accept);
 }
 
 static size_t

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* link_front.c - a connection through an HTTPS front end: its tunnel (link_tunnel.h) lies between the socket and the link's TLS. */
+#include "host/link/link_conn.h"
+#include "host/tls/tls_front.h"
+
+static void
+open_tunnel(struct link_conn *conn, struct ssl_st *outer, const struct link_tunnel_request *request)
+{
+    conn->tunnel = link_tunnel_create(conn->host->mem, &conn->wire, outer, request);
+    if (conn->tunnel == NULL) {
+        link_conn_drop(conn, "out of memory for a connection");
+        return;
+    }
+    conn->stream.output = &conn->tunnel->unsent;
+    conn->setup.state = LINK_SETUP_TUNNEL;
+}
+
+void
+link_front_dial(struct link_conn *conn)
+{
+    const struct link_setup *setup = &conn->setup;
+    const struct span link = span_from_text(setup->link);
+    const struct link_tunnel_request request = { .host = setup->host,
+        .port = setup->port,
+        .path = setup->path,
+        .headers = tls_front_headers(conn->tls, link) };
+    struct reason reason;
+    struct ssl_st *outer = tls_front_create_client(conn->tls, link, setup->host, &reason);
+    if (outer == NULL) {
+        link_conn_drop(conn, reason.text);
+    } else {
+        open_tunnel(conn, outer, &request);
+    }
+}
+
+void
+link_front_accept(struct link_conn *conn)
+{
+    struct ssl_st *outer = NULL;
+    switch (link_tunnel_classify(conn->stream.input)) {
+    case LINK_OPENING_INCOMPLETE:
+        break;
+    case LINK_OPENING_DIRECT:
+        if (link_setup_admit(conn)) {
+            conn->setup.state = LINK_SETUP_DONE;
+        }
+        break;
+    case LINK_OPENING_HTTP:
+        open_tunnel(conn, NULL, NULL);
+        break;
+    case LINK_OPENING_HTTPS:
+        outer = tls_front_create_server(conn->tls);
+        if (outer == NULL) {
+            link_conn_drop(conn, "TLS with the front end cannot be set up");
+        } else {
+            open_tunnel(conn, outer, NULL);
+        }
+        break;
+    }
+}
+
+/* An accepted WebSocket is open. If its front end is listed, the handshake limits apply now, to the dialer's own address. */
+static bool
+admit_dialer(struct link_conn *conn)
+{
+    const struct link_config *config = &conn->host->config;
+    if (link_proxy_read_forwarded(buf_span(&conn->tunnel->forwarded_for), config->front_ends,
+            config->front_end_count, &conn->setup.ip)) {
+        link_ip_show(&conn->setup.ip, 0, conn->address, sizeof(conn->address));
+    }
+    buf_destroy(&conn->tunnel->forwarded_for);
+    return link_setup_admit(conn);
+}
+
+void
+link_front_unwrap(struct link_conn *conn)
+{
+    struct link_tunnel *tunnel = conn->tunnel;
+    link_tunnel_receive(tunnel, conn->stream.input);
+    conn->stream.input = buf_span(&tunnel->received);
+    if (conn->setup.state != LINK_SETUP_TUNNEL) {
+        return;
+    }
+    /* A health check ends after the outer handshake, or after its answer. */
+    bool is_check = !tunnel->was_open && tunnel->state != LINK_TUNNEL_FAILED &&
+                    (tunnel->state == LINK_TUNNEL_ENDED || tunnel->peer_head.size == 0);
+    conn->outcome = is_check ? LINK_HANDSHAKE_SILENT : LINK_HANDSHAKE_FAILED;
+    if (tunnel->was_open && (conn->dialed || admit_dialer(conn))) {
+        conn->stats.bytes_in =
+            tunnel->received.size; /* a WebSocket that carries no byte counts as silent */
+        conn->setup.state = LINK_SETUP_DONE;
+    }
+}
+
+void
+link_front_settle(struct link_conn *conn)
+{
+    struct link_tunnel *tunnel = conn->tunnel;
+    buf_drop(&tunnel->received, tunnel->received.size - conn->stream.input.size);
+    conn->stream.input = SPAN_NONE;
+    link_tunnel_flush(tunnel);
+    /* Frames that came before the end are delivered first. */
+    if (!link_tunnel_is_over(tunnel) || conn->waits || conn->state == LINK_CONN_CLOSING) {
+        return;
+    }
+    if (conn->dialed || tunnel->was_open) {
+        /* An orderly close would delay the next dial by a round trip. */
+        conn->was_closed_by_peer = tunnel->state == LINK_TUNNEL_ENDED;
+        link_conn_drop(conn, tunnel->reason.text);
+    } else {
+        link_close(conn, tunnel->reason.text);
+    }
+}
+
+bool
+link_front_is_allowed(const struct link_conn *conn, struct reason *reason)
+{
+    size_t link = tls_session_link(conn->stream.ssl);
+    if (conn->tunnel == NULL || conn->dialed || link == SIZE_MAX ||
+        tls_context_settings(conn->tls)->links[link].accepts_wss) {
+        return true;
+    }
+    reason_set(
+        reason, "the link to federation %s lacks wss_accept: true", conn->identity.federation);
+    return false;
+}
+
+void
+link_front_follow_addresses(struct link_conn *conn)
+{
+    struct link_setup *setup = &conn->setup;
+    const struct link_options *link =
+        conn->dialed ? link_host_options(conn->host, span_from_text(setup->link)) : NULL;
+    const struct link_address own = { setup->host, setup->port,
+        setup->path[0] == '\0' ? NULL : setup->path };
+    bool is_listed = false;
+    bool has_front_end = false;
+    for (size_t i = 0; link != NULL && i < link->address_count; i++) {
+        is_listed = is_listed || link_address_equal(&link->addresses[i], &own);
+        has_front_end = has_front_end || own.path != NULL || link->addresses[i].path != NULL;
+    }
+    setup->is_displaced = has_front_end && !is_listed;
+    conn->needs_move |= setup->is_displaced;
+}
