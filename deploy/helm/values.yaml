@@ -78,6 +78,15 @@ service:
   # More keys of the Service's spec, such as loadBalancerClass or loadBalancerSourceRanges.
   spec: {}
 
+# An Ingress through which partners dial bridge N at wss://HOST/RELEASE-N. Set service.type to ClusterIP, unless others dial directly.
+ingress:
+  enabled: false
+  host: ""
+  className: ""
+  # A kubernetes.io/tls Secret for the host. Default: the controller's certificate.
+  tlsSecret: ""
+  annotations: {}
+
 # For state_dir. Without a volume, a replaced pod forgets disabled links, audit records and history. Fixed after the install.
 # The backlogs of rules with keep are on this volume too: add each keep.size, for each partner, and 20 %. The chart warns if they do not fit.
 persistence:

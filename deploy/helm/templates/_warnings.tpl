@@ -67,6 +67,9 @@ warning: the volume of {{ .Values.persistence.size }} fills before the backlogs 
 {{- range $key := list "nodePorts" "loadBalancerIPs" "annotations" "spec" }}
 {{- $rules = append $rules (list (print "service." $key) (and (get $values.service $key) (not $values.service.enabled)) "service.enabled is false") }}
 {{- end }}
+{{- range $key, $value := omit ($values.ingress | default dict) "enabled" }}
+{{- $rules = append $rules (list (print "ingress." $key) (and $value (not $values.ingress.enabled)) "ingress.enabled is false") }}
+{{- end }}
 {{- range $key := list "image" "files" "env" "metrics" "serviceAccountName" }}
 {{- $rules = append $rules (list (print "node." $key) (and (get $values.node $key) (not $values.node.enabled)) "node.enabled is false") }}
 {{- end }}
