@@ -179,6 +179,7 @@ class Listener(FrontEndCase):
                 answers = [self.ask(request, secure=secure) for request in (CHECK, "HEAD /x HTTP/1.0\r\n", "OPTIONS / HTTP/1.0\r\n", UPGRADE)]
                 self.assertEqual(answers, [200, 200, 200, 101] if accepts else [None] * 4)
             await_that("the checks are counted", lambda: us.metric("mpreg_link_handshakes_total", result="silent") >= 8)
+        us.await_fact("link.rejected", reason="needs a link with wss_accept")
 
     def test_a_direct_handshake_may_come_in_pieces(self):
         self.listener()
@@ -191,6 +192,14 @@ class Listener(FrontEndCase):
                 peer.sendall(piece)
                 self.assertEqual(self.ask(CHECK), 200)  # the bridge has taken a turn
             self.assertEqual(peer.recv(1), b"\x16")
+
+    def test_a_close_frame_ends_the_connection(self):
+        self.listener(dial_timeout="60s")
+        with socket.create_connection(("127.0.0.1", self.port), PATIENCE_SECONDS) as peer:
+            peer.sendall(f"{UPGRADE}\r\n".encode())
+            self.assertIn(b" 101 ", peer.recv(4096))
+            peer.sendall(b"\x88\x80mask")
+            self.assertEqual(peer.recv(1), b"")
 
     def test_a_forwarded_address_counts_only_from_a_listed_front_end(self):
         us = self.listener(forwarded_for_from="127.0.0.9")

@@ -41,6 +41,10 @@ value_result_name(enum value_result result)
         return "bad_scheme";
     case VALUE_NOT_BARE:
         return "not_bare";
+    case VALUE_NOT_WSS:
+        return "not_wss";
+    case VALUE_BAD_PATH:
+        return "bad_path";
     }
     return "unknown";
 }

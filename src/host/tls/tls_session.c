@@ -685,6 +685,9 @@ tls_session_explain(const struct ssl_st *ssl, struct reason *reason)
         reason_set(reason, "the other end sent no certificate");
     } else if (code == SSL_R_WRONG_VERSION_NUMBER || code == SSL_R_HTTP_REQUEST) {
         reason_set(reason, "the other end does not speak TLS: %s", text);
+        if (code == SSL_R_HTTP_REQUEST && session_of(ssl) != NULL && !session_of(ssl)->is_sibling) {
+            reason_add(reason, "; an HTTPS front end needs a link with wss_accept: true");
+        }
     } else if (code > SSL_AD_REASON_OFFSET && code <= SSL_AD_REASON_OFFSET + UINT8_MAX) {
         explain_alert(session_of(ssl), code - SSL_AD_REASON_OFFSET, reason);
     } else {

@@ -441,7 +441,7 @@ TEST(every_refusal_fits_its_words)
     memset(digits, '9', sizeof(digits));
     digits[sizeof(digits) - 1] = '\0';
     for (int kind = VALUE_BOOLEAN; kind <= VALUE_URL; kind++) {
-        for (int result = VALUE_MALFORMED; result <= VALUE_NOT_BARE; result++) {
+        for (int result = VALUE_MALFORMED; result <= VALUE_BAD_PATH; result++) {
             struct value_words words =
                 value_explain((enum value_kind)kind, (enum value_result)result, digits);
             ck_assert_msg(strlen(words.message) < sizeof(words.message) - 1, "%s", words.message);
@@ -461,11 +461,43 @@ TEST(quote_cuts_between_characters)
 
 TEST(every_result_has_a_name)
 {
-    for (int a = VALUE_OK; a <= VALUE_NOT_BARE; a++) {
+    for (int a = VALUE_OK; a <= VALUE_BAD_PATH; a++) {
         ck_assert_str_ne(value_result_name((enum value_result)a), "unknown");
         for (int b = VALUE_OK; b < a; b++) {
             ck_assert_str_ne(
                 value_result_name((enum value_result)a), value_result_name((enum value_result)b));
         }
+    }
+}
+
+static const struct {
+    const char *text;
+    enum value_result result;
+    const char *written;
+} link_addresses[] = {
+    { "eu.example:443", VALUE_OK, "eu.example:443" },
+    { "WSS://eu.example", VALUE_OK, "wss://eu.example/" },
+    { "wss://eu.example:443/a/b%20c", VALUE_OK, "wss://eu.example/a/b%20c" },
+    { "wss://[::1]/eu-1", VALUE_OK, "wss://[::1]/eu-1" },
+    { "wss://[::1]:8443/eu-1", VALUE_OK, "wss://[::1]:8443/eu-1" },
+    { "ws://eu.example/a", VALUE_NOT_WSS, NULL },
+    { "wss:///a", VALUE_BAD_HOST, NULL },
+    { "wss://eu.example:0/a", VALUE_BAD_PORT, NULL },
+    { "wss://user:word@eu.example/a", VALUE_BAD_PATH, NULL },
+    { "wss://eu.example?token=1", VALUE_BAD_PATH, NULL },
+    { "wss://eu.example/a\r\nHost:b", VALUE_BAD_PATH, NULL },
+    { "wss://eu.example/a%2", VALUE_BAD_PATH, NULL },
+};
+
+TEST_LOOP(a_link_address_may_be_that_of_a_front_end, 0, COUNT_OF(link_addresses))
+{
+    struct value_address address;
+    enum value_result result = value_read_link_address(link_addresses[_i].text, &address);
+    ck_assert_int_eq(result, link_addresses[_i].result);
+    if (result == VALUE_OK) {
+        const struct value_address_text written = value_write_address(&address);
+        ck_assert_str_eq(written.text, link_addresses[_i].written);
+    } else {
+        ck_assert(value_explain(VALUE_ADDRESS, result, link_addresses[_i].text).hint[0] != '\0');
     }
 }

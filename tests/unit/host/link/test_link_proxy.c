@@ -120,3 +120,28 @@ TEST(any_number_of_sources_gets_twice_the_limits)
     }
     ck_assert_uint_eq(entered, 400);
 }
+
+static const struct {
+    const char *list;
+    const char *dialer;
+} forwarded[] = {
+    { "", "10.0.0.1" },
+    { "192.0.2.1", "192.0.2.1" },
+    { "192.0.2.9, 192.0.2.1", "192.0.2.1" },
+    { "192.0.2.9,192.0.2.1 , 10.0.0.2", "192.0.2.1" },
+    { "192.0.2.1:4711", "192.0.2.1" },
+    { "2001:db8::1", "2001:db8::1" },
+    { "[2001:db8::1]:4711", "2001:db8::1" },
+    { "192.0.2.1, unknown", "10.0.0.1" },
+    { "192.0.2.1,", "10.0.0.1" },
+};
+
+TEST_LOOP(the_dialer_is_the_last_forwarded_address_that_is_no_front_end, 0, COUNT_OF(forwarded))
+{
+    char text[64];
+    const struct link_network trusted = network("10.0.0.0/8");
+    struct link_ip ip = network("10.0.0.1").ip;
+    (void)link_proxy_read_forwarded(span_from_text(forwarded[_i].list), &trusted, 1, &ip);
+    link_ip_show(&ip, 0, text, sizeof(text));
+    ck_assert_str_eq(text, forwarded[_i].dialer);
+}

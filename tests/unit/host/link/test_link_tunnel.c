@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_link_tunnel.c - two tunnels that are joined by their buffers. */
+#include "host/link/link_tunnel.h"
+#include "tests/support/check_failed.h"
+#include "tests/support/test.h"
+
+#define SIZE ((size_t)100 * 1000)
+
+struct pair {
+    struct mem mem;
+    struct buf wires[2];
+    struct link_tunnel *client;
+    struct link_tunnel *server;
+};
+
+static void
+carry(struct link_tunnel *from, struct link_tunnel *to)
+{
+    link_tunnel_receive(to, buf_span(from->wire));
+    buf_reset(from->wire);
+}
+
+static bool
+has_sent(const struct link_tunnel *tunnel, const char *text)
+{
+    return memmem(tunnel->wire->data, tunnel->wire->size, text, strlen(text)) != NULL;
+}
+
+/* Afterwards, the client's request is in its wire. */
+static void
+begin(struct pair *pair, struct span headers)
+{
+    const struct link_tunnel_request request = { "gateway.example", 443, "/eu-1", headers };
+    mem_init(&pair->mem, 20 * SIZE);
+    buf_init(&pair->wires[0], &pair->mem, 2 * SIZE);
+    buf_init(&pair->wires[1], &pair->mem, 2 * SIZE);
+    pair->client = link_tunnel_create(&pair->mem, &pair->wires[0], NULL, &request);
+    pair->server = link_tunnel_create(&pair->mem, &pair->wires[1], NULL, NULL);
+    CHECK(pair->client != NULL && pair->server != NULL);
+    link_tunnel_receive(pair->client, SPAN_NONE);
+}
+
+static void
+begin_open(struct pair *pair)
+{
+    begin(pair, SPAN_NONE);
+    carry(pair->client, pair->server);
+    carry(pair->server, pair->client);
+    ck_assert_int_eq(pair->client->state, LINK_TUNNEL_OPEN);
+}
+
+static void
+finish(struct pair *pair)
+{
+    link_tunnel_free(pair->client);
+    link_tunnel_free(pair->server);
+    buf_destroy(&pair->wires[0]);
+    buf_destroy(&pair->wires[1]);
+    ck_assert_uint_eq(pair->mem.used, 0);
+}
+
+TEST_LOOP(the_request_has_no_default_port_and_one_user_agent, 0, 2)
+{
+    struct pair pair;
+    begin(&pair, _i == 0 ? SPAN_NONE : SPAN("A: b\r\nuser-agent: own\r\n"));
+    ck_assert(has_sent(pair.client, "GET /eu-1 HTTP/1.1\r\nHost: gateway.example\r\n"));
+    ck_assert(has_sent(
+        pair.client, _i == 0 ? "User-Agent: mpreg-bridge\r\n\r\n" : "user-agent: own\r\n\r\n"));
+    finish(&pair);
+}
+
+TEST_LOOP(the_stream_passes_in_small_frames_before_the_close, 0, 2)
+{
+    static uint8_t stream[SIZE];
+    struct pair pair;
+    struct ws_frame frame;
+    begin_open(&pair);
+    struct link_tunnel *from = _i == 0 ? pair.client : pair.server;
+    struct link_tunnel *to = _i == 0 ? pair.server : pair.client;
+    for (size_t i = 0; i < SIZE; i++) {
+        stream[i] = (uint8_t)(i % 251);
+    }
+    buf_add(&from->unsent, span_from(stream, SIZE));
+    link_tunnel_close(from);
+    ck_assert_int_eq(ws_frame_read(buf_span(from->wire), &frame), WS_FRAME_OK);
+    ck_assert_uint_le(frame.head_size + frame.size, TLS_RECORD_SIZE_MAX);
+    carry(from, to);
+    ck_assert(span_equal(buf_span(&to->received), span_from(stream, SIZE)));
+    ck_assert_int_eq(to->state, LINK_TUNNEL_ENDED);
+    finish(&pair);
+}
+
+TEST(a_ping_of_the_front_end_is_answered)
+{
+    struct pair pair;
+    begin_open(&pair);
+    link_tunnel_receive(pair.server, SPAN("\x89\x82\0\0\0\0hi"));
+    ck_assert(span_is(buf_span(pair.server->wire), "\x8a\x02hi"));
+    finish(&pair);
+}
+
+TEST(a_message_above_64_kib_is_refused_by_its_head)
+{
+    struct pair pair;
+    begin_open(&pair);
+    link_tunnel_receive(pair.server, SPAN("\x82\xff\0\0\0\0\0\1\0\1mask"));
+    ck_assert_int_eq(pair.server->state, LINK_TUNNEL_FAILED);
+    finish(&pair);
+}
+
+TEST(an_answer_to_another_key_is_refused)
+{
+    struct pair pair;
+    begin(&pair, SPAN_NONE);
+    pair.client->accept[0] ^= 1;
+    carry(pair.client, pair.server);
+    carry(pair.server, pair.client);
+    ck_assert_int_eq(pair.client->state, LINK_TUNNEL_FAILED);
+    finish(&pair);
+}
