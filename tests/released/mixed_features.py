@@ -2,6 +2,7 @@
 """mixed_features.py - transit, `keep`, `cache` and silences between today's bridges and released ones that have them too."""
 import itertools
 import os
+import subprocess
 import unittest
 from unittest import mock
 
@@ -10,9 +11,10 @@ import test_blocks
 import test_cache
 import test_keep
 from hub_world import HubWorld, without_probes
+from peering import PeerCase
 from topic_world import StoringWorld, topics
 from two_versions import MixedSiblings, released_is_before, use_released_programs
-from world import await_that
+from world import PATIENCE_SECONDS, await_that, program
 
 COUNT = 50
 
@@ -123,3 +125,22 @@ class SiblingsTest(unittest.TestCase):
         for released in (("us-1", "eu-2"), ("us-2", "eu-1")):
             with self.subTest(released):
                 self.check_kept_stream_moves(*released)
+
+
+class FrontEndTest(PeerCase):
+    def test_a_release_without_front_ends_refuses_their_invitation(self):
+        if not released_is_before(0, 7):
+            self.skipTest("0.7.0 has front ends")
+        us, eu = self.side("us", starts=False), self.side("eu", starts=False)
+        invitation = self.send(us, "invite", "eu", "--address", "wss://gateway.example/us-1")
+        done = subprocess.run([program("mpregctl", os.environ["RELEASED_PROGRAMS"]), "peer", "accept", invitation["file"], "--config", eu.config_file],
+                              capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("addresses, each as HOST:PORT", done.stderr)
+        self.assertEqual(self.states(eu), {})
+
+    def test_a_released_bridge_dials_a_port_that_also_speaks_http(self):
+        self.hub(self.link("eu", wss_accept=True))
+        eu = self.partner("eu-1", starts=False)
+        eu.programs = os.environ["RELEASED_PROGRAMS"]
+        eu.start().await_link("us")

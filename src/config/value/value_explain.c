@@ -223,8 +223,6 @@ explain(enum value_kind kind, enum value_result result, const char *text, struct
     case VALUE_IS_URL:
         add_hint(words, "write HOST:PORT, without a scheme or a path");
         return "is a URL";
-    case VALUE_NO_PORT:
-    case VALUE_BAD_SCHEME:
     case VALUE_NOT_WSS:
         add_hint(
             words, "write HOST:PORT, without a scheme, or wss://HOST/PATH for an HTTPS front end");
@@ -235,6 +233,8 @@ explain(enum value_kind kind, enum value_result result, const char *text, struct
             "wss_headers_file",
             VALUE_PATH_SIZE_MAX);
         return "has a user, a query or an invalid path";
+    case VALUE_NO_PORT:
+    case VALUE_BAD_SCHEME:
     case VALUE_NOT_BARE:
         add_hint(words, "write %s", value_kind_words(kind));
         return result == VALUE_NO_PORT      ? "has no port"

@@ -132,7 +132,7 @@ add_requirement(json_t *card)
 {
     if (peering_card_has_wss(card)) {
         (void)json_object_set_new(
-            card, "requires", json_string("a version after 0.6.0, for its wss:// address"));
+            card, "requires", json_string("version 0.7.0 or later, for its wss:// address"));
     }
 }
 
