@@ -58,3 +58,29 @@ decode_text(struct span text, struct buf *out)
     }
     return out->overflowed ? SPAN_NONE : buf_span(out);
 }
+
+static void
+add_unit(struct buf *out, uint32_t unit, bool big_endian)
+{
+    buf_add_u16(out, (uint16_t)(big_endian ? unit : unit << 8 | unit >> 8));
+}
+
+void
+encode_text_like(struct span text, struct span model, struct buf *out)
+{
+    bool big_endian = span_starts_with(model, SPAN("\xfe\xff"));
+    if (!big_endian && !span_starts_with(model, SPAN("\xff\xfe"))) {
+        buf_add(out, span_part(model, 0, span_starts_with(model, SPAN("\xef\xbb\xbf")) ? 3 : 0));
+        buf_add(out, text);
+        return;
+    }
+    buf_add(out, span_part(model, 0, 2));
+    for (; text.size > 0; text = span_after(text, utf8_size(text))) {
+        uint32_t character = utf8_decode(text);
+        if (character >= 0x10000) {
+            add_unit(out, 0xd800 + ((character - 0x10000) >> 10), big_endian);
+            character = 0xdc00 + (character & 0x3ff);
+        }
+        add_unit(out, character, big_endian);
+    }
+}

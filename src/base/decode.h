@@ -18,4 +18,7 @@
  */
 struct span decode_text(struct span text, struct buf *out);
 
+/* Append the valid UTF-8 `text` with the byte order mark and the encoding that the file `model` has. */
+void encode_text_like(struct span text, struct span model, struct buf *out);
+
 #endif

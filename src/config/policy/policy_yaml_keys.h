@@ -2,7 +2,7 @@
 /*
  * policy_yaml_keys.h - a policy file as it is written: what policy_yaml.c makes a policy of.
  *
- * Private to policy_yaml*.c and to config/policy_diff.c. A value that was refused is as if it were not there; that it was can be
+ * Private to this folder and to config/policy_diff.c. A value that was refused is as if it were not there; that it was can be
  * seen with yaml_find().
  */
 #ifndef CONFIG_POLICY_POLICY_YAML_KEYS_H

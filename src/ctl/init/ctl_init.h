@@ -61,9 +61,6 @@ const char *ctl_init_check_name(const char *name);
 /* The value of --seed without a final slash, which the URL of a member does not have. */
 struct reason ctl_init_trim_seed(const char *text);
 
-/* Append a YAML scalar that reads as exactly this text, which has no control characters. */
-void ctl_init_write_scalar(const char *text, struct buf *out);
-
 /* Append a text. */
 void ctl_init_write(const struct ctl_init *init, enum ctl_init_text text, struct buf *out);
 

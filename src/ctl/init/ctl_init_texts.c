@@ -3,7 +3,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "config/yaml/yaml_format.h"
+#include "config/yaml/yaml_edit.h"
 #include "ctl/common/ctl_local.h"
 #include "ctl/init/ctl_init.h"
 
@@ -146,24 +146,6 @@ ctl_init_check_name(const char *name)
 }
 
 /* A text of YAML: between quotes, when it could be taken for something else. `$` would begin the name of a variable. */
-void
-ctl_init_write_scalar(const char *text, struct buf *out)
-{
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
-    if (text[strspn(text, plain)] == '\0' && yaml_is_text_when_plain(span_from_text(text))) {
-        buf_add_text(out, text);
-        return;
-    }
-    buf_add_u8(out, '\'');
-    for (const char *at = text; *at != '\0'; at++) {
-        if (*at == '\'' || *at == '$') {
-            buf_add_u8(out, (uint8_t)*at);
-        }
-        buf_add_u8(out, (uint8_t)*at);
-    }
-    buf_add_u8(out, '\'');
-}
-
 /* As a URL has it. */
 static struct ctl_path
 bracketed(const char *host, const char *before, const char *after)
@@ -212,7 +194,7 @@ add_named(const struct ctl_init *init, struct span name, struct buf *out)
             if (as_it_is) {
                 buf_add_text(out, known[i].value);
             } else {
-                ctl_init_write_scalar(known[i].value, out);
+                yaml_write_scalar(known[i].value, out);
             }
             return true;
         }
@@ -225,7 +207,7 @@ add_list(const struct ctl_init_list *list, struct buf *out)
 {
     for (size_t i = 0; i < list->count; i++) {
         buf_add_text(out, i == 0 ? "" : ", ");
-        ctl_init_write_scalar(list->items[i], out);
+        yaml_write_scalar(list->items[i], out);
     }
 }
 
@@ -234,7 +216,7 @@ add_seeds(const struct ctl_init *init, struct buf *out)
 {
     if (init->seeds.count == 0) {
         const char *host = init->address == NULL ? "127.0.0.1" : init->address;
-        ctl_init_write_scalar(bracketed(host, "ws://", ":9101").text, out);
+        yaml_write_scalar(bracketed(host, "ws://", ":9101").text, out);
     }
     add_list(&init->seeds, out);
 }

@@ -7,7 +7,7 @@
 #include "base/ascii.h"
 #include "base/shell_quote.h"
 #include "config/policy/policy_yaml.h"
-#include "ctl/init/ctl_init.h"
+#include "config/yaml/yaml_edit.h"
 #include "ctl/peer/ctl_peer.h"
 
 static const char *const list_keys[] = { "export", "import", "transit", "export-topic",
@@ -28,7 +28,7 @@ void
 peering_add_line(struct buf *out, const char *before, const char *value, const char *after)
 {
     buf_add_text(out, before);
-    ctl_init_write_scalar(value, out);
+    yaml_write_scalar(value, out);
     buf_add_text(out, after);
 }
 

@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * policy_scope.c - asks the prover whether certain rules decide anything.
+ *
+ * The prover only knows what a policy accepts. So it gets a *probe*: a policy with the same conditions, in which the rules in
+ * question accept and all others reject.
+ */
+#include "config/policy/policy_scope.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/hash.h"
+#include "config/policy/policy_yaml_keys.h"
+
+struct policy_scope_rules
+policy_scope_rules(const struct policy_scope *scope, const struct policy_yaml *loaded)
+{
+    const struct policy_source *section = policy_source_section(&loaded->source, scope->subject);
+    return (struct policy_scope_rules){ section->rules[scope->direction],
+        section->rule_count[scope->direction] };
+}
+
+const struct yaml_node *
+policy_scope_rule_node(
+    const struct policy_scope *scope, const struct policy_yaml *loaded, uint32_t rule)
+{
+    return loaded->file->sections[scope->subject].sides[scope->direction].rules[rule].yaml;
+}
+
+/* ---- Probes ---- */
+
+struct probe {
+    const struct policy_scope *scope;
+    const struct policy_yaml *loaded;
+    struct arena *arena;
+    struct policy_rule_source *rules;
+    char (*ids)[sizeof("4294967295")];
+    uint32_t count;
+};
+
+static bool
+probe_reserve(struct probe *probe, size_t count)
+{
+    probe->rules = arena_take(probe->arena, count * sizeof(*probe->rules));
+    probe->ids = arena_take(probe->arena, count * sizeof(*probe->ids));
+    return probe->rules != NULL && probe->ids != NULL;
+}
+
+/* Append a rejecting rule that matches what `source` matches. */
+static struct policy_rule_source *
+probe_add(struct probe *probe, const struct policy_rule_source *source)
+{
+    struct policy_rule_source *rule = &probe->rules[probe->count];
+    bool is_export = probe->scope->direction == POLICY_EXPORT;
+    *rule = *source;
+    (void)snprintf(probe->ids[probe->count], sizeof(*probe->ids), "%" PRIu32, probe->count);
+    rule->id = span_from_text(probe->ids[probe->count++]);
+    if (is_export && source->action == POLICY_ACCEPT && !source->transit) {
+        rule->max_hops = source->has_max_hops && source->max_hops == 0 ? 0 : 1;
+        rule->has_max_hops = true;
+    }
+    rule->transit = is_export;
+    rule->action = POLICY_REJECT;
+    rule->set_function = rule->set_function_id = SPAN_NONE;
+    return rule;
+}
+
+/* Prove that the probe accepts nothing that `match` matches. If that is broken, *rule accepts something. */
+static enum prove_result
+probe_prove(const struct probe *probe, const struct policy_rule_source *match, uint32_t *rule)
+{
+    const struct policy_scope *scope = probe->scope;
+    const struct policy_border border = policy_assert_border(probe->loaded, scope->since);
+    const struct policy_assert never = { .claim = POLICY_NEVER,
+        .subject = scope->subject,
+        .direction = scope->direction,
+        .query.match = *match };
+    struct policy_source section = { .name = SPAN("probe"), .subject = scope->subject };
+    struct policy_source whole = { .name = section.name };
+    struct policy_proof proof = { .result = PROVE_UNDECIDED };
+    struct policy_fault fault;
+    section.rules[scope->direction] = probe->rules;
+    section.rule_count[scope->direction] = probe->count;
+    whole.sections[scope->subject] = &section;
+    struct policy *policy = policy_create(
+        scope->subject == POLICY_FUNCTIONS ? &section : &whole, probe->arena->mem, &fault);
+    if (policy != NULL) {
+        policy_prove(policy, &never, &border, probe->arena, &proof);
+    }
+    policy_unref(policy);
+    *rule = proof.rule;
+    return proof.result;
+}
+
+/* The scope as the conditions of a rule, which borrows *text. */
+static struct policy_rule_source
+match_of(const struct policy_scope *scope, struct span *text)
+{
+    struct policy_rule_source match = { .has_max_hops = scope->is_local, .max_hops = 1 };
+    *text = span_from_text(scope->pattern != NULL ? scope->pattern : scope->origin);
+    *(scope->pattern != NULL ? &match.functions : &match.origins) =
+        (struct text_list){ .items = text, .count = 1 };
+    return match;
+}
+
+bool *
+policy_scope_find_deciders(
+    const struct policy_scope *scope, const struct policy_yaml *loaded, struct arena *arena)
+{
+    static const struct policy_rule_source everything;
+    const struct policy_scope_rules rules = policy_scope_rules(scope, loaded);
+    struct probe probe = { .scope = scope, .loaded = loaded, .arena = arena };
+    struct span text;
+    const struct policy_rule_source match = match_of(scope, &text);
+    bool *decides = arena_take(arena, (size_t)rules.count + 1);
+    if (decides == NULL || !probe_reserve(&probe, (size_t)rules.count + 1)) {
+        return NULL;
+    }
+    for (uint32_t i = 0; i <= rules.count; i++) {
+        probe_add(&probe, i < rules.count ? &rules.items[i] : &everything)->action = POLICY_ACCEPT;
+    }
+    uint32_t rule = 0;
+    enum prove_result result;
+    while ((result = probe_prove(&probe, &match, &rule)) == PROVE_BROKEN) {
+        decides[rule] = true;
+        probe.rules[rule].action = POLICY_REJECT;
+    }
+    return result == PROVE_HOLDS ? decides : NULL;
+}
+
+/* ---- Comparing ---- */
+
+/* A hash of the scalars below `node` and of their places, without `omitted` and without lists of rules. Empty containers add nothing. */
+static uint64_t
+hash_values(const struct yaml_node *node, const struct yaml_node *omitted, uint64_t place)
+{
+    const struct hash_key key = { .k0 = place };
+    uint64_t hash = node->kind == YAML_SCALAR ? hash_bytes(&key, span_from_text(node->text)) : 0;
+    for (const struct yaml_node *item = node->first; item != NULL; item = item->next) {
+        const struct span name = span_from_text(item->key == NULL ? "" : item->key->text);
+        if (item != omitted && !(span_is(name, "rules") && item->kind == YAML_SEQUENCE)) {
+            hash += hash_values(
+                item, omitted, hash_fold(&key, item->key == NULL ? item->position : 0, name));
+        }
+    }
+    return hash;
+}
+
+static uint64_t
+hash_settings(const struct policy_yaml *loaded)
+{
+    uint64_t hash = hash_values(yaml_doc_root(loaded->doc), NULL, 0);
+    for (size_t i = 0; i < loaded->included_count; i++) {
+        hash += hash_values(yaml_doc_root(loaded->included[i]), NULL, i + 1);
+    }
+    return hash;
+}
+
+/*
+ * Fill a probe with `first`, and then with one rule for each pattern of each rule of the policy. Returns a hash for each, which
+ * covers all keys of its rule. NULL: no memory.
+ */
+static uint64_t *
+probe_each_pattern(struct probe *probe, const struct policy_rule_source *first)
+{
+    const struct policy_scope_rules rules = policy_scope_rules(probe->scope, probe->loaded);
+    size_t room = 1;
+    for (uint32_t i = 0; i < rules.count; i++) {
+        room += (size_t)rules.items[i].functions.count + 1;
+    }
+    uint64_t *hashes = arena_take(probe->arena, room * sizeof(*hashes));
+    if (hashes == NULL || !probe_reserve(probe, room)) {
+        return NULL;
+    }
+    (void)probe_add(probe, first);
+    for (uint32_t i = 0; i < rules.count; i++) {
+        const struct text_list names = rules.items[i].functions;
+        const struct yaml_node *node = policy_scope_rule_node(probe->scope, probe->loaded, i);
+        const struct hash_key rest = {
+            .k0 = hash_values(node,
+                yaml_find(yaml_find(node, "match"), policy_subject_noun(probe->scope->subject)), 0)
+        };
+        for (uint32_t k = 0; k == 0 || k < names.count; k++) {
+            hashes[probe->count] = hash_bytes(&rest, names.count == 0 ? SPAN("") : names.items[k]);
+            probe_add(probe, &rules.items[i])->functions =
+                names.count == 0 ? names
+                                 : (struct text_list){ .items = &names.items[k], .count = 1 };
+        }
+    }
+    return hashes;
+}
+
+/* The two lists begin and end alike. The rules between must decide nothing that gets past the scope, or must not exist. */
+static bool
+confines_side(struct probe probes[2], bool may_differ)
+{
+    static const struct policy_rule_source everything;
+    struct span text;
+    const struct policy_rule_source match = match_of(probes[0].scope, &text);
+    const uint64_t *before = probe_each_pattern(&probes[0], &match);
+    const uint64_t *after = probe_each_pattern(&probes[1], &match);
+    if (before == NULL || after == NULL) {
+        return false;
+    }
+    uint32_t same = 1;
+    while (same < probes[0].count && same < probes[1].count && before[same] == after[same]) {
+        same++;
+    }
+    while (same < probes[0].count && same < probes[1].count &&
+           before[probes[0].count - 1] == after[probes[1].count - 1]) {
+        probes[0].count--;
+        probes[1].count--;
+    }
+    bool holds = true;
+    for (struct probe *probe = probes; holds && probe < &probes[2]; probe++) {
+        uint32_t rule = 0;
+        for (uint32_t i = same; i < probe->count; i++) {
+            probe->rules[i].action = POLICY_ACCEPT;
+        }
+        holds = probe->count == same ||
+                (may_differ && probe_prove(probe, &everything, &rule) == PROVE_HOLDS);
+    }
+    return holds;
+}
+
+bool
+policy_scope_confines(const struct policy_scope *scope, const struct policy_yaml *before,
+    const struct policy_yaml *after, struct arena *arena)
+{
+    struct policy_scope side = *scope;
+    bool holds = hash_settings(before) == hash_settings(after);
+    for (side.subject = 0; side.subject < POLICY_SUBJECT_COUNT; side.subject++) {
+        for (side.direction = 0; holds && side.direction <= POLICY_IMPORT; side.direction++) {
+            struct probe probes[2] = { { .scope = &side, .loaded = before, .arena = arena },
+                { .scope = &side, .loaded = after, .arena = arena } };
+            holds = confines_side(
+                probes, side.subject == scope->subject && side.direction == scope->direction);
+        }
+    }
+    return holds;
+}

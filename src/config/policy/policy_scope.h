@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* policy_scope.h - the names that an edit is about: which rules decide them, and the proof that an edit changes no others. */
+#ifndef CONFIG_POLICY_POLICY_SCOPE_H
+#define CONFIG_POLICY_POLICY_SCOPE_H
+
+#include "config/policy/policy_yaml.h"
+
+/* Either `pattern` or `origin` is set. */
+struct policy_scope {
+    enum policy_subject subject;
+    enum policy_direction direction;
+    const char *pattern; /* one that pattern_compile() takes, without captures */
+    const char *origin;  /* all names of this federation */
+    bool is_local;       /* of an export: only what our own cluster serves */
+    struct wall since;   /* earlier times do not count */
+};
+
+/* The rules of the scope's section and direction, the included ones first. */
+struct policy_scope_rules {
+    const struct policy_rule_source *items;
+    uint32_t count;
+};
+struct policy_scope_rules policy_scope_rules(
+    const struct policy_scope *scope, const struct policy_yaml *loaded);
+
+/* One of these rules as it is written, with aliases and definitions expanded. */
+const struct yaml_node *policy_scope_rule_node(
+    const struct policy_scope *scope, const struct policy_yaml *loaded, uint32_t rule);
+
+/*
+ * For each rule, and then for the default: whether it decides anything in the scope. The flags live in `arena`.
+ * NULL: the prover cannot tell, or there is no memory.
+ */
+MUST_CHECK bool *policy_scope_find_deciders(
+    const struct policy_scope *scope, const struct policy_yaml *loaded, struct arena *arena);
+
+/* Whether it is proved that both policies have the same settings, and decide all that is outside the scope by equal rules. */
+MUST_CHECK bool policy_scope_confines(const struct policy_scope *scope,
+    const struct policy_yaml *before, const struct policy_yaml *after, struct arena *arena);
+
+#endif
