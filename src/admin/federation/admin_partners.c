@@ -12,13 +12,10 @@ add_to_set(json_t *partner, const char *set, const char *item)
 }
 
 static struct reason
-digest_policy(const struct admin_bridge *admin, uint32_t link)
+digest_policy(const struct policy_file *file)
 {
-    const struct policy_set *set =
-        admin->policies == NULL ? NULL : &policy_store_in_use(admin->policies)->set;
     struct reason digest;
-    reason_set(&digest, "%016" PRIx64,
-        set == NULL || set->of_link[link] == NULL ? 0 : set->of_link[link]->rules_hash);
+    reason_set(&digest, "%016" PRIx64, file == NULL ? 0 : file->rules_hash);
     return digest;
 }
 
@@ -57,7 +54,7 @@ describe_partners(const struct admin_bridge *admin)
         if (stats.disabled && stats.block == LINK_BLOCK_NONE) {
             (void)json_object_set_new(partner, "in_maintenance", json_true());
         }
-        struct reason hash = digest_policy(admin, i);
+        struct reason hash = digest_policy(set->of_link[i]);
         add_to_set(partner, "links", link->name);
         add_to_set(partner, "policy", hash.text);
         if (carries_traffic(admin, &stats)) {
@@ -97,18 +94,27 @@ admin_partners_describe(const struct admin_bridge *admin)
 }
 
 const char *
-admin_partners_find_cover(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+admin_partners_find_with_policy(
+    const struct admin_bridge *admin, struct span federation, const struct policy_file *file)
 {
     for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
         const json_t *entry = admin->siblings.slots[i].entry;
-        const json_t *partner = json_object_getn(json_object_get(entry, "partners"),
-            (const char *)link->federation.data, link->federation.size);
+        const json_t *partner = json_object_getn(
+            json_object_get(entry, "partners"), (const char *)federation.data, federation.size);
         if (partner != NULL && json_object_get(json_object_get(partner, "working"),
-                                   digest_policy(admin, link->index).text) != NULL) {
+                                   digest_policy(file).text) != NULL) {
             return admin_get_text(entry, "bridge");
         }
     }
     return NULL;
+}
+
+const char *
+admin_partners_find_cover(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    return admin_partners_find_with_policy(admin, link->federation,
+        admin->policies == NULL ? NULL
+                                : policy_store_in_use(admin->policies)->set.of_link[link->index]);
 }
 
 static void

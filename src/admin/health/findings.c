@@ -176,6 +176,11 @@ append(struct admin_bridge *admin, const struct finding *finding, const struct a
 bool
 findings_is_silenced(const struct admin_bridge *admin, const struct finding *finding)
 {
+    /* A silence can name a function on one link alone, by the subject LINK:DIRECTION:NAME. */
+    if (finding->function.name.size > 0 &&
+        admin_silences_cover(admin, (struct silence_subject){ .function = finding->subject })) {
+        return true;
+    }
     return admin_silences_cover(
         admin, (struct silence_subject){ .link = finding->link,
                    .function = finding->function.name,

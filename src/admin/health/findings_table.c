@@ -60,7 +60,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
     [FINDING_OTHER_CLUSTER] = { "other-cluster", "ports", FINDING_NOTE, DIRECT_PATH, PARTY_CLUSTER, HARM_NONE,
         REMEDY("to put that path under a policy too: docs/tasks/migration.md") },
     [FINDING_BRIDGE_CLONED] = { "bridge-cloned", "alerts", FINDING_WARNING, "siblings-differ", PARTY_BRIDGE, HARM_NONE,
-        REMEDY("stop the copy, and set it up with mpregctl backup --sibling NAME"),
+        REMEDY("stop the copy, and set it up with mpregctl sync NAME --address IP --force"),
         ALERT("clone", "error", 0) },
     [FINDING_FUNCTIONS_DROPPED] = { "functions-dropped", "alerts", FINDING_WARNING, MEMORY, PARTY_BRIDGE, HARM_NONE,
         REMEDY("raise memory_max in bridge.yaml, or lower import.limits"),
@@ -178,7 +178,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
     [FINDING_BLOCK_INCOMPLETE] = { "block-incomplete", "siblings", FINDING_WARNING, "siblings-differ", PARTY_BRIDGE, HARM_NONE,
         REMEDY("upgrade the older bridge or hub") },
     [FINDING_SIBLINGS_DIFFER] = { "siblings-differ", "siblings", FINDING_WARNING, "siblings-differ", PARTY_BRIDGE, HARM_NONE,
-        REMEDY("on the bridge with the right files: mpregctl backup --sibling NAME - | ssh NAME mpregctl restore -; "
+        REMEDY("on the bridge with the right files: mpregctl sync; "
                "for a block: mpregctl link disable|enable LINK --all") },
     [FINDING_POLICY_DIFFERS] = { "policy-differs", "state", FINDING_WARNING, "a-change-is-refused", PARTY_BRIDGE, HARM_NONE,
         REMEDY("put the change into the files, or return to them with mpregctl policy reload") },

@@ -62,10 +62,15 @@ check_obstacle(
     if (direction == POLICY_EXPORT && is_interest_unchanged(findings, link, name.size == 0) &&
         span_is(name, "no_common_topic")) {
         finding.topic = find_exported_topic(link);
-        finding.kind = findings_keep_kind(findings,
-            admin_topics_key(link, direction, "obstacle", SPAN("")).text,
-            finding.topic.size > 0 ? FINDING_TOPICS_STOPPED : FINDING_TOPICS_BLOCKED,
-            FINDING_TOPICS_STOPPED);
+        /* The kind is not kept for a silenced topic, or the alert would fire once the topic has gone out of use. */
+        finding.kind =
+            finding.topic.size > 0 &&
+                    admin_silences_cover(admin, (struct silence_subject){ .topic = finding.topic })
+                ? FINDING_TOPICS_STOPPED
+                : findings_keep_kind(findings,
+                      admin_topics_key(link, direction, "obstacle", SPAN("")).text,
+                      finding.topic.size > 0 ? FINDING_TOPICS_STOPPED : FINDING_TOPICS_BLOCKED,
+                      FINDING_TOPICS_STOPPED);
     }
     if (finding.remedy[0] != '\0') {
         reason_set(&cause, "link %.*s: no topic is %sed: %s", SPAN_ARGS(link->stats.name),

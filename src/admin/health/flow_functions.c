@@ -7,7 +7,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "admin/health/flows.h"
+#include "admin/health/flow_still_shared.h"
 #include "admin/store/admin_state_parts.h"
 
 struct used_function {
@@ -282,6 +282,10 @@ report(struct flow_round *round, const struct used_function *used)
         return;
     }
     findings_add_key(&admin->alerts.findings, key.text);
+    if (flow->direction == POLICY_EXPORT && used->row != NULL && used->is_withdrawn &&
+        flow_note_still_shared(round, flow, used->row)) {
+        return;
+    }
     struct finding finding = flow_begin_finding(admin, flow, FINDING_FUNCTION_LOST);
     struct flow_fault fault = { .cause = LINK_CAUSE_UNKNOWN };
     struct reason subject;

@@ -57,40 +57,16 @@ ctl_policy_calls_facts(struct ctl_policy_calls *calls, const json_t *row)
     return facts;
 }
 
-static struct text_list
-read_list(const json_t *facts, const char *key, struct span items[LIST_COUNT_MAX])
-{
-    const json_t *list = ctl_at(facts, key);
-    uint32_t count = 0;
-    for (; count < json_array_size(list) && count < LIST_COUNT_MAX; count++) {
-        const json_t *item = json_array_get(list, count);
-        items[count] = span_from(json_string_value(item), json_string_length(item));
-    }
-    return (struct text_list){ items, count };
-}
-
 bool
 ctl_policy_calls_judge(struct ctl_policy_calls *calls, const struct policy *policy,
     const json_t *row, const json_t *facts, struct policy_verdict *verdict)
 {
-    struct advertisement in = {
-        .identity = { .name = span_from_text(ctl_text(facts, "function")),
-            .function_id = span_from_text(ctl_text(facts, "function_id")),
-            .version_text = span_from_text(ctl_text(facts, "version")) },
-        .tags = read_list(facts, "tags", calls->lists[0]),
-        .resources = read_list(facts, "resources", calls->lists[1]),
-        .path = read_list(facts, "path", calls->lists[2]),
-        .scope = span_from_text(ctl_text(facts, "scope")),
-        .origin = span_from_text(ctl_text(facts, "origin")),
-        .spec_digest = span_from_text(ctl_text(facts, "spec_digest")),
-        .hops_left = ADVERTISEMENT_HOPS_DEFAULT,
-        .preference = ADVERTISEMENT_PREFERENCE_DEFAULT,
-    };
+    struct advertisement in;
     *verdict = (struct policy_verdict){
         .action = POLICY_REJECT, .rule = POLICY_NO_RULE, .rule_id = SPAN("default")
     };
     arena_reset(&calls->arena);
-    if (!version_parse(in.identity.version_text, &in.identity.version)) {
+    if (!facts_json_read(facts, &calls->lists, &in)) {
         return false;
     }
     const struct wall next =

@@ -3,18 +3,19 @@
 #ifndef CTL_POLICY_CTL_POLICY_CALLS_H
 #define CTL_POLICY_CTL_POLICY_CALLS_H
 
+#include "admin/common/facts_json.h"
 #include "ctl/policy/ctl_policy.h"
 #include "ctl/show/ctl_records.h"
 
 struct ctl_policy_calls {
     struct mem mem;
     struct arena arena;
-    struct wall at;                       /* the time that functions are judged at */
-    struct wall next_change;              /* judging lowers it to policy_next_change() */
-    json_t *usage;                        /* the answer of /v1/usage?details=1 */
-    const json_t *rows;                   /* its "functions" */
-    json_t *incomplete;                   /* sentences */
-    struct span lists[3][LIST_COUNT_MAX]; /* of the function that was judged last */
+    struct wall at;           /* the time that functions are judged at */
+    struct wall next_change;  /* judging lowers it to policy_next_change() */
+    json_t *usage;            /* the answer of /v1/usage?details=1 */
+    const json_t *rows;       /* its "functions" */
+    json_t *incomplete;       /* sentences */
+    struct facts_lists lists; /* of the function that was judged last */
 };
 
 /* `link` NULL: all. false: reported. Destroy it in both cases. */
