@@ -18,6 +18,7 @@
 #include "base/instant.h"
 #include "base/printable.h"
 #include "base/reason.h"
+#include "base/utf8.h"
 #include "config/value/suggest.h"
 #include "config/yaml/yaml_errors.h"
 #include "core/session_id.h"
@@ -153,6 +154,22 @@ ctl_take_argument(const struct options *line, const char **slot)
     return APP_OK;
 }
 
+/* The value of an option goes into JSON or YAML, which must be UTF-8. Only a path may have other bytes. */
+static int
+check_encoding(const struct ctl *ctl)
+{
+    const struct options *line = &ctl->line;
+    for (const struct command_option *option = ctl->command->options;
+         option != NULL && option->name != NULL; option++) {
+        if (options_is(line, option->name) && option->kind != COMMAND_FILE &&
+            option->kind != COMMAND_FOLDER && !utf8_valid(span_from_text(line->value))) {
+            return options_fault(line,
+                "--%s is not UTF-8; check the encoding of your terminal or script", line->name);
+        }
+    }
+    return APP_OK;
+}
+
 bool
 ctl_read(struct ctl *ctl, ctl_take take, void *owner)
 {
@@ -166,6 +183,7 @@ ctl_read(struct ctl *ctl, ctl_take take, void *owner)
         } else if (code == OPTIONS_ARGUMENT) {
             ctl->exit_code = ctl_take_argument(&ctl->line, &argument);
         }
+        ctl->exit_code = ctl->exit_code == APP_OK ? check_encoding(ctl) : ctl->exit_code;
     }
     ctl->exit_code = ctl->exit_code == APP_OK ? code : ctl->exit_code;
     return code == OPTIONS_END;
@@ -471,6 +489,11 @@ ctl_write_author(char *author, size_t size)
     if (snprintf(author, size, "%s@%s", user,
             gethostname(host, sizeof(host) - 1) == 0 ? host : "unknown") < 0) {
         author[0] = '\0';
+    }
+    for (char *at = author; *at != '\0'; at += utf8_size(span_from_text(at))) {
+        if (utf8_size(span_from_text(at)) == 0) {
+            *at = '?';
+        }
     }
 }
 
