@@ -2,8 +2,10 @@
 /* ctl_commands.c - see ctl_commands.h; the verbs of `mpregctl policy` are in ctl_commands_policy.c. */
 #include "ctl/ctl_commands.h"
 
+#include "ctl/backup/ctl_sync.h"
 #include "ctl/common/ctl.h"
 #include "ctl/peer/ctl_peer.h"
+#include "ctl/share/ctl_share.h"
 
 #define END                                                                                        \
     {                                                                                              \
@@ -451,8 +453,39 @@ static const struct command verbs[] = {
         .text = "Runs a small certificate authority, and lists certificates.",
         .examples = "mpregctl cert show",
         .verbs = cert_verbs },
-    { .name = "policy",
+    { .name = "share",
         .heading = "Share",
+        .usage = "PARTNER [OPTION]...",
+        .summary = "let functions, topics or services cross; list what does",
+        .text = "Edits the partner's policy file, proves that only the given names change, runs "
+                "its tests and asserts, and reloads the bridge. Without names, lists what crosses, "
+                "and what the partner offers.\n"
+                "With --cache, --keep or --replies, it also changes what is shared already. "
+                "The TIME off removes cache or keep.\n"
+                "Exit codes: 0 done, 2 written, but the bridge does not answer or --all has missed "
+                "a sibling, 1 nothing was changed.",
+        .examples = "mpregctl share eu\n"
+                    "mpregctl share eu --export stock.count\n"
+                    "mpregctl share eu --import stock.count --prefix eu. --cache 30s\n"
+                    "# Show the edit, and change nothing\n"
+                    "mpregctl share eu --export-topic 'stock.**' --keep 6h --dry-run",
+        .options = ctl_share_options,
+        .arguments = { { "PARTNER", COMMAND_LINK, NULL } },
+        .run = ctl_share },
+    { .name = "unshare",
+        .usage = "PARTNER OPTION...",
+        .summary = "stop functions, topics or services from crossing",
+        .text = "The reverse of share. It also holds back a name that a wildcard accepts. It shows "
+                "the recent use and asks first, and then silences our alerts about these names.\n"
+                "Give an import the name that it has at the partner. The exit codes are those of "
+                "share.",
+        .examples = "mpregctl unshare eu --export orders.delete --dry-run\n"
+                    "# On all siblings, and without the question\n"
+                    "mpregctl unshare eu --export orders.delete --all --yes",
+        .options = ctl_unshare_options,
+        .arguments = { { "PARTNER", COMMAND_LINK, NULL } },
+        .run = ctl_share },
+    { .name = "policy",
         .usage = "VERB [ARGUMENT]...",
         .summary = "show, check, compare, apply and roll back policies",
         .text = "Works on policy files, or changes the policies of a running bridge.",
@@ -664,6 +697,21 @@ static const struct command verbs[] = {
         .text = "Works on the answers that rules with cache have stored (docs/tasks/cache.md).",
         .examples = "mpregctl cache purge eu",
         .verbs = cache_verbs },
+    { .name = "sync",
+        .usage = "[OPTION]... [SIBLING]",
+        .summary = "carry this bridge's files to its siblings, over ssh",
+        .text = "Copies the configuration, partners and policies to each sibling, or to one, and "
+                "reloads it. "
+                "It runs your ssh with the sibling's name as the host. With --address, it sets up "
+                "a new sibling (docs/tasks/second-bridge.md).\n"
+                "Exit codes: 0 done, 2 a sibling still differs or something is left to do, 1 a "
+                "sibling has not got the files.",
+        .examples = "mpregctl sync\n"
+                    "# Where root cannot log in\n"
+                    "mpregctl sync --ssh 'ssh -l admin' --remote 'sudo mpregctl'",
+        .options = ctl_sync_options,
+        .arguments = { { "SIBLING", COMMAND_TEXT, NULL } },
+        .run = ctl_sync },
     { .name = "backup",
         .usage = "[OPTION]... FILE",
         .summary = "save a bridge, or write the files for a sibling",

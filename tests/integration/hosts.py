@@ -86,9 +86,10 @@ class Host(Bridge):
         return done.stdout
 
     def shell(self, command, code=0):
-        """A line of the manual. `ssh HOST` enters that host's folder."""
+        """A line of the manual. `ssh HOST` enters that host's folder, also for `mpregctl sync`."""
         script = f'set -o pipefail; ssh() (cd "../$1" && shift && "$@"); {command}'
-        environment = {**os.environ, **self.environment, "PATH": f"{programs_folder()}:{os.environ['PATH']}"}
+        environment = {**os.environ, **self.environment, "PATH": f"{programs_folder()}:{os.environ['PATH']}",
+                       "MPREG_SSH": """sh -c 'cd "../$0" && eval "$1"'"""}
         done = subprocess.run(["bash", "-c", script], cwd=self.folder, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, timeout=PATIENCE_SECONDS, check=False)
         assert done.returncode == code, f"{self.name}# {command}: exit {done.returncode}: {done.stdout}"
@@ -145,8 +146,9 @@ class HostsCase(unittest.TestCase):
         return second
 
     def carry(self, first, options="", code=0):
-        command = printed_commands("tasks/second-bridge.md", "Keep them alike")[0][1]
-        return first.shell(f"{command.replace('us-2', first.name[:2] + '-2')} {options}", code)
+        """By the two commands that `mpregctl sync` joins. `options` are those of restore."""
+        second = f"{first.name[:2]}-2"
+        return first.shell(f"mpregctl backup --sibling {second} - | ssh {second} mpregctl restore - {options}", code)
 
     def pair(self, host, guest, of_host="", of_guest=""):
         own, far = host.name[:2], guest.name[:2]

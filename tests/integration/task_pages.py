@@ -24,6 +24,7 @@ ELSEWHERE = {
     ("tasks/backup.md", "Move to another host"): "tests/integration/test_backup.py",
     ("tasks/certificates.md", "Replace the authority"): "tests/integration/test_years.py",
     ("tasks/hub.md", "Add a second hub"): "tests/integration/test_hub_page.py",
+    ("tasks/hub.md", "Change what a site gets"): "tests/integration/test_hub_page.py",
     ("tasks/hub.md", "Check it"): "tests/integration/test_hub_page.py",
     ("tasks/hub.md", "Connect the sites"): "tests/integration/test_hub_page.py",
     ("tasks/installation.md", "Containers"): "tests/kube/containers.py",
@@ -34,8 +35,12 @@ ELSEWHERE = {
     ("tasks/planned-work.md", "Retire a function or version"): "tests/integration/test_planned_work.py",
     ("tasks/planned-work.md", "Retire a topic"): "tests/integration/test_planned_work.py",
     ("tasks/planned-work.md", "Take a bridge out for maintenance"): "tests/integration/test_planned_work.py",
+    ("tasks/policy.md", "Share more"): "tests/integration/test_share.py",
+    ("tasks/policy.md", "Stop sharing"): "tests/integration/test_share.py",
+    ("tasks/cache.md", "Set it up"): "tests/integration/test_share.py",
+    ("tasks/keep-publications.md", "Set it up"): "tests/integration/test_share.py",
     ("tasks/rename.md", "Steps"): "tests/integration/test_setup_mistakes.py",
-    ("tasks/second-bridge.md", "Keep them alike"): "tests/integration/hosts.py",
+    ("tasks/second-bridge.md", "Keep them alike"): "tests/integration/test_share_siblings.py",
     ("tasks/second-bridge.md", "Set it up"): "tests/integration/hosts.py",
 }
 # A row of the runbook's table: the host and the command that answer a question.

@@ -69,7 +69,12 @@ class HubPage(HostsCase):
         self.assertIn("us-db.shop", services)
         self.assertRegex(proved, r"us +ap +hub +passes +orders\.\S* -> .* -> us\.orders\.")
 
-        self.use_rules("hub", "ap", "Connect the sites")
+        stopped, started, _ = self.type_section("tasks/hub.md", "Change what a site gets")
+        for kind in ("functions", "topics", "services"):
+            self.assertIn(f"No longer exported to ap: all {kind} imported from us", stopped)
+            self.assertIn(f"Now exported to ap: all {kind} imported from us", started)
+        self.assertIn("mpregctl share hub --import 'us.**' --import-topic 'us.**' --import-service 'us-**'\n", started)
+        self.use_rules("hub", "ap", "Change what a site gets")
         self.use_rules("ap", "hub", "Tell subscribers the origin")
         self.assertEqual(self.await_publication(subscriber, "with its origin")[0]["headers"]["origin"], "us")
 

@@ -147,7 +147,7 @@ class SlowPartnerTest(HostsCase):
                 self.wait_a_day()
                 self.await_accepted(command.replace("CODE", code))
                 self.carry(self.us)
-            elif "--sibling" not in command and "cert show" not in command:
+            elif "cert show" not in command:
                 code = "".join(re.findall(r"Code of the update: (.*)", hosts[name].shell(command))) or code
 
     def test_no_step_raises_an_alert(self):

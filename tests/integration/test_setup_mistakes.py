@@ -12,7 +12,7 @@ from pathlib import Path
 from hosts import HostsCase, absent_node, printed_commands
 from world import await_that, program
 
-CARRY = "mpregctl backup --sibling us-2 - | ssh us-2 mpregctl restore -"
+CARRY = "mpregctl sync"
 # RFC 5737 reserves it for documentation, so a host is unlikely to have it.
 ABSENT_ADDRESS = "203.0.113.77"
 
@@ -199,7 +199,7 @@ class SiblingMistakes(SetupCase):
         us, = self.offline("us")
         self.second_bridge(us)
         shutil.copytree(us.folder, self.world.path("my bridge; x"))
-        self.assertIn("mpregctl backup --config '../my bridge; x/bridge.yaml' --sibling us-2 -",
+        self.assertIn("mpregctl sync --config '../my bridge; x/bridge.yaml'\n",
                       us.ctl("peer invite eu --files-only --config '../my bridge; x/bridge.yaml'"))
 
     def test_each_verb_that_changes_files_names_the_sibling_and_the_command(self):
@@ -220,7 +220,7 @@ class SiblingMistakes(SetupCase):
                         "peer update eu --files-only --address new.example:2", f"peer accept ../update --files-only --code {code}",
                         "cert renew --force", for_link, "peer remove eu --files-only",
                         f"init --federation us --out . --address {us.address} --force", "restore ../saved --force"):
-            self.assertIn(f"Sibling us-2 now differs. To carry the change over:\n    {CARRY}\n", us.ctl(command), command)
+            self.assertIn(f"Sibling us-2 now differs.\nTo carry the change over: {CARRY}\n", us.ctl(command), command)
         us.shell("mv authority old && mpregctl cert ca --out authority")
         self.assertIn(CARRY, us.ctl(issue))
 

@@ -52,6 +52,8 @@ FUNCTIONS = {
     "fail.now": fail,
     "only.here": lambda: "only here",
     "worker.pid": os.getpid,
+    "orders.get": lambda number: number,
+    "orders.delete": lambda number: number,
     "job.same": lambda value: value,
     "job.serial": run_serially,
     "job.parallel": time.sleep,

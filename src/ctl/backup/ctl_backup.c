@@ -329,8 +329,8 @@ int
 bundle_backup(struct peering *peer)
 {
     const struct config_bridge *config = peer->config;
-    bool is_piped = strcmp(peer->argument, "-") == 0;
-    if (is_piped && isatty(STDOUT_FILENO)) {
+    bool is_piped = peer->argument == NULL || strcmp(peer->argument, "-") == 0;
+    if (is_piped && peer->argument != NULL && isatty(STDOUT_FILENO)) {
         return ctl_fail(peer->ctl, "a backup holds keys and is not written to a terminal");
     }
     struct backup backup = { .peer = peer,

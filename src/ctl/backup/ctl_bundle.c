@@ -40,6 +40,9 @@ bundle_write(struct peering *peer, const struct bundle *bundle)
         return peering_fail(peer, "the backup does not fit into memory, or into 2 GB");
     }
     sha256_write(span_after(buf_span(out), FIRST_LINE_SIZE), (char *)&out->data[strlen(FORMAT)]);
+    if (path == NULL) {
+        return true;
+    }
     if (strcmp(path, "-") == 0) {
         return (fwrite(out->data, out->size, 1, stdout) == 1 && fflush(stdout) == 0) ||
                peering_fail(peer, "cannot write the backup: %s", strerror(errno));

@@ -32,7 +32,7 @@ struct bundle {
     json_t *texts; /* {NAME: contents} */
 };
 
-/* Into or from the file peer->argument. Reading checks the digest and all names. */
+/* Into or from the file peer->argument. Without one, the written bundle stays in peer->text. Reading checks the digest and all names. */
 MUST_CHECK bool bundle_write(struct peering *peer, const struct bundle *bundle);
 MUST_CHECK bool bundle_read(struct peering *peer, struct bundle *bundle);
 

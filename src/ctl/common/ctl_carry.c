@@ -11,30 +11,73 @@
 #include "ctl/common/ctl_siblings.h"
 #include "host/tls/tls_export.h"
 
-static void
-print_sibling(const struct ctl *ctl, const char *config_file, const char *name)
+bool
+ctl_carry_is_source(const char *config_file, const char *sibling)
 {
     struct stat status;
-    FILE *out = ctl->json ? stderr : stdout;
-    const struct reason_escaped shown = reason_escape(span_from_text(name));
-    const struct ctl_path history =
-        ctl_path_beside(config_file, ctl_path(SIBLINGS_FOLDER "/%s", name).text);
     /* Only the bridge that has written a sibling's files has their history. */
-    if (stat(history.text, &status) != 0 || status.st_size == 0) {
-        (void)fprintf(out,
-            "Sibling %s now differs. It does not get its files from here, so make the same "
-            "change there.\n",
-            shown.text);
-        return;
+    const struct ctl_path history =
+        ctl_path_beside(config_file, ctl_path(SIBLINGS_FOLDER "/%s", sibling).text);
+    return stat(history.text, &status) == 0 && S_ISREG(status.st_mode) && status.st_size > 0;
+}
+
+static bool
+has_policies_of(const json_t *bridge, const json_t *own)
+{
+    const json_t *theirs = ctl_at(bridge, "partners");
+    json_t *ours = ctl_at(own, "partners");
+    const char *name = NULL;
+    const json_t *partner = NULL;
+    bool is_same = json_object_size(theirs) == json_object_size(ours);
+    json_object_foreach(ours, name, partner)
+    {
+        is_same = is_same && json_equal(ctl_at(partner, "policy"),
+                                 ctl_at(json_object_get(theirs, name), "policy"));
     }
-    const struct ctl ordinary = { .config_file = NULL };
-    bool is_default = ctl_is_same_file(config_file, ctl_local_config_file(&ordinary));
-    const struct shell_word quoted = shell_quote(shown.text);
-    (void)fprintf(out,
-        "Sibling %s now differs. To carry the change over:\n"
-        "    mpregctl backup%s%s --sibling %s - | ssh %s mpregctl restore -\n",
-        shown.text, is_default ? "" : " --config ",
-        is_default ? "" : shell_quote_path(config_file).text, quoted.text, quoted.text);
+    return is_same;
+}
+
+json_t *
+ctl_carry_find_differing(const struct ctl *ctl)
+{
+    struct ctl quiet = *ctl;
+    quiet.quiet = true;
+    json_t *bridges = ctl_siblings_list(&quiet);
+    json_t *names = json_object();
+    CTL_EACH (bridge, bridges) {
+        bool answers = ctl_at(bridge, "error") == NULL;
+        if (bridge_at > 0 && (!answers || !has_policies_of(bridge, json_array_get(bridges, 0)))) {
+            (void)json_object_set_new(names, ctl_text(bridge, "bridge"), json_boolean(answers));
+        }
+    }
+    json_decref(bridges);
+    return names;
+}
+
+void
+ctl_carry_print_differing(const struct ctl *ctl, const char *config_file, json_t *names)
+{
+    FILE *out = ctl->json ? stderr : stdout;
+    const char *name = NULL;
+    const json_t *is_known = NULL;
+    bool can_sync = false;
+    json_object_foreach(names, name, is_known)
+    {
+        bool is_source = config_file != NULL && ctl_carry_is_source(config_file, name);
+        can_sync = can_sync || is_source;
+        (void)fprintf(out, "Sibling %s %s.%s\n", reason_escape(span_from_text(name)).text,
+            json_is_true(is_known) ? "now differs" : "cannot be asked, and may differ",
+            is_source ? ""
+            : config_file == NULL
+                ? " This change is not in the files, so repeat it there."
+                : " It does not get its files from here, so make the same change there.");
+    }
+    if (can_sync) {
+        const struct ctl ordinary = { .config_file = NULL };
+        bool is_default = ctl_is_same_file(config_file, ctl_local_config_file(&ordinary));
+        (void)fprintf(out, "To carry the change over: mpregctl sync%s%s\n",
+            is_default ? "" : " --config ", is_default ? "" : shell_quote_path(config_file).text);
+    }
 }
 
 void
@@ -42,17 +85,12 @@ ctl_carry_print(
     const struct ctl *ctl, const char *config_file, const char *own, const json_t *running)
 {
     json_t *names = expected_siblings_read(config_file);
-    const char *name = NULL;
-    const json_t *value = NULL;
     CTL_EACH (bridge, running) {
         (void)json_object_set_new(names, ctl_text(bridge, "bridge"), json_true());
     }
     (void)json_object_del(names, own);
     (void)json_object_del(names, "");
-    json_object_foreach(names, name, value)
-    {
-        print_sibling(ctl, config_file, name);
-    }
+    ctl_carry_print_differing(ctl, config_file, names);
     json_decref(names);
 }
 
@@ -68,17 +106,14 @@ has_new_authority(const char *config_file)
     bool found = false;
     json_object_foreach(names, name, value)
     {
-        struct stat status;
         struct reason identity;
         struct reason reason;
-        const struct ctl_path history =
-            ctl_path_beside(config_file, ctl_path(SIBLINGS_FOLDER "/%s", name).text);
         const struct ctl_path issuer = ctl_path_beside(root.text, ctl_path("%s/ca.pem", name).text);
         const struct tls_export export = {
             .cert_file = issuer.text, .ca_file = root.text, .now = log_sink_now().wall
         };
         buf_reset(&ignored);
-        found = found || (stat(history.text, &status) == 0 && status.st_size > 0 &&
+        found = found || (ctl_carry_is_source(config_file, name) &&
                              !tls_export_own(&export, &ignored, &identity, &reason));
     }
     buf_destroy(&ignored);

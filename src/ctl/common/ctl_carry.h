@@ -5,9 +5,18 @@
 
 #include "ctl/common/ctl_local.h"
 
+/* Whether the sibling gets its files from the bridge of `config_file`. */
+bool ctl_carry_is_source(const char *config_file, const char *sibling);
+
+/* Ask the running siblings. Returns {NAME: true} for those with other partners or policies, and false for those that cannot be asked. */
+MUST_CHECK json_t *ctl_carry_find_differing(const struct ctl *ctl);
+
+/* Print such names, and what to do. `config_file` is NULL for a change that is not in the files. With -o json the lines go to standard error. */
+void ctl_carry_print_differing(const struct ctl *ctl, const char *config_file, json_t *names);
+
 /*
  * Name each sibling of the bridge `own`: those in the folder beside `config_file`, and those in `running`, the array of
- * /v1/siblings or NULL. With -o json the lines go to standard error.
+ * /v1/siblings or NULL.
  */
 void ctl_carry_print(
     const struct ctl *ctl, const char *config_file, const char *own, const json_t *running);

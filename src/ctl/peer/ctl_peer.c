@@ -6,6 +6,7 @@
 
 #include <unistd.h>
 
+#include "config/policy/policy_edit.h"
 #include "ctl/backup/ctl_bundle.h"
 #include "ctl/ctl_commands.h"
 #include "ctl/init/ctl_init.h"
@@ -95,16 +96,23 @@ parse_duration(const struct options *line, uint64_t *duration_ns)
     return result == VALUE_OK ? APP_OK : ctl_value_fault(line, VALUE_DURATION, result, line->value);
 }
 
+/* Store --keep or --cache among the terms. Only `share` meets existing rules, so only it can turn them off. */
 static int
-parse_keep(struct peering *peer, const struct options *line)
+parse_term_time(struct peering *peer, const struct options *line, uint64_t min_ns, uint64_t max_ns)
 {
     uint64_t for_ns = 0;
+    if (strcmp(peer->ctl->command->name, "share") == 0 &&
+        strcmp(line->value, POLICY_EDIT_OFF) == 0) {
+        (void)json_object_set_new(peer->terms, line->name, json_string(line->value));
+        return APP_OK;
+    }
     int code = parse_duration(line, &for_ns);
-    if (code == APP_OK && (for_ns < POLICY_KEEP_FOR_MIN_NS || for_ns > POLICY_KEEP_FOR_MAX_NS)) {
-        return options_fault(line, "--keep takes a time from 1m to 30d");
+    if (code == APP_OK && (for_ns < min_ns || for_ns > max_ns)) {
+        return options_fault(line, "--%s takes a time from %s to %s", line->name,
+            value_write(VALUE_DURATION, min_ns).text, value_write(VALUE_DURATION, max_ns).text);
     }
     (void)json_object_set_new(
-        peer->terms, "keep", json_string(value_write(VALUE_DURATION, for_ns).text));
+        peer->terms, line->name, json_string(value_write(VALUE_DURATION, for_ns).text));
     return code;
 }
 
@@ -149,7 +157,10 @@ take_option(void *owner, const struct options *line)
         return check_name(line);
     }
     if (options_is(line, "keep")) {
-        return parse_keep(peer, line);
+        return parse_term_time(peer, line, POLICY_KEEP_FOR_MIN_NS, POLICY_KEEP_FOR_MAX_NS);
+    }
+    if (options_is(line, "cache")) {
+        return parse_term_time(peer, line, 0, POLICY_CACHE_TIME_MAX_NS);
     }
     if (options_is(line, "replies")) {
         (void)json_object_set_new(peer->terms, "replies", json_true());
@@ -215,7 +226,7 @@ run_verb(struct peering *peer)
 }
 
 int
-ctl_peer_run(struct ctl *ctl)
+peering_run(struct ctl *ctl, int (*verb)(struct peering *peer))
 {
     struct peering peer = { .ctl = ctl,
         .wait_ns = WAIT_NS,
@@ -232,7 +243,7 @@ ctl_peer_run(struct ctl *ctl)
     if (read_options(&peer)) {
         peering_terms_warn(&peer);
         peer.config_file = ctl_local_config_file(ctl);
-        ctl->exit_code = ctl_local_check_owner(ctl) ? run_verb(&peer) : APP_FAILED;
+        ctl->exit_code = ctl_local_check_owner(ctl) ? verb(&peer) : APP_FAILED;
     }
     buf_destroy(&peer.text);
     json_decref(peer.addresses);
@@ -247,6 +258,21 @@ ctl_peer_run(struct ctl *ctl)
     return ctl->exit_code;
 }
 
+int
+ctl_peer_run(struct ctl *ctl)
+{
+    for (int i = 1; strcmp(ctl->command->name, "update") == 0 && i < ctl->line.argc; i++) {
+        const struct span word = span_from_text(ctl->line.argv[i]);
+        if (span_starts_with(word, SPAN("--export")) || span_starts_with(word, SPAN("--import")) ||
+            span_starts_with(word, SPAN("--transit"))) {
+            return options_fault(&ctl->line,
+                "unknown option %s (mpregctl share and unshare change what crosses)",
+                value_quote(ctl->line.argv[i]).text);
+        }
+    }
+    return peering_run(ctl, run_verb);
+}
+
 /* clang-format off */
 #define CONFIG_OPTION \
     { 0, "config", "FILE", COMMAND_FILE, NULL, \
@@ -255,26 +281,7 @@ ctl_peer_run(struct ctl *ctl)
     { 0, "files-only", NULL, COMMAND_TEXT, NULL, \
         "work on the files, and do not contact the bridge" }
 #define EXCHANGE_OPTIONS \
-    { 0, "export", "PATTERN", COMMAND_TEXT, NULL, \
-        "functions that the partner may call; repeatable (none)" }, \
-    { 0, "import", "PATTERN", COMMAND_TEXT, NULL, \
-        "functions to take from the partner; repeatable (none)" }, \
-    { 0, "export-topic", "PATTERN", COMMAND_TEXT, NULL, \
-        "topics that the partner may subscribe to; repeatable (none)" }, \
-    { 0, "replies", NULL, COMMAND_TEXT, NULL, \
-        "let the partner's subscribers reply to the exported topics" }, \
-    { 0, "import-topic", "PATTERN", COMMAND_TEXT, NULL, \
-        "topics to take from the partner; repeatable (none)" }, \
-    { 0, "keep", "TIME", COMMAND_TEXT, NULL, \
-        "keep the topics through an outage of this long, if the partner does too" }, \
-    { 0, "export-service", "PATTERN", COMMAND_TEXT, NULL, \
-        "service records (NAME.NAMESPACE) that the partner may list; repeatable (none)" }, \
-    { 0, "import-service", "PATTERN", COMMAND_TEXT, NULL, \
-        "service records to take from the partner; repeatable (none)" }, \
-    { 0, "transit", "FEDERATION", COMMAND_LINK, NULL, \
-        "also export what is imported from this federation; repeatable (none)" }, \
-    { 0, "prefix", "TEXT", COMMAND_TEXT, NULL, \
-        "put this before the names of imports, such as eu.; a service gets eu-" }, \
+    CTL_TERM_OPTIONS, \
     { 0, "address", "HOST:PORT", COMMAND_TEXT, NULL, \
         "where the partner dials this bridge, or wss://HOST/PATH; repeatable" }, \
     { 0, "authority", "FILE", COMMAND_FILE, NULL, \
@@ -363,8 +370,8 @@ const struct command ctl_peer_verbs[] = {
         .summary = "accept an invitation, a reply or an update",
         .text = "Writes the link with its own authority and policy into peers_dir, reloads the "
                 "bridge, and prints what is shared and a code to "
-                "compare with the partner. For an invitation it also writes the reply. To correct "
-                "what is shared, repeat the command with other options.\n"
+                "compare with the partner. For an invitation it also writes the reply. To change "
+                "what is shared, use mpregctl share and unshare.\n"
                 "Exit codes: 0 done, 2 written, but the bridge does not answer or the link has not "
                 "come up, 1 not accepted.",
         .examples = "mpregctl peer accept ap-to-us.reply --import 'text.*' --prefix ap.",

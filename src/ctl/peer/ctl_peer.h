@@ -28,7 +28,9 @@ struct peering {
     const char *host; /* --address of restore */
     const char *seed;
     struct reason seed_url; /* the text of `seed`, if the option gave it */
+    const char *author;     /* of a reload; NULL: the name of the command */
     bool force;
+    bool ignores_guard; /* guard.withdraw_max, in a reload */
     bool only_dials;
     bool files_only;
     bool has_bundle; /* the verb is `backup` or `restore` */
@@ -223,6 +225,9 @@ MUST_CHECK bool peering_write_accept(struct peering *peer, const struct config_l
 /* Read the configuration and check its policies; errors are printed. `peer --files-only` needs no private key or token. */
 MUST_CHECK struct config_bridge *peering_load_config(const struct peering *peer);
 
+/* Wait for other commands that hold this lock on the configuration, and hold it until the process ends. */
+void peering_lock(const struct peering *peer);
+
 /*
  * A member of the running bridge's answer; `from_all` adds the siblings' lists, and an item with `bridge` and `error` for each
  * sibling that cannot be asked. NULL, and nothing is reported: the bridge does not answer, or --files-only is given.
@@ -280,6 +285,9 @@ int peering_remove(struct peering *peer);
 extern const struct command ctl_peer_verbs[];
 extern const struct command_option ctl_backup_options[];
 extern const struct command_option ctl_restore_options[];
+
+/* Read the command line into a struct peering, and call `verb` with it. Returns the exit code. */
+int peering_run(struct ctl *ctl, int (*verb)(struct peering *peer));
 
 /* The verbs of `peer`, and `backup` and `restore`. */
 int ctl_peer_run(struct ctl *ctl);

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_peer_bridge.c - the bridge that gets a partner: its configuration, and the running program. */
+#include <errno.h>
 #include <string.h>
+
+#include <fcntl.h>
+#include <sys/file.h>
 
 #include "ctl/common/ctl_carry.h"
 #include "ctl/common/ctl_keys.h"
@@ -93,6 +97,18 @@ peering_load_config(const struct peering *peer)
     return config;
 }
 
+void
+peering_lock(const struct peering *peer)
+{
+    /* The descriptor stays open. A file that cannot be opened is reported when it is loaded. */
+    int descriptor = open(peer->config_file, O_RDONLY | O_CLOEXEC);
+    if (descriptor >= 0 && flock(descriptor, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+        (void)fprintf(stderr, "%s: waiting for another command that works on these files\n",
+            peer->ctl->program);
+        (void)flock(descriptor, LOCK_EX);
+    }
+}
+
 json_t *
 peering_get(const struct peering *peer, const char *path, const char *key, bool from_all)
 {
@@ -166,7 +182,10 @@ peering_apply(const struct peering *peer)
     if (!runs) {
         return PEERING_NOT_RUNNING;
     }
-    json_t *answer = ctl_reload_run(&local.ctl);
+    const struct ctl_reload_request request = { .author = peer->author != NULL ? peer->author
+                                                                               : peer->ctl->program,
+        .force = peer->ignores_guard };
+    json_t *answer = ctl_reload_run(&local.ctl, &request);
     bool applied = ctl_is(answer, "outcome", "applied");
     (void)ctl_end_change(&local.ctl, applied ? APP_OK : APP_FAILED);
     if (answer == NULL) {

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "config/policy/policy_edit.h"
 #include "ctl/init/ctl_init.h"
 #include "ctl/peer/ctl_peer.h"
 #include "host/system/whole_file.h"
@@ -132,28 +133,6 @@ add_name(struct buf *out, enum policy_subject subject, const char *key, const ch
     peering_add_line(out, ": ", name, "}\n");
 }
 
-/* math.* with the prefix eu. becomes the pattern math.{part1} and the template eu.math.{part1}. */
-static void
-add_renaming(struct buf *out, enum policy_subject subject, const char *pattern, const char *prefix)
-{
-    struct reason match = { "" };
-    struct reason template;
-    reason_set(&template, "%s", prefix);
-    for (unsigned part = 1; pattern[0] != '\0'; part++) {
-        int size = (int)strcspn(pattern, "*");
-        size_t stars = strspn(&pattern[size], "*");
-        reason_add(&match, "%.*s", size, pattern);
-        reason_add(&template, "%.*s", size, pattern);
-        if (stars > 0) {
-            reason_add(&match, "{part%u%s}", part, stars > 1 ? "**" : "");
-            reason_add(&template, "{part%u}", part);
-        }
-        pattern += (size_t)size + stars;
-    }
-    add_name(out, subject, "      match: {", match.text);
-    add_name(out, subject, "      set: {", template.text);
-}
-
 /* The last lines of a rule. */
 static void
 add_actions(struct peering *peer, enum policy_subject subject, const char *direction)
@@ -187,7 +166,9 @@ add_rules(struct peering *peer, enum policy_subject subject, const char *directi
         buf_add_decimal(out, i + 1);
         buf_add_u8(out, '\n');
         if (pattern != NULL && prefix.text[0] != '\0') {
-            add_renaming(out, subject, pattern, prefix.text);
+            const struct policy_renaming renaming = policy_edit_renaming(pattern, prefix.text);
+            add_name(out, subject, "      match: {", renaming.match.text);
+            add_name(out, subject, "      set: {", renaming.template.text);
         } else {
             add_name(out, subject, "      match: {", pattern == NULL ? "" : pattern);
         }
@@ -253,7 +234,7 @@ peering_write_policy(struct peering *peer, const char *name)
     ctl_warn(peer->ctl,
         "the edited policy %s stays in use; --export, --import and --prefix are not "
         "applied. "
-        "To apply them, rename %s to it and reload",
+        "Give them to mpregctl share, or rename %s to it and reload",
         path.text, beside.text);
     return peering_write_text(peer, beside.text, path.text);
 }

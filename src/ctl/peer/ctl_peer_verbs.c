@@ -38,7 +38,10 @@ peering_check_new(struct peering *peer, const char *name)
         return peering_fail(peer, "'%s' is this bridge's own federation", name);
     }
     if (peering_is_partner(peer, name)) {
-        return peering_fail(peer, "%s is a partner already; to replace it, remove it first", name);
+        return peering_fail(peer,
+            "%s is a partner already. mpregctl share changes what crosses, and peer update an "
+            "address; only a new partnership needs peer remove",
+            name);
     }
     CTL_EACH (origin, ctl_at(peer->terms, "transit")) {
         const char *text = json_string_value(origin);
@@ -70,10 +73,11 @@ void
 peering_print_shared(struct peering *peer, const char *name)
 {
     if (peering_policy_is_edited(peer, name)) {
-        (void)puts("The edited policy decides what is shared.");
+        (void)puts(
+            "The edited policy decides what is shared; mpregctl share shows and changes that.");
     } else {
         peering_terms_print(peer, name);
-        (void)puts("To correct that, repeat this command with other options.");
+        (void)puts("To change that, use mpregctl share and unshare.");
     }
 }
 
@@ -152,7 +156,7 @@ peering_invite(struct peering *peer)
             peering_effect_text(peer, result));
     } else if (is_partner) {
         (void)printf("%s is a partner already; %s is the invitation of that time.\n"
-                     "To replace the partner, remove it first.\n",
+                     "To change what crosses, use mpregctl share and unshare.\n",
             name, file.text);
     } else {
         peering_print_trust(peer->own);

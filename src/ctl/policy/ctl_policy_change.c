@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ctl/common/ctl_carry.h"
 #include "ctl/policy/ctl_policy_differences.h"
 #include "ctl/show/ctl_view.h"
 #include "host/loop/log_sink.h"
@@ -264,6 +265,12 @@ ctl_policy_change_run(const struct ctl *ctl, json_t *body)
     int code = APP_FAILED;
     if (policy != NULL && (differences != NULL || !compares)) {
         code = tell(ctl, policy, strcmp(verb, "rollback") == 0, differences);
+    }
+    if (code == APP_OK) {
+        json_t *siblings = ctl_carry_find_differing(ctl);
+        ctl_carry_print_differing(
+            ctl, strcmp(verb, "reload") == 0 ? ctl_local_config_file(ctl) : NULL, siblings);
+        json_decref(siblings);
     }
     json_decref(differences);
     json_decref(policy);

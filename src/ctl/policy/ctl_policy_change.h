@@ -53,8 +53,14 @@ int ctl_policy_change_compare(const struct ctl *ctl);
  */
 int ctl_policy_change_run(const struct ctl *ctl, json_t *body);
 
+struct ctl_reload_request {
+    const char *author;
+    bool force; /* ignore guard.withdraw_max */
+    bool dry_run;
+};
+
 /* Reload, and wait for the end. The answer of /v1/reload; NULL: reported. */
-MUST_CHECK json_t *ctl_reload_run(const struct ctl *ctl);
+MUST_CHECK json_t *ctl_reload_run(const struct ctl *ctl, const struct ctl_reload_request *request);
 
 /* As ctl_policy_change_compare(), followed by the recorded calls that the files of `change` would have refused. */
 int ctl_policy_replay(const struct ctl *ctl, const struct ctl_policy_change *change);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ctl/common/ctl_carry.h"
 #include "ctl/policy/ctl_policy_change.h"
 #include "ctl/policy/ctl_policy_differences.h"
 #include "ctl/show/ctl_view.h"
@@ -33,10 +34,11 @@ await_end(const struct ctl *ctl)
 }
 
 json_t *
-ctl_reload_run(const struct ctl *ctl)
+ctl_reload_run(const struct ctl *ctl, const struct ctl_reload_request *request)
 {
-    json_t *body = json_pack("{s:s}", "author", ctl->program);
-    return ctl_send(ctl, "/v1/reload", body) ? await_end(ctl) : NULL;
+    json_t *body = json_pack("{s:s,s:b}", "author", request->author, "force", request->force);
+    const char *page = request->dry_run ? "/v1/reload?dry_run=1" : "/v1/reload";
+    return ctl_send(ctl, page, body) ? await_end(ctl) : NULL;
 }
 
 /* ---- Telling ---- */
@@ -61,6 +63,7 @@ struct end {
     size_t restart_count;
     size_t connection_count; /* changes that wait for the next connection */
     bool differs;
+    bool siblings_differ;
     bool good;
 };
 
@@ -105,7 +108,9 @@ describe(const struct end *end)
             end->connection_count == 1 ? " applies" : "s apply");
     } else {
         reason_set(&text, "reloaded%s",
-            json_array_size(end->overridden) > 0 ? "" : "; everything is in use");
+            json_array_size(end->overridden) > 0 ? ""
+            : end->siblings_differ               ? " on this bridge"
+                                                 : "; everything is in use");
     }
     size_t count = end->good ? json_array_size(end->overridden) : 0;
     if (count > 0) {
@@ -147,9 +152,11 @@ print_json(const struct end *end, const char *text)
 }
 
 static int
-tell(const struct ctl *ctl, const json_t *answer, const json_t *differences, const json_t *status)
+tell(const struct ctl *ctl, const json_t *answer, const json_t *differences, const json_t *status,
+    bool siblings_differ)
 {
     struct end end = end_of(answer, differences);
+    end.siblings_differ = siblings_differ;
     end.overridden = ctl_at(status, "state.policy_differs");
     bool dry_run = strcmp(end.outcome, "compared") == 0;
     int good_code = (dry_run ? end.differs : end.restart_count > 0) ? APP_DIFFERENT : APP_OK;
@@ -174,9 +181,8 @@ tell(const struct ctl *ctl, const json_t *answer, const json_t *differences, con
 static int
 reload(const struct ctl *ctl, const struct ctl_policy_change *change)
 {
-    json_t *body = json_pack("{s:s,s:b}", "author", change->author, "force", change->force);
-    const char *page = change->dry_run ? "/v1/reload?dry_run=1" : "/v1/reload";
-    json_t *answer = ctl_send(ctl, page, body) ? await_end(ctl) : NULL;
+    json_t *answer = ctl_reload_run(
+        ctl, &(struct ctl_reload_request){ change->author, change->force, change->dry_run });
     json_t *differences = NULL;
     int code = APP_FAILED;
     bool compares =
@@ -188,7 +194,10 @@ reload(const struct ctl *ctl, const struct ctl_policy_change *change)
         json_t *status = compares && ctl_is(answer, "outcome", "applied")
                              ? ctl_get(ctl, "/v1/status", NULL)
                              : NULL;
-        code = tell(ctl, answer, differences, status);
+        json_t *siblings = status == NULL ? NULL : ctl_carry_find_differing(ctl);
+        code = tell(ctl, answer, differences, status, json_object_size(siblings) > 0);
+        ctl_carry_print_differing(ctl, ctl_local_config_file(ctl), siblings);
+        json_decref(siblings);
         json_decref(status);
     }
     json_decref(differences);

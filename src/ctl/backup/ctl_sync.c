@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_sync.c - a sibling gets what `backup --sibling` writes, so one of an earlier release can restore it too. */
+#include "ctl/backup/ctl_sync.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include <spawn.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "admin/common/admin_json.h"
+#include "base/shell_quote.h"
+#include "ctl/backup/ctl_bundle.h"
+#include "ctl/common/ctl_carry.h"
+#include "ctl/common/ctl_siblings.h"
+#include "ctl/ctl_commands.h"
+#include "ctl/init/ctl_init.h"
+#include "host/system/whole_file.h"
+
+/* The exit codes of a shell that does not find a command, and of ssh that does not get as far as the command. */
+#define EXIT_NOT_FOUND 127
+#define EXIT_OF_SSH    255
+
+struct sync {
+    const struct peering *peer;
+    const char *only; /* this sibling; NULL: all */
+    bool replaces_edits;
+    bool is_verbose; /* print what a sibling says also after a success */
+    json_t *results;
+};
+
+static void
+add_option(struct buf *line, const char *option, const char *value)
+{
+    if (value != NULL) {
+        buf_add_text(line, option);
+        buf_add_text(line, shell_quote(value).text);
+    }
+}
+
+/* The line for the sibling's shell, with a NUL. */
+static void
+write_remote_line(const struct sync *sync, struct buf *line)
+{
+    const struct peering *peer = sync->peer;
+    const char *program = ctl_setting(ctl_option(peer->ctl, "remote"), "MPREG_REMOTE");
+    program = program == NULL ? "mpregctl" : program;
+    buf_add_text(line, program);
+    buf_add_text(line, " restore -");
+    add_option(line, " --address ", peer->host);
+    add_option(line, " --seed ", peer->seed);
+    buf_add_text(line, sync->replaces_edits ? " --force" : "");
+    buf_add_text(line, peer->files_only || peer->ignores_guard ? " --files-only" : "");
+    /* The reload of `restore` cannot pass a guard. */
+    if (peer->ignores_guard) {
+        buf_add_text(line, " && ");
+        buf_add_text(line, program);
+        buf_add_text(line, " reload --force");
+    }
+    buf_add_u8(line, '\0');
+}
+
+/* Run a shell with these descriptors as its standard input and output. Returns its exit code, or -1 with errno. */
+static int
+run_shell(char *const *arguments, int input, int output)
+{
+    posix_spawn_file_actions_t actions;
+    pid_t child = 0;
+    int status = 0;
+    (void)fflush(NULL);
+    CHECK(posix_spawn_file_actions_init(&actions) == 0);
+    CHECK(posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO) == 0);
+    CHECK(posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO) == 0);
+    int error = posix_spawn(&child, "/bin/sh", &actions, NULL, arguments, environ);
+    (void)posix_spawn_file_actions_destroy(&actions);
+    errno = error;
+    if (error != 0 || waitpid(child, &status, 0) != child) {
+        return -1;
+    }
+    return WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_OF_SSH;
+}
+
+/* Returns the exit code of ssh. The bundle holds keys, so its file exists only in memory. */
+static int
+run_ssh(const struct sync *sync, const char *sibling, struct span bundle, struct buf *said)
+{
+    const char *ssh = ctl_setting(ctl_option(sync->peer->ctl, "ssh"), "MPREG_SSH");
+    struct ctl_path script = ctl_path("%s \"$@\"", ssh == NULL ? "ssh" : ssh);
+    struct ctl_path host = ctl_path("%s", sibling);
+    struct buf line = ctl_buf(SIZE_MAX);
+    char shell[] = "sh";
+    char option[] = "-c";
+    write_remote_line(sync, &line);
+    char *const arguments[] = { shell, option, script.text, shell, host.text, (char *)line.data,
+        NULL };
+    const int files[] = { memfd_create("bundle", MFD_CLOEXEC),
+        memfd_create("output", MFD_CLOEXEC) };
+    bool is_ready = script.text[0] != '\0' && !line.overflowed && files[0] >= 0 && files[1] >= 0 &&
+                    whole_file_write_to(files[0], bundle) && lseek(files[0], 0, SEEK_SET) == 0;
+    int code = is_ready ? run_shell(arguments, files[0], files[1]) : -1;
+    if (code < 0 || lseek(files[1], 0, SEEK_SET) != 0 || !whole_file_read_from(files[1], said)) {
+        ctl_warn(sync->peer->ctl, "cannot run ssh, or read its output: %s", strerror(errno));
+    }
+    for (size_t i = 0; i < COUNT_OF(files); i++) {
+        if (files[i] >= 0) {
+            (void)close(files[i]);
+        }
+    }
+    buf_destroy(&line);
+    return code;
+}
+
+/* Write the sibling's bundle, and have it restored there. Returns the exit code of the step that has done worse. */
+static int
+send_files(const struct sync *sync, const char *sibling, struct buf *said)
+{
+    /* A failure concerns only this sibling, so it must not become the JSON output of the command. */
+    struct ctl plain = *sync->peer->ctl;
+    struct peering source = { .ctl = &plain,
+        .config_file = sync->peer->config_file,
+        .config = sync->peer->config,
+        .authority = sync->peer->authority,
+        .sibling = sibling,
+        .has_bundle = true,
+        .changes = { .ctl = &plain } };
+    plain.json = false;
+    mem_init(&source.mem, SIZE_MAX);
+    buf_init(&source.text, &source.mem, BUNDLE_SIZE_MAX);
+    int made = bundle_backup(&source);
+    int code = made == APP_FAILED ? made : run_ssh(sync, sibling, buf_span(&source.text), said);
+    buf_destroy(&source.text);
+    return code == APP_OK ? made : code;
+}
+
+static const char *
+describe_result(int code)
+{
+    return code == APP_OK          ? "has the files"
+           : code == APP_DIFFERENT ? "was reached, but something is left to do"
+           : code == EXIT_OF_SSH ? "lacks the files: ssh cannot log in to a host of that name; see "
+                                   "--ssh, and run mpregctl sync again"
+           : code == EXIT_NOT_FOUND
+               ? "lacks the files: ssh is missing here, or mpregctl there; see --ssh and --remote"
+               : "lacks the files; correct the error above, and run mpregctl sync again";
+}
+
+/* Returns APP_OK, APP_DIFFERENT or APP_FAILED. */
+static int
+carry_to(const struct sync *sync, const char *sibling)
+{
+    const struct ctl *ctl = sync->peer->ctl;
+    const struct ctl_path history =
+        ctl_path_beside(sync->peer->config_file, ctl_path(SIBLINGS_FOLDER "/%s", sibling).text);
+    bool is_new = access(history.text, F_OK) != 0;
+    struct buf said = ctl_buf(PEERING_TEXT_SIZE_MAX);
+    int code = send_files(sync, sibling, &said);
+    int result = code == APP_OK || code == APP_DIFFERENT ? code : APP_FAILED;
+    /* The bridge would otherwise wait for a sibling that was never set up. */
+    if (is_new && result == APP_FAILED) {
+        (void)unlink(history.text);
+    }
+    (void)fprintf(ctl->json ? stderr : stdout, "Sibling %s %s.\n", sibling, describe_result(code));
+    for (struct span rest = buf_span(&said);
+         !ctl->json && (sync->is_verbose || code != APP_OK) && rest.size > 0;) {
+        const struct span line = span_take_until(&rest, '\n');
+        ctl_print_line("    %.*s", SPAN_ARGS(line));
+    }
+    (void)json_array_append_new(
+        sync->results, json_pack("{s:s,s:s,s:o}", "bridge", sibling, "result",
+                           result == APP_OK       ? "done"
+                           : result == APP_FAILED ? "failed"
+                                                  : "incomplete",
+                           "output", admin_text(buf_span(&said))));
+    buf_destroy(&said);
+    return result;
+}
+
+static json_t *
+find_result(const struct sync *sync, const char *sibling)
+{
+    CTL_EACH (item, sync->results) {
+        if (ctl_is(item, "bridge", sibling)) {
+            return json_array_get(sync->results, item_at);
+        }
+    }
+    return NULL;
+}
+
+/* Name the siblings that differ although they have got the files, and those that get none from here. Returns their number. */
+static size_t
+name_remaining(const struct sync *sync, json_t *expected)
+{
+    const struct peering *peer = sync->peer;
+    struct ctl_local local;
+    json_t *running = peering_get(peer, "/v1/siblings", "bridges", false);
+    json_t *differing = running != NULL && ctl_local_init(&local, peer->ctl, &peer->config->admin)
+                            ? ctl_carry_find_differing(&local.ctl)
+                            : json_incref(expected);
+    json_t *others = json_object();
+    const char *name = NULL;
+    json_t *is_known = NULL;
+    size_t count = 0;
+    json_object_foreach(differing, name, is_known)
+    {
+        json_t *result = find_result(sync, name);
+        bool differs = running != NULL && json_is_true(is_known);
+        if (differs && ctl_is(result, "result", "done")) {
+            (void)fprintf(peer->ctl->json ? stderr : stdout,
+                "Sibling %s still differs. If a file was edited there: mpregctl sync --force. If a "
+                "bridge does not use its files: mpregctl policy reload.\n",
+                name);
+            (void)json_object_set_new(result, "result", json_string("differs"));
+            count++;
+        } else if (result == NULL && sync->only == NULL &&
+                   (differs || json_object_get(expected, name) != NULL)) {
+            (void)json_object_set_new(others, name, json_boolean(differs));
+            (void)json_array_append_new(sync->results,
+                json_pack("{s:s,s:s,s:s}", "bridge", name, "result", "differs", "output", ""));
+            count++;
+        }
+    }
+    ctl_carry_print_differing(peer->ctl, peer->config_file, others);
+    json_decref(others);
+    json_decref(differing);
+    json_decref(running);
+    return count;
+}
+
+static int
+carry(const struct sync *sync)
+{
+    const struct peering *peer = sync->peer;
+    json_t *expected = expected_siblings_read(peer->config_file);
+    const char *name = NULL;
+    const json_t *value = NULL;
+    int code = sync->only == NULL ? APP_OK : carry_to(sync, sync->only);
+    (void)json_object_del(expected, peer->config->bridge.name);
+    json_object_foreach(expected, name, value)
+    {
+        /* A valid name cannot be an option of ssh. */
+        if (sync->only == NULL && ctl_init_check_name(name) == NULL &&
+            ctl_carry_is_source(peer->config_file, name)) {
+            int result = carry_to(sync, name);
+            code = code == APP_FAILED || result == APP_OK ? code : result;
+        }
+    }
+    size_t remaining = name_remaining(sync, expected);
+    json_decref(expected);
+    return code == APP_OK && remaining > 0 ? APP_DIFFERENT : code;
+}
+
+int
+ctl_sync_all(const struct peering *peer, json_t *results)
+{
+    return carry(&(struct sync){ .peer = peer, .results = results });
+}
+
+/* APP_OK, or the exit code. */
+static int
+check_sibling(const struct peering *peer, const char *sibling)
+{
+    const struct ctl *ctl = peer->ctl;
+    if (sibling == NULL) {
+        return peer->host == NULL && peer->seed == NULL
+                   ? APP_OK
+                   : options_fault(&ctl->line, "--address and --seed need the name of one SIBLING");
+    }
+    const char *fault = ctl_init_check_name(sibling);
+    if (fault != NULL) {
+        return options_fault(&ctl->line, "%s %s", value_quote(sibling).text, fault);
+    }
+    return peer->host != NULL || ctl_carry_is_source(peer->config_file, sibling)
+               ? APP_OK
+               : ctl_fail(ctl,
+                     "%s does not get its files from here; to set it up, add --address with the "
+                     "IP address of its host",
+                     sibling);
+}
+
+int
+ctl_sync(struct ctl *ctl)
+{
+    if (!ctl_read(ctl, NULL, NULL)) {
+        return ctl->exit_code;
+    }
+    struct peering peer = { .ctl = ctl,
+        .config_file = ctl_local_config_file(ctl),
+        .authority = ctl_option(ctl, "authority"),
+        .host = ctl_option(ctl, "address"),
+        .seed = ctl_option(ctl, "seed"),
+        .has_bundle = true };
+    int code = ctl_local_check_owner(ctl) ? check_sibling(&peer, ctl->argument) : APP_FAILED;
+    if (code != APP_OK) {
+        return code;
+    }
+    peering_lock(&peer);
+    /* A bundle needs the keys and tokens, so the configuration is loaded as without --files-only. */
+    peer.config = peering_load_config(&peer);
+    peer.files_only = ctl_option(ctl, "files-only") != NULL;
+    if (peer.config == NULL) {
+        return APP_FAILED;
+    }
+    const struct sync sync = { .peer = &peer,
+        .only = ctl->argument,
+        .replaces_edits = ctl_option(ctl, "force") != NULL,
+        .is_verbose = true,
+        .results = json_array() };
+    code = carry(&sync);
+    if (ctl->json) {
+        ctl_print_json(json_pack("{s:b,s:O}", "ok", code != APP_FAILED, "siblings", sync.results));
+    } else if (json_array_size(sync.results) == 0) {
+        (void)puts("No sibling gets its files from this bridge.");
+    }
+    json_decref(sync.results);
+    config_bridge_free(peer.config);
+    return code;
+}
+
+const struct command_option ctl_sync_options[] = {
+    CTL_SSH_OPTIONS,
+    { 0, "force", NULL, COMMAND_TEXT, NULL,
+        "replace files that were edited there, and keep numbered copies" },
+    { 0, "files-only", NULL, COMMAND_TEXT, NULL,
+        "write the files, and do not reload the siblings" },
+    { 0, "address", "IP", COMMAND_TEXT, NULL, "for a new SIBLING: the address of its host" },
+    { 0, "seed", "URL", COMMAND_TEXT, NULL,
+        "for a new SIBLING: a server, in place of the first seed" },
+    { 0, "authority", "FILE", COMMAND_FILE, NULL,
+        "the issuer of this bridge's certificate (that of init)" },
+    { .name = NULL },
+};

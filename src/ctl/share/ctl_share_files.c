@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_share_files.c - the files of an edit: the partner's policy and its includes, which other policies may use too. */
+#include <stdlib.h>
+
+#include <sys/stat.h>
+
+#include "admin/common/admin_json.h"
+#include "base/decode.h"
+#include "ctl/share/ctl_line_diff.h"
+#include "ctl/share/ctl_share.h"
+#include "host/loop/log_sink.h"
+#include "host/system/whole_file.h"
+
+/* A policy has included_count + 1 documents. The last is its own file. */
+static const struct yaml_doc *
+doc_at(const struct policy_yaml *policy, size_t at)
+{
+    return at < policy->included_count ? policy->included[at] : policy->doc;
+}
+
+/* The edited form of a document of the link's policy; NULL: it is unchanged. */
+static const struct yaml_doc *
+changed_doc(const struct sharing *sharing, size_t at)
+{
+    const struct yaml_doc *doc = doc_at(sharing->edit.loaded, at);
+    return span_equal(yaml_doc_text(doc), yaml_doc_text(doc_at(sharing->before, at))) ? NULL : doc;
+}
+
+/* Print and destroy the errors. Returns whether there was none. */
+static bool
+end_check(const struct sharing *sharing, struct yaml_errors *errors, const char *failure)
+{
+    bool is_good = errors->error_count == 0;
+    if (!is_good) {
+        yaml_errors_print(errors, stderr);
+        (void)ctl_fail(sharing->peer->ctl, "nothing was changed: %s", failure);
+    }
+    yaml_errors_destroy(errors);
+    return is_good;
+}
+
+bool
+share_files_load(struct sharing *sharing)
+{
+    const struct config_bridge *config = sharing->peer->config;
+    const char *link = sharing->link->name;
+    struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
+    struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    /* A configuration that was loaded without its secrets has only the names of its policies. */
+    for (size_t i = 0; i < config->policy_count; i++) {
+        const struct policy_file *file = policy_file_load(
+            config->policies[i], NULL, &yaml_process_environment, &sharing->files, &errors);
+        if (file != NULL && text_list_has(&file->loaded->links, span_from_text(link))) {
+            sharing->before = file->loaded;
+        }
+    }
+    if (sharing->before != NULL) {
+        const struct policy_yaml_sent texts = policy_yaml_texts(sharing->before, parts);
+        sharing->edit.mem = &sharing->mem;
+        sharing->edit.loaded =
+            policy_yaml_load_sent(&texts, &yaml_process_environment, &sharing->mem, &errors);
+    }
+    return end_check(sharing, &errors, "the policies have errors") &&
+           (sharing->before != NULL ||
+               peering_fail(sharing->peer,
+                   "link %s has no policy; write {policy: %s, links: %s} into a file, and add that "
+                   "to policies in %s",
+                   link, link, link, sharing->peer->config_file));
+}
+
+/* Put the edited texts into those of a policy. Returns the name of a file that it shares with the edit; NULL: none. */
+static const char *
+substitute(const struct sharing *sharing, const struct policy_yaml *policy, struct span *own,
+    struct policy_yaml_part *parts)
+{
+    const char *name = NULL;
+    for (size_t i = 0; i <= sharing->before->included_count; i++) {
+        const struct yaml_doc *doc = changed_doc(sharing, i);
+        for (size_t k = 0; doc != NULL && k <= policy->included_count; k++) {
+            if (ctl_is_same_file(yaml_doc_name(doc), yaml_doc_name(doc_at(policy, k)))) {
+                *(k < policy->included_count ? &parts[k].text : own) = yaml_doc_text(doc);
+                name = yaml_doc_name(doc);
+            }
+        }
+    }
+    return name;
+}
+
+/* Append the policy's links that lead to another federation than the partner. */
+static void
+name_other_partners(
+    const struct sharing *sharing, const struct policy_yaml *policy, struct reason *names)
+{
+    const struct config_bridge *config = sharing->peer->config;
+    for (size_t i = 0; i < config->link_count; i++) {
+        const struct config_link *link = &config->links[i];
+        if (text_list_has(&policy->links, span_from_text(link->name)) &&
+            strcmp(link->federation, sharing->link->federation) != 0) {
+            reason_add(names, "%s%s", names->text[0] == '\0' ? "" : ", ", link->name);
+        }
+    }
+}
+
+static void
+check_policy(const struct policy_yaml_sent *texts, struct yaml_errors *errors)
+{
+    struct list files;
+    list_init(&files);
+    struct policy_file *file =
+        policy_file_load(texts->name, texts, &yaml_process_environment, &files, errors);
+    if (file != NULL) {
+        policy_file_prove(file, log_sink_now().wall, errors);
+    }
+    (void)policy_files_sweep(&files);
+}
+
+bool
+share_files_check(struct sharing *sharing, bool allows_others)
+{
+    struct reason others = { "" };
+    const char *shared = NULL;
+    struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    LIST_EACH (const struct policy_file, file, &sharing->files, link) {
+        struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
+        struct policy_yaml_sent texts = policy_yaml_texts(file->loaded, parts);
+        const char *name = substitute(sharing, file->loaded, &texts.text, parts);
+        if (name != NULL) {
+            shared = others.text[0] == '\0' ? name : shared;
+            name_other_partners(sharing, file->loaded, &others);
+            check_policy(&texts, &errors);
+        }
+    }
+    if (others.text[0] != '\0' && !allows_others) {
+        yaml_errors_destroy(&errors);
+        return peering_fail(sharing->peer,
+            "nothing was changed: %s also applies to %s; --shared-file changes it for them too",
+            shared, others.text);
+    }
+    if (others.text[0] != '\0') {
+        ctl_warn(sharing->peer->ctl, "the change also applies to %s", others.text);
+    }
+    return end_check(sharing, &errors, "the edited policy would fail a test or an assert");
+}
+
+json_t *
+share_files_list(const struct sharing *sharing)
+{
+    json_t *paths = json_array();
+    for (size_t i = 0; i <= sharing->before->included_count; i++) {
+        const struct yaml_doc *doc = changed_doc(sharing, i);
+        if (doc != NULL) {
+            (void)json_array_append_new(paths, admin_text(span_from_text(yaml_doc_name(doc))));
+        }
+    }
+    return paths;
+}
+
+void
+share_files_diff(const struct sharing *sharing, struct buf *out)
+{
+    for (size_t i = 0; i <= sharing->before->included_count; i++) {
+        const struct yaml_doc *doc = changed_doc(sharing, i);
+        if (doc != NULL) {
+            buf_add_text(out, ctl_path("--- %s\n", yaml_doc_name(doc)).text);
+            buf_add_text(out, ctl_path("+++ %s\n", yaml_doc_name(doc)).text);
+            ctl_line_diff(yaml_doc_text(doc_at(sharing->before, i)), yaml_doc_text(doc), out);
+        }
+    }
+}
+
+/* A symbolic link stays, and its target is replaced. The file keeps its encoding, mode and owner. */
+static bool
+write_doc(struct peering *peer, const struct yaml_doc *doc)
+{
+    struct stat status;
+    struct buf old = ctl_buf(SIZE_MAX);
+    struct buf text = ctl_buf(SIZE_MAX);
+    char *path = realpath(yaml_doc_name(doc), NULL);
+    bool done = path != NULL && stat(path, &status) == 0 && whole_file_read(path, &old);
+    if (done) {
+        encode_text_like(yaml_doc_text(doc), buf_span(&old), &text);
+        CHECK(!text.overflowed);
+        done = ctl_changes_write(
+            &peer->changes, path, buf_span(&text), status.st_mode & ALLPERMS, true);
+    } else {
+        (void)ctl_fail_path(peer->ctl, "read", yaml_doc_name(doc));
+    }
+    free(path);
+    buf_destroy(&text);
+    buf_destroy(&old);
+    return done;
+}
+
+bool
+share_files_write(struct sharing *sharing)
+{
+    /* A text editor takes no lock, and the question of unshare can wait for long. */
+    LIST_EACH (const struct policy_file, file, &sharing->files, link) {
+        if (!policy_file_is_current(file)) {
+            return peering_fail(sharing->peer,
+                "nothing was changed: somebody has edited %s meanwhile; repeat the command",
+                yaml_doc_name(file->loaded->doc));
+        }
+    }
+    bool done = true;
+    for (size_t i = 0; done && i <= sharing->before->included_count; i++) {
+        const struct yaml_doc *doc = changed_doc(sharing, i);
+        done = doc == NULL || write_doc(sharing->peer, doc);
+    }
+    return done;
+}

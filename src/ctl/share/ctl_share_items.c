@@ -1,0 +1,278 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_share_items.c - the options of share and unshare as scopes of a policy, and those scopes as words and options again. */
+#include "base/shell_quote.h"
+#include "ctl/share/ctl_share.h"
+#include "host/loop/log_sink.h"
+#include "policy/pattern.h"
+
+const char *
+share_direction(const struct policy_scope *scope)
+{
+    return policy_side_name(POLICY_FUNCTIONS, scope->direction);
+}
+
+struct reason
+share_option(const struct policy_scope *scope)
+{
+    struct reason option;
+    reason_set(&option, "--%s", scope->origin != NULL ? "transit" : share_direction(scope));
+    if (scope->origin == NULL && scope->subject != POLICY_FUNCTIONS) {
+        reason_add(&option, "-%s", policy_subject_noun(scope->subject));
+    }
+    reason_add(
+        &option, " %s", shell_quote(scope->origin != NULL ? scope->origin : scope->pattern).text);
+    return option;
+}
+
+bool
+share_covers(
+    struct sharing *sharing, const struct policy_scope *scope, const char *name, const char *origin)
+{
+    struct pattern pattern;
+    if (scope->origin != NULL) {
+        return strcmp(origin, scope->origin) == 0;
+    }
+    struct arena arena;
+    arena_init(&arena, &sharing->mem);
+    bool matches =
+        pattern_compile(span_from_text(scope->pattern), &arena, &pattern) == PATTERN_OK &&
+        pattern_match(&pattern, span_from_text(name), NULL);
+    arena_destroy(&arena);
+    return matches;
+}
+
+/*
+ * Whether a policy accepts something in the scope. *prefix is what all accepting rules put before the names, and *has_prefix
+ * whether they agree on one.
+ */
+static bool
+find_accepted(struct sharing *sharing, const struct policy_scope *scope,
+    const struct policy_yaml *policy, struct reason *prefix, bool *has_prefix)
+{
+    const struct policy_scope_rules rules = policy_scope_rules(scope, policy);
+    const bool *decides = policy_scope_find_deciders(scope, policy, &sharing->arena);
+    bool accepts = false;
+    *prefix = (struct reason){ "" };
+    *has_prefix = true;
+    for (uint32_t i = 0; decides != NULL && i < rules.count; i++) {
+        if (decides[i] && rules.items[i].action == POLICY_ACCEPT) {
+            const struct reason earlier = *prefix;
+            *has_prefix = *has_prefix && policy_edit_find_prefix(&rules.items[i], prefix) &&
+                          (!accepts || strcmp(earlier.text, prefix->text) == 0);
+            accepts = true;
+        }
+    }
+    return accepts;
+}
+
+/* Whether this bridge imports anything in a scope of transit, and under which prefix. A direct link to the origin counts alone. */
+static bool
+find_imported(struct sharing *sharing, struct policy_scope scope, struct reason *prefix)
+{
+    bool is_partner = peering_is_partner(sharing->peer, scope.origin);
+    scope.direction = POLICY_IMPORT;
+    LIST_EACH (const struct policy_file, file, &sharing->files, link) {
+        bool has_prefix = false;
+        if ((is_partner
+                    ? text_list_has(&file->loaded->link_federations, span_from_text(scope.origin))
+                    : file->loaded != sharing->before) &&
+            find_accepted(sharing, &scope, file->loaded, prefix, &has_prefix)) {
+            *prefix = has_prefix ? *prefix : (struct reason){ "" };
+            return true;
+        }
+    }
+    *prefix = (struct reason){ "" };
+    return false;
+}
+
+static void
+add_item(struct sharing *sharing, const struct policy_scope *scope)
+{
+    const struct peering *peer = sharing->peer;
+    struct share_item *item = &sharing->items[sharing->item_count++];
+    item->scope = *scope;
+    item->prefix = peering_terms_prefix(peer, scope->subject, share_direction(scope));
+    item->terms = (struct policy_edit_terms){
+        .prefix = item->prefix.text[0] == '\0' ? NULL : item->prefix.text,
+        .cache = scope->subject == POLICY_FUNCTIONS
+                     ? json_string_value(ctl_at(peer->terms, "cache"))
+                     : NULL,
+        .keep = peering_terms_keep(peer, scope->subject),
+        .replies = peering_terms_allow_replies(peer, scope->subject, share_direction(scope)),
+    };
+}
+
+static void
+add_transit(struct sharing *sharing, struct policy_scope scope)
+{
+    bool imports_any = !sharing->shares;
+    for (scope.subject = 0; scope.subject < POLICY_SUBJECT_COUNT; scope.subject++) {
+        struct reason prefix;
+        bool imports = sharing->shares && find_imported(sharing, scope, &prefix);
+        imports_any = imports_any || imports;
+        if (imports || !sharing->shares || scope.subject == POLICY_FUNCTIONS) {
+            add_item(sharing, &scope);
+        }
+    }
+    if (!peering_is_partner(sharing->peer, scope.origin) || !imports_any) {
+        ctl_warn(sharing->peer->ctl, "--transit %s names no partner that this bridge imports from",
+            scope.origin);
+    }
+}
+
+void
+share_items_read(struct sharing *sharing)
+{
+    const struct peering *peer = sharing->peer;
+    struct policy_scope scope = { .since = log_sink_now().wall };
+    sharing->items = arena_take(&sharing->arena,
+        (size_t)peer->ctl->line.argc * POLICY_SUBJECT_COUNT * sizeof(*sharing->items));
+    CHECK(sharing->items != NULL);
+    for (scope.direction = 0; scope.direction <= POLICY_IMPORT; scope.direction++) {
+        for (scope.subject = 0; scope.subject < POLICY_SUBJECT_COUNT; scope.subject++) {
+            CTL_EACH (
+                pattern, peering_terms_patterns(peer, scope.subject, share_direction(&scope))) {
+                scope.pattern = json_string_value(pattern);
+                add_item(sharing, &scope);
+            }
+        }
+    }
+    CTL_EACH (origin, ctl_at(peer->terms, "transit")) {
+        add_transit(sharing,
+            (struct policy_scope){ .origin = json_string_value(origin), .since = scope.since });
+    }
+}
+
+/* ---- Words ---- */
+
+/* The item's names behind our rules, as a pattern; empty if these rename in another way than by a prefix. false: none passes. */
+static bool
+find_resulting(struct sharing *sharing, const struct share_item *item, struct reason *pattern)
+{
+    struct reason imported = { "" };
+    bool has_prefix = false;
+    bool passes = find_accepted(sharing, &item->scope,
+        sharing->shares ? sharing->edit.loaded : sharing->before, pattern, &has_prefix);
+    if (item->scope.origin != NULL) {
+        (void)find_imported(sharing, item->scope, &imported);
+    }
+    reason_add(
+        pattern, "%s%s", imported.text, item->scope.origin != NULL ? "**" : item->scope.pattern);
+    *pattern = has_prefix ? *pattern : (struct reason){ "" };
+    return passes;
+}
+
+static bool
+is_on(const char *time)
+{
+    return time != NULL && strcmp(time, POLICY_EDIT_OFF) != 0;
+}
+
+static void
+add_time(struct reason *text, const char *done, const char *time)
+{
+    if (is_on(time)) {
+        reason_add(text, ", %s for %s", done, time);
+    } else if (time != NULL) {
+        reason_add(text, ", not %s", done);
+    }
+}
+
+void
+share_items_print(struct sharing *sharing)
+{
+    for (size_t i = 0; i < sharing->item_count; i++) {
+        const struct share_item *item = &sharing->items[i];
+        const struct policy_scope *scope = &item->scope;
+        const char *kind = policy_subject_name(scope->subject);
+        struct reason resulting;
+        struct reason what;
+        bool passes = find_resulting(sharing, item, &resulting);
+        if (scope->origin != NULL) {
+            reason_set(&what, "all %s imported from %s", kind, scope->origin);
+        } else {
+            bool is_renamed =
+                resulting.text[0] != '\0' && strcmp(resulting.text, scope->pattern) != 0;
+            reason_set(&what, "%s %s%s%s", kind, scope->pattern, is_renamed ? " as " : "",
+                is_renamed ? resulting.text : "");
+        }
+        reason_add(&what, "%s", item->terms.replies ? ", with replies" : "");
+        add_time(&what, "kept", item->terms.keep);
+        add_time(&what, "cached", item->terms.cache);
+        ctl_print_line("%s %s %s: %s",
+            sharing->shares ? "Now"
+            : passes        ? "No longer"
+                            : "Was not",
+            scope->direction == POLICY_EXPORT ? "exported to" : "imported from",
+            sharing->link->name, what.text);
+    }
+}
+
+/* Whether the partner has announced a function in the scope of an import. */
+static bool
+is_offered(struct sharing *sharing, const struct policy_scope *scope, const json_t *functions)
+{
+    CTL_EACH (row, scope->direction == POLICY_IMPORT && scope->subject == POLICY_FUNCTIONS
+                       ? functions
+                       : NULL) {
+        if (ctl_is(row, "side", "imported") &&
+            share_covers(sharing, scope, ctl_text(row, "source_name"), "")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Append the partner's option for an item, if it needs one. Returns whether the partner should give these new names a prefix. */
+static bool
+add_mirrored(struct sharing *sharing, const struct share_item *item, struct buf *options)
+{
+    struct policy_scope mirrored = { .subject = item->scope.subject,
+        .pattern = item->scope.pattern };
+    struct reason resulting;
+    struct reason prefix;
+    bool has_prefix = false;
+    if (!find_resulting(sharing, item, &resulting)) {
+        return false;
+    }
+    if (item->scope.direction == POLICY_EXPORT) {
+        /* Without a prefix, no pattern names an origin's exports, and the partner must not stop all others. */
+        bool is_unknown = resulting.text[0] == '\0' ||
+                          (item->scope.origin != NULL && strcmp(resulting.text, "**") == 0);
+        mirrored.direction = POLICY_IMPORT;
+        mirrored.pattern = is_unknown ? SHARE_UNKNOWN_NAMES : resulting.text;
+    }
+    buf_add_u8(options, ' ');
+    buf_add_text(options, share_option(&mirrored).text);
+    return sharing->shares && mirrored.direction == POLICY_IMPORT && item->scope.pattern != NULL &&
+           strcmp(mirrored.pattern, item->scope.pattern) == 0 &&
+           !find_accepted(sharing, &item->scope, sharing->before, &prefix, &has_prefix);
+}
+
+json_t *
+share_partner_command(struct sharing *sharing)
+{
+    const char *own = sharing->peer->config->bridge.federation;
+    const char *keep = ctl_text(sharing->peer->terms, "keep");
+    const char *cache = ctl_text(sharing->peer->terms, "cache");
+    json_t *functions = share_live_list(sharing, POLICY_FUNCTIONS);
+    struct buf options = ctl_buf(SIZE_MAX);
+    bool needs_prefix = false;
+    for (size_t i = 0; i < sharing->item_count; i++) {
+        const struct share_item *item = &sharing->items[i];
+        if (is_on(item->terms.cache) || !is_offered(sharing, &item->scope, functions)) {
+            needs_prefix = add_mirrored(sharing, item, &options) || needs_prefix;
+        }
+    }
+    json_t *command = options.size == 0
+                          ? NULL
+                          : json_sprintf("mpregctl %s %s%.*s%s%s%s%s%s%s",
+                                sharing->peer->ctl->command->name, shell_quote(own).text,
+                                SPAN_ARGS(buf_span(&options)), needs_prefix ? " --prefix " : "",
+                                needs_prefix ? shell_quote(ctl_path("%s.", own).text).text : "",
+                                keep[0] == '\0' ? "" : " --keep ", keep,
+                                cache[0] == '\0' ? "" : " --cache ", cache);
+    buf_destroy(&options);
+    json_decref(functions);
+    return command;
+}

@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_share_list.c - what crosses a link, and what the partner offers in vain. Nobody announces topics, so their rules stand for them. */
+#include <stdlib.h>
+
+#include "base/shell_quote.h"
+#include "ctl/share/ctl_share.h"
+#include "ctl/show/ctl_view.h"
+
+#define OFFERED "offered"
+
+struct row {
+    const char *state;
+    enum policy_subject subject;
+    struct span name;
+    struct span as; /* empty: the name stays */
+    struct span rule;
+};
+
+static json_t *
+text_or_null(struct span text)
+{
+    return text.size == 0 ? json_null() : json_stringn((const char *)text.data, text.size);
+}
+
+static void
+add_row(json_t *rows, struct row row)
+{
+    (void)json_array_append_new(
+        rows, json_pack("{s:s,s:s,s:o,s:o,s:o}", "state", row.state, "kind",
+                  policy_subject_noun(row.subject), "name", text_or_null(row.name), "as",
+                  text_or_null(span_equal(row.as, row.name) ? SPAN_NONE : row.as), "rule",
+                  text_or_null(row.rule)));
+}
+
+static struct span
+member(const json_t *object, const char *key)
+{
+    return span_from_text(ctl_text(object, key));
+}
+
+static void
+add_functions(const struct sharing *sharing, json_t *rows)
+{
+    json_t *functions = share_live_list(sharing, POLICY_FUNCTIONS);
+    CTL_EACH (one, functions) {
+        if (ctl_is(one, "side", "rejected")) {
+            add_row(rows, (struct row){ OFFERED, POLICY_FUNCTIONS, member(one, "name"),
+                              .rule = member(one, "rule") });
+        } else if (!ctl_is(one, "side", "denied")) {
+            add_row(
+                rows, (struct row){ ctl_text(one, "side"), POLICY_FUNCTIONS,
+                          member(one, "source_name"), member(one, "name"), member(one, "rule") });
+        }
+    }
+    json_decref(functions);
+}
+
+static void
+add_services(const struct sharing *sharing, json_t *rows)
+{
+    json_t *services = share_live_list(sharing, POLICY_SERVICES);
+    CTL_EACH (one, services) {
+        bool is_export = ctl_is(one, "direction", "export");
+        bool passes = ctl_is(one, "result", "passed");
+        if (passes || (!is_export && ctl_is(one, "result", "denied"))) {
+            add_row(rows, (struct row){ !passes     ? OFFERED
+                                        : is_export ? "exported"
+                                                    : "imported",
+                              POLICY_SERVICES, member(one, "service"), member(one, "as"),
+                              member(one, "rule") });
+        }
+    }
+    json_decref(services);
+}
+
+/* A pattern as the options take it: {x} becomes *, and {x**} becomes **. */
+static struct reason
+without_captures(struct span pattern)
+{
+    struct reason plain = { "" };
+    while (pattern.size > 0) {
+        const struct span literal = span_take_until(&pattern, '{');
+        const struct span capture = span_take_until(&pattern, '}');
+        reason_add(&plain, "%.*s%s", SPAN_ARGS(literal),
+            capture.size == 0                        ? ""
+            : span_find(capture, '*') < capture.size ? "**"
+                                                     : "*");
+    }
+    return plain;
+}
+
+static void
+add_rules(const struct sharing *sharing, struct policy_scope side, json_t *rows)
+{
+    static const char *const states[2][2] = { { "not exported", "exported" },
+        { "not imported", "imported" } };
+    const struct policy_scope_rules rules = policy_scope_rules(&side, sharing->before);
+    for (uint32_t i = 0; i < rules.count; i++) {
+        const struct policy_rule_source *rule = &rules.items[i];
+        for (uint32_t k = 0; k == 0 || k < rule->functions.count; k++) {
+            const struct reason name = without_captures(
+                rule->functions.count == 0 ? SPAN("**") : rule->functions.items[k]);
+            struct reason as;
+            bool has_prefix = policy_edit_find_prefix(rule, &as);
+            reason_add(&as, "%s", name.text);
+            add_row(
+                rows, (struct row){ states[side.direction][rule->action], side.subject,
+                          span_from_text(name.text),
+                          has_prefix ? span_from_text(as.text) : rule->set_function, rule->id });
+        }
+    }
+}
+
+/* The partner's bridge says only whether it exports any topic. */
+static void
+add_offered_topics(const struct sharing *sharing, json_t *rows)
+{
+    json_t *answer = sharing->bridge == NULL ? NULL : ctl_get(sharing->bridge, "/v1/topics", NULL);
+    CTL_EACH (link, ctl_at(answer, "links")) {
+        if (span_is(ctl_link_name(link, "name"), sharing->link->name) &&
+            ctl_flag(link, "partner.exports") && !ctl_flag(link, "import.accepts")) {
+            add_row(rows, (struct row){ OFFERED, POLICY_TOPICS, .rule = SPAN("default") });
+        }
+    }
+    json_decref(answer);
+}
+
+static int
+compare(const void *a, const void *b)
+{
+    static const char *const keys[] = { "state", "kind", "name", "as", "rule" };
+    int order = 0;
+    for (size_t i = 0; order == 0 && i < COUNT_OF(keys); i++) {
+        order = strcmp(ctl_text(*(const json_t *const *)a, keys[i]),
+            ctl_text(*(const json_t *const *)b, keys[i]));
+    }
+    return order;
+}
+
+/* Takes `rows`. A name has a row for each of its versions, providers and sessions. */
+static json_t *
+sort_unique(json_t *rows)
+{
+    json_t *unique = json_array();
+    const json_t **sorted = ctl_sorted(rows, compare);
+    for (size_t i = 0; sorted != NULL && sorted[i] != NULL; i++) {
+        if (i == 0 || compare(&sorted[i - 1], &sorted[i]) != 0) {
+            (void)json_array_append_new(unique, json_deep_copy(sorted[i]));
+        }
+    }
+    free(sorted);
+    json_decref(rows);
+    return unique;
+}
+
+/* Print the command for the first offered function, with the prefix that the last import rule has. */
+static void
+print_advice(const struct sharing *sharing, const json_t *rows)
+{
+    struct policy_scope scope = { .direction = POLICY_IMPORT };
+    const struct policy_scope_rules rules = policy_scope_rules(&scope, sharing->before);
+    struct reason prefix;
+    bool has_prefix = rules.count > 0 &&
+                      policy_edit_find_prefix(&rules.items[rules.count - 1], &prefix) &&
+                      prefix.text[0] != '\0';
+    CTL_EACH (row, rows) {
+        if (!ctl_is(row, "state", OFFERED)) {
+            continue;
+        }
+        if (ctl_is(row, "kind", "topic")) {
+            ctl_print_line(
+                "%s exports topics; ask its operator for their names.", sharing->link->name);
+        } else if (scope.pattern == NULL && ctl_is(row, "kind", "function") &&
+                   ctl_is(row, "rule", "default")) {
+            scope.pattern = ctl_text(row, "name");
+            ctl_print_line("To take an offer: mpregctl share %s %s%s%s", sharing->link->name,
+                share_option(&scope).text, has_prefix ? " --prefix " : "",
+                has_prefix ? shell_quote(prefix.text).text : "");
+        }
+    }
+}
+
+void
+share_list(struct sharing *sharing)
+{
+    static const struct ctl_column columns[] = { { "STATE", "state", 0 }, { "KIND", "kind", 0 },
+        { "NAME", "name", 0 }, { "AS", "as", 0 }, { "RULE", "rule", 1 }, { 0 } };
+    json_t *links = peering_get(sharing->peer, "/v1/links?view=partners", "links", false);
+    bool is_live = ctl_is(ctl_local_link(links, sharing->link->name), "state", "up");
+    json_t *rows = json_array();
+    json_decref(links);
+    if (is_live) {
+        add_functions(sharing, rows);
+        add_services(sharing, rows);
+        add_offered_topics(sharing, rows);
+    }
+    for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        if (subject == POLICY_TOPICS || !is_live) {
+            add_rules(sharing, (struct policy_scope){ subject, .direction = POLICY_EXPORT }, rows);
+            add_rules(sharing, (struct policy_scope){ subject, .direction = POLICY_IMPORT }, rows);
+        }
+    }
+    rows = sort_unique(rows);
+    if (sharing->peer->ctl->json) {
+        ctl_print_answer(sharing->peer->ctl,
+            json_pack("{s:s,s:b,s:o}", "peer", sharing->link->name, "live", is_live, "names", rows),
+            "names");
+        return;
+    }
+    if (!is_live && !sharing->peer->files_only) {
+        ctl_print_line("%s, so this is only what the rules name.",
+            sharing->bridge == NULL ? "The bridge does not answer" : "The link is not up");
+    }
+    if (json_array_size(rows) == 0) {
+        ctl_print_line("Nothing is shared with %s.", sharing->link->name);
+    } else {
+        ctl_print_rows(rows, columns, false);
+    }
+    print_advice(sharing, rows);
+    json_decref(rows);
+}

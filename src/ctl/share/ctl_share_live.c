@@ -1,0 +1,386 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_share_live.c - what share and unshare ask and tell the running bridge, besides the reload. */
+#include "ctl/policy/ctl_policy_change.h"
+#include "ctl/policy/ctl_policy_differences.h"
+#include "ctl/share/ctl_share.h"
+#include "ctl/show/ctl_view.h"
+
+/* A bridge misses a function or topic for up to this long after its last use. */
+#define IN_USE_SECONDS (2 * 3600)
+
+json_t *
+share_live_list(const struct sharing *sharing, enum policy_subject subject)
+{
+    const char *kind = policy_subject_name(subject);
+    json_t *rows = json_array();
+    if (sharing->bridge != NULL) {
+        json_t *answer = ctl_get(sharing->bridge, ctl_cell("/v1/%s", kind).text,
+            ctl_path("link=%s%s", sharing->link->name,
+                subject == POLICY_FUNCTIONS ? "&limit=1000000" : "")
+                .text);
+        (void)json_array_extend(rows, ctl_at(answer, kind));
+        json_decref(answer);
+    }
+    return rows;
+}
+
+/* Why a reload would do more than the edit; NULL: it would not. */
+static const char *
+find_pending(const struct sharing *sharing, const json_t *trial)
+{
+    json_t *differences = ctl_get(sharing->bridge, "/v1/policy/differences", NULL);
+    json_t *status = ctl_get(sharing->bridge, "/v1/status", NULL);
+    bool differs = ctl_is(trial, "outcome", "compared") && ctl_policy_differences_any(differences);
+    bool is_applied = peering_has_text(ctl_at(status, "state.policy_differs"), sharing->link->name);
+    CTL_EACH (change, ctl_at(trial, "changes")) {
+        differs = differs || !ctl_flag(change, "needs_restart");
+    }
+    json_decref(status);
+    json_decref(differences);
+    return is_applied
+               ? "the link has an applied or rolled back policy, which the edited file would "
+                 "replace; correct the file, and run mpregctl policy reload first"
+           : differs || ctl_is(trial, "outcome", "refused")
+               ? "the files have other changes that are not in use; see mpregctl reload --dry-run, "
+                 "and reload first"
+               : NULL;
+}
+
+bool
+share_live_is_current(const struct sharing *sharing)
+{
+    if (sharing->bridge == NULL) {
+        return true;
+    }
+    struct ctl loud = *sharing->bridge;
+    loud.quiet = false;
+    json_t *trial = ctl_reload_run(
+        &loud, &(struct ctl_reload_request){ .author = sharing->peer->author, .dry_run = true });
+    const char *pending = trial == NULL ? NULL : find_pending(sharing, trial);
+    bool is_current = trial != NULL && (pending == NULL || peering_fail(sharing->peer,
+                                                               "nothing was changed: %s", pending));
+    (void)ctl_end_change(&loud, APP_FAILED);
+    json_decref(trial);
+    return is_current;
+}
+
+/* Whether a row of /v1/functions is in the scope, and on the side of those that pass or of those that do not. */
+static bool
+has_function(
+    struct sharing *sharing, const struct policy_scope *scope, const json_t *row, bool passes)
+{
+    static const char *const sides[2][2] = { { "denied", "exported" }, { "rejected", "imported" } };
+    return ctl_is(row, "side", sides[scope->direction][passes]) &&
+           share_covers(sharing, scope, ctl_text(row, passes ? "source_name" : "name"),
+               passes ? ctl_text(row, "origin") : "");
+}
+
+static void
+warn_if_unknown(struct sharing *sharing, const struct policy_scope *scope, const json_t *functions)
+{
+    const char *source = NULL;
+    CTL_EACH (row, functions) {
+        if (has_function(sharing, scope, row, true) || has_function(sharing, scope, row, false)) {
+            return;
+        }
+        if (ctl_is(row, "side", scope->direction == POLICY_EXPORT ? "exported" : "imported") &&
+            share_covers(sharing, scope, ctl_text(row, "name"), "")) {
+            source = ctl_text(row, "source_name");
+        }
+    }
+    if (source != NULL) {
+        ctl_warn(sharing->peer->ctl,
+            "%s matches only after a rename; give the earlier name, such as %s",
+            share_option(scope).text, reason_escape(span_from_text(source)).text);
+    } else {
+        ctl_warn(sharing->peer->ctl, "%s matches no function that %s now", share_option(scope).text,
+            scope->direction == POLICY_EXPORT ? "our cluster has" : "the partner offers");
+    }
+}
+
+void
+share_live_warn_of_unknown(struct sharing *sharing)
+{
+    json_t *functions = share_live_list(sharing, POLICY_FUNCTIONS);
+    for (size_t i = 0; sharing->bridge != NULL && i < sharing->item_count; i++) {
+        const struct policy_scope *scope = &sharing->items[i].scope;
+        if (scope->subject == POLICY_FUNCTIONS && scope->pattern != NULL) {
+            warn_if_unknown(sharing, scope, functions);
+        }
+    }
+    json_decref(functions);
+}
+
+/* ---- Recent use ---- */
+
+/* The comment by which share recognizes the silences of an unshare. */
+static struct reason
+comment_of(const struct sharing *sharing, const struct policy_scope *scope)
+{
+    struct reason comment;
+    reason_set(&comment, "unshare %s %s", sharing->link->name, share_option(scope).text);
+    return comment;
+}
+
+/* Count uses of `name`, as our cluster calls it, and note the silence that covers it. */
+static void
+add_use(struct sharing *sharing, const struct policy_scope *scope, const char *name,
+    json_int_t count, const char *silence)
+{
+    const char *kind = policy_subject_noun(scope->subject);
+    (void)json_object_set_new(sharing->silences, ctl_path("%s %s", kind, silence).text,
+        json_pack("{s:s,s:i,s:s,s:s}", kind, silence, "seconds", IN_USE_SECONDS, "author",
+            sharing->peer->author, "comment", comment_of(sharing, scope).text));
+    CTL_EACH (row, sharing->use) {
+        if (ctl_is(row, "name", name) && ctl_is(row, "kind", kind) &&
+            ctl_is(row, "direction", share_direction(scope))) {
+            (void)json_integer_set(ctl_at(row, "count"), ctl_integer(row, "count") + count);
+            return;
+        }
+    }
+    if (count > 0) {
+        (void)json_array_append_new(
+            sharing->use, json_pack("{s:s,s:s,s:s,s:I}", "kind", kind, "direction",
+                              share_direction(scope), "name", name, "count", count));
+    }
+}
+
+/* The calls of all siblings, as rows of /v1/usage. */
+struct calls {
+    const json_t *rows;
+    bool is_complete; /* else a function without a row may be in use too */
+};
+
+/* A function that other links use is silenced on this link alone, so that its faults there still raise alerts. */
+static void
+add_function(struct sharing *sharing, const struct policy_scope *scope, const char *name,
+    const struct calls *calls)
+{
+    json_int_t count = 0;
+    bool has_other_use = false;
+    CTL_EACH (row, calls->rows) {
+        if (!ctl_is(row, "function", name)) {
+            continue;
+        }
+        bool has_direction = ctl_is(row, "direction", share_direction(scope));
+        if (has_direction && text_list_has(&sharing->before->links, ctl_link_name(row, "link"))) {
+            count += ctl_integer(row, "calls");
+        } else {
+            /* The exports in transit end together with their import. */
+            has_other_use = has_other_use || has_direction || scope->direction == POLICY_EXPORT;
+        }
+    }
+    const struct ctl_path subject =
+        ctl_path("%s:%s:%s", sharing->link->name, share_direction(scope), name);
+    add_use(sharing, scope, name, count, has_other_use ? subject.text : name);
+}
+
+/* The recorded calls also name functions that are gone, as when the partner has unshared them first. */
+static void
+add_functions(struct sharing *sharing, const struct policy_scope *scope, const json_t *functions,
+    const struct calls *calls)
+{
+    bool is_export = scope->direction == POLICY_EXPORT;
+    json_t *names = json_object();
+    const char *name = NULL;
+    const json_t *value = NULL;
+    CTL_EACH (row, calls->rows) {
+        const json_t *facts = json_array_get(ctl_at(row, "facts"), 0);
+        if (facts != NULL && ctl_is(row, "direction", share_direction(scope)) &&
+            text_list_has(&sharing->before->links, ctl_link_name(row, "link")) &&
+            share_covers(sharing, scope, ctl_text(facts, "function"), ctl_text(facts, "origin"))) {
+            (void)json_object_set_new(names, ctl_text(row, "function"), json_true());
+        }
+    }
+    CTL_EACH (row, calls->is_complete ? NULL : functions) {
+        if (has_function(sharing, scope, row, true)) {
+            (void)json_object_set_new(
+                names, ctl_text(row, is_export ? "source_name" : "name"), json_true());
+        }
+    }
+    json_object_foreach(names, name, value)
+    {
+        add_function(sharing, scope, name, calls);
+    }
+    json_decref(names);
+}
+
+/* One subscription pattern for all topics of the scope, by their names in our cluster. Where none is exact, the local name itself. */
+static struct reason
+silence_of_topic(const struct policy_scope *scope, const char *topic, const char *local)
+{
+    struct reason pattern;
+    size_t prefix_size = strlen(local) - strlen(topic);
+    bool is_exact = scope->pattern != NULL && strlen(local) >= strlen(topic) &&
+                    strcmp(&local[prefix_size], topic) == 0 &&
+                    (prefix_size == 0 || local[prefix_size - 1] == '.');
+    reason_set(&pattern, "%.*s", is_exact ? (int)prefix_size : 0, local);
+    for (struct span rest = span_from_text(scope->pattern); is_exact && rest.size > 0;) {
+        struct span segment = span_take_until(&rest, '.');
+        segment = span_is(segment, "**") ? SPAN("#") : segment;
+        is_exact = segment.size == 1 || span_find(segment, '*') == segment.size;
+        reason_add(&pattern, "%.*s%s", SPAN_ARGS(segment), rest.size > 0 ? "." : "");
+    }
+    if (!is_exact) {
+        reason_set(&pattern, "%s", local);
+    }
+    return pattern;
+}
+
+static void
+add_topics(struct sharing *sharing, const struct policy_scope *scope, const json_t *link)
+{
+    bool is_export = scope->direction == POLICY_EXPORT;
+    CTL_EACH (row, ctl_at(link, is_export ? "export.topics" : "import.topics")) {
+        const char *topic = ctl_text(row, "topic");
+        const char *local = is_export ? topic : ctl_text(row, "as");
+        if (local[0] != '\0' && ctl_integer(row, "passed") > 0 &&
+            ctl_real(row, "seconds_ago") < IN_USE_SECONDS &&
+            share_covers(sharing, scope, topic, ctl_text(row, "origin"))) {
+            add_use(sharing, scope, local, ctl_integer(row, "passed"),
+                silence_of_topic(scope, topic, local).text);
+        }
+    }
+}
+
+/* Publications that wait for the partner are discarded if the new policy denies them. */
+static void
+warn_of_backlogs(struct sharing *sharing, const struct policy_scope *scope, const json_t *link)
+{
+    const struct policy_scope_rules rules = policy_scope_rules(scope, sharing->before);
+    const bool *decides = policy_scope_find_deciders(scope, sharing->before, &sharing->arena);
+    CTL_EACH (backlog, decides == NULL ? NULL : ctl_at(link, "streams.backlogs")) {
+        uint32_t i = 0;
+        while (i < rules.count && !span_is(rules.items[i].id, ctl_text(backlog, "rule"))) {
+            i++;
+        }
+        if (i < rules.count && decides[i] && ctl_integer(backlog, "waiting") > 0) {
+            ctl_warn(sharing->peer->ctl,
+                "%" JSON_INTEGER_FORMAT
+                " publications wait in the backlog of rule %s; those of %s will be lost",
+                ctl_integer(backlog, "waiting"), ctl_text(backlog, "rule"),
+                share_option(scope).text);
+        }
+    }
+}
+
+static void
+add_topics_of_links(struct sharing *sharing, const struct policy_scope *scope, const json_t *links)
+{
+    CTL_EACH (link, links) {
+        if (text_list_has(&sharing->before->links, ctl_link_name(link, "name"))) {
+            add_topics(sharing, scope, link);
+        }
+        if (scope->direction == POLICY_EXPORT && ctl_is(link, "name", sharing->link->name)) {
+            warn_of_backlogs(sharing, scope, link);
+        }
+    }
+}
+
+const char *
+share_live_find_use(struct sharing *sharing)
+{
+    if (sharing->bridge == NULL) {
+        return NULL;
+    }
+    struct ctl all = *sharing->bridge;
+    all.bridges = ctl_siblings_list(&all);
+    json_t *topics = ctl_gather(&all, "/v1/topics", NULL);
+    json_t *stored = ctl_gather(&all, "/v1/usage", "since=2h&details=1&limit=10000");
+    bool is_stored = stored != NULL && ctl_at(stored, "error") == NULL;
+    json_t *usage = is_stored ? json_incref(stored) : ctl_gather(&all, "/v1/usage/recent", NULL);
+    json_t *functions = share_live_list(sharing, POLICY_FUNCTIONS);
+    struct calls calls = { ctl_at(usage, "functions"), is_stored && !ctl_flag(usage, "more") };
+    CTL_EACH (bridge, all.bridges) {
+        if (ctl_at(bridge, "error") != NULL) {
+            ctl_warn(&all, "the use on sibling %s is unknown: %s", ctl_text(bridge, "bridge"),
+                ctl_text(bridge, "error"));
+            calls.is_complete = false;
+        }
+    }
+    for (size_t i = 0; i < sharing->item_count; i++) {
+        const struct policy_scope *scope = &sharing->items[i].scope;
+        if (scope->subject == POLICY_FUNCTIONS) {
+            add_functions(sharing, scope, functions, &calls);
+        } else if (scope->subject == POLICY_TOPICS) {
+            add_topics_of_links(sharing, scope, ctl_at(topics, "links"));
+        }
+    }
+    json_decref(functions);
+    json_decref(usage);
+    json_decref(stored);
+    json_decref(topics);
+    json_decref(all.bridges);
+    return is_stored ? "the last 2 hours" : "the last minutes";
+}
+
+/* ---- Silences ---- */
+
+static void
+warn_of_older_bridges(const struct ctl *ctl)
+{
+    json_t *bridges = ctl_siblings_list(ctl);
+    CTL_EACH (bridge, bridges) {
+        json_t *status =
+            ctl_siblings_get(ctl, json_array_get(bridges, bridge_at), "/v1/status", NULL);
+        if (status != NULL && strverscmp(ctl_text(status, "version"), "0.7") < 0) {
+            ctl_warn(ctl,
+                "%s may raise an alert: before 0.7.0, a bridge cannot silence a topic, or a "
+                "function on one link",
+                ctl_text(bridge, "bridge"));
+        }
+        json_decref(status);
+    }
+    json_decref(bridges);
+}
+
+static void
+add_silences(const struct sharing *sharing)
+{
+    const char *name = NULL;
+    json_t *body = NULL;
+    size_t refused = 0;
+    bool needs_newer = false;
+    json_object_foreach(sharing->silences, name, body)
+    {
+        needs_newer = needs_newer || ctl_at(body, "topic") != NULL || strchr(name, ':') != NULL;
+        refused += !ctl_send(sharing->bridge, "/v1/silences/add", json_incref(body));
+    }
+    if (refused > 0) {
+        ctl_warn(sharing->bridge,
+            "the bridge has refused %zu of %zu silences; see mpregctl silence and mpregctl alerts",
+            refused, json_object_size(sharing->silences));
+    }
+    if (needs_newer) {
+        warn_of_older_bridges(sharing->bridge);
+    }
+}
+
+static void
+end_silences(
+    const struct sharing *sharing, const struct policy_scope *scope, const json_t *silences)
+{
+    CTL_EACH (silence, silences) {
+        if (ctl_is(silence, "comment", comment_of(sharing, scope).text) &&
+            ctl_is(silence, "kind", policy_subject_noun(scope->subject))) {
+            json_decref(ctl_post(sharing->bridge, "/v1/silences/end",
+                json_pack(
+                    "{s:s,s:s}", "id", ctl_text(silence, "id"), "author", sharing->peer->author)));
+        }
+    }
+}
+
+void
+share_live_set_silences(const struct sharing *sharing)
+{
+    if (sharing->bridge == NULL) {
+        return;
+    }
+    json_t *answer = sharing->shares ? ctl_get(sharing->bridge, "/v1/silences", NULL) : NULL;
+    for (size_t i = 0; i < sharing->item_count; i++) {
+        end_silences(sharing, &sharing->items[i].scope, ctl_at(answer, "silences"));
+    }
+    json_decref(answer);
+    add_silences(sharing);
+    (void)ctl_end_change(sharing->bridge, APP_FAILED);
+}

@@ -1,0 +1,132 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What share and unshare do to policy files. prop_policy_edit.c has the many styles; this has exact texts, refusals and the disk."""
+import codecs
+import concurrent.futures
+import json
+import os
+import pathlib
+
+from hosts import HostsCase, absent_node
+
+HEAD = "policy: eu\nlinks: eu\n"
+WILD = "export:\n  rules:\n    # Orders\n    - {id: orders, match: {function: 'orders.*'}, action: accept}  # since May\n"
+STOCK = "{id: stock-count, match: {function: stock.count}, action: accept}"
+
+
+class FilesTest(HostsCase):
+    def setUp(self):
+        super().setUp()
+        self.us = self.first_bridge("us", seed=absent_node())
+        self.folder = pathlib.Path(self.us.folder)
+        self.file = self.folder / "eu.yaml"
+        self.add_link("eu")
+
+    def add_link(self, name, policy=None):
+        (self.folder / f"peers/{name}.yaml").write_text(f"{{name: {name}, federation: {name}, accept: true, ca_file: ../authority/ca.pem, policy: ../{policy or name}.yaml}}")
+
+    def edit(self, text, command):
+        """The new text, which the diff of --dry-run has foretold."""
+        self.file.write_text(HEAD + text)
+        self.us.shell(f"mpregctl {command} --files-only --dry-run > ../diff && patch --fuzz 0 --output patched eu.yaml ../diff")
+        self.assertEqual(self.file.read_text(), HEAD + text)
+        self.us.ctl(f"{command} --files-only")
+        self.assertEqual(self.file.read_text(), self.us.read("patched"))
+        return self.file.read_text().removeprefix(HEAD)
+
+    def refuse(self, text, command, words, code=1):
+        self.file.write_text(text if text.startswith("policy") else HEAD + text)
+        before = self.us.files()
+        self.assertRegex(self.us.ctl(f"{command} --files-only", code), words)
+        self.assertEqual(self.us.files(), before)
+
+    def test_only_the_needed_lines_change(self):
+        rest = "    - {id: rest, action: reject, reason: private}\n"
+        anchored = "x-rules: &mine\n- &rule {id: a, match: {function: a.b}, action: accept}\nexport: {rules: *mine}\nimport: {rules: [*rule]}\n"
+        for before, command, after in (
+            (WILD + rest, "share eu --export stock.count", f"{WILD}    - {STOCK}\n{rest}"),
+            (WILD[:-1], "share eu --export stock.count", f"{WILD}    - {STOCK}"),
+            ("export: {rules: []}\n", "share eu --export stock.count", f"export: {{rules: [{STOCK}]}}\n"),
+            ("import:\n    rules: []  # none\n", "share eu --import 'a.*' --prefix eu.",
+             "import:\n    rules:  # none\n      - id: a\n        match: {function: 'a.{part1}'}\n        set: {function: 'eu.a.{part1}'}\n        action: accept\n"),
+            (WILD, "share eu --export-topic '@$.*' --keep 360m --replies",
+             WILD + "topics:\n  export:\n    rules:\n      - {id: names, match: {topic: '@@$$.*'}, action: accept, keep: {for: 6h}, replies: true}\n"),
+            (WILD, "share eu --export 'orders.*' --cache 5s", WILD.replace("accept}", "accept, cache: {for: 5s}}")),
+            (WILD.replace("accept}", "accept, cache: {for: 5s}, compression: off}"), "share eu --export orders.put --cache off",
+             WILD.replace("accept}", "accept, cache: {for: 5s}, compression: off}").replace(
+                 "    # O", "    - {id: orders-put, match: {function: orders.put}, compression: 'off', action: accept}\n    # O")),
+            (WILD, "unshare eu --export orders.delete",
+             WILD.replace("    # O", "    - {id: unshared-orders-delete, match: {function: orders.delete}, action: reject}\n    # O")),
+            (WILD, "unshare eu --export '**'", "export:\n  rules: []\n    # Orders\n"),
+            (WILD.replace("'orders.*'", "[a.b, a.c, b.d]"), "unshare eu --export 'a.*'", WILD.replace("'orders.*'", "[b.d]")),
+            (anchored, "unshare eu --export a.b", anchored.replace("- &", "- {id: unshared-a-b, match: {function: a.b}, action: reject}\n- &")),
+        ):
+            with self.subTest(command):
+                self.assertEqual(self.edit(before, command), after)
+
+    def test_json_stays_json(self):
+        for indent in (None, 2):
+            self.file.write_text(json.dumps({"policy": "eu", "links": ["eu"], "x-note": "\U0001f642", "export": {"rules": []}}, indent=indent))
+            self.us.ctl("share eu --export a.b --export-topic 'a.*' --replies --files-only")
+            self.assertEqual(json.loads(self.file.read_text())["topics"]["export"]["rules"], [{"id": "a", "match": {"topic": "a.*"}, "action": "accept", "replies": True}])
+
+    def test_the_file_keeps_its_encoding_link_mode_and_owner(self):
+        target = self.folder / "in-git.yaml"
+        self.file.symlink_to(target.name)
+        for secret in ("token", "us-1.key"):
+            (self.folder / secret).unlink()
+        owner = (1234, 4321) if os.geteuid() == 0 else (os.geteuid(), os.getegid())
+        for mark, encoding, newline in ((codecs.BOM_UTF8, "utf-8", "\r\n"), (codecs.BOM_UTF16_LE, "utf-16-le", "\r\n"), (codecs.BOM_UTF16_BE, "utf-16-be", "\r")):
+            before, after = (mark + f"# K\u00f6ln \U0001f642\n{HEAD}{WILD}{more}".replace("\n", newline).encode(encoding) for more in ("", f"    - {STOCK}\n"))
+            target.write_bytes(before)
+            target.chmod(0o640)
+            os.chown(target, *owner)
+            expected = {**self.us.files(), **dict.fromkeys(("eu.yaml", target.name), (after, 0o100640, *owner))}
+            self.us.ctl("share eu --export stock.count --files-only")
+            self.assertEqual((self.us.files(), self.file.is_symlink()), (expected, True))
+
+    def test_commands_at_once_lose_no_edit(self):
+        self.file.write_text(HEAD)
+        names = [f"job.n{number}" for number in range(6)]
+        with concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
+            list(pool.map(lambda name: self.us.ctl(f"share eu --export {name} --files-only"), names))
+        self.assertEqual([one["name"] for one in self.us.json("share eu --files-only")["names"]], names)
+
+    def test_a_refusal_names_its_cause(self):
+        rejects = WILD.replace("accept", "reject, reason: ask legal")
+        for text, command, words in (
+            (rejects, "share eu --export a.b --export orders.get", r"rule 'orders' \(\S*eu.yaml:6\) rejects it: ask legal"),
+            (f"export: {{rules: [{{id: pause, action: reject}}, {STOCK}]}}", "share eu --export a.b", "rule 'pause'"),
+            ("assert: [never: {export: {function: 'vault.**'}}]", "share eu --export '*.open'", "does not hold.*vault.open"),
+            (WILD + "tests: [{name: t, export: {function: orders.get}, expect: {action: accept}}]", "unshare eu --export orders.get", "test 't' fails"),
+            (f"export: {{rules: &both [{STOCK}]}}\nimport: {{rules: *both}}", "share eu --export a.b", "would change more"),
+            (f"x-base: &base {{rules: [{STOCK}]}}\nexport: {{<<: *base}}", "share eu --export a.b", "would change more"),
+            (WILD.replace("accept", "accept, limits: {rate: 1/s}"), "share eu --export orders.get --cache 1s", "cannot be split"),
+            (WILD.replace("export", "import"), "share eu --import orders.get --prefix eu.", "under another name"),
+            ("", "share eu --export-topic mpreg.x", "reserves"),
+            ("", "share eu --export-service db", "NAME.NAMESPACE"),
+            ("", "share eu --export " + "*." * 20, "wildcards"),
+            ("", "share ue --export a.b", "no partner 'ue' .partners: eu"),
+        ):
+            with self.subTest(command):
+                self.refuse(text, command, words)
+        for command, words in (("unshare eu", "say what"), ("share eu --export a --prefix b.", "needs an import"), ("share eu --export a --keep 1h", "needs a topic"),
+                               ("share eu --export a --cache 31d", "0s to 30d"), ("peer update eu --export a", "mpregctl share"),
+                               ("silence --link eu --for 1h --comment K\udcf6ln", "--comment is not UTF-8")):
+            self.refuse("", command, words, 64)
+        self.file.write_text(HEAD + rejects)
+        self.assertRegex(self.us.ctl("share eu --export '*.get' --files-only"), "rule 'orders' .* rejects a part of it")
+
+    def test_a_file_of_other_partners_needs_consent(self):
+        self.add_link("ap", policy="eu")
+        self.refuse("policy: both\nlinks: [eu, ap]\n", "share eu --export a.b", "eu.yaml also applies to ap; --shared-file")
+        self.us.ctl("share eu --export a.b --shared-file --files-only")
+
+        self.add_link("ap")
+        include, common = "include: common.yaml\n", self.folder / "common.yaml"
+        common.write_text(WILD)
+        (self.folder / "ap.yaml").write_text(f"policy: ap\nlinks: ap\n{include}assert: [always: {{export: {{function: orders.get}}}}]")
+        self.assertIn("stock.count", self.edit(include, "share eu --export stock.count"))
+        self.refuse(include, "unshare eu --export orders.delete", "common.yaml also applies to ap")
+        self.refuse(include, "unshare eu --export orders.get --shared-file", "ap.yaml.* does not hold")
+        self.us.ctl("unshare eu --export orders.delete --shared-file --files-only")
+        self.assertIn("unshared-orders-delete", common.read_text())

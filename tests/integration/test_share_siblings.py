@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A change is done when all siblings have it: sync and --all over a real sshd, and what is said while siblings differ."""
+import os
+
+from hosts import HostsCase, printed_commands
+from sshd import Sshd
+from test_findings import findings, replace
+from world import await_that
+
+POLICY = "peers/eu.d/policy.yaml"
+
+
+def exported(host):
+    return {one["name"] for one in host.get_json("/v1/functions?side=exported")["functions"]}
+
+
+class SiblingsTest(HostsCase):
+    def setUp(self):
+        super().setUp()
+        self.us, self.eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(self.eu, self.us, "--import '**' --prefix us.", "--export 'math.*'")
+        self.sshd = Sshd(self)
+        self.us.environment = {"MPREG_SSH": self.sshd.command}
+
+    def add_siblings(self, *names):
+        hosts = [self.new_host(name) for name in names]
+        self.sshd.admit(*hosts)
+        for host in hosts:
+            self.us.ctl(f"sync {host.name} --address {host.address} --force")
+            host.start().await_far("eu-1")
+        await_that("the siblings work", lambda: {"us-1", *names} == {
+            one["bridge"] for one in self.us.get_json("/v1/siblings?fresh=1")["bridges"] if one.get("partners", {}).get("eu", {}).get("working")})
+        return hosts
+
+    def test_one_command_reaches_each_sibling(self):
+        us, (second, third) = self.us, self.add_siblings("us-2", "us-3")
+        self.assertRegex(us.ctl("share eu --export text.upper --all"), r"(Sibling us-[23] has the files.\n){2}$")
+        for host in (second, third):
+            self.assertEqual(host.read(POLICY), us.read(POLICY))
+            await_that("the sibling exports it", lambda host=host: exported(host) == {"math.add", "text.upper"})
+
+        self.sshd.admit(third)
+        self.assertIn("Sibling us-2 lacks the files: ssh cannot log in", us.ctl("unshare eu --export text.upper --yes --all", 2))
+        self.assertEqual([exported(host) for host in (us, second, third)], [{"math.add"}, {"math.add", "text.upper"}, {"math.add"}])
+        self.assertEqual({one["bridge"]: one["result"] for one in us.json("sync", 1)["siblings"]}, {"us-2": "failed", "us-3": "done"})
+        self.sshd.admit(second, third)
+        us.ctl(printed_commands("tasks/second-bridge.md", "Keep them alike")[0][1].removeprefix("mpregctl "))
+        self.assertEqual(exported(second), {"math.add"})
+
+        self.assertIn("Sibling us-1", second.ctl("share eu --export text.upper --all", 2))
+        self.assertIn("Sibling us-2 still differs", us.ctl("sync us-2", 2))
+        us.append(POLICY, "guard: {withdraw_max: 0%}\n")
+        us.ctl("reload")
+        self.assertIn("was edited here and stays", us.ctl("sync us-2", 2))
+        us.ctl("sync us-3")
+        self.assertIn("guard", us.ctl("sync us-2 --force", 1))
+        us.ctl("sync us-2 --force --files-only")
+        us.ctl("unshare eu --export 'math.*' --yes --force --all")
+        self.assertEqual([exported(host) for host in (us, second, third)], [set()] * 3)
+
+        self.assertIn("--remote", us.ctl("sync us-2 --remote absent", 1))
+        self.assertIn("add --address", us.ctl("sync us-4", 1))
+        us.ctl("sync us-4 --address 127.0.0.1", 1)
+        self.assertEqual(sorted(os.listdir(us.path("siblings"))), ["us-1", "us-2", "us-3"])
+
+    def test_a_function_that_a_sibling_still_shares_is_not_gone(self):
+        us = self.us
+        self.eu.node.await_knows("us.math.add")
+        self.assertEqual(self.eu.node.call("us.math.add", 1, 2), 3)
+        self.add_siblings("us-2")
+        self.assertNotIn("Sibling", us.ctl("reload"))
+        self.world.write("other.yaml", us.read(POLICY).replace("math.*", "math.add"))
+        self.assertIn("Sibling us-2 now differs. This change is not in the files", us.ctl("policy apply ../other.yaml"))
+        self.assertNotIn("Sibling", us.ctl("policy rollback"))
+
+        replace(us, POLICY, "action: accept", "action: reject")
+        for command in ("reload", "policy reload", "share eu --export text.upper"):
+            said = us.ctl(command)
+            self.assertTrue(said.endswith("Sibling us-2 now differs.\nTo carry the change over: mpregctl sync\n"), said)
+            self.assertNotIn("everything is in use", said)
+        await_that("the verdict says so", lambda: "us-1 has stopped exporting math.add, but it is still shared by us-2"
+                   in us.get_json("/v1/findings?fresh=1")["verdict"]["text"])
+        self.assertNotIn("function-lost", [one["id"] for one in findings(us)])
+
+        us.ctl("sync")
+        us.ctl("share eu --export stock.count")
+        await_that("another difference hides no loss", lambda: "function-lost" in [one["id"] for one in findings(us)])
