@@ -209,3 +209,23 @@ TEST_LOOP(an_exporter_has_stopped_a_topic_only_if_the_partner_still_wants_it, 0,
     expect_party(
         _i == 0 ? "topics-stopped" : "topics-blocked", _i == 2 ? "partner_bridge" : "bridge");
 }
+
+TEST(a_silenced_export_is_no_stopped_topic_once_it_is_out_of_use)
+{
+    open_world(EXPORTS);
+    admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &no_alerts };
+    rig_far_interest(&rig, far[TO_EU],
+        (struct link_interest){ .term = 1, .imports = true, .patterns = LIST(T("a.x")) });
+    rig_peer_publish(&rig, node, (struct fabric_publication){ .published.topic = SPAN("a.x") });
+    (void)party_after(SEC_NS);
+    struct policy *policy = load_policy(
+        "topics: {export: {rules: [{id: all, match: {topic: a.y}, action: accept}]}}\n");
+    struct policy *policies[] = { policy, policy };
+    ck_assert(bridge_reload_begin(
+        us(), &(struct reload_request){ .policies = policies, .apply = true, .force = true }));
+    admin.alerts.silences.active = json_pack("{s:b}", "topic a.x", true);
+    (void)party_after(5 * SEC_NS);
+    rig.now.mono.ns += 3600 * SEC_NS;
+    expect_party("topics-blocked", "bridge");
+    json_decref(admin.alerts.silences.active);
+}
