@@ -7,10 +7,14 @@ import socket
 import subprocess
 from pathlib import Path
 
+import task_pages
 from authority import Authority
 from load import Load
 from peering import PeerCase
 from world import ROOT, await_that, free_port
+
+PAGE, HEADING = "tasks/network.md", "HTTPS front ends"
+SECTION = task_pages.sections(PAGE)[HEADING]
 
 
 class FrontEndCase(PeerCase):
@@ -29,7 +33,7 @@ class FrontEndCase(PeerCase):
         return f"wss://localhost:{port or self.front_port}/{path}"
 
     def recipe(self, title, changes=()):
-        text = re.search(rf"^### {title}\n.*?^```\w+\n(.*?)^```", Path(ROOT, "docs/tasks/network.md").read_text(), re.S | re.M)[1]
+        text = re.search(rf"(?ms)^### {title}\n.*?^```\w+\n(.*?)^```", SECTION)[1]
         text = re.sub(r" :?443 ", f" 127.0.0.1:{self.front_port} ", text.replace("eu-", "us-"))
         for old, new in (("10.0.0.1:9443", f"127.0.0.1:{self.port}"), ("10.0.0.2:9443", f"127.0.0.1:{self.second_port}"),
                          ("/etc/gateway", self.world.folder), *changes):
@@ -73,13 +77,14 @@ class FrontEndCase(PeerCase):
 
     def sides(self):
         """us and eu, with nodes and without links. The host of eu trusts the front end."""
-        us, eu = self.side("us", serves=True, link_listen=f"127.0.0.1:{self.port}"), self.side("eu", serves=True, starts=False)
+        us = self.side("us", serves=True, link_listen=f"127.0.0.1:{self.port}", forwarded_for_from="127.0.0.1")
+        eu = self.side("eu", serves=True, starts=False)
         eu.start(env=os.environ | {"SSL_CERT_FILE": self.world.path("gateway-ca.pem")}).await_fact("bridge.ready")
         return us, eu
 
-    def pair_under_load(self, us, eu, address):
+    def pair_under_load(self, us, eu, *options):
         """The calls are larger than a frame, also when compressed."""
-        self.pair(us, eu, ["--address", address, "--export", "text.*"], ["--import", "text.*", "--prefix", "us."])
+        self.pair(us, eu, [*options, "--export", "text.*"], ["--import", "text.*", "--prefix", "us."])
         eu.node.await_knows("us.text.upper")
         load = Load(eu.node, "us.text.upper", str.upper, clients=1, padding=os.urandom(30000).hex())
         self.addCleanup(load.stop)

@@ -27,6 +27,7 @@ ELSEWHERE = {
     ("tasks/hub.md", "Change what a site gets"): "tests/integration/test_hub_page.py",
     ("tasks/hub.md", "Check it"): "tests/integration/test_hub_page.py",
     ("tasks/hub.md", "Connect the sites"): "tests/integration/test_hub_page.py",
+    ("tasks/network.md", "HTTPS front ends"): "tests/integration/front_ends.py",
     ("tasks/installation.md", "Containers"): "tests/kube/containers.py",
     ("tasks/kubernetes.md", "Check"): "tests/kube/federations.py",
     ("tasks/kubernetes.md", "Install"): "tests/kube/federations.py",

@@ -3,17 +3,21 @@
 import contextlib
 import json
 import os
+import re
+import shlex
 import socket
 import ssl
 
 import tls_peer
 from fault_proxy import Proxy
-from front_ends import FrontEndCase
+from front_ends import SECTION, FrontEndCase
 from world import PATIENCE_SECONDS, await_that, free_port
 
 UPGRADE = ("GET /any HTTP/1.1\r\nHost: gateway\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
            "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n")
 CHECK = "GET / HTTP/1.0\r\n"
+# How a listener logs a dialer's address: a forwarded one has no port.
+FORWARDED, DIRECT = r"^127\.0\.0\.1$", r"^127\.0\.0\.1:"
 
 
 class Recipes(FrontEndCase):
@@ -60,7 +64,8 @@ class Recipes(FrontEndCase):
         bridges = self.listener(), self.second_listener()
         self.nginx(("server {", f"upstream any {{ server 127.0.0.1:{ports[0]} max_fails=0; server 127.0.0.1:{ports[1]} max_fails=0; }} server {{"),
                    locations="location = /any { proxy_pass http://any; }")
-        eu = self.dialer(connect=self.url("any"), max_bridges=4)
+        link = self.link("us", accept=None, connect=self.url("any"), wss_ca_file="gateway-ca.pem", max_bridges=4)
+        eu = self.bridge("eu-1", [link], retry={"cap": "2s"})
         for cut in ((0,), (0,), (1,), (0, 1), (0, 1)):
             self.await_bridges(eu, "us-1", "us-2")
             for bridge in bridges:
@@ -74,7 +79,8 @@ class Recipes(FrontEndCase):
 class Partners(FrontEndCase):
     def test_an_invitation_is_all_that_it_takes(self):
         front_end = self.nginx()
-        load = self.pair_under_load(*self.sides(), self.url())
+        options = re.search(r"mpregctl peer invite us (.*)", SECTION)[1].replace("wss://gateway.example/eu-", self.url("us-"))
+        load = self.pair_under_load(*self.sides(), *shlex.split(options))
         front_end.kill()
         front_end.wait()
         self.nginx()
@@ -83,14 +89,25 @@ class Partners(FrontEndCase):
     def test_an_update_moves_a_link_in_both_directions(self):
         self.nginx()
         us, eu = self.sides()
-        load = self.pair_under_load(us, eu, f"127.0.0.1:{self.port}")
-        for address, port in ((self.url(), self.front_port), (f"127.0.0.1:{self.port}", self.port)):
-            before = len(eu.facts("link.replaced", address=f":{port}$"))
+        load = self.pair_under_load(us, eu, "--address", f"127.0.0.1:{self.port}")
+        for address, seen in ((self.url(), FORWARDED), (f"127.0.0.1:{self.port}", DIRECT)):
+            before = len(us.facts("link.replaced", address=seen))
             update = self.peer(us, "update", "eu", "--address", address, "--out", self.world.path("update"))
             self.peer(eu, "accept", update["file"], "--code", update["code"])
-            await_that(f"the link is at {address}", lambda port=port, before=before: len(eu.facts("link.replaced", address=f":{port}$")) > before)
+            await_that(f"the link is at {address}", lambda seen=seen, before=before: len(us.facts("link.replaced", address=seen)) > before)
             load.await_more(8)
         self.assert_no_call_failed(load)
+
+    def test_each_session_moves_to_the_path_of_its_sibling(self):
+        bridges = self.listener(forwarded_for_from="127.0.0.1"), self.second_listener(forwarded_for_from="127.0.0.1")
+        self.nginx()
+        eu = self.dialer(connect=[f"127.0.0.1:{self.port}", f"127.0.0.1:{self.second_port}"], max_bridges=4)
+        self.await_bridges(eu, "us-1", "us-2")
+        eu.config["links"][0]["connect"] = [self.url("us-2"), self.url("us-1")]
+        self.reload(eu)
+        for bridge in bridges:
+            bridge.await_fact("link.replaced", address=FORWARDED)
+            bridge.await_fact("link.resumed")
 
 
 class Dialer(FrontEndCase):

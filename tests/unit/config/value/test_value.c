@@ -205,9 +205,8 @@ TEST(written_rate_reads_the_same)
     for (size_t i = 0; i < COUNT_OF(rate_cases); i++) {
         const struct rate_case *c = &rate_cases[i];
         struct rate rate = { .count = c->count, .period_ns = c->period_ns };
-        if (c->result == VALUE_OK) {
-            ck_assert_str_eq(value_write_rate(&rate).text, c->text);
-        }
+        ck_assert_msg(c->result != VALUE_OK || strcmp(value_write_rate(&rate).text, c->text) == 0,
+            "%s", c->text);
     }
 }
 
@@ -464,8 +463,8 @@ TEST(every_result_has_a_name)
     for (int a = VALUE_OK; a <= VALUE_BAD_PATH; a++) {
         ck_assert_str_ne(value_result_name((enum value_result)a), "unknown");
         for (int b = VALUE_OK; b < a; b++) {
-            ck_assert_str_ne(
-                value_result_name((enum value_result)a), value_result_name((enum value_result)b));
+            ck_assert(strcmp(value_result_name((enum value_result)a),
+                          value_result_name((enum value_result)b)) != 0);
         }
     }
 }
