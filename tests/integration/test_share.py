@@ -91,6 +91,16 @@ class ShareTest(HostsCase):
         us.ctl("unshare eu --import-topic 'orders.*' --yes")
         self.assertEqual([(one["kind"], one["name"]) for one in us.json("silence")["silences"]], [("topic", "eu.orders.*")])
 
+    def test_without_state_dir_the_last_minutes_count(self):
+        us, eu = self.link()
+        us.stop()
+        replace(us, "bridge.yaml", "\nstate_dir:", "\n# state_dir:")
+        us.start().await_far("eu-1")
+        await_that("a call passes", lambda: us.shell("mpregctl call eu.orders.get 7 || true") == "7\n")
+        eu.ctl("unshare us --export orders.get --yes")
+        self.assertIn("In use in the last minutes:\n    eu.orders.get: ", us.ctl("unshare eu --import 'orders.*' --yes"))
+        self.assertEqual({one["name"] for one in us.json("silence")["silences"]}, {"eu.orders.get", "eu.orders.delete"})
+
     def answer(self, text, meanwhile=lambda: None):
         """The exit code of an unshare whose question gets this answer."""
         master, slave = pty.openpty()
@@ -119,6 +129,7 @@ class ShareTest(HostsCase):
         refused("unshare us --export orders.delete", "add --yes")
         refused("unshare us --export 'orders.*' --yes", "guard")
         refused(f"share us --export stock.count --token-file {self.us.path('token')}", "token")
+        eu.ctl("cert renew --force")
         eu.ctl("share us --export stock.count")
         eu.ctl("policy rollback")
         refused("share us --export price.get", "rolled back policy")

@@ -109,7 +109,8 @@ class FilesTest(HostsCase):
         ):
             with self.subTest(command):
                 self.refuse(text, command, words)
-        for command, words in (("unshare eu", "say what"), ("share eu --export a --prefix b.", "needs an import"), ("share eu --export a --keep 1h", "needs a topic"),
+        for command, words in (("unshare eu", "say what"), ("share eu --transit eu", "not the partner itself"),
+                               ("share eu --export a --prefix b.", "needs an import"), ("share eu --export a --keep 1h", "needs a topic"),
                                ("share eu --export a --cache 31d", "0s to 30d"), ("peer update eu --export a", "mpregctl share"),
                                ("silence --link eu --for 1h --comment K\udcf6ln", "--comment is not UTF-8")):
             self.refuse("", command, words, 64)

@@ -62,6 +62,10 @@ check_terms(const struct sharing *sharing)
         lacks_topic = lacks_topic && terms->keep == NULL;
         lacks_exported_topic = lacks_exported_topic && !terms->replies;
     }
+    if (peering_has_text(ctl_at(sharing->peer->terms, "transit"), sharing->link->federation)) {
+        return options_fault(&ctl->line,
+            "--transit takes the federation that the names come from, not the partner itself");
+    }
     const char *fault = lacks_import           ? "--prefix needs an import"
                         : lacks_function       ? "--cache needs --export, --import or --transit"
                         : lacks_topic          ? "--keep needs a topic"
@@ -214,9 +218,11 @@ apply(struct sharing *sharing, json_t *output)
     if (result == PEERING_REFUSED) {
         return APP_FAILED;
     }
+    json_t *functions = share_live_list(sharing, POLICY_FUNCTIONS);
     (void)json_object_update_new(
         output, json_pack("{s:b,s:o?}", "in_effect", result == PEERING_RELOADED, "partner_command",
-                    share_partner_command(sharing)));
+                    share_partner_command(sharing, functions)));
+    json_decref(functions);
     if (!peer->ctl->json) {
         print_result(sharing, output, result);
     }
@@ -287,6 +293,7 @@ run(struct peering *peer)
     }
     struct sharing sharing = { .peer = peer,
         .shares = strcmp(peer->ctl->command->name, "share") == 0,
+        .links = json_array(),
         .use = json_array(),
         .silences = json_object() };
     json_t *running = peering_get(peer, "/v1/status", "bridge", false);
@@ -302,6 +309,7 @@ run(struct peering *peer)
     policy_yaml_free(sharing.edit.loaded);
     (void)policy_files_sweep(&sharing.files);
     arena_destroy(&sharing.arena);
+    json_decref(sharing.links);
     json_decref(sharing.use);
     json_decref(sharing.silences);
     return code;

@@ -24,6 +24,7 @@ struct sharing {
     struct policy_edit edit;
     struct share_item *items;
     size_t item_count;
+    json_t *links;    /* [NAME] of the links whose policy the edit changes */
     json_t *use;      /* [{kind, direction, name, count}] of what unshare stops */
     json_t *silences; /* {"KIND NAME": body for /v1/silences/add} for the same */
     struct mem mem;
@@ -48,8 +49,8 @@ bool share_covers(struct sharing *sharing, const struct policy_scope *scope, con
 /* In the partner's command, this stands for names that no pattern is known for. */
 #define SHARE_UNKNOWN_NAMES "PATTERN"
 
-/* The command that completes the change at the partner, as a JSON string; NULL: none is needed. */
-MUST_CHECK json_t *share_partner_command(struct sharing *sharing);
+/* The command that completes the change at the partner, as a JSON string; NULL: none is needed. `functions` is from share_live_list(). */
+MUST_CHECK json_t *share_partner_command(struct sharing *sharing, const json_t *functions);
 
 /* Print a line for each item, with what now holds for it. */
 void share_items_print(struct sharing *sharing);
@@ -59,7 +60,7 @@ void share_items_print(struct sharing *sharing);
 /* Set `files` and `before`, and begin the edit. */
 MUST_CHECK bool share_files_load(struct sharing *sharing);
 
-/* Run the tests and asserts of each policy that the edit changes. Unless `allows_others`, that of another partner must not be among them. */
+/* Run the tests and asserts of each policy that the edit changes, and set `links`. Unless `allows_others`, that of another partner must not be among them. */
 MUST_CHECK bool share_files_check(struct sharing *sharing, bool allows_others);
 
 /* The paths of the files that the edit changes, as a new array. */

@@ -87,16 +87,18 @@ substitute(const struct sharing *sharing, const struct policy_yaml *policy, stru
     return name;
 }
 
-/* Append the policy's links that lead to another federation than the partner. */
+/* Add the policy's links to `links`, and those that lead to another federation than the partner to `names`. */
 static void
-name_other_partners(
-    const struct sharing *sharing, const struct policy_yaml *policy, struct reason *names)
+note_links(const struct sharing *sharing, const struct policy_yaml *policy, struct reason *names)
 {
     const struct config_bridge *config = sharing->peer->config;
     for (size_t i = 0; i < config->link_count; i++) {
         const struct config_link *link = &config->links[i];
-        if (text_list_has(&policy->links, span_from_text(link->name)) &&
-            strcmp(link->federation, sharing->link->federation) != 0) {
+        if (!text_list_has(&policy->links, span_from_text(link->name))) {
+            continue;
+        }
+        (void)json_array_append_new(sharing->links, json_string(link->name));
+        if (strcmp(link->federation, sharing->link->federation) != 0) {
             reason_add(names, "%s%s", names->text[0] == '\0' ? "" : ", ", link->name);
         }
     }
@@ -128,7 +130,7 @@ share_files_check(struct sharing *sharing, bool allows_others)
         const char *name = substitute(sharing, file->loaded, &texts.text, parts);
         if (name != NULL) {
             shared = others.text[0] == '\0' ? name : shared;
-            name_other_partners(sharing, file->loaded, &others);
+            note_links(sharing, file->loaded, &others);
             check_policy(&texts, &errors);
         }
     }

@@ -250,12 +250,11 @@ add_mirrored(struct sharing *sharing, const struct share_item *item, struct buf 
 }
 
 json_t *
-share_partner_command(struct sharing *sharing)
+share_partner_command(struct sharing *sharing, const json_t *functions)
 {
     const char *own = sharing->peer->config->bridge.federation;
     const char *keep = ctl_text(sharing->peer->terms, "keep");
     const char *cache = ctl_text(sharing->peer->terms, "cache");
-    json_t *functions = share_live_list(sharing, POLICY_FUNCTIONS);
     struct buf options = ctl_buf(SIZE_MAX);
     bool needs_prefix = false;
     for (size_t i = 0; i < sharing->item_count; i++) {
@@ -273,6 +272,5 @@ share_partner_command(struct sharing *sharing)
                                 keep[0] == '\0' ? "" : " --keep ", keep,
                                 cache[0] == '\0' ? "" : " --cache ", cache);
     buf_destroy(&options);
-    json_decref(functions);
     return command;
 }

@@ -33,7 +33,9 @@ find_pending(const struct sharing *sharing, const json_t *trial)
     bool differs = ctl_is(trial, "outcome", "compared") && ctl_policy_differences_any(differences);
     bool is_applied = peering_has_text(ctl_at(status, "state.policy_differs"), sharing->link->name);
     CTL_EACH (change, ctl_at(trial, "changes")) {
-        differs = differs || !ctl_flag(change, "needs_restart");
+        /* Equal values mean new contents of a file, such as a renewed certificate. */
+        differs = differs || (!ctl_flag(change, "needs_restart") &&
+                                 !ctl_is(change, "after", ctl_text(change, "before")));
     }
     json_decref(status);
     json_decref(differences);
@@ -113,6 +115,12 @@ share_live_warn_of_unknown(struct sharing *sharing)
 
 /* ---- Recent use ---- */
 
+static bool
+is_affected(const struct sharing *sharing, struct span link)
+{
+    return peering_has_text(sharing->links, ctl_cell("%.*s", SPAN_ARGS(link)).text);
+}
+
 /* The comment by which share recognizes the silences of an unshare. */
 static struct reason
 comment_of(const struct sharing *sharing, const struct policy_scope *scope)
@@ -151,7 +159,7 @@ struct calls {
     bool is_complete; /* else a function without a row may be in use too */
 };
 
-/* A function that other links use is silenced on this link alone, so that its faults there still raise alerts. */
+/* A function that other links use is silenced on the affected links alone, so that its faults there still raise alerts. */
 static void
 add_function(struct sharing *sharing, const struct policy_scope *scope, const char *name,
     const struct calls *calls)
@@ -163,16 +171,19 @@ add_function(struct sharing *sharing, const struct policy_scope *scope, const ch
             continue;
         }
         bool has_direction = ctl_is(row, "direction", share_direction(scope));
-        if (has_direction && text_list_has(&sharing->before->links, ctl_link_name(row, "link"))) {
+        if (has_direction && is_affected(sharing, ctl_link_name(row, "link"))) {
             count += ctl_integer(row, "calls");
         } else {
             /* The exports in transit end together with their import. */
             has_other_use = has_other_use || has_direction || scope->direction == POLICY_EXPORT;
         }
     }
-    const struct ctl_path subject =
-        ctl_path("%s:%s:%s", sharing->link->name, share_direction(scope), name);
-    add_use(sharing, scope, name, count, has_other_use ? subject.text : name);
+    CTL_EACH (link, sharing->links) {
+        const struct ctl_path subject =
+            ctl_path("%s:%s:%s", json_string_value(link), share_direction(scope), name);
+        add_use(
+            sharing, scope, name, link_at == 0 ? count : 0, has_other_use ? subject.text : name);
+    }
 }
 
 /* The recorded calls also name functions that are gone, as when the partner has unshared them first. */
@@ -186,9 +197,10 @@ add_functions(struct sharing *sharing, const struct policy_scope *scope, const j
     const json_t *value = NULL;
     CTL_EACH (row, calls->rows) {
         const json_t *facts = json_array_get(ctl_at(row, "facts"), 0);
-        if (facts != NULL && ctl_is(row, "direction", share_direction(scope)) &&
-            text_list_has(&sharing->before->links, ctl_link_name(row, "link")) &&
-            share_covers(sharing, scope, ctl_text(facts, "function"), ctl_text(facts, "origin"))) {
+        const char *judged = ctl_text(row, is_export ? "function" : "link_function");
+        if (judged[0] != '\0' && ctl_is(row, "direction", share_direction(scope)) &&
+            is_affected(sharing, ctl_link_name(row, "link")) &&
+            share_covers(sharing, scope, judged, ctl_text(facts, "origin"))) {
             (void)json_object_set_new(names, ctl_text(row, "function"), json_true());
         }
     }
@@ -268,7 +280,7 @@ static void
 add_topics_of_links(struct sharing *sharing, const struct policy_scope *scope, const json_t *links)
 {
     CTL_EACH (link, links) {
-        if (text_list_has(&sharing->before->links, ctl_link_name(link, "name"))) {
+        if (is_affected(sharing, ctl_link_name(link, "name"))) {
             add_topics(sharing, scope, link);
         }
         if (scope->direction == POLICY_EXPORT && ctl_is(link, "name", sharing->link->name)) {
