@@ -168,3 +168,11 @@ class SecondBridge(HostsCase):
         self.assertRegex(us.ctl("restore ../bundle", 1), "for the bridge us-2, and bridge.yaml is not that bridge.*--address")
         self.assertIn("--force", us.ctl("restore ../bundle --address 127.0.0.2", 1))
         self.assertEqual(us.files(), before)
+
+
+class UnmetSiblingTest(HostsCase):
+    def test_a_change_is_not_reported_as_done_on_it(self):
+        us, eu = (self.first_bridge(name, seed=absent_node()).start() for name in ("us", "eu"))
+        self.pair(us, eu)
+        us.ctl("backup --sibling us-2 ../us-2.bundle")
+        self.assertEqual(re.findall(r"(?m)^(\S+): link eu", us.ctl("cache purge eu", 2)), ["us-1"])

@@ -114,6 +114,11 @@ json_t *
 ctl_siblings_post(const struct ctl *ctl, json_t *bridge, const char *path, json_t *body)
 {
     const struct ctl passed = through(ctl, bridge);
+    /* A sibling that was never met has no address, so its request would go to the local bridge. */
+    if (passed.sibling == NULL && ctl_at(bridge, "error") != NULL) {
+        json_decref(body);
+        return NULL;
+    }
     return check_answer(bridge, ctl_post(&passed, path, body));
 }
 
