@@ -19,3 +19,5 @@ install(FILES deploy/prometheus/alerts.yaml deploy/prometheus/dashboard.json
     DESTINATION ${CMAKE_INSTALL_DATADIR}/${PROJECT_NAME}/prometheus COMPONENT mpreg-bridge)
 install(DIRECTORY policies/ DESTINATION ${CMAKE_INSTALL_DATADIR}/${PROJECT_NAME}/policies COMPONENT mpreg-bridge)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT mpreg-bridge)
+install(FILES deploy/logrotate/mpreg-bridge RENAME logrotate.conf
+    DESTINATION ${CMAKE_INSTALL_DATADIR}/${PROJECT_NAME} COMPONENT mpreg-bridge)

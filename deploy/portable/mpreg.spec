@@ -13,7 +13,7 @@ License: Apache-2.0
 AutoReqProv: no
 Requires: mpreg-libs = %{version}-%{release}
 Requires(pre): /usr/sbin/useradd
-Recommends: mpregctl
+Recommends: logrotate mpregctl
 Provides: user(mpreg-bridge) group(mpreg-bridge)
 
 %description
@@ -53,6 +53,7 @@ OpenSSL, curl, SQLite and the other libraries that
 %install
 mkdir -p '%{buildroot}/var/lib/mpreg-bridge'
 cp -a '%{mpreg_root}/.' '%{buildroot}'
+install -D -m 644 '%{mpreg_root}/usr/share/mpreg-bridge/logrotate.conf' '%{buildroot}/etc/logrotate.d/mpreg-bridge'
 
 %pre -n mpreg-libs
 [ ! -e /usr/local/lib/systemd/system/mpreg-bridge.service ] ||
@@ -89,6 +90,7 @@ systemctl disable --quiet mpreg-node mpreg-node@.service || true
 %files
 %dir /etc/mpreg
 %config(noreplace) /etc/mpreg/bridge.yaml
+%config(noreplace) /etc/logrotate.d/mpreg-bridge
 %dir %attr(700, mpreg-bridge, mpreg-bridge) /var/lib/mpreg-bridge
 /usr/bin/mpreg-bridge
 /usr/lib/modules-load.d/*

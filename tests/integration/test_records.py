@@ -4,11 +4,12 @@ import contextlib
 import hashlib
 import json
 import os
+import subprocess
 from pathlib import Path
 
 from mpreg import CallError
 from state_world import BLOCK, BLOCK_RULE, POLICY, StateTest
-from world import await_that
+from world import ROOT, await_that
 
 
 class AuditTest(StateTest):
@@ -179,6 +180,28 @@ class UsageTest(StateTest):
         self.ctl("trace", "--url", self.world.us_node.url, "eu.text.upper", "a")
         [line] = self.lines(7)
         self.assertIn(line["trace_id"], self.bridge.get("/v1/traces"))
+
+    def test_the_packaged_rule_of_logrotate_loses_no_line_while_calls_flow(self):
+        self.configure("access_log: disk/access.log\n")
+        self.make_calls()
+        disk = Path(self.world.path("disk"))
+        rule = Path(ROOT, "deploy/logrotate/mpreg-bridge").read_text(encoding="utf-8").replace("/var/log/mpreg-bridge", str(disk))
+        config = self.world.write("logrotate.conf", rule.replace("su mpreg-bridge mpreg-bridge", f"su {disk.owner()} {disk.group()}"))
+        os.chmod(config, 0o644)
+        results = []
+        with self.world.eu_node.client() as client:
+            def call_until(what, probe):
+                await_that(what, lambda: results.append(client.call("us.math.add", 1)) or probe())
+            for _ in range(3):
+                call_until("the log has a line", lambda: (disk / "access.log").stat().st_size)
+                with subprocess.Popen(["/usr/sbin/logrotate", "--force", "--state", f"{config}.state", config]) as rotation:
+                    call_until("logrotate ends", lambda: rotation.poll() is not None)
+                self.assertEqual(rotation.returncode, 0)
+        self.assertEqual(sum(row["calls"] for row in self.ask("usage")["links"]), 6 + len(results))
+        self.bridge.stop()
+        self.assertEqual(sorted(path.name for path in disk.glob("access.log.*")), ["access.log.1", "access.log.2.gz", "access.log.3.gz"])
+        lines = subprocess.check_output(["gzip", "--decompress", "--stdout", "--force", *disk.glob("access.log*")]).splitlines()
+        self.assertEqual(len([json.loads(line) for line in lines]), 6 + len(results))
 
     def test_sampling_and_errors_only_leave_out_only_successful_calls(self):
         self.configure("access_log: {file: disk/access.log, errors_only: true}\n")
