@@ -136,9 +136,10 @@ state_db_run(struct state_db *db, const struct state_command *command, state_row
     if (command->statement == STATE_GET_STREAM_USAGE && !state_usage_has_streams(db->handle)) {
         return true;
     }
-    int code = command->statement == STATE_QUERY_USAGE
-                   ? state_usage_sum(db->handle, command->values[0].number)
-                   : SQLITE_OK;
+    int code =
+        command->statement == STATE_QUERY_USAGE
+            ? state_usage_sum(db->handle, command->values[0].number, command->values[6].number)
+            : SQLITE_OK;
     if (code == SQLITE_OK && *statement == NULL) {
         code = sqlite3_prepare_v2(
             db->handle, state_statements[command->statement], -1, statement, NULL);

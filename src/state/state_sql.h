@@ -40,7 +40,8 @@ enum state_statement {
     /* The rows of each of these, joined, are one JSON text. */
     STATE_QUERY_AUDIT,  /* since (RFC 3339), before this number, limit, with configuration? */
     STATE_QUERY_VERIFY, /* two hashes that the chain must contain; each may be empty */
-    STATE_QUERY_USAGE,  /* from, until, link or empty, limit, with details?, sessions added up? */
+    /* from, until, link or empty, limit, with details?, sessions added up?, the first hour that does not count */
+    STATE_QUERY_USAGE,
 };
 #define STATE_STATEMENT_COUNT (STATE_QUERY_USAGE + 1)
 

@@ -53,8 +53,8 @@
     " FROM days WHERE day NOT NULL) "
 #define IS_UNCACHED "NOT EXISTS(SELECT 1 FROM usage_days WHERE at = day)"
 #define UNCACHED_HOURS(table_)                                                                     \
-    " FROM days CROSS JOIN " table_ " ON at >= max(day, ?1) AND at < day + " DAY_MS                \
-    " WHERE day < ?2 AND (day < ?1 OR " IS_UNCACHED ")"
+    " FROM days CROSS JOIN " table_ " ON at >= max(day, ?1) AND at < min(day + " DAY_MS ", ?2)"    \
+    " WHERE day < ?2 AND (day < ?1 OR day + " DAY_MS " > ?2 OR " IS_UNCACHED ")"
 
 struct key_sums {
     uint64_t id;
@@ -223,13 +223,13 @@ insert_sums(sqlite3_stmt *insert, int64_t at_ms, const struct key_sums *key, str
     return sqlite3_reset(insert);
 }
 
-/* `sql` inserts one row of DAY_COLUMNS. `until_ms` is the end of a day. */
+/* `sql` inserts one row of DAY_COLUMNS. */
 static int
 sum_into(sqlite3 *handle, const char *sql, int64_t from_ms, int64_t until_ms)
 {
     static const char *const sources[] = {
         "SELECT count(usage_add(id, latency, " DAY_NUMBERS "))"
-        " FROM usage_days WHERE at >= ?1 AND at < ?2",
+        " FROM usage_days WHERE at >= ?1 AND at <= ?2 - " DAY_MS,
         WITH_DAYS "SELECT count(usage_add(id, NULL, " HOUR_NUMBERS "))" UNCACHED_HOURS("usage"),
         WITH_DAYS "SELECT count(usage_add(id, latency))" UNCACHED_HOURS("usage_latency"),
     };
@@ -259,7 +259,7 @@ sum_into(sqlite3 *handle, const char *sql, int64_t from_ms, int64_t until_ms)
 }
 
 static int
-sum_cache(sqlite3 *handle, int64_t from_ms)
+sum_cache(sqlite3 *handle, int64_t from_ms, int64_t until_ms)
 {
     int code = SQLITE_OK;
     if (sqlite3_exec(handle, "SELECT 1 FROM usage_cache LIMIT 0", NULL, NULL, NULL) != SQLITE_OK) {
@@ -277,13 +277,13 @@ sum_cache(sqlite3 *handle, int64_t from_ms)
                      " total(saved_us) AS saved_us, (SELECT json_group_object(reason, count)"
                      " FROM (SELECT reason, sum(count) AS count FROM usage_not_stored AS n"
                      " WHERE n.link = c.link AND n.function = c.function AND n.at >= ?1"
-                     " GROUP BY reason)) AS not_stored"
+                     " AND n.at < ?2 GROUP BY reason)) AS not_stored"
                      " FROM usage_cache AS c WHERE at >= ?1 AND at < ?2 GROUP BY link, function",
-                     from_ms, INT64_MAX, &(int64_t){ 0 });
+                     from_ms, until_ms, &(int64_t){ 0 });
 }
 
 int
-state_usage_sum(sqlite3 *handle, int64_t from_ms)
+state_usage_sum(sqlite3 *handle, int64_t from_ms, int64_t until_ms)
 {
     /* A database on a read-only disk may never have been migrated. */
     bool is_migrated = sqlite3_exec(handle, "SELECT 1 FROM usage_days, usage_topics LIMIT 0", NULL,
@@ -295,11 +295,11 @@ state_usage_sum(sqlite3 *handle, int64_t from_ms)
     if (code == SQLITE_OK && !state_usage_has_streams(handle)) {
         code = sqlite3_exec(handle, STREAMS_TABLE("temp"), NULL, NULL, NULL);
     }
-    code = code == SQLITE_OK ? sum_cache(handle, from_ms) : code;
+    code = code == SQLITE_OK ? sum_cache(handle, from_ms, until_ms) : code;
     return code != SQLITE_OK
                ? code
                : sum_into(handle, "INSERT INTO sums VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?)", from_ms,
-                     INT64_MAX);
+                     until_ms);
 }
 
 int

@@ -22,8 +22,8 @@ int state_usage_migrate(struct sqlite3 *handle);
 /* false: no writer from 0.6.0 on has migrated the database yet. */
 bool state_usage_has_streams(struct sqlite3 *handle);
 
-/* Begin a transaction, and fill the table temp.sums with the usage since `from_ms`. */
-int state_usage_sum(struct sqlite3 *handle, int64_t from_ms);
+/* Begin a transaction, and fill the table temp.sums with the usage of the hours from `from_ms` and before `until_ms`. */
+int state_usage_sum(struct sqlite3 *handle, int64_t from_ms, int64_t until_ms);
 
 /* Cache one day that has ended before `now_ms`. *found false: all are cached. */
 int state_usage_cache_day(struct sqlite3 *handle, int64_t now_ms, bool *found);

@@ -64,7 +64,7 @@ class CtlTest(SharedTest):
     def test_wrong_questions_say_what_to_do(self):
         self.fails(1, "is the bridge or node running? see --admin", "--admin", "http://127.0.0.1:1", "links")
         self.fails(1, "only a bridge has this page", "--admin", self.world.us_node_1.admin_url, "links")
-        self.fails(1, "there is no link of this name", "--admin", self.world.us_bridge.admin_url, "functions", "--link",
+        self.fails(1, "; the links are: eu", "--admin", self.world.us_bridge.admin_url, "functions", "--link",
                    "ap")
         self.fails(64, "did you mean 'links'?", "lnks")
 

@@ -119,7 +119,7 @@ class LinkCommandTest(SharedTest):
     def test_a_wrong_word_changes_nothing_and_says_what_to_do(self):
         for arguments, options, words in (
                 (("disable",), {"token": False}, "--token-file"),
-                (("disable", "ap"), {}, "there is no link of this name"),
+                (("disable", "ap"), {}, "; the links are: eu"),
         ):
             done = self.say(*arguments, **options)
             self.assertEqual(done.returncode, 1)

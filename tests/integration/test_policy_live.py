@@ -307,7 +307,7 @@ class LookTest(LiveCase):
                                 ("--limit must be a number from 1 to 20000", ("--limit", "0")),
                                 ("unexpected argument 'x'", ("x",))):
             self.assertIn(what, self.events(64, *arguments).stderr)
-        self.assertIn("there is no link of this name", self.events(1, "--link", "ap").stderr)
+        self.assertIn("; the links are: eu", self.events(1, "--link", "ap").stderr)
 
         last = self.events_json()[-1]["number"]
         self.tell(0, "apply", "--force", self.candidate(USUAL.replace("action: accept", "action: reject", 1)
@@ -347,7 +347,7 @@ class LookTest(LiveCase):
         self.assertEqual((answer["explanations"][0]["state"], answer["explanations"][0]["rule"]),
                          ("imported", "names-of-eu"))
         self.assertIn("no function of this name", self.explain(1, "no.such", "--export", "eu").stderr)
-        self.assertIn("there is no link of this name", self.explain(1, "math.add", "--export", "ap").stderr)
+        self.assertIn("; the links are: eu", self.explain(1, "math.add", "--export", "ap").stderr)
 
     def test_tables_of_what_is_in_use(self):
         out = self.tell(0, "show").stdout

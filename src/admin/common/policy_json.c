@@ -45,6 +45,17 @@ policy_json_advertisement(const struct advertisement *out)
     return json;
 }
 
+json_t *
+policy_json_rule(const struct policy_rule_summary *rule)
+{
+    return json_pack("{s:s,s:s,s:o,s:o,s:s,s:o,s:o,s:o}", "section",
+        policy_subject_name(rule->subject), "direction",
+        policy_side_name(POLICY_FUNCTIONS, rule->direction), "rule", admin_text(rule->id), "match",
+        admin_text(rule->match), "action", rule->action == POLICY_ACCEPT ? "accept" : "reject",
+        "rename", admin_text_or_null(rule->rename), "options", admin_text_or_null(rule->options),
+        "reason", admin_text_or_null(rule->reason));
+}
+
 static json_t *
 count_or_null(uint64_t count)
 {

@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-#include "config/policy/policy_yaml.h"
+#include "config/policy/policy_yaml_summary.h"
 #include "policy/policy_explain.h"
 
 /* {"errors": [{"file", "line", "column", "message", "hint"}], "warnings": [...]}, sorted. */
@@ -15,6 +15,9 @@ json_t *policy_json_errors(struct yaml_errors *errors);
 
 /* {"function", "function_id", "version", "tags", ..., "ttl_seconds": null when no rule limits it}. */
 json_t *policy_json_advertisement(const struct advertisement *out);
+
+/* {"section", "direction", "rule", "match", "action", "rename", "options", "reason"}. */
+json_t *policy_json_rule(const struct policy_rule_summary *rule);
 
 struct policy_json_question {
     const struct policy_yaml *loaded;

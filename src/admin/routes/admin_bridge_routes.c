@@ -42,6 +42,7 @@ static const struct admin_page pages[] = {
     { .path = "/v1/policy/versions", .serve = admin_policy_serve_versions },
     { .path = "/v1/policy/differences", .serve = admin_policy_serve_differences },
     { .path = "/v1/policy/stats", .serve = admin_policy_serve_stats },
+    { .path = "/v1/policy/rules", .serve = admin_policy_serve_rules },
     { .path = "/v1/policy/explain", .serve = admin_policy_serve_explain },
     { .path = "/v1/policy/diff", .change = admin_policy_diff, .takes_turn = true },
     { .path = "/v1/policy/apply", .change = admin_policy_apply, .takes_turn = true },

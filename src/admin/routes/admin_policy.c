@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* admin_policy.c - reading: versions, differences and hits. */
+/* admin_policy.c - reading: versions, differences, rules and hits. */
 #include "admin/views/admin_backlogs.h"
 #include "admin/views/admin_bridge.h"
 
@@ -352,5 +352,88 @@ admin_policy_serve_stats(void *self, const struct admin_call *call)
     if (at != NULL) {
         admin_stream_begin_list(
             &at->stream, json_pack("{s:o}", "since", admin_time(since)), "rules");
+    }
+}
+
+/* ---- The rules of one link, as they are written ---- */
+
+/* Enough for the summaries of 10,000 rules whose texts have the greatest length. */
+#define SUMMARIES_MEMORY_MAX ((size_t)64 * 1024 * 1024)
+
+struct summary_stream {
+    struct admin_stream stream;
+    uint32_t link;
+    const struct policy_rule_summary *next;
+};
+
+/* null for the default of topics, which is not counted, and for a rule that a reload has moved since the request. */
+static json_t *
+describe_hits(const struct summary_stream *at, const struct policy_rule_summary *rule)
+{
+    const struct admin_bridge *admin = at->stream.admin;
+    if (!bridge_link_is_there(admin->bridge, at->link)) {
+        return json_null();
+    }
+    const struct admin_link link = admin_link_read(admin, at->link, at->stream.now);
+    const struct policy *section = admin_section_of(&link, rule->subject);
+    if (section == NULL) {
+        return json_null();
+    }
+    bool is_counted =
+        rule->index == POLICY_NO_RULE
+            ? rule->subject != POLICY_TOPICS
+            : rule->index < policy_rule_count(section, rule->direction) &&
+                  span_equal(policy_rule_id(section, rule->direction, rule->index), rule->id);
+    return is_counted
+               ? admin_u64(
+                     use_of(&link, rule->subject, rule->direction, rule->index, rule->id).hits)
+               : json_null();
+}
+
+static bool
+list_summary(void *state)
+{
+    struct summary_stream *at = state;
+    if (at->next == NULL) {
+        return admin_stream_end_list(&at->stream, json_object());
+    }
+    json_t *rule = policy_json_rule(at->next);
+    (void)json_object_set_new(rule, "hits", describe_hits(at, at->next));
+    admin_stream_add(&at->stream, rule);
+    at->next = at->next->next;
+    return true;
+}
+
+void
+admin_policy_serve_rules(void *self, const struct admin_call *call)
+{
+    const struct admin_bridge *admin = self;
+    uint32_t session = ADMIN_ANY_LINK;
+    if (!admin_bridge_query_link(admin, call, &session)) {
+        return;
+    }
+    if (session == ADMIN_ANY_LINK) {
+        admin_reply_error(call->response, 400, "link is missing; add link=NAME");
+        return;
+    }
+    struct summary_stream *at = admin_stream_create(self, call, sizeof(*at), list_summary);
+    if (at == NULL) {
+        return;
+    }
+    at->stream.mem.cap = SUMMARIES_MEMORY_MAX;
+    at->link = session_id_link(session);
+    const struct policy_file *file = policy_store_in_use(admin->policies)->set.of_link[at->link];
+    admin_stream_begin_list(&at->stream,
+        json_pack("{s:o,s:o}", "link", admin_text(bridge_link_stats(admin->bridge, at->link).name),
+            "file", admin_string_or_null(file == NULL ? NULL : yaml_doc_name(file->loaded->doc))),
+        "rules");
+    if (file != NULL) {
+        struct mem mem;
+        struct policy_yaml *whole = policy_file_open(file, &mem);
+        at->next = whole == NULL ? NULL : policy_yaml_summarize(whole, &at->stream.arena);
+        policy_file_close(file, whole);
+        if (at->next == NULL) {
+            admin_stream_add(&at->stream, NULL);
+        }
     }
 }

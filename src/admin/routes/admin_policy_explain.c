@@ -12,8 +12,9 @@ struct question {
     enum policy_direction direction;
     enum policy_subject about;
     struct span function;             /* or the topic or service */
-    struct span path[PATH_COUNT_MAX]; /* of a topic or service, the origin first */
+    struct span path[PATH_COUNT_MAX]; /* of a bare name, the origin first */
     uint32_t path_count;
+    uint64_t assume; /* 1: a function that does not exist is judged by its name */
     struct now now;
     const struct policy_yaml *loaded; /* of the link; NULL: it has no policy */
     struct mem mem;
@@ -165,11 +166,10 @@ read_path(struct question *question, const struct admin_call *call)
     struct span rest = SPAN_NONE;
     const bool has_origin = admin_query(call, "origin", &origin);
     const bool has_path = admin_query(call, "path", &rest);
-    if (question->about == POLICY_FUNCTIONS) {
-        return (!has_origin && !has_path) ||
-               admin_reply_error(call->response, 400,
-                   "origin and path go with a topic or service; a function is explained with the "
-                   "paths that it has");
+    if (question->about == POLICY_FUNCTIONS && (has_origin || has_path)) {
+        return admin_reply_error(call->response, 400,
+            "origin and path go with a topic or service; a function is explained with the "
+            "paths that it has");
     }
     if (!has_path && has_origin && !add_to_path(question, call, origin)) {
         return false;
@@ -218,7 +218,7 @@ read_question(struct question *question, const struct admin_call *call)
             call->response, 400, "link is missing; add link=NAME; see mpregctl links or /v1/links");
     }
     question->link = admin_bridge_named_session(question->admin, question->link);
-    return read_path(question, call);
+    return admin_query_number(call, "assume", 1, &question->assume) && read_path(question, call);
 }
 
 void
@@ -241,16 +241,17 @@ admin_policy_serve_explain(void *self, const struct admin_call *call)
     question.list = json_array();
     mem_init(&question.mem, YAML_MEMORY_MAX);
     arena_init(&question.arena, &question.mem);
-    if (question.about != POLICY_FUNCTIONS) {
-        /* Any topic may be published at any time, so the name need not be known. */
+    if (question.about == POLICY_FUNCTIONS) {
+        (question.direction == POLICY_EXPORT ? explain_exports : explain_imports)(&question);
+    }
+    /* Any topic may be published at any time, so the name need not be known. */
+    if (question.about != POLICY_FUNCTIONS ||
+        (question.assume == 1 && json_array_size(question.list) == 0)) {
         struct advertisement named = policy_test_advertisement(question.function);
         named.origin = question.path[0];
         named.path = (struct text_list){ question.path, question.path_count };
-        explain(&question, &(struct subject){ .in = &named });
-    } else if (question.direction == POLICY_EXPORT) {
-        explain_exports(&question);
-    } else {
-        explain_imports(&question);
+        explain(&question,
+            &(struct subject){ .in = &named, .state = "absent", .state_reason = "absent" });
     }
     policy_file_close(file, whole);
     arena_destroy(&question.arena);

@@ -155,26 +155,51 @@ begin_query(const struct admin_bridge *admin, const struct admin_call *call)
     return waiting->batch;
 }
 
-/* `since` is a duration or a time; without it, *from stays. false: answered. */
+/* Read a time, or a duration before now. */
+static bool
+parse_time(struct span given, struct wall now, struct wall *time)
+{
+    struct reason text;
+    uint64_t duration_ns = 0;
+    reason_set(&text, "%.*s", SPAN_ARGS(given));
+    if (value_read_duration(text.text, &duration_ns) != VALUE_OK) {
+        return value_read_time(text.text, time) == VALUE_OK;
+    }
+    time->ns = duration_ns < (uint64_t)now.ns ? now.ns - (int64_t)duration_ns : 0;
+    return true;
+}
+
+/* Without the argument `since`, *from stays. false: answered. */
 static bool
 read_since(const struct admin_call *call, struct wall *from)
 {
     struct span since;
-    struct reason text;
-    uint64_t duration_ns = 0;
-    if (!admin_query(call, "since", &since)) {
-        return true;
-    }
-    reason_set(&text, "%.*s", SPAN_ARGS(since));
-    if (value_read_duration(text.text, &duration_ns) == VALUE_OK) {
-        from->ns = duration_ns < (uint64_t)call->now.wall.ns
-                       ? call->now.wall.ns - (int64_t)duration_ns
-                       : 0;
-    } else if (value_read_time(text.text, from) != VALUE_OK || from->ns > call->now.wall.ns) {
+    return !admin_query(call, "since", &since) ||
+           (parse_time(since, call->now.wall, from) && from->ns <= call->now.wall.ns) ||
+           admin_reply_error(call->response, 400,
+               "since must be a duration such as 7d, or a past time such as 2026-12-01");
+}
+
+/* Both ends are rounded down to the hour, so that adjacent periods add up. *until_ms is INT64_MAX unless it has passed. false: answered. */
+static bool
+read_period(const struct admin_call *call, int64_t *from_ms, int64_t *until_ms)
+{
+    const struct wall now = call->now.wall;
+    struct wall until = now;
+    struct span given;
+    if (admin_query(call, "until", &given) && !parse_time(given, now, &until)) {
         return admin_reply_error(call->response, 400,
-            "since must be a duration such as 7d, or a past time such as 2026-12-01");
+            "until must be a duration such as 1d, or a time such as 2026-12-02");
     }
-    return true;
+    bool has_passed = until.ns < now.ns;
+    struct wall from = { (has_passed ? until.ns : now.ns) - (int64_t)(86400 * SEC_NS) };
+    if (!read_since(call, &from)) {
+        return false;
+    }
+    *from_ms = stored_time(from) / USAGE_HOUR_MS * USAGE_HOUR_MS;
+    *until_ms = has_passed ? stored_time(until) / USAGE_HOUR_MS * USAGE_HOUR_MS : INT64_MAX;
+    return *from_ms < *until_ms ||
+           admin_reply_error(call->response, 400, "until must lie in a later hour than since");
 }
 
 void
@@ -212,22 +237,24 @@ void
 admin_state_serve_usage(void *self, const struct admin_call *call)
 {
     const struct admin_bridge *admin = self;
-    struct wall from = { call->now.wall.ns - (int64_t)(86400 * SEC_NS) };
+    int64_t from_ms = 0;
+    int64_t until_ms = 0;
     struct span link = SPAN_NONE;
     uint64_t limit = USAGE_DEFAULT;
     uint64_t details = 0;
     bool is_of_partners = false;
-    bool is_valid = read_since(call, &from) && admin_bridge_query_view(call, &is_of_partners) &&
+    bool is_valid = read_period(call, &from_ms, &until_ms) &&
+                    admin_bridge_query_view(call, &is_of_partners) &&
                     admin_query_number(call, "limit", USAGE_MAX, &limit) &&
                     admin_query_number(call, "details", 1, &details);
     struct state_batch *batch = is_valid ? begin_query(admin, call) : NULL;
     (void)admin_query(call, "link", &link);
     if (batch != NULL) {
         stored_statistics_submit(admin->state, call->now);
-        STATE_ADD(batch, STATE_QUERY_USAGE,
-            STATE_NUMBER(stored_time(from) / USAGE_HOUR_MS * USAGE_HOUR_MS),
-            STATE_NUMBER(stored_time(call->now.wall)), STATE_SPAN(link), STATE_NUMBER(limit),
-            STATE_NUMBER(details), STATE_NUMBER(is_of_partners));
+        STATE_ADD(batch, STATE_QUERY_USAGE, STATE_NUMBER(from_ms),
+            STATE_NUMBER(until_ms == INT64_MAX ? stored_time(call->now.wall) : until_ms),
+            STATE_SPAN(link), STATE_NUMBER(limit), STATE_NUMBER(details),
+            STATE_NUMBER(is_of_partners), STATE_NUMBER(until_ms));
     }
 }
 

@@ -57,13 +57,31 @@ admin_bridge_named_session(const struct admin_bridge *admin, uint32_t named)
                : bridge_link_stats(admin->bridge, session_id_link(named)).session_id;
 }
 
+/* "there is no link 'ap'; the links are: eu, sa" */
+static struct reason
+describe_unknown_link(const struct admin_bridge *admin, struct span name)
+{
+    struct reason text;
+    uint32_t count = 0;
+    reason_set(&text, "there is no link '%s'; ", reason_escape(name).text);
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++, count++) {
+        if (strlen(text.text) > sizeof(text.text) / 2) {
+            reason_add(&text, " and more; see mpregctl links");
+            break;
+        }
+        reason_add(&text, "%s%.*s", count == 0 ? "the links are: " : ", ",
+            SPAN_ARGS(bridge_link_stats(admin->bridge, i).name));
+    }
+    reason_add(&text, "%s", count == 0 ? "this bridge has none" : "");
+    return text;
+}
+
 bool
 admin_bridge_find_link(const struct admin_bridge *admin, const struct admin_call *call,
     struct span name, uint32_t *link)
 {
     return bridge_find_session(admin->bridge, name, link) ||
-           admin_reply_error(call->response, 404,
-               "there is no link of this name; see mpregctl links or /v1/links");
+           admin_reply_error(call->response, 404, describe_unknown_link(admin, name).text);
 }
 
 bool

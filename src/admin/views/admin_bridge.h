@@ -193,6 +193,9 @@ void admin_policy_serve_versions(void *self, const struct admin_call *call);
 void admin_policy_serve_differences(void *self, const struct admin_call *call);
 void admin_policy_serve_stats(void *self, const struct admin_call *call);
 
+/* ?link=LINK */
+void admin_policy_serve_rules(void *self, const struct admin_call *call);
+
 /* ?function=NAME&link=LINK&direction=export|import; admin_policy_explain.c. */
 void admin_policy_serve_explain(void *self, const struct admin_call *call);
 

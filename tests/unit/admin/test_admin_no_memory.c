@@ -77,6 +77,7 @@ static const struct {
     { "/v1/events", "" },
     { "/v1/history", "" },
     { "/v1/policy/stats", "" },
+    { "/v1/policy/rules", "link=eu" },
     { "/v1/policy/explain", "function=math.add" },
     { "/v1/nothing", "" },
 };
