@@ -146,7 +146,10 @@ static const struct command cache_verbs[] = {
     END,
 };
 
-static const struct command_option links_options[] = { CTL_SHOW_ALL_OPTION, WATCH_OPTION, END };
+static const struct command_option links_options[] = { CTL_SHOW_ALL_OPTION,
+    { 0, "stability", NULL, COMMAND_TEXT, NULL,
+        "show availability, flaps, damping, and pruned functions by reason" },
+    WATCH_OPTION, END };
 
 static const struct command_option status_options[] = { CTL_SHOW_ALL_OPTION,
     { 'F', "forget", "BRIDGE", COMMAND_TEXT, NULL,
@@ -418,7 +421,9 @@ static const struct command_option audit_options[] = {
 };
 
 static const struct command_option usage_options[] = {
-    { 'S', "since", "TIME", COMMAND_TEXT, NULL, "calls since then: 7d, 2026-12-01 (24h)" },
+    { 'S', "since", "TIME", COMMAND_TEXT, NULL,
+        "calls since then: 7d, 2026-12-01 (24h before the end)" },
+    { 0, "until", "TIME", COMMAND_TEXT, NULL, "calls before then: 1d, 2026-12-02 (now)" },
     { 'l', "link", "LINK", COMMAND_LINK, NULL, "only this link" },
     { 'n', "limit", "N", COMMAND_TEXT, NULL, "the N functions with the most calls (1000)" },
     { 0, "recent", NULL, COMMAND_TEXT, NULL, "the last minutes of all siblings, with errors" },
@@ -557,6 +562,7 @@ static const struct command verbs[] = {
             "REFUSED\tcalls that did not reach their function, or got no answer\n"
             "-o json has more: results of calls, and why functions were pruned or rejected.",
         .examples = "mpregctl links\n"
+                    "mpregctl links --stability\n"
                     "# All columns, of all siblings\n"
                     "mpregctl links --all --wide",
         .options = links_options,
@@ -588,6 +594,8 @@ static const struct command verbs[] = {
             "state_dir. With --recent, shows what callers get now: each function's success rate, "
             "latency and errors, and whether that is usual for it (docs/reference/usage.md).",
         .examples = "mpregctl usage --since 7d --link eu\n"
+                    "# One past day, in UTC\n"
+                    "mpregctl usage --until 2026-12-02\n"
                     "# What callers get now\n"
                     "mpregctl usage --recent",
         .options = usage_options,
@@ -622,13 +630,13 @@ static const struct command verbs[] = {
         .options = doctor_options,
         .run = ctl_doctor },
     { .name = "explain",
-        .usage = "FUNCTION|--topic NAME|--service NAME --export LINK|--import LINK",
+        .usage = "[OPTION]... FUNCTION|--topic NAME|--service NAME",
         .summary = "why a function passes or does not",
         .text =
             "Shows each rule that was tried, the first condition that failed, the verdict, the "
             "resulting function and its state. The function must exist; for others see mpregctl "
-            "policy explain.",
-        .examples = "mpregctl explain vault.open --export eu\n"
+            "policy explain. Without --export or --import, it covers both directions of all links.",
+        .examples = "mpregctl explain vault.open\n"
                     "mpregctl explain --topic orders.created --export eu",
         .options = explain_options,
         .arguments = { { "FUNCTION", COMMAND_FUNCTION, NULL } },
@@ -657,6 +665,18 @@ static const struct command verbs[] = {
         .options = trace_options,
         .arguments = { { "FUNCTION", COMMAND_FUNCTION, NULL }, { "ARGUMENT", COMMAND_TEXT, NULL } },
         .run = ctl_call },
+    { .name = "report",
+        .usage = "[FILE]",
+        .summary = "write an archive for a bug report",
+        .text =
+            "Writes versions, configuration, findings, events and metrics into a ZIP archive, "
+            "without keys, tokens and users' data. FILE is mpreg-report-TIME.zip by default; - is "
+            "standard output.\n"
+            "Exit code 2: the archive is written, but lacks a part, as when the bridge is down.",
+        .examples = "mpregctl report\n"
+                    "mpregctl report - >report.zip",
+        .arguments = { { "FILE", COMMAND_FILE, NULL } },
+        .run = ctl_report },
     { .name = "reload",
         .heading = "Operate",
         .usage = "[OPTION]...",
@@ -728,7 +748,8 @@ static const struct command verbs[] = {
         .summary = "install a backup, or set up or update a sibling",
         .text = "Writes the files of a backup into the folder of --config; - is standard input. "
                 "Exit code 2: something is left to do, or a block is lost.",
-        .examples = "mpregctl restore us.backup",
+        .examples = "# Stop the bridge first\n"
+                    "mpregctl restore us.backup --force",
         .options = ctl_restore_options,
         .arguments = { { "FILE", COMMAND_FILE, NULL } },
         .run = ctl_peer_run },

@@ -46,6 +46,11 @@ static const struct command_option fmt_options[] = {
     END,
 };
 
+static const struct command_option show_options[] = {
+    { 0, "rules", NULL, COMMAND_TEXT, NULL, "show the rules, also in a pipe or in JSON" },
+    END,
+};
+
 static const struct command_option stats_options[] = {
     { 'N', "never-hit", "TIME", COMMAND_TEXT, NULL,
         "only rules that decided nothing for this time, such as 24h; exit code 2 if there are "
@@ -152,11 +157,17 @@ const struct command ctl_policy_verbs[] = {
         .run = ctl_policy_fmt },
     { .name = "show",
         .heading = "Look at a running bridge",
-        .usage = "",
-        .summary = "the policies in use",
-        .text =
-            "Shows the policies in use, since when and by whom, and whether a change is under way.",
-        .examples = "mpregctl policy show",
+        .usage = "[--rules] [LINK]",
+        .summary = "the policies in use, and their rules",
+        .text = "Shows the policies in use, since when and by whom, and whether a change is under "
+                "way.\n"
+                "On a terminal, with --rules or with LINK, the rules follow in their order. The "
+                "first rule that matches decides. HITS counts verdicts on functions, publications "
+                "or service records; for calls, see mpregctl usage.",
+        .examples = "mpregctl policy show --rules\n"
+                    "mpregctl policy show eu -o json",
+        .options = show_options,
+        .arguments = { { "LINK", COMMAND_LINK, NULL } },
         .run = ctl_policy_show },
     { .name = "stats",
         .usage = "[OPTION]... [RULE]",
@@ -169,13 +180,15 @@ const struct command ctl_policy_verbs[] = {
         .arguments = { { "RULE", COMMAND_RULE, NULL } },
         .run = ctl_policy_stats },
     { .name = "diff",
-        .usage = "FILE...",
+        .usage = "[FILE]...",
         .summary = "what policy files would change in a running bridge",
         .text =
             "Shows what would change if these files replaced the policies of the links that they "
-            "name. Nothing is changed.\n"
+            "name. Nothing is changed. Without FILE, it takes the files of the bridge on this "
+            "host.\n"
             "Exit codes: 0 no difference, 2 differences, 1 failed.",
-        .examples = "mpregctl policy diff us-eu.yaml\n"
+        .examples = "# What a reload would change\n"
+                    "mpregctl policy diff\n"
                     "# Also try the calls of the last week\n"
                     "mpregctl policy diff us-eu.yaml --since 7d",
         .arguments = FILES,

@@ -193,7 +193,6 @@ class CtlPolicyTest(PolicyCase):
                 ("--stop takes no file 'x'", ("policy", "shadow", "--stop", "x")),
                 ("more than 1024 files", ("policy", "diff", *["x"] * 1025)),
                 ("FUNCTION is missing", ("explain", "--export", "eu")),
-                ("--export LINK or --import LINK is missing", ("explain", "a")),
                 ("give either --export or --import, and only once", ("explain", "a", "-e", "x", "-i", "y"))):
             with self.subTest(arguments):
                 self.assertIn(words, self.ask(64, admin, *arguments).stderr)

@@ -7,7 +7,7 @@ import signal
 
 from case import SharedTest
 from terminal import Terminal
-from world import POLICIES, ThreeFederations, await_that
+from world import POLICIES, ThreeFederations, await_that, free_port
 
 LINKS_COLUMNS = ["LINK", "STATE", "FOR", "FAILED", "REFUSED", "EXPORTED", "IMPORTED", "RTT"]
 
@@ -18,7 +18,8 @@ class TerminalTest(SharedTest):
         for line in text.splitlines():
             self.assertLessEqual(len(line), 80, text)
         self.assertRegex(text, r"(?m)^eu .* up ")
-        self.assertEqual(text.split("\n")[0].split(), LINKS_COLUMNS)
+        self.assertEqual(text.split()[:8], LINKS_COLUMNS)
+        self.assertRegex(text, r"not shown \(--wide\): .*DAMPED")
         whole = Terminal(self.world.us_bridge, "links", "--wide", NO_COLOR="1").end()
         self.assertIn("LAST END", whole)
         piped = self.world.ctl_ok("--admin", self.world.us_bridge.admin_url, "links")
@@ -29,8 +30,8 @@ class TerminalTest(SharedTest):
         await_that("the link breaks", lambda: self.world.us_bridge.link("eu")["state"] != "up")
         lines = Terminal(self.world.us_bridge, "links", NO_COLOR="1").end().splitlines()
         self.assertLessEqual(max(map(len, lines)), 80, lines)
-        self.assertEqual(lines[0].split(), LINKS_COLUMNS)
-        self.assertRegex(lines[2], "^eu: .*connect")
+        self.assertEqual(lines[0].split()[:8], LINKS_COLUMNS)
+        self.assertRegex(lines[3], "^eu: .*connect")
         for command in (("doctor", self.world.us_bridge.config_file), ("events", "--kind", "link", "--limit", "5")):
             text = Terminal(self.world.us_bridge, *command, NO_COLOR="1").end()
             self.assertIn("connect", text)
@@ -50,12 +51,12 @@ class TerminalTest(SharedTest):
         self.assertNotRegex(short, r"(?m)^  ok ")
         self.assertRegex(Terminal(bridge, *doctor, "--passed", NO_COLOR="1").end(), r"(?m)^  ok ")
 
-    def test_120_columns_keep_state_round_trip_and_failures(self):
+    def test_120_columns_also_have_availability_and_flaps(self):
         self.kill(self.world.eu_bridge)
         await_that("the link breaks", lambda: self.world.us_bridge.link("eu")["state"] != "up")
         lines = Terminal(self.world.us_bridge, "links", NO_COLOR="1", size=(24, 120)).end().splitlines()
         self.assertLessEqual(max(map(len, lines)), 120, lines)
-        self.assertEqual(lines[0].split(), LINKS_COLUMNS)
+        self.assertEqual(lines[0].split(), [*LINKS_COLUMNS, "UP", "24h", "FLAPS", "DAMPED"])
 
     def test_other_tables_fit_80_columns(self):
         policy = os.path.join(POLICIES, "us-eu.yaml")
@@ -74,6 +75,21 @@ class TerminalTest(SharedTest):
             self.assertLessEqual(max(map(len, text.splitlines())), 80, text)
             self.assertLess(len(text.splitlines()), height, text)
             self.assertRegex(text, r"(?ms)^LINK .*^FUNCTION .*^TIME ")
+
+    def test_top_gives_free_rows_to_the_links(self):
+        links = [f"{{name: p{i}, federation: p{i}, accept: true}}" for i in range(5)]
+        self.world.make_certificate("hub", "hub-1")
+        hub = self.world.bridge("hub-1", "hub", free_port(), [], links, link_port=free_port()).start()
+        self.addCleanup(hub.end)
+        hub.await_fact("bridge.ready")
+        text = Terminal(hub, "top", "-n", "1", NO_COLOR="1").end()
+        self.assertEqual(len(re.findall(r"(?m)^p\d +down", text)), 5, text)
+        self.assertLess(len(text.splitlines()), 24, text)
+
+    def test_status_has_whole_seconds_and_no_empty_column(self):
+        text = Terminal(self.world.us_bridge, "status", NO_COLOR="1").end()
+        self.assertRegex(text, r"started .*:\d\dZ")
+        self.assertNotRegex(text, r"\.\d+Z|LOST AT")
 
     def test_colours_can_be_refused(self):
         self.assertIn("\x1b[32mup", Terminal(self.world.us_bridge, "links").end())

@@ -67,6 +67,24 @@ class UsageStoreTest(StateTest):
             {"link": "eu", "rule": "news", "delivered": 5 * hours, "lost": 3 * hours, "uncertain": 0, "released": 0,
              "lost_by_result": {"link_down": 2 * hours, "expired": hours}}])
 
+    def test_until_ends_the_period_of_each_table_also_within_a_cached_day(self):
+        self.record(1, 100)
+        self.sql("INSERT INTO usage_topics SELECT at, 'eu', 'eu', 'export', 'news', 1, 20, 0 FROM usage",
+                 "INSERT INTO usage_streams SELECT at, 'eu', 'news', 'passed', 'delivered', 1 FROM usage",
+                 "INSERT INTO usage_cache SELECT at, 'eu', 'f', 1, 0, 0, 0, 0 FROM usage",
+                 "INSERT INTO usage_not_stored SELECT at, 'eu', 'f', 'error', 1 FROM usage")
+        self.start()
+        self.audit()
+        await_that("the days are cached", lambda: self.sql("SELECT count(DISTINCT at) >= 4 FROM usage_days") == [(1,)])
+        for period, hours in (("--since 90h --until 31h", 59), ("--since 90h --until 30h", 60), ("--since 51h --until 50h", 1), ("--until 2d", 24),
+                              ("--since 30d --until 2200-01-01", 100)):
+            usage = self.ask("usage", *period.split())
+            self.assertEqual([usage["links"][0]["calls"] / 3, usage["topics"][0]["passed"], usage["streams"][0]["delivered"],
+                              usage["cache"][0]["hits"], usage["cache"][0]["not_stored"]["error"]], [hours] * 5, period)
+        self.assertRegex(self.ctl("usage", "--until", "2d"), r"^calls since \S+ until \S+:00:00.000Z\n")
+        self.assertIn("later hour than since", self.ctl("usage", "--since", "1d", "--until", "2d", code=1))
+        self.assertIn("until must be", self.ctl("usage", "--until", "soon", code=1))
+
     def test_time_that_the_clock_skips_is_a_gap(self):
         self.start_with_clock(0)
         self.ctl("usage")

@@ -104,6 +104,15 @@ class SiblingsTest(unittest.TestCase):
             world.run(bridge, "silence", "--for", "1h", "--topic", "#")
         self.assertEqual({one["kind"] for bridge in (world.one, world.two) for one in bridge.get_json("/v1/silences")["silences"]}, {"topic"})
 
+    def test_mpregctl_names_a_bridge_that_is_too_old_for_an_option(self):
+        world = self.world = MixedSiblings()
+        self.addCleanup(world.close)
+        recent, released = sorted((world.one, world.two), key=lambda bridge: bridge.programs is not None)
+        for bridge, command in ((released, "policy show --rules"), (released, "usage --until 1d"), (recent, "usage --until 1d --all")):
+            done = world.ctl("--config", bridge.config_file, *command.split())
+            self.assertEqual(f"needs a bridge of 0.7.0 or later, and {released.name} has" in done.stderr, released_is_before(0, 7), done.stderr)
+        self.assertEqual(world.ctl("--config", released.config_file, "report", world.path("report.zip")).returncode, 0)
+
     def check_kept_stream_moves(self, *released):
         world = self.world = with_released(StoringWorld, *released)(pairs=2, servers=False, rules=test_keep.RULES, more="leave_time: 0s\n")
         self.addCleanup(world.close)

@@ -139,6 +139,7 @@ int ctl_cert_renew(struct ctl *ctl);
 int ctl_cert_show(struct ctl *ctl);
 int ctl_init(struct ctl *ctl);
 int ctl_doctor(struct ctl *ctl);
+int ctl_report(struct ctl *ctl);
 int ctl_complete(struct ctl *ctl);
 int ctl_help(struct ctl *ctl);
 int ctl_version(struct ctl *ctl);

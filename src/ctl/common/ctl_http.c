@@ -22,8 +22,11 @@
 #include "host/tls/tls_export.h"
 
 /* Of answers. */
+#define HTTP_OK               200
+#define HTTP_BAD_REQUEST      400
 #define HTTP_UNAUTHORIZED     401
 #define HTTP_FORBIDDEN        403
+#define HTTP_NOT_FOUND        404
 #define HTTP_CONFLICT         409
 #define HTTP_UPGRADE_REQUIRED 426
 
@@ -52,6 +55,7 @@ struct ask {
     struct reason file_error; /* why a certificate or key could not be read; or empty */
     struct buf body;
     long status;
+    bool wants_text;
     bool may_retry;
     bool is_busy; /* and nothing was reported */
 };
@@ -356,8 +360,14 @@ read_answer(struct ask *ask)
         /* The monitoring pages give their reason in "message". */
         const char *key = ctl_at(json, "error") != NULL ? "error" : "message";
         const struct reason advice = advise(ask, json);
-        (void)ctl_fail(ask->ctl, "%s says: %s (HTTP %ld)%s", ask->base, ctl_text(json, key),
-            ask->status, advice.text);
+        /* Address and status do not help a user who has mistyped an argument. */
+        if ((ask->status == HTTP_BAD_REQUEST || ask->status == HTTP_NOT_FOUND) &&
+            advice.text[0] == '\0' && ctl_text(json, key)[0] != '\0') {
+            (void)ctl_fail(ask->ctl, "%s", ctl_text(json, key));
+        } else {
+            (void)ctl_fail(ask->ctl, "%s says: %s (HTTP %ld)%s", ask->base, ctl_text(json, key),
+                ask->status, advice.text);
+        }
         if (ask->ctl->refusal != NULL &&
             (ask->status == HTTP_UNAUTHORIZED || ask->status == HTTP_FORBIDDEN)) {
             reason_set(ask->ctl->refusal, "%s (HTTP %ld)%s", ctl_text(json, key), ask->status,
@@ -393,7 +403,9 @@ perform_and_read(struct ask *ask, const char *path, const char *query)
         buf_reset(&ask->body);
         code = perform(ask);
     }
-    if (code == CURLE_OK) {
+    if (code == CURLE_OK && ask->wants_text && ask->status == HTTP_OK) {
+        answer = admin_text(buf_span(&ask->body));
+    } else if (code == CURLE_OK) {
         answer = read_answer(ask);
         ctl_keys_watch(answer, path);
     } else {
@@ -409,6 +421,14 @@ ctl_get(const struct ctl *ctl, const char *path, const char *query)
     struct ctl_local local;
     struct ask ask = { .ctl = &local.ctl };
     return ctl_local_find_admin(&local, ctl) ? perform_and_read(&ask, path, query) : NULL;
+}
+
+json_t *
+ctl_get_text(const struct ctl *ctl, const char *path)
+{
+    struct ctl_local local;
+    struct ask ask = { .ctl = &local.ctl, .wants_text = true };
+    return ctl_local_find_admin(&local, ctl) ? perform_and_read(&ask, path, NULL) : NULL;
 }
 
 static json_t *

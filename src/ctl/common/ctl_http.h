@@ -18,6 +18,9 @@
  */
 MUST_CHECK json_t *ctl_get(const struct ctl *ctl, const char *path, const char *query);
 
+/* GET a page that is plain text. The answer is a JSON string. NULL: reported. */
+MUST_CHECK json_t *ctl_get_text(const struct ctl *ctl, const char *path);
+
 /* POST a body, which is taken. Waits while another change is under way. The answer, as above. */
 MUST_CHECK json_t *ctl_post(const struct ctl *ctl, const char *path, json_t *body);
 

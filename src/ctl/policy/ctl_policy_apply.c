@@ -9,6 +9,7 @@
 #include "admin/common/admin_json.h"
 #include "admin/common/policy_json.h"
 #include "ctl/common/ctl_http.h"
+#include "ctl/common/ctl_local.h"
 #include "ctl/policy/ctl_policy.h"
 #include "ctl/policy/ctl_policy_change.h"
 #include "host/loop/log_sink.h"
@@ -96,6 +97,21 @@ apply(const struct ctl *ctl, const struct ctl_policy_change *change)
     return body == NULL ? APP_FAILED : ctl_policy_change_run(ctl, body);
 }
 
+/* Take the policy files of the bridge on this host, if there is one. false: reported. */
+static bool
+take_configured_files(const struct ctl *ctl, struct ctl_policy_change *change)
+{
+    const struct config_bridge *config = NULL;
+    if (!ctl_local_find(ctl, &config)) {
+        return false;
+    }
+    for (size_t i = 0; config != NULL && i < config->policy_count && i < CTL_POLICY_FILES_MAX;
+         i++) {
+        change->arguments[change->argument_count++] = config->policies[i];
+    }
+    return true;
+}
+
 int
 ctl_policy_apply(struct ctl *ctl)
 {
@@ -103,6 +119,9 @@ ctl_policy_apply(struct ctl *ctl)
     struct ctl_policy_change change;
     if (!ctl_policy_change_read(ctl, CTL_POLICY_FILES_MAX, &change)) {
         return ctl->exit_code;
+    }
+    if (change.argument_count == 0 && only_compares && !take_configured_files(ctl, &change)) {
+        return APP_FAILED;
     }
     if (change.argument_count == 0) {
         return options_fault(&ctl->line, "FILE is missing");

@@ -31,12 +31,86 @@ print_show(const json_t *answer)
     }
 }
 
+/* One table for each direction of functions, topics and services. `link` is an answer of /v1/policy/rules. */
+static void
+print_rules(const json_t *link)
+{
+    static const struct ctl_column columns[] = { { "RULE", "rule", 0 }, { "MATCH", "match", 0 },
+        { "ACTION", "action", 0 }, { "RENAME", "rename", 0 }, { "LIMITS, OPTIONS", "options", 0 },
+        { "HITS", "hits", 0 }, { 0 } };
+    const json_t *rules = ctl_at(link, "rules");
+    json_t *rows = json_array();
+    CTL_EACH (rule, rules) {
+        (void)json_array_append(rows, json_array_get(rules, rule_at));
+        if (ctl_is(rule, "rule", "default")) {
+            (void)putchar('\n');
+            ctl_print_line("Link %s: %s of %s", ctl_text(link, "link"), ctl_text(rule, "direction"),
+                ctl_text(rule, "section"));
+            ctl_print_rows(rows, columns, false);
+            (void)json_array_clear(rows);
+        }
+    }
+    if (json_array_size(rules) == 0) {
+        (void)putchar('\n');
+        ctl_print_line("Link %s has no policy: nothing passes.", ctl_text(link, "link"));
+    }
+    json_decref(rows);
+}
+
+static void
+print_show_with_rules(const json_t *answer)
+{
+    print_show(answer);
+    CTL_EACH (link, ctl_at(answer, "links")) {
+        print_rules(link);
+    }
+}
+
+/* false: reported. */
+static bool
+append_rules(const struct ctl *ctl, const char *link, json_t *list)
+{
+    const char *const arguments[][2] = { { "link", link } };
+    return json_array_append_new(list, ctl_get_query(ctl, "/v1/policy/rules", arguments,
+                                           COUNT_OF(arguments), 1024, "LINK is too long")) == 0;
+}
+
+/* Add the member `links` with the rules of the named link, or of all. false: reported. */
+static bool
+add_rules(const struct ctl *ctl, json_t *answer)
+{
+    json_t *list = json_array();
+    if (json_object_set_new(answer, "links", list) != 0 ||
+        !ctl_require_version(ctl, "0.7.0", "showing the rules")) {
+        return false;
+    }
+    if (ctl->argument != NULL) {
+        return append_rules(ctl, ctl->argument, list);
+    }
+    json_t *links = ctl_get(ctl, "/v1/links", "view=partners");
+    bool is_complete = links != NULL;
+    CTL_EACH (link, ctl_at(links, "links")) {
+        is_complete = is_complete && append_rules(ctl, ctl_text(link, "name"), list);
+    }
+    json_decref(links);
+    return is_complete;
+}
+
 int
 ctl_policy_show(struct ctl *ctl)
 {
-    return ctl_read(ctl, NULL, NULL)
-               ? ctl_present(ctl, ctl_get(ctl, "/v1/policy", NULL), NULL, print_show)
-               : ctl->exit_code;
+    if (!ctl_read(ctl, NULL, NULL)) {
+        return ctl->exit_code;
+    }
+    bool needs_rules = ctl_option(ctl, "rules") != NULL || ctl->argument != NULL;
+    bool wants_rules = needs_rules || (!ctl->json && ctl_screen_of(stdout).is_terminal);
+    json_t *answer = ctl_get(ctl, "/v1/policy", NULL);
+    bool has_rules = answer != NULL && wants_rules && add_rules(ctl, answer);
+    if (needs_rules && !has_rules) {
+        json_decref(answer);
+        return APP_FAILED;
+    }
+    return ctl_present(ctl, answer, NULL, has_rules ? print_show_with_rules : print_show);
 }
 
 /* ---- versions ---- */

@@ -126,6 +126,55 @@ take_option(void *owner, const struct options *line)
     return APP_OK;
 }
 
+/* NULL: reported. */
+static json_t *
+ask(const struct ctl *ctl, const struct question *question)
+{
+    const char *const arguments[][2] = { { question->key, question->name },
+        { "link", question->link }, { "direction", question->direction },
+        { "origin", ctl_option(ctl, "origin") }, { "path", ctl_option(ctl, "path") } };
+    return ctl_get_query(ctl, "/v1/policy/explain", arguments, COUNT_OF(arguments),
+        (size_t)8 * 1024, "the name of the function or of the link is too long");
+}
+
+static void
+print_answers(const json_t *all)
+{
+    CTL_EACH (answer, ctl_at(all, "answers")) {
+        (void)fputs(answer_at == 0 ? "" : "\n", stdout);
+        print_explanations(answer);
+    }
+}
+
+/* Ask in both directions of each link. The bridge refuses those that lack the function, so refusals are not printed. */
+static int
+explain_everywhere(const struct ctl *ctl, struct question question, const json_t *links)
+{
+    struct ctl quiet = *ctl;
+    json_t *answers = json_array();
+    quiet.quiet = true;
+    for (size_t i = 0; i < 2 * json_array_size(links); i++) {
+        question.link = ctl_text(json_array_get(links, i / 2), "name");
+        question.direction = i % 2 == 0 ? "export" : "import";
+        (void)json_array_append_new(answers, ask(&quiet, &question));
+    }
+    if (json_array_size(answers) > 0) {
+        return ctl_present(ctl, json_pack("{s:o}", "answers", answers), "answers", print_answers);
+    }
+    json_decref(answers);
+    if (json_array_size(links) == 0) {
+        return ctl_fail(ctl, "this bridge has no link; see mpregctl peer");
+    }
+    if (strcmp(question.key, "function") == 0) {
+        return ctl_fail(ctl,
+            "neither the cluster nor a partner offers a function %s; for one that does not exist "
+            "see mpregctl policy explain",
+            value_quote(question.name).text);
+    }
+    /* Every topic and service has an answer, so an option is wrong. The bridge says which. */
+    return ctl_present(ctl, ask(ctl, &question), NULL, print_explanations);
+}
+
 int
 ctl_explain(struct ctl *ctl)
 {
@@ -133,18 +182,19 @@ ctl_explain(struct ctl *ctl)
     if (!ctl_read(ctl, take_option, &question)) {
         return ctl->exit_code;
     }
-    if (question.name == NULL || question.link == NULL) {
-        return options_fault(&ctl->line, "%s is missing",
-            question.name == NULL ? "FUNCTION" : "--export LINK or --import LINK");
+    if (question.name == NULL) {
+        return options_fault(&ctl->line, "FUNCTION is missing");
     }
-    const char *origin = ctl_option(ctl, "origin");
-    const char *path = ctl_option(ctl, "path");
-    if ((origin != NULL || path != NULL) && strcmp(question.key, "function") == 0) {
+    bool has_route = ctl_option(ctl, "origin") != NULL || ctl_option(ctl, "path") != NULL;
+    if (has_route && strcmp(question.key, "function") == 0) {
         return options_fault(&ctl->line, "--origin and --path go with --topic or --service");
     }
-    const char *const arguments[][2] = { { question.key, question.name }, { "link", question.link },
-        { "direction", question.direction }, { "origin", origin }, { "path", path } };
-    json_t *answer = ctl_get_query(ctl, "/v1/policy/explain", arguments, COUNT_OF(arguments),
-        (size_t)8 * 1024, "the name of the function or of the link is too long");
-    return ctl_present(ctl, answer, NULL, print_explanations);
+    if (question.link != NULL) {
+        return ctl_present(ctl, ask(ctl, &question), NULL, print_explanations);
+    }
+    json_t *links = ctl_get(ctl, "/v1/links", "view=partners");
+    int code =
+        links == NULL ? APP_FAILED : explain_everywhere(ctl, question, ctl_at(links, "links"));
+    json_decref(links);
+    return code;
 }

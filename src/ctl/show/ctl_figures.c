@@ -76,3 +76,18 @@ ctl_link_state(const json_t *link)
     return never_had_bridge || (ctl_flag(link, "spare") && strcmp(state, "down") == 0) ? "unused"
                                                                                        : state;
 }
+
+struct reason
+ctl_list_counts(const json_t *row, const char *key)
+{
+    struct reason list = { "" };
+    const char *reason;
+    json_t *count;
+    json_t *counts = ctl_at(row, key);
+    json_object_foreach(counts, reason, count)
+    {
+        reason_add(
+            &list, "%s%.0f %s", list.text[0] == '\0' ? "" : ", ", json_number_value(count), reason);
+    }
+    return list;
+}

@@ -3,6 +3,7 @@
 #ifndef CTL_SHOW_CTL_FIGURES_H
 #define CTL_SHOW_CTL_FIGURES_H
 
+#include "base/reason.h"
 #include "ctl/show/ctl_view.h"
 
 #define CTL_LATENCY_HEADS "p50/p95/p99 ms", "PATH ms", "PARTNER ms"
@@ -30,6 +31,9 @@ struct ctl_calls ctl_calls_of(const json_t *link);
 
 /* A window of a link's health.availability, rounded down: 100 is shown for a link that was never away. */
 double ctl_up_percent(const json_t *health, const char *window);
+
+/* A member with counts by reason, as "3 error, 20 too_large". */
+struct reason ctl_list_counts(const json_t *row, const char *key);
 
 /* The link's state; "unused" for a free place of max_bridges. */
 const char *ctl_link_state(const json_t *link);

@@ -138,7 +138,9 @@ add_short_row(struct ctl_table *table, const json_t *link, const json_t *parent)
         ctl_cell("%.0f", fmin(fabs(calls.refused), 1e18)).text,
         closed_as(link)[0] != '\0' ? "0" : ctl_count(link, "functions.exported").text,
         ctl_count(link, "functions.imported").text,
-        ctl_is(link, "state", "up") ? ctl_seconds(link, "health.rtt_smoothed_seconds").text : "-");
+        ctl_is(link, "state", "up") ? ctl_seconds(link, "health.rtt_smoothed_seconds").text : "-",
+        ctl_cell("%.4g%%", ctl_up_percent(ctl_at(link, "health"), "24h")).text,
+        ctl_count(link, "session.flaps").text, ctl_seconds(link, "damping.seconds_left").text);
 }
 
 /* Why a link carries nothing, and what to do. */
@@ -168,17 +170,31 @@ print_note(const json_t *link, bool is_short)
     }
 }
 
-/* A terminal always gets the same few columns, which fit 80 characters. --wide and pipes get all. */
+/* The addresses of HTTPS front ends that a link dials. */
+static void
+print_front_ends(const json_t *link)
+{
+    CTL_EACH (address, ctl_at(link, "connect")) {
+        const char *text = json_string_value(address);
+        if (text != NULL && span_starts_with(span_from_text(text), SPAN("wss://"))) {
+            ctl_print_wrapped(2, "%s: dials %s", ctl_text(link, "name"), text);
+        }
+    }
+}
+
+/* A terminal gets the main columns, and those of stability as far as they fit. --wide and pipes get all. */
 static void
 print_links(const json_t *answer)
 {
+    static const uint8_t short_ranks[] = { 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 3 };
     bool is_short = ctl_screen_of(stdout).width != SIZE_MAX;
     void (*add_row)(struct ctl_table *, const json_t *, const json_t *) =
         is_short ? add_short_row : add_full_row;
     struct ctl_table table;
     if (is_short) {
         CTL_TABLE(&table, "BRIDGE", "LINK", "STATE", "FOR", "FAILED", "REFUSED", "EXPORTED",
-            "IMPORTED", "RTT");
+            "IMPORTED", "RTT", "UP 24h", "FLAPS", "DAMPED");
+        table.ranks = short_ranks;
     } else {
         CTL_TABLE(&table, "BRIDGE", "LINK", "FEDERATION", "PARTNER BRIDGE", "STATE", "FOR",
             "UP 5m/1h/24h", "RTT", "CLOCK", "FLAPS", "DAMPED", "EXPORTED", "DENIED", "IMPORTED",
@@ -200,8 +216,27 @@ print_links(const json_t *answer)
     CTL_EACH (link, ctl_at(answer, "links")) {
         if (strcmp(ctl_link_state(link), "unused") != 0) {
             print_note(link, is_short);
+            print_front_ends(link);
         }
     }
+}
+
+static void
+print_stability(const json_t *answer)
+{
+    struct ctl_table table;
+    CTL_TABLE(&table, "BRIDGE", "LINK", "STATE", "UP 5m/1h/24h", "FLAPS", "DAMPED", "PRUNED");
+    table.state_column = 3;
+    table.omits_first = ctl_at(answer, "bridges") == NULL;
+    CTL_EACH (link, ctl_at(answer, "links")) {
+        if (strcmp(ctl_link_state(link), "unused") != 0) {
+            CTL_ROW(&table, ctl_text(link, "bridge"), ctl_text(link, "name"), state_of(link).text,
+                availability_in(ctl_at(link, "health")).text, ctl_count(link, "session.flaps").text,
+                ctl_seconds(link, "damping.seconds_left").text,
+                ctl_list_counts(link, "prunes").text);
+        }
+    }
+    ctl_table_show(&table);
 }
 
 static int
@@ -209,7 +244,7 @@ show(struct ctl *ctl, void *owner)
 {
     (void)owner;
     return ctl_present(ctl, ctl_gather(ctl, "/v1/links", ctl->json ? NULL : "view=partners"),
-        "links", print_links);
+        "links", ctl_option(ctl, "stability") != NULL ? print_stability : print_links);
 }
 
 int

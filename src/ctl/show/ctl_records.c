@@ -19,6 +19,7 @@ ctl_records_read(struct ctl *ctl, struct ctl_records_query *query)
 {
     bool is_read = ctl_read(ctl, check_word, ctl);
     *query = (struct ctl_records_query){ .since = ctl_option(ctl, "since"),
+        .until = ctl_option(ctl, "until"),
         .link = ctl_option(ctl, "link"),
         .limit = ctl_option(ctl, "limit"),
         .before = ctl_option(ctl, "before"),
@@ -34,9 +35,10 @@ ctl_records_read(struct ctl *ctl, struct ctl_records_query *query)
 json_t *
 ctl_records_get(const struct ctl *ctl, const char *path, const struct ctl_records_query *query)
 {
-    const char *const arguments[][2] = { { "since", query->since }, { "link", query->link },
-        { "limit", query->limit }, { "before", query->before }, { "hash", query->hash },
-        { "details", query->details }, { "side", query->side }, { "view", query->view } };
+    const char *const arguments[][2] = { { "since", query->since }, { "until", query->until },
+        { "link", query->link }, { "limit", query->limit }, { "before", query->before },
+        { "hash", query->hash }, { "details", query->details }, { "side", query->side },
+        { "view", query->view } };
     json_t *answer =
         ctl_get_query(ctl, path, arguments, COUNT_OF(arguments), 1024, "an option is too long");
     if (ctl_at(answer, "error") != NULL) {

@@ -8,6 +8,7 @@
 /* The bridge checks the values. NULL: not given. */
 struct ctl_records_query {
     const char *since;
+    const char *until;
     const char *link;
     const char *limit;
     const char *before;

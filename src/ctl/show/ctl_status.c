@@ -8,6 +8,15 @@
 #include "ctl/show/ctl_verdict.h"
 #include "ctl/show/ctl_view.h"
 
+/* A member that is a time. A terminal gets it without milliseconds. */
+static struct ctl_cell
+time_in(const json_t *object, const char *key)
+{
+    const char *text = ctl_text(object, key);
+    const char *dot = ctl_screen_of(stdout).is_terminal ? strchr(text, '.') : NULL;
+    return dot == NULL ? ctl_cell("%s", text) : ctl_cell("%.*sZ", (int)(dot - text), text);
+}
+
 static void
 print_ready(const json_t *status)
 {
@@ -29,7 +38,7 @@ print_identity(const json_t *status)
         ctl_print_line("bridge     %s of federation %s", ctl_text(status, "bridge"),
             ctl_text(status, "federation"));
     }
-    ctl_print_line("started    %s, %s ago", ctl_text(status, "started_at"),
+    ctl_print_line("started    %s, %s ago", time_in(status, "started_at").text,
         ctl_duration(ctl_real(status, "uptime_seconds")).text);
 }
 
@@ -114,19 +123,25 @@ print_confinement(const json_t *confinement)
     }
 }
 
+/* A terminal gets the time of a loss beside the state, in place of a column that is mostly empty. */
 static void
 print_nodes(const json_t *status)
 {
+    static const char *const heads[] = { "NODE", "CLUSTER", "STATE", "LAST STATUS", "LOST AT" };
     static const uint8_t ranks[] = { 0, 3, 0, 1, 2 };
+    bool is_terminal = ctl_screen_of(stdout).is_terminal;
     struct ctl_table table;
-    CTL_TABLE(&table, "NODE", "CLUSTER", "STATE", "LAST STATUS", "LOST AT");
+    ctl_table_init(&table, heads, COUNT_OF(heads) - is_terminal);
     table.ranks = ranks;
     table.state_column = 3;
     CTL_EACH (node, ctl_at(status, "cluster.nodes")) {
-        CTL_ROW(&table, ctl_text(node, "url"), ctl_text(node, "cluster_id"),
-            ctl_cell("%s%s", ctl_text(node, "state"), ctl_flag(node, "silent") ? ", silent" : "")
-                .text,
-            ctl_text(node, "status_at"), ctl_text(node, "lost_at"));
+        const struct ctl_cell lost_at = time_in(node, "lost_at");
+        bool shows_loss = is_terminal && lost_at.text[0] != '\0' && !ctl_is(node, "state", "up");
+        const struct ctl_cell state = ctl_cell("%s%s%s%s", ctl_text(node, "state"),
+            ctl_flag(node, "silent") ? ", silent" : "", shows_loss ? ", since " : "",
+            shows_loss ? lost_at.text : "");
+        CTL_ROW(&table, ctl_text(node, "url"), ctl_text(node, "cluster_id"), state.text,
+            time_in(node, "status_at").text, lost_at.text);
     }
     CTL_EACH (node, ctl_at(status, "cluster.missing_seeds")) {
         char state[512];

@@ -268,7 +268,7 @@ print_events(const struct ctl *ctl, size_t room)
     return APP_OK;
 }
 
-/* Functions and events get up to a quarter of the screen for each table, and links the rest. */
+/* Links get their rows first, but leave up to half of the screen to the functions and events. */
 static int
 print_bridge(const struct ctl *ctl, const struct top *before, const struct top *now, double seconds)
 {
@@ -276,14 +276,19 @@ print_bridge(const struct ctl *ctl, const struct top *before, const struct top *
     height -= height >= VERDICT_HEIGHT_MIN ? min_u64(ctl_verdict_print(now->status), height) : 0;
     (void)putchar('\n');
     size_t rows = height > LINES_BESIDE_ROWS + 3 ? height - LINES_BESIDE_ROWS : 3;
-    size_t part = rows < 4 ? 1 : rows / 4;
-    size_t busy = part < BUSY_SHOWN ? part : BUSY_SHOWN;
-    size_t events = part < EVENTS_SHOWN ? part : EVENTS_SHOWN;
+    size_t function_count = min_u64(json_array_size(ctl_at(now->busy, "functions")), BUSY_SHOWN);
+    size_t reserved = max_u64(2, min_u64(rows / 2, 2 * function_count + EVENTS_SHOWN / 2));
+    /* One more line may name hidden columns. */
+    size_t links = min_u64(json_array_size(ctl_at(now->links, "links")) + 1, rows - reserved);
+    size_t left = rows - links;
     /* The table of the slowest takes two more lines for its head. */
-    size_t slowest = rows < 10 ? 0 : busy;
-    print_links(before, now, seconds, rows - busy - events - (slowest == 0 ? 0 : slowest + 2));
+    bool has_slowest = left >= 8;
+    size_t part = has_slowest ? (left - 2) / 3 : left / 2;
+    size_t busy = min_u64(part, BUSY_SHOWN);
+    size_t events = min_u64(part, EVENTS_SHOWN);
+    print_links(before, now, seconds, links);
     print_busy(ctl, before, now, seconds, busy);
-    print_slowest(ctl, slowest);
+    print_slowest(ctl, has_slowest ? busy : 0);
     /* With --all the titles of the siblings have the room of the events. */
     return ctl->all ? APP_OK : print_events(ctl, events);
 }

@@ -218,8 +218,8 @@ ask_verdicts(const struct ctl *ctl, const struct question *question, const json_
 #define PLACE { "BRIDGE", "bridge", 0 }, { "LINK", "link", 0 }, { "DIRECTION", "direction", 0 }
 static const struct ctl_column verdict_columns[] = { PLACE, { "VERDICT", "action", 0 }, { "RULE", "rule", 0 },
     { "AS", "as", 0 }, { "WHY NOT", "reason", 0 }, { 0 } };
-static const struct ctl_column side_columns[] = { PLACE, { "CARRIER", "carrier", 2 }, { "PARTNER WANTS", "wants", 1 },
-    { "PASSED", "results.passed", 4 }, { "LOST", "lost", 0 }, { "QUEUED", "queued_bytes", 3 },
+static const struct ctl_column side_columns[] = { PLACE, { "CARRIER", "carrier", 4 }, { "PARTNER WANTS", "wants", 1 },
+    { "PASSED", "results.passed", 0 }, { "LOST", "lost", 0 }, { "QUEUED", "queued_bytes", 3 },
     { "WHY NOT", "obstacle.reason", 0 }, { 0 } };
 static const struct ctl_column stream_columns[] = { { "BRIDGE", "bridge", 0 }, { "LINK", "link", 0 }, { "STREAM", "rule", 0 },
     { "ACCEPTED", "accepted", 0 }, { "DELIVERED", "delivered", 0 }, { "WAITING", "waiting", 0 },
@@ -447,6 +447,20 @@ ask(const struct ctl *ctl, const struct question *question, const json_t *links,
     return answer;
 }
 
+static struct reason
+list_links(const json_t *links)
+{
+    struct reason text;
+    reason_set(
+        &text, "%s", json_array_size(links) == 0 ? "this bridge has none" : "the links are: ");
+    CTL_EACH (link, links) {
+        if (strchr(ctl_text(link, "name"), '~') == NULL) {
+            reason_add(&text, "%s%s", link_at == 0 ? "" : ", ", ctl_text(link, "name"));
+        }
+    }
+    return text;
+}
+
 static int
 show(struct ctl *ctl, void *owner)
 {
@@ -456,10 +470,11 @@ show(struct ctl *ctl, void *owner)
     json_t *links = ctl_at(all, "links");
     int code = APP_FAILED;
     bool lacks_transit = ctl_topics_lack_transit(links, of_topics);
+    const struct reason names = list_links(links);
     select_link(links, "name", question->link);
     if (all != NULL && question->link != NULL && json_array_size(links) == 0) {
         (void)ctl_fail(
-            ctl, "there is no link %s; see mpregctl links", value_quote(question->link).text);
+            ctl, "there is no link %s; %s", value_quote(question->link).text, names.text);
     } else if (all != NULL) {
         json_t *answer = ask(ctl, question, links, of_topics);
         if (lacks_transit) {

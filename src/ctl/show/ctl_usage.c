@@ -21,22 +21,6 @@ add_row(struct ctl_table *table, const json_t *row)
         latency.cells[2]);
 }
 
-/* Such as "3 error, 20 too_large". */
-static struct reason
-list_not_stored(const json_t *row)
-{
-    struct reason list = { "" };
-    const char *reason;
-    json_t *count;
-    json_t *counts = ctl_at(row, "not_stored");
-    json_object_foreach(counts, reason, count)
-    {
-        reason_add(
-            &list, "%s%.0f %s", list.text[0] == '\0' ? "" : ", ", json_number_value(count), reason);
-    }
-    return list;
-}
-
 static void
 print_not_stored(const json_t *answer)
 {
@@ -44,7 +28,7 @@ print_not_stored(const json_t *answer)
     CTL_TABLE(&table, "BRIDGE", "LINK", "FUNCTION", "NOT STORED");
     table.omits_first = ctl_at(answer, "bridges") == NULL;
     CTL_EACH (row, ctl_at(answer, "cache")) {
-        const struct reason list = list_not_stored(row);
+        const struct reason list = ctl_list_counts(row, "not_stored");
         if (list.text[0] != '\0') {
             CTL_ROW(&table, ctl_text(row, "bridge"), ctl_text(row, "link"),
                 ctl_text(row, "function"), list.text);
@@ -71,7 +55,7 @@ print_cache(const json_t *answer)
 }
 
 static void
-print_usage(const json_t *answer)
+print_usage(const json_t *answer, bool has_end)
 {
     static const uint8_t ranks[] = { 0, 0, 0, 0, 0, 0, 0, 6, 5, 3, 4, 1, 2, 2 };
     static const struct ctl_column topic_columns[] = { { "BRIDGE", "bridge", 0 },
@@ -95,8 +79,9 @@ print_usage(const json_t *answer)
     CTL_EACH (item, ctl_at(answer, "links")) {
         add_row(&table, item);
     }
-    ctl_print_line(
-        "%s since %s", table.row_count > 0 ? "calls" : "no call", ctl_text(answer, "from"));
+    ctl_print_line("%s since %s%s%s", table.row_count > 0 ? "calls" : "no call",
+        ctl_text(answer, "from"), has_end ? " until " : "",
+        has_end ? ctl_text(answer, "until") : "");
     ctl_table_show_rows(&table);
     print_cache(answer);
     CTL_EACH (item, topics) {
@@ -107,6 +92,18 @@ print_usage(const json_t *answer)
     ctl_print_rows(ctl_at(answer, "streams"), stream_columns, true);
     ctl_records_print_lines("incomplete: ", gaps);
     json_decref(gaps);
+}
+
+static void
+print_until_now(const json_t *answer)
+{
+    print_usage(answer, false);
+}
+
+static void
+print_period(const json_t *answer)
+{
+    print_usage(answer, true);
 }
 
 /* A removed link keeps its usage, so an unknown name is no error. But a misspelt one must not read as "nobody calls". */
@@ -130,12 +127,17 @@ static int
 show(struct ctl *ctl, void *owner)
 {
     const struct ctl_records_query *query = owner;
+    /* An older bridge would ignore the argument, and count too much. */
+    if (query->until != NULL && !ctl_require_version(ctl, "0.7.0", "--until")) {
+        return APP_FAILED;
+    }
     json_t *answer = ctl_records_get(ctl, "/v1/usage", query);
     if (answer != NULL && query->link != NULL &&
         json_array_size(ctl_at(answer, "functions")) == 0) {
         warn_of_unknown_link(ctl, query->link);
     }
-    return ctl_present(ctl, answer, "functions", print_usage);
+    return ctl_present(
+        ctl, answer, "functions", query->until == NULL ? print_until_now : print_period);
 }
 
 int
@@ -146,8 +148,9 @@ ctl_usage(struct ctl *ctl)
         return ctl->exit_code;
     }
     if (ctl_option(ctl, "recent") != NULL) {
-        return query.since == NULL ? ctl_ledger_show(ctl, query.link, query.limit)
-                                   : options_fault(&ctl->line, "--recent takes no --since");
+        return query.since == NULL && query.until == NULL
+                   ? ctl_ledger_show(ctl, query.link, query.limit)
+                   : options_fault(&ctl->line, "--recent takes no --since or --until");
     }
     query.view = ctl->json ? NULL : "partners";
     return ctl_siblings_show(ctl, show, &query);
