@@ -370,6 +370,26 @@ class PageTest(SharedTest):
         await_that("it is closed again, and the focus is where it was",
                    lambda: self.browser.run("return document.querySelector('.explanation') === null"))
 
+    def test_a_policy_shows_its_rules_with_their_names_and_explains_any_name(self):
+        self.show()
+        self.click("Policy")
+        self.browser.await_text("math.add → us.math.add", "[data-key='functions export public-functions']")
+        self.assertRegex(self.browser.text(".rules"), r"(?s)public-functions.*tags.any: public.*accept.*us.\{name}.*not-public.*reject.*vault.open.*default")
+        self.assertIn(NASTY, self.browser.text(".rules"))
+        for kind, name, verdict in (("function", "math.add", "Accepted by rule public-functions as us.math.add"),
+                                    ("function", "eu.not.yet", "Accepted by rule names-of-eu as eu.not.yet"), ("topic", "news", "Rejected by rule default")):
+            self.browser.run("const form = document.querySelector('main form'); [form.elements.kind.value, form.elements.name.value] = arguments;"
+                             "form.requestSubmit()", kind, name)
+            self.browser.await_text(verdict)
+            self.assertEqual("Nobody offers" in self.browser.text(), name == "eu.not.yet")
+
+    def test_flaps_and_damping_are_those_of_all_siblings(self):
+        self.show()
+        self.click("About stability and pruning")
+        self.browser.await_text("mpreg_link_flaps_total")
+        self.assertEqual("5 dampedfor 2 min", self.browser.run("""return Promise.all([import("/page/dom.js"), import("/page/stability.js")]).then(([{ h }, { flapsOf }]) =>
+            h("p", {}, flapsOf([{ damping: { damped: false } }, { damping: { damped: true, seconds_left: 120 } }], { flaps: [2, null, 3] })).textContent)"""))
+
     def test_changes_need_the_token(self):
         self.show("link/eu")
         self.browser.await_text("Sign in with the admin token")
@@ -387,9 +407,9 @@ class PageTest(SharedTest):
 
     def test_every_view_fits_every_screen(self):
         views = ("links", "function/eu/import/eu.text.upper", "link/eu", "functions", "events", "policy", "cluster", "certificates", "usage", "audit",
-                 "findings", "calls", "runbook/calls-fail")
+                 "findings", "calls", "runbook/calls-fail", "rules")
         headings = ("Links", "Routes of us-1", "Link eu", "Functions", "Events", "Policy", "Cluster us", "Certificates", "Usage", "Audit",
-                    "alert", "The numbers are", "REFUSED")
+                    "alert", "The numbers are", "REFUSED", "Export of functions")
         for width, height, scheme in ((360, 740, "dark"), (3840, 2160, "light")):
             self.browser.resize(width, height)
             self.browser.prefer(scheme)

@@ -28,6 +28,10 @@ class PageOriginsTest(HostsCase):
         self.browser.open(self.hub.admin_url)
         self.browser.await_text("Availability")
         self.assertEqual(self.texts(".trend figcaption span"), ["Publications received", "Publications sent", "Backlog"])
+        self.assertEqual(self.texts("[data-head=Availability] small, [data-head=Flaps], [data-head=Pruned]"), ["100 %", "0", "0"] * 2)
+        self.browser.open(f"{self.hub.admin_url}/#/rules/ap")
+        self.browser.await_text("us.orders.new", "[data-key='topics export transit-1']")
+        self.browser.open(self.hub.admin_url)
 
         for _ in range(7):
             self.assertEqual(self.ap.node.call("us.math.add", 1, 2), 3)
@@ -50,6 +54,8 @@ class PageOriginsTest(HostsCase):
         self.assertIn("through hb", self.browser.text(".behind"))
         self.us.kill()
         await_that("only the origin is marked", lambda: len(self.texts(".flow .fault")) == len(self.texts(".behind [data-key=us] .fault")) > 0)
+        self.ap.ctl("link disable hb")
+        self.browser.await_text("operator", "[data-head=Pruned]")
         self.browser.resize(390, 800)
         self.assertLessEqual(self.browser.run("return document.documentElement.scrollWidth"), 390)
         self.assertEqual([one for one in self.browser.complaints() if "net::ERR_" not in one], [])

@@ -1,6 +1,7 @@
 // functions.js - what passes over the links, what does not, and why: rule by rule.
 import { get } from "./api.js";
 import { h, row, table } from "./dom.js";
+import { explanation } from "./explanation.js";
 import { linkTo } from "./parts.js";
 
 const PAGE = 100;
@@ -69,21 +70,6 @@ async function explain(one) {
   const direction = one.side === "exported" || one.side === "denied" ? "export" : "import";
   const answer = await get("/v1/policy/explain", { function: one.source_name ?? one.name, link: one.link, direction });
   open = { key: keyOf(one), answer };
-}
-
-/** @param {any} step */
-const ruleRow = (step) => row(`${step.file}:${step.line}`, [
-  h("code", {}, step.rule), `${step.file}:${step.line}`, step.matched ? "matches" : "does not match",
-  step.matched ? "–" : [h("code", {}, step.failed_on), step.item !== null && step.item !== undefined && ` ${step.item}`]]);
-
-/** @param {any} answer */
-function explanation(answer) {
-  return answer.explanations.map((/** @type {any} */ one) => h("div", { class: "explanation" },
-    h("p", {}, h("strong", {}, one.action === "accept" ? "Accepted" : "Rejected"), " by rule ", h("code", {}, one.rule),
-      one.reason && `: ${one.reason}`, one.state_reason && one.action === "accept" && `; withheld: ${one.state_reason.replaceAll("_", " ")}`),
-    h("p", {}, `Version ${one.in.version}, tags ${one.in.tags.join(", ") || "none"}, path ${one.in.path.join(" → ") || "none"}`),
-    table("Rules in the order in which they were tried", ["Rule", "Where", "Result", "Failed on"], one.trace.map(ruleRow),
-      "No rule was tried.")));
 }
 
 /** @param {any} one */

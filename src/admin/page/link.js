@@ -1,11 +1,12 @@
 // link.js - one link: its past, both sides' policies, and what an operator can do with it.
 import { get, post, token } from "./api.js";
-import { chart, perSecond, strip } from "./chart.js";
+import { chart, perSecond } from "./chart.js";
 import { h, row, table } from "./dom.js";
 import { banner, openFindings } from "./findings.js";
 import { bitRate, count, duration, percent, rate } from "./format.js";
-import { badge, bridgesOf, choices, eventTable, RANGES, remarks, stateOf } from "./parts.js";
+import { addressOfRules, badge, bridgesOf, choices, eventTable, RANGES, remarks, stateOf } from "./parts.js";
 import { history } from "./past.js";
+import { availabilityBar } from "./stability.js";
 
 /** Empty: what fits the time that is known. */
 let range = "";
@@ -90,7 +91,7 @@ function charts(past, series) {
     chart("Throughput", past, [
       { name: "out", values: perSecond(past, series.sent_kib, 8192), tone: "one" },
       { name: "in", values: perSecond(past, series.received_kib, 8192), tone: "good" }], (bits) => bitRate(bits / 8)),
-    chart("Functions removed", past, prunes.map(([name, values], index) =>
+    chart("Pruned functions", past, prunes.map(([name, values], index) =>
       ({ name: name.replaceAll("_", " "), values: /** @type {(number | null)[]} */ (values), tone: `series-${index % 6}` })), count),
     chart("Functions", past, [
       { name: "exported", values: series.exported ?? [], tone: "one" },
@@ -114,9 +115,15 @@ function facts(link) {
     ["Compression ratio", link.traffic.compression_ratio.toFixed(1)],
     ["Retransmissions", count(link.traffic.retransmissions)],
     ["Refused for overload of the link", count(link.traffic.calls_refused)],
-    ["Connections that broke", count(link.session.flaps)],
+    ["Flaps", count(link.session.flaps)],
     ["Last end", link.session.last_reason ?? "none"],
   ];
+  if (link.connect?.length > 0) {
+    list.push(["Dials", link.connect.join(", ")]);
+  }
+  if (link.wss_accept) {
+    list.push(["Accepts", "also through an HTTPS front end"]);
+  }
   if (link.cache) {
     const { hits, stale, shared, misses, saved_seconds, answers } = link.cache;
     list.push(["Cache", `${count(hits)} hits, ${count(stale)} stale, ${count(shared)} shared, ${count(misses)} misses`],
@@ -179,7 +186,7 @@ export function draw({ link, past, agreement, events, findings, records, status,
       choices(RANGES, past.range, (one) => { range = one; page.refresh(); })),
     told.length > 0 && h("p", { class: "hint" }, told.join("; ")),
     sibling ? h("p", { class: "hint" }, `To change this link, use the page of ${sibling}, or mpregctl link with --all.`) : actions(link, page),
-    h("figure", {}, h("figcaption", {}, h("strong", {}, "Availability")), strip(past, series, `When link ${link.name} was up`)),
+    h("figure", {}, h("figcaption", {}, h("strong", {}, "Availability")), availabilityBar([link], past, series)),
     h("div", { class: "charts" }, charts(past, series)),
     findings.length > 0 && banner(findings),
     backlogs(link), gaps(link),
@@ -190,7 +197,8 @@ export function draw({ link, past, agreement, events, findings, records, status,
     h("h3", {}, "Agreement"),
     h("ul", {}, agreementOf("The partner was offered", "our functions", agreement.export),
       agreementOf("We were offered", "its functions", agreement.import)),
-    !sibling && h("p", {}, h("a", { href: `#/functions/${encodeURIComponent(link.name)}` }, "Functions of this link")),
+    !sibling && h("p", {}, h("a", { href: `#/functions/${encodeURIComponent(link.name)}` }, "Functions of this link"), " · ",
+      h("a", { href: addressOfRules(link.name) }, "Its policy")),
     probes.length > 0 && table("Probes", ["Function", "State", "Result", "Took", "When"], probes, ""),
     eventTable(events, "Nothing has happened on this link."),
   ];

@@ -1,27 +1,20 @@
 // links.js - the table of links, with the sums of all bridges.
-import { spanOf, strip } from "./chart.js";
+import { spanOf } from "./chart.js";
 import { h, row, table } from "./dom.js";
-import { bitRate, count, duration, percent } from "./format.js";
+import { bitRate, count, duration } from "./format.js";
 import { badge, bridgesOf, linkTo, needsAttention, stateOf } from "./parts.js";
+import { availabilityBar, flapsOf, prunesOf } from "./stability.js";
 import { slotsOf, sumOf } from "./traffic.js";
 
 const ROWS_MAX = 10;
 
 let showsAll = false;
 
-/** The share of the known time in which a link was up. @param {import("./past.js").Past} past @param {import("./chart.js").Values} up */
-function availability(past, up) {
-  const seconds = up.map((share, slot) => (share === null ? 0 : past.known[slot] ?? 0));
-  const known = seconds.reduce((sum, one) => sum + one, 0);
-  return known === 0 ? null : seconds.reduce((sum, one, slot) => sum + one * (up[slot] ?? 0), 0) / known;
-}
-
 /** @param {any[]} own one link, as each bridge has it @param {import("./past.js").Past} past */
 function linkRow(own, past) {
   const link = own.find((one) => stateOf(one) === "up") ?? own[0];
   const series = past.series.get(link.name) ?? {};
   const { calls, ok } = sumOf(slotsOf(past, [series]));
-  const up = percent(availability(past, series.up ?? []));
   const { exported, denied, imported, rejected } = link.functions;
   const withheld = link.link_closed ? exported : 0;
   const bridges = bridgesOf(link);
@@ -31,7 +24,7 @@ function linkRow(own, past) {
   return row(link.name, [
     [linkTo(link.name, own[0].sibling), link.federation !== link.name && ` (${link.federation})`, h("small", {}, bridges)],
     [badge(stateOf(link)), alike < own.length && h("small", {}, `on ${alike} of ${own.length} bridges`)],
-    [strip(past, series, `${link.name} was up for ${up} of the ${spanOf(past)}`), h("small", {}, up)],
+    availabilityBar(own, past, series), flapsOf(own, series), prunesOf(series),
     duration(bridges ? link.health.rtt_smoothed_seconds : null),
     [`${throughput("send_bytes_per_second")} out`, h("small", {}, `${throughput("receive_bytes_per_second")} in`)],
     [count(calls), ok < calls && h("small", {}, `${count(calls - ok)} failed`)],
@@ -49,7 +42,8 @@ export function linkTable(links, past, page) {
   }
   const sorted = [...byName.values()].sort((a, b) => Number(b.some(needsAttention)) - Number(a.some(needsAttention)));
   return [
-    table(["Links ", h("span", {}, `on all bridges, ${spanOf(past)}`)], ["Link", "State", "Availability", "Round trip", "Throughput", "Calls", "Exported", "Imported"],
+    table(["Links ", h("span", {}, `on all bridges, ${spanOf(past)}`), h("a", { href: "#/runbook/stability/docs/tasks/stability.md" }, "About stability and pruning")],
+      ["Link", "State", "Availability", "Flaps", "Pruned", "Round trip", "Throughput", "Calls", "Exported", "Imported"],
       sorted.slice(0, showsAll ? undefined : ROWS_MAX).map((own) => linkRow(own, past)), ""),
     sorted.length > ROWS_MAX && h("button", { type: "button", onclick: () => { showsAll = !showsAll; page.refresh(); } },
       showsAll ? "Show fewer links" : `Show all ${sorted.length} links`),

@@ -14,6 +14,7 @@ import { icon, sign } from "./icons.js";
 import * as link from "./link.js";
 import * as overview from "./overview.js";
 import * as policy from "./policy.js";
+import * as rules from "./rules.js";
 import * as runbook from "./runbook.js";
 import * as usage from "./usage.js";
 import { conditionOf, drawTab, headline, verdictBanner } from "./verdict.js";
@@ -40,13 +41,14 @@ const views = {
   link: { tab: "Overview", view: link, of: BRIDGE },
   findings: { tab: "Findings", title: "Findings", view: findings, of: BRIDGE },
   runbook: { tab: "Findings", title: "Runbook", view: runbook, of: BRIDGE },
+  rules: { tab: "Policy", title: "Rules", view: rules, of: BRIDGE },
+  policy: { tab: "Policy", title: "Versions and changes", view: policy, of: BRIDGE },
   calls: { tab: "Functions", title: "What callers get", view: calls, of: BRIDGE },
   functions: { tab: "Functions", title: "Routes and rules", view: functions, of: BRIDGE },
   usage: { tab: "Functions", title: "Usage", view: usage, of: BRIDGE },
   function: { tab: "Functions", view: oneFunction, of: BRIDGE },
   events: { tab: "History", title: "Events", view: events, of: BRIDGE },
   audit: { tab: "History", title: "Audit", view: audit, of: BRIDGE },
-  policy: { tab: "Setup", title: "Policy", view: policy, of: BRIDGE },
   cluster: { tab: "Setup", title: "Cluster", view: cluster, of: BOTH },
   certificates: { tab: "Setup", title: "Certificates", view: certificates, of: BOTH },
 };

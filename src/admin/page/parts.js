@@ -75,6 +75,9 @@ export function eventTable(events, empty) {
 /** @param {string} name @param {string | false} sibling */
 export const addressOfLink = (name, sibling) => `#/link/${encodeURIComponent(name)}${sibling ? `/${encodeURIComponent(sibling)}` : ""}`;
 
+/** @param {string} link */
+export const addressOfRules = (link) => `#/rules/${encodeURIComponent(link)}`;
+
 /** @param {any} one a row of the ledger or of usage, or a finding with `federation` */
 export const addressOfFunction = (one) => `#/function/${[one.federation ?? "", one.direction, one.function ?? ""].map(encodeURIComponent).join("/")}`;
 

@@ -1,8 +1,8 @@
-// policy.js - policies in use, their rules' hits, and changes: compare, apply for a while, confirm or go back.
+// policy.js - policies in use, their versions, and changes: compare, apply for a while, confirm or go back.
 import { get, post, token } from "./api.js";
 import { h, row, table } from "./dom.js";
-import { count, duration, time } from "./format.js";
-import { badge, policyDiffers } from "./parts.js";
+import { duration, time } from "./format.js";
+import { addressOfRules, badge, policyDiffers } from "./parts.js";
 
 /** How long an applied change waits to be confirmed. */
 const CONFIRM_SECONDS = 120;
@@ -14,9 +14,8 @@ let differences = null;
 
 /** @param {string[]} _names @param {any} status */
 export async function load(_names, status) {
-  const [policy, versions, stats] = await Promise.all([
-    get("/v1/policy"), get("/v1/policy/versions"), get("/v1/policy/stats")]);
-  return { policy, versions: versions.versions, stats, status };
+  const [policy, { versions }] = await Promise.all([get("/v1/policy"), get("/v1/policy/versions")]);
+  return { policy, versions, status };
 }
 
 /** Until the change has ended, or waits. */
@@ -87,19 +86,17 @@ function waiting(policy, page) {
 }
 
 /** @param {any} data @param {import("./main.js").Page} page */
-export function draw({ policy, versions, stats, status }, page) {
+export function draw({ policy, versions, status }, page) {
   return [
     h("h2", {}, "Policy"),
     waiting(policy, page),
     policyDiffers(status) && h("p", { class: "worries" }, policyDiffers(status)),
     table("In use", ["Policy", "File", "Links", "Rules"], policy.policies.map((/** @type {any} */ one) => row(one.policy, [
-      one.policy, one.file ?? "–", one.links.join(", "), `${one.rules.export} export, ${one.rules.import} import`])),
+      one.policy, one.file ?? "–", one.links.map((/** @type {string} */ link) => [h("a", { href: addressOfRules(link) }, link), " "]),
+      `${one.rules.export} export, ${one.rules.import} import`])),
     "No link has a policy: nothing passes."),
     table("Versions", ["Version", "Applied (UTC)", "Author", "Origin", "In use"], versions.map((/** @type {any} */ one) => row(String(one.version), [
       String(one.version), time(one.applied_at), one.author || "–", one.origin, one.current ? "yes" : "no"])), "None."),
-    table(`Rules, counted since ${time(stats.since)}`, ["Rule", "Policy", "Link", "Direction", "Hits", "Last hit (UTC)"],
-      stats.rules.map((/** @type {any} */ one) => row([one.policy, one.link, one.section, one.direction, one.rule].join(" "), [
-        h("code", {}, one.rule), one.policy, one.link, one.section ? `${one.section}.${one.direction}` : one.direction, count(one.hits), time(one.last_hit)])), "There is no rule."),
     token.get() === null ? h("p", { class: "hint" }, "Sign in with the admin token to compare and apply other policies.")
       : comparison(page),
   ];

@@ -1,0 +1,23 @@
+// explanation.js - an answer of /v1/policy/explain: the verdict on a name, and the rules that were tried.
+import { h, row, table } from "./dom.js";
+
+/** @param {any} step */
+const ruleRow = (step) => row(`${step.file}:${step.line}`, [
+  h("code", {}, step.rule), `${step.file}:${step.line}`, step.matched ? "matches" : "does not match",
+  step.matched ? "–" : [h("code", {}, step.failed_on), step.item !== null && step.item !== undefined && ` ${step.item}`]]);
+
+/** @param {any} one */
+function verdictOf(one) {
+  const out = one.advertisement;
+  return h("p", {}, h("strong", {}, one.action === "accept" ? "Accepted" : "Rejected"), " by rule ", h("code", {}, one.rule),
+    out && [" as ", h("code", {}, out.function ?? out.topic ?? out.service)], one.reason && `: ${one.reason}`,
+    one.state_reason && one.state !== "absent" && one.action === "accept" && `; withheld: ${one.state_reason.replaceAll("_", " ")}`);
+}
+
+/** @param {any} answer */
+export const explanation = (answer) => answer.explanations.map((/** @type {any} */ one) => h("div", { class: "explanation" },
+  verdictOf(one),
+  one.in && h("p", {}, one.state === "absent" ? "Nobody offers this function now. It was judged with version " : "Version ",
+    `${one.in.version}, tags ${one.in.tags.join(", ") || "none"}, path ${one.in.path.join(" → ") || "none"}`),
+  answer.link_closed && h("p", {}, `Nothing passes, because the link is ${answer.link_closed}.`),
+  table("Rules in the order in which they were tried", ["Rule", "Where", "Result", "Failed on"], one.trace.map(ruleRow), "No rule was tried.")));
