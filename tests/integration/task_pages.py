@@ -40,6 +40,7 @@ ELSEWHERE = {
     ("tasks/policy.md", "Stop sharing"): "tests/integration/test_share.py",
     ("tasks/cache.md", "Set it up"): "tests/integration/test_share.py",
     ("tasks/keep-publications.md", "Set it up"): "tests/integration/test_share.py",
+    ("tasks/stability.md", "See the figures"): "tests/integration/test_policy_show.py",
     ("tasks/rename.md", "Steps"): "tests/integration/test_setup_mistakes.py",
     ("tasks/second-bridge.md", "Keep them alike"): "tests/integration/test_share_siblings.py",
     ("tasks/second-bridge.md", "Set it up"): "tests/integration/hosts.py",
