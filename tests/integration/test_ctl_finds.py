@@ -60,8 +60,8 @@ class FindsBridge(PartnersCase):
         await_that("the new token is accepted", lambda: self.world.ctl("reload", "--config", self.us.config_file).returncode == 0)
 
     def test_an_unknown_name_points_to_the_verb_that_lists_them(self):
-        self.assertIn("see mpregctl links ", self.ctl("explain", "f", "--export", "euu", code=1))
-        self.assertIn("see mpregctl policy versions ", self.ctl("policy", "rollback", "99", code=1))
+        self.assertIn("no link 'euu'; the links are: eu", self.ctl("explain", "f", "--export", "euu", code=1))
+        self.assertIn("see mpregctl policy versions", self.ctl("policy", "rollback", "99", code=1))
 
     def test_doctor_names_a_dead_seed_once(self):
         seed = f"ws://127.0.0.1:{free_port()}"

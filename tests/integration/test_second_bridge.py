@@ -2,6 +2,7 @@
 """backup --sibling and restore: a second bridge, and the changes that follow it."""
 import ctypes
 import os
+import re
 import shutil
 import subprocess
 import unittest

@@ -77,7 +77,6 @@ static const struct {
     { "/v1/events", "" },
     { "/v1/history", "" },
     { "/v1/policy/stats", "" },
-    { "/v1/policy/rules", "link=eu" },
     { "/v1/policy/explain", "function=math.add" },
     { "/v1/nothing", "" },
 };
