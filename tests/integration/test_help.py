@@ -17,7 +17,7 @@ from world import POLICIES, await_that, free_port, program
 # These run until Ctrl-C, or until a message comes.
 WAITING = re.compile(r"mpregctl (top$|subscribe )")
 # These disturb the link or the policy, so they come last, in this order.
-LAST = ("link discard", "unshare", "policy apply", "policy confirm", "policy rollback", "policy reload", "link refresh", "link forget", "link drain",
+LAST = ("link discard", "policy apply", "policy confirm", "policy rollback", "policy reload", "link refresh", "link forget", "link drain",
         "link disable", "backup", "restore")
 
 

@@ -45,8 +45,8 @@ class PolicyShowTest(HostsCase):
         await_that(lines[0], probe)
 
     def test_the_readme_and_the_task_page_show_real_output(self):
-        policy, functions, stability = (lines for heading, _, lines in blocks_of(Path(ROOT, "README.md").read_text(encoding="utf-8"))
-                                        if heading == "Policy, stability and pruning")
+        policy, functions, stability, shares = (lines for heading, _, lines in blocks_of(Path(ROOT, "README.md").read_text(encoding="utf-8"))
+                                                if heading == "Policy, stability and pruning")
         self.assertEqual(len(policy), 10)
         self.start("\n".join(policy))
         self.await_printed(functions)
@@ -56,6 +56,9 @@ class PolicyShowTest(HostsCase):
         page, heading = "tasks/stability.md", "See the figures"
         for _, _, lines in blocks_of(task_pages.sections(page)[heading]):
             self.await_printed(lines)
+        for host, command in (line.split("# ") for line in shares):
+            getattr(self, host).shell(command)
+            self.assertIn("stock.count", getattr(self, host).ctl("policy show --rules"))
 
     def test_rules_of_all_sections_come_in_their_order(self):
         self.start(POLICY)

@@ -25,8 +25,11 @@ class ReportTest(HostsCase):
 x-anchors: planted-anchor
 access_log: access.log
 alerts: {{webhook: {{url: "http://planted-user:planted-password@{closed}/planted-path?key=${{HOOK}}", wait: 0s}}}}
-links: [{{name: ap, federation: ap, connect: "{closed}", ca_file: authority/ca.pem, proxy: "http://planted-user:planted-password@{closed}"}}]
+links:
+  - {{name: af, federation: af, connect: "wss://{closed}/planted-path", ca_file: authority/ca.pem, wss_headers_file: headers}}
+  - {{name: ap, federation: ap, connect: "{closed}", ca_file: authority/ca.pem, proxy: "http://planted-user:planted-password@{closed}"}}
 """)
+        os.chmod(self.world.write("us-1/headers", "Authorization: planted-header\n"), 0o600)
 
     def report(self, code):
         """The files of a new report. None of them has a secret."""
@@ -58,7 +61,11 @@ links: [{{name: ap, federation: ap, connect: "{closed}", ca_file: authority/ca.p
         self.us.append("peers/eu.yaml", "probes: [{function: eu.text.upper, args: [planted-probe]}]\n")
         self.us.append("peers/eu.d/policy.yaml", "# planted-comment\n")
         self.us.ctl("reload --author planted-author")
-        self.us.ctl("link disable ap")
+        self.assertIn("af: dials wss://", self.us.ctl("links"))
+        await_that("both dials have failed", lambda: all(self.us.link(name)["session"]["last_reason"] for name in ("af", "ap")))
+        self.assertIn("wss://127.0.0.1:", self.report(0)["links.json"])
+        for name in ("af", "ap"):
+            self.us.ctl(f"link disable {name}")
         self.us.ctl("silence --link ap --for 1h --comment planted-silence")
         self.send_users_data(eu)
         files = self.report(0)
