@@ -118,7 +118,7 @@ class PartnerViews(HostsCase):
         browser.await_text("Availability")
         rows = browser.run("return [...document.querySelector('main table').tBodies[0].rows]"
                            ".map((row) => [...row.cells].map((cell) => cell.innerText.trim()))")
-        self.assertEqual(sorted((row[0], row[1], row[3] != "–", row[6]) for row in rows), [
+        self.assertEqual(sorted((row[0], row[1], row[5] != "–", row[8]) for row in rows), [
             ("af", "blocked", False, "0\n1 withheld\n1 denied"),
             ("ap\nap-2", "up", True, "1\n1 denied"),
             ("eu\neu-1, eu-2", "up", True, "1\n1 denied")])
