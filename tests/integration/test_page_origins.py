@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The web page where ap uses the functions and topics of us through a hub."""
+import re
+
 import pubsub
 from browser import Browser
 from hosts import HostsCase
@@ -55,7 +57,7 @@ class PageOriginsTest(HostsCase):
         self.us.kill()
         await_that("only the origin is marked", lambda: len(self.texts(".flow .fault")) == len(self.texts(".behind [data-key=us] .fault")) > 0)
         self.ap.ctl("link disable hb")
-        self.browser.await_text("operator", "[data-head=Pruned]")
+        await_that("the overview has a count with its reason", lambda: re.match(r"\d+ [a-z]+", self.browser.text("[data-head=Pruned]")))
         self.browser.resize(390, 800)
         self.assertLessEqual(self.browser.run("return document.documentElement.scrollWidth"), 390)
         self.assertEqual([one for one in self.browser.complaints() if "net::ERR_" not in one], [])
