@@ -30,7 +30,7 @@ void
 sim_stale_judge(struct sim_world *world, const struct sim_host *host, uint32_t link)
 {
     struct bridge_link_stats stats = bridge_link_stats(host->bridge, link);
-    if (sim_world_is_idle(world, host) && !stats.suspended) {
+    if (sim_world_is_idle(world, host) && stats.suspended_for_ns == 0) {
         judge_lifetimes(world, host, link);
     }
     if (stats.diverged_ns > 0) {
