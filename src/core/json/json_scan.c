@@ -222,6 +222,17 @@ scan_literal(struct scan *scan, size_t at, struct span literal, enum json_kind k
     return end_scalar(scan, at, at + literal.size, kind, false);
 }
 
+/* Go from an opaque container's opening bracket to its closing one. If the fast path refuses it, the scan finds the fault. */
+static size_t
+skip_content(const struct scan *scan, size_t at)
+{
+    const uint8_t *text = scan->text.data;
+    const uint8_t *end = scan->depth + JSON_SKIP_DEPTH_MAX <= scan->depth_max
+                             ? json_skip(&text[at], &text[scan->text.size])
+                             : NULL;
+    return end != NULL ? (size_t)(end - text) - 1 : at + 1;
+}
+
 static size_t
 open_container(struct scan *scan, size_t at, enum json_kind kind)
 {
@@ -247,6 +258,7 @@ open_container(struct scan *scan, size_t at, enum json_kind kind)
         uint32_t around = scan->nested_next ? 0 : scan->depth - 1;
         scan->opaque_depth = scan->depth;
         scan->depth_max += around < JSON_AROUND_MAX ? around : JSON_AROUND_MAX;
+        return skip_content(scan, at);
     }
     return at + 1;
 }
