@@ -4,6 +4,8 @@
 
 #include <malloc.h>
 
+#include "base/minmax.h"
+
 #define LARGE_SIZE ((size_t)1024 * 1024)
 #define KEEP_NS    (2 * SEC_NS)
 
@@ -17,14 +19,30 @@ keep_large_blocks(void)
 #endif
 }
 
-bool
-memory_trim_is_due(struct memory_trim *trim, size_t used, struct instant now)
+static void
+keep_if_needed_again(struct memory_trim *trim, struct instant now)
 {
-    if (used >= trim->used + LARGE_SIZE && !instant_reached(trim->watch_until, now)) {
+    if (!instant_reached(trim->watch_until, now)) {
         if (trim->keep_until.ns == 0) {
             keep_large_blocks();
         }
         trim->keep_until = trim->watch_until = instant_after(now, KEEP_NS);
+    }
+}
+
+void
+memory_trim_note_message(struct memory_trim *trim, size_t size, struct instant now)
+{
+    keep_if_needed_again(trim, now);
+    trim->watch_until = instant_after(now, KEEP_NS);
+    trim->most = max_u64(trim->most, trim->used + 2 * size); /* as received, and as sent on */
+}
+
+bool
+memory_trim_is_due(struct memory_trim *trim, size_t used, struct instant now)
+{
+    if (used >= trim->used + LARGE_SIZE) {
+        keep_if_needed_again(trim, now);
     }
     trim->used = used;
     if (used >= trim->most) {

@@ -21,6 +21,7 @@
 
 #define MEMORY_TRIM_MIN      ((size_t)4 * 1024 * 1024)
 #define MEMORY_TRIM_LITTLE   ((size_t)512 * 1024)
+#define MEMORY_TRIM_MESSAGE  ((size_t)256 * 1024)
 #define MEMORY_TRIM_PAUSE_NS (5 * SEC_NS)
 
 struct memory_trim {
@@ -31,6 +32,9 @@ struct memory_trim {
         watch_until; /* a large allocation before then shows that freed memory is needed again */
     struct instant keep_until;
 };
+
+/* A message of at least MEMORY_TRIM_MESSAGE bytes is being handled. Its buffers may be gone before the next memory_trim_is_due(). */
+void memory_trim_note_message(struct memory_trim *trim, size_t size, struct instant now);
 
 /* Whether it is worth while, now that `used` bytes are in use. If so, what was before is forgotten. */
 bool memory_trim_is_due(struct memory_trim *trim, size_t used, struct instant now);

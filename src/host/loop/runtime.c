@@ -71,7 +71,11 @@ runtime_run_event(struct runtime *runtime, const struct event *event)
     }
     const struct runtime_engine *engine = &runtime->config.engine;
     runtime->stats.events++;
-    runtime_perform(runtime, engine->step(engine->self, event, now_for_engine(runtime)));
+    const struct now now = now_for_engine(runtime);
+    if (event->bytes.size >= MEMORY_TRIM_MESSAGE) {
+        memory_trim_note_message(&runtime->trim, event->bytes.size, now.mono);
+    }
+    runtime_perform(runtime, engine->step(engine->self, event, now));
 }
 
 /* What is left may never end, so nothing can be freed. */

@@ -69,3 +69,15 @@ TEST(memory_is_kept_while_large_messages_follow_each_other)
     }
     ck_assert(memory_trim_is_due(&trim, MIB, instant_after(now, MEMORY_TRIM_PAUSE_NS)));
 }
+
+TEST(messages_that_pass_within_one_turn_keep_memory_until_they_end)
+{
+    struct memory_trim trim = { .most = 0 };
+    struct instant now = { .ns = NOW };
+    for (int i = 0; i < 20; i++) {
+        now = instant_after(now, SEC_NS);
+        memory_trim_note_message(&trim, 4 * MIB, now);
+        ck_assert(memory_trim_is_due(&trim, 0, now) == (i == 0));
+    }
+    ck_assert(memory_trim_is_due(&trim, 0, instant_after(now, MEMORY_TRIM_PAUSE_NS)));
+}
