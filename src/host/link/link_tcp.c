@@ -2,8 +2,11 @@
 /* link_tcp.c - see link_tcp.h. */
 #include "host/link/link_tcp.h"
 
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/utsname.h>
 
 #include "base/minmax.h"
 #include "host/link/link_conn.h"
@@ -18,7 +21,14 @@
 #define IDLE_SEGMENTS_MAX   4u /* unacknowledged */
 
 #define STARVING_QUEUE_US 100000u
-#define STARVING_HOLD_MS  10000u
+
+/* A long wait or a loss affects the socket's settings for so long. */
+#define HOLD_MS 10000u
+
+/* An unpaced socket passes few segments at a time to the device. So short or fast paths and long transfers stay paced. */
+#define BURST_ROUND_TRIP_MIN_US 10000u
+#define BURST_WINDOW_RATE_MAX   (UINT64_C(50) * 1000 * 1000)
+#define BURST_MS                1000u
 
 /* What the socket holds but has not sent yet is ahead of every later call. It need only last until the loop's next turn. */
 #define UNSENT_MS  5u
@@ -100,7 +110,7 @@ bool
 link_tcp_starves_bbr(struct link_tcp *tcp, const struct link_progress *progress, uint64_t now_ms)
 {
     if (progress->queue_us > max_u64(2 * (uint64_t)progress->round_trip_us, STARVING_QUEUE_US)) {
-        tcp->starves_until_ms = now_ms + STARVING_HOLD_MS;
+        tcp->starves_until_ms = now_ms + HOLD_MS;
     }
     return now_ms < tcp->starves_until_ms;
 }
@@ -125,18 +135,60 @@ link_tcp_tend_bbr(
     }
 }
 
+bool
+link_tcp_sends_bursts(struct link_tcp *tcp, const struct link_progress *progress,
+    uint64_t window_rate, uint64_t now_ms)
+{
+    if (progress->retransmissions > tcp->losses) {
+        tcp->losses = progress->retransmissions;
+        tcp->lossy_until_ms = now_ms + HOLD_MS;
+    }
+    /* A steady transfer brings many echoes in each round trip. */
+    if (progress->unacknowledged <= IDLE_SEGMENTS_MAX ||
+        tcp->pause_ms * 1000 > progress->round_trip_us / 2) {
+        tcp->idle_at_ms = now_ms;
+    }
+    return tcp->uses_bbr && now_ms >= tcp->lossy_until_ms && now_ms < tcp->idle_at_ms + BURST_MS &&
+           progress->round_trip_us >= BURST_ROUND_TRIP_MIN_US &&
+           window_rate <= BURST_WINDOW_RATE_MAX;
+}
+
+/* TCP takes a pacing rate of 0 for no pacing. Before Linux 4.20, the fq queue took it for one packet a second. */
+static bool
+kernel_can_unpace(void)
+{
+    struct utsname system;
+    return uname(&system) == 0 && strtol(system.release, NULL, 10) >= 5;
+}
+
+static void
+set_unpaced(struct link_tcp *tcp, int descriptor, bool is_unpaced)
+{
+    const unsigned long rate = is_unpaced ? 0 : ULONG_MAX;
+    if (is_unpaced != tcp->is_unpaced &&
+        setsockopt(descriptor, SOL_SOCKET, SO_MAX_PACING_RATE, &rate, sizeof(rate)) == 0) {
+        tcp->is_unpaced = is_unpaced;
+    }
+}
+
 void
 link_tcp_report(struct link_conn *conn)
 {
     const struct link_callbacks *callbacks = &conn->host->callbacks;
     uint64_t now_ms = uv_now(conn->host->loop);
+    conn->tcp.pause_ms = now_ms - conn->tcp.heard_at_ms;
+    conn->tcp.heard_at_ms = now_ms;
     if (now_ms < conn->tcp.report_at_ms || conn->state != LINK_CONN_OPEN ||
         callbacks->on_progress == NULL) {
         return;
     }
     struct link_progress progress;
     conn->tcp.report_at_ms = now_ms + REPORT_INTERVAL_MS;
-    limit_unsent(conn, link_tcp_info_read(descriptor_of(conn), &progress) / 1000 * UNSENT_MS);
+    const struct link_tcp_rates rates = link_tcp_info_read(descriptor_of(conn), &progress);
+    limit_unsent(conn,
+        max_u64(rates.pacing, conn->tcp.is_unpaced ? 3 * rates.window : 0) / 1000 * UNSENT_MS);
+    set_unpaced(&conn->tcp, descriptor_of(conn),
+        conn->tcp.may_unpace && link_tcp_sends_bursts(&conn->tcp, &progress, rates.window, now_ms));
     if (conn->tcp.chose_bbr) {
         link_tcp_tend_bbr(&conn->tcp, descriptor_of(conn), &progress, now_ms);
     }
@@ -149,4 +201,5 @@ link_conn_set_congestion(struct link_conn *conn, const char *name)
     conn->tcp.chose_bbr =
         name[0] != '\0' && set_algorithm(descriptor_of(conn), name) && strcmp(name, "bbr") == 0;
     conn->tcp.uses_bbr = conn->tcp.chose_bbr;
+    conn->tcp.may_unpace = kernel_can_unpace();
 }

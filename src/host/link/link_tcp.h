@@ -14,6 +14,13 @@ struct link_tcp {
     uint64_t restarted_at_ms; /* when BBR was last selected anew */
     uint64_t starves_until_ms;
     uint64_t retransmissions; /* of the socket when the algorithm was last looked at */
+    uint64_t idle_at_ms;      /* the last report without a transfer under way */
+    uint64_t heard_at_ms;
+    uint64_t pause_ms; /* between the last two arrivals */
+    uint64_t lossy_until_ms;
+    uint64_t losses; /* retransmissions at the last report */
+    bool may_unpace; /* the kernel can suspend its pacing */
+    bool is_unpaced;
     bool chose_bbr;
     bool uses_bbr;
     int unsent_max;
@@ -38,6 +45,13 @@ bool link_tcp_starves_bbr(
 /* With each report of a socket that chose BBR: replace it, return to it, or select it anew. Sets progress->replaces_bbr. */
 void link_tcp_tend_bbr(
     struct link_tcp *tcp, int descriptor, struct link_progress *progress, uint64_t now_ms);
+
+/*
+ * Whether a socket with BBR should send without the kernel's pacing, which spreads a lone transfer over up to half a round trip.
+ * The link's own window and pace still hold. `window_rate` is that of struct link_tcp_rates. Call with each report.
+ */
+bool link_tcp_sends_bursts(struct link_tcp *tcp, const struct link_progress *progress,
+    uint64_t window_rate, uint64_t now_ms);
 
 /* Use this congestion control algorithm if the kernel allows it. Otherwise, or if `name` is empty, nothing changes. */
 void link_conn_set_congestion(struct link_conn *conn, const char *name);

@@ -7,7 +7,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-uint64_t
+struct link_tcp_rates
 link_tcp_info_read(int descriptor, struct link_progress *progress)
 {
     struct tcp_info info = { 0 };
@@ -25,7 +25,11 @@ link_tcp_info_read(int descriptor, struct link_progress *progress)
     };
     size = sizeof(progress->congestion_control) - 1;
     (void)getsockopt(descriptor, IPPROTO_TCP, TCP_CONGESTION, progress->congestion_control, &size);
-    return info.tcpi_pacing_rate;
+    uint64_t window = (uint64_t)info.tcpi_snd_cwnd * info.tcpi_snd_mss;
+    return (struct link_tcp_rates){
+        .pacing = info.tcpi_pacing_rate,
+        .window = info.tcpi_min_rtt > 0 ? window * (SEC_NS / US_NS) / info.tcpi_min_rtt : 0,
+    };
 }
 
 bool

@@ -9,8 +9,14 @@
 
 #include "core/io.h"
 
-/* Returns the socket's pacing rate in bytes a second. What the kernel does not report is 0. */
-uint64_t link_tcp_info_read(int descriptor, struct link_progress *progress);
+/* Bytes a second. */
+struct link_tcp_rates {
+    uint64_t pacing;
+    uint64_t window; /* the congestion window in each of the shortest round trips */
+};
+
+/* What the kernel does not report is 0. */
+struct link_tcp_rates link_tcp_info_read(int descriptor, struct link_progress *progress);
 
 /* For a socket with BBR: it is in its start-up phase, so the application has limited the rate so far. */
 bool link_tcp_info_bbr_is_starting(int descriptor);

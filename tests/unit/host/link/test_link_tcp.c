@@ -75,3 +75,36 @@ TEST_IF(a_socket_goes_from_bbr_to_reno_to_cubic_and_back,
     }
     (void)close(descriptor);
 }
+
+TEST(only_lone_transfers_on_a_long_path_without_loss_are_unpaced)
+{
+    static const struct {
+        uint64_t at_ms;
+        uint32_t round_trip_ms;
+        uint32_t unacknowledged;
+        uint64_t pause_ms;
+        uint64_t retransmissions;
+        uint64_t window_megabytes;
+        bool bursts;
+    } reports[] = {
+        { 1000, 80, 0, 0, 0, 1, true },
+        { 1500, 80, 300, 5, 0, 1, true },
+        { 2000, 80, 300, 5, 0, 1, false },
+        { 3000, 80, 300, 60, 0, 1, true },
+        { 4000, 1, 0, 0, 0, 1, false },
+        { 5000, 80, 0, 0, 0, 100, false },
+        { 6000, 80, 0, 0, 1, 1, false },
+        { 15999, 80, 0, 0, 1, 1, false },
+        { 16000, 80, 0, 0, 1, 1, true },
+    };
+    struct link_tcp tcp = { .chose_bbr = true, .uses_bbr = true };
+    for (size_t i = 0; i < COUNT_OF(reports); i++) {
+        const struct link_progress progress = { .round_trip_us = reports[i].round_trip_ms * 1000,
+            .unacknowledged = reports[i].unacknowledged,
+            .retransmissions = reports[i].retransmissions };
+        tcp.pause_ms = reports[i].pause_ms;
+        bool bursts = link_tcp_sends_bursts(
+            &tcp, &progress, reports[i].window_megabytes * 1000000, reports[i].at_ms);
+        ck_assert_msg(bursts == reports[i].bursts, "report %zu", i);
+    }
+}
