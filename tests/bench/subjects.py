@@ -34,8 +34,8 @@ class Bridge:
             "cluster": {"cluster_id": cluster_id or federation, "listen": f"ws://127.0.0.1:{self.port}", "seeds": []},
             "tls": {"cert_file": f"{federation}-1.pem", "key_file": f"{federation}-1.key", "ca_file": "ca/ca.pem"},
             "link_listen": f"{link_host}:{self.link_port}",
-            "links": [{"name": far, "federation": far, **(link or {}),
-                       **({"connect": [f"{far_host}:{port}"]} if port else {"accept": True})}
+            "links": [{"name": far, "federation": far,
+                       **({"connect": [f"{far_host}:{port}"]} if port else {"accept": True}), **(link or {})}
                       for far, port in links.items()],
             "policies": [self.write_policy({}).name],
             "admin": {"listen": f"127.0.0.1:{self.admin_port}", "token_file": "token"},

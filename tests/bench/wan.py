@@ -10,12 +10,18 @@ import threading
 import time
 from collections.abc import Callable
 from functools import partial
+from pathlib import Path
+from types import SimpleNamespace
 from typing import NamedTuple
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
+
 import chart
+import pubsub
 from rig import BUILD, ENDS, Rig, print_table, run
 from wan_clients import Call, wait
-from wan_subjects import FAR, NEAR, Bridges, Network, Shape, Subject, bare_tcp, nats
+from wan_front import NGINX
+from wan_subjects import FAR, NEAR, Bridges, FrontedBridges, Network, Shape, Subject, bare_tcp, nats
 from wan_worker import all_records
 
 PATHS = {"A": Shape(80, 100), "B": Shape(200, 10), "C": Shape(300, 2), "L": Shape(80, 100, 10),
@@ -184,14 +190,48 @@ def silent_link(subject: Subject) -> str:
     return f"{max((call.sent - calls[0].sent for call in calls if call.took > 0.4), default=0):.1f}"
 
 
+def routine_cuts(subject: Subject) -> str:
+    """20 calls a second, and as many publications each way. nginx loses its connections each 30 s, and reloads once a minute."""
+    assert isinstance(subject, FrontedBridges)
+    network, topics = subject.network, ["us.news", "eu.news"]
+    publishers, subscribers = [], []
+    for side in NEAR, FAR:
+        with network.at(side):
+            node = SimpleNamespace(url=f"ws://127.0.0.1:{subject.node_ports[side]}")
+            publishers.append(pubsub.Publisher(node))
+            subscribers.append(pubsub.Subscriber(node, topics[1 - side]))
+
+    def publish(number: int) -> bool:
+        for publisher, topic in zip(publishers, topics, strict=True):
+            publisher.publish(topic, number)
+        return all(it.payloads() for it in subscribers) if number < 0 else True
+
+    network.rig.wait_for("the first publications", lambda: publish(-1))
+    calls, count = [], network.rig.options.away * 20
+    for number in range(count):
+        if number % 600 == 100:
+            subject.nginx.cut()
+        if number % 1200 == 400:
+            subject.nginx.reload()
+        publish(number)
+        calls += subject.small.paced(20, 0.05)
+    time.sleep(3)  # for the last publications
+    got = [[number for number in it.payloads() if number >= 0] for it in subscribers]
+    with network.at(NEAR):
+        session = subject.bridges[NEAR].page("/v1/links")["links"][0]["session"]
+    return (f"{failures(calls)}; {sum(count - len(set(it)) for it in got)}, {sum(len(it) - len(set(it)) for it in got)}; "
+            f"{session['resumes']}, {session['flaps']}")
+
+
 class Row(NamedTuple):
     title: str
     path: str
     measure: Callable[[Subject], str]
     far_bridges: int = 0  # above 0: only bridges are measured
+    fronted: bool = False  # it is measured through nginx too
 
 
-ROWS = [*(Row(f"goodput on {path}, Mbit/s", path, goodput) for path in "ABCLGM"),
+ROWS = [*(Row(f"goodput on {path}, Mbit/s", path, goodput, fronted=path in "AB") for path in "ABCLGM"),
         *(Row(f"one {direction} of 1 kB to 8 MB, {'after 3 s of rest' if rest else 'back to back'}, G, ms", "G",
               partial(by_size, direction=direction, rest=rest)) for direction in ("result", "argument") for rest in (0, 3)),
         Row("downloads beside a full uplink, U: failed, slowest", "U", full_uplink),
@@ -199,14 +239,15 @@ ROWS = [*(Row(f"goodput on {path}, Mbit/s", path, goodput) for path in "ABCLGM")
         Row("tiny results after two oversize ones, C: refused for s", "C", wrong_guess),
         Row("packets above 1,400 bytes vanish, A: calls pass after s", "A", black_hole),
         Row("sharing B with a download: own and its Mbit/s", "B", shared),
-        Row("small calls beside 12 MB arguments, A", "A", partial(beside, argument=12_000_000)),
-        Row("small calls beside 4 MB arguments, B", "B", partial(beside, argument=4_000_000)),
-        Row("small calls beside 4 MB results, B", "B", partial(beside, result=4_000_000)),
+        Row("small calls beside 12 MB arguments, A", "A", partial(beside, argument=12_000_000), fronted=True),
+        Row("small calls beside 4 MB arguments, B", "B", partial(beside, argument=4_000_000), fronted=True),
+        Row("small calls beside 4 MB results, B", "B", partial(beside, result=4_000_000), fronted=True),
         Row("small calls while 100,000 functions sync, B", "B", sync, 1),
         Row("one 2 MB argument, C, s", "C", lone_argument),
         Row("overload, C: goodput, recovery, memory", "C", overload),
         Row("8 s blackout, A: failed calls", "A", blackout),
-        Row("silent loss of one of two links, A: avoided after s", "A", silent_link, 2)]
+        Row("silent loss of one of two links, A: avoided after s", "A", silent_link, 2),
+        Row("cuts and reloads, A: failed calls, slowest; lost, doubled publications; resumes, flaps", "A", routine_cuts, 1, True)]
 
 
 def subjects(rig: Rig, row: Row) -> dict[str, Callable[[Network], Subject]]:
@@ -214,12 +255,18 @@ def subjects(rig: Rig, row: Row) -> dict[str, Callable[[Network], Subject]]:
     chosen: dict[str, Callable[[Network], Subject]] = {
         name: partial(bridges, programs=programs, link={}) for name, programs in rig.versions("bridge").items()}
     chosen["uncompressed"] = partial(bridges, programs=BUILD, link={"compression": "off"})
+    if row.measure is routine_cuts:
+        chosen.clear()
+    if row.fronted and NGINX:
+        chosen["bridge, nginx"] = partial(FrontedBridges, programs=BUILD)
     if not row.far_bridges:
         chosen["TCP"] = chosen["TCP, BBR"] = bare_tcp
         installed = shutil.which("nats-server", path=os.environ["PATH"] + ":/usr/sbin")
         for server in rig.options.nats or ([installed] if installed else []):
             name = "NATS " + re.findall(r"\d+\.\d+", run(server, "--version"))[0]
             chosen[name] = chosen[f"{name}, BBR"] = partial(nats, server=os.path.abspath(server))
+            if row.fronted and NGINX:
+                chosen[f"{name}, nginx"] = partial(nats, server=os.path.abspath(server), fronted=True)
             if int(name.split(".")[1]) >= 10:
                 chosen[f"{name} fast, BBR"] = partial(nats, server=os.path.abspath(server), mode="s2_fast")
     return {name: start for name, start in chosen.items() if re.search(rig.options.subjects, name)}
@@ -228,6 +275,8 @@ def subjects(rig: Rig, row: Row) -> dict[str, Callable[[Network], Subject]]:
 def show(rig: Rig) -> None:
     if os.geteuid() != 0 or not os.path.exists("/dev/net/tun"):
         sys.exit("bench: wan needs root and /dev/net/tun")
+    if not NGINX:
+        print("bench: the columns through nginx are left out; install the package nginx-light", file=sys.stderr)
     all_records()
     table: dict[str, dict[str, str]] = {}
     for row in (row for row in ROWS if re.search(rig.options.rows, row.title)):
@@ -245,7 +294,8 @@ def show(rig: Rig) -> None:
 
 
 def goodput_chart(table: dict[str, dict[str, str]]) -> str:
-    ratios = {row.path: {name: float(figure) / PATHS[row.path].mbit for name, figure in table[row.title].items()}
+    ratios = {row.path: {name: float(figure) / PATHS[row.path].mbit for name, figure in table[row.title].items()
+                         if name != "against" and "nginx" not in name}
               for row in ROWS if row.measure is goodput and row.title in table and row.path in "ABCL"}
     return str(chart.bars("Goodput of JSON results, relative to the path's rate", ratios,
                           "A: 80 ms, 100 Mbit/s. B: 200 ms, 10 Mbit/s. C: 300 ms, 2 Mbit/s. L: A with 1 % loss"))

@@ -2,6 +2,7 @@
 """Emulated paths, and what carries calls over them. Callers are on the near side, functions on the far side."""
 import contextlib
 import ctypes
+import json
 import os
 import re
 import subprocess
@@ -14,11 +15,13 @@ import wan_worker
 from rig import ENDS, Rig, run
 from subjects import Bridge, nats_tls
 from wan_clients import Client, MpregClient, NatsClient, wait
+from wan_front import AUTHORITY, Nginx
 
 NEAR, FAR = 0, 1
 ADDRESSES = ["192.0.2.1", "192.0.2.2"]
 WORKER = [sys.executable, wan_worker.__file__]
 FUNCTIONS = ["small", "large"]
+SERVED = [{"name": name, "tags": ["public"], "exec": [*WORKER, "exec"]} for name in FUNCTIONS]
 
 
 class Shape(NamedTuple):
@@ -92,12 +95,11 @@ class Bridges(Subject):
 
     def __init__(self, network: Network, programs: Path, link: dict[str, str], far_count: int = 1) -> None:
         rig = network.rig
-        functions = [{"name": name, "tags": ["public"], "exec": [*WORKER, "exec"]} for name in FUNCTIONS]
         with network.at(FAR):
             self.far = [Bridge(rig, programs, None, name, {"us": None}, link_host=ADDRESSES[FAR], link=link, prefix="eu")
                         for name in ["eu", "ap"][:far_count]]
             for bridge in self.far:
-                self.start_node(programs, bridge, functions)
+                self.start_node(programs, bridge, SERVED)
         with network.at(NEAR):
             self.near = Bridge(rig, programs, None, "us", {it.federation: it.link_port for it in self.far},
                                far_host=ADDRESSES[FAR], link=link)
@@ -114,6 +116,34 @@ class Bridges(Subject):
         return port
 
 
+class PublishingBridge(Bridge):
+    """Also exports the topic that has its federation's name, and imports the partner's."""
+
+    def write_policy(self, more_of_import: dict[str, Any]) -> Path:
+        path: Path = super().write_policy(more_of_import)
+        topics = {side: {"rules": [{"id": "news", "match": {"topic": f"{name}.news"}, "action": "accept"}]}
+                  for side, name in (("export", self.federation), ("import", self.links[0]))}
+        path.write_text(json.dumps({**json.loads(path.read_text()), "topics": topics}))
+        return path
+
+
+class FrontedBridges(Subject):
+    """As Bridges, with nginx before the far bridge."""
+
+    def __init__(self, network: Network, programs: Path) -> None:
+        rig = network.rig
+        with network.at(FAR):
+            far = PublishingBridge(rig, programs, None, "eu", {"us": None}, link={"wss_accept": True})
+            far_port = Bridges.start_node(programs, far, SERVED)
+            self.nginx = Nginx(rig, ADDRESSES[FAR], far.link_port)
+        with network.at(NEAR):
+            near = PublishingBridge(rig, programs, None, "us", {"eu": far.link_port},
+                                    link={"connect": [self.nginx.url + "/eu-1"], "wss_ca_file": AUTHORITY})
+            self.bridges, self.node_ports = [near, far], [Bridges.start_node(programs, near, []), far_port]
+            super().__init__(network, [MpregClient("127.0.0.1", self.node_ports[NEAR], name) for name in FUNCTIONS],
+                             [near.process, far.process])
+
+
 def bare_tcp(network: Network) -> Subject:
     """One connection without TLS, shared by all calls."""
     port = network.rig.ports()
@@ -123,14 +153,20 @@ def bare_tcp(network: Network) -> Subject:
         return Subject(network, [NatsClient(ADDRESSES[FAR], port, "all")] * 2, [])
 
 
-def nats(network: Network, server: str, mode: str = "") -> Subject:
-    """A server and its leaf node with mTLS. From version 2.10 on they compress by default."""
+def nats(network: Network, server: str, mode: str = "", fronted: bool = False) -> Subject:
+    """A server and its leaf node, with mTLS or over a WebSocket through nginx. From version 2.10 on they compress by default."""
     rig = network.rig
     port, leaf, tls = rig.ports(), f"{ADDRESSES[FAR]}:{rig.ports()}", nats_tls(rig, ADDRESSES[FAR])
     more = f", compression: {mode}" if mode else ""
     common = f'listen: "127.0.0.1:{port}"\nmax_payload: 16MB\n'
-    rig.write("far.conf", common + f'leafnodes {{ listen: "{leaf}", tls {{ {tls}, verify: true }}{more} }}\n')
-    rig.write("near.conf", common + f'leafnodes {{ remotes: [{{ url: "tls://{leaf}", tls {{ {tls} }}{more} }}] }}\n')
+    url, listener = f"tls://{leaf}", f'leafnodes {{ listen: "{leaf}", tls {{ {tls}, verify: true }}{more} }}\n'
+    if fronted:
+        upstream = rig.ports()
+        with network.at(FAR):
+            url = Nginx(rig, ADDRESSES[FAR], upstream).url
+        listener = f'leafnodes {{ listen: "{leaf}"{more} }}\nwebsocket {{ listen: "127.0.0.1:{upstream}", no_tls: true }}\n'
+    rig.write("far.conf", common + listener)
+    rig.write("near.conf", common + f'leafnodes {{ remotes: [{{ url: "{url}", tls {{ {tls} }}{more} }}] }}\n')
     with network.at(FAR):
         far = rig.start(None, server, "-c", "far.conf", listens=port)
         for name in FUNCTIONS:
