@@ -18,6 +18,32 @@ range_of_window(const struct history *history, enum link_window window, struct i
     return window == LINK_WINDOW_24_HOURS && has_older_slots ? HISTORY_DAY : HISTORY_HOUR;
 }
 
+/*
+ * The time within `window` before the link's first connection. It is 0 if the month's history has more up time than the window.
+ * The down time of the first slot with a connection is included, unless the link also broke in that slot.
+ */
+static uint64_t
+unconnected_ms(const struct history *history, enum history_range range, struct history_slots window)
+{
+    const struct history_slots month = history_slots(history, HISTORY_MONTH);
+    if (history_sum(history, HISTORY_MONTH, month).columns[COLUMN_UP] >
+        history_sum(history, range, window).columns[COLUMN_UP] + SEC_NS / MS_NS) {
+        return 0;
+    }
+    uint64_t sum_ms = 0;
+    for (uint64_t slot = window.first; slot <= window.last; slot++) {
+        uint32_t told_ms = 0;
+        const uint32_t *columns = history_at(history, range, slot, &told_ms);
+        if (columns != NULL && columns[COLUMN_BREAKS] == 0 && told_ms > columns[COLUMN_UP]) {
+            sum_ms += told_ms - columns[COLUMN_UP];
+        }
+        if (columns != NULL && columns[COLUMN_UP] > 0) {
+            break;
+        }
+    }
+    return sum_ms;
+}
+
 uint32_t
 admin_state_availability_ppm(const struct admin_bridge *admin, const struct bridge_link_stats *link,
     enum link_window window, struct instant now)
@@ -40,10 +66,11 @@ admin_state_availability_ppm(const struct admin_bridge *admin, const struct brid
     uint64_t up_ms = link_health_up_ns(health, now) / MS_NS;
     uint64_t known_ms = instant_between(noted_at, clock) / MS_NS;
     up_ms -= noted_ms <= up_ms ? noted_ms : 0;
-    const struct history_sums sums = history_sum(subject->history, range,
-        admin_history_window(&admin->history, range, link_window_ns(window), now));
+    const struct history_slots slots =
+        admin_history_window(&admin->history, range, link_window_ns(window), now);
+    const struct history_sums sums = history_sum(subject->history, range, slots);
     up_ms += sums.columns[COLUMN_UP];
-    known_ms += sums.covered_ms;
+    known_ms += sums.covered_ms - unconnected_ms(subject->history, range, slots);
     return known_ms == 0 ? 0
                          : (uint32_t)((up_ms < known_ms ? up_ms : known_ms) * 1000000 / known_ms);
 }

@@ -5,8 +5,9 @@
 
 #include "admin/views/admin_bridge.h"
 
-/* Of a link's history: the milliseconds in which it was up. */
-#define COLUMN_UP 0u
+/* Columns of a link's stored history: the milliseconds in which it was up, and its flaps. */
+#define COLUMN_UP     0u
+#define COLUMN_BREAKS 2u
 
 /* A rule's results come from its log and from its backlog, which begin and end at different times. */
 enum source { SOURCE_LOG, SOURCE_BACKLOG, SOURCE_COUNT };

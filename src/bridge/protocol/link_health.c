@@ -64,7 +64,7 @@ fill(struct link_health_ring *ring, uint64_t width_ns, struct instant from, stru
 void
 link_health_note_state(struct link_health *health, bool up, struct instant now)
 {
-    if (!health->started) {
+    if (!health->started && up) {
         health->started = true;
         health->started_at = now;
         health->told_at = now;

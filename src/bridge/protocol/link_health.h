@@ -6,7 +6,7 @@
  * Availability. A window is cut into LINK_HEALTH_SLOTS - 1 slots, and each keeps for how long the link was
  * up in it, so a link costs the same memory however often it comes and goes. The oldest slot lies only partly in
  * the window and counts in proportion: an answer is exact when nothing changed within that one slot,
- * and never wrong by more than it. A window longer than the bridge has run counts from its start.
+ * and never wrong by more than it. No window begins before the link's first connection.
  *
  * Round trips. Each counts in a histogram. The smoothed one is that of RFC 6298 (1/8 of the newest); the
  * first of a session replaces it, as the session may have taken another way. Its band is what routes are
@@ -88,7 +88,7 @@ struct link_health {
     bool clock_warned;
 };
 
-/* Whether the link is up, from `now` on. The first call starts the windows. Cheap when nothing has changed. */
+/* Whether the link is up, from `now` on. The first `up` starts the windows. Cheap when nothing has changed. */
 void link_health_note_state(struct link_health *health, bool up, struct instant now);
 
 /* A session begins, or goes on over another connection: perhaps with another bridge, another way, another clock. */

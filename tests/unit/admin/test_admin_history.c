@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "admin/node/admin_node.h"
+#include "admin/views/earlier_figures.h"
 #include "tests/support/admin_world.h"
 #include "tests/support/test.h"
 
@@ -225,16 +226,18 @@ TEST(a_young_bridge_has_one_availability_for_the_hour_and_the_day)
 static const struct stored_outage {
     const char *name;
     uint64_t age_ns;
+    uint32_t flaps;
     bool is_only_in_the_day;
 } stored_outages[] = {
-    { "ten minutes ago, and its slots of the hour were not stored", 600 * SEC_NS, false },
-    { "two hours ago", 7200 * SEC_NS, true },
+    { "ten minutes ago, and its slots of the hour were not stored", 600 * SEC_NS, 1, false },
+    { "two hours ago", 7200 * SEC_NS, 1, true },
+    { "before the first connection", 7200 * SEC_NS, 0, false },
 };
 
 TEST_LOOP(only_history_before_the_last_hour_makes_the_day_differ, 0, COUNT_OF(stored_outages))
 {
-    static const uint32_t down[256];
     const struct stored_outage *row = &stored_outages[_i];
+    const uint32_t down[256] = { [COLUMN_BREAKS] = row->flaps };
     struct admin_subject *subject = &admin_us.history.links[0];
     admin_us.history.offset_ns = 86400 * SEC_NS;
     join_both();

@@ -103,10 +103,6 @@ add_session(struct bridge *bridge, struct link *link)
         return NULL;
     }
     probes_start(bridge, session);
-    if (link->health.started) {
-        /* Its availability is a share of the same time as the link's. */
-        link_health_note_state(&session->protocol.stats.health, false, link->health.started_at);
-    }
     link->sessions[number - 1]->next = session;
     link->session_count++;
     bridge->session_count++;

@@ -63,12 +63,12 @@ TEST_LOOP(what_never_changes_is_all_or_nothing, 0, 2)
     expect_all("days", _i == 1 ? 1000000 : 0);
 }
 
-TEST(windows_count_from_the_start)
+TEST(windows_count_from_the_first_connection)
 {
     be(false, 10 * SEC_NS);
     be(true, 30 * SEC_NS);
-    expect_all("a slow start", 750000);
-    be(false, 60 * SEC_NS);
+    expect_all("a slow start", 1000000);
+    be(false, 70 * SEC_NS);
     expect_all("and a cut", 300000);
 }
 
