@@ -130,14 +130,14 @@ describe_state(const struct bridge *bridge, const struct session *session)
     const struct link_session *protocol = &session->protocol;
     const struct damping *damping = &session->reachability.damping;
     const struct instant diverged_since = session->receiver.diverged_since;
-    bool is_moving = link_session_is_moving(protocol);
+    bool is_reconnecting = link_session_is_reconnecting(protocol);
     bool is_damped = rib_session_is_damped(bridge->rib, session->id);
     return (struct bridge_link_stats){
         .index = link->index,
         .session_id = session->id,
         .name = session_name(session),
         .federation = link_federation(link),
-        .far_bridge = is_moving ? protocol->last_bridge : protocol->far.bridge,
+        .far_bridge = is_reconnecting ? protocol->last_bridge : protocol->far.bridge,
         .far_cluster_digest = protocol->far.cluster,
         .last_far_bridge = protocol->last_bridge,
         .state = link_session_shown_state(protocol),
@@ -159,7 +159,7 @@ describe_state(const struct bridge *bridge, const struct session *session)
         .held = link->table_limits.is_held && link_admin_is_open(session->admin),
         .stale = rib_stale_count(bridge->rib, session->id),
         .stale_for_ns = until(bridge, session->receiver.stale_until),
-        .suspended = link_session_is_suspended(protocol) && !is_moving,
+        .suspended = link_session_is_suspended(protocol) && !is_reconnecting,
         .suspended_for_ns = until(bridge, protocol->suspension.until),
         .is_silent = link_session_shown_state(protocol) == LINK_UP && protocol->stats.stalls == 0 &&
                      reachability_is_silent(&session->reachability),

@@ -43,6 +43,10 @@ receive_refused(struct link_session *session, const struct link_turn *turn)
         link_session_arm_retry(session, turn->now.mono);
         return;
     }
+    if (link_session_is_reconnecting(session) && !link_session_is_moving(session) &&
+        session->state == LINK_DOWN && turn->event->retry_after_ns == 0) {
+        link_session_end_reconnecting(session, turn);
+    }
     session->stats.dials_refused++;
     link_session_compose(session->stats.dial_refusal, turn->event->reason, SPAN_NONE);
     if (turn->event->stalled) {
@@ -324,10 +328,10 @@ link_session_step(struct link_session *session, const struct event *event, struc
         end_overflowed(session, &turn);
         return;
     }
-    bool late = event->kind == EVENT_TICK && link_session_is_moving(session) &&
+    bool late = event->kind == EVENT_TICK && link_session_is_reconnecting(session) &&
                 instant_reached(session->suspension.cut_at, now.mono);
     if (late) {
-        link_session_end_move(session, &turn);
+        link_session_end_reconnecting(session, &turn);
     }
     dispatch(session, &turn);
     /* A call or reply that arrives makes no room for sending. */
@@ -345,7 +349,8 @@ link_session_deadline(const struct link_session *session)
     at = instant_earlier(instant_earlier(session->retry_at, session->greet_by), at);
     at = instant_earlier(link_session_send_deadline(session), at);
     at = link_session_is_greeted(session) ? instant_earlier(session->move_at, at) : at;
-    at = link_session_is_moving(session) ? instant_earlier(session->suspension.cut_at, at) : at;
+    at = link_session_is_reconnecting(session) ? instant_earlier(session->suspension.cut_at, at)
+                                               : at;
     /* While a HELLO that offers to go on is out, only its answer can end the session. */
     return session->state == LINK_DOWN ? instant_earlier(at, session->suspension.until) : at;
 }

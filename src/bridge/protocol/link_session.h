@@ -73,6 +73,10 @@
 /* It is heard only after a connection was there for so long. */
 #define LINK_MOVE_PAUSE_NS SEC_NS
 
+/* A connection that has lasted so long has worked. The session then gets the same time, and so many round trips, to reconnect. */
+#define LINK_RECONNECT_NS          SEC_NS
+#define LINK_RECONNECT_ROUND_TRIPS 16u
+
 /* A session whose connection was replaced has gone on over the other one after so long, or is taken for interrupted. */
 #define LINK_MOVE_WITHIN_NS (5 * SEC_NS)
 
@@ -175,7 +179,7 @@ struct link_session_stats {
     uint64_t sessions; /* HELLOs accepted, but for: */
     uint64_t resumes;  /* connections by which a session went on */
     uint64_t
-        flaps; /* connections that broke after the greeting, other than by our own stop or a move */
+        flaps; /* greeted connections that broke without our stop, unless the session resumed at once */
     uint64_t dials;
     uint64_t dials_refused;
     uint64_t stalls;  /* connections in a row without progress; above 0, the link is failing */
@@ -220,9 +224,9 @@ struct link_session_end {
 
 /* What is left of a session without a connection, but for its outbox and its place in the sequence. */
 struct link_suspension {
-    struct instant until; /* INSTANT_NEVER: no session is suspended */
-    struct instant
-        cut_at; /* INSTANT_NEVER: its connection broke. Else it is moving, until then at most */
+    struct instant until;  /* INSTANT_NEVER: no session is suspended */
+    struct instant cut_at; /* when the break counts as a flap; INSTANT_NEVER: it has counted */
+    bool is_move;          /* the connection was replaced, not lost */
     uint64_t number;
     uint64_t far_number;
     uint64_t far_boot;
@@ -534,10 +538,13 @@ link_session_is_greeted(const struct link_session *session)
 bool link_session_is_suspended(const struct link_session *session);
 bool link_session_is_suspended_with(const struct link_session *session, struct span bridge);
 
-/* It is suspended because another connection takes the place of the one that it had. Nothing is lost yet. */
+/* The session is suspended, and its next connection is expected at once: the last one was replaced, or closed while it worked. */
+bool link_session_is_reconnecting(const struct link_session *session);
+
+/* The session reconnects because another connection takes the place of the one that it had. Calls need no other route. */
 bool link_session_is_moving(const struct link_session *session);
 
-/* As operators see it: a session that is moving is what it was before. */
+/* As operators see it: a session that reconnects is what it was before. */
 enum link_state link_session_shown_state(const struct link_session *session);
 
 /* Calls may be sent: SYNCING or UP, and neither end drains; or suspended, and there is room to keep one. */

@@ -72,6 +72,9 @@ link_session_dial_early(
     }
     session->address_next =
         session->last_bridge.size > 0 ? session->address_held : finder->address_dialed;
-    session->retry_at = now;
+    /* Behind a round-robin balancer, this dial would take the turn that leads the finder back to its bridge. */
+    session->retry_at = link_session_is_reconnecting(finder)
+                            ? instant_earlier(session->retry_at, finder->suspension.cut_at)
+                            : now;
     return true;
 }

@@ -113,6 +113,14 @@ link_session_arm_retry(struct link_session *session, struct instant now)
         session->retry_at = instant_after(now, LINK_RESTART_PAUSE_NS);
         return;
     }
+    /* The pause is random, or two sessions behind a round-robin balancer could keep reaching each other's bridge. */
+    if (link_session_is_reconnecting(session) && asked_ns == 0) {
+        bool is_first = session->stats.broke_at.ns == now.ns && !session->found_no_bridge;
+        link_retry_init(&session->retry, &session->config.retry);
+        session->retry_at =
+            instant_after(now, is_first ? 0 : 1 + prng_below(session->prng, LINK_RESTART_PAUSE_NS));
+        return;
+    }
     if (!instant_reached(session->upgrade_until, now) && asked_ns <= LINK_DISABLED_PAUSE_NS) {
         uint64_t half_ns = min_u64(LINK_UPGRADE_PAUSE_NS, session->config.retry.cap_ns) / 2;
         session->retry_at = instant_after(now, half_ns + prng_below(session->prng, half_ns + 1));
@@ -166,11 +174,21 @@ deliver_end(
 }
 
 void
-link_session_end_move(struct link_session *session, const struct link_turn *turn)
+link_session_end_reconnecting(struct link_session *session, const struct link_turn *turn)
 {
-    CHECK(link_session_is_moving(session));
+    CHECK(link_session_is_reconnecting(session));
+    const struct link_session_stats *stats = &session->stats;
     session->suspension.cut_at = INSTANT_NEVER;
     session->stats.flaps++;
+    if (!session->suspension.is_move) {
+        LOG_WARN(session->log, "link.down", LOG_SPAN("link", session->config.name),
+            LOG_SPAN("bridge", session->last_bridge),
+            LOG_TEXT("error", link_error_code_name(session->greeted_end.error)),
+            LOG_TEXT("reason", session->greeted_end.reason),
+            LOG_MS("lasted_ms", instant_between(stats->up_since, stats->broke_at)),
+            LOG_U64("suspended", true));
+        return;
+    }
     LOG_WARN(session->log, "link.down", LOG_SPAN("link", session->config.name),
         LOG_TEXT("reason",
             "its connection was replaced, and the session did not go on over the other one"));
@@ -184,7 +202,7 @@ link_session_end_suspended(struct link_session *session, const struct link_turn 
     CHECK(session->state == LINK_DOWN);
     LOG_WARN(session->log, "link.session_over", LOG_SPAN("link", session->config.name),
         LOG_TEXT("reason", session->stats.last_reason));
-    session->stats.flaps += link_session_is_moving(session);
+    session->stats.flaps += link_session_is_reconnecting(session);
     link_session_clear_stalls(session);
     link_session_forget_suspended(session, turn->actions->arena);
     deliver_end(session, turn, LINK_DELIVERS_DOWN);
@@ -194,9 +212,10 @@ static void
 log_end(const struct link_session *session, bool greeted, uint64_t lasted_ns)
 {
     const struct link_session_stats *stats = &session->stats;
-    if (greeted && link_session_is_moving(session)) {
-        LOG_INFO(session->log, "link.moving", LOG_SPAN("link", session->config.name),
-            LOG_SPAN("bridge", session->far.bridge), LOG_TEXT("reason", stats->last_reason));
+    if (greeted && link_session_is_reconnecting(session)) {
+        LOG_INFO(session->log, session->suspension.is_move ? "link.moving" : "link.reconnecting",
+            LOG_SPAN("link", session->config.name), LOG_SPAN("bridge", session->far.bridge),
+            LOG_TEXT("reason", stats->last_reason));
         return;
     }
     LOG_WARN(session->log, greeted ? "link.down" : "link.refused",
@@ -233,7 +252,7 @@ link_session_fall(struct link_session *session, const struct link_turn *turn)
         bool restarts = session->far_restart_ns > 0;
         session->restart_until.ns = restarts ? turn->now.mono.ns + session->far_restart_ns : 0;
         session->upgrade_until.ns = session->far_drains ? turn->now.mono.ns + LINK_UPGRADE_NS : 0;
-        stats->flaps += stalled || (!moving && !restarts);
+        stats->flaps += stalled || (!link_session_is_reconnecting(session) && !restarts);
         if (!moving) {
             link_session_keep_end(session);
         }

@@ -135,6 +135,9 @@ begin_session(
     struct link_session *session, const struct link_turn *turn, const struct link_frame *frame)
 {
     struct link_session_stats *stats = &session->stats;
+    if (link_session_is_reconnecting(session) && !link_session_is_moving(session)) {
+        link_session_end_reconnecting(session, turn);
+    }
     stats->flaps += link_session_is_moving(session);
     link_session_forget_suspended(session, turn->actions->arena);
     stats->began_at = session->sender.began_at = turn->now.mono;

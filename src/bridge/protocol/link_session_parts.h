@@ -112,8 +112,8 @@ bool link_session_both_resume(const struct link_session *session, const struct l
 /* Nothing is left of it. `step` takes the memory that actions may point to. */
 void link_session_forget_suspended(struct link_session *session, struct arena *step);
 
-/* It did not go on over the other connection in time. Delivers CUT. */
-void link_session_end_move(struct link_session *session, const struct link_turn *turn);
+/* The session has not reconnected in time, so the break counts as a flap. Delivers CUT after a move. */
+void link_session_end_reconnecting(struct link_session *session, const struct link_turn *turn);
 
 /* Its window is over. */
 void link_session_end_suspended(struct link_session *session, const struct link_turn *turn);

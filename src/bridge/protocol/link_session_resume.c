@@ -8,6 +8,7 @@
  * one begins on both sides.
  */
 #include "base/check.h"
+#include "base/minmax.h"
 #include "bridge/protocol/link_scheduler.h"
 #include "bridge/protocol/link_session_parts.h"
 
@@ -22,9 +23,9 @@ link_session_is_suspended_with(const struct link_session *session, struct span b
 enum link_state
 link_session_shown_state(const struct link_session *session)
 {
-    return !link_session_is_moving(session) ? session->state
-           : session->suspension.far_synced ? LINK_UP
-                                            : LINK_SYNCING;
+    return !link_session_is_reconnecting(session) ? session->state
+           : session->suspension.far_synced       ? LINK_UP
+                                                  : LINK_SYNCING;
 }
 
 void
@@ -40,6 +41,23 @@ static bool
 is_cut(enum link_error_code error)
 {
     return error == LINK_ERROR_NONE || error == LINK_ERROR_SILENT || error == LINK_ERROR_REPLACED;
+}
+
+/*
+ * When the loss of the connection counts as a flap. Proxies and load balancers close working connections as a matter of routine,
+ * so the session has time for a few dials: a balancer may lead the first ones to another bridge.
+ */
+static struct instant
+reconnect_by(const struct link_session *session, struct instant now)
+{
+    const struct link_session_stats *stats = &session->stats;
+    bool has_worked = stats->last_error == LINK_ERROR_NONE &&
+                      instant_between(stats->up_since, now) >= LINK_RECONNECT_NS &&
+                      !link_session_is_silent(session, now) &&
+                      !instant_reached(session->silent_at, now);
+    uint64_t within_ns =
+        LINK_RECONNECT_NS + LINK_RECONNECT_ROUND_TRIPS * session->sender.path.round_trip_ns;
+    return has_worked ? instant_after(now, min_u64(within_ns, LINK_MOVE_WITHIN_NS)) : INSTANT_NEVER;
 }
 
 bool
@@ -58,7 +76,8 @@ link_session_suspend(struct link_session *session, const struct link_turn *turn)
     struct link_suspension *suspension = &session->suspension;
     *suspension = (struct link_suspension){
         .until = instant_after(now, session->config.resume_window_ns),
-        .cut_at = moving ? instant_after(now, LINK_MOVE_WITHIN_NS) : INSTANT_NEVER,
+        .cut_at = moving ? instant_after(now, LINK_MOVE_WITHIN_NS) : reconnect_by(session, now),
+        .is_move = moving,
         .number = session->number,
         .far_number = session->far.session,
         .far_boot = session->far.boot,

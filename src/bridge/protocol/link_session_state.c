@@ -59,7 +59,13 @@ link_session_is_suspended(const struct link_session *session)
 }
 
 bool
-link_session_is_moving(const struct link_session *session)
+link_session_is_reconnecting(const struct link_session *session)
 {
     return link_session_is_suspended(session) && session->suspension.cut_at.ns != INSTANT_NEVER.ns;
+}
+
+bool
+link_session_is_moving(const struct link_session *session)
+{
+    return link_session_is_reconnecting(session) && session->suspension.is_move;
 }

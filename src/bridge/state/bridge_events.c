@@ -228,7 +228,9 @@ watch_link(struct bridge *bridge, struct session *session)
         return;
     }
     struct reason text;
-    reason_set(&text, "%s", protocol->stats.last_reason);
+    reason_set(&text, "%s",
+        state == BRIDGE_EVENT_LINK_SUSPENDED ? protocol->greeted_end.reason
+                                             : protocol->stats.last_reason);
     if (session->link->config.max_bridges > 1 && protocol->last_bridge.size > 0) {
         reason_add(&text, " (bridge %.*s)", SPAN_ARGS(protocol->last_bridge));
     }

@@ -305,3 +305,56 @@ TEST(who_has_lost_its_addresses_moves_like_one_that_was_dialed)
     expect_told("its own renewal", conn, LINK_ERROR_REPLACED);
     ck_assert(link_session_is_suspended(&session));
 }
+
+static void
+cut_a_working_connection(void)
+{
+    pass(LINK_RECONNECT_NS);
+    close_conn(session.conn);
+    ck_assert_int_eq(delivery.kind, LINK_DELIVERS_CUT);
+    ck_assert_int_eq(link_session_shown_state(&session), LINK_UP);
+    tick();
+    expect_dial_of(addresses[0]);
+}
+
+TEST(routine_cuts_are_redialed_at_once_and_are_no_flaps)
+{
+    (void)dial_and_bring_up();
+    struct link_frame hello = sample_hello();
+    hello.hello.resume = session.number;
+    for (int i = 0; i < 20; i++) {
+        cut_a_working_connection();
+        (void)open_to(SPAN("eu"), SPAN("eu-1"));
+        hear(&hello);
+        ck_assert_int_eq(delivery.kind, LINK_DELIVERS_RESUMED);
+    }
+    ck_assert_uint_eq(session.stats.flaps, 0);
+    ck_assert_uint_eq(session.stats.resumes, 20);
+    ck_assert(!was_logged("link.down"));
+}
+
+TEST_LOOP(a_cut_is_one_flap_if_the_dial_hangs_or_is_refused_or_finds_a_new_process, 0, 3)
+{
+    (void)dial_and_bring_up();
+    cut_a_working_connection();
+    if (_i == 0) {
+        pass(LINK_RECONNECT_NS);
+        tick();
+    } else if (_i == 1) {
+        refuse("connection refused");
+    } else {
+        (void)open_to(SPAN("eu"), SPAN("eu-1"));
+        hear_hello();
+    }
+    ck_assert_uint_eq(session.stats.flaps, 1);
+    ck_assert_int_ne(link_session_shown_state(&session), LINK_UP);
+    ck_assert(was_logged("link.down"));
+}
+
+TEST(a_connection_that_closes_after_its_greeting_is_redialed_after_a_pause)
+{
+    close_conn(dial_and_bring_up());
+    ck_assert_uint_eq(session.stats.flaps, 1);
+    tick();
+    ck_assert_uint_eq(count_actions(ACTION_DIAL), 0);
+}
