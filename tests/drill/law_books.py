@@ -102,10 +102,15 @@ def count_import_losses(record, flow):
 
 def read_gaps(record, flow):
     """(from, until) of each gap that any sample has. A gap without an end holds until that sample. 0.6.0 shows only the newest."""
-    def convert(text):
-        seconds = datetime.datetime.fromisoformat(text).timestamp() - record.seen["wall_epoch"]
-        return seconds - CLOCK_STEP_SECONDS * round(seconds / CLOCK_STEP_SECONDS)
-    return {(convert(gap["from"]) if gap["from"] else -math.inf, convert(gap["until"]) if gap["until"] else sample["at"])
+    def read(text):
+        return datetime.datetime.fromisoformat(text).timestamp() - record.seen["wall_epoch"]
+
+    def convert(gap, at):
+        """Both ends are by one clock, which may be a step ahead. A gap can also be a step long."""
+        first = gap["from"] or gap["until"]
+        ahead = CLOCK_STEP_SECONDS * round(read(first) / CLOCK_STEP_SECONDS) if first else 0
+        return read(gap["from"]) - ahead if gap["from"] else -math.inf, read(gap["until"]) - ahead if gap["until"] else at
+    return {convert(gap, sample["at"])
             for sample, link in list_links(record, flow) for gap in link.get("gaps") or [link["gap"]] if gap}
 
 
