@@ -583,6 +583,24 @@ catalog_remove(struct catalog *catalog, const struct function_key *key, enum pru
 
 /* What else a node advertises. */
 
+void
+catalog_prolong(struct catalog *catalog, struct span node_id, const struct catalog_hearing *hearing)
+{
+    struct catalog_node *node = find_node(catalog, node_id);
+    if (node == NULL) {
+        return;
+    }
+    if (node->described) {
+        hearing_prolong(hearing,
+            wall_after(node->descriptor.advertised_at, node->descriptor.ttl_ns),
+            &catalog->node_expiries, &node->expiry);
+    }
+    LIST_EACH (struct catalog_entry, entry, &node->functions, in_node) {
+        hearing_prolong(hearing, wall_after(entry->advertised_at, entry->ttl_ns),
+            &catalog->expiries, &entry->expiry);
+    }
+}
+
 bool
 catalog_is_dead(const struct catalog *catalog, struct span node_id, struct wall advertised_at,
     const struct catalog_hearing *hearing)

@@ -143,6 +143,10 @@ enum catalog_result catalog_remove(
 enum catalog_result catalog_remove_node(
     struct catalog *catalog, struct span node_id, enum prune_reason reason, struct instant now);
 
+/* The node's clock was set back. Its descriptor and functions live until they end by that clock. */
+void catalog_prolong(
+    struct catalog *catalog, struct span node_id, const struct catalog_hearing *hearing);
+
 /* For items (items.h): whether the node advertised this before it died or said goodbye. */
 bool catalog_is_dead(const struct catalog *catalog, struct span node_id, struct wall advertised_at,
     const struct catalog_hearing *hearing);

@@ -315,6 +315,22 @@ items_remove_node(struct items *items, struct span node_id)
 }
 
 void
+items_prolong_services(
+    struct items *items, struct span node_id, const struct catalog_hearing *hearing)
+{
+    struct items_node *node = find_node(items, node_id);
+    if (node == NULL) {
+        return;
+    }
+    LIST_EACH (struct item, item, &node->items, in_node) {
+        if (item->is.key.kind == ITEM_SERVICE) {
+            hearing_prolong(hearing, wall_after(item->is.advertised_at, item->is.ttl_ns),
+                &items->expiries, &item->expiry);
+        }
+    }
+}
+
+void
 items_expire(struct items *items, struct instant now)
 {
     struct heap_node *due;

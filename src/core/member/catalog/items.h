@@ -110,4 +110,8 @@ void items_walk_begin(struct items *items, struct items_walk *walk);
 const struct item *items_walk_next(struct items *items, struct items_walk *walk);
 void items_walk_end(struct items_walk *walk);
 
+/* As catalog_prolong(), for the node's services. */
+void items_prolong_services(
+    struct items *items, struct span node_id, const struct catalog_hearing *hearing);
+
 #endif

@@ -96,6 +96,15 @@ member_stall_threshold(const struct member *member, struct instant now)
                : since;
 }
 
+/* A server whose clock was set back refreshes no function or service until the clock has caught up. Other servers keep them meanwhile. */
+static void
+prolong_entries(struct member *member, const struct roster_node *node, struct wall clock)
+{
+    const struct catalog_hearing hearing = { .at = member->now->mono, .clock = clock };
+    catalog_prolong(member->catalog, peer_text_span(&node->url), &hearing);
+    items_prolong_services(member->items, peer_text_span(&node->url), &hearing);
+}
+
 void
 member_note_clock(struct member *member, struct roster_node *node, const struct status *status)
 {
@@ -107,9 +116,12 @@ member_note_clock(struct member *member, struct roster_node *node, const struct 
     uint64_t count = clock->count;
     roster_note_clock(node, status->timestamp, member->now->mono);
     if (count > 0 && clock->count > count) {
+        int64_t step_ns = clock->ahead_ns[count % 2] - clock->ahead_ns[(count + 1) % 2];
         sending_note_clock(member, node, status->instance_id,
-            status->timestamp.ns - member->now->wall.ns,
-            clock->ahead_ns[count % 2] - clock->ahead_ns[(count + 1) % 2]);
+            status->timestamp.ns - member->now->wall.ns, step_ns);
+        if (status->serial && step_ns < -(int64_t)STALLED_AFTER_NS) {
+            prolong_entries(member, node, status->timestamp);
+        }
     }
     int64_t offset_ns = roster_clock_offset(node, *member->now);
     if (size_of(offset_ns) < ROSTER_CLOCK_OFFSET_MAX_NS / 2) {

@@ -11,6 +11,16 @@ hearing_find_end(
     return age_ns <= ttl_ns;
 }
 
+void
+hearing_prolong(const struct catalog_hearing *hearing, struct wall ends_at, struct heap *ends,
+    struct heap_node *end)
+{
+    int64_t at = heap_time(instant_after(hearing->at, wall_between(hearing->clock, ends_at)));
+    if (at > end->at) {
+        heap_move(ends, end, at);
+    }
+}
+
 bool
 hearing_voids(
     const struct catalog_hearing *hearing, struct wall known_at, struct wall advertised_at)

@@ -41,4 +41,8 @@ bool hearing_replaces(const struct catalog_hearing *hearing, struct wall adverti
 bool hearing_is_over(const struct heap_node *end, struct instant now);
 struct instant hearing_deadline(const struct heap *ends);
 
+/* Move `end` to when the advertiser's clock shows `ends_at`, if that is later. */
+void hearing_prolong(const struct catalog_hearing *hearing, struct wall ends_at, struct heap *ends,
+    struct heap_node *end);
+
 #endif

@@ -382,3 +382,20 @@ TEST(after_a_suspension_nothing_that_is_over_is_used)
     tell("a.f", A, 0);
     ck_assert(is_selected("a.f"));
 }
+
+TEST(functions_of_a_server_whose_clock_is_set_back_live_by_that_clock)
+{
+    show_clock(a, A, 0);
+    tell("f", A, 0);
+    for (uint32_t seconds = 5; seconds <= 900; seconds += 5) {
+        rig_run(&rig, 5 * SEC_NS);
+        rig_hear(&rig, a,
+            "{\"role\":\"server\",\"u\":\"u1\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"" A
+            "\",\"cluster_id\":\"c1\","
+            "\"instance_id\":\"" A "\",\"metrics\":{\"route_metrics\":{}},\"timestamp\":%s}}",
+            rig_seconds(&rig, -600 * SECOND));
+        rig_forget(&rig);
+        ck_assert_msg(is_selected("f") || seconds > 600, "after %u s", seconds);
+    }
+    ck_assert(!is_selected("f"));
+}
