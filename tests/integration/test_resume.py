@@ -15,11 +15,12 @@ class CutFederations(Federations):
     """us and eu, a node and a bridge each; us-1 dials eu-1 through a proxy."""
 
     FUNCTIONS = (("text.upper", "public"), ("text.reverse", "public"))
+    DELAY_MS = 0
 
     def _describe(self):
         self.make_authority()
         link_port, proxy_port = free_port(), free_port()
-        self.proxy = Proxy(proxy_port, link_port)
+        self.proxy = Proxy(proxy_port, link_port, delay_ms=self.DELAY_MS)
         self.helpers.append(self.proxy)
         self.us_node, self.us_bridge = self.federation(
             "us", self.FUNCTIONS, [f'{{name: eu, federation: eu, connect: ["127.0.0.1:{proxy_port}"]}}'],
