@@ -16,6 +16,10 @@ link_session_dial(struct link_session *session, struct instant now, struct actio
         link_session_arm_retry(session, now);
         return;
     }
+    /* A dial after a routine cut takes no random number, so the pauses of a simulated world do not depend on it. */
+    if (link_session_is_reconnecting(session) && !link_session_is_moving(session)) {
+        session->dial_ticket = session->suspension.number + session->stats.dials;
+    }
     while (session->dial_ticket == 0) {
         session->dial_ticket = prng_next(session->prng);
     }

@@ -237,6 +237,7 @@ struct carrier {
     uint32_t link_count;         /* of ours that import topics from the federation */
     struct session *candidate;   /* a session that could carry */
     struct instant able_since;   /* INSTANT_NEVER: this bridge could not carry */
+    struct instant unfit_at; /* when this bridge was last stalled, or had not joined its cluster */
     struct instant handover_at;  /* while `session` is interrupted; INSTANT_NEVER: no timer */
     struct instant outranked_at; /* while `session` is degraded and a sibling is not; likewise */
     bool was_alone;              /* during this interruption there was no other way either */

@@ -18,7 +18,7 @@
 /* After an outage of all ways, the carrier's link is probably about to resume, with what has waited for it. */
 #define COMMON_OUTAGE_GRACE_NS (5 * SEC_NS)
 
-/* A partner's bridge tells all siblings that it is degraded, and their changed claims follow a moment later. */
+/* Siblings learn of one event at about the same time, and their changed claims arrive within this time. */
 #define CLAIM_LAG_NS (500 * MS_NS)
 
 /* A term that closes waits this long for its last fence. Publications wait in the exporter's log meanwhile. */
@@ -312,15 +312,35 @@ review_term(
     return INSTANT_NEVER;
 }
 
-/* The closed checkpoint of a sibling may arrive a moment after its claim has gone. */
+/* Whether a sibling imports the same topics, and is not yet known to be able. */
+static bool
+may_sibling_follow(const struct bridge *bridge, const struct carrier *carrier)
+{
+    BRIDGE_EACH_SIBLING(bridge, sibling)
+    {
+        const struct sibling_claim *claim =
+            siblings_claim_in_force(bridge, sibling, CLAIM_CARRIER, carrier->federation);
+        if (claim != NULL && claim->flags == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * When a term may begin. Siblings that start or wake together are busy, so their claims take longer.
+ * The closed checkpoint of a sibling may arrive a moment after its claim has gone.
+ */
 static struct instant
-starts_at(const struct carrier *carrier)
+starts_at(const struct bridge *bridge, const struct carrier *carrier)
 {
     const struct checkpoint *last = carrier->checkpoint;
     bool is_open = last->version != 0 && last->is.state == LINK_TERM_OPEN;
-    const struct instant since = { max_u64(
-        carrier->able_since.ns, is_open ? carrier->vacant_since.ns : 0) };
-    return instant_after(since, START_DELAY_NS);
+    bool has_returned = instant_between(carrier->unfit_at, carrier->able_since) < LIVENESS_STALL_NS;
+    uint64_t wait_ns =
+        has_returned && may_sibling_follow(bridge, carrier) ? CLAIM_LAG_NS : START_DELAY_NS;
+    return (struct instant){ max_u64(carrier->able_since.ns + wait_ns,
+        is_open ? carrier->vacant_since.ns + START_DELAY_NS : 0) };
 }
 
 /* Returns when a timer of the election ends. */
@@ -336,6 +356,7 @@ elect(struct bridge *bridge, struct carrier *carrier, bool has_joined)
     bool stalled = was_stalled(bridge, carrier);
     bool able = carrier->candidate != NULL && has_joined && !stalled;
     struct instant due = stalled ? now : INSTANT_NEVER;
+    carrier->unfit_at = has_joined && !stalled ? carrier->unfit_at : now;
     carrier->able_since = able ? instant_earlier(carrier->able_since, now) : INSTANT_NEVER;
     if (carrier->session != NULL) {
         due = instant_earlier(due, review_term(bridge, carrier, &survey, has_joined && !stalled));
@@ -348,8 +369,8 @@ elect(struct bridge *bridge, struct carrier *carrier, bool has_joined)
     if (!able || !is_vacant || !is_first_choice(bridge, carrier, &survey)) {
         return due;
     }
-    if (!instant_reached(starts_at(carrier), now)) {
-        return instant_earlier(due, starts_at(carrier));
+    if (!instant_reached(starts_at(bridge, carrier), now)) {
+        return instant_earlier(due, starts_at(bridge, carrier));
     }
     if (stream_receiver_begin(bridge, &carrier->receiver, carrier->candidate)) {
         change_session(bridge, carrier, carrier->candidate);
