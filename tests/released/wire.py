@@ -116,7 +116,7 @@ class Wire:
         for member, function in ((self.place.us_node, "a.b"), (self.place.us_bridge, "eu.a.b")):
             name = member.program_name
             offered = f"of.{name}"
-            peer = Peer("us", free_port(), {offered: (("public",), lambda: 5)})
+            peer = Peer("us", free_port(), {offered: (("public",), lambda _: 5)})
             with contextlib.closing(peer):
                 peer.dial(member.url)
                 for what, wanted in (
@@ -134,7 +134,8 @@ class Wire:
                                       peer.await_heard("an answer", is_fabric("rpc-response")), (*NAMES, "result"))
                 if member is self.place.us_node:
                     member.await_knows(offered)
-                    assert member.call(offered) == 5
+                    # The node's own query may be heard first. Both calls have an object as their argument.
+                    assert member.call(offered, {}) == 5
                     self.items.see_fields(f"{name} sends a server a call",
                                           peer.await_heard("a call", is_fabric("rpc-request")), NAMES)
                 peer.say_goodbye()
