@@ -312,7 +312,7 @@ review_term(
     return INSTANT_NEVER;
 }
 
-/* Whether a sibling imports the same topics, and is not yet known to be able. */
+/* Whether a sibling that would come first imports the same topics, and is not yet known to be able. */
 static bool
 may_sibling_follow(const struct bridge *bridge, const struct carrier *carrier)
 {
@@ -320,7 +320,7 @@ may_sibling_follow(const struct bridge *bridge, const struct carrier *carrier)
     {
         const struct sibling_claim *claim =
             siblings_claim_in_force(bridge, sibling, CLAIM_CARRIER, carrier->federation);
-        if (claim != NULL && claim->flags == 0) {
+        if (claim != NULL && claim->flags == 0 && is_below_us(bridge, sibling->url)) {
             return true;
         }
     }
