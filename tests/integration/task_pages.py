@@ -32,7 +32,6 @@ ELSEWHERE = {
     ("tasks/kubernetes.md", "Check"): "tests/kube/federations.py",
     ("tasks/kubernetes.md", "Install"): "tests/kube/federations.py",
     ("tasks/kubernetes.md", "Replace the authority"): "tests/kube/federations.py",
-    ("tasks/partners.md", "Two sides that only dial"): "tests/integration/test_peer_transit.py",
     ("tasks/planned-work.md", "Retire a function or version"): "tests/integration/test_planned_work.py",
     ("tasks/planned-work.md", "Retire a topic"): "tests/integration/test_planned_work.py",
     ("tasks/planned-work.md", "Take a bridge out for maintenance"): "tests/integration/test_planned_work.py",

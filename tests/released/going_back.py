@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""going_back.py - "Going back to 0.3.0" of docs/tasks/upgrade.md: today's bridge, that of 0.3.0 and today's again use one folder."""
+"""going_back.py - "Going back to 0.3.0" of docs/reference/versions.md: today's bridge, that of 0.3.0 and today's again use one folder."""
 import os
 import subprocess
 import unittest
