@@ -36,7 +36,7 @@ groups:
         for: 1m
         labels: {severity: error}
         annotations:
-          summary: Functions of link {{ $labels.link }} of {{ $labels.instance }} differ from the partner's table
+          summary: Functions of link {{ $labels.link }} of {{ $labels.instance }} differ from the partner's exports
           action: mpregctl link refresh {{ $labels.link }} asks for all of them again
           runbook: docs/runbook/symptoms.md#a-function-is-not-found
       - alert: MpregSiblingsDiffer
@@ -209,7 +209,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports {{ $labels.id }} for {{ $labels.subject }}, and traffic takes another way"
+          summary: "{{ $labels.instance }} reports {{ $labels.id }} for {{ $labels.subject }}, and traffic takes another path"
           action: mpregctl doctor names the cause; repair it before you stop a sibling
           runbook: docs/runbook/alerts.md#alerts-about-the-cluster
       - alert: MpregBridgeFault

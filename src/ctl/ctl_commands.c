@@ -81,7 +81,7 @@ static const struct command_option program_options[] = { CONFIG_OPTION, ADMIN_OP
 static const struct command_option enable_options[] = { BLOCK_ALL_OPTION, END };
 static const struct command_option disable_options[] = { BLOCK_ALL_OPTION,
     { 0, "force", NULL, COMMAND_TEXT, NULL,
-        "with --all: block the federation NAME although no link or route has it" },
+        "with --all: block the federation NAME although this bridge does not know it" },
     END };
 
 static const struct command_option discard_options[] = {
@@ -100,16 +100,16 @@ static const struct command link_verbs[] = {
         "mpregctl link disable eu\n"
         "# Block the partner on all bridges\n"
         "mpregctl link disable eu --all",
-        "Ends the session and its calls, removes the imported functions, and refuses "
+        "Closes the link, ends its calls, removes the imported functions, and refuses "
         "connections. With --all, the partner is blocked until link enable --all. NAME may "
         "then also be a federation behind a hub." UNTIL_RESTART),
     LINK_VERB("drain", NULL, "disable a link when its calls have ended", "mpregctl link drain eu",
         "Removes the imported functions and starts no new call. When the open calls have ended, "
         "the "
         "link is disabled." UNTIL_RESTART),
-    LINK_VERB("refresh", NULL, "request the partner's whole table again",
+    LINK_VERB("refresh", NULL, "request all the partner's functions again",
         "mpregctl link refresh eu",
-        "Requests the partner's whole table again; the link stays up." UNTIL_RESTART),
+        "Requests all the partner's functions again; the link stays up." UNTIL_RESTART),
     LINK_VERB("forget", NULL, "remove the imported functions", "mpregctl link forget eu",
         "Removes the imported functions, even while the link is down. If it is up, they are "
         "requested again." UNTIL_RESTART),
@@ -548,13 +548,13 @@ static const struct command verbs[] = {
         .text =
             "Shows the links of a bridge, one in each row. A terminal gets the main columns; "
             "--wide and a pipe get all.\n"
-            "STATE\tsuspended: the connection broke; the session can resume within the time shown. "
+            "STATE\tsuspended: the connection broke; calls go on if it returns in the time shown. "
             "silent: the partner's bridge does not answer\n"
             "UP\tshare of the last 5 minutes, hour and day in which the link was up\n"
             "CLOCK\thow far the partner's clock is ahead (+) or behind (-)\n"
             "DAMPED\tfor how long other links are still preferred, because this one broke too "
             "often\n"
-            "STALE\timported functions kept from a lost session, and the time until they are "
+            "STALE\timported functions kept since the link went down, and the time until they are "
             "removed\n"
             "QUEUE ms\tage of the oldest message that waits to be sent\n"
             "COMPRESSION\tbytes before compression for each byte sent\n"
@@ -633,7 +633,7 @@ static const struct command verbs[] = {
         .usage = "[OPTION]... FUNCTION|--topic NAME|--service NAME",
         .summary = "why a function passes or does not",
         .text =
-            "Shows each rule that was tried, the first condition that failed, the verdict, the "
+            "Shows each rule that was tried, the first condition that failed, the decision, the "
             "resulting function and its state. The function must exist; for others see mpregctl "
             "policy explain. Without --export or --import, it covers both directions of all links.",
         .examples = "mpregctl explain vault.open\n"

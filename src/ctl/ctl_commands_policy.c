@@ -115,7 +115,7 @@ const struct command ctl_policy_verbs[] = {
         .usage = "FILE export|import KEY=VALUE...",
         .summary = "why a function would be accepted or rejected by a file",
         .text =
-            "Shows each rule that was tried, the first condition that failed, the verdict and the "
+            "Shows each rule that was tried, the first condition that failed, the decision and the "
             "resulting function.\n"
             "function=NAME\tname of the function\n"
             "topic=NAME\ta topic instead; only origin=, path= and at= go with it\n"
@@ -127,7 +127,7 @@ const struct command ctl_policy_verbs[] = {
             "scope=SCOPE\tlocal, zone, region or global (zone)\n"
             "path=A,B\tfederations that it passed, the origin first; or only origin=A\n"
             "spec_digest=HEX\tthe digest of its spec (none)\n"
-            "at=TIME\ttime of the verdict, such as 2026-12-01 or 2026-12-01T08:00:00Z (now)",
+            "at=TIME\ttime of the decision, such as 2026-12-01 or 2026-12-01T08:00:00Z (now)",
         .examples = "mpregctl policy explain us-eu.yaml export function=math.add tags=public",
         .arguments = { { "FILE", COMMAND_FILE, NULL },
             { "DIRECTION", COMMAND_WORD, "export|import" }, { "KEY=VALUE", COMMAND_TEXT, NULL } },
@@ -162,7 +162,7 @@ const struct command ctl_policy_verbs[] = {
         .text = "Shows the policies in use, since when and by whom, and whether a change is under "
                 "way.\n"
                 "On a terminal, with --rules or with LINK, the rules follow in their order. The "
-                "first rule that matches decides. HITS counts verdicts on functions, publications "
+                "first rule that matches decides. HITS counts decisions on functions, publications "
                 "or service records; for calls, see mpregctl usage.",
         .examples = "mpregctl policy show --rules\n"
                     "mpregctl policy show eu -o json",

@@ -56,7 +56,7 @@ class OlderBridges(test_blocks.TwoRoutesCase):
     def test_the_command_says_what_an_older_sibling_leaves_open(self):
         self.await_spread()
         self.start_older_sibling()
-        gap = {"0.4.0": "calls to and from aa still pass it in transit", "0.5.0": "a hub with several routes may still send its calls"}
+        gap = {"0.4.0": "calls to and from aa still pass it in transit", "0.5.0": "a hub with several paths may still send its calls"}
         self.assertIn(f"us-2 has version {self.version}, so {gap[self.version]}", self.us.ctl("link disable aa --all --force"))
         self.assertEqual(self.us.json("link disable aa --all")["open_in_transit"], ["us-2"])
 

@@ -404,7 +404,7 @@ class RefusalTest(PartnersCase):
         [finding] = await_that("the hub tells", lambda: [one for one in hub.get_json("/v1/findings")["findings"]
                                                          if (one["id"], one["direction"], one["explained_by"]) == ("function-lost", "export", "link-down")])
         self.assertIsNone(finding["alert"])
-        self.assertRegex(finding["cause"], "Export math.add of link ap .*: this bridge has lost its route to it in federation eu")
+        self.assertRegex(finding["cause"], "Export math.add of link ap .*: this bridge no longer reaches it in federation eu")
 
     def test_an_enabled_link_gets_no_advice_to_enable_it(self):
         hub = self.hub(self.link("eu"))

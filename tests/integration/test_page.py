@@ -191,7 +191,7 @@ class PageTest(SharedTest):
               [{ id: "x", severity: "failed", party: "partner_cluster", link: "eu", origin: "ap", party_federation }], [["ap", "eu"]],
             ).querySelectorAll(".fault :is(strong, .above)")].map((one) => one.textContent));
           })""")
-        self.assertEqual(marked, [["Cluster of ap"], ["fault somewhere on this way"]])
+        self.assertEqual(marked, [["Cluster of ap"], ["fault somewhere on this path"]])
 
     def test_an_origin_is_listed_once_with_all_its_hubs(self):
         self.show()
@@ -248,7 +248,7 @@ class PageTest(SharedTest):
         self.assertRegex(self.browser.text("main tbody tr"), r"(?s)^us.fail.now.*from us.*0 %.*ValueError")
         self.click("us.fail.now")
         self.browser.await_text("Errors of the last hour")
-        self.assertRegex(self.browser.text("main"), r"(?s)Function us.fail.now.*usually.*ValueError\s+30.*Messages need a token.*Routes of eu-1.*1\.0\.0")
+        self.assertRegex(self.browser.text("main"), r"(?s)Function us.fail.now.*usually.*ValueError\s+30.*Messages need a token.*Links that have it on eu-1.*1\.0\.0")
         def failed_in_history():
             found = bridge.get_json("/v1/history?range=hour&federation=us&function=us.fail.now&limit=0")["functions"]
             return [(one["direction"], sum(filter(None, one["series"]["failed"])), any(one["series"]["ok"])) for one in found]
@@ -408,7 +408,7 @@ class PageTest(SharedTest):
     def test_every_view_fits_every_screen(self):
         views = ("links", "function/eu/import/eu.text.upper", "link/eu", "functions", "events", "policy", "cluster", "certificates", "usage", "audit",
                  "findings", "calls", "runbook/calls-fail", "rules")
-        headings = ("Links", "Routes of us-1", "Link eu", "Functions", "Events", "Policy", "Cluster us", "Certificates", "Usage", "Audit",
+        headings = ("Links", "Links that have it on us-1", "Link eu", "Functions", "Events", "Policy", "Cluster us", "Certificates", "Usage", "Audit",
                     "alert", "The numbers are", "REFUSED", "Export of functions")
         for width, height, scheme in ((360, 740, "dark"), (3840, 2160, "light")):
             self.browser.resize(width, height)

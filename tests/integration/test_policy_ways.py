@@ -21,7 +21,7 @@ FINDINGS = (
     ({}, [], ""),
     (DIRECT, [], ""),
     ({("h2", "ap", "export"): ONLY_ORDERS}, [("does_not_arrive", "prices", ["h1"], ["h2"]), ("does_not_arrive", "news", ["h1"], ["h2"])],
-     "export rule 'default' of h2 rejects it. Either way may be in use"),
+     "export rule 'default' of h2 rejects it. Either path may be in use"),
     ({("h1", "ap", "export"): "{id: held, match: {topic: 'orders.eu.*'}, action: reject}, " + PASS},
      [("does_not_arrive", "orders", ["h2"], ["h1"])], "topic orders.eu."),
     ({("us", "h2", "export"): ONLY_ORDERS, ("us", "h1", "export"): ONLY_ORDERS, ("h2", "us", "import"): "{id: typo, match: {topic: 'order.**'}, action: accept}"},

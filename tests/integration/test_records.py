@@ -262,7 +262,7 @@ class UsageTest(StateTest):
                          ([("eu", "functions", 2, 1), ("eu", "bytes", size, size - 1)], []))
         self.assertIn("exceeded: import.limits.functions of link eu allows 1, but there are 2 now (action: disable)\n",
                       self.ctl("policy", "diff", self.world.path("sent.yaml"), "--since", "7d", code=2))
-        past = "import.limits.{} of link eu holds now, but cannot be judged for the past: tables are not recorded".format
+        past = "import.limits.{} of link eu holds now, but cannot be judged for the past: earlier imports are not recorded".format
         self.assertEqual(diff(f"functions: {{max: 2}}, bytes: {{max: {size}B}}"), ([], [past("functions"), past("bytes")]))
         self.assertEqual(diff("updates: {rate: 1/h}"), ([("eu", "updates", self.bridge.link("eu")["announcements"]["received"], 1)], []))
         self.assertEqual(diff("updates: {rate: 1/h, burst: 100}"), ([], [

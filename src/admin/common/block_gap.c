@@ -52,7 +52,7 @@ block_gap_find(
     if (json_array_size(hubs) > 0) {
         reason_set(&gap->cause,
             "%s is linked to a hub of version 0.5.0 or older (link %s%s); calls that are under "
-            "way when that hub changes its route may still reach %s",
+            "way when that hub changes its path may still reach %s",
             name, text_of(json_array_get(hubs, 0)), json_array_size(hubs) > 1 ? " and others" : "",
             blocked);
         gap->remedy = "ask the hub's operator to upgrade it";
@@ -60,7 +60,7 @@ block_gap_find(
         return false;
     } else if (shares_blocks(bridge)) {
         reason_set(&gap->cause,
-            "%s has version 0.5.0, so a hub with several routes may still send its calls to or "
+            "%s has version 0.5.0, so a hub with several paths may still send its calls to or "
             "through %s",
             name, blocked);
         gap->remedy = "upgrade it, or disable its links to hubs";

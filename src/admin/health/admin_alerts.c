@@ -112,7 +112,7 @@ judge_table(const struct round *round, const struct bridge_link_stats *link)
 {
     if (link->diverged_ns != 0) {
         tell(round, session_name_link(link->name), (int64_t)link->diverged_ns, 0,
-            "The functions of link %.*s differ from the partner's table", SPAN_ARGS(link->name));
+            "The functions of link %.*s differ from the partner's exports", SPAN_ARGS(link->name));
     }
 }
 

@@ -295,7 +295,8 @@ check_session(struct admin_bridge *admin, const struct bridge_link_stats *sessio
         report(admin, FINDING_LINK_DAMPED, session, cause.text, NULL);
     }
     if (session->diverged_ns != 0) {
-        reason_set(&cause, "The functions of link %s differ from the partner's table", label.text);
+        reason_set(
+            &cause, "The functions of link %s differ from the partner's exports", label.text);
         report(admin, FINDING_TABLE_DIVERGED, session, cause.text, NULL);
     }
     if (session->moves) {

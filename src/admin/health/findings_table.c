@@ -143,7 +143,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
     [FINDING_TOPICS_BLOCKED] = { "topics-blocked", "topics", FINDING_WARNING, TOPICS, PARTY_BRIDGE, HARM_NONE,
         REMEDY("mpregctl topics") },
     [FINDING_WAYS_DIFFER] = { "ways-differ", "topics", FINDING_WARNING, TOPICS, PARTY_PARTNER_BRIDGE, HARM_NONE,
-        REMEDY("only one way of an origin is used, so let all its ways pass the same topics; mpregctl policy prove compares the policies") },
+        REMEDY("only one path from an origin is used, so let all its paths pass the same topics; mpregctl policy prove compares the policies") },
     [FINDING_SERVICES_BLOCKED] = { "services-blocked", "topics", FINDING_WARNING, TOPICS, PARTY_BRIDGE, HARM_NONE,
         REMEDY("mpregctl services names them; rename them in the import rule, or set merge: true") },
     [FINDING_TOPIC_QUIET] = { "topic-quiet", "topics", FINDING_WARNING, TOPICS, PARTY_PARTNER_CLUSTER, HARM_NONE,

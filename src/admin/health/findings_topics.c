@@ -211,11 +211,12 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
             : gap.cause == GAP_REFUSED_WAY
                 ? "have them published again; mend the hub's link to the origin, or admit the path"
             : gap.cause == GAP_NEW_WAY
-                ? "have them published again; the former way was slow, or passes other topics"
+                ? "have them published again; the former path was slow, or passes other topics"
             : gap.cause == GAP_BESIDE_SIBLING
-                ? "have them published again; let the partner hold a session with each sibling "
+                ? "have them published again; let the partner connect to each sibling "
                   "(max_bridges), and restart siblings one at a time"
-                : "run two bridges, or restart with TERM and a handover (docs/concepts/topics.md)",
+                : "run two bridges, or see what a single one needs "
+                  "(docs/concepts/topics.md#the-promise)",
         /* A restart of a server is routine, so only a series of them alerts. */
         .alert_delay_s = gap.cause == GAP_MEMBER_DOWN
                              ? (uint32_t)(3 * ADMIN_TOPICS_LOSS_NS / SEC_NS)

@@ -155,7 +155,7 @@ add_withdrawal(struct reason *message, struct finding *finding, struct admin_bri
     } else if (event->reason != PRUNE_WITHDRAWN) {
         reason_add(message, "%s", prune_reason_name(event->reason));
     } else if (is_export && flow->origin.size > 0) {
-        reason_add(message, "this bridge has lost its route to it in federation %.*s",
+        reason_add(message, "this bridge no longer reaches it in federation %.*s",
             SPAN_ARGS(flow->origin));
         flow_blame(admin, flow, finding, PARTY_PATH, flow->origin);
     } else {
@@ -205,8 +205,8 @@ add_cause(struct reason *message, struct finding *finding, struct admin_bridge *
     /* An unreachable route leaves the cause open, so evidence replaces its text. */
     bool has_own_text = used->is_withdrawn || !has_fault;
     if (is_drained(admin, used->flow.link)) {
-        reason_add(
-            message, "the link is drained on this bridge, and no other way has the function");
+        reason_add(message,
+            "the link is drained on this bridge, and no other link or sibling has the function");
         flow_blame(admin, &used->flow, finding, PARTY_BRIDGE, SPAN_NONE);
         finding->remedy = "mpregctl link enable LINK ends the drain";
     } else if (used->is_withdrawn) {

@@ -170,7 +170,7 @@ find_local_fault(const struct flow_round *round, const struct flow *flow, struct
                json_object_getn(round->taken, (const char *)flow->origin.data, flow->origin.size) ==
                    NULL) {
         *fault = (struct flow_fault){ .party = PARTY_PARTNER_CLUSTER,
-            .text = { "the hub offers no usable way to its origin" },
+            .text = { "the hub has no usable path to its origin" },
             .remedy = "ask the partner to run mpregctl doctor" };
     }
     json_decref(obstacle);
@@ -363,8 +363,8 @@ check_idle(struct flow_round *round, struct known_flow *known, const struct topi
         }
     } else if (awaits_return(known, round->now)) {
         fault = (struct flow_fault){ .party = known->party,
-            .text = { "it has not returned since its obstacle ended" },
-            .remedy = "wait: an MPREG server keeps a topic's route for 30 s" };
+            .text = { "it has not returned since the fault ended" },
+            .remedy = "wait: an MPREG server remembers for 30 s where a topic goes" };
         reason_set(&fault.federation, "%.*s", SPAN_ARGS(known->party_federation));
     } else {
         known->stopped_since.ns = 0;

@@ -373,6 +373,6 @@ flow_ways_find_cover(const struct admin_bridge *admin, const struct bridge_link_
     const char *sibling = admin_partners_find_cover(admin, link);
     return sibling == NULL &&
                    findings_had_key(&admin->alerts.findings, key_of("other way", link).text)
-               ? "another way"
+               ? "another path"
                : sibling;
 }

@@ -61,6 +61,6 @@ export function draw({ subject, one, slots, marks, routes, findings, hasMessages
       facts(one),
       table("Errors of the last hour", ["Type", "Count", "First (UTC)", "Last (UTC)", "Last message"], one.errors.map(errorRow), "No error in the last hour."),
       one.errors.length > 0 && !hasMessages && h("p", { class: "hint" }, "Messages need a token, and error_messages: true in bridge.yaml.")],
-    table(`Routes of ${status.bridge}`, ["Link", "Name on the link", "Version", "Path", "Rule"], routes.map(routeRow), `${status.bridge} has no route for it.`),
+    table(`Links that have it on ${status.bridge}`, ["Link", "Name on the link", "Version", "Path", "Rule"], routes.map(routeRow), `No link of ${status.bridge} has it.`),
   ];
 }

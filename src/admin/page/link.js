@@ -41,7 +41,7 @@ function action(verb, link, page) {
     enable: ["Enable", ""],
     drain: ["Drain", "No new call starts, and the link is disabled when the open ones have ended."],
     disable: ["Disable", "The link ends now, and so do its open calls."],
-    refresh: ["Request the table again", ""],
+    refresh: ["Request the functions again", ""],
   })[verb] ?? [verb, ""];
   return h("button", { type: "button", onclick: () => page.act(async () => {
     if (question === "" || confirm(`${label} link ${link.name}? ${question}`)) {

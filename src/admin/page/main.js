@@ -44,7 +44,7 @@ const views = {
   rules: { tab: "Policy", title: "Rules", view: rules, of: BRIDGE },
   policy: { tab: "Policy", title: "Versions and changes", view: policy, of: BRIDGE },
   calls: { tab: "Functions", title: "What callers get", view: calls, of: BRIDGE },
-  functions: { tab: "Functions", title: "Routes and rules", view: functions, of: BRIDGE },
+  functions: { tab: "Functions", title: "Names and rules", view: functions, of: BRIDGE },
   usage: { tab: "Functions", title: "Usage", view: usage, of: BRIDGE },
   function: { tab: "Functions", view: oneFunction, of: BRIDGE },
   events: { tab: "History", title: "Events", view: events, of: BRIDGE },

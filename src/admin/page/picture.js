@@ -96,7 +96,7 @@ function federationRow(name, faults, isReached, texts) {
   const bridgeTone = faults.get(`partner_bridge ${name}`);
   return h("li", { "data-key": name },
     h("div", { class: `path ${tone ? `fault mark-${tone}` : ""} ${isReached ? "" : "broken"}`, "data-party": "path" },
-      h("div", { class: "above" }, flag(tone), isVague ? " somewhere on this way" : tone === undefined && texts.above),
+      h("div", { class: "above" }, flag(tone), isVague ? " somewhere on this path" : tone === undefined && texts.above),
       h("div", { class: "wire" }, sign(tone ?? (isReached ? "good" : "off"))),
       h("div", { class: "states" }, texts.below)),
     box("partner_bridge", bridgeTone, isReached && !isVague, ["Bridge of ", h("span", {}, name)], texts.bridge),

@@ -134,8 +134,8 @@ admin_link_check_taken(const struct admin_call *call, enum link_verb_result resu
     case LINK_VERB_TAKEN:
         break;
     case LINK_VERB_NOT_UP:
-        admin_reply_error(
-            call->response, 409, "the link is not up; a new session begins with the whole table");
+        admin_reply_error(call->response, 409,
+            "the link is not up; it gets the partner's functions when it comes up");
         break;
     case LINK_VERB_BUSY:
         admin_reply_busy(call->response, "too many changes of this link at once; try again");

@@ -17,7 +17,7 @@ explain_way(const struct way_view *view)
         reason_set(&text, "on standby: the origin is taken %s %.*s", by, SPAN_ARGS(view->chosen));
         break;
     case WAY_OPEN:
-        reason_set(&text, "no way is chosen yet");
+        reason_set(&text, "no path is chosen yet");
         break;
     case WAY_REFUSED:
         reason_set(&text, "refused: no import rule admits this path");
@@ -29,7 +29,7 @@ explain_way(const struct way_view *view)
         reason_set(&text, "down: its link does not work");
         break;
     case WAY_BARRED:
-        reason_set(&text, "not used: keep allows only one way, since a backlog would come twice");
+        reason_set(&text, "not used: keep allows only one path, since a backlog would come twice");
         if (view->chosen.size > 0) {
             reason_add(&text, "; that is %s %.*s", by, SPAN_ARGS(view->chosen));
         }

@@ -161,7 +161,7 @@ check_retry(const struct written *action)
     if (exports_functions(action)) {
         policy_yaml_report_key(action->loader, action->node,
             "retry is not allowed on export: the caller's bridge repeats calls",
-            "write it into the import rules of the far side, or tag the function 'idempotent'");
+            "write it into the import rules of the partner, or tag the function 'idempotent'");
     }
 }
 

@@ -59,7 +59,7 @@ check_set(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule
         rule->action == POLICY_YAML_ACCEPT) {
         policy_yaml_report_key(loader, weight,
             "weight is not allowed on export: the caller's bridge splits calls",
-            "write it into the import rules of the far side");
+            "write it into the import rules of the partner");
     }
 }
 

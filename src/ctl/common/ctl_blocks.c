@@ -224,7 +224,7 @@ resolve_federation(const struct ctl *ctl, struct ctl_block *block)
         (void)ctl_fail(ctl, "no bridge has a link or partner '%s'; see mpregctl links --all%s",
             block->link,
             disables(block) ? ". To block a federation that only calls through a hub, or that is "
-                              "on a route which a hub does not announce, add --force"
+                              "on a path which a hub does not announce, add --force"
                             : "");
         return false;
     } else if (ctl->all) {

@@ -65,8 +65,9 @@ check_table(
     }
     report_unjudged(link, key,
         link->counted == NULL ? "cannot be judged: the bridge is too old to report its count"
-        : !link->is_up        ? "cannot be judged: the link is not up"
-                       : "holds now, but cannot be judged for the past: tables are not recorded");
+        : !link->is_up
+            ? "cannot be judged: the link is not up"
+            : "holds now, but cannot be judged for the past: earlier imports are not recorded");
 }
 
 static void

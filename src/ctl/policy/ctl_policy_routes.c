@@ -49,10 +49,10 @@ static void
 write_difference(struct printing *printing, const struct policy_route_finding *finding)
 {
     static const char *const consequences[] = {
-        [POLICY_ROUTE_FIRST] = ". That way is used first, so the topic does not arrive",
-        [POLICY_ROUTE_EQUAL] = ". Either way may be in use, so the topic may not arrive",
+        [POLICY_ROUTE_FIRST] = ". That path is used first, so the topic does not arrive",
+        [POLICY_ROUTE_EQUAL] = ". Either path may be in use, so the topic may not arrive",
         [POLICY_ROUTE_SPARE] =
-            ". The topic stops arriving when that way takes over after a failure",
+            ". The topic stops arriving when that path takes over after a failure",
     };
     const struct policy_difference *difference = finding->difference;
     struct buf *out = &printing->text;
@@ -66,7 +66,7 @@ write_difference(struct printing *printing, const struct policy_route_finding *f
         add_text(out, " as ", difference->arrives_as);
         add_route(out, ", but ", finding->other);
         add_text(out, " as ", difference->other_name);
-        buf_add_text(out, ". Its name changes with the way");
+        buf_add_text(out, ". Its name changes with the path");
         return;
     }
     add_route(out, ", but not ", finding->other);
@@ -110,16 +110,17 @@ write_finding(struct printing *printing, const struct policy_route_finding *find
         add_text(out, ": ", span_from_text(prove_doubt_text(finding->doubt)));
         return "undecided";
     case POLICY_ROUTE_PINNED:
-        add_route(out, "keep in an import rule pins the way, so topics come only ", finding->route);
+        add_route(
+            out, "keep in an import rule fixes the path, so topics come only ", finding->route);
         add_route(out, ". They do not come ", finding->other);
-        buf_add_text(out, ", even while the pinned way is down");
+        buf_add_text(out, ", even while the fixed path is down");
         return "pinned";
     case POLICY_ROUTE_KEEP_CONFLICT:
         add_route(out, "import rules have keep for topics that come ", finding->route);
         add_route(out, " and for those that come ", finding->other);
         buf_add_text(out,
             ". Two backlogs of one origin would deliver publications twice, so keep allows one "
-            "way. "
+            "path. "
             "Remove keep for one of the two partners, or limit its rule with match.origin");
         return "keep_conflict";
     case POLICY_ROUTE_KEEP_UNUSED:
@@ -181,7 +182,7 @@ ctl_policy_print_routes(
     const struct policy_route_check check = { &files->network, arena, print_finding, &printing };
     if (!policy_routes_check(&check)) {
         (void)fprintf(stderr,
-            "%s: not all ways of topics were compared, since there are too many; name fewer "
+            "%s: not all paths of topics were compared, since there are too many; name fewer "
             "files\n",
             ctl->program);
     }

@@ -634,7 +634,7 @@ TEST(behind_an_older_hub_a_bridge_that_does_not_carry_misses_an_origin_too)
     carrier->session = bridge_session(us(), TO_SPARE);
     run_round();
     carrier->session = session;
-    expect_verdict("no usable way");
+    expect_verdict("no usable path");
 }
 
 /* The engine is not started, so it stays before its first connection. */
