@@ -21,6 +21,9 @@
 /* The limit of each direction's buffer. It holds a read from the socket, or an inner handshake with the longest chain. */
 #define STREAM_SIZE_MAX ((size_t)320 * 1024)
 
+/* A head is parsed again with each piece. Thousands of tiny TLS records would hold up the loop before any authentication. */
+#define HEAD_PIECES_MAX 64u
+
 enum link_opening
 link_tunnel_classify(struct span first)
 {
@@ -254,6 +257,10 @@ read_request(struct link_tunnel *tunnel)
 static void
 read_head(struct link_tunnel *tunnel, struct ws_bytes *bytes)
 {
+    if (++tunnel->head_piece_count > HEAD_PIECES_MAX) {
+        end(tunnel, LINK_TUNNEL_FAILED, "the front end sent its HTTP headers in too many pieces");
+        return;
+    }
     size_t before = tunnel->peer_head.size;
     buf_add(&tunnel->peer_head,
         span_from(bytes->data, min_u64(bytes->size, HTTP_HEAD_SIZE_MAX - before)));
@@ -285,7 +292,10 @@ read_frames(struct link_tunnel *tunnel, struct ws_bytes *bytes)
             buf_add(&tunnel->received, payload);
             break;
         case WS_READING_PING:
-            send_frame(tunnel, WS_FRAME_PONG, payload);
+            /* Pongs must not fill the memory for a peer that reads nothing. */
+            if (tunnel->wire->size < TLS_RECORD_SIZE_MAX) {
+                send_frame(tunnel, WS_FRAME_PONG, payload);
+            }
             break;
         case WS_READING_PONG:
             break;

@@ -46,6 +46,7 @@ struct link_tunnel {
     struct tls_stream outer;  /* without a session: plain HTTP */
     struct buf own_head;      /* our request or answer, until it is sent */
     struct buf peer_head;     /* the peer's, until it is whole */
+    unsigned head_piece_count;
     char accept[WS_HANDSHAKE_ACCEPT_SIZE + 1];
     struct ws_reader reader;
     struct prng mask_keys;

@@ -99,6 +99,31 @@ TEST(a_ping_of_the_front_end_is_answered)
     finish(&pair);
 }
 
+TEST(pongs_do_not_pile_up_for_a_peer_that_does_not_read)
+{
+    struct pair pair;
+    begin_open(&pair);
+    for (size_t i = 0; i < SIZE / 4; i++) {
+        link_tunnel_receive(pair.server, SPAN("\x89\x82\0\0\0\0hi"));
+    }
+    ck_assert_uint_lt(pair.server->wire->size, 2 * TLS_RECORD_SIZE_MAX);
+    ck_assert_int_eq(pair.server->state, LINK_TUNNEL_OPEN);
+    finish(&pair);
+}
+
+TEST_LOOP(a_request_may_come_in_64_pieces, 64, 66)
+{
+    struct pair pair;
+    begin(&pair, SPAN_NONE);
+    struct span rest = buf_span(pair.client->wire);
+    for (int i = 1; i < _i; i++, rest = span_after(rest, 1)) {
+        link_tunnel_receive(pair.server, span_part(rest, 0, 1));
+    }
+    link_tunnel_receive(pair.server, rest);
+    ck_assert_int_eq(pair.server->state, _i == 64 ? LINK_TUNNEL_OPEN : LINK_TUNNEL_FAILED);
+    finish(&pair);
+}
+
 TEST(a_message_above_64_kib_is_refused_by_its_head)
 {
     struct pair pair;
