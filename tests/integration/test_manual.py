@@ -44,7 +44,7 @@ def verbs_of(command):
     """What the program names when it is asked for a verb that it does not have."""
     if command[1:] == ["help"]:  # it names the verbs of mpregctl
         return []
-    said = run(program(command[0]), *command[1:], "no-such-verb").stderr
+    said = run(program(command[0]), *command[1:], "no-such-verb", "--help").stderr  # --help keeps a verb from running
     allowed = re.search(r"unknown verb .*\(allowed: (.*)\)", said)
     return [[*command, verb] for verb in allowed[1].split(", ")] if allowed else []
 

@@ -34,7 +34,7 @@ def verbs_behind(command):
     """What a program names when it is asked for a verb that it does not have."""
     if command[1:] == ["help"]:  # it names the verbs of mpregctl
         return []
-    allowed = re.search(r"unknown verb .*\(allowed: (.*)\)", run([*command, "no-such-verb"]).stderr)
+    allowed = re.search(r"unknown verb .*\(allowed: (.*)\)", run([*command, "no-such-verb", "--help"]).stderr)
     return [[*command, verb] for verb in allowed[1].split(", ")] if allowed else []
 
 
