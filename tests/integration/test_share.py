@@ -69,12 +69,15 @@ class ShareTest(HostsCase):
     def test_another_partner_keeps_its_alerts(self):
         us, eu = self.link()
         ap = self.first_bridge("ap").start()
-        self.pair(ap, eu, "--import 'orders.*' --prefix eu.", "--export 'orders.*'")
+        self.pair(ap, eu, "--import 'orders.*' --import-topic 'orders.*' --prefix eu.", "--export 'orders.*' --export-topic 'orders.*'")
         for host in (us, ap):
             host.node.await_knows("eu.orders.get")
             host.node.call("eu.orders.get", 1)
         eu.ctl("unshare us --export orders.get --yes")
         self.await_silenced(eu, "function-lost")
+        with pubsub.Subscriber(us.node, "eu.orders.#") as at_us, pubsub.Subscriber(ap.node, "eu.orders.#") as at_ap:
+            await_that("publications arrive", lambda: (pubsub.publish(eu.node, "orders.new", 1), at_us.messages and at_ap.messages)[1])
+        self.assertIn("the silence of topic orders.* also holds back its alerts on link ap", eu.ctl("unshare us --export-topic 'orders.*' --dry-run"))
         replace(eu, "peers/ap.d/policy.yaml", "accept", "reject")
         eu.ctl("reload")
         await_that("the loss at ap counts", lambda: [one for one in findings(eu) if (one["id"], one["link"], one["explained_by"]) == ("function-lost", "ap", None)])

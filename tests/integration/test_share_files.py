@@ -117,6 +117,20 @@ class FilesTest(HostsCase):
         self.file.write_text(HEAD + rejects)
         self.assertRegex(self.us.ctl("share eu --export '*.get' --files-only"), "rule 'orders' .* rejects a part of it")
 
+    def test_the_own_federation_is_no_origin_for_transit(self):
+        for verb in ("share eu", "peer invite ap"):
+            self.refuse("", f"{verb} --transit us", "own federation.*--export", 64)
+
+    def test_unshare_in_an_included_file_gives_no_partner_more(self):
+        self.add_link("ap")
+        self.file.write_text(HEAD + "include: common.yaml\n")
+        (self.folder / "common.yaml").write_text(WILD)
+        (self.folder / "ap.yaml").write_text("policy: ap\nlinks: ap\ninclude: common.yaml\nexport: {rules: [{id: rest, match: {function: '*.*'}, action: accept}]}")
+        for names in ("orders.delete", "'orders.*'"):
+            self.us.ctl(f"unshare eu --export {names} --shared-file --files-only")
+            self.assertEqual(self.us.json("policy explain ap.yaml export function=orders.delete")["action"], "reject", names)
+        self.assertEqual(self.us.json("policy explain ap.yaml export function=orders.get")["action"], "reject")
+
     def test_a_file_of_other_partners_needs_consent(self):
         self.add_link("ap", policy="eu")
         self.refuse("policy: both\nlinks: [eu, ap]\n", "share eu --export a.b", "eu.yaml also applies to ap; --shared-file")

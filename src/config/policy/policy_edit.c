@@ -552,10 +552,16 @@ unshare(struct editing *editing)
     if (first == rule_count(editing)) {
         return true;
     }
-    /* Other policies may include an earlier file, which need not change. */
-    uint32_t top = first - node_at(editing, first)->position;
+    /* An included file always gets a rejecting rule, since another policy may have a wider rule below that file. */
+    bool is_included = node_at(editing, first)->doc != editing->edit->loaded->doc;
+    if (is_included && !insert_rule(editing, first, POLICY_REJECT, NULL, NULL)) {
+        return false;
+    }
+    uint32_t top = is_included ? first + 1 : first - node_at(editing, first)->position;
     for (uint32_t i = rule_count(editing); i-- > top;) {
-        if (rule_at(editing, i)->action == POLICY_ACCEPT || is_unshared(rule_at(editing, i))) {
+        const struct yaml_doc *doc = node_at(editing, i)->doc;
+        if ((doc == editing->edit->loaded->doc || doc == node_at(editing, first)->doc) &&
+            (rule_at(editing, i)->action == POLICY_ACCEPT || is_unshared(rule_at(editing, i)))) {
             remove_inside(editing, i);
         }
     }

@@ -145,7 +145,6 @@ ctl_init_check_name(const char *name)
                : fault;
 }
 
-/* A text of YAML: between quotes, when it could be taken for something else. `$` would begin the name of a variable. */
 /* As a URL has it. */
 static struct ctl_path
 bracketed(const char *host, const char *before, const char *after)

@@ -192,6 +192,18 @@ read_options(struct peering *peer)
     return ctl->exit_code == OPTIONS_END;
 }
 
+int
+peering_check_transit(const struct peering *peer)
+{
+    const char *own = peer->config->bridge.federation;
+    return peering_has_text(ctl_at(peer->terms, "transit"), own)
+               ? options_fault(&peer->ctl->line,
+                     "--transit %s names this bridge's own federation; use --export for its "
+                     "functions",
+                     own)
+               : APP_OK;
+}
+
 static int
 run_verb(struct peering *peer)
 {
@@ -218,6 +230,9 @@ run_verb(struct peering *peer)
         return ctl_fail(peer->ctl,
             "%s has no folder for partners; add the line 'peers_dir: peers' to it",
             peer->config_file);
+    }
+    if (peering_check_transit(peer) != APP_OK) {
+        return APP_USAGE;
     }
     return strcmp(verb, "invite") == 0   ? peering_invite(peer)
            : strcmp(verb, "update") == 0 ? peering_update(peer)

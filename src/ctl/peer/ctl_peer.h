@@ -286,6 +286,9 @@ extern const struct command ctl_peer_verbs[];
 extern const struct command_option ctl_backup_options[];
 extern const struct command_option ctl_restore_options[];
 
+/* Refuse --transit for the own federation, since that rule would export the whole cluster. Returns APP_OK or APP_USAGE. */
+int peering_check_transit(const struct peering *peer);
+
 /* Read the command line into a struct peering, and call `verb` with it. Returns the exit code. */
 int peering_run(struct ctl *ctl, int (*verb)(struct peering *peer));
 

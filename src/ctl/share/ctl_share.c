@@ -264,6 +264,9 @@ change(struct sharing *sharing)
 static int
 list_or_change(struct sharing *sharing)
 {
+    if (sharing->shares && peering_check_transit(sharing->peer) != APP_OK) {
+        return APP_USAGE;
+    }
     if (!find_link(sharing) || !share_files_load(sharing)) {
         return APP_FAILED;
     }

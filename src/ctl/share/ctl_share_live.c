@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_share_live.c - what share and unshare ask and tell the running bridge, besides the reload. */
+#include "core/wire/pubsub.h"
 #include "ctl/policy/ctl_policy_change.h"
 #include "ctl/policy/ctl_policy_differences.h"
 #include "ctl/share/ctl_share.h"
@@ -289,6 +290,37 @@ add_topics_of_links(struct sharing *sharing, const struct policy_scope *scope, c
     }
 }
 
+/* Whether a row of a link's topics has passed, and the pattern matches its member `key`. */
+static bool
+has_passed(const json_t *rows, const char *key, struct span pattern)
+{
+    CTL_EACH (row, rows) {
+        if (ctl_integer(row, "passed") > 0 &&
+            pubsub_topic_matches(pattern, span_from_text(ctl_text(row, key)), false)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The silence of a topic holds for all links, so name one that still carries the topic. */
+static void
+warn_of_wide_silence(const struct sharing *sharing, struct span pattern, const json_t *links)
+{
+    CTL_EACH (link, pattern.size == 0 ? NULL : links) {
+        const struct span name = ctl_link_name(link, "name");
+        if (!is_affected(sharing, name) &&
+            (has_passed(ctl_at(link, "export.topics"), "topic", pattern) ||
+                has_passed(ctl_at(link, "import.topics"), "as", pattern))) {
+            ctl_warn(sharing->peer->ctl,
+                "the silence of topic %s also holds back its alerts on link %.*s; see mpregctl "
+                "silence",
+                reason_escape(pattern).text, SPAN_ARGS(name));
+            return;
+        }
+    }
+}
+
 const char *
 share_live_find_use(struct sharing *sharing)
 {
@@ -317,6 +349,13 @@ share_live_find_use(struct sharing *sharing)
         } else if (scope->subject == POLICY_TOPICS) {
             add_topics_of_links(sharing, scope, ctl_at(topics, "links"));
         }
+    }
+    const char *key = NULL;
+    const json_t *body = NULL;
+    json_object_foreach(sharing->silences, key, body)
+    {
+        warn_of_wide_silence(
+            sharing, span_from_text(ctl_text(body, "topic")), ctl_at(topics, "links"));
     }
     json_decref(functions);
     json_decref(usage);
