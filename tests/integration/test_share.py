@@ -53,7 +53,7 @@ class ShareTest(HostsCase):
         eu.ctl("share us --export orders.delete")
         self.assertEqual((eu.read(POLICY), eu.ctl("silence")), (before, "no silence\n"))
         await_that("it is offered again", lambda: listed(us, "eu", "offered") == {"orders.delete"})
-        self.assertIn("give the earlier name, such as orders.get", us.ctl("unshare eu --import eu.orders.get"))
+        self.assertIn("give the earlier name: --import orders.get", us.ctl("unshare eu --import eu.orders.get", 1))
 
         self.type("tasks/cache.md", "Set it up")
         us.node.await_knows("price.get")
@@ -69,10 +69,11 @@ class ShareTest(HostsCase):
     def test_another_partner_keeps_its_alerts(self):
         us, eu = self.link()
         ap = self.first_bridge("ap").start()
-        self.pair(ap, eu, "--import 'orders.*' --import-topic 'orders.*' --prefix eu.", "--export 'orders.*' --export-topic 'orders.*'")
+        self.pair(ap, eu, "--import '**' --import-topic 'orders.*' --prefix eu.", "--export 'orders.*' --export-topic 'orders.*'")
         for host in (us, ap):
             host.node.await_knows("eu.orders.get")
             host.node.call("eu.orders.get", 1)
+        self.assertIn("give the earlier name, such as orders.get", ap.ctl("unshare eu --import eu.orders.get --yes", 1))
         eu.ctl("unshare us --export orders.get --yes")
         self.await_silenced(eu, "function-lost")
         with pubsub.Subscriber(us.node, "eu.orders.#") as at_us, pubsub.Subscriber(ap.node, "eu.orders.#") as at_ap:

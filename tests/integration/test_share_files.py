@@ -117,6 +117,11 @@ class FilesTest(HostsCase):
         self.file.write_text(HEAD + rejects)
         self.assertRegex(self.us.ctl("share eu --export '*.get' --files-only"), "rule 'orders' .* rejects a part of it")
 
+    def test_unshare_refuses_a_name_that_has_our_prefix(self):
+        text = self.edit("", "share eu --import-topic 'tick.*' --prefix eu.")
+        self.refuse(text, "unshare eu --import-topic 'eu.tick.*'", r"earlier name: --import-topic 'tick\.\*'")
+        self.assertIn("Was not imported", self.us.ctl("unshare eu --import-topic eu.other --files-only"))
+
     def test_the_own_federation_is_no_origin_for_transit(self):
         for verb in ("share eu", "peer invite ap"):
             self.refuse("", f"{verb} --transit us", "own federation.*--export", 64)

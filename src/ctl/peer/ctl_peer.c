@@ -302,7 +302,7 @@ ctl_peer_run(struct ctl *ctl)
     { 0, "authority", "FILE", COMMAND_FILE, NULL, \
         "the authority that has issued this bridge's certificate (that of init)" }, \
     { 0, "out", "FILE", COMMAND_FILE, NULL, \
-        "the file for the partner (OWN-to-FAR.invitation or .reply)" }
+        "the file for the partner (OWN-to-PARTNER.invitation or .reply)" }
 /* clang-format on */
 
 static const struct command_option invite_options[] = {
@@ -332,7 +332,7 @@ static const struct command_option update_options[] = {
         "where the partner dials this bridge from now on, or wss://HOST/PATH; repeatable" },
     { 0, "authority", "FILE", COMMAND_FILE, NULL,
         "an authority to trust; the only one, once it has issued this bridge's certificate" },
-    { 0, "out", "FILE", COMMAND_FILE, NULL, "the file for the partner (OWN-to-FAR.update)" },
+    { 0, "out", "FILE", COMMAND_FILE, NULL, "the file for the partner (OWN-to-PARTNER.update)" },
     { 0, "expires", "TIME", COMMAND_TEXT, NULL, "how long a new update can be accepted (14d)" },
     FILES_ONLY_OPTION,
     CONFIG_OPTION,

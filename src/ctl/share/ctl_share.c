@@ -87,6 +87,9 @@ edit(struct sharing *sharing)
             return peering_fail(sharing->peer, "nothing was changed: %s: %s",
                 share_option(&item->scope).text, remark);
         }
+        if (!sharing->shares && !share_check_not_renamed(sharing, &item->scope)) {
+            return false;
+        }
         if (sharing->shares && remark[0] != '\0') {
             ctl_warn(sharing->peer->ctl, "%s: %s", share_option(&item->scope).text, remark);
         }
@@ -236,13 +239,12 @@ change(struct sharing *sharing)
     const struct ctl *ctl = sharing->peer->ctl;
     bool is_dry = ctl_option(ctl, "dry-run") != NULL;
     if (!edit(sharing) || !share_files_check(sharing, ctl_option(ctl, "shared-file") != NULL) ||
-        (!is_dry && !share_live_is_current(sharing))) {
+        (!is_dry && !share_live_is_current(sharing)) || !share_live_check_names(sharing)) {
         return APP_FAILED;
     }
     struct buf diff = ctl_buf(SIZE_MAX);
     share_files_diff(sharing, &diff);
     warn_of_other_links(sharing);
-    share_live_warn_of_unknown(sharing);
     if (diff.size > 0 && !sharing->shares && !sharing->peer->files_only) {
         show_use(sharing);
     }

@@ -46,6 +46,9 @@ struct reason share_option(const struct policy_scope *scope);
 bool share_covers(struct sharing *sharing, const struct policy_scope *scope, const char *name,
     const char *origin);
 
+/* For unshare: refuse a scope that passes only as the result of a rule's prefix, since those names would go on crossing. */
+MUST_CHECK bool share_check_not_renamed(struct sharing *sharing, const struct policy_scope *scope);
+
 /* In the partner's command, this stands for names that no pattern is known for. */
 #define SHARE_UNKNOWN_NAMES "PATTERN"
 
@@ -80,8 +83,8 @@ MUST_CHECK json_t *share_live_list(const struct sharing *sharing, enum policy_su
 /* Whether the bridge uses its files, so that a reload brings no other change. */
 MUST_CHECK bool share_live_is_current(const struct sharing *sharing);
 
-/* Warn of a pattern that matches no present function, since it may be misspelt. */
-void share_live_warn_of_unknown(struct sharing *sharing);
+/* Warn of a pattern that matches no present function, since it may be misspelt. false: unshare has got a renamed name. */
+MUST_CHECK bool share_live_check_names(struct sharing *sharing);
 
 /* Fill `use` and `silences`. Returns the period that they cover, as words; NULL: there is no bridge. */
 const char *share_live_find_use(struct sharing *sharing);

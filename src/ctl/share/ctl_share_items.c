@@ -143,6 +143,35 @@ share_items_read(struct sharing *sharing)
     }
 }
 
+bool
+share_check_not_renamed(struct sharing *sharing, const struct policy_scope *scope)
+{
+    const struct policy_scope_rules rules = policy_scope_rules(scope, sharing->before);
+    struct policy_scope earlier = *scope;
+    struct reason prefix;
+    bool has_prefix = false;
+    if (scope->pattern == NULL ||
+        find_accepted(sharing, scope, sharing->before, &prefix, &has_prefix)) {
+        return true;
+    }
+    for (uint32_t i = 0; i < rules.count; i++) {
+        size_t size = policy_edit_find_prefix(&rules.items[i], &prefix) ? strlen(prefix.text) : 0;
+        if (size == 0 || strncmp(scope->pattern, prefix.text, size) != 0 ||
+            scope->pattern[size] == '\0') {
+            continue;
+        }
+        earlier.pattern = &scope->pattern[size];
+        const bool *decides =
+            policy_scope_find_deciders(&earlier, sharing->before, &sharing->arena);
+        if (decides != NULL && decides[i]) {
+            return peering_fail(sharing->peer,
+                "nothing was changed: %s matches only after a rename; give the earlier name: %s",
+                share_option(scope).text, share_option(&earlier).text);
+        }
+    }
+    return true;
+}
+
 /* ---- Words ---- */
 
 /* The item's names behind our rules, as a pattern; empty if these rename in another way than by a prefix. false: none passes. */

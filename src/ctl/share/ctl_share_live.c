@@ -78,18 +78,24 @@ has_function(
                passes ? ctl_text(row, "origin") : "");
 }
 
-static void
-warn_if_unknown(struct sharing *sharing, const struct policy_scope *scope, const json_t *functions)
+static bool
+check_name(struct sharing *sharing, const struct policy_scope *scope, const json_t *functions)
 {
     const char *source = NULL;
     CTL_EACH (row, functions) {
         if (has_function(sharing, scope, row, true) || has_function(sharing, scope, row, false)) {
-            return;
+            return true;
         }
         if (ctl_is(row, "side", scope->direction == POLICY_EXPORT ? "exported" : "imported") &&
             share_covers(sharing, scope, ctl_text(row, "name"), "")) {
             source = ctl_text(row, "source_name");
         }
+    }
+    if (source != NULL && !sharing->shares) {
+        return peering_fail(sharing->peer,
+            "nothing was changed: %s matches only after a rename; give the earlier name, such as "
+            "%s",
+            share_option(scope).text, reason_escape(span_from_text(source)).text);
     }
     if (source != NULL) {
         ctl_warn(sharing->peer->ctl,
@@ -99,19 +105,22 @@ warn_if_unknown(struct sharing *sharing, const struct policy_scope *scope, const
         ctl_warn(sharing->peer->ctl, "%s matches no function that %s now", share_option(scope).text,
             scope->direction == POLICY_EXPORT ? "our cluster has" : "the partner offers");
     }
+    return true;
 }
 
-void
-share_live_warn_of_unknown(struct sharing *sharing)
+bool
+share_live_check_names(struct sharing *sharing)
 {
+    bool is_good = true;
     json_t *functions = share_live_list(sharing, POLICY_FUNCTIONS);
     for (size_t i = 0; sharing->bridge != NULL && i < sharing->item_count; i++) {
         const struct policy_scope *scope = &sharing->items[i].scope;
         if (scope->subject == POLICY_FUNCTIONS && scope->pattern != NULL) {
-            warn_if_unknown(sharing, scope, functions);
+            is_good = is_good && check_name(sharing, scope, functions);
         }
     }
     json_decref(functions);
+    return is_good;
 }
 
 /* ---- Recent use ---- */
