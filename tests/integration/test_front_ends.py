@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import re
+import select
 import shlex
 import socket
 import ssl
@@ -65,7 +66,7 @@ class Recipes(FrontEndCase):
         self.nginx(("server {", f"upstream any {{ server 127.0.0.1:{ports[0]} max_fails=0; server 127.0.0.1:{ports[1]} max_fails=0; }} server {{"),
                    locations="location = /any { proxy_pass http://any; }")
         link = self.link("us", accept=None, connect=self.url("any"), wss_ca_file="gateway-ca.pem", max_bridges=4)
-        eu = self.bridge("eu-1", [link], retry={"cap": "2s"})
+        eu = self.bridge("eu-1", [link], retry={})
         for cut in ((0,), (0,), (1,), (0, 1), (0, 1)):
             self.await_bridges(eu, "us-1", "us-2")
             for bridge in bridges:
@@ -119,6 +120,31 @@ class Dialer(FrontEndCase):
         self.nginx()
         eu = self.dialer(connect=[self.url(), f"127.0.0.1:{self.second_port}"], max_bridges=2, proxy=f"http://127.0.0.1:{port}")
         self.await_bridges(eu, "us-1", "us-2")
+
+    def test_a_cut_session_first_dials_the_address_that_it_had(self):
+        ports = free_port(), free_port()
+        ways = [Proxy(port, self.front_port) for port in ports]
+        self.world.helpers.extend(ways)
+        bridges = self.listener(), self.second_listener()
+        self.nginx()
+        with socket.socket() as skipped:
+            skipped.bind(("127.0.0.1", 0))
+            eu = self.dialer(connect=[self.url("us-3", skipped.getsockname()[1]), self.url("us-1", ports[0]), self.url("us-2", ports[1])], max_bridges=2)
+            self.await_bridges(eu, "us-1", "us-2")
+            skipped.listen()
+            for way, bridge in 2 * list(zip(ways, bridges, strict=True)):
+                bridge.await_link("eu")
+                before = len(eu.facts("link.resumed"))
+                way.cut()
+                await_that("the session resumes", lambda before=before: len(eu.facts("link.resumed")) > before)
+                self.assertEqual(select.select([skipped], [], [], 0)[0], [])
+
+    def test_the_wrong_one_of_two_paths_is_named(self):
+        self.listener()
+        self.nginx(locations="location = /absent { return 404; }")
+        eu = self.dialer(connect=[self.url(), self.url("absent")], max_bridges=2)
+        eu.await_fact("link.refused", reason="404")
+        self.assertTrue(eu.facts("link.refused", reason=f"404.*, at {self.url('absent')}$"))
 
     def test_headers_are_sent_read_again_and_kept_secret(self):
         us = self.listener()

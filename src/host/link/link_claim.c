@@ -25,6 +25,11 @@ struct place {
     uint64_t bridges[8]; /* hashes of the latest names; 0: none */
     size_t bridge_count;
     size_t dial_count;
+    struct {
+        uint64_t member; /* a hash of its session's name; 0: that session has dialed since */
+        size_t address_asked;
+        size_t address_reached;
+    } kept; /* the last dial that was kept here */
 };
 
 static uint64_t
@@ -84,7 +89,9 @@ note_bridge(const struct link_conn *conn)
     struct place *place = find_place(conn->host, conn->setup.place);
     uint64_t bridge = hash_of(conn->identity.bridge);
     if (place == NULL) {
-        const struct place first = { conn->setup.place, { bridge }, 1, 1 };
+        const struct place first = {
+            .id = conn->setup.place, .bridges = { bridge }, .bridge_count = 1, .dial_count = 1
+        };
         if (places->overflowed) {
             buf_reset(places);
         }
@@ -129,6 +136,36 @@ may_lead_elsewhere(const struct link_conn *conn, uint64_t id)
         link_host_options(conn->host, span_from_text(conn->setup.link));
     return conn->setup.path[0] != '\0' && link != NULL && link->address_count == 1 &&
            place->dial_count < PROBE_DIALS;
+}
+
+/* ---- Redials ---- */
+
+static void
+note_kept_dial(const struct link_conn *conn, const struct link_options *link)
+{
+    const struct link_setup *setup = &conn->setup;
+    struct place *place = setup->takes_many ? find_place(conn->host, setup->place) : NULL;
+    if (place != NULL && link->address_count > 0) {
+        place->kept.member = hash_of(setup->member);
+        place->kept.address_asked = setup->address_asked;
+        place->kept.address_reached =
+            (setup->address_first + setup->addresses_tried - 1) % link->address_count;
+    }
+}
+
+size_t
+link_claim_choose_first(const struct link_conn *conn)
+{
+    struct place *places = (void *)conn->host->places.data;
+    uint64_t member = hash_of(conn->setup.member);
+    size_t asked = conn->setup.address_asked;
+    for (size_t i = 0; i < conn->host->places.size / sizeof(*places); i++) {
+        if (places[i].kept.member == member) {
+            places[i].kept.member = 0;
+            return places[i].kept.address_asked == asked ? places[i].kept.address_reached : asked;
+        }
+    }
+    return asked;
 }
 
 /* ---- Claims ---- */
@@ -220,6 +257,7 @@ link_claim_admit(struct link_conn *conn)
         note_bridge(conn);
     }
     if (!link->takes_many || is_needed(conn)) {
+        note_kept_dial(conn, link);
         return true;
     }
     conn->outcome = LINK_HANDSHAKE_SILENT;

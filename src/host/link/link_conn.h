@@ -142,6 +142,7 @@ struct link_setup {
     bool is_displaced;         /* that address is no longer the link's, and the session moves */
     bool takes_many;           /* dialed for a link with max_bridges */
     size_t address_first;      /* of the link's addresses */
+    size_t address_asked;      /* the one that the engine has named */
     size_t addresses_tried;
     uint64_t place;      /* a hash of the address that is dialed */
     uint64_t aliases[4]; /* other addresses that have led to the same bridge */
@@ -333,6 +334,12 @@ void link_front_follow_addresses(struct link_conn *conn);
 /* ---- link_claim.c ---- */
 
 void link_claim_init(struct link_host *host);
+
+/*
+ * The index of the address at which a dial begins. A session that names the address of its last connection again gets the one that
+ * this connection really had, since the engine does not know which addresses that dial has skipped.
+ */
+size_t link_claim_choose_first(const struct link_conn *conn);
 
 /* Whether a dial may try this address. If so, it is the dial's from now on. Always true without max_bridges. */
 bool link_claim_claim(struct link_conn *conn, const char *address);

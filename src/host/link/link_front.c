@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* link_front.c - a connection through an HTTPS front end: its tunnel (link_tunnel.h) lies between the socket and the link's TLS. */
+#include <string.h>
+
 #include "host/link/link_conn.h"
 #include "host/tls/tls_front.h"
 
@@ -92,6 +94,21 @@ link_front_unwrap(struct link_conn *conn)
     }
 }
 
+/* Why the tunnel has ended. A failed dial names its address if the link has several, since the others may be right. */
+static struct reason
+explain_end(const struct link_conn *conn)
+{
+    const struct link_setup *setup = &conn->setup;
+    const struct link_options *link = link_host_options(conn->host, span_from_text(setup->link));
+    struct reason reason = conn->tunnel->reason;
+    if (!conn->tunnel->was_open && link != NULL && link->address_count > 1) {
+        bool is_ipv6 = strchr(setup->host, ':') != NULL;
+        reason_add(&reason, ", at wss://%s%s%s:%u%s", is_ipv6 ? "[" : "", setup->host,
+            is_ipv6 ? "]" : "", (unsigned)setup->port, setup->path);
+    }
+    return reason;
+}
+
 void
 link_front_settle(struct link_conn *conn)
 {
@@ -106,7 +123,7 @@ link_front_settle(struct link_conn *conn)
     if (conn->dialed || tunnel->was_open) {
         /* An orderly close would delay the next dial by a round trip. */
         conn->was_closed_by_peer = tunnel->state == LINK_TUNNEL_ENDED;
-        link_conn_drop(conn, tunnel->reason.text);
+        link_conn_drop(conn, explain_end(conn).text);
     } else {
         link_close(conn, tunnel->reason.text);
     }

@@ -112,9 +112,10 @@ link_setup_aim(struct link_conn *conn, const struct link_target *target)
     /* The engine takes the addresses in turn, so one that fails its handshake does not hide the others. */
     for (size_t i = 0; i < link->address_count; i++) {
         if (link_address_equal(&link->addresses[i], &address)) {
-            setup->address_first = i;
+            setup->address_asked = i;
         }
     }
+    setup->address_first = link_claim_choose_first(conn);
     setup->takes_many = true;
     return link_setup_aim_next(conn) ? NULL : "";
 }
