@@ -200,8 +200,9 @@ config_warn_of_readers(
 {
     struct stat status;
     if (path != NULL && stat(path, &status) == 0 && (status.st_mode & S_IRWXO) != 0) {
-        YAML_WARN(errors, yaml_find(node, key), "%s.%s: everybody on this machine can read '%s'",
-            yaml_path(node).text, key, path);
+        YAML_WARN(errors, yaml_find(node, key), "%s%s%s: everybody on this machine can read '%s'",
+            node->parent == NULL ? "" : yaml_path(node).text, node->parent == NULL ? "" : ".", key,
+            path);
         yaml_errors_hint(errors, "chmod 640 %s", shell_quote_path(path).text);
     }
 }

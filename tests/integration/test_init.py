@@ -59,9 +59,9 @@ class InitTest(unittest.TestCase):
 
     def test_each_seed_and_each_address_of_the_partner_is_kept_once(self):
         self.init("--federation", "us", "--seed", "ws://a:1", "--seed", "ws://[::1]:2/", "--seed", "ws://a:1/",
-                  "--far", "eu", "--connect", "c:3", "--connect", "d:4")
+                  "--far", "eu", "--connect", "c:3", "--connect", "d:4", "--connect", "wss://e/eu-1")
         config = yaml.safe_load(self.read("us", "bridge.yaml"))
-        self.assertEqual((config["cluster"]["seeds"], config["links"][0]["connect"]), (["ws://a:1", "ws://[::1]:2"], ["c:3", "d:4"]))
+        self.assertEqual((config["cluster"]["seeds"], config["links"][0]["connect"]), (["ws://a:1", "ws://[::1]:2"], ["c:3", "d:4", "wss://e/eu-1"]))
         self.expect_good("us", "eu")
 
     def test_options_set_the_ports(self):

@@ -66,6 +66,29 @@ class PeerMistakes(SetupCase):
         self.assertIn("edited policy", eu.ctl("peer accept ../invitation --files-only --import 'text.*'"))
         self.assertIn("# edited", eu.read("peers/us.d/policy.yaml"))
 
+    def test_the_advice_for_a_prefix_without_a_dot_works_for_share(self):
+        us, eu = self.offline("us", "eu")
+        self.exchange(us, eu)
+        share = "share us --files-only --import math.add"
+        self.assertIn("unshare these imports and repeat this command with --prefix us.", eu.ctl(f"{share} --prefix us"))
+        eu.ctl(f"un{share}")
+        self.assertIn("math.add as us.math.add", eu.ctl(f"{share} --prefix us."))
+
+    def test_a_readable_secret_in_a_link_file_is_named_by_its_key(self):
+        us, eu = self.offline("us", "eu")
+        self.exchange(us, eu, "--address wss://127.0.0.1:1/us-1")
+        eu.append("peers/us.d/headers", "X-Token: sesame\n")
+        os.chmod(eu.path("peers/us.d/headers"), 0o644)
+        eu.append("peers/us.yaml", "wss_headers_file: us.d/headers\n")
+        self.assertIn(": wss_headers_file: everybody on this machine can read", eu.ctl("doctor", 1))
+
+    def test_links_names_the_front_end_of_two_siblings_once(self):
+        us, eu = self.offline("us")[0], self.first_bridge("eu")
+        self.exchange(us, eu, "--address wss://127.0.0.1:1/us-1")
+        self.second_bridge(eu.start()).start()
+        shown = await_that("both siblings answer", lambda: re.search(r"(?s)\neu-2 +us .*", eu.shell("mpregctl links --all || true")))
+        self.assertEqual(shown[0].count("us: dials wss://127.0.0.1:1/us-1"), 1)
+
     def test_a_wrong_option_is_corrected_without_a_new_exchange(self):
         us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
         us.ctl("peer invite eu --export 'text.*' --out ../invitation")

@@ -83,7 +83,7 @@ take_piped_partner(const struct ctl *ctl, struct asking *asking)
     bool lacks_address = init->connect.count == 0;
     bool has_form =
         ctl_init_check_name(init->far) == NULL &&
-        (lacks_address || value_read_address(init->connect.items[0], &address) == VALUE_OK);
+        (lacks_address || value_read_link_address(init->connect.items[0], &address) == VALUE_OK);
     int doubt_count = lacks_address + input.has_more + input.is_shared;
     if (has_form && doubt_count <= 1 && ctl_init_input_consume(&input)) {
         if (input.is_shared) {
@@ -162,7 +162,7 @@ check_addresses(const struct ctl_init *init, const struct options *line)
     struct value_address connect;
     const struct ctl_init_ports *ports = &init->ports;
     for (size_t i = 0; i < init->connect.count; i++) {
-        enum value_result result = value_read_address(init->connect.items[i], &connect);
+        enum value_result result = value_read_link_address(init->connect.items[i], &connect);
         if (result != VALUE_OK) {
             return ctl_value_fault(line, VALUE_ADDRESS, result, init->connect.items[i]);
         }

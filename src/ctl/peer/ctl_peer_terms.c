@@ -296,7 +296,9 @@ peering_terms_warn(struct peering *peer)
     if (ascii_is_word(*last) && *last != '_') {
         ctl_warn(peer->ctl,
             "--prefix %s ends without a dot, so an import math.add is named %smath.add; for "
-            "%s.math.add, repeat this command with --prefix %s",
-            prefix, prefix, prefix, shell_quote(ctl_path("%s.", prefix).text).text);
+            "%s.math.add, %srepeat this command with --prefix %s",
+            prefix, prefix, prefix,
+            strcmp(peer->ctl->command->name, "share") == 0 ? "unshare these imports and " : "",
+            shell_quote(ctl_path("%s.", prefix).text).text);
     }
 }

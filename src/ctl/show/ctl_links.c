@@ -170,13 +170,27 @@ print_note(const json_t *link, bool is_short)
     }
 }
 
+/* Whether an earlier row, that of a sibling, has the same link with the same addresses. */
+static bool
+repeats_addresses(const json_t *links, const json_t *link)
+{
+    CTL_EACH (other, links) {
+        if (ctl_is(other, "name", ctl_text(link, "name")) &&
+            json_equal(ctl_at(other, "connect"), ctl_at(link, "connect"))) {
+            return other != link;
+        }
+    }
+    return false;
+}
+
 /* The addresses of HTTPS front ends that a link dials. */
 static void
-print_front_ends(const json_t *link)
+print_front_ends(const json_t *links, const json_t *link)
 {
     CTL_EACH (address, ctl_at(link, "connect")) {
         const char *text = json_string_value(address);
-        if (text != NULL && span_starts_with(span_from_text(text), SPAN("wss://"))) {
+        if (text != NULL && span_starts_with(span_from_text(text), SPAN("wss://")) &&
+            !repeats_addresses(links, link)) {
             ctl_print_wrapped(2, "%s: dials %s", ctl_text(link, "name"), text);
         }
     }
@@ -216,7 +230,7 @@ print_links(const json_t *answer)
     CTL_EACH (link, ctl_at(answer, "links")) {
         if (strcmp(ctl_link_state(link), "unused") != 0) {
             print_note(link, is_short);
-            print_front_ends(link);
+            print_front_ends(ctl_at(answer, "links"), link);
         }
     }
 }
