@@ -550,6 +550,24 @@ TEST_LOOP(stalled_carrier_delivers_nothing_that_has_waited, 0, 2)
     ck_assert_uint_eq(term(), _i == 0);
 }
 
+/* Row 1: the sibling's link stays down. */
+TEST_LOOP(bridge_that_wakes_with_a_lower_sibling_waits_for_its_claim, 0, 2)
+{
+    open_topics();
+    struct rig_peer *sibling = add_sibling();
+    rig.now.mono = instant_after(rig.now.mono, LIVENESS_STALL_NS + 100 * MS_NS);
+    rig.now.wall = wall_after(rig.now.wall, LIVENESS_STALL_NS + 100 * MS_NS);
+    rig_peer_subscribe(&rig, sibling, "mpreg-bridge:" SIBLING "/carrier/eu", NO_TEXTS,
+        (struct text_list)LIST(T(SIBLING)));
+    pass(300 * MS_NS);
+    ck_assert_uint_eq(term(), 0);
+    if (_i == 0) {
+        claim(sibling, SIBLING, true);
+    }
+    pass(SEC_NS);
+    ck_assert_uint_eq(term(), _i == 0 ? 0 : 2);
+}
+
 TEST(interrupted_link_of_a_bridge_with_siblings_needs_few_steps)
 {
     rig.resume_window_ns = WINDOW_NS;
