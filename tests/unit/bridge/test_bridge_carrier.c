@@ -368,6 +368,23 @@ TEST(delayed_publications_get_the_unused_rate_of_their_delay_and_no_more)
     ck_assert_uint_eq(imports(TOPIC_PASSED), 1 + 60 + 3);
 }
 
+TEST(the_age_shows_the_delay_if_the_exporters_clock_is_ahead)
+{
+    open_streams(LIMITED(""));
+    become_carrier();
+    pass(70 * SEC_NS);
+    const struct wall ahead = wall_after(rig.now.wall, 3600 * SEC_NS);
+    for (uint32_t i = 0; i < 30; i++) {
+        rig_far_publish(&rig, far[TO_EU],
+            (struct link_publish){ .term = last_checkpoint()->term,
+                .topic = T("a.x"),
+                .timestamp = ahead,
+                .birth = { .key = 1, .stamp = (uint64_t)ahead.ns + i },
+                .age_ms = 20000 });
+    }
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 1 + 20);
+}
+
 TEST(a_delay_of_less_than_a_second_gets_its_unused_rate_too)
 {
     open_streams("topics: {import: {rules: [{id: x, match: {topic: a.x}, limits: {rate: 4/s, "
