@@ -11,7 +11,7 @@
 
 #define CHANGES_MAX 400u
 
-/* Every change there was. */
+/* Every change since the first connection. */
 struct plain_history {
     struct instant at[CHANGES_MAX];
     bool up[CHANGES_MAX];
@@ -71,7 +71,7 @@ availability_is_what_all_changes_say(uint64_t seed)
         link_health_note_state(&health, up, now);
         plain.at[plain.count] = now;
         plain.up[plain.count] = up;
-        plain.count++;
+        plain.count += up || plain.count > 0;
         now = instant_after(now, draw_pause_ns(&prng, bits));
         if (!agrees(&health, &plain, now)) {
             return false;
