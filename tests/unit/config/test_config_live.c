@@ -22,7 +22,7 @@ static const struct file {
             "retry",
             /* apply() in app/bridge_settings.c, and its callees. */
             "cluster", "tls", "policies", "watch_policies", "watch_files", "admin", "alerts",
-            "access_log", "error_messages", "log", NULL } },
+            "access_log", "error_messages", "forwarded_for_from", "log", NULL } },
     { &config_node_shape, offsetof(struct config_node, live), sizeof(struct node_live_config),
         (const char *const[]){ /* app/mpreg_node.c, and its callees. */
             "node", "functions", "workers", "watch_files", "admin", "alerts", "log", NULL } },
