@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* link_session_dial.c - one dial: the addresses take turns. */
 #include "base/check.h"
+#include "base/minmax.h"
 #include "bridge/protocol/link_session_parts.h"
 
 /* A dial is delayed by this much if a preferred session is due too, so that that session claims the address first. */
@@ -14,6 +15,8 @@ link_session_dial(struct link_session *session, struct instant now, struct actio
     struct action *action = actions_add(actions, ACTION_DIAL);
     if (action == NULL) {
         link_session_arm_retry(session, now);
+        session->retry_at.ns =
+            max_u64(session->retry_at.ns, now.ns + MS_NS); /* memory is short now */
         return;
     }
     /* A dial after a routine cut takes no random number, so the pauses of a simulated world do not depend on it. */
