@@ -21,7 +21,17 @@ import pubsub
 from rig import BUILD, ENDS, Rig, print_table, run
 from wan_clients import Call, wait
 from wan_front import NGINX
-from wan_subjects import FAR, NEAR, Bridges, FrontedBridges, Network, Shape, Subject, bare_tcp, nats
+from wan_subjects import (
+    FAR,
+    NEAR,
+    Bridges,
+    FrontedBridges,
+    Network,
+    Shape,
+    Subject,
+    bare_tcp,
+    nats,
+)
 from wan_worker import all_records
 
 PATHS = {"A": Shape(80, 100), "B": Shape(200, 10), "C": Shape(300, 2), "L": Shape(80, 100, 10),
