@@ -18,7 +18,7 @@
     CTL_ALL_OPTION("show all bridges of the federation; exit code 2: one cannot be asked")
 
 /* clang-format off */
-/* What crosses a link, for `peer` and `share`. */
+/* The options that name a link's exports and imports, for `peer` and `share`. */
 #define CTL_TERM_OPTIONS \
     { 0, "export", "PATTERN", COMMAND_TEXT, NULL, \
         "functions that the partner may call; repeatable (none)" }, \

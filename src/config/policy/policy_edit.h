@@ -46,7 +46,7 @@ struct policy_renaming {
 };
 struct policy_renaming policy_edit_renaming(const char *pattern, const char *prefix);
 
-/* What a rule puts before each name; empty if it keeps the names. false: it renames in another way. */
+/* The prefix that a rule gives each name; empty if it keeps the names. false: it renames in another way. */
 MUST_CHECK bool policy_edit_find_prefix(
     const struct policy_rule_source *rule, struct reason *prefix);
 

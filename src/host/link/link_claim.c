@@ -19,7 +19,7 @@
 /* Addresses that are remembered. Beyond that, all are forgotten. */
 #define PLACES_MAX (8 * (size_t)LINK_LINKS_MAX)
 
-/* What the handshakes at one address have shown. */
+/* The bridges that handshakes have found at one address. */
 struct place {
     uint64_t id;
     uint64_t bridges[8]; /* hashes of the latest names; 0: none */

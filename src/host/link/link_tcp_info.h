@@ -15,7 +15,7 @@ struct link_tcp_rates {
     uint64_t window; /* the congestion window in each of the shortest round trips */
 };
 
-/* What the kernel does not report is 0. */
+/* Read the socket's statistics. A figure that the kernel does not report is 0. */
 struct link_tcp_rates link_tcp_info_read(int descriptor, struct link_progress *progress);
 
 /* For a socket with BBR: it is in its start-up phase, so the application has limited the rate so far. */

@@ -15,7 +15,7 @@
 /* An inner TLS record with this much plaintext fits one frame, and that frame fits one outer record. */
 #define LINK_TUNNEL_RECORD_SIZE_MAX (TLS_RECORD_SIZE_MAX - 64)
 
-/* What a connection to the link port begins with. */
+/* The protocol with which a connection to the link port begins. */
 enum link_opening {
     LINK_OPENING_INCOMPLETE = 0, /* never for more than one TLS record */
     LINK_OPENING_DIRECT,         /* a link's own TLS, or bytes that this TLS will refuse */

@@ -26,7 +26,7 @@ is_reserved(struct span name)
     return found;
 }
 
-/* What is wrong with a header. NULL: nothing. */
+/* The fault of a header. NULL: it is valid. */
 static const char *
 find_fault(struct span name, struct span value)
 {

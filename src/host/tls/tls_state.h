@@ -18,7 +18,7 @@ struct tls_own {
     struct tls_expiries expiries;
 };
 
-/* What a link needs to dial a front end. */
+/* A link's settings for dialing a front end. */
 struct tls_front {
     SSL_CTX *ssl;        /* NULL: its authorities cannot be read */
     char *headers;       /* whole lines; NULL: none */

@@ -20,7 +20,7 @@ const char *ws_handshake_request_fault(const struct http_head *head, uint16_t *s
 /* Append the answer to a request without a fault, but for the empty line that ends it. */
 void ws_handshake_begin_answer(struct buf *out, const struct http_head *head);
 
-/* What is wrong with an answer of status 101. NULL: nothing. */
+/* The fault of an answer of status 101. NULL: it is valid. */
 const char *ws_handshake_answer_fault(const struct http_answer_head *head, const char *accept);
 
 #endif
