@@ -245,6 +245,18 @@ class TopicInterestTest(OwnWorld):
         near.start()
         subscriber.await_payload("held")
 
+    def test_a_subscription_outlives_its_bridge_but_not_its_rules(self):
+        world = self.begin()
+        near, _ = world.pairs[0]
+
+        def lifetimes():
+            return [entry["ttl_seconds"] for entry in pubsub.subscriptions(world.us[0]) if entry["node_id"] == near.url and entry["patterns"]]
+        self.assertEqual(near.stop(), 0)
+        self.assertEqual(lifetimes(), [24 * 3600])
+        world.write_policies("export: {rules: []}\n")
+        near.start()
+        await_that("the server has lost the subscription", lambda: not lifetimes())
+
     def test_restarts_of_the_only_bridges_lose_nothing(self):
         world = self.begin(more="restart_grace: 60s\n")
         near, far = world.pairs[0]

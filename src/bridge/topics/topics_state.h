@@ -165,6 +165,7 @@ struct coverage {
     bool has_new_sibling;       /* the siblings have yet to hear of entries that were left to us */
     enum former_exit former_exit;
     enum former_subscription former_subscription;
+    struct wall former_advertised_at;
     struct list sources; /* of struct source; the oldest first */
     struct map sources_by_id;
     bool awaits_siblings; /* nothing leaves until they have answered whether they lack the same */

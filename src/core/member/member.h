@@ -43,6 +43,12 @@
 #define MEMBER_REFRESH_NS  (UINT64_C(40) * SEC_NS)
 #define MEMBER_TTL_NS      (UINT64_C(120) * SEC_NS)
 
+/*
+ * The lifetime of a bridge's subscription at MPREG servers. They cache routes by their catalog and their clock, and skip a target
+ * without a connection. So a bridge that returns gets publications at once, and a server's wrong clock does not hide it.
+ */
+#define MEMBER_EXPORTS_TTL_NS (UINT64_C(24) * 3600 * SEC_NS)
+
 /* What a peer that says nothing is worth: the reference closes after the same (cluster-protocol.md 1). */
 #define MEMBER_SILENCE_NS (UINT64_C(60) * SEC_NS)
 

@@ -273,6 +273,8 @@ MUST_CHECK enum items_result member_offer_item(
 /* A peer lists an item in our name that we do not offer. */
 void member_note_leftover_item(
     struct member *member, const struct peer *peer, const struct catalog_item *item);
+/* Likewise, and it will not be offered again: send its removal. */
+void member_remove_leftover_item(struct member *member, const struct item_key *key);
 void member_refresh_now(struct member *member, struct offer *offer);
 
 /* A peer has relayed a removal of an offer that exists: advertise it now, and once more soon. */

@@ -188,8 +188,10 @@ run_server(uint32_t seconds, int64_t ahead_s)
     }
 }
 
-/* Row 0: the server's clock is 100 s ahead for a moment. Row 1: both clocks are set ahead. */
-TEST_LOOP(a_servers_clock_that_hides_our_subscription_leaves_a_gap_for_its_cached_routes, 0, 2)
+#define DAY_S (24 * INT64_C(3600))
+
+static void
+open_beside_server(void)
 {
     open_exporter();
     add_server(SERVER);
@@ -197,18 +199,68 @@ TEST_LOOP(a_servers_clock_that_hides_our_subscription_leaves_a_gap_for_its_cache
     publish(&server);
     run_server(3, 0);
     ck_assert_int_eq(gap()->from.ns, 0);
-    rig.now.wall = wall_after(rig.now.wall, _i == 1 ? 100 * SEC_NS : 0);
+}
+
+TEST(a_servers_clock_that_is_hours_ahead_leaves_no_gap)
+{
+    open_beside_server();
+    run_server(30, DAY_S - 3600);
+    run_server(30, 0);
+    ck_assert_int_eq(gap()->from.ns, 0);
+}
+
+/* Row 0: the server's clock is a day ahead for a moment, and its routes then last a day. Row 1: both clocks are set ahead. */
+TEST_LOOP(a_servers_clock_that_hides_our_subscription_leaves_a_gap_for_its_cached_routes, 0, 2)
+{
+    open_beside_server();
+    rig.now.wall = wall_after(rig.now.wall, _i == 1 ? DAY_S * SEC_NS : 0);
     const struct wall stepped = rig.now.wall;
-    run_server(2, _i == 0 ? 100 : 0);
+    run_server(2, _i == 0 ? DAY_S : 0);
     run_server(_i == 0 ? 200 : 0, 0);
     ck_assert_int_eq(gap()->cause, GAP_MEMBER_CLOCK);
     ck_assert_int_le(gap()->from.ns, stepped.ns);
-    ck_assert_uint_ge(wall_between(stepped, gap()->until) / SEC_NS, _i == 0 ? 132 : 30);
-    ck_assert_uint_le(wall_between(stepped, gap()->until) / SEC_NS, _i == 0 ? 160 : 35);
-    rig.now.wall.ns -= (int64_t)(100 * SEC_NS);
+    ck_assert_uint_ge(wall_between(stepped, gap()->until) / SEC_NS, _i == 0 ? 202 : 30);
+    ck_assert_uint_le(wall_between(stepped, gap()->until) / SEC_NS, _i == 0 ? 235 : 35);
+    rig.now.wall.ns -= DAY_S * (int64_t)SEC_NS;
     const struct wall noticed_at = gap()->noticed_at;
     run_server(1, 0);
     ck_assert_int_eq(gap()->noticed_at.ns != noticed_at.ns, _i == 1);
+}
+
+/* The node lists the subscription of the bridge at `url`, as a server does. */
+static void
+list_subscription(const char *url, uint64_t age_s)
+{
+    char members[160];
+    struct catalog_item item = { .key = { .kind = ITEM_TOPIC, .node_id = span_from_text(url) },
+        .cluster_id = SPAN("us"),
+        .advertised_at = { rig.now.wall.ns - (int64_t)(age_s * SEC_NS) },
+        .ttl_ns = MEMBER_EXPORTS_TTL_NS };
+    (void)snprintf(members, sizeof(members),
+        "{\"subscription_id\":\"mpreg-bridge:%s/exports\",\"patterns\":[\"#\"]}", url);
+    buf_reset(&rig.wire.out);
+    item_encode(&rig.wire.out, span_from_text(members), &item);
+    item.json = rig_keep(&rig, buf_span(&rig.wire.out));
+    rig_peer_gossip(&rig, node, &(struct delta){ .items = &item, .item_count = 1 });
+}
+
+TEST_LOOP(a_bridge_that_only_servers_still_list_is_no_sibling, 0, 2)
+{
+    open_exporter();
+    list_subscription("ws://us-0:1", _i == 0 ? 100 : 130);
+    ck_assert_int_eq(us()->topics.has_met_sibling, _i == 0);
+}
+
+/* Our last subscription is an hour old. The server is older (row 0), or has just started and learned it from another. */
+TEST_LOOP(a_server_has_routes_to_a_returning_bridge_unless_it_is_new, 0, 2)
+{
+    open_exporter();
+    list_subscription("ws://us-1:1", 3600);
+    coverage_note_sending(us(), &(struct sending_event){ .node_id = SPAN(SERVER),
+                                    .is_server = true,
+                                    .uptime_ns = (_i == 0 ? 7200 : 20) * SEC_NS });
+    ck_assert_uint_eq(
+        instant_between(rig.now.mono, coverage_start(us())), _i == 0 ? 0 : ROUTE_CACHE_NS);
 }
 
 static const struct {

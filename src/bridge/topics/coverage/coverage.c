@@ -67,13 +67,15 @@ create_source(struct bridge *bridge, struct span url)
     return source;
 }
 
-/* A server whose catalog has kept our subscription has kept its routes too. */
+/* A server whose catalog has kept our subscription has kept its routes too, unless it has just started and learned it from another. */
 struct instant
 coverage_start_of(const struct bridge *bridge, const struct source *source)
 {
-    enum former_subscription former = bridge->topics.coverage.former_subscription;
-    if (source->is_server &&
-        (former == FORMER_LACKS_TOPICS || (former == FORMER_UNSEEN && !source->has_held))) {
+    const struct coverage *coverage = &bridge->topics.coverage;
+    bool has_kept = coverage->former_subscription == FORMER_COVERS_ALL &&
+                    source->recent_start.ns <= coverage->former_advertised_at.ns;
+    if (source->is_server && (coverage->former_subscription == FORMER_LACKS_TOPICS ||
+                                 (!has_kept && !source->has_held))) {
         return instant_after(source->met_at, ROUTE_CACHE_NS);
     }
     return source->has_held ? bridge->started_at : source->met_at;
@@ -133,13 +135,17 @@ note_beginning(struct bridge *bridge, struct source *source, const struct sendin
         source->lapsed_at = bridge->started_at;
         source->met_at = now;
         source->has_held = event->has_held;
+        source->recent_start.ns = event->uptime_ns > 0 && event->uptime_ns < 2 * ROUTE_CACHE_NS
+                                      ? bridge->now.wall.ns - (int64_t)event->uptime_ns
+                                      : 0;
     } else if (source->state == SENDING_BREAKS) {
         if (!event->is_hidden) {
             report_subscribers(bridge, source);
         }
         source->lapse = LAPSE_OF_BREAK;
-        has_routes |= !source->has_restarted && !event->is_hidden &&
-                      instant_between(source->lapsed_at, now) < MEMBER_TTL_NS - MEMBER_REFRESH_NS;
+        has_routes |=
+            !source->has_restarted && !event->is_hidden &&
+            instant_between(source->lapsed_at, now) < MEMBER_EXPORTS_TTL_NS - MEMBER_REFRESH_NS;
         bridge->topics.coverage.awaits_siblings |=
             bridge->topics.has_met_sibling && topics_has_exports(bridge) && !source->has_restarted;
     } else {

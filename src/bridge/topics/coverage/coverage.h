@@ -35,6 +35,7 @@ struct source {
     bool is_hidden;                    /* as in struct sending_event */
     bool has_restarted;                /* during its lapse */
     struct instant met_at;             /* .ns 0: it was not there at our start */
+    struct wall recent_start;          /* of a server that was new then; else .ns 0 */
     struct instant changed_at;         /* of `state` */
     struct instant lapsed_at;          /* the beginning of its last lapse */
     struct instant covered_since;      /* the end, which may lie ahead */

@@ -78,6 +78,7 @@ interest_note_former(void *owner, const struct catalog_item *item)
     }
     const struct text_list patterns = read_patterns(bridge, item);
     *former = FORMER_COVERS_ALL;
+    bridge->topics.coverage.former_advertised_at = item->advertised_at;
     BRIDGE_EACH_LINK (bridge, link) {
         *former = adds_topics(bridge, link, &patterns) ? FORMER_LACKS_TOPICS : *former;
     }
@@ -119,8 +120,9 @@ advertise(struct bridge *bridge, const struct text_list *patterns)
     subscribers_write_item(&bridge->out, id, patterns, &(struct text_list){ .count = 0 });
     struct span members = bridge_composed(bridge);
     uint64_t fresh = hash_bytes(&bridge->hash_key, members) | 1;
-    if (members.size == 0 || (fresh != *digest && member_advertise(bridge->member, ITEM_TOPIC,
-                                                      members, 0) != ITEMS_OK)) {
+    if (members.size == 0 ||
+        (fresh != *digest && member_advertise(bridge->member, ITEM_TOPIC, members,
+                                 MEMBER_EXPORTS_TTL_NS) != ITEMS_OK)) {
         return false;
     }
     *digest = fresh;

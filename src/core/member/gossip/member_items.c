@@ -4,6 +4,7 @@
  */
 #include "core/member/member_state.h"
 #include "core/member/peers/dead_subscriptions.h"
+#include "core/member/topics/feeds.h"
 
 enum items_result
 member_advertise(struct member *member, enum item_kind kind, struct span members, uint64_t ttl_ns)
@@ -120,7 +121,15 @@ member_apply_item_removals(
     return changed;
 }
 
-/* One of ours that comes from outside: an echo, a service record that we no longer offer, or a lie to be mended. */
+/* Whether it is a bridge's subscription with MEMBER_EXPORTS_TTL_NS. */
+static bool
+outlives_bridge(const struct catalog_item *item)
+{
+    return item->key.kind == ITEM_TOPIC && item->ttl_ns == MEMBER_EXPORTS_TTL_NS &&
+           span_starts_with(item->key.name, SPAN(FEED_ID_PREFIX));
+}
+
+/* One of ours that comes from outside: an echo, a record or subscription that we no longer offer, or a lie to be mended. */
 static void
 hear_own_item(struct member *member, const struct peer *peer, const struct catalog_item *item)
 {
@@ -128,6 +137,8 @@ hear_own_item(struct member *member, const struct peer *peer, const struct catal
     if (own == NULL && item->key.kind == ITEM_SERVICE &&
         item->advertised_at.ns <= member->advertised_last.ns + MEMBER_ECHO_ROUNDING_NS) {
         member_note_leftover_item(member, peer, item);
+    } else if (own == NULL && outlives_bridge(item)) {
+        member_remove_leftover_item(member, &item->key);
     }
     if (item->key.kind == ITEM_TOPIC && member->events.former_subscription != NULL &&
         item->advertised_at.ns < member->started_wall.ns - MEMBER_ECHO_ROUNDING_NS) {
@@ -166,11 +177,16 @@ apply_item(struct member *member, const struct peer *peer, const struct catalog_
         catalog_is_dead(member->catalog, node.node_id, item->advertised_at, &hearing)) {
         return false;
     }
-    switch (items_put(member->items, item, &hearing)) {
+    /* Only servers need the long life. Here, a bridge that is gone would count as a sibling or subscriber for that time. */
+    struct catalog_item limited = *item;
+    limited.ttl_ns = outlives_bridge(item) ? MEMBER_TTL_NS : item->ttl_ns;
+    switch (items_put(member->items, &limited, &hearing)) {
     case ITEMS_OK:
         return true;
     case ITEMS_EXPIRED:
-        reject(member, PRUNE_TTL_EXPIRED, peer, item);
+        if (!outlives_bridge(item)) {
+            reject(member, PRUNE_TTL_EXPIRED, peer, item);
+        }
         break;
     case ITEMS_FULL:
         reject(member, PRUNE_LIMIT_EXCEEDED, peer, item);

@@ -482,6 +482,18 @@ member_note_leftover_item(
     }
 }
 
+/* A bridge has one such item. Further ones are ignored, so a faulty peer cannot fill the queue. */
+void
+member_remove_leftover_item(struct member *member, const struct item_key *key)
+{
+    struct offer *offer = list_empty(&member->offers[OFFER_ITEM].withdrawn)
+                              ? create_item(member, key, SPAN(""), 0)
+                              : NULL;
+    if (offer != NULL) {
+        queue_removal(member, offer);
+    }
+}
+
 uint32_t
 member_leftover_service_count(const struct member *member)
 {

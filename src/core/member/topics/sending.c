@@ -127,7 +127,7 @@ void
 sending_note_clock(struct member *member, struct roster_node *node, struct span instance_id,
     int64_t offset_ns, int64_t step_ns)
 {
-    const int64_t least_life_ns = (int64_t)(MEMBER_TTL_NS - MEMBER_REFRESH_NS);
+    const int64_t least_life_ns = (int64_t)(MEMBER_EXPORTS_TTL_NS - MEMBER_REFRESH_NS);
     const uint64_t period_ns = MEMBER_REFRESH_NS / 2;
     const struct instant now = member->now->mono;
     const struct peer *peer = member_peer(member, node->sending.conn);
