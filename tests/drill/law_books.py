@@ -140,7 +140,7 @@ def check_accepted(record, flow, ruling):
     """No exporter accepts more than was published. One that was with its source throughout accepts what arrived, and with `keep` all."""
     sent, origin = record.publications[flow].values(), origin_of(flow)
     for (site, partner), siblings in read_books(record, flow).items():
-        events = [event for event in record.events if event.site == site and (event.hits_bridges or event.who in ("server", "clock"))]
+        events = [event for event in record.events if event.site == site and (event.hits_bridges or event.who == "server")]
         takes_all = site == origin and record.is_kept(flow) and not events
         due = sum(bool(publication.arrivals) or (takes_all and publication.is_acknowledged) for publication in sent)
         copies = REDIAL_SECONDS * 2 * flows.publication_rate(record.row, origin) if site != origin and events and find_reason_for_copies(record, flow) else 0
@@ -153,14 +153,11 @@ def check_accepted(record, flow, ruling):
                             and event.began - MARGIN_SECONDS <= publication.at <= event.ended + ROUTE_SECONDS for event in events)
                         for publication in sent if publication.arrivals)
             lacking = 0 if was_away or has_other_way else due - own["accepted"]
-            steps = [event for event in events if event.who == "clock" and event.host and bridge != f"{site}-{event.host}"]
-            unsent = sum(any(publication.publisher == f"{site}-publisher-{event.host}" and publication.at > event.began for event in steps)
-                         for publication in sent if publication.arrivals)
             edits = [event for event in record.events if (event.who, event.what, event.site, name_of(flow)) == ("policy", "edit", site, flows.LIVE)]
             # Siblings reload one after the other, so one still or already denies what the other passes.
             denied = sum(any(event.began <= publication.at <= event.ended for event in edits) for publication in sent if publication.arrivals)
-            if 0 < lacking <= unsent + denied + apart:
-                ruling.excuse("clock-ahead" if unsent else "denied" if denied else "cut-off", lacking)
+            if 0 < lacking <= denied + apart:
+                ruling.excuse("denied" if denied else "cut-off", lacking)
             elif lacking > 0 or own["accepted"] > len(sent) + copies:
                 ruling.breach("1:miscounted", f"{bridge} has accepted {own['accepted']} of {flow} for {partner}; {len(sent)} were published, and {due} are due")
 

@@ -8,7 +8,6 @@ EXCEPTIONS = {
     "no-receipt": "a server confirms a write to a subscriber's socket, so nobody learns what a dying or hanging subscriber has not read",
     "early-ack": "a server acknowledges a publication before it forwards it, so its last ones die with it",
     "no-snapshot": "a server's snapshot has no service records, so a member that returns may lack them until their refresh after 60 s",
-    "clock-ahead": "a server whose clock is ahead takes the subscriptions of other hosts as expired, and keeps that route when the clock is set back",
     "denied": "what a policy denies cannot be delivered, and is no loss",
     "unconfirmed": "no bridge can deliver and record in one step, so `keep` repeats what a failed bridge or server has not confirmed",
     "separated": "siblings that cannot reach each other cannot know that the other one serves",

@@ -140,11 +140,8 @@ class DrillBooksTest(LawCase):
         for count, kinds in (58, []), (55, ["1:miscounted"]):
             self.check(Story("policy-edit-eu-20").harm(LIVE, 22, 40).harm(READ, 22, 40).count(LIVE, accepted=count, delivered=count), *kinds)
 
-    def test_a_server_whose_clock_is_ahead_sends_only_to_its_own_host(self):
-        for host, count, kinds in ((1, 51, []), (1, 50, ["1:miscounted"]), (2, 79, ["1:miscounted"])):
-            story = Story(f"clock-move-eu{host}-20").count(KEPT)
-            story.samples[-1]["links"][0]["books"]["orders-new"].update(accepted=count, delivered=count)
-            self.assertEqual(self.check(story, *kinds), {} if kinds else {"clock-ahead": 29})
+    def test_a_server_whose_clock_is_ahead_must_send_to_both_exporters(self):
+        self.check(Story("clock-move-eu1-20").count(KEPT, accepted=79, delivered=79), "1:miscounted")
 
     def test_the_harm_of_a_brief_silence_ends_with_it(self):
         self.check(Story("bridge-freeze-us1-5").harm(WRITE, 20, 26).harm(LIVE, 20, 26).count(LIVE, lost=6))
