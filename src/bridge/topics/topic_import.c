@@ -305,14 +305,6 @@ distribute(struct bridge *bridge, const struct crossing *crossing, struct link_p
     return here >= TOPIC_FIRST_LOSS || beyond == TOPIC_NO_INTEREST ? here : beyond;
 }
 
-/* The first bridge's stamp. If that bridge's clock is ahead of ours, the publication's age shows its delay instead. */
-static uint64_t
-born_at(const struct bridge *bridge, const struct link_publish *publish)
-{
-    uint64_t now = wall_between((struct wall){ 0 }, bridge->now.wall);
-    return min_u64(publish->birth.stamp, now - min_u64(publish->age_ms, now / MS_NS) * MS_NS);
-}
-
 static enum topic_result
 import_publication(struct bridge *bridge, struct link_publish *publish, struct crossing *crossing)
 {
@@ -343,7 +335,7 @@ import_publication(struct bridge *bridge, struct link_publish *publish, struct c
     result = result == TOPIC_NO_INTEREST && origin != NULL ? TOPIC_PASSED : result;
     result = result == TOPIC_PASSED && is_expired ? TOPIC_EXPIRED : result;
     result = result == TOPIC_PASSED
-                 ? topic_admit(bridge, crossing, publish->timestamp, born_at(bridge, publish))
+                 ? topic_admit(bridge, crossing, publish->timestamp, publish->birth.stamp)
                  : result;
     result = result == TOPIC_PASSED ? check_message(bridge, publish) : result;
     return result == TOPIC_PASSED ? distribute(bridge, crossing, publish, &receivers, origin)

@@ -215,7 +215,12 @@ TEST(an_import_rule_without_keep_drops_what_exceeds_its_rate)
 {
     open_streams(LIMITED(""));
     become_carrier();
-    import_kept(3);
+    for (uint64_t i = 0; i < 3; i++) {
+        rig_far_publish(&rig, far[TO_EU],
+            (struct link_publish){ .term = last_checkpoint()->term,
+                .topic = SPAN("a.x"),
+                .position = { .source = 1, .stream = 2, .stamp = (uint64_t)rig.now.wall.ns + i } });
+    }
     ck_assert_uint_eq(imports(TOPIC_RATE_LIMITED), 2);
 }
 
@@ -368,21 +373,21 @@ TEST(delayed_publications_get_the_unused_rate_of_their_delay_and_no_more)
     ck_assert_uint_eq(imports(TOPIC_PASSED), 1 + 60 + 3);
 }
 
-TEST(the_age_shows_the_delay_if_the_exporters_clock_is_ahead)
+/* Its clock is an hour ahead, or behind. A direct link tells no age. */
+TEST_LOOP(an_exporter_with_another_clock_gets_the_unused_rate_of_a_minute, 0, 2)
 {
     open_streams(LIMITED(""));
     become_carrier();
     pass(70 * SEC_NS);
-    const struct wall ahead = wall_after(rig.now.wall, 3600 * SEC_NS);
-    for (uint32_t i = 0; i < 30; i++) {
+    const struct wall sent = { rig.now.wall.ns + (_i == 0 ? 3600 : -3600) * (int64_t)SEC_NS };
+    for (uint32_t i = 0; i < 70; i++) {
         rig_far_publish(&rig, far[TO_EU],
             (struct link_publish){ .term = last_checkpoint()->term,
                 .topic = T("a.x"),
-                .timestamp = ahead,
-                .birth = { .key = 1, .stamp = (uint64_t)ahead.ns + i },
-                .age_ms = 20000 });
+                .timestamp = sent,
+                .position = { .source = 1, .stamp = (uint64_t)sent.ns + i } });
     }
-    ck_assert_uint_eq(imports(TOPIC_PASSED), 1 + 20);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 1 + 60);
 }
 
 TEST(a_delay_of_less_than_a_second_gets_its_unused_rate_too)

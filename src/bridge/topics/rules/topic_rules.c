@@ -261,6 +261,16 @@ delay_since(const struct bridge *bridge, struct wall time)
     return delay_ns > 4 * TRANSIT_AGE_MAX_NS ? 0 : delay_ns;
 }
 
+/* By the first bridge's stamp. If that bridge's clock differs from ours, the delay is unknown, and may be the longest one. */
+static uint64_t
+delay_since_stamp(const struct bridge *bridge, uint64_t stamp)
+{
+    uint64_t now = wall_between((struct wall){ 0 }, bridge->now.wall);
+    return stamp == 0                      ? 0
+           : stamp > now + STAMP_MARGIN_NS ? TRANSIT_AGE_MAX_NS
+                                           : now - min_u64(now, stamp);
+}
+
 /* The sender chooses the times. But only unused rate is given, so the average never exceeds the limit. */
 static bool
 take_arrears(struct call_limit *limit)
@@ -293,8 +303,7 @@ topic_admit(const struct bridge *bridge, const struct crossing *crossing, struct
         };
     }
     /* Delayed ones may take the last token, and the next one has no delay of its own. */
-    uint64_t delay_ns = max_u64(
-        delay_since(bridge, timestamp), delay_since(bridge, (struct wall){ (int64_t)stamp }));
+    uint64_t delay_ns = max_u64(delay_since(bridge, timestamp), delay_since_stamp(bridge, stamp));
     limit->arrears.delay_ns = max_u64(limit->arrears.delay_ns, delay_ns);
     return token_bucket_take(&limit->bucket, bridge->now.mono) || take_arrears(limit)
                ? TOPIC_PASSED
