@@ -148,7 +148,7 @@ is_drained(struct bridge *bridge)
     } else if (!instant_reached(last_second, bridge->now.mono)) {
         topics_review_by(bridge, last_second);
     }
-    if (calls_ended && topics_close_sessions(bridge)) {
+    if (calls_ended && topics_close_sessions(bridge, has_running_sibling(bridge))) {
         return true;
     }
     if (instant_reached(stop->phase_ends, bridge->now.mono) && has_transfers(bridge, true)) {

@@ -413,6 +413,13 @@ topics_needed_until(const struct bridge *bridge, const struct session *session)
                : topics_sibling_ready_at(bridge);
 }
 
+static bool
+has_tracked_term(const struct session *session)
+{
+    const struct carrier *carrier = carrier_on(session);
+    return carrier != NULL && carrier->receiver.is_tracked;
+}
+
 bool
 topics_close_session(struct bridge *bridge, struct session *session)
 {
@@ -431,8 +438,7 @@ topics_close_session(struct bridge *bridge, struct session *session)
             instant_after(bridge->now.mono, is_last ? LAST_CLOSING_NS : CLOSING_NS));
         topics_wake(bridge);
     }
-    const struct carrier *carrier = carrier_on(session);
-    if (carrier != NULL && carrier->receiver.is_tracked) {
+    if (has_tracked_term(session)) {
         return false;
     }
     return (stream_sender_is_flushed(session) && keep_is_flushed(session) &&
@@ -458,8 +464,22 @@ topics_prepare_exit(struct bridge *bridge, bool has_sibling)
     topics_wake(bridge);
 }
 
+/* Whether a sibling still sends entries of our logs. Only its last checkpoint shows that they have arrived. */
+static bool
+awaits_other_exporter(const struct bridge *bridge)
+{
+    BRIDGE_EACH_LINK (bridge, link) {
+        if (link->topics.streams.books.waiting > 0 &&
+            streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS) &&
+            link->topics.checkpoints[POLICY_EXPORT]->is.state == LINK_TERM_OPEN) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool
-topics_close_sessions(struct bridge *bridge)
+topics_close_sessions(struct bridge *bridge, bool has_sibling)
 {
     struct bridge_topics *topics = &bridge->topics;
     struct instant held_by = instant_after(topics->exit_at, BARRIER_WAIT_NS);
@@ -470,11 +490,12 @@ topics_close_sessions(struct bridge *bridge)
     }
     bool may_end = true;
     BRIDGE_EACH_SESSION (bridge, session) {
+        /* A term without a connection closes too: a sibling or the next process brings its checkpoint. */
         may_end = (topics_close_session(bridge, session) ||
                       !link_session_is_greeted(&session->protocol)) &&
-                  may_end;
+                  !has_tracked_term(session) && may_end;
     }
-    return may_end;
+    return may_end && (has_sibling || !awaits_other_exporter(bridge));
 }
 
 void

@@ -67,7 +67,7 @@ bool topics_close_session(struct bridge *bridge, struct session *session);
  * once the cluster does so. Exit: count what is left.
  */
 void topics_prepare_exit(struct bridge *bridge, bool has_sibling);
-bool topics_close_sessions(struct bridge *bridge);
+bool topics_close_sessions(struct bridge *bridge, bool has_sibling);
 void topics_exit(struct bridge *bridge, struct instant sibling_since);
 
 /* For member_events.published. */

@@ -357,7 +357,7 @@ confirm_before_start(void)
     return last;
 }
 
-enum { LACKS, COVERED, WAIT, LEAVES, LEFT, IDLE };
+enum { LACKS, COVERED, WAIT, LEAVES, LEFT, IDLE, WAIT_UNLINKED };
 
 static void
 send_note(const struct rig_peer *sibling, unsigned kind, int64_t token, uint64_t age_ns)
@@ -498,6 +498,60 @@ TEST_LOOP(a_first_term_waits_for_a_sibling_that_has_older_publications, 0, 2)
         answer_echoes();
     }
     ck_assert_str_eq(exported(), "1");
+}
+
+/* In row 0 this bridge has no session either, when the sibling answers. */
+TEST_LOOP(after_a_common_outage_a_first_term_waits_a_moment_for_the_siblings_link, 0, 2)
+{
+    open_streams(EXPORTS);
+    const struct rig_peer *sibling = join_bridge();
+    us()->topics.has_met_sibling = true;
+    (void)confirm_before_start();
+    publish("1");
+    if (_i == 0) {
+        rig_disconnect(&rig, far[TO_EU], SPAN("cut"));
+        pass(SEC_NS);
+    }
+    send_note(sibling, WAIT_UNLINKED, us()->topics.joined_at.ns, 0);
+    if (_i == 0) {
+        far[TO_EU] = rig_far_join_with(&rig, US, "eu", "eu-1", RIG_TOPIC_FEATURES | far_features);
+    }
+    begin_term(3, true);
+    for (int i = 0; i < 5; i++) {
+        send_note(sibling, WAIT_UNLINKED, us()->topics.joined_at.ns, 0);
+        pass(SEC_NS);
+        answer_echoes();
+        ck_assert(i != 1 || strcmp(exported(), _i == 0 ? "" : "1") == 0);
+    }
+    ck_assert_str_eq(exported(), "1");
+}
+
+TEST(an_exporter_without_a_session_tells_a_new_sibling_of_its_older_publications)
+{
+    open_streams(EXPORTS);
+    const struct rig_peer *sibling = join_bridge();
+    begin_term(3, true);
+    pass(3 * SEC_NS);
+    rig_disconnect(&rig, far[TO_EU], SPAN("cut"));
+    publish("1");
+    pass(SEC_NS);
+    send_note(sibling, LACKS, 7, 0);
+    ck_assert_uint_eq(count_notes(sibling, WAIT_UNLINKED, 7), 1);
+}
+
+TEST(exporters_that_stop_together_wait_for_the_last_checkpoint)
+{
+    stand_by();
+    publish("1");
+    const struct link_position sent = position_of_sibling('1');
+    rig_disconnect(&rig, far[TO_AP], SPAN("cut"));
+    rig_stop(&rig, US);
+    pass(3 * SEC_NS);
+    ck_assert(!us()->left);
+    confirm(sent, LINK_TERM_CLOSED);
+    pass(100 * MS_NS);
+    ck_assert(us()->left);
+    expect_books(1, 0, TOPIC_UNCERTAIN, 0);
 }
 
 /* One stream has overtaken the others, whose backlog only the sibling has. */

@@ -18,6 +18,7 @@ enum note_kind {
     NOTE_LEAVES, /* the sender exits, and leaves its log to the siblings */
     NOTE_LEFT,   /* the sender still has such an entry, of this age */
     NOTE_IDLE, /* as in struct idle_exporter; the token is the term, and the count replaces the age */
+    NOTE_WAIT_UNLINKED, /* as NOTE_WAIT, but it has no session. After a common outage it will soon have one */
 };
 
 /* A first term waits for a sibling until its own oldest entry has this age, which leaves time to send the log. */
@@ -250,6 +251,17 @@ tell_left(struct bridge *bridge, const struct link *link)
                                instant_between(left->publication->arrived_at, bridge->now.mono));
 }
 
+static bool
+has_session(const struct link *link)
+{
+    LINK_EACH_SESSION (link, session) {
+        if (session_is_established(session) && session_is_enabled(session)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 answer_lack(struct bridge *bridge, struct link *link, uint64_t token, uint64_t age_ns)
 {
@@ -270,11 +282,8 @@ answer_lack(struct bridge *bridge, struct link *link, uint64_t token, uint64_t a
     /* A partner does not change to a session that is degraded too. */
     bool is_degraded = streams->lacks_until != 0 || streams->leaves_lapse ||
                        bridge->health.defers || link->topics.yields;
-    LINK_EACH_SESSION (link, session) {
-        if (!is_degraded && session_is_established(session) && session_is_enabled(session)) {
-            (void)send_note(bridge, link, NOTE_WAIT, token, 0);
-            return;
-        }
+    if (!is_degraded && !streams_is_disabled(link)) {
+        (void)send_note(bridge, link, has_session(link) ? NOTE_WAIT : NOTE_WAIT_UNLINKED, token, 0);
     }
 }
 
@@ -300,7 +309,8 @@ take_note(struct bridge *bridge, struct link *link, struct cursor cursor)
     }
     if (kind == NOTE_LACKS) {
         answer_lack(bridge, link, token, age_ns);
-    } else if (kind == NOTE_WAIT && token == streams->lacks_until) {
+    } else if ((kind == NOTE_WAIT || (kind == NOTE_WAIT_UNLINKED && !has_session(link))) &&
+               token == streams->lacks_until) {
         streams->waits_until = instant_after(bridge->now.mono, 3 * TOPICS_REVIEW_NS);
     } else if (kind == NOTE_IDLE) {
         note_idle(&streams->idle, token, age_ns, bridge->now.mono);
