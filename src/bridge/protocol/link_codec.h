@@ -355,6 +355,7 @@ enum link_receiver_state {
     LINK_RECEIVER_STANDBY = 0,
     LINK_RECEIVER_TAKES,
     LINK_RECEIVER_UNREACHED,
+    LINK_RECEIVER_JOINS, /* it has just begun to take this way */
 };
 
 #define LINK_RECEIVER_SIZE ((size_t)9)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_receivers.c - the books of a failed link beside a second hub. */
 #include "bridge/topics/topics_view.h"
+#include "bridge/topics/transit/receivers.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/hub_world.h"
 #include "tests/support/test.h"
@@ -143,4 +144,24 @@ TEST(a_subscriber_at_the_hub_has_no_other_way)
     ck_assert_uint_eq(imported_over(TO_SPARE), PUBLISHED);
     ck_assert_uint_eq(missed_on(AP, TO_HUB), PUBLISHED);
     ck_assert(!bridge_imports_have_other_way(bridge_at(HUB), UPSTREAM));
+}
+
+/* The hub has failed 5 s ago, with one unconfirmed publication. In row 1 the second hub has no link to us. */
+TEST_LOOP(a_new_way_accounts_at_once_for_what_a_break_skips, 0, 2)
+{
+    open_stream(1u << US);
+    if (_i == 1) {
+        cut(US, SPARE);
+    }
+    cut(US, HUB);
+    publish_at_ap();
+    cut(AP, HUB);
+    run_for(5, false);
+    const struct link *link = bridge_link(bridge_at(AP), TO_HUB);
+    const struct stream_entry *entry =
+        LIST_FIRST(struct stream_entry, &link->topics.streams.log.entries, in_log);
+    ck_assert_uint_eq(imported_over(TO_SPARE), _i == 0);
+    ck_assert(!receivers_have_other_way(bridge_at(AP), link, entry->publication));
+    ck_assert_int_eq(
+        receivers_have_skipped_by_other_way(bridge_at(AP), link, entry->publication), _i == 0);
 }

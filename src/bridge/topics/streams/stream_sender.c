@@ -8,6 +8,7 @@
 #include "bridge/topics/rules/provenance.h"
 #include "bridge/topics/rules/replies.h"
 #include "bridge/topics/streams/stream_terms.h"
+#include "bridge/topics/transit/receivers.h"
 
 /* The lane gives a publication up only after a review has removed it from the log, and counted it. */
 #define LANE_WAIT_NS (PUBLICATION_WAIT_MAX_NS + 2 * SEC_NS)
@@ -190,6 +191,10 @@ send_entry(
     enum topic_result result = check_entry(bridge, entry, &crossing);
     if (result == TOPIC_PASSED && may_be_doubled(bridge, session, entry, coverage)) {
         result = TOPIC_UNCERTAIN;
+    }
+    if (result == TOPIC_UNCERTAIN &&
+        receivers_have_skipped_by_other_way(bridge, session->link, entry->publication)) {
+        result = TOPIC_NOT_CARRIER;
     }
     if (result == TOPIC_PASSED && !offer_entry(bridge, &crossing, entry, is_first)) {
         result = TOPIC_NO_MEMORY;

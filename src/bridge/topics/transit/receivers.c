@@ -11,7 +11,7 @@
 #include "bridge/topics/transit/transit_siblings.h"
 #include "policy/policy_digest.h"
 
-/* A log keeps entries a little longer than a standby. So a new way counts only after this time, when it has had all that expires. */
+/* A log keeps entries a little longer than a standby. So for this time, a new way counts only for younger entries. */
 #define NEW_WAY_NS (2 * SIBLINGS_HEARD_NS)
 
 /* These bits of a listed id are a digest of the topics that the hub passes to the receiver. So only equal ways have equal ids. */
@@ -50,12 +50,11 @@ add_entry(struct receiver_list *list, uint64_t id, enum link_receiver_state stat
 }
 
 static bool
-is_listed_as_taking(struct span list, uint64_t id, uint64_t ignored_bits)
+is_listed(struct span list, uint64_t id, uint64_t ignored_bits, enum link_receiver_state state)
 {
     for (struct cursor cursor = cursor_over(list); cursor.rest.size > 0;) {
         uint64_t listed = cursor_u64(&cursor);
-        if (cursor_u8(&cursor) == LINK_RECEIVER_TAKES &&
-            (listed | ignored_bits) == (id | ignored_bits)) {
+        if (cursor_u8(&cursor) == state && (listed | ignored_bits) == (id | ignored_bits)) {
             return true;
         }
     }
@@ -85,13 +84,12 @@ receivers_hear(struct bridge *bridge, struct session *session, const struct link
         list_move(&bridge->topics.transit.hubs, &known->in_hubs);
     }
     /* A hub that has just restarted knows no receivers. Its former list still holds for what has waited meanwhile. */
-    bool is_listed = false;
+    bool has_list = false;
     LINK_EACH_SESSION (link, each) {
-        is_listed =
-            is_listed || (interest_is_current(each) && each->topics.heard.receivers.size > 0);
+        has_list = has_list || (interest_is_current(each) && each->topics.heard.receivers.size > 0);
     }
     known->valid_until =
-        is_listed ? INSTANT_NEVER : instant_earlier(known->valid_until, bridge->now.mono);
+        has_list ? INSTANT_NEVER : instant_earlier(known->valid_until, bridge->now.mono);
 }
 
 /* ---- Our partners as receivers ---- */
@@ -181,9 +179,11 @@ receivers_list(struct bridge *bridge, const struct link *link, struct receiver_l
         if (to->topics.receivers.partner_id == 0) {
             return SPAN_NONE;
         }
-        if (state == LINK_RECEIVER_TAKES && (is_new_way(bridge, to) || origin->way.size == 0 ||
-                                                !provenance_may_export(bridge, to, origin->way))) {
+        if (state == LINK_RECEIVER_TAKES &&
+            (origin->way.size == 0 || !provenance_may_export(bridge, to, origin->way))) {
             state = LINK_RECEIVER_STANDBY;
+        } else if (state == LINK_RECEIVER_TAKES && is_new_way(bridge, to)) {
+            state = LINK_RECEIVER_JOINS;
         }
         add_entry(list,
             to->topics.receivers.partner_id ^ (digest_topics(bridge, link, to) & TOPIC_BITS),
@@ -219,12 +219,16 @@ is_heard(const struct bridge *bridge, const struct session *session)
     return instant_between(session->protocol.stats.heard_at, bridge->now.mono) < TERM_SILENCE_NS;
 }
 
+/* `is_skipped`: the question is about a young entry after a break. A session that the break has ended says nothing of that. */
 static bool
-takes_through(const struct bridge *bridge, const struct link *hub, uint64_t id)
+takes_through(const struct bridge *bridge, const struct link *hub, uint64_t id, bool is_skipped)
 {
     LINK_EACH_SESSION (hub, session) {
+        const struct span list = session->topics.heard.receivers;
         if (is_heard(bridge, session) &&
-            is_listed_as_taking(session->topics.heard.receivers, id, 0)) {
+            (!is_skipped || link_session_is_greeted(&session->protocol)) &&
+            (is_listed(list, id, 0, LINK_RECEIVER_TAKES) ||
+                (is_skipped && is_listed(list, id, 0, LINK_RECEIVER_JOINS)))) {
             return true;
         }
     }
@@ -233,11 +237,11 @@ takes_through(const struct bridge *bridge, const struct link *hub, uint64_t id)
 
 /* The link of another hub through which the receiver takes our publications, or NULL. */
 static const struct link *
-find_other_hub(const struct bridge *bridge, const struct link *link, uint64_t id)
+find_other_hub(const struct bridge *bridge, const struct link *link, uint64_t id, bool is_skipped)
 {
     LIST_EACH (const struct link, hub, &bridge->topics.transit.hubs, topics.receivers.in_hubs) {
         if (!span_equal(link_federation(hub), link_federation(link)) &&
-            takes_through(bridge, hub, id)) {
+            takes_through(bridge, hub, id, is_skipped)) {
             return hub;
         }
     }
@@ -246,9 +250,9 @@ find_other_hub(const struct bridge *bridge, const struct link *link, uint64_t id
 
 /* The same, or the receiver's own link. Two ways that both claim it must not leave the counting to each other. */
 static const struct link *
-find_other_way(const struct bridge *bridge, const struct link *link, uint64_t id)
+find_other_way(const struct bridge *bridge, const struct link *link, uint64_t id, bool is_skipped)
 {
-    if (takes_through(bridge, link, id)) {
+    if (takes_through(bridge, link, id, is_skipped)) {
         return NULL;
     }
     BRIDGE_EACH_LINK (bridge, direct) {
@@ -260,19 +264,19 @@ find_other_way(const struct bridge *bridge, const struct link *link, uint64_t id
                        : direct;
         }
     }
-    return find_other_hub(bridge, link, id);
+    return find_other_hub(bridge, link, id, is_skipped);
 }
 
 static bool
-has_own_topic_other_way(
-    struct bridge *bridge, const struct link *link, struct span topic, struct instant arrived_at)
+has_own_topic_other_way(struct bridge *bridge, const struct link *link,
+    const struct publication *publication, bool is_skipped)
 {
     const struct link_receivers *known = &link->topics.receivers;
-    bool has_way = known->behind.size > 0 && arrived_at.ns < known->valid_until.ns;
+    bool has_way = known->behind.size > 0 && publication->arrived_at.ns < known->valid_until.ns;
     for (struct cursor cursor = cursor_over(known->behind); has_way && cursor.rest.size > 0;
          (void)cursor_u8(&cursor)) {
-        const struct link *other = find_other_way(bridge, link, cursor_u64(&cursor));
-        has_way = other != NULL && topic_sources_is_sent(bridge, other, topic);
+        const struct link *other = find_other_way(bridge, link, cursor_u64(&cursor), is_skipped);
+        has_way = other != NULL && topic_sources_is_sent(bridge, other, publication->topic);
     }
     return has_way;
 }
@@ -287,8 +291,9 @@ is_rerouted(const struct bridge *bridge, const struct link *link, struct span fe
         return false;
     }
     LINK_EACH_SESSION (from, session) {
-        if (is_heard(bridge, session) && is_listed_as_taking(session->topics.heard.rerouted,
-                                             link->topics.receivers.partner_id, TOPIC_BITS)) {
+        if (is_heard(bridge, session) &&
+            is_listed(session->topics.heard.rerouted, link->topics.receivers.partner_id, TOPIC_BITS,
+                LINK_RECEIVER_TAKES)) {
             return true;
         }
     }
@@ -300,8 +305,18 @@ receivers_have_other_way(
     struct bridge *bridge, const struct link *link, const struct publication *publication)
 {
     return publication->way.size == 0
-               ? has_own_topic_other_way(bridge, link, publication->topic, publication->arrived_at)
+               ? has_own_topic_other_way(bridge, link, publication, false)
                : is_rerouted(bridge, link, provenance_origin(publication->way));
+}
+
+bool
+receivers_have_skipped_by_other_way(
+    struct bridge *bridge, const struct link *link, const struct publication *publication)
+{
+    bool is_young = instant_between(publication->arrived_at, bridge->now.mono) <
+                    PUBLICATION_WAIT_MAX_NS - NEW_WAY_NS;
+    return publication->way.size == 0 &&
+           has_own_topic_other_way(bridge, link, publication, is_young);
 }
 
 static bool
@@ -335,7 +350,7 @@ receivers_list_rerouted(
          cursor.rest.size > 0;) {
         uint64_t id = cursor_u64(&cursor);
         const struct link *other = cursor_u8(&cursor) == LINK_RECEIVER_UNREACHED
-                                       ? find_other_hub(bridge, session->link, id)
+                                       ? find_other_hub(bridge, session->link, id, false)
                                        : NULL;
         if (other != NULL && other != compared) {
             compared = other;
