@@ -84,6 +84,27 @@ class KeepTest(unittest.TestCase):
     def test_an_outage_between_servers(self):
         self.check_outage(servers=True)
 
+    def test_an_importer_that_restarts_during_an_outage_doubles_nothing(self):
+        """The frozen server confirms only after the link has broken, so no exporter gets that checkpoint."""
+        self.begin(servers=True)
+        server, subscriber = self.world.eu[0], self.subscribe()
+        self.publish(range(10))
+        subscriber.await_count(10)
+        self.await_backlog(waiting=0)
+        server.popen.send_signal(signal.SIGSTOP)
+        self.publish(range(10, 20))
+        await_that("the importer has fed all", lambda: count(self.far, "import", "passed") == 20)
+        self.world.wires[0].break_off()
+        server.popen.send_signal(signal.SIGCONT)
+        subscriber.await_count(20)
+        for _ in range(2):
+            self.assertEqual(self.far.stop(), 0)
+            self.far.start().await_fact("bridge.ready")
+        self.publish([20])
+        self.world.wires[0].mend()
+        subscriber.await_payload([20, ""])
+        self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(21)))
+
     def check_failing_member(self, servers, stops_importer=False):
         """The subscriber's member stops reading and is then killed, so that publications are in its socket, at the importer and on the link."""
         self.begin(servers)

@@ -85,6 +85,7 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
         stored_history_restore(state, now);
         stored_books_restore(state, settings);
         stored_gaps_restore(state, settings, now);
+        stored_checkpoints_restore(state, settings, now);
         stored_losses_restore(state, settings);
         stored_usage_restore(state);
         flow_table_restore(&state->flows, json_object_get(settings, "flows"), now);

@@ -24,6 +24,7 @@ struct admin_state {
     struct map books;           /* stored_books.c */
     uint64_t backlogs_noted_ms; /* likewise: when the previous process last noted their lengths */
     json_t *gaps;               /* stored_gaps.c: as they were last saved */
+    bool has_checkpoints;       /* stored_checkpoints.c: the last save had some */
     json_t *losses;             /* stored_losses.c; NULL: none */
     struct flow_table flows;
     struct access_log access_log;
@@ -115,6 +116,11 @@ void stored_books_init(struct admin_state *state);
 void stored_books_destroy(struct admin_state *state);
 void stored_books_save(struct admin_state *state, struct state_batch *batch);
 void stored_books_restore(struct admin_state *state, const json_t *settings);
+
+/* ---- stored_checkpoints.c ---- */
+
+void stored_checkpoints_save(struct admin_state *state, struct state_batch *batch, struct now now);
+void stored_checkpoints_restore(struct admin_state *state, const json_t *settings, struct now now);
 
 /* ---- stored_gaps.c ---- */
 

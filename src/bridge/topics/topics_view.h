@@ -147,6 +147,10 @@ bool bridge_exports_have_other_way(struct bridge *bridge, uint32_t link);
 /* At a hub: whether all who want the publications of the link's partner take them by a way that avoids this hub. */
 bool bridge_imports_have_other_way(struct bridge *bridge, uint32_t link);
 
+/* Append the CHECKPOINT of the link's imports, if no session works and so the partner may lack it. false: there is none, or no memory. */
+bool bridge_encode_unsent_checkpoint(
+    const struct bridge *bridge, uint32_t link, struct instant now, struct buf *out);
+
 /* ---- Sessions ---- */
 
 struct session_topics_view {
@@ -182,6 +186,10 @@ void bridge_report_former_exit(struct bridge *bridge, uint32_t link, struct wall
 
 /* Before the first step: a gap that an earlier process has reported for the link; the oldest first. */
 void bridge_restore_gap(struct bridge *bridge, uint32_t link, struct stream_gap gap);
+
+/* Before the first step: a frame of bridge_encode_unsent_checkpoint(). An invalid one is ignored. */
+void bridge_restore_checkpoint(
+    struct bridge *bridge, uint32_t link, struct span frame, struct instant encoded_at);
 
 /* Let the partner know whether its publications are lost or stopped here, which it cannot see itself. */
 void bridge_report_export_fault(struct bridge *bridge, uint32_t link, bool fails);

@@ -193,6 +193,12 @@ has_missed_term(const struct bridge *bridge, const struct checkpoint *known,
                instant_between(topics->coverage.left.until, bridge->now.mono) < SIBLINGS_HEARD_NS);
 }
 
+static struct instant
+break_of(const struct link_checkpoint *frame, struct instant encoded_at)
+{
+    return (struct instant){ encoded_at.ns - min_u64(encoded_at.ns, frame->break_age_ms * MS_NS) };
+}
+
 /* true: the checkpoint is the one that was heard, so its sender need not get it back. */
 static bool
 adopt(struct bridge *bridge, struct checkpoint *checkpoint, const struct link_checkpoint *heard)
@@ -200,8 +206,7 @@ adopt(struct bridge *bridge, struct checkpoint *checkpoint, const struct link_ch
     if (checkpoint == NULL) {
         return false;
     }
-    struct instant now = bridge->now.mono;
-    const struct instant break_at = { now.ns - min_u64(now.ns, heard->break_age_ms * MS_NS) };
+    const struct instant break_at = break_of(heard, bridge->now.mono);
     if (has_missed_term(bridge, checkpoint, heard, break_at)) {
         lapses_note_missed_term(bridge, break_at.ns > checkpoint->break_at.ns
                                             ? instant_earlier(break_at, checkpoint->changed_at)
@@ -215,16 +220,22 @@ adopt(struct bridge *bridge, struct checkpoint *checkpoint, const struct link_ch
     return is_written;
 }
 
+static void
+append_frame(struct buf *out, const struct checkpoint *checkpoint, struct instant now)
+{
+    struct link_checkpoint frame = checkpoint->is;
+    frame.is_of_exports = checkpoint->direction == POLICY_EXPORT;
+    frame.break_age_ms =
+        (uint32_t)min_u64(instant_between(checkpoint->break_at, now) / MS_NS, UINT32_MAX);
+    link_encode_checkpoint(out, &frame);
+}
+
 /* The frame, in bridge->out. */
 static void
 encode(struct bridge *bridge, const struct checkpoint *checkpoint)
 {
-    struct link_checkpoint frame = checkpoint->is;
-    frame.is_of_exports = checkpoint->direction == POLICY_EXPORT;
-    frame.break_age_ms = (uint32_t)min_u64(
-        instant_between(checkpoint->break_at, bridge->now.mono) / MS_NS, UINT32_MAX);
     buf_reset(&bridge->out);
-    link_encode_checkpoint(&bridge->out, &frame);
+    append_frame(&bridge->out, checkpoint, bridge->now.mono);
 }
 
 /* ---- On the links ---- */
@@ -316,5 +327,42 @@ checkpoints_receive_shared(struct bridge *bridge, const struct sibling_note *not
         bridge, note->subject, frame.checkpoint.is_of_exports ? POLICY_EXPORT : POLICY_IMPORT);
     if (adopt(bridge, checkpoint, &frame.checkpoint)) {
         checkpoint->shared_version = checkpoint->version;
+    }
+}
+
+/* ---- Between processes ---- */
+
+bool
+bridge_encode_unsent_checkpoint(
+    const struct bridge *bridge, uint32_t link, struct instant now, struct buf *out)
+{
+    const struct checkpoint *checkpoint =
+        bridge_link(bridge, link)->topics.checkpoints[POLICY_IMPORT];
+    if (checkpoint == NULL || checkpoint->positions.count == 0) {
+        return false;
+    }
+    LINK_EACH_SESSION (bridge_link(bridge, link), session) {
+        if (!bridge->left && session->reachability.state == REACHABILITY_WORKING) {
+            return false;
+        }
+    }
+    append_frame(out, checkpoint, now);
+    return !out->overflowed;
+}
+
+void
+bridge_restore_checkpoint(
+    struct bridge *bridge, uint32_t link, struct span frame, struct instant encoded_at)
+{
+    struct link_frame stored;
+    if (link_decode(frame, &bridge->arena, &stored) != LINK_OK ||
+        stored.type != LINK_FRAME_CHECKPOINT ||
+        !checkpoints_assign(bridge, bridge_link(bridge, link), POLICY_IMPORT, true)) {
+        return;
+    }
+    struct checkpoint *checkpoint = bridge_link(bridge, link)->topics.checkpoints[POLICY_IMPORT];
+    if (checkpoint_write(
+            bridge, checkpoint, &stored.checkpoint, break_of(&stored.checkpoint, encoded_at))) {
+        checkpoint->is_own = false;
     }
 }
