@@ -136,6 +136,15 @@ def check_books(record, flow, missed, ruling):
                 ruling.breach("1:unbalanced", f"the books of {flow} on {bridge} are {dict(own)}")
 
 
+def may_reach_one_sibling(event, publication):
+    """A server sends to one bridge after the other. So only one may get a publication of a server that is separated, or killed between the two."""
+    if not publication.publisher.startswith(f"{event.site}-publisher-{event.host or ''}") or publication.at < event.began - MARGIN_SECONDS:
+        return False
+    if (event.who, event.what) in (("host", "cut"), ("host", "freeze"), ("server", "cut")):
+        return publication.at <= event.ended + ROUTE_SECONDS
+    return event.who in ("host", "server") and event.what == "kill" and publication.at <= event.struck
+
+
 def check_accepted(record, flow, ruling):
     """No exporter accepts more than was published. One that was with its source throughout accepts what arrived, and with `keep` all."""
     sent, origin = record.publications[flow].values(), origin_of(flow)
@@ -147,11 +156,7 @@ def check_accepted(record, flow, ruling):
         for bridge, own in siblings.items():
             was_away = any(event.hits_bridges and bridge.startswith(f"{site}-{event.host or ''}") for event in events)
             has_other_way = origin == "ap" and "two-hubs" in record.row.options
-            # What a separated server publishes may reach only one of the siblings, which then delivers it.
-            apart = sum(any((event.who, event.what) in (("host", "cut"), ("host", "freeze"), ("server", "cut"))
-                            and publication.publisher.startswith(f"{site}-publisher-{event.host or ''}")
-                            and event.began - MARGIN_SECONDS <= publication.at <= event.ended + ROUTE_SECONDS for event in events)
-                        for publication in sent if publication.arrivals)
+            apart = sum(any(may_reach_one_sibling(event, publication) for event in events) for publication in sent if publication.arrivals)
             lacking = 0 if was_away or has_other_way else due - own["accepted"]
             edits = [event for event in record.events if (event.who, event.what, event.site, name_of(flow)) == ("policy", "edit", site, flows.LIVE)]
             # Siblings reload one after the other, so one still or already denies what the other passes.

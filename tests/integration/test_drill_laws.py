@@ -140,6 +140,10 @@ class DrillBooksTest(LawCase):
         for count, kinds in (58, []), (55, ["1:miscounted"]):
             self.check(Story("policy-edit-eu-20").harm(LIVE, 22, 40).harm(READ, 22, 40).count(LIVE, accepted=count, delivered=count), *kinds)
 
+    def test_a_killed_server_may_have_sent_its_last_publication_to_one_sibling(self):
+        for count, kinds in (79, []), (78, ["1:miscounted"]):
+            self.check(Story("server-kill-eu1-20").count(KEPT, accepted=count, delivered=count), *kinds)
+
     def test_a_server_whose_clock_is_ahead_must_send_to_both_exporters(self):
         self.check(Story("clock-move-eu1-20").count(KEPT, accepted=79, delivered=79), "1:miscounted")
 
