@@ -139,6 +139,8 @@ def judge(record, lesser_records, ruling):
     for option, lesser in lesser_records.items():
         other = count_avoidable(lesser, list_harm(lesser), option)
         for flow, count in sorted(count_avoidable(record, harm, option).items()):
+            if origin_of(flow) not in lesser.row.origins:
+                continue
             excess, allowed, is_topic = count - other.get(flow, 0), count_under_way(record, flow), name_of(flow) in flows.READERS
             if is_topic and option == "plain" and record.is_kept(flow):
                 unread = max(0, min(excess, count_unread(lesser, flow) - count_unread(record, flow)))  # excused without `keep`, but just as lost

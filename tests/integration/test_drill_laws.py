@@ -282,6 +282,10 @@ class DrillMoreTest(LawCase):
         self.assertEqual([*law_more.list_lesser_rows(story.harm(WRITE, 40, 60).record())], ["plain", "one-bridge"])
         self.assertEqual([*law_more.list_lesser_rows(Story("bridge-kill-eu1-20").harm(WRITE, 20, 40).record())], ["plain", "one-bridge"])
 
+    def test_an_origin_that_the_second_run_lacks_is_not_compared(self):
+        for options, kinds in ("", ["2:bridge-fails"]), ("/no-ap", []):
+            self.check(Story("bridge-kill-us-20").harm("ap.shop.book", 20, 40), *kinds, lesser={"one-bridge": Story(f"bridge-kill-us-20/one-bridge{options}")})
+
     def test_a_reported_loss_is_still_worse(self):
         self.check(Story("bridge-kill-eu-20").harm(KEPT, 20, 40).gap(19, 41), "2:keep-loses", lesser={"plain": Story("bridge-kill-eu-20/plain")})
 
