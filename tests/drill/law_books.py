@@ -18,6 +18,7 @@ COLUMNS = ("accepted", "delivered", "waiting", "lost", "uncertain", "released")
 REFRESH_SECONDS = 60
 IDLE_SECONDS = 60  # after which a server drops a silent client
 ROUTE_SECONDS = 45  # for which a server can keep an old route
+SUBSCRIPTION_SECONDS = 120  # for which a kept topic waits for a silent server, if others read it
 COPIES_MAX = 256
 RECORD_SECONDS = 5  # in which a service record crosses
 
@@ -251,9 +252,19 @@ def find_reason_for_copies(record, flow):
     return None
 
 
+def was_given_up(record, publication):
+    """Whether it went to the other subscribers after the promised wait for a silent server. The books must still have its gap."""
+    return any((event.site, event.what) == ("us", "cut") and event.who in ("server", "host") and event.seconds > SUBSCRIPTION_SECONDS
+               and record.readers[publication.flow] - set(publication.arrivals) == {f"us-subscriber-{event.host}"} and publication.arrivals
+               and event.began - MARGIN_SECONDS <= publication.at <= event.ended + REDIAL_SECONDS for event in record.events)
+
+
 def check_promise(record, flow, missed, ruling):
     causes = [event for event in record.events_of(flow) if may_lose(record, event, flow)]
-    if broken := [publication for publication in missed if not any(can_reach(record, event, publication) for event in causes)]:
+    unexplained = [publication for publication in missed if not any(can_reach(record, event, publication) for event in causes)]
+    broken = [publication for publication in unexplained if not was_given_up(record, publication)]
+    ruling.excuse("no-replay", len(unexplained) - len(broken))
+    if broken:
         ruling.breach("1:kept-lost" if record.is_kept(flow) else "1:live-lost", f"{describe(broken)} are missing")
     # A hub that loses all its links cannot learn whether the other hub has delivered what was under way.
     under_way = sum(event.began - 2 * MARGIN_SECONDS <= publication.at <= event.struck for publication in record.publications[flow].values()

@@ -144,6 +144,15 @@ class DrillBooksTest(LawCase):
         for count, kinds in (79, []), (78, ["1:miscounted"]):
             self.check(Story("server-kill-eu1-20").count(KEPT, accepted=count, delivered=count), *kinds)
 
+    def test_a_shared_topic_waits_two_minutes_for_a_silent_server(self):
+        for seconds, flow, gap_end, kinds in ((150, SHARED, 41, []), (150, SHARED, 25, ["1:uncounted"]), (150, KEPT, 41, ["1:kept-lost"]),
+                                              (50, SHARED, 41, ["1:kept-lost"])):
+            story = Story(f"server-cut-us1-{seconds}").gap(19, gap_end)
+            for note in story.notes:
+                if (note["by"], note.get("flow")) == ("us-subscriber-1", flow) and BEGAN <= note["at"] < 40:
+                    note["kind"] = "missed"
+            self.check(story, *kinds)
+
     def test_a_server_whose_clock_is_ahead_must_send_to_both_exporters(self):
         self.check(Story("clock-move-eu1-20").count(KEPT, accepted=79, delivered=79), "1:miscounted")
 
