@@ -165,3 +165,16 @@ TEST_LOOP(a_new_way_accounts_at_once_for_what_a_break_skips, 0, 2)
     ck_assert_int_eq(
         receivers_have_skipped_by_other_way(bridge_at(AP), link, entry->publication), _i == 0);
 }
+
+TEST(a_hub_without_any_link_awaits_the_origins_word_for_five_minutes)
+{
+    open_stream(1u << US);
+    cut(US, HUB);
+    publish_at_ap();
+    cut(AP, HUB);
+    run_for(290, false);
+    ck_assert_uint_eq(
+        bridge_tally_streams(bridge_at(HUB), DOWNSTREAM, SPAN_NONE, rig.now).books.waiting, 1);
+    run_for(20, false);
+    ck_assert_uint_eq(missed_on(HUB, DOWNSTREAM), 1);
+}

@@ -5,6 +5,7 @@
 #include "bridge/topics/streams/checkpoints.h"
 #include "bridge/topics/streams/stream_gaps.h"
 #include "bridge/topics/topics.h"
+#include "bridge/topics/transit/receivers.h"
 #include "bridge/topics/transit/standby.h"
 #include "bridge/topics/transit/transit_siblings.h"
 #include "core/member/topics/barrier.h"
@@ -190,12 +191,17 @@ expire(struct bridge *bridge, struct link *link, uint64_t age_max_ns)
     /* A sibling may go on while this bridge is cut off, so a sent entry is counted only when a checkpoint tells how the term has ended. */
     bool awaits_checkpoint = bridge->topics.has_met_sibling && !streams_is_disabled(link) &&
                              streams_has_lost_carrier(link);
+    bool is_down = !streams_is_disabled(link);
+    LINK_EACH_SESSION (link, session) {
+        is_down = is_down && !session_is_established(session);
+    }
     LIST_EACH (struct stream_entry, entry, &link->topics.streams.log.entries, in_log) {
         uint64_t age_ns = instant_between(entry->publication->arrived_at, bridge->now.mono);
         if (age_ns < age_max_ns) {
             break;
         }
-        if (!entry->is_sent || !awaits_checkpoint) {
+        if ((!entry->is_sent || !awaits_checkpoint) &&
+            !(is_down && receivers_await_origin(bridge, entry->publication))) {
             streams_drop(bridge, link, entry, cause, age_ns);
         }
     }

@@ -3,6 +3,7 @@
 #include "bridge/topics/transit/receivers.h"
 
 #include "base/cursor.h"
+#include "bridge/topics/carrier/carriers.h"
 #include "bridge/topics/origins/origins.h"
 #include "bridge/topics/rules/interest.h"
 #include "bridge/topics/rules/provenance.h"
@@ -317,6 +318,17 @@ receivers_have_skipped_by_other_way(
                     PUBLICATION_WAIT_MAX_NS - NEW_WAY_NS;
     return publication->way.size == 0 &&
            has_own_topic_other_way(bridge, link, publication, is_young);
+}
+
+bool
+receivers_await_origin(const struct bridge *bridge, const struct publication *publication)
+{
+    const struct instant now = bridge->now.mono;
+    const struct carrier *carrier =
+        publication->way.size == 0 ? NULL
+                                   : carriers_find(bridge, provenance_origin(publication->way));
+    return carrier != NULL && instant_between(carrier->able_since, now) < NEW_WAY_NS &&
+           instant_between(publication->arrived_at, now) < 10 * PUBLICATION_WAIT_MAX_NS;
 }
 
 static bool

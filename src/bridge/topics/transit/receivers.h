@@ -39,4 +39,7 @@ bool receivers_have_other_way(
 bool receivers_have_skipped_by_other_way(
     struct bridge *bridge, const struct link *link, const struct publication *publication);
 
+/* At a hub: whether the origin's link is down or new, so that its word on another way is missing. That holds for 5 minutes at most. */
+bool receivers_await_origin(const struct bridge *bridge, const struct publication *publication);
+
 #endif
