@@ -108,7 +108,7 @@ severity_of(struct findings *findings, const struct finding *finding, const stru
 {
     const struct finding_row *row = finding_row(finding->kind);
     bool alerts = alert != NULL && (alert->state == ALERT_FIRING || !waits_for_harm(finding));
-    if (row->impact == FINDING_NOTE || (finding->has_ended && !alerts)) {
+    if (row->impact == FINDING_NOTE || (finding->has_ended && !alerts && !finding->needs_repair)) {
         return FINDING_SEVERITY_NOTE;
     }
     /* An acknowledgement or a silence cannot make a broken bridge look healthy. */

@@ -190,6 +190,7 @@ struct finding {
     bool is_uncovered;      /* the siblings cannot take over, so a failure is one on them too */
     bool is_of_new_partner; /* findings_is_new_partner(); it raises no alert */
     bool has_ended;         /* it counts the last minutes, but the harm has stopped */
+    bool needs_repair;      /* it warns even then, and even if an outage has had the alert */
     uint32_t alert_delay_s; /* added to that of the row, when an outage may yet explain it */
     const char *alert_message;      /* where several findings share an alert; NULL: `cause` */
     int64_t value_billionths;       /* of the alert */

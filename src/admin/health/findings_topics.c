@@ -204,6 +204,8 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
         .remedy =
             gap.cause == GAP_MEMBER_CLOCK ? "have them published again; correct the clocks, and "
                                             "restart that server if its clock was set back"
+            : gap.cause == GAP_MEMBER_SILENT
+                ? "mend its network, or stop its clients; the gap grows until it returns"
             : gap.cause >= GAP_MEMBER_DOWN
                 ? "have that member's clients publish those of this time again"
             : gap.cause == GAP_SUBSCRIBERS_APART ? "have them published again; a kept topic has "
@@ -222,7 +224,8 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
                              ? (uint32_t)(3 * ADMIN_TOPICS_LOSS_NS / SEC_NS)
                              : FINDINGS_TOGETHER_S,
         .alert_message = cause.text,
-        .has_ended = true,
+        .has_ended = gap.cause != GAP_MEMBER_SILENT,
+        .needs_repair = gap.cause != GAP_MEMBER_DOWN,
     };
     findings_report(admin, &finding);
     json_decref(times);

@@ -24,6 +24,7 @@ static const char *const cause_names[] = {
     [GAP_REFUSED_WAY] = "refused_way",
     [GAP_SUBSCRIBERS_APART] = "subscribers_apart",
     [GAP_MEMBER_DOWN] = "member_down",
+    [GAP_MEMBER_SILENT] = "member_silent",
     [GAP_MEMBER_APART] = "member_apart",
 };
 

@@ -38,9 +38,10 @@ enum gap_cause {
     GAP_NEW_TOPICS,     /* the servers' cached routes lacked topics that a policy had added */
     GAP_REFUSED_WAY,    /* of imports: the hub has changed to a path that our policy refuses */
     GAP_SUBSCRIBERS_APART, /* of imports: a member with subscribers ran without a connection to the bridge */
-    GAP_MEMBER_DOWN,  /* a publishing member has failed or started */
-    GAP_MEMBER_APART, /* it ran all the time, without a connection to the bridge */
-    GAP_MEMBER_CLOCK, /* a server's clock has hidden our subscription */
+    GAP_MEMBER_DOWN,   /* a publishing member has failed or started */
+    GAP_MEMBER_SILENT, /* it has not returned yet, and may still run */
+    GAP_MEMBER_APART,  /* it ran all the time, without a connection to the bridge */
+    GAP_MEMBER_CLOCK,  /* a server's clock has hidden our subscription */
 };
 
 /* A link shows so many gaps. */

@@ -156,6 +156,21 @@ TEST_LOOP(a_member_that_does_not_return_leaves_a_gap_only_by_a_crash, 0, 2)
     ck_assert_int_eq(gap()->from.ns != 0, _i == 1);
 }
 
+TEST(the_gap_of_a_silent_member_is_open_until_it_returns)
+{
+    open_exporter();
+    publish(node);
+    pass(25 * SEC_NS); /* it answers no echo */
+    rig_disconnect(&rig, node->conn, SPAN("timeout"));
+    rig_pass(&rig, 12 * SEC_NS);
+    ck_assert_int_eq(gap()->cause, GAP_MEMBER_SILENT);
+    node->conn = rig_client_connect(&rig, US);
+    rig_peer_status(&rig, node);
+    rig_peer_describe(&rig, node);
+    ck_assert_int_eq(gap()->cause, GAP_MEMBER_APART);
+    ck_assert_int_eq(gap()->until.ns, rig.now.wall.ns);
+}
+
 TEST(a_new_server_has_a_gap_for_its_cached_routes_once_it_publishes)
 {
     open_exporter();
@@ -277,6 +292,24 @@ TEST_LOOP(topics_that_a_policy_adds_have_a_gap_beside_servers, 0, COUNT_OF(edits
     ck_assert_int_eq(gap()->cause == GAP_NEW_TOPICS, edits[_i].has_gap);
 }
 
+/* The sibling has sent the oldest publication of our log in that term. */
+static void
+confirm_oldest(uint64_t term)
+{
+    const struct stream_entry *entry = LIST_FIRST(
+        struct stream_entry, &bridge_link_topics(us(), TO_EU)->streams.log.entries, in_log);
+    const struct link_position position = { entry->publication->source, LINK_ALL_STREAMS,
+        entry->digest, entry->publication->stamp };
+    rig_far_send(&rig, far[TO_EU],
+        &(struct link_frame){ .type = LINK_FRAME_CHECKPOINT,
+            .checkpoint = { .epoch = term,
+                .term = term,
+                .revision = 2,
+                .state = LINK_TERM_OPEN,
+                .positions = &position,
+                .position_count = 1 } });
+}
+
 static const struct {
     enum lapse_answer answer;
     bool partner_changes;
@@ -305,6 +338,7 @@ TEST_LOOP(nothing_passes_a_lapse_until_a_sibling_sends_or_a_gap_is_reported, 0, 
     ck_assert_int_eq(frame.interest.degraded, lapses[_i].answer != ANSWER_LACKS_IT_TOO);
     if (lapses[_i].partner_changes) {
         begin_term(2, false);
+        confirm_oldest(2);
     }
     pass(5 * SEC_NS);
     ck_assert_int_eq(gap()->from.ns == 0, lapses[_i].partner_changes);
@@ -312,6 +346,31 @@ TEST_LOOP(nothing_passes_a_lapse_until_a_sibling_sends_or_a_gap_is_reported, 0, 
     ck_assert_uint_eq(exported_count(), !lapses[_i].partner_changes);
     ck_assert_uint_gt(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_INTEREST, &frame), 0);
     ck_assert(!frame.interest.degraded);
+}
+
+/* The link returns with the checkpoint of a sibling's old term, open (row 0) or closed, or with that of our own next term. */
+TEST_LOOP(a_checkpoint_after_an_outage_does_not_show_that_a_sibling_has_sent_a_lapse, 0, 3)
+{
+    open_exporter();
+    add_sibling();
+    rig_far_interest(&rig, far[TO_EU],
+        (struct link_interest){
+            .imports = true, .knows_subscribers = true, .patterns = LIST(T("#")) });
+    interrupt(0);
+    answer(ANSWER_HAS_IT);
+    if (_i == 0) {
+        publish(node);
+    }
+    pass(5 * SEC_NS);
+    rig_far_send(&rig, far[TO_EU],
+        &(struct link_frame){ .type = LINK_FRAME_CHECKPOINT,
+            .checkpoint = { .epoch = 2,
+                .term = _i == 2 ? 3 : 2,
+                .revision = _i == 2 ? 1 : 9,
+                .state = _i == 1 ? LINK_TERM_CLOSED : LINK_TERM_OPEN } });
+    begin_term(3, true);
+    pass(5 * SEC_NS);
+    ck_assert_int_eq(gap()->cause, GAP_BESIDE_SIBLING);
 }
 
 /* Another exporter's only checkpoint comes at the beginning (row 0) or at the end of the publication's wait. */

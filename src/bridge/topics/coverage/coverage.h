@@ -8,6 +8,7 @@
 #define BRIDGE_TOPICS_COVERAGE_COVERAGE_H
 
 #include "bridge/state/bridge_state.h"
+#include "bridge/topics/streams/stream_exporters.h"
 
 /* A server remembers for 30 s where a topic goes, and needs a moment to read our subscription. */
 #define ROUTE_CACHE_NS (31 * SEC_NS)
@@ -82,6 +83,13 @@ struct instant coverage_start_of(const struct bridge *bridge, const struct sourc
 
 /* The latest such time of all those sources. */
 struct instant coverage_start(const struct bridge *bridge);
+
+/* Whether a member has answered no echo for long. Unlike one that has closed its connections, it may still have clients. */
+static inline bool
+coverage_is_silent(struct instant proved_at, struct instant at)
+{
+    return proved_at.ns != 0 && instant_between(proved_at, at) > 2 * TERM_SILENCE_NS;
+}
 
 /* The instant by the present wall clock. */
 static inline struct wall

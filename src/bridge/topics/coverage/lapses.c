@@ -115,6 +115,29 @@ lapses_note_missed_term(struct bridge *bridge, struct instant since)
         false);
 }
 
+/*
+ * Whether a sibling has sent the publications up to that time. A position in our log shows it. With an empty log, an open term does,
+ * unless it may be our own next one, or one from before an outage that the sibling has passed on at our return.
+ */
+static bool
+has_sibling_sent(const struct bridge *bridge, const struct link *link, struct instant until)
+{
+    const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
+    const struct stream_log *log = &link->topics.streams.log;
+    if (!streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS)) {
+        return false;
+    }
+    if (stream_log_newest_found(log) >= (uint64_t)coverage_wall_of(bridge, until).ns) {
+        return true;
+    }
+    bool is_new = checkpoint->is.revision == 1 &&
+                  instant_between(checkpoint->changed_at, bridge->now.mono) < TOPICS_REVIEW_NS;
+    bool may_be_old = !link_session_is_greeted(&link_best_session(link)->protocol) &&
+                      instant_between(until, checkpoint->changed_at) < TOPICS_REVIEW_NS;
+    return list_empty(&log->entries) && checkpoint->is.state != LINK_TERM_CLOSED && !is_new &&
+           !may_be_old;
+}
+
 /* After the life of a log, a sibling that had the publications has sent or counted them, or has them in its backlog. */
 static void
 review_left(struct bridge *bridge, struct link *link)
@@ -129,10 +152,10 @@ review_left(struct bridge *bridge, struct link *link)
                                                                : streams->serves_since.ns;
     bool stays = serves && (count_connected_siblings(bridge) == 0 ||
                                instant_between(streams->serves_since, now) > SIBLINGS_HEARD_NS);
-    bool is_sent =
-        past_ns > SIBLINGS_HEARD_NS && streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS);
+    bool is_sent = past_ns > SIBLINGS_HEARD_NS && has_sibling_sent(bridge, link, left->until);
     bool is_over = past_ns > PUBLICATION_WAIT_MAX_NS && !serves;
-    if (stays || (is_over && !is_sent && left->cause != GAP_BESIDE_SIBLING)) {
+    if (stays || (is_over && left->cause != GAP_BESIDE_SIBLING &&
+                     !streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS))) {
         report(bridge, link, left);
     }
     if (stays || is_sent || is_over) {
@@ -157,6 +180,8 @@ bridge_topics_unready_ns(const struct bridge *bridge, struct instant now)
 static struct lapse
 lapse_of(const struct bridge *bridge, const struct source *source)
 {
+    bool is_silent =
+        source->lapse == LAPSE_ONGOING && coverage_is_silent(source->lapsed_at, source->changed_at);
     return (struct lapse){
         .from = source->lapsed_at,
         .until = source->lapse == LAPSE_OF_START  ? coverage_start_of(bridge, source)
@@ -166,6 +191,7 @@ lapse_of(const struct bridge *bridge, const struct source *source)
                  : source->first_published_at.ns == 0                        ? GAP_CUT_OFF
                  : source->is_hidden                                         ? GAP_MEMBER_CLOCK
                  : source->lapse == LAPSE_OF_BREAK && !source->has_restarted ? GAP_MEMBER_APART
+                 : is_silent                                                 ? GAP_MEMBER_SILENT
                                                                              : GAP_MEMBER_DOWN,
         .members = gap_members_of(source->url),
     };

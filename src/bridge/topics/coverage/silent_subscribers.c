@@ -3,7 +3,6 @@
 #include "bridge/topics/coverage/silent_subscribers.h"
 
 #include "base/cursor.h"
-#include "bridge/topics/streams/stream_exporters.h"
 
 static struct span
 node_of(const struct subscription *subscription)
@@ -11,18 +10,12 @@ node_of(const struct subscription *subscription)
     return ((const struct item *)subscription->owner)->is.key.node_id;
 }
 
-static bool
-is_silent(const struct bridge *bridge, struct instant proved_at)
-{
-    return proved_at.ns != 0 && instant_between(proved_at, bridge->now.mono) > 2 * TERM_SILENCE_NS;
-}
-
 void
 silent_subscribers_note_break(
     struct bridge *bridge, struct source *source, struct instant proved_at)
 {
     /* A member that returns may replace its first connection before it has named its subscriptions again. */
-    bool notes = is_silent(bridge, proved_at);
+    bool notes = coverage_is_silent(proved_at, bridge->now.mono);
     if (notes) {
         buf_reset(&source->awaited_patterns);
         source->awaited_until = instant_after(proved_at, MEMBER_TTL_NS);
@@ -70,7 +63,8 @@ silent_subscribers_hold(
     for (const struct subscription *match = matches; match != NULL && matches->next_match != NULL;
          match = match->next_match) {
         if (!feeds_can_reach(bridge->member, node_of(match)) &&
-            is_silent(bridge, sending_proved_at(bridge->member, node_of(match)))) {
+            coverage_is_silent(
+                sending_proved_at(bridge->member, node_of(match)), bridge->now.mono)) {
             return true;
         }
     }

@@ -241,6 +241,20 @@ TEST(a_symptom_raises_no_alert_during_or_after_its_outage)
     ck_assert_msg(symptom_alerts(NULL, LOSSES, 1), "new losses are another event");
 }
 
+TEST_LOOP(a_gap_still_warns_after_the_outage_that_had_its_alert, 0, 2)
+{
+    begin_rounds();
+    struct finding ended = LOSSES;
+    ended.has_ended = true;
+    ended.needs_repair = _i == 0;
+    ck_assert(!symptom_alerts(&cluster_lost, ended, 1));
+    ck_assert(!symptom_alerts(&cluster_lost, ended, 3600));
+    ck_assert(!symptom_alerts(&cluster_lost, ended, 1));
+    ck_assert(!symptom_alerts(NULL, ended, 1));
+    ck_assert_int_eq(finding_severity_of(json_array_get(admin_us.alerts.findings.shown.list, 0)),
+        _i == 0 ? FINDING_SEVERITY_WARNING : FINDING_SEVERITY_NOTE);
+}
+
 TEST(an_outage_hides_neither_older_nor_later_alerts_nor_other_links)
 {
     begin_rounds();
