@@ -244,6 +244,16 @@ class KeepTest(unittest.TestCase):
         self.restart()
         await_that("the loss is reported", lambda: "not confirmed when this bridge stopped: 3" in self.near.get("/v1/findings"))
 
+    def test_a_backlog_that_was_full_is_named_after_it_has_left(self):
+        self.begin(servers=False)
+        self.world.write_policies(RULES.replace("for: 1h", "for: 1h, size: 1MiB"))
+        self.world.reload(self.near)
+        self.publish(range(20), padding=100_000)
+        await_that("all are accepted", lambda: topics(self.near)["streams"]["accepted"] == 20)
+        self.subscribe()
+        self.await_backlog(waiting=0, state="live")
+        self.assertRegex(self.ctl("topics").stdout, r"queue_full +raise that limit")
+
     def test_a_backlog_outlasts_a_kill_and_another_far_bridge_but_not_its_link(self):
         self.begin(servers=False)
         self.publish(range(20))

@@ -25,10 +25,13 @@ admin_backlog_describe_state(const struct admin_link *link, const struct backlog
     case KEEP_LIVE:
         return "live";
     case KEEP_CATCHING_UP:
-        return "catching up";
+        return stream->drain_rate == 0 && stream->books.waiting >= stream->peak_waiting
+                   ? "catching up, but not shrinking; see limits.rate on both sides"
+                   : "catching up";
     case KEEP_NO_CONSENT:
-        return stream->has_consent       ? "live only: the sibling that sends does not keep"
-               : !link->is_up            ? "live only, until the partner has consented"
+        return stream->has_consent ? "live only: the sibling that sends does not keep"
+               : !link->is_up || (link->stats.has_streams && !stream->has_answer)
+                   ? "live only, until the partner has consented"
                : link->stats.has_streams ? "live only: the partner's import rule has no keep"
                                          : "live only: the partner's bridge is older than 0.6.0";
     case KEEP_NO_CARRIER:

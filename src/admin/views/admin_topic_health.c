@@ -188,14 +188,22 @@ admin_topics_rule_age(const struct admin_link *link, enum policy_direction direc
         rule->use.passed + rule->use.dropped);
 }
 
-/* The rules whose backlogs have dropped publications with this result at their limit, and that limit. Empty: there are none. */
+/*
+ * The rules whose backlogs have dropped publications with this result at their limit, and that limit. Empty: there are none.
+ * One that is live again is named only if backlogs account for all `count` losses of the link.
+ */
 static struct reason
-describe_full_backlogs(const struct admin_link *link, enum topic_result result)
+describe_full_backlogs(const struct admin_link *link, enum topic_result result, uint64_t count)
 {
     struct reason text = { "" };
+    uint64_t of_backlogs = 0;
+    EACH_BACKLOG (link, stream) {
+        of_backlogs += stream.books.results[result];
+    }
     EACH_BACKLOG (link, stream) {
         if ((result == TOPIC_QUEUE_FULL || result == TOPIC_EXPIRED) &&
-            stream.books.results[result] > 0 && stream.state != KEEP_LIVE) {
+            stream.books.results[result] > 0 &&
+            (stream.state != KEEP_LIVE || of_backlogs >= count)) {
             reason_add(&text, "%sthe backlog of rule %.*s has reached %s",
                 text.text[0] == '\0' ? "" : "; ", SPAN_ARGS(stream.rule_id),
                 result == TOPIC_EXPIRED ? "keep.for" : "keep.size");
@@ -245,7 +253,7 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
         uint64_t count = counters.results[i];
         if (count > 0 && admin_topics_age(link, admin_topics_key(link, direction, name, SPAN("")),
                              count) < ADMIN_TOPICS_LOSS_NS) {
-            const struct reason full = describe_full_backlogs(link, i);
+            const struct reason full = describe_full_backlogs(link, i, count);
             bool is_of_backlog = direction == POLICY_EXPORT && full.text[0] != '\0';
             (void)json_array_append_new(
                 list, json_pack("{s:s,s:o,s:o,s:s?}", "result", name, "count", admin_u64(count),

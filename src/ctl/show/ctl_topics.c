@@ -254,7 +254,8 @@ print_sides(const json_t *links, const char *list, const struct ctl_column *colu
         const json_t *link = json_array_get(links, i / 2);
         json_t *side = ctl_at(link, directions[i % 2]);
         json_t *items = list == NULL ? json_pack("[O]", side) : json_incref(ctl_at(side, list));
-        CTL_EACH (item, is_shown(links, i / 2, i % 2) ? items : NULL) {
+        /* A bridge lists the losses with one session, which need not be the one that is shown. */
+        CTL_EACH (item, columns == loss_columns || is_shown(links, i / 2, i % 2) ? items : NULL) {
             json_t *row = json_pack("{s:O*,s:s,s:s,s:O*,s:O*}", "bridge", ctl_at(link, "bridge"),
                 "link", ctl_text(link, "name"), "direction", directions[i % 2], "wants",
                 i % 2 == 0 ? ctl_at(link, "partner.wants") : NULL, "carrier",

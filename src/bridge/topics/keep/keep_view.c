@@ -23,6 +23,7 @@ bridge_next_backlog(const struct bridge *bridge, uint32_t link, enum backlog_lis
         .state = stream->state,
         .has_rule = stream->rule != POLICY_NO_RULE,
         .keeps = stream->consent_ns > 0,
+        .has_answer = stream->consent_stamp != 0,
         .has_consent = stream->heard_consent_ns > 0,
         .is_only_copy = keep_gaps_is_only_copy(bridge, stream),
         .books = stream->books,
