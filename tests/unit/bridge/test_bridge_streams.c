@@ -539,6 +539,20 @@ TEST(an_exporter_without_a_session_tells_a_new_sibling_of_its_older_publications
     ck_assert_uint_eq(count_notes(sibling, WAIT_UNLINKED, 7), 1);
 }
 
+/* Neither the sibling nor the partner is heard for 50 s. In row 1 the sibling's term has ended without the publication. */
+TEST_LOOP(an_idle_exporter_that_is_cut_off_counts_by_the_next_checkpoint, 0, 2)
+{
+    stand_by();
+    publish("1");
+    const struct link_position sent = position_of_sibling('1');
+    pass(50 * SEC_NS);
+    expect_books(0, 1, TOPIC_UNCERTAIN, 0);
+    confirm(_i == 0 ? sent : (struct link_position){ .source = 1 },
+        _i == 0 ? LINK_TERM_OPEN : LINK_TERM_CLOSED);
+    pass(SEC_NS);
+    expect_books(0, 0, _i == 0 ? TOPIC_NOT_CARRIER : TOPIC_LINK_DOWN, 1);
+}
+
 TEST(exporters_that_stop_together_wait_for_the_last_checkpoint)
 {
     stand_by();

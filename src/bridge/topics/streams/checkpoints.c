@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "bridge/topics/carrier/carriers.h"
 #include "bridge/topics/coverage/lapses.h"
+#include "bridge/topics/streams/stream_exporters.h"
 #include "bridge/topics/topics.h"
 
 /* A partner decides how often its checkpoint changes, so siblings get it no more often than this. */
@@ -158,18 +159,6 @@ is_newer(const struct link_checkpoint *a, const struct link_checkpoint *b)
     return a->term != b->term ? a->term > b->term : a->revision > b->revision;
 }
 
-static bool
-has_live_sibling(const struct bridge *bridge)
-{
-    BRIDGE_EACH_SIBLING(bridge, sibling)
-    {
-        if (sibling->liveness.state == SIBLING_ALIVE) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /*
  * Whether a sibling has replaced a hub's carrier while that was cut off, or still carries beside it. The carrier may have begun its
  * next term already. A frame that has waited in a silent connection gives a `break_at` that is too late.
@@ -181,7 +170,7 @@ has_missed_term(const struct bridge *bridge, const struct checkpoint *known,
     const struct bridge_topics *topics = &bridge->topics;
     if (known->direction != POLICY_IMPORT || !known->is_own || !topics->transit.has_rules ||
         !topics->has_met_sibling || heard->break_term == known->is.break_term ||
-        (has_live_sibling(bridge) &&
+        (streams_has_live_sibling(bridge) &&
             instant_between(break_at, bridge->now.mono) < TOPICS_REVIEW_NS)) {
         return false;
     }

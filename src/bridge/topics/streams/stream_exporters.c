@@ -48,6 +48,18 @@ streams_has_lost_carrier(const struct link *link)
 }
 
 bool
+streams_has_live_sibling(const struct bridge *bridge)
+{
+    BRIDGE_EACH_SIBLING(bridge, sibling)
+    {
+        if (sibling->liveness.state == SIBLING_ALIVE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
 streams_is_disabled(const struct link *link)
 {
     bool disabled = true;

@@ -27,4 +27,6 @@ bool streams_is_disabled(const struct link *link);
 /* Results count for the session that reads the log, or else for the link's first one. */
 struct session *streams_counting_session(const struct link *link);
 
+bool streams_has_live_sibling(const struct bridge *bridge);
+
 #endif

@@ -188,9 +188,6 @@ static void
 expire(struct bridge *bridge, struct link *link, uint64_t age_max_ns)
 {
     enum topic_result cause = streams_active_readers(link) == 0 ? TOPIC_LINK_DOWN : TOPIC_EXPIRED;
-    /* A sibling may go on while this bridge is cut off, so a sent entry is counted only when a checkpoint tells how the term has ended. */
-    bool awaits_checkpoint = bridge->topics.has_met_sibling && !streams_is_disabled(link) &&
-                             streams_has_lost_carrier(link);
     bool is_down = !streams_is_disabled(link);
     LINK_EACH_SESSION (link, session) {
         is_down = is_down && !session_is_established(session);
@@ -200,7 +197,7 @@ expire(struct bridge *bridge, struct link *link, uint64_t age_max_ns)
         if (age_ns < age_max_ns) {
             break;
         }
-        if ((!entry->is_sent || !awaits_checkpoint) &&
+        if (!streams_awaits_checkpoint(bridge, link, entry) &&
             !(is_down && receivers_await_origin(bridge, entry->publication))) {
             streams_drop(bridge, link, entry, cause, age_ns);
         }

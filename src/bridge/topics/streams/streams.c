@@ -226,7 +226,28 @@ is_counted_elsewhere(const struct bridge *bridge, const struct link *link, uint6
     return age_ns < PUBLICATION_WAIT_MAX_NS
                ? streams_is_served_elsewhere(bridge, link, age_ns)
                : streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS) &&
-                     link->topics.checkpoints[POLICY_EXPORT]->is.revision > 1;
+                     link->topics.checkpoints[POLICY_EXPORT]->is.revision > 1 &&
+                     link->topics.checkpoints[POLICY_EXPORT]->is.state != LINK_TERM_CLOSED;
+}
+
+bool
+streams_awaits_checkpoint(
+    const struct bridge *bridge, const struct link *link, const struct stream_entry *entry)
+{
+    const struct instant arrived_at = entry->publication->arrived_at;
+    if (!bridge->topics.has_met_sibling || streams_is_disabled(link)) {
+        return false;
+    }
+    if (entry->is_sent) {
+        return streams_has_lost_carrier(link);
+    }
+    /* An entry gets so old only in a stall or in this wait. The sibling may be back before its checkpoint. */
+    bool is_overdue = instant_between(arrived_at, bridge->now.mono) >
+                      PUBLICATION_WAIT_MAX_NS + 2 * SIBLINGS_HEARD_NS;
+    return may_be_sent_elsewhere(bridge, link, entry) &&
+           !streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS) &&
+           arrived_at.ns >= link->topics.streams.left_until.ns &&
+           (is_overdue || !streams_has_live_sibling(bridge));
 }
 
 void

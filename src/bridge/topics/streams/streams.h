@@ -83,4 +83,8 @@ bool streams_is_too_large(const struct session *session, size_t size);
 enum topic_result streams_check_session(
     const struct bridge *bridge, const struct crossing *crossing);
 
+/* Whether an expired entry was under way when this bridge was cut off. A sibling may have gone on, so only the next checkpoint tells its result. */
+bool streams_awaits_checkpoint(
+    const struct bridge *bridge, const struct link *link, const struct stream_entry *entry);
+
 #endif
