@@ -436,6 +436,8 @@ class KeepTest(unittest.TestCase):
         first.wait()
         start()
         pass_on(range(5, 20))
+        self.world.eu[0].popen.send_signal(signal.SIGSTOP)
+        time.sleep(6)  # the subscriber sends each 5 s, so the server dies while a request is open
         self.world.eu[0].kill()
         self.world.eu[0].start()
         pass_on(range(15, 30))
