@@ -166,7 +166,8 @@ struct coverage {
     enum former_exit former_exit;
     enum former_subscription former_subscription;
     struct wall former_advertised_at;
-    struct list sources; /* of struct source; the oldest first */
+    struct instant subscribed_at; /* when the patterns of our subscription last changed */
+    struct list sources;          /* of struct source; the oldest first */
     struct map sources_by_id;
     bool awaits_siblings; /* nothing leaves until they have answered whether they lack the same */
     struct lapse left;    /* that the links with `leaves_lapse` leave to a sibling */

@@ -216,12 +216,38 @@ open_beside_server(void)
     ck_assert_int_eq(gap()->from.ns, 0);
 }
 
-TEST(a_servers_clock_that_is_hours_ahead_leaves_no_gap)
+TEST(a_servers_clock_that_is_hours_ahead_leaves_a_gap_only_for_new_topics)
 {
     open_beside_server();
     run_server(30, DAY_S - 3600);
     run_server(30, 0);
     ck_assert_int_eq(gap()->from.ns, 0);
+    reload(EXPORTS("'a.**'"));
+    ck_assert_int_eq(gap()->cause, GAP_MEMBER_CLOCK);
+    ck_assert_uint_ge(wall_between(rig.now.wall, gap()->until) / SEC_NS, DAY_S - 3610);
+}
+
+/* In row 1 a policy adds topics meanwhile. */
+TEST_LOOP(a_server_that_was_cut_off_has_routes_for_the_topics_of_before, 0, 2)
+{
+    open_exporter();
+    pass(32 * SEC_NS);
+    struct sending_event event = { .node_id = SPAN(SERVER), .is_server = true };
+    coverage_note_sending(us(), &event);
+    pass(65 * SEC_NS);
+    event.change = SENDING_BREAKS;
+    event.proved_at = rig.now.mono;
+    coverage_note_sending(us(), &event);
+    pass(SEC_NS);
+    if (_i == 1) {
+        reload(EXPORTS("'a.**'"));
+    }
+    pass(100 * SEC_NS);
+    event.change = SENDING_BEGINS;
+    coverage_note_sending(us(), &event);
+    const struct wall returned = rig.now.wall;
+    pass(SEC_NS);
+    ck_assert_int_eq(gap()->until.ns, wall_after(returned, _i == 0 ? 0 : ROUTE_CACHE_NS).ns);
 }
 
 /* Row 0: the server's clock is a day ahead for a moment, and its routes then last a day. Row 1: both clocks are set ahead. */

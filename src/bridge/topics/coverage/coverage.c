@@ -145,6 +145,7 @@ note_beginning(struct bridge *bridge, struct source *source, const struct sendin
         source->lapse = LAPSE_OF_BREAK;
         has_routes |=
             !source->has_restarted && !event->is_hidden &&
+            bridge->topics.coverage.subscribed_at.ns <= source->lapsed_at.ns &&
             instant_between(source->lapsed_at, now) < MEMBER_EXPORTS_TTL_NS - MEMBER_REFRESH_NS;
         bridge->topics.coverage.awaits_siblings |=
             bridge->topics.has_met_sibling && topics_has_exports(bridge) && !source->has_restarted;

@@ -68,10 +68,21 @@ report(struct bridge *bridge, struct link *link, const struct lapse *lapse)
 void
 lapses_note_new_topics(struct bridge *bridge, struct link *link)
 {
+    const struct instant now = bridge->now.mono;
     report(bridge, link,
-        &(struct lapse){ .from = bridge->now.mono,
-            .until = instant_after(bridge->now.mono, ROUTE_CACHE_NS),
-            .cause = GAP_NEW_TOPICS });
+        &(struct lapse){
+            .from = now, .until = instant_after(now, ROUTE_CACHE_NS), .cause = GAP_NEW_TOPICS });
+    EACH_SOURCE (bridge, source) {
+        const struct instant frozen_until =
+            sending_routes_frozen_until(bridge->member, source->url);
+        if (!instant_reached(frozen_until, now)) {
+            report(bridge, link,
+                &(struct lapse){ .from = now,
+                    .until = instant_after(frozen_until, ROUTE_CACHE_NS),
+                    .cause = GAP_MEMBER_CLOCK,
+                    .members = gap_members_of(source->url) });
+        }
+    }
 }
 
 /* ---- Lapses that are left to a sibling ---- */

@@ -125,6 +125,9 @@ advertise(struct bridge *bridge, const struct text_list *patterns)
                                  MEMBER_EXPORTS_TTL_NS) != ITEMS_OK)) {
         return false;
     }
+    if (fresh != *digest) {
+        bridge->topics.coverage.subscribed_at = bridge->now.mono;
+    }
     *digest = fresh;
     return true;
 }

@@ -136,6 +136,7 @@ sending_note_clock(struct member *member, struct roster_node *node, struct span 
     if (instance != node->sending.instance) {
         node->sending.instance = instance;
         node->sending.hidden_until.ns = node->sending.skipped_until.ns = 0;
+        node->sending.frozen_until.ns = 0;
     }
     struct instant until = node->sending.hidden_until;
     bool was_hidden = !instant_reached(until, now);
@@ -145,6 +146,7 @@ sending_note_clock(struct member *member, struct roster_node *node, struct span 
     uint64_t back_ns = step_ns < -(int64_t)period_ns ? (uint64_t)-step_ns : 0;
     bool has_skipped = node->sending.skipped_until.ns != 0 &&
                        instant_between(node->sending.skipped_until, now) < MEMBER_REFRESH_NS;
+    node->sending.frozen_until.ns = max_u64(node->sending.frozen_until.ns, now.ns) + back_ns;
     until.ns += was_hidden ? back_ns : 0;
     until.ns = max_u64(until.ns, offset_ns > least_life_ns ? now.ns + period_ns : 0);
     bool is_hidden = !instant_reached(until, now);
@@ -174,4 +176,11 @@ sending_proved_at(const struct member *member, struct span node_id)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);
     return node == NULL ? (struct instant){ 0 } : node->sending.proved_at;
+}
+
+struct instant
+sending_routes_frozen_until(const struct member *member, struct span node_id)
+{
+    const struct roster_node *node = roster_find(&member->roster, node_id);
+    return node == NULL ? (struct instant){ 0 } : node->sending.frozen_until;
 }

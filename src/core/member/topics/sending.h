@@ -20,8 +20,9 @@ struct sending {
     struct instant proved_at;
     struct instant
         skipped_until;           /* its routes from the moment of SENDING_SKIPS began to age then */
-    uint64_t instance;           /* a hash: of the process for which the two times here hold */
+    uint64_t instance;           /* a hash: of the process for which the times of its clock hold */
     struct instant hidden_until; /* the server's clock may hide our subscription from its routes */
+    struct instant frozen_until; /* sending_routes_frozen_until() */
 };
 
 enum sending_change {
@@ -45,6 +46,9 @@ struct sending_event {
 
 /* Up to when the member's publications have arrived. .ns 0: it does not send. */
 struct instant sending_proved_at(const struct member *member, struct span node_id);
+
+/* A server whose clock was set back ages no cached route until this time. */
+struct instant sending_routes_frozen_until(const struct member *member, struct span node_id);
 
 /* ---- For the member ---- */
 
