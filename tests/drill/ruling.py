@@ -12,7 +12,7 @@ EXCEPTIONS = {
     "unconfirmed": "no bridge can deliver and record in one step, so `keep` repeats what a failed bridge or server has not confirmed",
     "separated": "siblings that cannot reach each other cannot know that the other one serves",
     "isolated-hub": "a hub that is cut off from all partners cannot learn that another hub carries their traffic",
-    "cut-off": "a bridge gets nothing of a host that is cut off from it, and a hub without links cannot learn what another hub has delivered",
+    "cut-off": "a bridge gets nothing of a server that is cut off from it or killed, and a hub without links cannot learn what another hub has delivered",
     "no-way": "while all paths are cut, and until the next dial, no installation passes a write or a live publication",
     "no-provider": "while a site has no server or no bridge, or a function raises or is denied, no installation passes what needs it",
     "under-way": "what is under way at an event fails or not by chance",

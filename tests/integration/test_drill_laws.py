@@ -153,6 +153,13 @@ class DrillBooksTest(LawCase):
                     note["kind"] = "missed"
             self.check(story, *kinds)
 
+    def test_a_shared_topic_must_not_pass_a_silent_server_early(self):
+        story = Story("server-cut-us1-150").gap(19, 171)
+        for note in story.notes:
+            if (note["by"], note.get("flow"), note["at"]) == ("us-subscriber-1", SHARED, 100):
+                note["kind"] = "missed"
+        self.check(story, "1:kept-lost")
+
     def test_a_server_whose_clock_is_ahead_must_send_to_both_exporters(self):
         self.check(Story("clock-move-eu1-20").count(KEPT, accepted=79, delivered=79), "1:miscounted")
 
