@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Rules with `keep`: the backlog on disk, between nodes and between MPREG servers, real ones if REFERENCE is set."""
+import contextlib
 import glob
+import hashlib
 import json
 import os
 import pathlib
 import re
 import shutil
 import signal
+import sqlite3
 import subprocess
 import time
 import unittest
@@ -84,7 +87,7 @@ class KeepTest(unittest.TestCase):
     def test_an_outage_between_servers(self):
         self.check_outage(servers=True)
 
-    def test_an_importer_that_restarts_during_an_outage_doubles_nothing(self):
+    def restart_importer_in_outage(self, change=None):
         """The frozen server confirms only after the link has broken, so no exporter gets that checkpoint."""
         self.begin(servers=True)
         server, subscriber = self.world.eu[0], self.subscribe()
@@ -97,13 +100,27 @@ class KeepTest(unittest.TestCase):
         self.world.wires[0].break_off()
         server.popen.send_signal(signal.SIGCONT)
         subscriber.await_count(20)
-        for _ in range(2):
-            self.assertEqual(self.far.stop(), 0)
-            self.far.start().await_fact("bridge.ready")
+        self.assertEqual(self.far.stop(), 0)
+        if change:
+            with contextlib.closing(sqlite3.connect(self.world.path("eu-1-state/state.db"))) as state, state:
+                [[value]] = state.execute(f"SELECT json_set(value, {change}) FROM settings WHERE name = 'checkpoints'")
+                state.execute("REPLACE INTO settings VALUES('checkpoints', ?, ?)", [value, hashlib.sha256(f"checkpoints{value}".encode()).hexdigest()])
+        self.far.start().await_fact("bridge.ready")
+        self.far.kill()
+        self.far.start()
         self.publish([20])
         self.world.wires[0].mend()
         subscriber.await_payload([20, ""])
-        self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(21)))
+        return [payload[0] for payload in subscriber.payloads()]
+
+    def test_an_importer_that_restarts_during_an_outage_doubles_nothing(self):
+        self.assertEqual(self.restart_importer_in_outage(), list(range(21)))
+
+    def test_a_damaged_checkpoint_costs_only_copies(self):
+        self.assertEqual(self.restart_importer_in_outage("'$.frames.us', '00ff'"), [*range(20), *range(10, 21)])
+
+    def test_a_checkpoint_from_before_the_last_run_is_ignored(self):
+        self.assertEqual(self.restart_importer_in_outage("'$.at_ms', 1"), [*range(20), *range(10, 21)])
 
     def check_failing_member(self, servers, stops_importer=False):
         """The subscriber's member stops reading and is then killed, so that publications are in its socket, at the importer and on the link."""

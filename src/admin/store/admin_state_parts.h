@@ -119,7 +119,8 @@ void stored_books_restore(struct admin_state *state, const json_t *settings);
 
 /* ---- stored_checkpoints.c ---- */
 
-void stored_checkpoints_save(struct admin_state *state, struct state_batch *batch, struct now now);
+/* After stored_gaps_save(), since a start compares their times. */
+void stored_checkpoints_save(struct admin_state *state, struct state_batch *batch);
 void stored_checkpoints_restore(struct admin_state *state, const json_t *settings, struct now now);
 
 /* ---- stored_gaps.c ---- */

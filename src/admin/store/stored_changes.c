@@ -405,7 +405,7 @@ stored_statistics_submit(struct admin_state *state, struct now now)
         usage_save(&state->usage, batch, now);
         stored_books_save(state, batch);
         stored_gaps_save(state, batch);
-        stored_checkpoints_save(state, batch, now);
+        stored_checkpoints_save(state, batch);
         bool is_due = instant_reached(state->ledger_due, now.mono);
         if (state->flows.has_news || (is_due && state->flows.by_key.count > 0)) {
             stored_put(batch, STATE_PUT_SETTING, "flows", flow_table_save(&state->flows, now));

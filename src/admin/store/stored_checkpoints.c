@@ -26,8 +26,9 @@ add_frame(json_t *frames, struct span federation, struct span frame, struct mem 
 }
 
 void
-stored_checkpoints_save(struct admin_state *state, struct state_batch *batch, struct now now)
+stored_checkpoints_save(struct admin_state *state, struct state_batch *batch)
 {
+    const struct now now = admin_now(state->admin);
     const struct bridge *bridge = state->admin->bridge;
     json_t *frames = json_object();
     struct buf frame;
@@ -70,6 +71,12 @@ stored_checkpoints_restore(struct admin_state *state, const json_t *settings, st
     const json_t *frames = json_object_get(stored, "frames");
     uint64_t age_ns = wall_between(stored_wall(stored_number(stored, "at_ms")), now.wall);
     const struct instant saved_at = { now.mono.ns - min_u64(now.mono.ns, age_ns) };
+    state->has_checkpoints = json_object_size(frames) > 0;
+    /* A release that does not know this setting has run since, so later terms may have lower epochs. */
+    if (stored_number(json_object_get(settings, "exporting"), "at_ms") >
+        stored_number(stored, "at_ms")) {
+        return;
+    }
     struct buf frame;
     buf_init(&frame, &state->mem, SIZE_MAX / 2);
     for (uint32_t link = 0; admin_bridge_seek_link(state->admin, &link); link++) {
@@ -80,5 +87,4 @@ stored_checkpoints_restore(struct admin_state *state, const json_t *settings, st
         }
     }
     buf_destroy(&frame);
-    state->has_checkpoints = json_object_size(frames) > 0;
 }
