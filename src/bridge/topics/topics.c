@@ -495,7 +495,13 @@ topics_close_sessions(struct bridge *bridge, bool has_sibling)
                       !link_session_is_greeted(&session->protocol)) &&
                   !has_tracked_term(session) && may_end;
     }
-    return may_end && (has_sibling || !awaits_other_exporter(bridge));
+    const struct instant confirmed_by = instant_after(topics->exit_at, LAST_CLOSING_NS);
+    if (!has_sibling && !bridge->stop.at_once && !instant_reached(confirmed_by, bridge->now.mono) &&
+        awaits_other_exporter(bridge)) {
+        topics_review_by(bridge, confirmed_by);
+        return false;
+    }
+    return may_end;
 }
 
 void

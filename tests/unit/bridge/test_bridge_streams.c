@@ -553,12 +553,26 @@ TEST_LOOP(an_idle_exporter_that_is_cut_off_counts_by_the_next_checkpoint, 0, 2)
     expect_books(0, 0, _i == 0 ? TOPIC_NOT_CARRIER : TOPIC_LINK_DOWN, 1);
 }
 
+TEST(a_stop_awaits_another_exporter_for_seconds_and_not_for_leave_time)
+{
+    stand_by();
+    rig.bridges[US].config.live.leave_time_ns = 35 * SEC_NS;
+    ck_assert(bridge_reconfigure(us(), &rig.bridges[US].config));
+    publish("1");
+    tell_checkpoint();
+    rig_stop(&rig, US);
+    pass(7 * SEC_NS);
+    ck_assert(us()->left);
+}
+
 TEST(exporters_that_stop_together_wait_for_the_last_checkpoint)
 {
     stand_by();
     publish("1");
     const struct link_position sent = position_of_sibling('1');
     rig_disconnect(&rig, far[TO_AP], SPAN("cut"));
+    rig.bridges[US].config.live.restart_grace_ns = 10 * SEC_NS;
+    ck_assert(bridge_reconfigure(us(), &rig.bridges[US].config));
     rig_stop(&rig, US);
     pass(3 * SEC_NS);
     ck_assert(!us()->left);
