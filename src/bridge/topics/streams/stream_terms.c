@@ -255,7 +255,9 @@ streams_review(struct bridge *bridge, struct link *link)
     (void)streams_follow_checkpoint(bridge, link, false);
     standby_expire(bridge, link, bridge->now.mono);
     /* A sibling may send an entry in its last moment, and the news of that takes a while. */
-    bool awaits_news = link->topics.streams.log.readers == 0 && bridge->topics.has_met_sibling;
+    bool awaits_news =
+        bridge->topics.has_met_sibling && (link->topics.streams.log.readers == 0 ||
+                                              (readers == 0 && !streams_has_lost_carrier(link)));
     /* A sibling goes on with a link that is disabled only here, and its checkpoint confirms what was under way. */
     bool is_taken_over = bridge->topics.has_met_sibling &&
                          link->admin.state == LINK_ADMIN_DISABLED &&
