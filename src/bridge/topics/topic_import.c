@@ -305,6 +305,15 @@ distribute(struct bridge *bridge, const struct crossing *crossing, struct link_p
     return here >= TOPIC_FIRST_LOSS || beyond == TOPIC_NO_INTEREST ? here : beyond;
 }
 
+/* The publisher's time, or an earlier one if the age shows that. */
+static struct wall
+published_at(const struct bridge *bridge, const struct link_publish *publish)
+{
+    uint64_t age_ns = min_u64(publish->age_ms, TRANSIT_AGE_MAX_NS / MS_NS) * MS_NS;
+    const struct wall by_age = { bridge->now.wall.ns - (int64_t)age_ns };
+    return by_age.ns < publish->timestamp.ns ? by_age : publish->timestamp;
+}
+
 static enum topic_result
 import_publication(struct bridge *bridge, struct link_publish *publish, struct crossing *crossing)
 {
@@ -334,9 +343,9 @@ import_publication(struct bridge *bridge, struct link_publish *publish, struct c
     result = add_subscribers(bridge, &receivers, publish->topic);
     result = result == TOPIC_NO_INTEREST && origin != NULL ? TOPIC_PASSED : result;
     result = result == TOPIC_PASSED && is_expired ? TOPIC_EXPIRED : result;
-    result = result == TOPIC_PASSED
-                 ? topic_admit(bridge, crossing, publish->timestamp, publish->birth.stamp)
-                 : result;
+    result = result == TOPIC_PASSED ? topic_admit(bridge, crossing, published_at(bridge, publish),
+                                          publish->birth.stamp)
+                                    : result;
     result = result == TOPIC_PASSED ? check_message(bridge, publish) : result;
     return result == TOPIC_PASSED ? distribute(bridge, crossing, publish, &receivers, origin)
                                   : result;
