@@ -205,7 +205,7 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
             gap.cause == GAP_MEMBER_CLOCK ? "have them published again; correct the clocks, and "
                                             "restart that server if its clock was set back"
             : gap.cause == GAP_MEMBER_SILENT
-                ? "mend its network, or stop its clients; the gap grows until it returns"
+                ? "mend its network, or stop its clients; all that they publish meanwhile is lost"
             : gap.cause >= GAP_MEMBER_DOWN
                 ? "have that member's clients publish those of this time again"
             : gap.cause == GAP_SUBSCRIBERS_APART ? "have them published again; a kept topic has "

@@ -25,8 +25,8 @@ admin_backlog_describe_state(const struct admin_link *link, const struct backlog
     case KEEP_LIVE:
         return "live";
     case KEEP_CATCHING_UP:
-        return stream->drain_rate == 0 && stream->books.waiting >= stream->peak_waiting
-                   ? "catching up, but not shrinking; see limits.rate on both sides"
+        return stream->is_stuck
+                   ? "catching up, but not shrinking; see limits.rate, and the partner's servers"
                    : "catching up";
     case KEEP_NO_CONSENT:
         return stream->has_consent ? "live only: the sibling that sends does not keep"

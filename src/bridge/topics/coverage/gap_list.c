@@ -17,8 +17,7 @@ static const struct {
     [GAP_SUBSCRIBERS_APART] = { 1,
         "it and its subscribers were cut off from the importing bridge" },
     [GAP_MEMBER_DOWN] = { 1, "it had failed or just started, and sent to no exporting bridge" },
-    [GAP_MEMBER_SILENT] = { 1,
-        "it has fallen silent, and may go on publishing to no exporting bridge" },
+    [GAP_MEMBER_SILENT] = { 1, "it has fallen silent, and this gap may last until it returns" },
     [GAP_MEMBER_APART] = { 2, "it was cut off from the exporting bridges" },
     [GAP_MEMBER_CLOCK] = { 2, "its clock ran ahead, which hides a bridge's subscription from it" },
 };

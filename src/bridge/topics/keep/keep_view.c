@@ -25,6 +25,8 @@ bridge_next_backlog(const struct bridge *bridge, uint32_t link, enum backlog_lis
         .keeps = stream->consent_ns > 0,
         .has_answer = stream->consent_stamp != 0,
         .has_consent = stream->heard_consent_ns > 0,
+        .is_stuck = stream->drain_rate == 0 && stream->books.waiting >= stream->peak_waiting &&
+                    instant_between(stream->reader.wanted_since, now.mono) > 2 * SIBLINGS_HEARD_NS,
         .is_only_copy = keep_gaps_is_only_copy(bridge, stream),
         .books = stream->books,
         .size = spool_size(&stream->spool),

@@ -29,6 +29,7 @@ struct backlog_view {
     enum keep_state state;
     bool has_rule;             /* else the rule is gone or has no `keep`, and the backlog drains */
     bool keeps;                /* else delivery is live only */
+    bool is_stuck;             /* it has had a subscriber for seconds, and has not shrunk */
     bool has_answer;           /* the partner has said whether it consents */
     bool has_consent;          /* of the partner, as it was last heard */
     bool is_only_copy;         /* a running sibling lacks a part of it */
