@@ -78,10 +78,10 @@ def bridges(rig: Rig, network: Network | None, programs: Path, link: dict[str, s
                {"near node": near_node, "near": near.process, "far": far.process, "far node": far_node})
 
 
-def bridges_alone(rig: Rig, _: None) -> Way:
+def bridges_alone(rig: Rig, _: None, programs: Path) -> Way:
     """The benchmark's ends are the nodes, as in the benchmark of calls."""
-    far = TopicBridge(rig, BUILD, 1, "eu", {"us": None})
-    near = TopicBridge(rig, BUILD, 0, "us", {"eu": far.link_port})
+    far = TopicBridge(rig, programs, 1, "eu", {"us": None})
+    near = TopicBridge(rig, programs, 0, "us", {"eu": far.link_port})
     return Way(f"nodes:{near.callers}", near.port, far.port, "us.bench.topic", {"near": near.process, "far": far.process})
 
 
@@ -110,7 +110,8 @@ def subjects(rig: Rig, more: dict[str, Callable[..., Way]], own: Callable[..., W
 
 
 def loopback(rig: Rig) -> None:
-    ways = {name: start(rig, None) for name, start in subjects(rig, {"bridges alone": bridges_alone, "one node": one_node}).items()}
+    alone = {f"{name} alone": partial(bridges_alone, programs=programs) for name, programs in rig.versions("bridges").items()}
+    ways = {name: start(rig, None) for name, start in subjects(rig, {**alone, "one node": one_node}).items()}
     yardstick = next((name for name in ways if name.startswith("NATS")), None)
     processes = ["caller", "near node", "near", "far", "far node"]
     rows = []
