@@ -55,7 +55,7 @@ rig_peer_status(struct rig *rig, const struct rig_peer *peer)
     const struct status status = {
         .server_url = peer->url,
         .cluster_id = rig->bridges[peer->bridge].config.federation,
-        .instance_id = peer->url,
+        .instance_id = peer->instance_id.size > 0 ? peer->instance_id : peer->url,
         .timestamp = rig->now.wall,
         .status = SPAN("ok"),
         .advertised_urls = { .items = &peer->url, .count = 1 },

@@ -80,6 +80,7 @@ struct rig_peer {
     uint32_t bridge;
     uint32_t conn;
     struct span url;
+    struct span instance_id;                    /* empty: its URL */
     struct catalog *view;                       /* of the cluster, as gossip told it */
     uint32_t read;                              /* messages of the inbox taken in so far */
     struct fabric_request calls[RIG_CALLS_MAX]; /* that came to it, the last ones */

@@ -129,6 +129,24 @@ send_to_node(struct bridge *bridge, struct session *session, struct span node_id
     return publication->may_queue ? feeds_send(bridge->member, node_id, publication) : result;
 }
 
+/* The subscriptions of a silent member have left the table. Its copies get half of the feeds' room, and its gap covers those that are dropped. */
+static void
+send_to_silent(struct bridge *bridge, const struct session *session,
+    const struct receivers *receivers, struct feed_publication *publication)
+{
+    publication->patience = FEED_PRESUMED;
+    EACH_SOURCE (bridge, source) {
+        if (silent_subscribers_may_read(bridge, source, publication->message.topic) &&
+            !text_list_has(
+                &(struct text_list){ receivers->nodes, receivers->count }, source->url)) {
+            publication->may_queue = may_queue(
+                session, publication->message.payload.size + session->topics.feed.queued_size);
+            enum member_call_result ignored = feeds_send(bridge->member, source->url, publication);
+            (void)ignored;
+        }
+    }
+}
+
 /*
  * Set the header that the import rule names. An origin that can change its way also gets those of all other
  * rules, so that a second way cannot bring a forged one. A reply has no known origin, and loses them.
@@ -184,6 +202,7 @@ deliver(struct bridge *bridge, const struct crossing *crossing, const struct lin
         },
         .label = link_position_is_kept(&publish->position) ? ARENA_JOIN(&bridge->arena, KEPT_LABEL_PREFIX, crossing->topic) : crossing->topic,
         .account = &session->topics.feed,
+        .patience = link_position_is_kept(&publish->position) ? FEED_IMPATIENT : FEED_PATIENT,
     };
     struct span ignored;
     enum topic_result result = topic_headers_replace(
@@ -196,6 +215,10 @@ deliver(struct bridge *bridge, const struct crossing *crossing, const struct lin
         enum member_call_result sent =
             send_to_node(bridge, session, receivers->nodes[i], &publication);
         result = sent == MEMBER_CALL_OK ? result : results[sent];
+    }
+    if (!instant_reached(bridge->topics.coverage.presumed_until, bridge->now.mono) && count > 0 &&
+        publication.patience == FEED_PATIENT) {
+        send_to_silent(bridge, session, receivers, &publication);
     }
     return result;
 }

@@ -177,6 +177,46 @@ TEST(the_wait_for_a_silent_subscriber_ends_before_the_publication_expires)
     ck_assert_uint_eq(imports(TOPIC_PASSED) + imports(TOPIC_NODE_DOWN), 1);
 }
 
+/* Row 0: the member returns. Row 1: it returns as a new process. Row 2: a sibling has carried too, and may have fed it. */
+TEST_LOOP(a_silent_member_gets_the_live_publications_of_its_last_30_seconds, 0, 3)
+{
+    open_streams(IMPORTS);
+    become_carrier();
+    struct rig_peer other = *rig_peer_join(&rig, US, "ws://us-other:1");
+    rig.peer_count--; /* pass() sends no STATUS for it */
+    rig_peer_subscribe(&rig, &other, "o", (struct text_list)LIST(T("a.*")), NO_TEXTS);
+    for (uint64_t i = 1; i <= 10; i++) {
+        import("a.x", i);
+        rig_peer_describe(&rig, node);
+        answer_echoes();
+        pass(8 * SEC_NS);
+        if (i == 4) {
+            rig_disconnect(&rig, other.conn, SPAN("timeout"));
+        }
+    }
+    if (_i == 2) {
+        told = (struct link_checkpoint){
+            .is_of_exports = true, .epoch = 8, .term = 5, .positions = &told_position
+        };
+        confirm((struct link_position){ .source = 1, .stamp = 10 }, LINK_TERM_OPEN);
+    }
+    answer_echoes();
+    pass(2 * SEC_NS);
+    other.conn = rig_client_connect(&rig, US);
+    other.instance_id = _i == 1 ? SPAN("new") : SPAN_NONE;
+    rig_peer_status(&rig, &other);
+    rig_peer_describe(&rig, &other);
+    rig_peer_subscribe(&rig, &other, "o", (struct text_list)LIST(T("a.*")), NO_TEXTS);
+    import("a.x", 11);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < rig.conns[other.conn].inbox_count; i++) {
+        struct fabric_publication fed;
+        count += rig_read_publication(&rig, rig.conns[other.conn].inbox[i], &fed);
+    }
+    ck_assert_uint_eq(count, _i == 0 ? 4 : 1);
+    rig.peer_count++;
+}
+
 TEST(kept_publications_wait_for_fences_and_others_do_not)
 {
     open_streams(IMPORTS);

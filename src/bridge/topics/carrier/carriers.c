@@ -286,6 +286,21 @@ closing_deadline(const struct bridge *bridge, const struct survey *survey)
     return deadline;
 }
 
+static enum term_successor
+find_successor(
+    const struct bridge *bridge, const struct carrier *carrier, const struct survey *survey)
+{
+    if (carrier->must_end || survey->carrier.size > 0) {
+        return SUCCESSOR_OTHER;
+    }
+    if (carrier->able_since.ns == INSTANT_NEVER.ns) {
+        return survey->able.size > 0 ? SUCCESSOR_OTHER : SUCCESSOR_NONE;
+    }
+    return carrier->candidate == carrier->session && is_first_choice(bridge, carrier, survey)
+               ? SUCCESSOR_SAME
+               : SUCCESSOR_OTHER;
+}
+
 /* Returns when the term has to be looked at again. `is_fit`: this bridge has joined its cluster, and was not stalled. */
 static struct instant
 review_term(
@@ -303,11 +318,9 @@ review_term(
     if (!stream_receiver_may_end(bridge, carrier)) {
         return receiver->closes_by;
     }
-    bool changes_way = carrier->must_end;
+    enum term_successor successor = find_successor(bridge, carrier, survey);
     origins_release(bridge, carrier);
-    stream_receiver_end(bridge, carrier,
-        changes_way || survey->able.size > 0 || survey->carrier.size > 0 ||
-            carrier->able_since.ns != INSTANT_NEVER.ns);
+    stream_receiver_end(bridge, carrier, successor);
     change_session(bridge, carrier, NULL);
     return INSTANT_NEVER;
 }

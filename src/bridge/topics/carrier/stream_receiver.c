@@ -57,6 +57,10 @@ write_checkpoint(struct bridge *bridge, struct stream_receiver *receiver,
     /* A bridge that has returned may bring a term that we did not know of, and siblings that are apart both carry. */
     if (checkpoint->is.term != receiver->own.term) {
         receiver->own.epoch = checkpoint_next_epoch(checkpoint);
+        /* The other carrier may feed the members that we cannot reach. */
+        if (receiver->own.revision > 0) {
+            feeds_drop_parked(bridge->member, &session->topics.feed);
+        }
     }
     receiver->written_at = bridge->now.mono;
     receiver->own.revision++;
@@ -396,7 +400,7 @@ stream_receiver_may_end(const struct bridge *bridge, const struct carrier *carri
 }
 
 void
-stream_receiver_end(struct bridge *bridge, struct carrier *carrier, bool has_successor)
+stream_receiver_end(struct bridge *bridge, struct carrier *carrier, enum term_successor successor)
 {
     struct stream_receiver *receiver = &carrier->receiver;
     struct session *session = carrier->session;
@@ -404,7 +408,12 @@ stream_receiver_end(struct bridge *bridge, struct carrier *carrier, bool has_suc
         !feeds_are_fenced(&session->topics.feed)) {
         receiver->intake = KEPT_REPEATED;
     }
-    if (has_successor) {
+    if (successor == SUCCESSOR_NONE) {
+        feeds_drop_parked(bridge->member, &session->topics.feed);
+    } else if (successor == SUCCESSOR_SAME && receiver->is_tracked &&
+               checkpoint_of(session)->is.term == receiver->own.term) {
+        feeds_restart(bridge->member, &session->topics.feed);
+    } else {
         feeds_drop(bridge->member, &session->topics.feed, receiver->is_tracked);
     }
     /* A carrier that has been replaced must not overwrite its successor. Without memory the term stays open, which doubles nothing. */

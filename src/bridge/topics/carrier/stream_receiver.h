@@ -68,7 +68,15 @@ stream_receiver_is_closing(const struct stream_receiver *receiver)
 /* Whether a closing term has nothing more to wait for. */
 bool stream_receiver_may_end(const struct bridge *bridge, const struct carrier *carrier);
 
-/* Write the closed checkpoint. With `has_successor`, publications that still wait for a member are dropped, since they would be late. */
-void stream_receiver_end(struct bridge *bridge, struct carrier *carrier, bool has_successor);
+/* Who has the next term. */
+enum term_successor {
+    SUCCESSOR_NONE = 0,
+    SUCCESSOR_SAME, /* this session, at once */
+    SUCCESSOR_OTHER,
+};
+
+/* Write the closed checkpoint, and drop the publications that would reach a member after those of the successor. */
+void stream_receiver_end(
+    struct bridge *bridge, struct carrier *carrier, enum term_successor successor);
 
 #endif

@@ -154,9 +154,7 @@ note_beginning(struct bridge *bridge, struct source *source, const struct sendin
         source->lapsed_at.ns =
             max_u64(now.ns - min_u64(now.ns, event->uptime_ns), bridge->started_at.ns);
     }
-    /* The same process names its subscriptions again within this time. */
-    source->awaited_until = instant_earlier(
-        source->awaited_until, instant_after(now, source->has_restarted ? 0 : TERM_SILENCE_NS));
+    silent_subscribers_note_return(bridge, source);
     source->instance = instance;
     source->is_hidden = event->is_hidden;
     source->is_server = event->is_server;

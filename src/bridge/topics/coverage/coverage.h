@@ -13,6 +13,9 @@
 /* A server remembers for 30 s where a topic goes, and needs a moment to read our subscription. */
 #define ROUTE_CACHE_NS (31 * SEC_NS)
 
+/* The wait for a sibling or member that is away. It covers a reboot. It has an end, since that host may never return. */
+#define ABSENCE_MAX_NS (300 * SEC_NS)
+
 /* In source.last_digest. */
 #define DIGEST_REPEATS UINT64_MAX
 
@@ -46,8 +49,9 @@ struct source {
     uint64_t lapsed_digest; /* of the last one before its lapse */
     enum lapse_kind lapse;  /* that is not decided yet */
     /* silent_subscribers.c */
-    struct buf awaited_patterns; /* each is a u32 size and the text */
-    struct instant awaited_until;
+    struct buf awaited_patterns;   /* each is a u32 size and the text */
+    struct instant awaited_until;  /* by kept publications */
+    struct instant presumed_until; /* by live ones, which hold up nobody */
     /* lapses.c */
     struct instant decided_by; /* .ns 0: the siblings are not asked yet */
     enum lapse_answer {

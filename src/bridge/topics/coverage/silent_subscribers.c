@@ -19,6 +19,8 @@ silent_subscribers_note_break(
     if (notes) {
         buf_reset(&source->awaited_patterns);
         source->awaited_until = instant_after(proved_at, MEMBER_TTL_NS);
+        source->presumed_until = instant_after(bridge->now.mono, ABSENCE_MAX_NS);
+        bridge->topics.coverage.presumed_until = source->presumed_until;
     }
     source->had_subscribers = false;
     LIST_EACH (
@@ -33,6 +35,16 @@ silent_subscribers_note_break(
     }
 }
 
+void
+silent_subscribers_note_return(const struct bridge *bridge, struct source *source)
+{
+    /* The same process names its subscriptions again within this time. */
+    const struct instant named_by =
+        instant_after(bridge->now.mono, source->has_restarted ? 0 : TERM_SILENCE_NS);
+    source->awaited_until = instant_earlier(source->awaited_until, named_by);
+    source->presumed_until = instant_earlier(source->presumed_until, named_by);
+}
+
 static bool
 was_read(const struct source *source, struct span topic)
 {
@@ -43,6 +55,13 @@ was_read(const struct source *source, struct span topic)
         }
     }
     return false;
+}
+
+bool
+silent_subscribers_may_read(
+    const struct bridge *bridge, const struct source *source, struct span topic)
+{
+    return !instant_reached(source->presumed_until, bridge->now.mono) && was_read(source, topic);
 }
 
 static bool

@@ -3,6 +3,7 @@
  * silent_subscribers.h - the subscribers of a member that has fallen silent.
  *
  * They may still be connected to that member. So their kept topics wait for as long as a subscription lives, also if others read them.
+ * Their live topics go on for the others, and a copy waits in the member's parked feed.
  * A member that closes its connections, or returns as a new process, has lost its subscribers, and nothing waits for it.
  */
 #ifndef BRIDGE_TOPICS_COVERAGE_SILENT_SUBSCRIBERS_H
@@ -13,6 +14,13 @@
 /* The source has ceased to send; all that it sent before `proved_at` has arrived. Call this before its subscriptions are removed. */
 void silent_subscribers_note_break(
     struct bridge *bridge, struct source *source, struct instant proved_at);
+
+/* The source sends again, and its `has_restarted` is set. */
+void silent_subscribers_note_return(const struct bridge *bridge, struct source *source);
+
+/* Whether the source had a subscriber of this topic when it fell silent, and may still return with it. */
+bool silent_subscribers_may_read(
+    const struct bridge *bridge, const struct source *source, struct span topic);
 
 /* Whether a kept publication on this topic of our cluster has to wait. `matches` are the topic's present subscriptions. */
 bool silent_subscribers_hold(

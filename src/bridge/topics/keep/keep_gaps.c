@@ -11,9 +11,6 @@
 /* A partner that has not changed to the sibling by then cannot reach it. */
 #define YIELD_NS (20 * SEC_NS)
 
-/* The wait for a sibling that is stopped or has closed its link. It covers a reboot. It has an end, since that host may never return. */
-#define RETURN_NS (300 * SEC_NS)
-
 void
 keep_gaps_add(struct kept_stream *stream, struct keep_gap gap)
 {
@@ -127,7 +124,7 @@ static uint64_t
 patience_ns(const struct bridge *bridge, const struct kept_stream *stream)
 {
     return is_heard(bridge, &stream->sibling) && !stream->sibling.is_unlinked ? YIELD_NS
-                                                                              : RETURN_NS;
+                                                                              : ABSENCE_MAX_NS;
 }
 
 static struct keep_gap

@@ -33,6 +33,7 @@ struct feed_message {
     struct list in_queue;
     struct instant expires_at;
     uint64_t serial;
+    enum feed_patience patience;
     size_t size;       /* of the message, which follows */
     struct span label; /* follows the message */
 };
@@ -47,7 +48,13 @@ struct label_count {
 
 struct feed {
     struct list in_member;
-    const struct peer *peer;
+    const struct peer *peer; /* NULL: the feed is parked */
+    struct peer_text url;
+    struct peer_text instance_id; /* of the process for which it is parked */
+    size_t size_limit;            /* of its last peer */
+    bool is_to_server;
+    bool
+        is_stalled; /* the member is silent, and what is sent now would be lost with the connection */
     struct feed_account *account;
     struct list queue;
     size_t queued_size;
@@ -58,7 +65,7 @@ struct feed {
     bool congested;
     struct instant
         silence_counts_until; /* until then, a silence of the whole server explains a missed ping */
-    struct instant sent_at;
+    struct instant used_at;
     /* Publications are numbered from 1. These are the numbers of the last one that: */
     uint64_t accepted;  /* feeds_send() has taken */
     uint64_t sent;      /* has left the queue for the connection */
@@ -75,7 +82,10 @@ struct feed {
 static struct conn_id
 open_connection(const struct feed *feed)
 {
-    if (!feed->peer->serial) {
+    if (feed->peer == NULL || feed->is_stalled) {
+        return CONN_NONE;
+    }
+    if (!feed->is_to_server) {
         return feed->peer->congested ? CONN_NONE : feed->peer->conn;
     }
     return feed->congested ? CONN_NONE : feed->conn;
@@ -100,7 +110,9 @@ static void
 drop(struct member *member, struct feed *feed, struct feed_message *message,
     enum feed_drop_reason reason)
 {
-    feed->account->dropped(feed->account, message->label, reason, 1);
+    if (message->patience != FEED_PRESUMED) {
+        feed->account->dropped(feed->account, message->label, reason, 1);
+    }
     unqueue(member, feed, message);
 }
 
@@ -108,7 +120,7 @@ static void
 note_sent(struct member *member, struct feed *feed, struct span label, uint64_t serial)
 {
     uint32_t labels = 0;
-    feed->sent_at = member->now->mono;
+    feed->used_at = member->now->mono;
     feed->sent = serial;
     LIST_EACH (struct label_count, known, &feed->unconfirmed, in_feed) {
         if (span_equal(known->label, label)) {
@@ -170,7 +182,7 @@ send_fence(struct member *member, struct feed *feed, struct conn_id conn)
     feed->unlabelled.fenced = feed->unlabelled.count;
     feed->fenced = feed->sent;
     feed->fenced_at = member->now->mono;
-    if (!feed->peer->serial) {
+    if (!feed->is_to_server) {
         feed->echo = echo_ask(member, conn, ECHO_FENCE);
         return;
     }
@@ -184,10 +196,10 @@ send_fence(struct member *member, struct feed *feed, struct conn_id conn)
 static struct conn_id
 fence_connection(const struct member *member, const struct feed *feed)
 {
-    if (member->leaving || !peer_is_up(feed->peer)) {
+    if (member->leaving || feed->peer == NULL || !peer_is_up(feed->peer)) {
         return CONN_NONE;
     }
-    return feed->peer->serial ? feed->conn : feed->peer->conn;
+    return feed->is_to_server ? feed->conn : feed->peer->conn;
 }
 
 /* Do what the account's fence needs of this feed. */
@@ -220,6 +232,8 @@ note_answer(struct member *member, struct feed *feed)
     feed->unlabelled.fenced = 0;
     feed->confirmed = feed->fenced > feed->confirmed ? feed->fenced : feed->confirmed;
     feed->fenced = 0;
+    member->feeds_due |= feed->is_stalled;
+    feed->is_stalled = false;
     follow_fence(member, feed);
 }
 
@@ -227,7 +241,7 @@ void
 feeds_fence(struct member *member, struct feed_account *account)
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
-        if (feed->account == account && feed->accepted > 0) {
+        if (feed->account == account && feed->accepted > 0 && feed->peer != NULL) {
             account->open_fences += feed->wanted == 0;
             feed->wanted = feed->accepted;
             follow_fence(member, feed);
@@ -251,8 +265,8 @@ feeds_note_echo(struct member *member, struct span node_id)
 {
     uint64_t answered = roster_find(&member->roster, node_id)->echoes[ECHO_FENCE].answered;
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
-        if (feed->fenced != 0 && !feed->peer->serial && feed->echo <= answered &&
-            span_equal(peer_text_span(&feed->peer->url), node_id)) {
+        if (feed->fenced != 0 && !feed->is_to_server && feed->echo <= answered &&
+            span_equal(peer_text_span(&feed->url), node_id)) {
             note_answer(member, feed);
         }
     }
@@ -261,10 +275,12 @@ feeds_note_echo(struct member *member, struct span node_id)
 /* ---- Sending ---- */
 
 static void
-lose_queue(struct member *member, struct feed *feed)
+lose_queue(struct member *member, struct feed *feed, bool spares_patient)
 {
     LIST_EACH (struct feed_message, message, &feed->queue, in_queue) {
-        drop(member, feed, message, FEED_DROP_DISCARDED);
+        if (!spares_patient || message->patience == FEED_IMPATIENT) {
+            drop(member, feed, message, FEED_DROP_DISCARDED);
+        }
     }
 }
 
@@ -276,7 +292,8 @@ flush(struct member *member, struct feed *feed)
     size_t flushed = 0;
     while ((message = oldest(feed)) != NULL) {
         if (instant_reached(message->expires_at, member->now->mono)) {
-            drop(member, feed, message, FEED_DROP_EXPIRED);
+            drop(member, feed, message,
+                feed->peer == NULL ? FEED_DROP_DISCARDED : FEED_DROP_EXPIRED);
             continue;
         }
         member->feeds_due = member->feeds_due || flushed >= FLUSH_SIZE_MAX;
@@ -292,11 +309,65 @@ flush(struct member *member, struct feed *feed)
         note_sent(member, feed, message->label, message->serial);
         unqueue(member, feed, message);
     }
-    if (message != NULL && feed->peer->serial && feed->conn.v == 0 && feed->dial_ticket == 0 &&
-        instant_reached(feed->dial_at, member->now->mono)) {
+    if (message != NULL && feed->peer != NULL && feed->is_to_server && feed->conn.v == 0 &&
+        feed->dial_ticket == 0 && instant_reached(feed->dial_at, member->now->mono)) {
         feed->dial_ticket = identified_dial_server(member, feed->peer, DIAL_FOR_PUBLICATIONS);
     }
     follow_fence(member, feed);
+}
+
+static bool
+is_connected(const struct peer *peer)
+{
+    return peer != NULL && (!peer->serial || peer->dialed);
+}
+
+/* A server that is blocked by a subscriber still sends its STATUS. One that is cut off or frozen does not. */
+static void
+note_silence(const struct member *member, struct feed *feed)
+{
+    const struct span url = peer_text_span(&feed->url);
+    const struct roster_node *node = roster_find(&member->roster, url);
+    bool is_silent =
+        node != NULL &&
+        instant_between(node->status.received_at, member->now->mono) > PONG_WAIT_NS / 2 &&
+        !member_is_bridge(member, url);
+    if (is_silent) {
+        feed->silence_counts_until = instant_after(member->now->mono, PONG_WAIT_NS);
+    }
+    feed->is_stalled = is_silent && (feed->is_stalled || feed->fenced != 0);
+}
+
+static bool
+was_silent(const struct member *member, const struct feed *feed)
+{
+    return feed->peer == NULL || !instant_reached(feed->silence_counts_until, member->now->mono);
+}
+
+/* The member of a parked feed is connected again. A new process has none of the subscribers for which the queue has waited. */
+static void
+resume(struct member *member, struct feed *feed, const struct peer *peer)
+{
+    if (peer->serial != feed->is_to_server ||
+        !span_equal(peer_text_span(&peer->instance_id), peer_text_span(&feed->instance_id))) {
+        lose_queue(member, feed, false);
+    }
+    feed->peer = peer;
+    feed->is_to_server = peer->serial;
+    note_silence(member, feed);
+}
+
+/* NULL: the account has no parked feed to this node. */
+static struct feed *
+find_parked(struct member *member, struct span node_id, const struct feed_account *account)
+{
+    LIST_EACH (struct feed, feed, &member->feeds, in_member) {
+        if (feed->peer == NULL && feed->account == account &&
+            span_equal(peer_text_span(&feed->url), node_id)) {
+            return feed;
+        }
+    }
+    return NULL;
 }
 
 /* NULL: no memory. */
@@ -308,9 +379,16 @@ ensure_feed(struct member *member, const struct peer *peer, struct feed_account 
             return feed;
         }
     }
-    struct feed *feed = mem_take(member->mem, sizeof(*feed));
+    struct feed *feed = find_parked(member, peer_text_span(&peer->url), account);
+    if (feed != NULL) {
+        resume(member, feed, peer);
+        return feed;
+    }
+    feed = mem_take(member->mem, sizeof(*feed));
     if (feed != NULL) {
         feed->peer = peer;
+        feed->url = peer->url;
+        feed->is_to_server = peer->serial;
         feed->account = account;
         list_init(&feed->queue);
         list_init(&feed->unconfirmed);
@@ -321,7 +399,7 @@ ensure_feed(struct member *member, const struct peer *peer, struct feed_account 
 
 /* parts[0] and parts[2] become the text before and after the payload. false: no memory. */
 static bool
-compose(struct member *member, const struct peer *peer, const struct pubsub_publish *message,
+compose(struct member *member, const struct feed *feed, const struct pubsub_publish *message,
     struct span *parts)
 {
     uint8_t id[sizeof(FEED_ID_PREFIX) + 32];
@@ -333,10 +411,10 @@ compose(struct member *member, const struct peer *peer, const struct pubsub_publ
         .headers = {
             .correlation_id = span_from(id, id_size),
             .source_cluster = member->config.cluster_id,
-            .routing_path = { &member->config.url, peer->serial ? 0 : 1 },
+            .routing_path = { &member->config.url, feed->is_to_server ? 0 : 1 },
             .federation_path = { &member->config.cluster_id, 1 },
             .has_hop_budget = true,
-            .hop_budget = peer->serial ? -1 : 0,
+            .hop_budget = feed->is_to_server ? -1 : 0,
         },
         .published = *message,
     };
@@ -354,12 +432,6 @@ compose(struct member *member, const struct peer *peer, const struct pubsub_publ
     return text.size > 0;
 }
 
-static bool
-is_connected(const struct peer *peer)
-{
-    return peer != NULL && (!peer->serial || peer->dialed);
-}
-
 bool
 feeds_can_reach(struct member *member, struct span node_id)
 {
@@ -370,16 +442,19 @@ enum member_call_result
 feeds_send(struct member *member, struct span node_id, const struct feed_publication *publication)
 {
     const struct peer *peer = member_peer_of(member, node_id);
-    if (!is_connected(peer)) {
+    struct feed *feed = is_connected(peer) ? ensure_feed(member, peer, publication->account)
+                                           : find_parked(member, node_id, publication->account);
+    if (!is_connected(peer) && (feed == NULL || publication->patience == FEED_IMPATIENT)) {
         return MEMBER_CALL_NOT_CONNECTED;
     }
     struct span parts[3] = { [1] = publication->message.payload };
-    struct feed *feed = ensure_feed(member, peer, publication->account);
-    if (feed == NULL || !compose(member, peer, &publication->message, parts)) {
+    if (feed == NULL || !compose(member, feed, &publication->message, parts)) {
         return MEMBER_CALL_TOO_MANY;
     }
     size_t size = parts[0].size + parts[1].size + parts[2].size;
-    if (size > member_size_limit(member, peer->conn)) {
+    feed->size_limit =
+        feed->peer == NULL ? feed->size_limit : member_size_limit(member, feed->peer->conn);
+    if (size > feed->size_limit) {
         return MEMBER_CALL_TOO_LARGE;
     }
     if (list_empty(&feed->queue) && open_connection(feed).v != 0) {
@@ -397,6 +472,7 @@ feeds_send(struct member *member, struct span node_id, const struct feed_publica
     }
     message->expires_at = instant_after(member->now->mono, PUBLICATION_WAIT_MAX_NS);
     message->serial = ++feed->accepted;
+    message->patience = publication->patience;
     message->size = size;
     struct packer packer = pack_into(message + 1, texts_size);
     (void)pack_parts(&packer, parts, COUNT_OF(parts));
@@ -404,6 +480,7 @@ feeds_send(struct member *member, struct span node_id, const struct feed_publica
     list_push(&feed->queue, &message->in_queue);
     feed->queued_size += size;
     feed->account->queued_size += size;
+    feed->used_at = feed->peer == NULL ? member->now->mono : feed->used_at;
     flush(member, feed);
     return MEMBER_CALL_OK;
 }
@@ -412,12 +489,11 @@ bool
 feeds_displace(
     struct member *member, const struct feed_account *account, struct span node_id, size_t size)
 {
-    const struct peer *peer = member_peer_of(member, node_id);
     struct feed *longest = NULL;
     size_t own_size = size;
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
         if (feed->account == account) {
-            own_size += feed->peer == peer ? feed->queued_size : 0;
+            own_size += span_equal(peer_text_span(&feed->url), node_id) ? feed->queued_size : 0;
             longest = longest == NULL || feed->queued_size > longest->queued_size ? feed : longest;
         }
     }
@@ -429,10 +505,29 @@ feeds_displace(
     return true;
 }
 
+/* The feed has no connection, fence or unconfirmed publication left. */
 static void
-clear(struct member *member, struct feed *feed, bool reports_unconfirmed)
+free_feed(struct member *member, struct feed *feed)
 {
-    lose_queue(member, feed);
+    lose_queue(member, feed, false);
+    list_remove(&feed->in_member);
+    mem_give(member->mem, feed, sizeof(*feed));
+}
+
+void
+feeds_drop_parked(struct member *member, const struct feed_account *account)
+{
+    LIST_EACH (struct feed, feed, &member->feeds, in_member) {
+        if (feed->peer == NULL && (account == NULL || feed->account == account)) {
+            free_feed(member, feed);
+        }
+    }
+}
+
+static void
+clear(struct member *member, struct feed *feed, bool reports_unconfirmed, bool spares_patient)
+{
+    lose_queue(member, feed, spares_patient);
     if (reports_unconfirmed) {
         report_unconfirmed(feed, FEED_DROP_UNCONFIRMED);
     }
@@ -445,7 +540,18 @@ feeds_drop(struct member *member, struct feed_account *account, bool reports_unc
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
         if (feed->account == account) {
-            clear(member, feed, reports_unconfirmed);
+            clear(member, feed, reports_unconfirmed, false);
+        }
+    }
+    feeds_drop_parked(member, account);
+}
+
+void
+feeds_restart(struct member *member, struct feed_account *account)
+{
+    LIST_EACH (struct feed, feed, &member->feeds, in_member) {
+        if (feed->account == account) {
+            clear(member, feed, true, was_silent(member, feed));
         }
     }
 }
@@ -454,8 +560,8 @@ void
 feeds_abandon(struct member *member, struct span node_id)
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
-        if (span_equal(peer_text_span(&feed->peer->url), node_id)) {
-            clear(member, feed, true);
+        if (span_equal(peer_text_span(&feed->url), node_id)) {
+            clear(member, feed, true, false);
         }
     }
 }
@@ -467,9 +573,10 @@ take_event(struct member *member, struct feed *feed, const struct event *event)
     feed->congested = event->kind == EVENT_CONGESTED;
     if (event->kind == EVENT_OPENED) {
         feed->conn = event->conn;
-        feed->sent_at = member->now->mono;
+        feed->is_stalled = false;
+        feed->used_at = member->now->mono;
     } else if (event->kind == EVENT_REFUSED || event->kind == EVENT_CLOSED) {
-        bool was_blocked = instant_reached(feed->silence_counts_until, member->now->mono) &&
+        bool was_blocked = !was_silent(member, feed) &&
                            (span_starts_with(event->reason, SPAN("keepalive ping timeout")) ||
                                span_starts_with(event->reason, SPAN("nothing heard")));
         bool refused = event->kind == EVENT_REFUSED;
@@ -480,8 +587,8 @@ take_event(struct member *member, struct feed *feed, const struct event *event)
         feed->dial_at = instant_after(member->now->mono, refused       ? SEC_NS
                                                          : was_blocked ? BLOCKED_PAUSE_NS
                                                                        : 0);
-        LOG_WARN(member->log, "feed.interrupted",
-            LOG_SPAN("node", peer_text_span(&feed->peer->url)), LOG_SPAN("reason", event->reason),
+        LOG_WARN(member->log, "feed.interrupted", LOG_SPAN("node", peer_text_span(&feed->url)),
+            LOG_SPAN("reason", event->reason),
             LOG_TEXT("advice", was_blocked
                                    ? "look for a subscriber of this server that does not read"
                                    : "check that the server runs"));
@@ -501,60 +608,55 @@ feeds_step(struct member *member, const struct event *event)
             is_own = true;
         }
         /* The member notes the congestion of a peer connection after this, and a tick follows. */
-        if (!conn_equal(event->conn, feed->peer->conn)) {
+        if (feed->peer != NULL && !conn_equal(event->conn, feed->peer->conn)) {
             flush(member, feed);
         }
     }
     return is_own;
 }
 
+/* End all that ties the feed to its peer. Only its queue stays. */
 static void
-free_feed(struct member *member, struct feed *feed, struct actions *actions)
+disconnect(struct member *member, struct feed *feed, struct actions *actions)
 {
     if (actions != NULL && feed->conn.v != 0) {
         actions_close(actions, feed->conn, CLOSE_NORMAL, SPAN("not needed any more"));
     }
-    lose_queue(member, feed);
     /* A node that stops reads our confirmation of its notice, and so all that was before. A sibling gets relays after that. */
     const struct roster_node *node =
-        actions == NULL ? NULL : roster_find(&member->roster, peer_text_span(&feed->peer->url));
+        actions == NULL ? NULL : roster_find(&member->roster, peer_text_span(&feed->url));
     if (actions != NULL && (node == NULL || node->stop.state == STOP_RUNNING ||
-                               member_is_bridge(member, peer_text_span(&feed->peer->url)))) {
+                               member_is_bridge(member, peer_text_span(&feed->url)))) {
         report_unconfirmed(feed, FEED_DROP_UNCONFIRMED);
     }
     forget_unconfirmed(member, feed);
     feed->account->open_fences -= feed->wanted != 0;
-    list_remove(&feed->in_member);
-    mem_give(member->mem, feed, sizeof(*feed));
-}
-
-/* A server that is blocked by a subscriber still sends its STATUS. One that is cut off or frozen does not. */
-static void
-note_silence(const struct member *member, struct feed *feed)
-{
-    const struct roster_node *node = roster_find(&member->roster, peer_text_span(&feed->peer->url));
-    if (node != NULL &&
-        instant_between(node->status.received_at, member->now->mono) > PONG_WAIT_NS / 2) {
-        feed->silence_counts_until = instant_after(member->now->mono, PONG_WAIT_NS);
-    }
+    feed->wanted = feed->fenced = feed->dial_ticket = 0;
+    feed->peer = NULL;
+    feed->conn = CONN_NONE;
+    feed->congested = false;
 }
 
 void
 feeds_sweep(struct member *member)
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
-        flush(member, feed);
+        if (feed->peer == NULL && feeds_can_reach(member, peer_text_span(&feed->url))) {
+            resume(member, feed, member_peer_of(member, peer_text_span(&feed->url)));
+        }
         note_silence(member, feed);
+        flush(member, feed);
         bool may_ask = feed->fenced == 0 ||
-                       (!feed->peer->serial &&
+                       (!feed->is_to_server &&
                            instant_between(feed->fenced_at, member->now->mono) > ECHO_AGAIN_NS);
         if (feed->confirmed < feed->sent && may_ask && fence_connection(member, feed).v != 0) {
             send_fence(member, feed, fence_connection(member, feed));
         }
         if (list_empty(&feed->queue) && !feed->congested && feed->dial_ticket == 0 &&
             instant_reached(feed->dial_at, member->now->mono) &&
-            instant_between(feed->sent_at, member->now->mono) > POOL_IDLE_NS) {
-            free_feed(member, feed, member->actions);
+            instant_between(feed->used_at, member->now->mono) > POOL_IDLE_NS) {
+            disconnect(member, feed, member->actions);
+            free_feed(member, feed);
         }
     }
 }
@@ -563,8 +665,17 @@ void
 feeds_free(struct member *member, const struct peer *peer, struct actions *actions)
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
-        if (feed->peer == peer) {
-            free_feed(member, feed, actions);
+        if (feed->peer != peer) {
+            continue;
+        }
+        bool parks = actions != NULL && was_silent(member, feed);
+        lose_queue(member, feed, parks);
+        disconnect(member, feed, actions);
+        if (parks) {
+            feed->instance_id = peer->instance_id;
+            feed->used_at = member->now->mono;
+        } else {
+            free_feed(member, feed);
         }
     }
 }

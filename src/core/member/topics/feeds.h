@@ -8,6 +8,9 @@
  *
  * No member acknowledges a publication. A *fence* is a request on the same connection, whose answer shows that the member has
  * processed everything before it.
+ *
+ * A member that falls silent may still have its subscribers. When its connection ends, its feeds are *parked*: publications wait
+ * there for their usual time, and no fence waits for them.
  */
 #ifndef CORE_MEMBER_FEEDS_H
 #define CORE_MEMBER_FEEDS_H
@@ -22,6 +25,13 @@ enum feed_drop_reason {
     FEED_DROP_EXPIRED,       /* it waited too long, here or at a blocked server */
     FEED_DROP_DISCARDED,     /* its node has gone, or by feeds_drop() */
     FEED_DROP_UNCONFIRMED,   /* it was sent, but no fence has confirmed it */
+};
+
+/* What becomes of a queued publication when its feed is parked. */
+enum feed_patience {
+    FEED_IMPATIENT = 0, /* it is dropped, since its sender repeats it or has a copy */
+    FEED_PATIENT,       /* it waits */
+    FEED_PRESUMED, /* it waits for a subscriber that may have gone, so its drop is not reported */
 };
 
 /* The caller's. It must live as long as the member. */
@@ -40,10 +50,11 @@ struct feed_publication {
         message; /* its parts are used, not the whole; the payload lives until the next step */
     struct span label; /* for feed_account.dropped() */
     struct feed_account *account;
+    enum feed_patience patience;
     bool may_queue; /* else a publication that would have to wait is MEMBER_CALL_CONGESTED */
 };
 
-/* false: feeds_send() would return MEMBER_CALL_NOT_CONNECTED. */
+/* false: feeds_send() would return MEMBER_CALL_NOT_CONNECTED for FEED_IMPATIENT. */
 bool feeds_can_reach(struct member *member, struct span node_id);
 
 MUST_CHECK enum member_call_result feeds_send(
@@ -62,13 +73,19 @@ bool feeds_displace(
  */
 void feeds_drop(struct member *member, struct feed_account *account, bool reports_unconfirmed);
 
+/* As feeds_drop(), but the account itself goes on at once. So patient publications stay in the feeds of silent members. */
+void feeds_restart(struct member *member, struct feed_account *account);
+
+/* Drop the parked feeds of the account, or with NULL of all. */
+void feeds_drop_parked(struct member *member, const struct feed_account *account);
+
 /* Drop what waits for this node and what it has not confirmed, in all accounts, so that no fence waits for it. */
 void feeds_abandon(struct member *member, struct span node_id);
 
 /* Put a fence behind all publications of the account so far. */
 void feeds_fence(struct member *member, struct feed_account *account);
 
-/* Whether each publication before the last feeds_fence() is confirmed, or was reported as dropped. */
+/* Whether each publication before the last feeds_fence() is confirmed, parked, or was reported as dropped. */
 static inline bool
 feeds_are_fenced(const struct feed_account *account)
 {
@@ -89,7 +106,7 @@ void feeds_note_echo(struct member *member, struct span node_id);
 /* Every few seconds: fence and expire publications, close idle connections, and dial again after a failure. */
 void feeds_sweep(struct member *member);
 
-/* The peer goes. With `actions`, the connections of its feeds are closed. */
+/* The peer goes. With `actions`, its feeds close their connections, and are parked if it was silent. */
 void feeds_free(struct member *member, const struct peer *peer, struct actions *actions);
 
 #endif

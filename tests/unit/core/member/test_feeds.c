@@ -18,6 +18,8 @@ static struct conn_id own;
 static struct feed_account account;
 static uint64_t expired; /* with the label that publish() gives */
 static uint64_t unconfirmed;
+static uint64_t discarded;
+static enum feed_patience patience;
 
 static void
 count_drops(
@@ -26,6 +28,7 @@ count_drops(
     ck_assert_ptr_eq(of, &account);
     ck_assert(span_is(label, "label"));
     expired += reason == FEED_DROP_EXPIRED ? count : 0;
+    discarded += reason == FEED_DROP_DISCARDED ? count : 0;
     unconfirmed += reason == FEED_DROP_UNCONFIRMED ? count : 0;
 }
 
@@ -39,6 +42,7 @@ publish(const char *payload, bool may_queue)
             .payload = span_from_text(payload) },
         .label = SPAN("label"),
         .account = &account,
+        .patience = patience,
         .may_queue = may_queue,
     };
     rig_begin(&rig);
@@ -86,7 +90,8 @@ start(void)
     rig.config.seeds = (struct text_list){ &seed, 1 };
     rig_start(&rig);
     account = (struct feed_account){ .dropped = count_drops };
-    expired = unconfirmed = 0;
+    expired = unconfirmed = discarded = 0;
+    patience = FEED_IMPATIENT;
     peer = rig_open(&rig, SERVER);
     run_seconds(1);
     ck_assert_int_eq(publish("\"first\"", true), MEMBER_CALL_OK);
@@ -187,4 +192,71 @@ TEST(an_idle_connection_closes_before_the_server_would_close_it)
     ck_assert(!rig_conn(&rig, own)->closing);
     run_seconds(15);
     ck_assert(rig_conn(&rig, own)->closing);
+}
+
+TEST(nothing_more_enters_the_connection_of_a_silent_server_until_it_answers)
+{
+    rig_run(&rig, 20 * SEC_NS);
+    ck_assert_int_eq(publish("\"waits\"", true), MEMBER_CALL_OK);
+    ck_assert_uint_eq(rig_count(&rig, own, "\"waits\""), 0);
+    answer_fence();
+    rig_run(&rig, MS_NS);
+    ck_assert_uint_eq(rig_count(&rig, own, "\"waits\""), 1);
+}
+
+/* The server is silent for so long. Then one publication of each kind is queued, and its peer connection ends. */
+static void
+lose_server_after(uint64_t silence_ns)
+{
+    tell(EVENT_CONGESTED, NULL);
+    rig_run(&rig, silence_ns);
+    ck_assert_int_eq(publish("\"impatient\"", true), MEMBER_CALL_OK);
+    patience = FEED_PRESUMED;
+    ck_assert_int_eq(publish("\"presumed\"", true), MEMBER_CALL_OK);
+    patience = FEED_PATIENT;
+    ck_assert_int_eq(publish("\"patient\"", true), MEMBER_CALL_OK);
+    fence();
+    rig_conn(&rig, peer)->open = false;
+    rig_step(
+        &rig, &(struct event){ .kind = EVENT_CLOSED, .conn = peer, .reason = SPAN("timeout") });
+    ck_assert(feeds_are_fenced(&account));
+}
+
+TEST(a_server_that_closes_without_a_silence_gets_no_parked_feed)
+{
+    lose_server_after(SEC_NS);
+    ck_assert_uint_eq(discarded, 2);
+    ck_assert_int_eq(publish("\"later\"", true), MEMBER_CALL_NOT_CONNECTED);
+}
+
+TEST(a_parked_feed_holds_up_no_fence_and_counts_what_runs_out)
+{
+    lose_server_after(20 * SEC_NS);
+    ck_assert_uint_eq(discarded, 1);
+    ck_assert_int_eq(publish("\"later\"", true), MEMBER_CALL_OK);
+    patience = FEED_IMPATIENT;
+    ck_assert_int_eq(publish("\"refused\"", true), MEMBER_CALL_NOT_CONNECTED);
+    fence();
+    ck_assert(feeds_are_fenced(&account));
+    rig_run(&rig, 36 * SEC_NS);
+    ck_assert_uint_eq(discarded, 3);
+    ck_assert_uint_eq(account.queued_size, 0);
+}
+
+/* Row 0: the account has gone on. Row 1: another one has. */
+TEST_LOOP(a_silent_server_that_returns_gets_what_has_waited, 0, 2)
+{
+    lose_server_after(20 * SEC_NS);
+    if (_i == 0) {
+        feeds_restart(rig.member, &account);
+    } else {
+        feeds_drop(rig.member, &account, true);
+    }
+    peer = rig_open(&rig, SERVER);
+    run_seconds(1);
+    ck_assert_int_eq(publish("\"later\"", true), MEMBER_CALL_OK);
+    own = rig_open_identified(&rig, SERVER);
+    ck_assert_uint_eq(rig_count(&rig, own, "pubsub"), _i == 0 ? 3 : 1);
+    ck_assert_ptr_nonnull(strstr(rig_last(&rig, own, "pubsub")->text, "\"later\""));
+    ck_assert_uint_eq(discarded, _i == 0 ? 1 : 2);
 }
