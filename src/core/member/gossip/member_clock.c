@@ -105,14 +105,29 @@ prolong_entries(struct member *member, const struct roster_node *node, struct wa
     items_prolong_services(member->items, peer_text_span(&node->url), &hearing);
 }
 
+/* A connection that recovers brings the messages of its silence at once. Their old times say nothing about the clock. */
+static bool
+has_waited_on_path(struct roster_node *node, struct wall shown, struct now now)
+{
+    struct roster_clock *clock = &node->clock;
+    if (instant_between(clock->noted_at, now.mono) > 2 * MEMBER_STATUS_NS &&
+        clock->backlog_until.ns <= clock->noted_at.ns) {
+        clock->backlog_until = instant_after(now.mono, BACKLOG_NS);
+    }
+    return !instant_reached(clock->backlog_until, now.mono) &&
+           shown.ns < roster_clock(node, now).ns - CLOCK_STEP_NS;
+}
+
 void
 member_note_clock(struct member *member, struct roster_node *node, const struct status *status)
 {
     struct roster_clock *clock = &node->clock;
     /* A STATUS that has waited during our pause shows an old time. */
-    if (clock->count > 0 && member_reads_backlog(member)) {
+    if (clock->count > 0 && (member_reads_backlog(member) ||
+                                has_waited_on_path(node, status->timestamp, *member->now))) {
         return;
     }
+    clock->noted_at = member->now->mono;
     uint64_t count = clock->count;
     roster_note_clock(node, status->timestamp, member->now->mono);
     if (count > 0 && clock->count > count) {

@@ -32,6 +32,8 @@ struct roster_clock {
     uint64_t count;
     int64_t ahead_ns[2];
     int64_t warned_ns; /* the offset that was told last; 0: none */
+    struct instant noted_at;
+    struct instant backlog_until; /* messages of a silence arrive until then */
 };
 
 /* The numbers of a node's newest STATUS (cluster-protocol.md 2). */

@@ -328,6 +328,20 @@ TEST(a_status_that_was_long_on_its_way_is_no_clock_behind)
     ck_assert_uint_eq(told.offsets, 0);
 }
 
+TEST(statuses_that_waited_for_a_cut_path_are_no_clock_behind)
+{
+    show_clock(a, A, 0);
+    rig_run(&rig, 28 * SEC_NS);
+    for (int64_t age_s = 23; age_s > 0; age_s -= 5) {
+        show_clock(a, A, -age_s * SECOND);
+    }
+    ck_assert_uint_eq(told.offsets, 0);
+    rig_run(&rig, 2 * SEC_NS);
+    show_clock(a, A, -20 * SECOND);
+    show_clock(a, A, -20 * SECOND);
+    ck_assert_uint_eq(told.offsets, 1);
+}
+
 TEST(statuses_that_waited_during_our_pause_are_no_clock_behind)
 {
     show_clock(a, A, 0);
