@@ -261,17 +261,6 @@ class KeepTest(unittest.TestCase):
         self.restart()
         await_that("the loss is reported", lambda: "not confirmed when this bridge stopped: 3" in self.near.get("/v1/findings"))
 
-    def test_a_backlog_that_a_rate_holds_up_says_so(self):
-        self.begin(servers=False)
-        self.world.write_policies(RULES.replace("keep: {for: 1h}", "keep: {for: 1h}, limits: {rate: 1/m}"))
-        self.world.reload(self.near)
-        subscriber = self.subscribe()
-        self.publish([0])
-        subscriber.await_count(1)
-        self.await_backlog(waiting=0)
-        self.publish(range(1, 100))
-        await_that("the state is shown", lambda: "not shrinking; see limits.rate" in self.ctl("topics").stdout)
-
     def test_a_backlog_that_was_full_is_named_after_it_has_left(self):
         self.begin(servers=False)
         self.world.write_policies(RULES.replace("for: 1h", "for: 1h, size: 1MiB"))

@@ -443,6 +443,30 @@ TEST(the_export_rate_delays_kept_publications)
     expect_books(6, 0, TOPIC_RATE_LIMITED, 0);
 }
 
+static bool
+is_shown_as_stuck(void)
+{
+    struct backlog_view view = { .is_stuck = false };
+    ck_assert(bridge_next_backlog(us(), TO_EU, BACKLOGS_PRESENT, rig.now, &view));
+    ck_assert(view.state == KEEP_CATCHING_UP && view.has_answer);
+    return view.is_stuck;
+}
+
+TEST(a_backlog_is_shown_as_stuck_until_it_shrinks)
+{
+    open_with_backlog(
+        "topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1h}, limits: {rate: 1/m}, ") "}\n",
+        "abcdef");
+    pass(35 * SEC_NS);
+    tell_interest("a.#");
+    ck_assert(!is_shown_as_stuck());
+    pass(8 * SEC_NS);
+    ck_assert_str_ne(exported(), "");
+    ck_assert(is_shown_as_stuck());
+    confirm_all();
+    ck_assert(!is_shown_as_stuck());
+}
+
 /* The partner says how it uses this link for our own publications. */
 static void
 tell_use(enum link_origin_use use)
