@@ -244,6 +244,8 @@ struct carrier {
     struct instant handover_at;  /* while `session` is interrupted; INSTANT_NEVER: no timer */
     struct instant outranked_at; /* while `session` is degraded and a sibling is not; likewise */
     bool was_alone;              /* during this interruption there was no other way either */
+    bool
+        was_isolated; /* a sibling fell silent while no session worked, and who carries is not settled since */
 };
 
 struct link_topics {

@@ -488,6 +488,38 @@ TEST_LOOP(a_carrier_reports_subscribers_that_were_cut_off, 0, 2)
     ck_assert_int_eq(gap()->cause == GAP_SUBSCRIBERS_APART, _i == 0);
 }
 
+/*
+ * The sibling falls silent while the link does not work. Then the partner has the checkpoints of that sibling's term. In row 1 they
+ * cease. In row 2 the sibling has not fallen silent, and so its claim would be known.
+ */
+TEST_LOOP(a_bridge_that_was_cut_off_waits_for_the_sibling_that_has_replaced_it, 0, 3)
+{
+    static const uint64_t waits_s[] = { 15, 8, 1 };
+    far_features = LINK_FEATURE_STREAMS;
+    open_world("topics: {import: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n");
+    add_sibling();
+    for (uint32_t i = 0; i < 20; i++) {
+        rig.peer_count -= _i != 2; /* pass() sends no STATUS for the sibling */
+        pass(SEC_NS);
+        rig.peer_count += _i != 2;
+    }
+    uint64_t waited_s = 0;
+    while (bridge_link_topics(us(), TO_EU)->carrier->session == NULL && waited_s < 30) {
+        rig_far_send(&rig, far[TO_EU],
+            &(struct link_frame){ .type = LINK_FRAME_CHECKPOINT,
+                .checkpoint = { .is_of_exports = true,
+                    .epoch = 2,
+                    .term = 7,
+                    .revision = _i == 1 ? 1 : 1 + waited_s,
+                    .state = LINK_TERM_OPEN } });
+        rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
+        pass(SEC_NS);
+        waited_s++;
+    }
+    ck_assert_uint_ge(waited_s, waits_s[_i]);
+    ck_assert_uint_le(waited_s, waits_s[_i] + 1);
+}
+
 static void
 report(int64_t from, enum gap_cause cause, const char *member)
 {

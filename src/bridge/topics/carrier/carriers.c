@@ -26,6 +26,9 @@
 /* The closed checkpoint of a stopping bridge leaves this long before its links close. */
 #define LAST_CHECKPOINT_NS (250 * MS_NS)
 
+/* After a repair, a link is dialed anew at once, while TCP can take this long to revive the connection to a sibling. */
+#define REUNION_NS (15 * SEC_NS)
+
 /* The carrier state that the siblings advertise. */
 struct survey {
     struct span carrier;   /* the lowest URL, or empty */
@@ -258,6 +261,33 @@ change_session(struct bridge *bridge, struct carrier *carrier, struct session *s
     carrier->was_alone = false;
 }
 
+/* A bridge that loses its links and a sibling together may itself be cut off. */
+static void
+note_isolation(const struct bridge *bridge, struct carrier *carrier)
+{
+    if (carrier->candidate != NULL) {
+        carrier->was_isolated &=
+            instant_between(carrier->able_since, bridge->now.mono) < REUNION_NS;
+        return;
+    }
+    BRIDGE_EACH_SIBLING(bridge, sibling)
+    {
+        carrier->was_isolated |=
+            sibling->liveness.is_connected && !liveness_keeps_work(&sibling->liveness);
+    }
+}
+
+/* Whether this bridge has just returned, and the partner's checkpoints show that a sibling carries. Its claim is still to come. */
+static bool
+was_replaced(const struct bridge *bridge, const struct carrier *carrier)
+{
+    const struct checkpoint *last = carrier->checkpoint;
+    return carrier->was_isolated && last->version != 0 && !last->is_own &&
+           last->is.state == LINK_TERM_OPEN &&
+           instant_between(last->changed_at, bridge->now.mono) <
+               CHECKPOINT_REFRESH_NS + SIBLINGS_HEARD_NS;
+}
+
 /* Whether the term cannot go on, whatever other ways there are. */
 static bool
 is_over(const struct bridge *bridge, const struct carrier *carrier)
@@ -271,7 +301,7 @@ is_over(const struct bridge *bridge, const struct carrier *carrier)
                                                   bridge->topics.exit_at.ns != INSTANT_NEVER.ns);
     bool is_spent = receiver->intake != KEPT_TAKEN && receiver->queue.lane_count == 0;
     return !session_is_established(session) || is_renewed || is_leaving || is_spent ||
-           carrier->must_end;
+           carrier->must_end || was_replaced(bridge, carrier);
 }
 
 static struct instant
@@ -371,21 +401,25 @@ elect(struct bridge *bridge, struct carrier *carrier, bool has_joined)
     struct instant due = stalled ? now : INSTANT_NEVER;
     carrier->unfit_at = has_joined && !stalled ? carrier->unfit_at : now;
     carrier->able_since = able ? instant_earlier(carrier->able_since, now) : INSTANT_NEVER;
+    note_isolation(bridge, carrier);
     if (carrier->session != NULL) {
         due = instant_earlier(due, review_term(bridge, carrier, &survey, has_joined && !stalled));
     }
+    carrier->was_isolated &= survey.carrier.size == 0;
     bool is_vacant = carrier->session == NULL && survey.carrier.size == 0;
     carrier->vacant_since = is_vacant ? instant_earlier(carrier->vacant_since, now) : INSTANT_NEVER;
     if (survey.carrier.size > 0 && first_claimant(bridge, carrier, CLAIM_STREAMS).size == 0) {
         checkpoint_note_untracked(bridge, carrier->checkpoint);
     }
-    if (!able || !is_vacant || !is_first_choice(bridge, carrier, &survey)) {
+    if (!able || !is_vacant || !is_first_choice(bridge, carrier, &survey) ||
+        was_replaced(bridge, carrier)) {
         return due;
     }
     if (!instant_reached(starts_at(bridge, carrier), now)) {
         return instant_earlier(due, starts_at(bridge, carrier));
     }
     if (stream_receiver_begin(bridge, &carrier->receiver, carrier->candidate)) {
+        carrier->was_isolated = false;
         change_session(bridge, carrier, carrier->candidate);
         stream_receiver_review(bridge, carrier);
     }
