@@ -225,6 +225,7 @@ TEST(a_servers_clock_that_is_hours_ahead_leaves_a_gap_only_for_new_topics)
     reload(EXPORTS("'a.**'"));
     ck_assert_int_eq(gap()->cause, GAP_MEMBER_CLOCK);
     ck_assert_uint_ge(wall_between(rig.now.wall, gap()->until) / SEC_NS, DAY_S - 3610);
+    ck_assert_str_eq(gap()->members.text, SERVER);
 }
 
 /* In row 1 a policy adds topics meanwhile. */

@@ -115,6 +115,14 @@ is_of_imports(const struct stream_gap *gap)
     return gap->cause == GAP_REFUSED_WAY || gap->cause == GAP_SUBSCRIBERS_APART;
 }
 
+/* The gap of a clock can reach hours ahead, and must not absorb the events of that time. */
+static bool
+are_of_one_kind(const struct stream_gap *a, const struct stream_gap *b)
+{
+    return is_of_imports(a) == is_of_imports(b) &&
+           (a->cause == GAP_MEMBER_CLOCK) == (b->cause == GAP_MEMBER_CLOCK);
+}
+
 void
 gap_list_report(struct bridge *bridge, struct link *link, struct stream_gap gap)
 {
@@ -129,7 +137,7 @@ gap_list_report(struct bridge *bridge, struct link *link, struct stream_gap gap)
         LOG_U64("from_ms", (uint64_t)gap.from.ns / MS_NS),
         LOG_U64("until_ms", (uint64_t)gap.until.ns / MS_NS), LOG_TEXT("reason", text.text));
     if (newest == NULL || gap.from.ns > newest->until.ns || gap.until.ns < newest->from.ns ||
-        is_of_imports(newest) != is_of_imports(&gap)) {
+        !are_of_one_kind(newest, &gap)) {
         add(bridge, streams, &gap);
         return;
     }
