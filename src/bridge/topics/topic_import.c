@@ -202,7 +202,7 @@ deliver(struct bridge *bridge, const struct crossing *crossing, const struct lin
         },
         .label = link_position_is_kept(&publish->position) ? ARENA_JOIN(&bridge->arena, KEPT_LABEL_PREFIX, crossing->topic) : crossing->topic,
         .account = &session->topics.feed,
-        .patience = link_position_is_kept(&publish->position) ? FEED_IMPATIENT : FEED_PATIENT,
+        .patience = link_position_is_kept(&publish->position) || publish->answers != 0 ? FEED_IMPATIENT : FEED_PATIENT,
     };
     struct span ignored;
     enum topic_result result = topic_headers_replace(

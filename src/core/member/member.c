@@ -94,7 +94,7 @@ member_free(struct member *member)
             member_free_peer(member, member->peers[slot], NULL);
         }
     }
-    feeds_drop_parked(member, NULL);
+    feeds_end_waiting(member, NULL);
     mem_give(mem, member->peers, member->peer_room * sizeof(*member->peers));
     member_free_offers(member);
     member_free_owed(member);

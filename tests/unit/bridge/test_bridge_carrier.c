@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_carrier.c - one bridge as carrier, beside a partner that has streams. */
+#include "bridge/topics/carrier/stream_receiver.h"
 #include "bridge/topics/rules/topic_filter.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/stream_world.h"
@@ -177,44 +178,94 @@ TEST(the_wait_for_a_silent_subscriber_ends_before_the_publication_expires)
     ck_assert_uint_eq(imports(TOPIC_PASSED) + imports(TOPIC_NODE_DOWN), 1);
 }
 
-/* Row 0: the member returns. Row 1: it returns as a new process. Row 2: a sibling has carried too, and may have fed it. */
-TEST_LOOP(a_silent_member_gets_the_live_publications_of_its_last_30_seconds, 0, 3)
+static void
+import_letter(char letter)
 {
-    open_streams(IMPORTS);
-    become_carrier();
-    struct rig_peer other = *rig_peer_join(&rig, US, "ws://us-other:1");
-    rig.peer_count--; /* pass() sends no STATUS for it */
-    rig_peer_subscribe(&rig, &other, "o", (struct text_list)LIST(T("a.*")), NO_TEXTS);
-    for (uint64_t i = 1; i <= 10; i++) {
-        import("a.x", i);
-        rig_peer_describe(&rig, node);
-        answer_echoes();
-        pass(8 * SEC_NS);
-        if (i == 4) {
-            rig_disconnect(&rig, other.conn, SPAN("timeout"));
+    rig_far_publish(&rig, far[TO_EU],
+        (struct link_publish){ .term = last_checkpoint()->term,
+            .topic = SPAN("a.x"),
+            .message_id = span_from(&letter, 1),
+            .position = { .source = 1, .stamp = (uint64_t)letter } });
+}
+
+static const char *
+letters_on(uint32_t conn)
+{
+    static char letters[32];
+    size_t count = 0;
+    for (uint32_t i = 0; i < rig.conns[conn].inbox_count; i++) {
+        struct fabric_publication fed;
+        if (rig_read_publication(&rig, rig.conns[conn].inbox[i], &fed)) {
+            letters[count++] = (char)fed.published.message_id.data[0];
         }
     }
-    if (_i == 2) {
+    letters[count] = '\0';
+    return letters;
+}
+
+enum silence_event { NOTHING, MEMBER_RESTARTS, SIBLING_CARRIES, RULE_IS_REMOVED, TERM_IS_RENEWED };
+
+static void
+cause(enum silence_event event)
+{
+    if (event == SIBLING_CARRIES) {
         told = (struct link_checkpoint){
             .is_of_exports = true, .epoch = 8, .term = 5, .positions = &told_position
         };
         confirm((struct link_position){ .source = 1, .stamp = 10 }, LINK_TERM_OPEN);
+    } else if (event == RULE_IS_REMOVED) {
+        reload("topics: {export: " RULE("a.x") "}\n");
+        pass(SEC_NS);
+        reload(IMPORTS);
+    } else if (event == TERM_IS_RENEWED) {
+        stream_receiver_refuse_kept(&bridge_link_topics(us(), TO_EU)->carrier->receiver);
     }
-    answer_echoes();
-    pass(2 * SEC_NS);
-    other.conn = rig_client_connect(&rig, US);
-    other.instance_id = _i == 1 ? SPAN("new") : SPAN_NONE;
-    rig_peer_status(&rig, &other);
-    rig_peer_describe(&rig, &other);
-    rig_peer_subscribe(&rig, &other, "o", (struct text_list)LIST(T("a.*")), NO_TEXTS);
-    import("a.x", 11);
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < rig.conns[other.conn].inbox_count; i++) {
-        struct fabric_publication fed;
-        count += rig_read_publication(&rig, rig.conns[other.conn].inbox[i], &fed);
+    for (uint32_t i = 0; i < 4; i++) {
+        answer_echoes();
+        pass(SEC_NS);
     }
-    ck_assert_uint_eq(count, _i == 0 ? 4 : 1);
+}
+
+static const struct {
+    bool closes; /* the silent connection ends before the member opens another */
+    enum silence_event event;
+    const char *letters;
+} silences[] = {
+    { true, NOTHING, "hijz" },
+    { true, TERM_IS_RENEWED, "hijz" },
+    { true, MEMBER_RESTARTS, "z" },
+    { true, SIBLING_CARRIES, "z" },
+    { true, RULE_IS_REMOVED, "z" },
+    { false, NOTHING, "cdz" },
+    { false, RULE_IS_REMOVED, "z" },
+};
+
+TEST_LOOP(a_silent_member_gets_the_live_publications_of_its_last_30_seconds, 0, COUNT_OF(silences))
+{
+    open_streams(IMPORTS);
+    become_carrier();
+    struct rig_peer *other = rig_peer_join(&rig, US, "ws://us-other:1");
+    rig_peer_subscribe(&rig, other, "o", (struct text_list)LIST(T("a.*")), NO_TEXTS);
+    rig.peer_count--; /* pass() sends no STATUS for it */
+    for (const char *letter = silences[_i].closes ? "abcdefghij" : "bcd"; *letter != '\0';
+         letter++) {
+        import_letter(*letter);
+        rig_peer_describe(&rig, node);
+        answer_echoes();
+        pass(8 * SEC_NS);
+        if (*letter == 'e') {
+            rig_disconnect(&rig, other->conn, SPAN("timeout"));
+        }
+    }
+    cause(silences[_i].event);
     rig.peer_count++;
+    other->conn = rig_client_connect(&rig, US);
+    other->instance_id = silences[_i].event == MEMBER_RESTARTS ? SPAN("new") : SPAN_NONE;
+    rig_peer_status(&rig, other);
+    rig_peer_describe(&rig, other);
+    rig_peer_subscribe(&rig, other, "o", (struct text_list)LIST(T("a.*")), NO_TEXTS);
+    import_letter('z');
+    ck_assert_str_eq(letters_on(other->conn), silences[_i].letters);
 }
 
 TEST(kept_publications_wait_for_fences_and_others_do_not)

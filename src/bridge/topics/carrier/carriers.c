@@ -95,6 +95,9 @@ carriers_assign(struct bridge *bridge, struct link *link, bool imports)
     struct carrier *carrier = imports ? ensure_carrier(bridge, link_federation(link)) : NULL;
     if (topics->carrier != NULL && topics->carrier != carrier && topics->carrier->session != NULL &&
         topics->carrier->session->link == link) {
+        if (bridge->member != NULL) {
+            feeds_end_waiting(bridge->member, &topics->carrier->session->topics.feed);
+        }
         topics->carrier->session = NULL;
     }
     if (topics->carrier != NULL) {

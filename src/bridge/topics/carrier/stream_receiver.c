@@ -59,7 +59,7 @@ write_checkpoint(struct bridge *bridge, struct stream_receiver *receiver,
         receiver->own.epoch = checkpoint_next_epoch(checkpoint);
         /* The other carrier may feed the members that we cannot reach. */
         if (receiver->own.revision > 0) {
-            feeds_drop_parked(bridge->member, &session->topics.feed);
+            feeds_end_waiting(bridge->member, &session->topics.feed);
         }
     }
     receiver->written_at = bridge->now.mono;
@@ -409,7 +409,7 @@ stream_receiver_end(struct bridge *bridge, struct carrier *carrier, enum term_su
         receiver->intake = KEPT_REPEATED;
     }
     if (successor == SUCCESSOR_NONE) {
-        feeds_drop_parked(bridge->member, &session->topics.feed);
+        feeds_end_waiting(bridge->member, &session->topics.feed);
     } else if (successor == SUCCESSOR_SAME && receiver->is_tracked &&
                checkpoint_of(session)->is.term == receiver->own.term) {
         feeds_restart(bridge->member, &session->topics.feed);

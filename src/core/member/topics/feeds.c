@@ -328,20 +328,44 @@ note_silence(const struct member *member, struct feed *feed)
 {
     const struct span url = peer_text_span(&feed->url);
     const struct roster_node *node = roster_find(&member->roster, url);
-    bool is_silent =
-        node != NULL &&
-        instant_between(node->status.received_at, member->now->mono) > PONG_WAIT_NS / 2 &&
-        !member_is_bridge(member, url);
+    bool is_silent = node != NULL &&
+                     instant_between(node->status.received_at, member->now->mono) >
+                         MEMBER_STATUS_NS + ECHO_AGAIN_NS &&
+                     !member_is_bridge(member, url);
     if (is_silent) {
         feed->silence_counts_until = instant_after(member->now->mono, PONG_WAIT_NS);
     }
-    feed->is_stalled = is_silent && (feed->is_stalled || feed->fenced != 0);
+    /* The member's other connections may recover while this one is about to close, so only the answer ends the stall of a fence. */
+    feed->is_stalled =
+        feed->fenced != 0 ? feed->is_stalled || is_silent : feed->is_stalled && is_silent;
 }
 
 static bool
 was_silent(const struct member *member, const struct feed *feed)
 {
     return feed->peer == NULL || !instant_reached(feed->silence_counts_until, member->now->mono);
+}
+
+/* End all that ties the feed to its peer. Its queue stays, and so does the account's fence. */
+static void
+disconnect(struct member *member, struct feed *feed, struct actions *actions)
+{
+    if (actions != NULL && feed->conn.v != 0) {
+        actions_close(actions, feed->conn, CLOSE_NORMAL, SPAN("not needed any more"));
+    }
+    /* A node that stops reads our confirmation of its notice, and so all that was before. A sibling gets relays after that. */
+    const struct roster_node *node =
+        actions == NULL ? NULL : roster_find(&member->roster, peer_text_span(&feed->url));
+    if (actions != NULL && (node == NULL || node->stop.state == STOP_RUNNING ||
+                               member_is_bridge(member, peer_text_span(&feed->url)))) {
+        report_unconfirmed(feed, FEED_DROP_UNCONFIRMED);
+    }
+    forget_unconfirmed(member, feed);
+    feed->fenced = feed->dial_ticket = 0;
+    feed->instance_id = feed->peer == NULL ? feed->instance_id : feed->peer->instance_id;
+    feed->peer = NULL;
+    feed->conn = CONN_NONE;
+    feed->congested = false;
 }
 
 /* The member of a parked feed is connected again. A new process has none of the subscribers for which the queue has waited. */
@@ -357,12 +381,13 @@ resume(struct member *member, struct feed *feed, const struct peer *peer)
     note_silence(member, feed);
 }
 
-/* NULL: the account has no parked feed to this node. */
+/* The account's feed that waits for this node: a parked one, or a queue on a connection that was silent. NULL: there is none. */
 static struct feed *
-find_parked(struct member *member, struct span node_id, const struct feed_account *account)
+find_waiting(struct member *member, struct span node_id, const struct feed_account *account)
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
-        if (feed->peer == NULL && feed->account == account &&
+        if (feed->account == account &&
+            (feed->peer == NULL || (was_silent(member, feed) && !list_empty(&feed->queue))) &&
             span_equal(peer_text_span(&feed->url), node_id)) {
             return feed;
         }
@@ -379,8 +404,10 @@ ensure_feed(struct member *member, const struct peer *peer, struct feed_account 
             return feed;
         }
     }
-    struct feed *feed = find_parked(member, peer_text_span(&peer->url), account);
+    /* A node has two connections. The queue moves to the new one, so that nothing overtakes it. */
+    struct feed *feed = find_waiting(member, peer_text_span(&peer->url), account);
     if (feed != NULL) {
+        disconnect(member, feed, member->actions);
         resume(member, feed, peer);
         return feed;
     }
@@ -443,7 +470,7 @@ feeds_send(struct member *member, struct span node_id, const struct feed_publica
 {
     const struct peer *peer = member_peer_of(member, node_id);
     struct feed *feed = is_connected(peer) ? ensure_feed(member, peer, publication->account)
-                                           : find_parked(member, node_id, publication->account);
+                                           : find_waiting(member, node_id, publication->account);
     if (!is_connected(peer) && (feed == NULL || publication->patience == FEED_IMPATIENT)) {
         return MEMBER_CALL_NOT_CONNECTED;
     }
@@ -456,6 +483,10 @@ feeds_send(struct member *member, struct span node_id, const struct feed_publica
         feed->peer == NULL ? feed->size_limit : member_size_limit(member, feed->peer->conn);
     if (size > feed->size_limit) {
         return MEMBER_CALL_TOO_LARGE;
+    }
+    /* The sweep comes only every few seconds. */
+    if (feed->fenced != 0 && instant_between(feed->fenced_at, member->now->mono) > SEC_NS) {
+        note_silence(member, feed);
     }
     if (list_empty(&feed->queue) && open_connection(feed).v != 0) {
         uint64_t lost = member->actions->lost;
@@ -505,20 +536,36 @@ feeds_displace(
     return true;
 }
 
-/* The feed has no connection, fence or unconfirmed publication left. */
+static void
+leave_fence(struct feed *feed)
+{
+    feed->account->open_fences -= feed->wanted != 0;
+    feed->wanted = 0;
+}
+
+/* The feed has no peer. */
 static void
 free_feed(struct member *member, struct feed *feed)
 {
     lose_queue(member, feed, false);
+    leave_fence(feed);
     list_remove(&feed->in_member);
     mem_give(member->mem, feed, sizeof(*feed));
 }
 
 void
-feeds_drop_parked(struct member *member, const struct feed_account *account)
+feeds_end_waiting(struct member *member, const struct feed_account *account)
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
-        if (feed->peer == NULL && (account == NULL || feed->account == account)) {
+        if ((account != NULL && feed->account != account) || !was_silent(member, feed)) {
+            continue;
+        }
+        LIST_EACH (struct feed_message, message, &feed->queue, in_queue) {
+            if (message->patience != FEED_IMPATIENT) {
+                drop(member, feed, message, FEED_DROP_DISCARDED);
+            }
+        }
+        if (feed->peer == NULL) {
             free_feed(member, feed);
         }
     }
@@ -543,7 +590,7 @@ feeds_drop(struct member *member, struct feed_account *account, bool reports_unc
             clear(member, feed, reports_unconfirmed, false);
         }
     }
-    feeds_drop_parked(member, account);
+    feeds_end_waiting(member, account);
 }
 
 void
@@ -615,34 +662,15 @@ feeds_step(struct member *member, const struct event *event)
     return is_own;
 }
 
-/* End all that ties the feed to its peer. Only its queue stays. */
-static void
-disconnect(struct member *member, struct feed *feed, struct actions *actions)
-{
-    if (actions != NULL && feed->conn.v != 0) {
-        actions_close(actions, feed->conn, CLOSE_NORMAL, SPAN("not needed any more"));
-    }
-    /* A node that stops reads our confirmation of its notice, and so all that was before. A sibling gets relays after that. */
-    const struct roster_node *node =
-        actions == NULL ? NULL : roster_find(&member->roster, peer_text_span(&feed->url));
-    if (actions != NULL && (node == NULL || node->stop.state == STOP_RUNNING ||
-                               member_is_bridge(member, peer_text_span(&feed->url)))) {
-        report_unconfirmed(feed, FEED_DROP_UNCONFIRMED);
-    }
-    forget_unconfirmed(member, feed);
-    feed->account->open_fences -= feed->wanted != 0;
-    feed->wanted = feed->fenced = feed->dial_ticket = 0;
-    feed->peer = NULL;
-    feed->conn = CONN_NONE;
-    feed->congested = false;
-}
-
 void
 feeds_sweep(struct member *member)
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
-        if (feed->peer == NULL && feeds_can_reach(member, peer_text_span(&feed->url))) {
-            resume(member, feed, member_peer_of(member, peer_text_span(&feed->url)));
+        const struct peer *peer = member_peer_of(member, peer_text_span(&feed->url));
+        if (feed->peer == NULL && is_connected(peer) &&
+            ensure_feed(member, peer, feed->account) != feed) {
+            free_feed(member, feed);
+            continue;
         }
         note_silence(member, feed);
         flush(member, feed);
@@ -672,7 +700,7 @@ feeds_free(struct member *member, const struct peer *peer, struct actions *actio
         lose_queue(member, feed, parks);
         disconnect(member, feed, actions);
         if (parks) {
-            feed->instance_id = peer->instance_id;
+            leave_fence(feed);
             feed->used_at = member->now->mono;
         } else {
             free_feed(member, feed);

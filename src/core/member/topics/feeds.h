@@ -29,7 +29,7 @@ enum feed_drop_reason {
 
 /* What becomes of a queued publication when its feed is parked. */
 enum feed_patience {
-    FEED_IMPATIENT = 0, /* it is dropped, since its sender repeats it or has a copy */
+    FEED_IMPATIENT = 0, /* it is dropped, since it comes again or would be too late */
     FEED_PATIENT,       /* it waits */
     FEED_PRESUMED, /* it waits for a subscriber that may have gone, so its drop is not reported */
 };
@@ -76,8 +76,8 @@ void feeds_drop(struct member *member, struct feed_account *account, bool report
 /* As feeds_drop(), but the account itself goes on at once. So patient publications stay in the feeds of silent members. */
 void feeds_restart(struct member *member, struct feed_account *account);
 
-/* Drop the parked feeds of the account, or with NULL of all. */
-void feeds_drop_parked(struct member *member, const struct feed_account *account);
+/* Drop the account's patient publications for silent members, and its parked feeds. NULL: of all accounts. */
+void feeds_end_waiting(struct member *member, const struct feed_account *account);
 
 /* Drop what waits for this node and what it has not confirmed, in all accounts, so that no fence waits for it. */
 void feeds_abandon(struct member *member, struct span node_id);
@@ -103,7 +103,7 @@ void feeds_receive(struct member *member, const struct event *event);
 /* The node has answered an echo that was a fence. */
 void feeds_note_echo(struct member *member, struct span node_id);
 
-/* Every few seconds: fence and expire publications, close idle connections, and dial again after a failure. */
+/* Every few seconds: fence and expire publications, resume parked feeds, close idle connections, and dial again after a failure. */
 void feeds_sweep(struct member *member);
 
 /* The peer goes. With `actions`, its feeds close their connections, and are parked if it was silent. */

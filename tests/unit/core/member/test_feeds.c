@@ -198,6 +198,7 @@ TEST(nothing_more_enters_the_connection_of_a_silent_server_until_it_answers)
 {
     rig_run(&rig, 20 * SEC_NS);
     ck_assert_int_eq(publish("\"waits\"", true), MEMBER_CALL_OK);
+    run_seconds(6);
     ck_assert_uint_eq(rig_count(&rig, own, "\"waits\""), 0);
     answer_fence();
     rig_run(&rig, MS_NS);
