@@ -216,7 +216,7 @@ deliver(struct bridge *bridge, const struct crossing *crossing, const struct lin
             send_to_node(bridge, session, receivers->nodes[i], &publication);
         result = sent == MEMBER_CALL_OK ? result : results[sent];
     }
-    if (!instant_reached(bridge->topics.coverage.presumed_until, bridge->now.mono) && count > 0 &&
+    if (!instant_reached(bridge->topics.coverage.awaited_until, bridge->now.mono) && count > 0 &&
         publication.patience == FEED_PATIENT) {
         send_to_silent(bridge, session, receivers, &publication);
     }

@@ -169,7 +169,7 @@ struct coverage {
     struct instant subscribed_at; /* when the patterns of our subscription last changed */
     struct list sources;          /* of struct source; the oldest first */
     struct map sources_by_id;
-    struct instant presumed_until; /* no source has a later one */
+    struct instant awaited_until; /* no source has a later one */
     bool awaits_siblings; /* nothing leaves until they have answered whether they lack the same */
     struct lapse left;    /* that the links with `leaves_lapse` leave to a sibling */
     struct instant needed_until; /* a sibling leaves a lapse to this bridge */

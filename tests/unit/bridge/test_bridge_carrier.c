@@ -138,8 +138,7 @@ import_kept(uint64_t count)
 }
 
 /* Row 0: the member's connection ends after a silence. Row 1: it ends at once, as in a crash. */
-TEST_LOOP(
-    a_kept_topic_waits_for_the_subscriber_of_a_silent_member_while_its_subscription_lives, 0, 2)
+TEST_LOOP(a_kept_topic_waits_five_minutes_for_the_subscriber_of_a_silent_member, 0, 2)
 {
     open_streams("topics: {import: {rules: [{id: x, match: {topic: a.x}, keep: {for: 1h}, action: "
                  "accept}]}}\n");
@@ -149,8 +148,8 @@ TEST_LOOP(
     pass(_i == 0 ? 30 * SEC_NS : 0);
     rig_disconnect(&rig, other->conn, SPAN("reset"));
     import_kept(1);
-    for (uint32_t i = 0; i < 10; i++) {
-        ck_assert(i == 9 || (imports(TOPIC_PASSED) + imports(TOPIC_NODE_DOWN) == 0) == (_i == 0));
+    for (uint32_t i = 0; i < 28; i++) {
+        ck_assert(i == 27 || (imports(TOPIC_PASSED) + imports(TOPIC_NODE_DOWN) == 0) == (_i == 0));
         rig_peer_describe(&rig, node);
         rig_peer_subscribe(&rig, node, "s", (struct text_list)LIST(T("a.x")), NO_TEXTS);
         answer_echoes();

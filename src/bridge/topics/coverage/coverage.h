@@ -49,9 +49,8 @@ struct source {
     uint64_t lapsed_digest; /* of the last one before its lapse */
     enum lapse_kind lapse;  /* that is not decided yet */
     /* silent_subscribers.c */
-    struct buf awaited_patterns;   /* each is a u32 size and the text */
-    struct instant awaited_until;  /* by kept publications */
-    struct instant presumed_until; /* by live ones, which hold up nobody */
+    struct buf awaited_patterns; /* each is a u32 size and the text */
+    struct instant awaited_until;
     /* lapses.c */
     struct instant decided_by; /* .ns 0: the siblings are not asked yet */
     enum lapse_answer {

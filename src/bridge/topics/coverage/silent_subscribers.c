@@ -18,9 +18,8 @@ silent_subscribers_note_break(
     bool notes = coverage_is_silent(proved_at, bridge->now.mono);
     if (notes) {
         buf_reset(&source->awaited_patterns);
-        source->awaited_until = instant_after(proved_at, MEMBER_TTL_NS);
-        source->presumed_until = instant_after(bridge->now.mono, ABSENCE_MAX_NS);
-        bridge->topics.coverage.presumed_until = source->presumed_until;
+        source->awaited_until = instant_after(proved_at, ABSENCE_MAX_NS);
+        bridge->topics.coverage.awaited_until = instant_after(bridge->now.mono, ABSENCE_MAX_NS);
     }
     source->had_subscribers = false;
     LIST_EACH (
@@ -42,7 +41,6 @@ silent_subscribers_note_return(const struct bridge *bridge, struct source *sourc
     const struct instant named_by =
         instant_after(bridge->now.mono, source->has_restarted ? 0 : TERM_SILENCE_NS);
     source->awaited_until = instant_earlier(source->awaited_until, named_by);
-    source->presumed_until = instant_earlier(source->presumed_until, named_by);
 }
 
 static bool
@@ -61,7 +59,7 @@ bool
 silent_subscribers_may_read(
     const struct bridge *bridge, const struct source *source, struct span topic)
 {
-    return !instant_reached(source->presumed_until, bridge->now.mono) && was_read(source, topic);
+    return !instant_reached(source->awaited_until, bridge->now.mono) && was_read(source, topic);
 }
 
 static bool
@@ -88,7 +86,7 @@ silent_subscribers_hold(
         }
     }
     EACH_SOURCE (bridge, source) {
-        if (!instant_reached(source->awaited_until, bridge->now.mono) && was_read(source, topic) &&
+        if (silent_subscribers_may_read(bridge, source, topic) &&
             !is_read_again(bridge, source, matches)) {
             return true;
         }

@@ -2,7 +2,7 @@
 /*
  * silent_subscribers.h - the subscribers of a member that has fallen silent.
  *
- * They may still be connected to that member. So their kept topics wait for as long as a subscription lives, also if others read them.
+ * They may still be connected to that member. So their kept topics wait up to ABSENCE_MAX_NS, also if others read them.
  * Their live topics go on for the others, and a copy waits in the member's parked feed.
  * A member that closes its connections, or returns as a new process, has lost its subscribers, and nothing waits for it.
  */
