@@ -18,7 +18,7 @@ COLUMNS = ("accepted", "delivered", "waiting", "lost", "uncertain", "released")
 REFRESH_SECONDS = 60
 IDLE_SECONDS = 60  # after which a server drops a silent client
 ROUTE_SECONDS = 45  # for which a server can keep an old route
-SUBSCRIPTION_SECONDS = 120  # for which a kept topic waits for a silent server, if others read it
+ABSENCE_SECONDS = 300  # for which a kept topic waits for a silent server, if others read it
 NOTICE_SECONDS = 50  # until a bridge has noticed that silence
 COPIES_MAX = 256
 RECORD_SECONDS = 5  # in which a service record crosses
@@ -258,9 +258,9 @@ def was_given_up(record, publication):
     if not publication.arrivals or not record.is_kept(publication.flow):
         return False
     missing, arrival = record.readers[publication.flow] - set(publication.arrivals), min(times[0] for times in publication.arrivals.values())
-    return any((event.site, event.what) == ("us", "cut") and event.who in ("server", "host") and event.seconds > SUBSCRIPTION_SECONDS
+    return any((event.site, event.what) == ("us", "cut") and event.who in ("server", "host") and event.seconds > ABSENCE_SECONDS
                and missing == {f"us-subscriber-{event.host}"} and event.began - MARGIN_SECONDS <= publication.at <= event.ended + REDIAL_SECONDS
-               and not NOTICE_SECONDS < arrival - event.began < SUBSCRIPTION_SECONDS - REDIAL_SECONDS for event in record.events)
+               and not NOTICE_SECONDS < arrival - event.began < ABSENCE_SECONDS - REDIAL_SECONDS for event in record.events)
 
 
 def check_promise(record, flow, missed, ruling):

@@ -144,9 +144,9 @@ class DrillBooksTest(LawCase):
         for count, kinds in (79, []), (78, ["1:miscounted"]):
             self.check(Story("server-kill-eu1-20").count(KEPT, accepted=count, delivered=count), *kinds)
 
-    def test_a_shared_topic_waits_two_minutes_for_a_silent_server(self):
-        for seconds, flow, gap_end, kinds in ((150, SHARED, 41, []), (150, SHARED, 25, ["1:uncounted"]), (150, KEPT, 41, ["1:kept-lost"]),
-                                              (50, SHARED, 41, ["1:kept-lost"])):
+    def test_a_shared_topic_waits_five_minutes_for_a_silent_server(self):
+        for seconds, flow, gap_end, kinds in ((330, SHARED, 41, []), (330, SHARED, 25, ["1:uncounted"]), (330, KEPT, 41, ["1:kept-lost"]),
+                                              (150, SHARED, 41, ["1:kept-lost"])):
             story = Story(f"server-cut-us1-{seconds}").gap(19, gap_end)
             for note in story.notes:
                 if (note["by"], note.get("flow")) == ("us-subscriber-1", flow) and BEGAN <= note["at"] < 40:
@@ -154,7 +154,7 @@ class DrillBooksTest(LawCase):
             self.check(story, *kinds)
 
     def test_a_shared_topic_must_not_pass_a_silent_server_early(self):
-        story = Story("server-cut-us1-150").gap(19, 171)
+        story = Story("server-cut-us1-330").gap(19, 351)
         for note in story.notes:
             if (note["by"], note.get("flow"), note["at"]) == ("us-subscriber-1", SHARED, 100):
                 note["kind"] = "missed"
