@@ -407,6 +407,7 @@ ensure_feed(struct member *member, const struct peer *peer, struct feed_account 
     /* A node has two connections. The queue moves to the new one, so that nothing overtakes it. */
     struct feed *feed = find_waiting(member, peer_text_span(&peer->url), account);
     if (feed != NULL) {
+        lose_queue(member, feed, true);
         disconnect(member, feed, member->actions);
         resume(member, feed, peer);
         return feed;
@@ -627,6 +628,10 @@ take_event(struct member *member, struct feed *feed, const struct event *event)
                            (span_starts_with(event->reason, SPAN("keepalive ping timeout")) ||
                                span_starts_with(event->reason, SPAN("nothing heard")));
         bool refused = event->kind == EVENT_REFUSED;
+        /* What the sender repeats must not arrive before the unconfirmed ones that come again. */
+        if (feed->confirmed < feed->sent) {
+            lose_queue(member, feed, true);
+        }
         report_unconfirmed(feed, was_blocked ? FEED_DROP_EXPIRED : FEED_DROP_UNCONFIRMED);
         forget_unconfirmed(member, feed);
         feed->fenced = 0;

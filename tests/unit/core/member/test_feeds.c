@@ -261,3 +261,16 @@ TEST_LOOP(a_silent_server_that_returns_gets_what_has_waited, 0, 2)
     ck_assert_ptr_nonnull(strstr(rig_last(&rig, own, "pubsub")->text, "\"later\""));
     ck_assert_uint_eq(discarded, _i == 0 ? 1 : 2);
 }
+
+TEST(what_comes_again_does_not_overtake_what_a_connection_has_lost)
+{
+    tell(EVENT_CONGESTED, NULL);
+    ck_assert_int_eq(publish("\"kept\"", true), MEMBER_CALL_OK);
+    patience = FEED_PATIENT;
+    ck_assert_int_eq(publish("\"live\"", true), MEMBER_CALL_OK);
+    tell(EVENT_CLOSED, "reset");
+    own = rig_open_identified(&rig, SERVER);
+    ck_assert_uint_eq(rig_count(&rig, own, "pubsub"), 1);
+    ck_assert_uint_eq(rig_count(&rig, own, "\"live\""), 1);
+    ck_assert(unconfirmed == 1 && discarded == 1);
+}
