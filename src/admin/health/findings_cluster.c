@@ -168,6 +168,22 @@ is_outlived(struct findings *findings, struct span url, bool has_cluster)
     return has_worked;
 }
 
+/* No sibling covers this fault, since the topics wait for all their subscribers. */
+static void
+report_awaited_member(struct admin_bridge *admin)
+{
+    const struct span url = bridge_awaited_member(admin->bridge);
+    if (url.size > 0 && bridge_has_queued_kept(admin->bridge) &&
+        !findings_has_failed_member(&admin->alerts.findings, url)) {
+        struct reason cause;
+        reason_set(&cause,
+            "Member %.*s has stopped answering. The kept topics of its subscribers wait for up to "
+            "5 minutes, also for other subscribers",
+            SPAN_ARGS(url));
+        report_member(admin, (struct finding){ FINDING_MEMBER_SILENT, url, .cause = cause.text });
+    }
+}
+
 /*
  * The bridge forgets a member whose connection has timed out. The member's finding stays while the bridge lacks members, or lacks
  * exports or subscribers that went with this one. true: such a finding explains a lack of members.
@@ -198,6 +214,7 @@ report_lost_members(
             explains = !is_outlived(findings, url, has_cluster) || explains;
         }
     }
+    report_awaited_member(admin);
     return explains;
 }
 

@@ -104,6 +104,15 @@ export_obstacle(const struct admin_link *link, struct session_topics_view sessio
 static json_t *
 import_obstacle(const struct admin_link *link, struct session_topics_view session, bool is_hub)
 {
+    const struct bridge *bridge = link->admin->bridge;
+    const struct span awaited = bridge_awaited_member(bridge);
+    if (awaited.size > 0 &&
+        bridge_topics_queued(bridge, link->stats.session_id, POLICY_IMPORT) > 0) {
+        struct reason reason;
+        reason_set(&reason, "publications wait for the subscribers of %.*s, which is silent",
+            SPAN_ARGS(awaited));
+        return obstacle("silent_member", reason.text, NULL);
+    }
     if (session.feed_size > STALLED_SIZE) {
         return obstacle("slow_subscriber", "publications wait for a server or node of our cluster",
             "look for a subscriber that does not read; the log names its server "

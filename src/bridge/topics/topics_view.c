@@ -197,3 +197,14 @@ bridge_report_new_partner(struct bridge *bridge, uint32_t link)
 {
     bridge_link(bridge, link)->topics.is_new_partner = true;
 }
+
+bool
+bridge_has_queued_kept(const struct bridge *bridge)
+{
+    LIST_EACH (const struct carrier, carrier, &bridge->topics.carriers, in_all) {
+        if (carrier->receiver.queue.lane_count > 0) {
+            return true;
+        }
+    }
+    return false;
+}

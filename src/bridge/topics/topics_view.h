@@ -133,6 +133,12 @@ void bridge_view_recent_topics(const struct bridge *bridge, uint32_t link,
 /* The URL of a connected member that has a subscriber of this topic, or empty. */
 struct span bridge_find_subscriber(struct bridge *bridge, struct span topic);
 
+/* The URL of a silent member whose subscribers are awaited, or empty. */
+struct span bridge_awaited_member(const struct bridge *bridge);
+
+/* Whether kept publications of any partner wait in this bridge for their import. */
+bool bridge_has_queued_kept(const struct bridge *bridge);
+
 /* The id of the session that imports the publications of the link's federation, perhaps of another link; or SESSION_NONE. */
 uint32_t bridge_carrying_session(const struct bridge *bridge, uint32_t link);
 

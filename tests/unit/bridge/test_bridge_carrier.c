@@ -158,6 +158,72 @@ TEST_LOOP(a_kept_topic_waits_five_minutes_for_the_subscriber_of_a_silent_member,
     ck_assert_uint_eq(imports(TOPIC_PASSED) + imports(TOPIC_NODE_DOWN), 1);
 }
 
+#define KEPT_IMPORTS                                                                               \
+    "topics: {import: {rules: [{id: x, match: {topic: a.x}, keep: {for: 1h}, action: accept}]}}\n"
+
+static void
+pass_with_node(uint32_t seconds)
+{
+    for (uint32_t i = 0; i < seconds; i += 6) {
+        rig_peer_describe(&rig, node);
+        answer_echoes();
+        pass(6 * SEC_NS);
+    }
+}
+
+/* The member's host has rebooted. Its subscriber returns only in row 0. */
+TEST_LOOP(a_kept_topic_waits_for_the_subscriber_of_a_rebooted_host, 0, 2)
+{
+    open_streams(KEPT_IMPORTS);
+    become_carrier();
+    struct rig_peer *other = rig_peer_join(&rig, US, "ws://us-other:1");
+    rig_peer_subscribe(&rig, other, "o", (struct text_list)LIST(T("a.*")), NO_TEXTS);
+    pass(30 * SEC_NS);
+    rig_disconnect(&rig, other->conn, SPAN("reset"));
+    import_kept(1);
+    ck_assert(span_equal(bridge_awaited_member(us()), other->url) && bridge_has_queued_kept(us()));
+    other->conn = rig_client_connect(&rig, US);
+    other->instance_id = SPAN("new");
+    rig_peer_status(&rig, other);
+    rig_peer_describe(&rig, other);
+    pass_with_node(18);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 0);
+    if (_i == 0) {
+        rig_peer_subscribe(&rig, other, "p", (struct text_list)LIST(T("a.*")), NO_TEXTS);
+    }
+    pass_with_node(_i == 0 ? 6 : 18);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 1);
+}
+
+/* Only the node's catalog names the other member. Its host refuses the dial in row 0, and does not answer in row 1. */
+TEST_LOOP(a_new_process_waits_for_a_member_that_was_silent_before_its_start, 0, 2)
+{
+    open_streams(KEPT_IMPORTS);
+    become_carrier();
+    rig.dials_wait = true;
+    const struct rig_peer relayed = { .url = SPAN("ws://us-other:1") };
+    rig_peer_tell_of_node(&rig, node, relayed.url);
+    struct catalog_item item = { .key = { .kind = ITEM_TOPIC, .node_id = relayed.url },
+        .cluster_id = SPAN("us"),
+        .advertised_at = rig.now.wall,
+        .ttl_ns = MEMBER_TTL_NS };
+    buf_reset(&rig.wire.out);
+    item_encode(&rig.wire.out, SPAN("{\"subscription_id\":\"o\",\"patterns\":[\"a.*\"]}"), &item);
+    item.json = rig_keep(&rig, buf_span(&rig.wire.out));
+    rig_peer_gossip(&rig, node, &(struct delta){ .items = &item, .item_count = 1 });
+    import_kept(1);
+    pass(_i == 0 ? 500 * MS_NS : 5 * SEC_NS);
+    rig_refuse(&rig, US, PORT_CLUSTER, rig_peer_dialed(&rig, &relayed).ticket);
+    pass_with_node(30);
+    ck_assert_uint_eq(imports(TOPIC_NODE_DOWN), _i == 0);
+    struct rig_peer *other = rig_peer_join(&rig, US, "ws://us-other:1");
+    rig_peer_subscribe(&rig, other, "o", (struct text_list)LIST(T("a.*")), NO_TEXTS);
+    pass(2 * SEC_NS);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), _i == 1);
+    ck_assert_int_eq(
+        newest_gap(bridge_link_topics(us(), TO_EU))->cause == GAP_SUBSCRIBERS_APART, _i == 1);
+}
+
 TEST(the_wait_for_a_silent_subscriber_ends_before_the_publication_expires)
 {
     open_streams("topics: {import: {rules: [{id: x, match: {topic: a.x}, keep: {for: 70s}, action: "

@@ -108,7 +108,7 @@ is_met_at_start(
 static void
 report_subscribers(struct bridge *bridge, const struct source *source)
 {
-    if (!source->had_subscribers || source->has_restarted ||
+    if (!source->had_subscribers ||
         instant_between(source->lapsed_at, bridge->now.mono) < TERM_SILENCE_NS) {
         return;
     }
@@ -130,6 +130,10 @@ note_beginning(struct bridge *bridge, struct source *source, const struct sendin
     uint64_t instance = hash_bytes(&bridge->hash_key, event->instance_id) | 1;
     bool has_routes = !event->is_server;
     source->has_restarted = instance != source->instance;
+    if (source->instance == 0 &&
+        (event->uptime_ns == 0 || event->uptime_ns > instant_between(source->lapsed_at, now))) {
+        report_subscribers(bridge, source);
+    }
     if (is_met_at_start(bridge, source, event) || source->lapse == LAPSE_OF_START) {
         source->lapse = LAPSE_OF_START;
         source->lapsed_at = bridge->started_at;
@@ -139,7 +143,7 @@ note_beginning(struct bridge *bridge, struct source *source, const struct sendin
                                       ? bridge->now.wall.ns - (int64_t)event->uptime_ns
                                       : 0;
     } else if (source->state == SENDING_BREAKS) {
-        if (!event->is_hidden) {
+        if (!event->is_hidden && !source->has_restarted) {
             report_subscribers(bridge, source);
         }
         source->lapse = LAPSE_OF_BREAK;
@@ -189,11 +193,30 @@ report_skip(struct bridge *bridge, const struct source *source, const struct sen
     }
 }
 
+/* The member has fallen silent before this process met it. The catalogs of the others still name its subscribers. */
+static void
+note_unmet(struct bridge *bridge, struct span url)
+{
+    struct source *source =
+        silent_subscribers_are_listed(bridge, url) ? create_source(bridge, url) : NULL;
+    if (source != NULL) {
+        source->had_subscribers = true;
+        source->lapsed_at = bridge->started_at;
+        silent_subscribers_await(bridge, source, bridge->now.mono);
+    }
+}
+
 void
 coverage_note_sending(void *owner, const struct sending_event *event)
 {
     struct bridge *bridge = owner;
     struct source *source = coverage_find(bridge, coverage_source_id(bridge, event->node_id));
+    if (event->change == SENDING_IS_UNREACHED) {
+        if (source == NULL) {
+            note_unmet(bridge, event->node_id);
+        }
+        return;
+    }
     source = source != NULL ? source : create_source(bridge, event->node_id);
     if (source == NULL || bridge->stop.phase > STOP_WITHDRAWING) {
         return;

@@ -10,23 +10,28 @@ node_of(const struct subscription *subscription)
     return ((const struct item *)subscription->owner)->is.key.node_id;
 }
 
-void
-silent_subscribers_note_break(
-    struct bridge *bridge, struct source *source, struct instant proved_at)
+bool
+silent_subscribers_are_listed(const struct bridge *bridge, struct span url)
 {
-    /* A member that returns may replace its first connection before it has named its subscriptions again. */
-    bool notes = coverage_is_silent(proved_at, bridge->now.mono);
-    if (notes) {
-        buf_reset(&source->awaited_patterns);
-        source->awaited_until = instant_after(proved_at, ABSENCE_MAX_NS);
-        bridge->topics.coverage.awaited_until = instant_after(bridge->now.mono, ABSENCE_MAX_NS);
+    LIST_EACH (
+        const struct subscription, subscription, &bridge->topics.subscribers.table.all, link) {
+        if (span_equal(node_of(subscription), url)) {
+            return true;
+        }
     }
-    source->had_subscribers = false;
+    return false;
+}
+
+void
+silent_subscribers_await(struct bridge *bridge, struct source *source, struct instant since)
+{
+    buf_reset(&source->awaited_patterns);
+    source->awaited_until = instant_after(since, ABSENCE_MAX_NS);
+    bridge->topics.coverage.awaited_until = instant_after(bridge->now.mono, ABSENCE_MAX_NS);
     LIST_EACH (
         const struct subscription, subscription, &bridge->topics.subscribers.table.all, link) {
         bool is_own = span_equal(node_of(subscription), source->url);
-        source->had_subscribers |= is_own;
-        for (uint32_t i = 0; notes && is_own && i < subscription->pattern_count; i++) {
+        for (uint32_t i = 0; is_own && i < subscription->pattern_count; i++) {
             buf_add_u32(
                 &source->awaited_patterns, (uint32_t)subscription_pattern(subscription, i).size);
             buf_add(&source->awaited_patterns, subscription_pattern(subscription, i));
@@ -35,11 +40,22 @@ silent_subscribers_note_break(
 }
 
 void
+silent_subscribers_note_break(
+    struct bridge *bridge, struct source *source, struct instant proved_at)
+{
+    source->had_subscribers = silent_subscribers_are_listed(bridge, source->url);
+    /* A member that returns may replace its first connection before it has named its subscriptions again. */
+    if (coverage_is_silent(proved_at, bridge->now.mono)) {
+        silent_subscribers_await(bridge, source, proved_at);
+    }
+}
+
+void
 silent_subscribers_note_return(const struct bridge *bridge, struct source *source)
 {
-    /* The same process names its subscriptions again within this time. */
-    const struct instant named_by =
-        instant_after(bridge->now.mono, source->has_restarted ? 0 : TERM_SILENCE_NS);
+    /* The same process soon names its subscriptions again. After a reboot, the subscribers have to start first. */
+    const struct instant named_by = instant_after(
+        bridge->now.mono, source->has_restarted ? PUBLICATION_WAIT_MAX_NS : TERM_SILENCE_NS);
     source->awaited_until = instant_earlier(source->awaited_until, named_by);
 }
 
@@ -72,16 +88,25 @@ is_read_again(struct bridge *bridge, const struct source *source, const struct s
            feeds_can_reach(bridge->member, source->url);
 }
 
+/* Our connection to a member can time out before its connection to us. A new process has yet to see how its first dials end. */
+static bool
+may_be_silent(const struct bridge *bridge, struct span url)
+{
+    if (coverage_find(bridge, coverage_source_id(bridge, url)) == NULL) {
+        return instant_between(bridge->started_at, bridge->now.mono) < 2 * TERM_SILENCE_NS;
+    }
+    return coverage_is_silent(sending_proved_at(bridge->member, url), bridge->now.mono);
+}
+
 bool
 silent_subscribers_hold(
     struct bridge *bridge, struct span topic, const struct subscription *matches)
 {
-    /* Our connection to a member can time out before its connection to us. A single subscriber is awaited anyway. */
+    /* A single subscriber is awaited anyway. */
     for (const struct subscription *match = matches; match != NULL && matches->next_match != NULL;
          match = match->next_match) {
         if (!feeds_can_reach(bridge->member, node_of(match)) &&
-            coverage_is_silent(
-                sending_proved_at(bridge->member, node_of(match)), bridge->now.mono)) {
+            may_be_silent(bridge, node_of(match))) {
             return true;
         }
     }
@@ -92,4 +117,16 @@ silent_subscribers_hold(
         }
     }
     return false;
+}
+
+struct span
+bridge_awaited_member(const struct bridge *bridge)
+{
+    EACH_SOURCE (bridge, source) {
+        if (source->state != SENDING_BEGINS && source->awaited_patterns.size > 0 &&
+            !instant_reached(source->awaited_until, bridge->now.mono)) {
+            return source->url;
+        }
+    }
+    return SPAN_NONE;
 }

@@ -4,12 +4,18 @@
  *
  * They may still be connected to that member. So their kept topics wait up to ABSENCE_MAX_NS, also if others read them.
  * Their live topics go on for the others, and a copy waits in the member's parked feed.
- * A member that closes its connections, or returns as a new process, has lost its subscribers, and nothing waits for it.
+ * A member that closes its connections without a silence has lost its subscribers, and nothing waits for it.
  */
 #ifndef BRIDGE_TOPICS_COVERAGE_SILENT_SUBSCRIBERS_H
 #define BRIDGE_TOPICS_COVERAGE_SILENT_SUBSCRIBERS_H
 
 #include "bridge/topics/coverage/coverage.h"
+
+/* Whether the member with this URL has a subscription in our catalog. */
+bool silent_subscribers_are_listed(const struct bridge *bridge, struct span url);
+
+/* Await the source's present subscribers. It has been silent since then. */
+void silent_subscribers_await(struct bridge *bridge, struct source *source, struct instant since);
 
 /* The source has ceased to send; all that it sent before `proved_at` has arrived. Call this before its subscriptions are removed. */
 void silent_subscribers_note_break(

@@ -91,6 +91,12 @@ open_connection(const struct feed *feed)
     return feed->congested ? CONN_NONE : feed->conn;
 }
 
+static bool
+was_silent(const struct member *member, const struct feed *feed)
+{
+    return feed->peer == NULL || !instant_reached(feed->silence_counts_until, member->now->mono);
+}
+
 static struct feed_message *
 oldest(const struct feed *feed)
 {
@@ -293,7 +299,7 @@ flush(struct member *member, struct feed *feed)
     while ((message = oldest(feed)) != NULL) {
         if (instant_reached(message->expires_at, member->now->mono)) {
             drop(member, feed, message,
-                feed->peer == NULL ? FEED_DROP_DISCARDED : FEED_DROP_EXPIRED);
+                was_silent(member, feed) ? FEED_DROP_DISCARDED : FEED_DROP_EXPIRED);
             continue;
         }
         member->feeds_due = member->feeds_due || flushed >= FLUSH_SIZE_MAX;
@@ -338,12 +344,6 @@ note_silence(const struct member *member, struct feed *feed)
     /* The member's other connections may recover while this one is about to close, so only the answer ends the stall of a fence. */
     feed->is_stalled =
         feed->fenced != 0 ? feed->is_stalled || is_silent : feed->is_stalled && is_silent;
-}
-
-static bool
-was_silent(const struct member *member, const struct feed *feed)
-{
-    return feed->peer == NULL || !instant_reached(feed->silence_counts_until, member->now->mono);
 }
 
 /* End all that ties the feed to its peer. Its queue stays, and so does the account's fence. */

@@ -162,6 +162,16 @@ sending_note_clock(struct member *member, struct roster_node *node, struct span 
     }
 }
 
+/* A host that runs refuses a dial at once. */
+void
+sending_note_failed_dial(const struct member *member, const struct roster_node *node)
+{
+    if (member->events.sending_changed != NULL && roster_connection(node).v == 0 &&
+        instant_between(node->dialer.at, member->now->mono) > SEC_NS) {
+        tell(member, node, SENDING_IS_UNREACHED);
+    }
+}
+
 void
 sending_note_closed(struct member *member, const struct peer *peer)
 {

@@ -30,6 +30,7 @@ enum sending_change {
     SENDING_BREAKS,
     SENDING_ENDS, /* the member has stopped in order */
     SENDING_SKIPS, /* the server's clock and ours were set ahead, so it lacked our subscription for a moment */
+    SENDING_IS_UNREACHED, /* the member has no connection, and its host has not answered a dial */
 };
 
 struct sending_event {
@@ -61,6 +62,9 @@ void sending_note_echo(struct member *member, const struct peer *peer);
 /* A STATUS shows that the node's clock is `offset_ns` ahead of ours, and was set by `step_ns` since the last one. */
 void sending_note_clock(struct member *member, struct roster_node *node, struct span instance_id,
     int64_t offset_ns, int64_t step_ns);
+
+/* The last of the node's addresses has failed. Call this before its entries are dropped. */
+void sending_note_failed_dial(const struct member *member, const struct roster_node *node);
 
 void sending_note_closed(struct member *member, const struct peer *peer);
 
