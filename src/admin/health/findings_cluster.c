@@ -173,8 +173,7 @@ static void
 report_awaited_member(struct admin_bridge *admin)
 {
     const struct span url = bridge_awaited_member(admin->bridge);
-    if (url.size > 0 && bridge_has_queued_kept(admin->bridge) &&
-        !findings_has_failed_member(&admin->alerts.findings, url)) {
+    if (url.size > 0 && !findings_has_failed_member(&admin->alerts.findings, url)) {
         struct reason cause;
         reason_set(&cause,
             "Member %.*s has stopped answering. The kept topics of its subscribers wait for up to "

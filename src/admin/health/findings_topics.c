@@ -215,8 +215,8 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
             : gap.cause == GAP_NEW_WAY
                 ? "have them published again; the former path was slow, or passes other topics"
             : gap.cause == GAP_BESIDE_SIBLING
-                ? "have those published again that the subscribers lack; a backlog may have "
-                  "brought its own. Let the partner connect to each sibling (max_bridges), and "
+                ? "have only those published again that the subscribers lack, since kept ones may "
+                  "have arrived; let the partner connect to each sibling (max_bridges), and "
                   "restart siblings one at a time while the link is up"
                 : "run two bridges, or see what a single one needs "
                   "(docs/concepts/topics.md#the-promise)",

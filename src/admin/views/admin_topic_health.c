@@ -104,6 +104,11 @@ export_obstacle(const struct admin_link *link, struct session_topics_view sessio
 static json_t *
 import_obstacle(const struct admin_link *link, struct session_topics_view session, bool is_hub)
 {
+    if (session.feed_size > STALLED_SIZE) {
+        return obstacle("slow_subscriber", "publications wait for a server or node of our cluster",
+            "look for a subscriber that does not read; the log names its server "
+            "(feed.interrupted)");
+    }
     const struct bridge *bridge = link->admin->bridge;
     const struct span awaited = bridge_awaited_member(bridge);
     if (awaited.size > 0 &&
@@ -112,11 +117,6 @@ import_obstacle(const struct admin_link *link, struct session_topics_view sessio
         reason_set(&reason, "publications wait for the subscribers of %.*s, which is silent",
             SPAN_ARGS(awaited));
         return obstacle("silent_member", reason.text, NULL);
-    }
-    if (session.feed_size > STALLED_SIZE) {
-        return obstacle("slow_subscriber", "publications wait for a server or node of our cluster",
-            "look for a subscriber that does not read; the log names its server "
-            "(feed.interrupted)");
     }
     for (uint32_t i = 0; i < admin_topic_rule_count(link, POLICY_IMPORT); i++) {
         if (admin_topic_rule(link, POLICY_IMPORT, i).is_wanted) {

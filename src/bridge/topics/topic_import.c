@@ -129,7 +129,7 @@ send_to_node(struct bridge *bridge, struct session *session, struct span node_id
     return publication->may_queue ? feeds_send(bridge->member, node_id, publication) : result;
 }
 
-/* The subscriptions of a silent member have left the table. Its copies get half of the feeds' room, and its gap covers those that are dropped. */
+/* The subscriptions of a silent member have left the table. Its copies get half of the feeds' room. A drop is no known loss, unless the same process returns; that is a gap. */
 static void
 send_to_silent(struct bridge *bridge, const struct session *session,
     const struct receivers *receivers, struct feed_publication *publication)

@@ -133,7 +133,10 @@ bridge_view_session_topics(const struct bridge *bridge, uint32_t session)
     return (struct session_topics_view){
         .counters = topics->counters,
         .heard = &topics->heard,
-        .feed_size = topics->feed.queued_size,
+        .feed_size =
+            topics->feed.queued_size == 0
+                ? 0
+                : topics->feed.queued_size - feeds_parked_size(bridge->member, &topics->feed),
         .has_transit = topics->has_transit,
     };
 }
@@ -196,15 +199,4 @@ void
 bridge_report_new_partner(struct bridge *bridge, uint32_t link)
 {
     bridge_link(bridge, link)->topics.is_new_partner = true;
-}
-
-bool
-bridge_has_queued_kept(const struct bridge *bridge)
-{
-    LIST_EACH (const struct carrier, carrier, &bridge->topics.carriers, in_all) {
-        if (carrier->receiver.queue.lane_count > 0) {
-            return true;
-        }
-    }
-    return false;
 }

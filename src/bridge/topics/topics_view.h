@@ -133,11 +133,8 @@ void bridge_view_recent_topics(const struct bridge *bridge, uint32_t link,
 /* The URL of a connected member that has a subscriber of this topic, or empty. */
 struct span bridge_find_subscriber(struct bridge *bridge, struct span topic);
 
-/* The URL of a silent member whose subscribers are awaited, or empty. */
+/* The URL of a silent member for whose subscribers kept publications wait, or empty. */
 struct span bridge_awaited_member(const struct bridge *bridge);
-
-/* Whether kept publications of any partner wait in this bridge for their import. */
-bool bridge_has_queued_kept(const struct bridge *bridge);
 
 /* The id of the session that imports the publications of the link's federation, perhaps of another link; or SESSION_NONE. */
 uint32_t bridge_carrying_session(const struct bridge *bridge, uint32_t link);
@@ -164,7 +161,7 @@ struct session_topics_view {
     const struct topic_counters *counters; /* by enum policy_direction */
     const struct link_interest
         *heard;       /* the partner's last INTEREST; it stays when the session ends */
-    size_t feed_size; /* bytes that wait for members of our cluster */
+    size_t feed_size; /* bytes that wait for connected members of our cluster */
     bool has_transit; /* the remote bridge takes publications in transit */
 };
 struct session_topics_view bridge_view_session_topics(

@@ -181,7 +181,7 @@ TEST_LOOP(a_kept_topic_waits_for_the_subscriber_of_a_rebooted_host, 0, 2)
     pass(30 * SEC_NS);
     rig_disconnect(&rig, other->conn, SPAN("reset"));
     import_kept(1);
-    ck_assert(span_equal(bridge_awaited_member(us()), other->url) && bridge_has_queued_kept(us()));
+    ck_assert(span_equal(bridge_awaited_member(us()), other->url));
     other->conn = rig_client_connect(&rig, US);
     other->instance_id = SPAN("new");
     rig_peer_status(&rig, other);
@@ -322,6 +322,8 @@ TEST_LOOP(a_silent_member_gets_the_live_publications_of_its_last_30_seconds, 0, 
             rig_disconnect(&rig, other->conn, SPAN("timeout"));
         }
     }
+    ck_assert_uint_eq(bridge_awaited_member(us()).size, 0); /* live topics hold up nobody */
+    ck_assert_int_eq(bridge_view_session_topics(us(), TO_EU).feed_size == 0, silences[_i].closes);
     cause(silences[_i].event);
     rig.peer_count++;
     other->conn = rig_client_connect(&rig, US);

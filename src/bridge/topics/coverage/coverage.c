@@ -201,7 +201,9 @@ note_unmet(struct bridge *bridge, struct span url)
         silent_subscribers_are_listed(bridge, url) ? create_source(bridge, url) : NULL;
     if (source != NULL) {
         source->had_subscribers = true;
-        source->lapsed_at = bridge->started_at;
+        source->lapsed_at.ns =
+            bridge->now.mono.ns -
+            min_u64(instant_between(bridge->started_at, bridge->now.mono), MEMBER_TTL_NS);
         silent_subscribers_await(bridge, source, bridge->now.mono);
     }
 }

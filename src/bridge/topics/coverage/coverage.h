@@ -51,6 +51,7 @@ struct source {
     /* silent_subscribers.c */
     struct buf awaited_patterns; /* each is a u32 size and the text */
     struct instant awaited_until;
+    bool holds_kept; /* a kept publication has had to wait in this silence */
     /* lapses.c */
     struct instant decided_by; /* .ns 0: the siblings are not asked yet */
     enum lapse_answer {

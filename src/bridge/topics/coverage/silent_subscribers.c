@@ -26,6 +26,7 @@ void
 silent_subscribers_await(struct bridge *bridge, struct source *source, struct instant since)
 {
     buf_reset(&source->awaited_patterns);
+    source->holds_kept = false;
     source->awaited_until = instant_after(since, ABSENCE_MAX_NS);
     bridge->topics.coverage.awaited_until = instant_after(bridge->now.mono, ABSENCE_MAX_NS);
     LIST_EACH (
@@ -113,6 +114,7 @@ silent_subscribers_hold(
     EACH_SOURCE (bridge, source) {
         if (silent_subscribers_may_read(bridge, source, topic) &&
             !is_read_again(bridge, source, matches)) {
+            source->holds_kept = true;
             return true;
         }
     }
@@ -123,7 +125,7 @@ struct span
 bridge_awaited_member(const struct bridge *bridge)
 {
     EACH_SOURCE (bridge, source) {
-        if (source->state != SENDING_BEGINS && source->awaited_patterns.size > 0 &&
+        if (source->state != SENDING_BEGINS && source->holds_kept &&
             !instant_reached(source->awaited_until, bridge->now.mono)) {
             return source->url;
         }

@@ -517,6 +517,16 @@ feeds_send(struct member *member, struct span node_id, const struct feed_publica
     return MEMBER_CALL_OK;
 }
 
+size_t
+feeds_parked_size(const struct member *member, const struct feed_account *account)
+{
+    size_t size = 0;
+    LIST_EACH (const struct feed, feed, &member->feeds, in_member) {
+        size += feed->account == account && feed->peer == NULL ? feed->queued_size : 0;
+    }
+    return size;
+}
+
 bool
 feeds_displace(
     struct member *member, const struct feed_account *account, struct span node_id, size_t size)
@@ -682,7 +692,8 @@ feeds_sweep(struct member *member)
         bool may_ask = feed->fenced == 0 ||
                        (!feed->is_to_server &&
                            instant_between(feed->fenced_at, member->now->mono) > ECHO_AGAIN_NS);
-        if (feed->confirmed < feed->sent && may_ask && fence_connection(member, feed).v != 0) {
+        bool needs_answer = feed->confirmed < feed->sent || (feed->is_stalled && feed->fenced != 0);
+        if (needs_answer && may_ask && fence_connection(member, feed).v != 0) {
             send_fence(member, feed, fence_connection(member, feed));
         }
         if (list_empty(&feed->queue) && !feed->congested && feed->dial_ticket == 0 &&

@@ -60,6 +60,9 @@ bool feeds_can_reach(struct member *member, struct span node_id);
 MUST_CHECK enum member_call_result feeds_send(
     struct member *member, struct span node_id, const struct feed_publication *publication);
 
+/* The part of the account's `queued_size` that is in parked feeds. */
+size_t feeds_parked_size(const struct member *member, const struct feed_account *account);
+
 /*
  * Drop the newest publication of the account's longest queue, in favour of `size` more bytes for this node. false: the node's own
  * queue would be the longest.
