@@ -192,6 +192,12 @@ let_expire(void)
 }
 
 static void
+let_expire_at_running_node(void)
+{
+    pass(36 * SEC_NS);
+}
+
+static void
 end_session(void)
 {
     rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
@@ -215,7 +221,8 @@ static const struct {
 } losses[] = {
     { "expired before the link", POLICY_EXPORT, let_expire, TOPIC_EXPIRED },
     { "the session ends", POLICY_EXPORT, end_session, TOPIC_LINK_DOWN },
-    { "expired before the node", POLICY_IMPORT, let_expire, TOPIC_EXPIRED },
+    { "expired before the node", POLICY_IMPORT, let_expire_at_running_node, TOPIC_EXPIRED },
+    { "the node is silent", POLICY_IMPORT, let_expire, TOPIC_NODE_DOWN },
     { "the node goes", POLICY_IMPORT, lose_node, TOPIC_NODE_DOWN },
 };
 
