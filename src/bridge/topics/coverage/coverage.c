@@ -34,12 +34,6 @@ coverage_destroy(struct bridge *bridge)
     map_destroy(&bridge->topics.coverage.sources_by_id);
 }
 
-struct source *
-coverage_find(const struct bridge *bridge, uint64_t id)
-{
-    return map_find(&bridge->topics.coverage.sources_by_id, id >> 1, &id);
-}
-
 /* Members that have gone are forgotten only when there are too many. NULL: no memory. */
 static struct source *
 create_source(struct bridge *bridge, struct span url)

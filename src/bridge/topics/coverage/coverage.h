@@ -74,8 +74,12 @@ coverage_source_id(const struct bridge *bridge, struct span node_id)
     return hash_fold(&(struct hash_key){ .k0 = 0 }, bridge->topics.source_seed, node_id) | 1;
 }
 
-/* NULL: the member has not sent anything. */
-struct source *coverage_find(const struct bridge *bridge, uint64_t id);
+/* NULL: the member has not sent anything, and is not awaited. */
+static inline struct source *
+coverage_find(const struct bridge *bridge, uint64_t id)
+{
+    return map_find(&bridge->topics.coverage.sources_by_id, id >> 1, &id);
+}
 
 /* member_events.sending_changed */
 void coverage_note_sending(void *owner, const struct sending_event *event);
