@@ -42,7 +42,7 @@ def plan(row):
     steps, start, end = [], APART_SECONDS * has_outage + BACKLOG_SECONDS * has_catch_up, 0
     for event in row.events:
         leave = count_leave_seconds(row, event)
-        is_late = "one-bridge" in row.options and event.host and has_outage + len(row.events) > 1
+        is_late = "one-bridge" in row.options and has_outage + len(row.events) > 1
         steps.append((start + (leave if is_late else 0), event))
         end = max(end, start + leave + event.seconds)
         start = end + SERIES_SECONDS if "series" in row.options else start + leave + min(APART_SECONDS, 0.8 * event.seconds)

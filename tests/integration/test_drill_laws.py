@@ -420,7 +420,8 @@ class DrillRowsTest(unittest.TestCase):
 
     def test_when_events_begin(self):
         for name, delays in (("bridge-stop-eu1-5+bridge-kill-eu2-20", [0, 39]), ("policy-edit-eu-150+server-edit-eu-150/outage", [15, 30, 0]),
-                             ("bridge-stop-eu1-5+bridge-kill-eu2-20/series", [0, 75]), ("subscriber-stop-us1-5/catch-up", [50, 0])):
+                             ("bridge-stop-eu1-5+bridge-kill-eu2-20/series", [0, 75]), ("subscriber-stop-us1-5/catch-up", [50, 0]),
+                             ("bridge-stop-eu-20/outage", [15, 0]), ("bridge-stop-eu-20/outage/one-bridge", [50, 0])):
             with self.subTest(name):
                 self.assertEqual([delay for delay, _ in play.plan(rows.parse(name))], delays)
 
