@@ -319,6 +319,8 @@ struct link_session {
     bool far_synced;                  /* its END_OF_SYNC was seen in this session */
     struct conn_id conn;              /* CONN_NONE in DOWN */
     uint64_t dial_ticket;             /* of the dial under way; 0: none */
+    uint64_t
+        yielded_dial; /* the number of the finder's dial after the one that made this session dial early */
     bool found_no_bridge;    /* the last dial reached only bridges that other sessions have */
     uint32_t address_dialed; /* index of the last dial's address */
     uint32_t address_next;

@@ -70,13 +70,27 @@ link_session_pass_dial(struct link_session *session, struct link_session *other,
     return true;
 }
 
+/*
+ * A link's only wss:// address may be a round-robin balancer. An early dial after each of the finder's would take every turn that
+ * leads to the finder's bridge, so one that has found nothing is not repeated at once.
+ */
+static bool
+yields_turn(const struct link_session *session, const struct link_session *finder)
+{
+    return session->found_no_bridge && session->yielded_dial == finder->stats.dials &&
+           session->config.address_count == 1 &&
+           span_starts_with(session->config.addresses[0], SPAN("wss://"));
+}
+
 bool
 link_session_dial_early(
     struct link_session *session, const struct link_session *finder, struct instant now)
 {
-    if (!waits_for_any_bridge(session, now) || !instant_reached(session->asked_until, now)) {
+    if (!waits_for_any_bridge(session, now) || !instant_reached(session->asked_until, now) ||
+        yields_turn(session, finder)) {
         return false;
     }
+    session->yielded_dial = finder->stats.dials + 1;
     session->address_next =
         session->last_bridge.size > 0 ? session->address_held : finder->address_dialed;
     /* Behind a round-robin balancer, this dial would take the turn that leads the finder back to its bridge. */

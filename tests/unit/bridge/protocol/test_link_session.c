@@ -271,6 +271,22 @@ TEST(early_dial_waits_for_the_pause_that_the_far_side_asked_for)
     ck_assert(link_session_dial_early(&session, &session, now.mono));
 }
 
+TEST(early_dials_leave_every_second_turn_of_a_balancer_to_the_finder)
+{
+    static struct span balancer;
+    balancer = SPAN("wss://gateway/any");
+    start();
+    session.config.addresses = &balancer;
+    session.config.address_count = 1;
+    session.address_next = 0;
+    refuse("");
+    struct link_session finder = session;
+    for (uint32_t i = 0; i < 4; i++) {
+        finder.stats.dials++;
+        ck_assert_int_eq(link_session_dial_early(&session, &finder, now.mono), i % 2 == 0);
+    }
+}
+
 TEST(dial_under_way_is_the_only_one)
 {
     start();
