@@ -68,7 +68,7 @@ stream_receiver_is_closing(const struct stream_receiver *receiver)
 /* Whether a closing term has nothing more to wait for. */
 bool stream_receiver_may_end(const struct bridge *bridge, const struct carrier *carrier);
 
-/* Who has the next term. */
+/* The session that imports a partner's publications after a term has ended. */
 enum term_successor {
     SUCCESSOR_NONE = 0,
     SUCCESSOR_SAME, /* this session, at once */

@@ -638,7 +638,7 @@ take_event(struct member *member, struct feed *feed, const struct event *event)
                            (span_starts_with(event->reason, SPAN("keepalive ping timeout")) ||
                                span_starts_with(event->reason, SPAN("nothing heard")));
         bool refused = event->kind == EVENT_REFUSED;
-        /* What the sender repeats must not arrive before the unconfirmed ones that come again. */
+        /* Drop the queued kept publications. The exporter sends them again, in order with those that the connection has lost. */
         if (feed->confirmed < feed->sent) {
             lose_queue(member, feed, true);
         }

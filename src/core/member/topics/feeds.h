@@ -27,7 +27,7 @@ enum feed_drop_reason {
     FEED_DROP_UNCONFIRMED,   /* it was sent, but no fence has confirmed it */
 };
 
-/* What becomes of a queued publication when its feed is parked. */
+/* Whether a publication stays queued when the connection to a silent member ends. */
 enum feed_patience {
     FEED_IMPATIENT = 0, /* it is dropped, since it comes again or would be too late */
     FEED_PATIENT,       /* it waits */

@@ -162,7 +162,7 @@ sending_note_clock(struct member *member, struct roster_node *node, struct span 
     }
 }
 
-/* A host that runs refuses a dial at once. */
+/* Only a slow failure shows a silent host, since one that runs refuses a dial at once. */
 void
 sending_note_failed_dial(const struct member *member, const struct roster_node *node)
 {
