@@ -692,6 +692,11 @@ keep_db_free(struct keep_db *db)
     if (db == NULL) {
         return;
     }
+    /* The journal's WAL is synced, and the next start reads it. A checkpoint would delay the exit by two more syncs. */
+    const struct keep_file *journal = find_file(db, STORE_JOURNAL_KEY);
+    if (journal != NULL) {
+        (void)sqlite3_db_config(journal->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+    }
     for (size_t i = 0; i < COUNT_OF(db->files); i++) {
         close_file(&db->files[i]);
     }

@@ -574,17 +574,20 @@ TEST_LOOP(a_stop_waits_while_the_disk_makes_progress, 0, 2)
     ck_assert(bridge_keep(us())->has_task == (_i == 1));
 }
 
-TEST_LOOP(a_stop_on_a_very_slow_disk_writes_only_the_journal, 0, 2)
+/* The disk is fast in row 0, and slow in row 1. In row 2 it becomes slow with the stop. */
+TEST_LOOP(a_stop_on_a_very_slow_disk_writes_only_the_journal, 0, 3)
 {
     open_with_backlog(ALL, "");
     rig.store_hangs = true;
     publish("x");
-    pass(_i == 0 ? SEC_NS / 2 : 2 * SEC_NS);
+    pass(_i == 1 ? 2 * SEC_NS : SEC_NS / 2);
     rig_finish_store_task(us());
     rig_step(&rig, US, &(struct event){ .kind = EVENT_STOP, .for_good = true });
     while (!bridge_view_keep(us()).is_exiting) {
+        rig_finish_store_task(us());
         rig_pass(&rig, 100 * MS_NS);
     }
+    rig_pass(&rig, _i == 0 ? 100 * MS_NS : 2 * SEC_NS);
     bool writes_file = false;
     while (!rig.bridges[US].finished) {
         writes_file |= bridge_keep(us())->tasked != NULL;

@@ -170,7 +170,6 @@ struct keep_journal {
     uint64_t next_first;     /* likewise, once the task under way has succeeded */
     uint64_t end;            /* 0: there is no file */
     uint64_t restored_stamp; /* of its last write by the previous process */
-    uint64_t write_ns;       /* that the last write before the exit has taken */
     struct instant written_at;
     struct instant retry_at;
     struct reason fault; /* of the last task; empty: none */
@@ -191,6 +190,11 @@ struct bridge_keep {
     struct arena task_memory;
     uint32_t damaged_files; /* that the start has found */
     struct instant exit_by; /* .ns 0: the bridge does not exit yet */
+    enum keep_exit {
+        KEEP_EXIT_UNDECIDED = 0,
+        KEEP_EXIT_TO_JOURNAL,
+        KEEP_EXIT_TO_FILES,
+    } exit_kind;
 };
 
 struct bridge;

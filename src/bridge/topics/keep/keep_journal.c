@@ -18,7 +18,10 @@
 /* A row costs a whole page of the store. If all backlogs have no more than this, each row repeats them, and the older ones go. */
 #define FREE_SIZE 4096u
 
-/* Each file costs an exit several syncs, and the next process has to be there within restart_grace. */
+/*
+ * An exit completes at most so many files, and only if one write for each would take at most this long in all. A new file costs about
+ * ten such writes, so this allows 15 s. The next process has to be there within restart_grace.
+ */
 #define ENDING_COUNT_MAX    32u
 #define ENDING_WRITE_MAX_NS (1500 * MS_NS)
 
@@ -37,8 +40,7 @@ keep_journal_is_bypassed(const struct kept_stream *stream)
 bool
 keep_journal_is_ending(const struct bridge_keep *keep)
 {
-    return keep_is_exiting(keep) && keep->stream_count <= ENDING_COUNT_MAX &&
-           keep->journal.write_ns <= ENDING_WRITE_MAX_NS;
+    return keep->exit_kind == KEEP_EXIT_TO_FILES;
 }
 
 static bool
@@ -196,6 +198,25 @@ keep_journal_compose(struct bridge *bridge)
     return true;
 }
 
+/* The first write that ends during the exit shows how fast the disk is now, unless it has failed or has created the journal. */
+static void
+decide_exit(struct bridge *bridge, bool is_intact)
+{
+    struct bridge_keep *keep = &bridge->keep;
+    uint64_t write_ns = is_intact && !keep->task.erases
+                            ? instant_between(keep->journal.written_at, bridge->now.mono)
+                            : 0;
+    if (keep->stream_count > ENDING_COUNT_MAX ||
+        write_ns * keep->stream_count > ENDING_WRITE_MAX_NS) {
+        keep->exit_kind = KEEP_EXIT_TO_JOURNAL;
+        return;
+    }
+    keep->exit_kind = KEEP_EXIT_TO_FILES;
+    LIST_EACH (struct kept_stream, stream, &keep->streams, in_all) {
+        stream->file_at = bridge->now.mono;
+    }
+}
+
 void
 keep_journal_finish(struct bridge *bridge, const struct store_result *result)
 {
@@ -204,8 +225,8 @@ keep_journal_finish(struct bridge *bridge, const struct store_result *result)
     /* A write that has needed a repair of the file may have lost earlier rows. */
     bool is_intact = result->is_written && result->fault.text[0] == '\0';
     bool is_gone = result->is_erased && keep->task.summary.size == 0;
-    if (is_intact && !keep->task.erases && !keep_is_exiting(keep)) {
-        journal->write_ns = instant_between(journal->written_at, bridge->now.mono);
+    if (keep_is_exiting(keep) && keep->exit_kind == KEEP_EXIT_UNDECIDED) {
+        decide_exit(bridge, is_intact);
     }
     if (is_gone) {
         *journal = (struct keep_journal){ .end = 0 };
