@@ -424,8 +424,42 @@ TEST_LOOP(a_disabled_link_awaits_a_siblings_word_on_what_was_under_way, 0, 2)
     ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
     rig_pass(&rig, 3 * SEC_NS);
     ck_assert_int_eq((int)bridge_link_topics(us(), TO_EU)->streams.books.waiting, _i);
-    rig_pass(&rig, 9 * SEC_NS);
+    rig_pass(&rig, 31 * SEC_NS);
     ck_assert_uint_eq(bridge_link_topics(us(), TO_EU)->streams.books.results[TOPIC_UNCERTAIN], 1);
+}
+
+/* No exporter serves. In row 0 it stays so. In row 1 the link is enabled and a sibling serves, and in row 2 this bridge. */
+TEST_LOOP(a_disabled_link_counts_a_loss_only_if_no_sibling_sends_in_time, 0, 3)
+{
+    open_exporter();
+    add_sibling();
+    const struct stream_books *books = &bridge_link_topics(us(), TO_EU)->streams.books;
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
+    rig_pass(&rig, 12 * SEC_NS);
+    publish(node);
+    ck_assert_uint_eq(books->waiting, 1);
+    if (_i == 0) {
+        rig_pass(&rig, 34 * SEC_NS);
+    } else {
+        ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_ENABLE), LINK_VERB_TAKEN);
+        rig_pass(&rig, SEC_NS);
+        far[TO_EU] = rig_far_join_with(&rig, US, "eu", "eu-1", RIG_TOPIC_FEATURES | far_features);
+        for (uint64_t revision = 1; revision <= 34; revision++) {
+            rig_far_send(&rig, far[TO_EU],
+                &(struct link_frame){ .type = LINK_FRAME_CHECKPOINT,
+                    .checkpoint = {
+                        .epoch = 2, .term = 2, .revision = revision, .state = LINK_TERM_OPEN } });
+            if (revision == 1) {
+                begin_term(2, _i == 2);
+            }
+            pass(SEC_NS);
+        }
+        ck_assert_uint_eq(exported_count(), 0);
+        ck_assert_uint_eq(
+            bridge_link_topics(us(), TO_EU)->checkpoints[POLICY_EXPORT]->is.revision, 34);
+        ck_assert_uint_eq(bridge_link_topics(us(), TO_EU)->streams.served_term, _i == 2 ? 2 : 1);
+    }
+    ck_assert_uint_eq(books->results[_i == 1 ? TOPIC_NOT_CARRIER : TOPIC_LINK_DOWN], 1);
 }
 
 /* The bridge's own question comes back as that of a sibling. In row 1, the node has published since, and in row 0 replied to the sibling. */

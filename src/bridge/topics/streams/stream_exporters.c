@@ -70,6 +70,13 @@ streams_is_disabled(const struct link *link)
     return disabled;
 }
 
+bool
+streams_is_left_to_sibling(const struct bridge *bridge, const struct link *link)
+{
+    return link->admin.state == LINK_ADMIN_DISABLED && bridge->topics.has_met_sibling &&
+           link_block_find(bridge, link) == LINK_BLOCK_NONE;
+}
+
 struct session *
 streams_counting_session(const struct link *link)
 {

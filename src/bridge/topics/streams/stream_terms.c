@@ -258,13 +258,9 @@ streams_review(struct bridge *bridge, struct link *link)
     bool awaits_news =
         bridge->topics.has_met_sibling && (link->topics.streams.log.readers == 0 ||
                                               (readers == 0 && !streams_has_lost_carrier(link)));
-    /* A sibling goes on with a link that is disabled only here, and its checkpoint confirms what was under way. */
-    bool is_taken_over = bridge->topics.has_met_sibling &&
-                         link->admin.state == LINK_ADMIN_DISABLED &&
-                         link_block_find(bridge, link) == LINK_BLOCK_NONE;
     expire(bridge, link,
-        streams_is_disabled(link)
-            ? (is_taken_over ? TERM_SILENCE_NS : 0)
+        streams_is_disabled(link) && !streams_is_left_to_sibling(bridge, link)
+            ? 0
             : PUBLICATION_WAIT_MAX_NS + (awaits_news ? SIBLINGS_HEARD_NS : 0));
 }
 

@@ -357,7 +357,7 @@ note_lag(struct bridge *bridge, struct link *link, struct stream_entry *entry)
 
 static enum topic_result
 append(struct bridge *bridge, struct stream_arrival *arrival, const struct crossing *crossing,
-    struct stream *stream)
+    struct stream *stream, bool is_withheld)
 {
     struct link *link = crossing->session->link;
     struct link_streams *streams = &link->topics.streams;
@@ -378,7 +378,30 @@ append(struct bridge *bridge, struct stream_arrival *arrival, const struct cross
     entry->policy_epoch = streams->policy_epoch;
     entry->takes_replies = crossing->verdict.replies;
     note_lag(bridge, link, entry);
+    entry->skip = is_withheld ? TOPIC_LINK_DOWN : entry->skip;
     return TOPIC_PASSED;
+}
+
+/* A disabled link sends nothing. Beside a sibling it logs all the same, since only a later checkpoint shows what that one has sent. */
+static enum topic_result
+withhold(struct bridge *bridge, struct stream_arrival *arrival, const struct crossing *crossing,
+    struct stream *stream)
+{
+    bool is_logged = arrival->prepared == TOPIC_PASSED &&
+                     streams_is_left_to_sibling(bridge, crossing->session->link) &&
+                     append(bridge, arrival, crossing, stream, true) == TOPIC_PASSED;
+    return is_logged ? TOPIC_PASSED : TOPIC_LINK_DOWN;
+}
+
+static enum topic_result
+admit(struct bridge *bridge, struct stream_arrival *arrival, const struct crossing *crossing,
+    struct stream *stream)
+{
+    enum topic_result result = arrival->prepared == TOPIC_PASSED && !arrival->is_admitted
+                                   ? topic_admit(bridge, crossing, arrival->borrowed.timestamp,
+                                         arrival->borrowed.birth.stamp)
+                                   : arrival->prepared;
+    return result == TOPIC_PASSED ? append(bridge, arrival, crossing, stream, false) : result;
 }
 
 /* Not TOPIC_PASSED: why the link keeps no log of this topic. */
@@ -408,12 +431,8 @@ streams_accept(
     if (stream != NULL) {
         streams_follow_policy(bridge, link);
         book_arrival(link, stream);
-        result = streams_is_disabled(link) ? TOPIC_LINK_DOWN : arrival->prepared;
-        result = result == TOPIC_PASSED && !arrival->is_admitted
-                     ? topic_admit(bridge, crossing, arrival->borrowed.timestamp,
-                           arrival->borrowed.birth.stamp)
-                     : result;
-        result = result == TOPIC_PASSED ? append(bridge, arrival, crossing, stream) : result;
+        result = streams_is_disabled(link) ? withhold(bridge, arrival, crossing, stream)
+                                           : admit(bridge, arrival, crossing, stream);
         if (result == TOPIC_PASSED) {
             return true;
         }
