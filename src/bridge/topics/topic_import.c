@@ -495,8 +495,9 @@ admit_kept(struct bridge *bridge, struct carrier *carrier, const struct link_pub
         return false;
     }
     /* The wait for one subscriber must not let the publication expire for the others. */
-    const struct topic_side *side = &carrier->session->link->topics.sides[POLICY_IMPORT];
-    if (publish->age_ms < side->rules[crossing.verdict.rule].keep.for_ns / MS_NS / 2 &&
+    const struct topic_rule *rule =
+        &carrier->session->link->topics.sides[POLICY_IMPORT].rules[crossing.verdict.rule];
+    if ((publish->age_ms < rule->keep.for_ns / MS_NS / 2 || (match == NULL && rule->is_awaited)) &&
         silent_subscribers_hold(bridge, crossing.verdict.out.identity.name, match)) {
         return false;
     }

@@ -23,6 +23,7 @@ struct topic_rule {
     struct text_list matched;   /* policy_rule_topics(); empty for a rule that rejects */
     struct text_list resulting; /* likewise, after a rename */
     uint32_t subscribers;       /* of an import rule: subscriptions that overlap `resulting` */
+    bool is_awaited;            /* a silent member had one, and its kept topics stay wanted */
     struct text_list
         wanted;            /* of an import rule with `keep`: the part of `matched` that they read */
     struct topic_use use;  /* since the start; a rule keeps it over a reload */
@@ -251,9 +252,9 @@ struct carrier {
 struct link_topics {
     uint32_t policy_number; /* rib_policy_number() of the rules */
     struct arena rule_memory;
-    struct arena wanted_memory; /* of topic_rule.wanted */
-    bool knows_wanted;          /* no subscription or rule has changed since those were derived */
-    struct topic_side sides[2]; /* by enum policy_direction */
+    struct arena wanted_memory;  /* of topic_rule.wanted */
+    struct instant wanted_until; /* `wanted` and `is_awaited` of its import rules hold until then */
+    struct topic_side sides[2];  /* by enum policy_direction */
     struct call_limits limits;
     struct carrier *carrier;           /* NULL: the link imports no topics */
     struct checkpoint *checkpoints[2]; /* by enum policy_direction; NULL: it has no such rules */

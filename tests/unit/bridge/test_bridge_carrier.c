@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_carrier.c - one bridge as carrier, beside a partner that has streams. */
 #include "bridge/topics/carrier/stream_receiver.h"
+#include "bridge/topics/rules/pattern_set.h"
 #include "bridge/topics/rules/topic_filter.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/stream_world.h"
@@ -193,6 +194,99 @@ TEST_LOOP(a_kept_topic_waits_for_the_subscriber_of_a_rebooted_host, 0, 2)
     }
     pass_with_node(_i == 0 ? 6 : 18);
     ck_assert_uint_eq(imports(TOPIC_PASSED), 1);
+}
+
+static const struct link_interest *
+last_interest(void)
+{
+    ck_assert_uint_gt(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_INTEREST, &frame), 0);
+    return &frame.interest;
+}
+
+/* A member with a subscriber of a.y has timed out, and its subscription has gone. */
+static struct rig_peer *
+lose_silent_member(void)
+{
+    struct rig_peer *other = rig_peer_join(&rig, US, "ws://us-other:1");
+    rig_peer_subscribe(&rig, other, "o", (struct text_list)LIST(T("a.y")), NO_TEXTS);
+    rig.peer_count--; /* pass() sends no STATUS for it */
+    pass_with_node(36);
+    rig_disconnect(&rig, other->conn, SPAN("timeout"));
+    pass_with_node(96);
+    rig_peer_subscribe(&rig, node, "s", (struct text_list)LIST(T("a.x")), NO_TEXTS);
+    ck_assert_ptr_null(subscriptions_match(&us()->topics.subscribers.table, SPAN("a.y")));
+    return other;
+}
+
+static void
+bring_back(struct rig_peer *other)
+{
+    rig.peer_count++;
+    other->conn = rig_client_connect(&rig, US);
+    rig_peer_status(&rig, other);
+    rig_peer_describe(&rig, other);
+    rig_peer_subscribe(&rig, other, "o", (struct text_list)LIST(T("a.y")), NO_TEXTS);
+}
+
+/* The member returns only in row 0. */
+TEST_LOOP(a_link_that_returns_waits_a_moment_for_a_silent_member, 0, 2)
+{
+    open_streams(IMPORTS);
+    struct rig_peer *other = lose_silent_member();
+    become_carrier();
+    ck_assert(last_interest()->term == 0 && !last_interest()->knows_subscribers);
+    if (_i == 0) {
+        bring_back(other);
+    }
+    pass(SEC_NS);
+    ck_assert((last_interest()->term != 0) == (_i == 0));
+    pass(1500 * MS_NS);
+    ck_assert(last_interest()->term != 0 && last_interest()->knows_subscribers);
+    rig.peer_count += _i != 0;
+}
+
+static bool
+is_wanted(const char *topic)
+{
+    const struct link_interest *interest = last_interest();
+    return patterns_match(&interest->patterns, span_from_text(topic)) &&
+           topic_filter_passes(interest->filter, span_from_text(topic));
+}
+
+#define KEPT_RULE(id, topic)                                                                       \
+    "{id: " id ", keep: {for: 1h}, match: {topic: '" topic "'}, action: accept}"
+
+/* The exporter would pass over a.y in favour of a.x. The member returns in the even rows. From row 2, each topic has its own rule. */
+TEST_LOOP(a_kept_topic_that_only_a_silent_member_reads_stays_wanted, 0, 4)
+{
+    bool returns = _i % 2 == 0;
+    answered = 0;
+    far_features = LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP;
+    open_world(_i < 2 ? "topics: {import: {rules: [" KEPT_RULE("r", "a.*") "]}}\n"
+                      : "topics: {import: {rules: [" KEPT_RULE("x", "a.x") ", " KEPT_RULE(
+                            "y", "a.y") "]}}\n");
+    pass(2 * SEC_NS);
+    become_carrier();
+    rig_far_interest(
+        &rig, far[TO_EU], (struct link_interest){ .exports = true, .takes_filter = true });
+    struct rig_peer *other = lose_silent_member();
+    ck_assert(is_wanted("a.y"));
+    rig_far_publish(&rig, far[TO_EU],
+        (struct link_publish){ .term = last_checkpoint()->term,
+            .topic = SPAN("a.y"),
+            .age_ms = 40 * 60 * 1000,
+            .position = { .source = 1, .stream = 2, .stamp = 1 } });
+    if (returns) {
+        bring_back(other);
+    }
+    for (uint32_t i = 0; i < (returns ? 1u : 30u); i++) {
+        rig_peer_subscribe(&rig, node, "s", (struct text_list)LIST(T("a.x")), NO_TEXTS);
+        pass_with_node(6);
+    }
+    ck_assert_uint_eq(imports(TOPIC_PASSED), returns);
+    ck_assert_uint_eq(imports(TOPIC_NO_INTEREST), 0); /* the exporter decides on it */
+    ck_assert(is_wanted("a.y") == returns);
+    rig.peer_count += !returns;
 }
 
 /* Only the node's catalog names the other member. Its host refuses the dial in row 0, and does not answer in row 1. */

@@ -4,6 +4,7 @@
 
 #include "base/minmax.h"
 #include "bridge/topics/carrier/stream_receiver.h"
+#include "bridge/topics/coverage/silent_subscribers.h"
 #include "bridge/topics/origins/origin_election.h"
 #include "bridge/topics/origins/origins.h"
 #include "bridge/topics/streams/checkpoints.h"
@@ -25,9 +26,6 @@
 #define LAST_FENCE_NS (3 * SEC_NS)
 /* The closed checkpoint of a stopping bridge leaves this long before its links close. */
 #define LAST_CHECKPOINT_NS (250 * MS_NS)
-
-/* After a repair, a link is dialed anew at once, while TCP can take this long to revive the connection to a sibling. */
-#define REUNION_NS (15 * SEC_NS)
 
 /* The carrier state that the siblings advertise. */
 struct survey {
@@ -385,7 +383,12 @@ starts_at(const struct bridge *bridge, const struct carrier *carrier)
     bool has_returned = instant_between(carrier->unfit_at, carrier->able_since) < LIVENESS_STALL_NS;
     uint64_t wait_ns =
         has_returned && may_sibling_follow(bridge, carrier) ? CLAIM_LAG_NS : START_DELAY_NS;
-    return (struct instant){ max_u64(carrier->able_since.ns + wait_ns,
+    /* A partner without streams has no log that would cover the wait. */
+    const struct instant expected_until =
+        link_session_has_streams(&carrier->candidate->protocol)
+            ? silent_subscribers_expected_until(bridge, carrier->able_since)
+            : carrier->able_since;
+    return (struct instant){ max_u64(max_u64(carrier->able_since.ns + wait_ns, expected_until.ns),
         is_open ? carrier->vacant_since.ns + START_DELAY_NS : 0) };
 }
 

@@ -16,6 +16,9 @@
 /* The wait for a sibling or member that is away. It covers a reboot. It has an end, since that host may never return. */
 #define ABSENCE_MAX_NS (300 * SEC_NS)
 
+/* After a repair, a link is dialed anew at once, while the connection to a sibling or member can take this long to return. */
+#define REUNION_NS (15 * SEC_NS)
+
 /* In source.last_digest. */
 #define DIGEST_REPEATS UINT64_MAX
 
@@ -50,6 +53,7 @@ struct source {
     enum lapse_kind lapse;  /* that is not decided yet */
     /* silent_subscribers.c */
     struct buf awaited_patterns; /* each is a u32 size and the text */
+    struct instant awaited_since;
     struct instant awaited_until;
     bool holds_kept; /* a kept publication has had to wait in this silence */
     /* lapses.c */

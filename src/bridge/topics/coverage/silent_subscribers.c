@@ -3,6 +3,7 @@
 #include "bridge/topics/coverage/silent_subscribers.h"
 
 #include "base/cursor.h"
+#include "base/minmax.h"
 
 static struct span
 node_of(const struct subscription *subscription)
@@ -27,6 +28,7 @@ silent_subscribers_await(struct bridge *bridge, struct source *source, struct in
 {
     buf_reset(&source->awaited_patterns);
     source->holds_kept = false;
+    source->awaited_since = since;
     source->awaited_until = instant_after(since, ABSENCE_MAX_NS);
     bridge->topics.coverage.awaited_until = instant_after(bridge->now.mono, ABSENCE_MAX_NS);
     LIST_EACH (
@@ -72,11 +74,60 @@ was_read(const struct source *source, struct span topic)
     return false;
 }
 
+static bool
+is_awaited(const struct bridge *bridge, const struct source *source)
+{
+    return source->awaited_patterns.size > 0 &&
+           !instant_reached(source->awaited_until, bridge->now.mono);
+}
+
 bool
 silent_subscribers_may_read(
     const struct bridge *bridge, const struct source *source, struct span topic)
 {
-    return !instant_reached(source->awaited_until, bridge->now.mono) && was_read(source, topic);
+    return is_awaited(bridge, source) && was_read(source, topic);
+}
+
+struct instant
+silent_subscribers_collect(
+    const struct bridge *bridge, const struct topic_rule *rule, struct pattern_set *set)
+{
+    struct instant first_end = INSTANT_NEVER;
+    EACH_SOURCE (bridge, source) {
+        struct cursor patterns = cursor_over(buf_span(&source->awaited_patterns));
+        const struct instant end = instant_earlier(
+            source->awaited_until, instant_after(source->awaited_since, rule->keep.for_ns / 2));
+        while (
+            !instant_reached(end, bridge->now.mono) && patterns.rest.size > 0 && !patterns.failed) {
+            const struct span pattern = cursor_bytes(&patterns, cursor_u32(&patterns));
+            if (!patterns.failed && patterns_overlap(&rule->resulting, pattern)) {
+                pattern_set_add(set, &(struct text_list){ &pattern, 1 });
+                first_end = instant_earlier(first_end, end);
+            }
+        }
+    }
+    return first_end;
+}
+
+/* The wait is up to REUNION_NS for a first member, and then short for the rest, since it ages the exporter's log for all readers. */
+struct instant
+silent_subscribers_expected_until(const struct bridge *bridge, struct instant since)
+{
+    bool is_missing = false;
+    struct instant joined_at = transit_is_used(&bridge->topics.transit) ? since : INSTANT_NEVER;
+    if (instant_reached(bridge->topics.coverage.awaited_until, bridge->now.mono)) {
+        return (struct instant){ 0 };
+    }
+    EACH_SOURCE (bridge, source) {
+        bool is_back =
+            source->state == SENDING_BEGINS && feeds_can_reach(bridge->member, source->url);
+        joined_at = is_back ? instant_earlier(joined_at, source->changed_at) : joined_at;
+        is_missing =
+            is_missing || (is_awaited(bridge, source) &&
+                              !(is_back && silent_subscribers_are_listed(bridge, source->url)));
+    }
+    uint64_t wait_ns = min_u64(instant_between(since, joined_at), REUNION_NS) + SIBLINGS_HEARD_NS;
+    return is_missing ? instant_after(since, wait_ns) : (struct instant){ 0 };
 }
 
 static bool
@@ -125,8 +176,7 @@ struct span
 bridge_awaited_member(const struct bridge *bridge)
 {
     EACH_SOURCE (bridge, source) {
-        if (source->state != SENDING_BEGINS && source->holds_kept &&
-            !instant_reached(source->awaited_until, bridge->now.mono)) {
+        if (source->state != SENDING_BEGINS && source->holds_kept && is_awaited(bridge, source)) {
             return source->url;
         }
     }

@@ -6,6 +6,7 @@
 #include "bridge/cache/purges.h"
 #include "bridge/topics/carrier/stream_receiver.h"
 #include "bridge/topics/coverage/lapses.h"
+#include "bridge/topics/coverage/silent_subscribers.h"
 #include "bridge/topics/rules/pattern_set.h"
 #include "bridge/topics/rules/topic_filter.h"
 #include "bridge/topics/rules/wanted_topics.h"
@@ -150,7 +151,7 @@ count_on_link(
         }
         rule->subscribers = comes ? rule->subscribers + 1 : rule->subscribers - 1;
         if (rule->subscribers == (comes ? 1u : 0u) || side->keeps) {
-            link->topics.knows_wanted = false;
+            link->topics.wanted_until.ns = 0;
             topics_wake(bridge);
         }
     }
@@ -275,12 +276,15 @@ collect_wanted(
     const struct bridge *bridge, struct link *link, bool narrows, struct pattern_set *set)
 {
     const struct topic_side *imports = &link->topics.sides[POLICY_IMPORT];
+    if (imports->keeps) {
+        wanted_topics_derive(bridge, link);
+    }
     link->topics.is_passed_on = transit_demands_partner(bridge, link);
     for (uint32_t i = 0; i < imports->rule_count; i++) {
         struct topic_rule *rule = &imports->rules[i];
         if (link->topics.is_passed_on && transit_demands_rule(bridge, rule)) {
             pattern_set_add(set, &rule->matched);
-        } else if (rule->subscribers > 0) {
+        } else if (rule->subscribers > 0 || rule->is_awaited) {
             pattern_set_add(set, narrows ? &rule->wanted : &rule->matched);
         }
     }
@@ -296,7 +300,6 @@ compose_filter(const struct bridge *bridge, const struct session *session,
         return SPAN_NONE;
     }
     struct pattern_set set = { .size = 0 };
-    wanted_topics_derive(bridge, session->link);
     collect_wanted(bridge, session->link, true, &set);
     return text_list_equal(&set.list, patterns) ? SPAN_NONE
                                                 : topic_filter_encode(&set.list, memory);
@@ -314,6 +317,18 @@ interest_asks_for_kept(
                topic_filter_passes(compose_filter(bridge, session, &set.list, &filter), topic));
 }
 
+/* Whether the catalog has had time to name our cluster's subscribers. The wait for silent ones begins when `carrier` is able; it may be NULL. */
+static bool
+knows_subscribers(const struct bridge *bridge, const struct carrier *carrier)
+{
+    const struct instant now = bridge->now.mono;
+    return bridge->topics.knows_cluster &&
+           (carrier == NULL || carrier->session != NULL ||
+               instant_reached(silent_subscribers_expected_until(
+                                   bridge, instant_earlier(carrier->able_since, now)),
+                   now));
+}
+
 bool
 interest_tell(struct bridge *bridge, struct session *session, bool has_joined,
     const struct interest_extras *extras)
@@ -326,8 +341,8 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined,
                  !stream_receiver_is_closing(&carrier->receiver);
     struct link_interest interest = {
         .term = takes ? topics->term : 0,
-        .knows_subscribers =
-            has_streams && (!imports->accepts || (has_joined && bridge->topics.knows_cluster)),
+        .knows_subscribers = has_streams && (!imports->accepts ||
+                                                (has_joined && knows_subscribers(bridge, carrier))),
         .exports = session->link->topics.sides[POLICY_EXPORT].accepts && has_joined,
         .imports = imports->accepts,
         .degraded = bridge->health.defers || session->link->topics.yields ||

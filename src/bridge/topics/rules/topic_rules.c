@@ -113,7 +113,7 @@ topic_rules_load(struct bridge *bridge, struct link *link)
     bool has_import = load_side(&topics->sides[POLICY_IMPORT], section, POLICY_IMPORT, &arena);
     arena_destroy(&topics->rule_memory);
     topics->rule_memory = arena;
-    topics->knows_wanted = false;
+    topics->wanted_until.ns = 0;
     bool whole = has_export && has_import &&
                  call_limits_replace(&topics->limits, section, topics->limits.generation + 1);
     if (whole) {

@@ -2,13 +2,14 @@
 /* wanted_topics.c - see wanted_topics.h. */
 #include "bridge/topics/rules/wanted_topics.h"
 
+#include "bridge/topics/coverage/silent_subscribers.h"
 #include "bridge/topics/rules/pattern_set.h"
 
 /* The narrowed patterns of a link take at most half of a filter, which leaves room for its other rules. */
 #define COUNT_MAX      (LINK_INTEREST_COUNT_MAX / 2)
 #define TOTAL_SIZE_MAX (LINK_INTEREST_SIZE_MAX / 2)
 
-/* The distinct patterns of the subscriptions that overlap the rule. */
+/* The distinct patterns of the subscriptions that overlap the rule, with those of silent members. */
 static void
 collect_subscribed(
     const struct bridge *bridge, const struct topic_rule *rule, struct pattern_set *set)
@@ -21,6 +22,7 @@ collect_subscribed(
                 set, &(struct text_list){ &pattern, patterns_overlap(&rule->resulting, pattern) });
         }
     }
+    (void)silent_subscribers_collect(bridge, rule, set);
 }
 
 /* false: no memory. */
@@ -60,6 +62,33 @@ overlaps_kept(const struct topic_side *imports, const struct topic_rule *rule)
     return overlaps;
 }
 
+/*
+ * Set each rule's `is_awaited`, and return until when that holds. An exporter passes over unwanted topics in favour of wanted ones. So
+ * a silent member's topics stay wanted while the link has any subscriber. Without one, the backlogs wait anyway.
+ */
+static struct instant
+mark_awaited(const struct bridge *bridge, const struct topic_side *imports)
+{
+    struct instant until = INSTANT_NEVER;
+    bool is_read = false;
+    for (uint32_t i = 0; i < imports->rule_count; i++) {
+        is_read = is_read || imports->rules[i].subscribers > 0;
+    }
+    bool may_await =
+        is_read && !instant_reached(bridge->topics.coverage.awaited_until, bridge->now.mono);
+    for (uint32_t i = 0; i < imports->rule_count; i++) {
+        const struct instant end = may_await
+                                       ? silent_subscribers_collect(bridge, &imports->rules[i],
+                                             &(struct pattern_set){ .size = 0 })
+                                       : INSTANT_NEVER;
+        imports->rules[i].is_awaited = end.ns != INSTANT_NEVER.ns;
+        until = instant_earlier(until, end);
+    }
+    /* A member's return brings the end forward, to TERM_SILENCE_NS from then at the earliest. */
+    return may_await ? instant_earlier(until, instant_after(bridge->now.mono, TERM_SILENCE_NS))
+                     : until;
+}
+
 void
 wanted_topics_derive(const struct bridge *bridge, struct link *link)
 {
@@ -67,16 +96,16 @@ wanted_topics_derive(const struct bridge *bridge, struct link *link)
     const struct topic_side *imports = &topics->sides[POLICY_IMPORT];
     uint32_t count = 0;
     size_t size = 0;
-    if (topics->knows_wanted ||
+    if (!instant_reached(topics->wanted_until, bridge->now.mono) ||
         topics->policy_number != rib_policy_number(bridge->rib, link->index)) {
         return;
     }
-    topics->knows_wanted = true;
+    topics->wanted_until = mark_awaited(bridge, imports);
     arena_destroy(&topics->wanted_memory);
     for (uint32_t i = 0; i < imports->rule_count; i++) {
         struct topic_rule *rule = &imports->rules[i];
         rule->wanted = rule->matched;
-        if (rule->subscribers == 0 || !overlaps_kept(imports, rule)) {
+        if ((rule->subscribers == 0 && !rule->is_awaited) || !overlaps_kept(imports, rule)) {
             continue;
         }
         struct pattern_set set = { .size = 0 };

@@ -9,7 +9,7 @@
 
 #include "bridge/state/bridge_state.h"
 
-/* Bring topic_rule.wanted of the link's import rules up to date. With too many subscriptions, or no memory, it is the whole rule. */
+/* Bring `wanted` and `is_awaited` of the link's import rules up to date. With too many subscriptions, or no memory, `wanted` is the whole rule. */
 void wanted_topics_derive(const struct bridge *bridge, struct link *link);
 
 #endif
