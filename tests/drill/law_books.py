@@ -17,6 +17,7 @@ LOG_SECONDS = 30  # for which a live publication waits
 COLUMNS = ("accepted", "delivered", "waiting", "lost", "uncertain", "released")
 REFRESH_SECONDS = 60
 IDLE_SECONDS = 60  # after which a server drops a silent client
+PEER_TIMEOUT_SECONDS = 40  # after which a bridge closes the connection of a silent server
 ROUTE_SECONDS = 45  # for which a server can keep an old route
 ABSENCE_SECONDS = 300  # for which a kept topic waits for a silent server, if others read it
 NOTICE_SECONDS = 50  # until a bridge has noticed that silence
@@ -144,6 +145,8 @@ def may_reach_one_sibling(event, publication):
         return False
     if (event.who, event.what) in (("host", "cut"), ("host", "freeze"), ("server", "cut")):
         return publication.at <= event.ended + ROUTE_SECONDS
+    if (event.who, event.what) == ("server", "freeze"):  # a long one ends its connections, and the siblings dial again one after the other
+        return event.seconds > PEER_TIMEOUT_SECONDS and event.ended <= publication.at <= event.ended + REDIAL_SECONDS
     return event.who in ("host", "server") and event.what == "kill" and publication.at <= event.struck
 
 
