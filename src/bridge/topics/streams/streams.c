@@ -271,7 +271,10 @@ streams_drop(struct bridge *bridge, struct link *link, struct stream_entry *entr
             stream_gaps_note_uncounted(link, entry);
         }
     }
-    if (result >= TOPIC_FIRST_LOSS && receivers_have_other_way(bridge, link, entry->publication)) {
+    if (result >= TOPIC_FIRST_LOSS &&
+        (receivers_have_other_way(bridge, link, entry->publication) ||
+            (streams_is_left_to_sibling(bridge, link) &&
+                receivers_are_known_to_sibling(bridge, link, entry->publication)))) {
         result = TOPIC_NOT_CARRIER;
     }
     streams_settle(bridge, streams_counting_session(link), entry, result);

@@ -320,13 +320,28 @@ receivers_have_skipped_by_other_way(
            has_own_topic_other_way(bridge, link, publication, is_young);
 }
 
+/* NULL: the publication is of our cluster, or its origin is not our partner. */
+static const struct carrier *
+find_origin_carrier(const struct bridge *bridge, const struct publication *publication)
+{
+    return publication->way.size == 0 ? NULL
+                                      : carriers_find(bridge, provenance_origin(publication->way));
+}
+
+bool
+receivers_are_known_to_sibling(
+    const struct bridge *bridge, const struct link *link, const struct publication *publication)
+{
+    const struct carrier *carrier = find_origin_carrier(bridge, publication);
+    return carrier != NULL && carrier->able_since.ns == INSTANT_NEVER.ns &&
+           carriers_sibling(bridge, carrier).size > 0 && transit_siblings_serve(bridge, link);
+}
+
 bool
 receivers_await_origin(const struct bridge *bridge, const struct publication *publication)
 {
     const struct instant now = bridge->now.mono;
-    const struct carrier *carrier =
-        publication->way.size == 0 ? NULL
-                                   : carriers_find(bridge, provenance_origin(publication->way));
+    const struct carrier *carrier = find_origin_carrier(bridge, publication);
     return carrier != NULL && instant_between(carrier->able_since, now) < NEW_WAY_NS &&
            instant_between(publication->arrived_at, now) < 10 * PUBLICATION_WAIT_MAX_NS;
 }
