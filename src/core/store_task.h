@@ -46,6 +46,7 @@ struct store_result {
     bool is_read;     /* without blocks: none in the range is intact */
     const struct store_block *blocks;
     uint32_t block_count;
+    uint64_t took_ns;    /* for its writing and reading */
     struct reason fault; /* empty: all has worked */
 };
 

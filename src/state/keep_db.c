@@ -19,6 +19,7 @@
 #include "base/arena.h"
 #include "base/ascii.h"
 #include "base/hash.h"
+#include "base/instant.h"
 #include "state/row_salvage.h"
 
 #define APPLICATION_ID 0x4d504b50 /* "MPKP" */
@@ -580,6 +581,14 @@ is_small(const struct keep_db *db, uint64_t key)
     return stat(path_of(db, key, "").text, &status) == 0 && status.st_size <= REBUILT_SIZE_MAX;
 }
 
+static uint64_t
+monotonic_ns(void)
+{
+    struct timespec now = { .tv_sec = 0 };
+    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * SEC_NS + (uint64_t)now.tv_nsec;
+}
+
 const struct store_result *
 keep_db_run(struct keep_db *db, const struct store_task *task)
 {
@@ -591,10 +600,12 @@ keep_db_run(struct keep_db *db, const struct store_task *task)
     if (task->erases != result->is_erased || (task->summary.size == 0 && task->read_size == 0)) {
         return result;
     }
+    uint64_t began_ns = monotonic_ns();
     if (attempt(db, task) &&
         ((is_small(db, task->key) && rebuild(db, task->key)) || set_aside(db, task->key))) {
         (void)attempt(db, task);
     }
+    result->took_ns = monotonic_ns() - began_ns;
     return result;
 }
 

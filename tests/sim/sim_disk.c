@@ -28,6 +28,7 @@ struct sim_disk {
     struct store_task task;
     struct store_block task_blocks[STORE_BLOCKS_MAX];
     struct arena task_memory;
+    uint64_t began_at;
     uint64_t done_at; /* 0: no task is under way */
     struct store_block read_blocks[STORE_BLOCKS_MAX];
     struct store_result result; /* of a start */
@@ -199,12 +200,14 @@ sim_disk_step(
     }
     struct sim_disk *disk = host->disk;
     if (disk != NULL && disk->done_at != 0 && disk->done_at <= world->now_ns) {
-        const struct store_result result = run_task(disk, world->now_ns);
+        struct store_result result = run_task(disk, world->now_ns);
+        result.took_ns = world->now_ns - disk->began_at;
         bridge_finish_store_task(host->bridge, &result);
     }
     const struct actions *actions = bridge_step(host->bridge, event, now);
     const struct store_task *task = bridge_take_store_task(host->bridge);
     if (task != NULL && disk != NULL) {
+        disk->began_at = world->now_ns;
         begin_task(world, disk, task);
     }
     return actions;

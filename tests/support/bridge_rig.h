@@ -357,9 +357,11 @@ rig_finish_store_task(struct bridge *bridge)
 {
     const struct store_task *task = &bridge_keep(bridge)->task;
     if (bridge_keep(bridge)->has_task) {
-        bridge_finish_store_task(bridge, &(struct store_result){ .is_erased = task->erases,
-                                             .is_written = task->summary.size > 0,
-                                             .is_read = task->read_size > 0 });
+        bridge_finish_store_task(bridge,
+            &(struct store_result){ .is_erased = task->erases,
+                .took_ns = instant_between(bridge_keep(bridge)->tasked_at, bridge->now.mono),
+                .is_written = task->summary.size > 0,
+                .is_read = task->read_size > 0 });
     }
 }
 

@@ -200,12 +200,9 @@ keep_journal_compose(struct bridge *bridge)
 
 /* The first write that ends during the exit shows how fast the disk is now, unless it has failed or has created the journal. */
 static void
-decide_exit(struct bridge *bridge, bool is_intact)
+decide_exit(struct bridge *bridge, uint64_t write_ns)
 {
     struct bridge_keep *keep = &bridge->keep;
-    uint64_t write_ns = is_intact && !keep->task.erases
-                            ? instant_between(keep->journal.written_at, bridge->now.mono)
-                            : 0;
     if (keep->stream_count > ENDING_COUNT_MAX ||
         write_ns * keep->stream_count > ENDING_WRITE_MAX_NS) {
         keep->exit_kind = KEEP_EXIT_TO_JOURNAL;
@@ -226,7 +223,7 @@ keep_journal_finish(struct bridge *bridge, const struct store_result *result)
     bool is_intact = result->is_written && result->fault.text[0] == '\0';
     bool is_gone = result->is_erased && keep->task.summary.size == 0;
     if (keep_is_exiting(keep) && keep->exit_kind == KEEP_EXIT_UNDECIDED) {
-        decide_exit(bridge, is_intact);
+        decide_exit(bridge, is_intact && !keep->task.erases ? result->took_ns : 0);
     }
     if (is_gone) {
         *journal = (struct keep_journal){ .end = 0 };
