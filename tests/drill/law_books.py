@@ -140,7 +140,7 @@ def check_books(record, flow, missed, ruling):
 
 
 def may_reach_one_sibling(event, publication):
-    """A server sends to one bridge after the other. So only one may get a publication of a server that is separated, or killed between the two."""
+    """A server sends to one bridge after the other. So only one may get a publication of a server that is separated, wakes from a long freeze, or is killed between the two."""
     if not publication.publisher.startswith(f"{event.site}-publisher-{event.host or ''}") or publication.at < event.began - MARGIN_SECONDS:
         return False
     if (event.who, event.what) in (("host", "cut"), ("host", "freeze"), ("server", "cut")):
