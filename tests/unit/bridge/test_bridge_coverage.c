@@ -4,6 +4,7 @@
 
 #include "bridge/topics/coverage/coverage.h"
 #include "bridge/topics/coverage/gap_list.h"
+#include "bridge/topics/topics.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/test.h"
 #include "tests/support/topic_world.h"
@@ -426,6 +427,25 @@ TEST_LOOP(a_disabled_link_awaits_a_siblings_word_on_what_was_under_way, 0, 2)
     ck_assert_int_eq((int)bridge_link_topics(us(), TO_EU)->streams.books.waiting, _i);
     rig_pass(&rig, 31 * SEC_NS);
     ck_assert_uint_eq(bridge_link_topics(us(), TO_EU)->streams.books.results[TOPIC_UNCERTAIN], 1);
+}
+
+/* A sibling's term is open and falls silent in row 0. In row 1, no exporter serves, and the bridge stops. */
+TEST_LOOP(a_disabled_link_reports_no_fault_of_its_own, 0, 2)
+{
+    open_exporter();
+    add_sibling();
+    const struct link_streams *streams = &bridge_link_topics(us(), TO_EU)->streams;
+    begin_term(2, _i == 1);
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
+    rig_pass(&rig, SEC_NS);
+    publish(node);
+    if (_i == 0) {
+        rig_pass(&rig, 34 * SEC_NS);
+    } else {
+        topics_exit(us(), INSTANT_NEVER);
+    }
+    ck_assert_uint_eq(streams->books.results[_i == 0 ? TOPIC_NOT_CARRIER : TOPIC_LINK_DOWN], 1);
+    ck_assert_uint_eq(streams->abandoned, 0);
 }
 
 /* No exporter serves. In row 0 it stays so. In row 1 the link is enabled and a sibling serves, and in row 2 this bridge. */

@@ -268,6 +268,12 @@ void
 streams_abandon(struct bridge *bridge, struct link *link, struct instant sibling_since)
 {
     struct link_streams *streams = &link->topics.streams;
+    /* An operator has meant these to stop, so the exit is not the cause of their loss. */
+    LIST_EACH (struct stream_entry, entry, &streams->log.entries, in_log) {
+        if (streams_is_withheld(entry)) {
+            streams_drop(bridge, link, entry, TOPIC_LINK_DOWN, TERM_SILENCE_NS);
+        }
+    }
     const struct stream_books before = streams->books;
     bool is_relayed = transit_siblings_serve(bridge, link);
     (void)streams_follow_checkpoint(bridge, link, true);

@@ -212,8 +212,7 @@ static bool
 may_be_sent_elsewhere(
     const struct bridge *bridge, const struct link *link, const struct stream_entry *entry)
 {
-    return !streams_is_disabled(link) &&
-           streams_is_served_elsewhere(bridge, link,
+    return streams_is_served_elsewhere(bridge, link,
                instant_between(entry->publication->arrived_at, bridge->now.mono) +
                    TERM_SILENCE_NS) &&
            link->topics.checkpoints[POLICY_EXPORT]->is.state == LINK_TERM_OPEN;
@@ -250,6 +249,16 @@ streams_awaits_checkpoint(
            (is_overdue || !streams_has_live_sibling(bridge));
 }
 
+/* Whether another way accounts for the publication, or a sibling that can tell if there is one. */
+static bool
+is_left_to_other_way(
+    struct bridge *bridge, const struct link *link, const struct publication *publication)
+{
+    return receivers_have_other_way(bridge, link, publication) ||
+           (streams_is_left_to_sibling(bridge, link) &&
+               receivers_are_known_to_sibling(bridge, link, publication));
+}
+
 void
 streams_drop(struct bridge *bridge, struct link *link, struct stream_entry *entry,
     enum topic_result cause, uint64_t age_ns)
@@ -262,19 +271,18 @@ streams_drop(struct bridge *bridge, struct link *link, struct stream_entry *entr
     } else if (entry->is_sent) {
         result = TOPIC_UNCERTAIN;
     } else if (interest_of_link(bridge, link, entry->name) == INTEREST_WANTED) {
-        result = result == TOPIC_LINK_DOWN && may_be_sent_elsewhere(bridge, link, entry)
-                     ? TOPIC_UNCERTAIN
-                     : result;
+        if (result == TOPIC_LINK_DOWN && may_be_sent_elsewhere(bridge, link, entry)) {
+            result = streams_is_withheld(entry)  ? TOPIC_NOT_CARRIER
+                     : streams_is_disabled(link) ? result
+                                                 : TOPIC_UNCERTAIN;
+        }
     } else {
         result = TOPIC_NO_INTEREST;
         if (interest_is_unknown(link)) {
             stream_gaps_note_uncounted(link, entry);
         }
     }
-    if (result >= TOPIC_FIRST_LOSS &&
-        (receivers_have_other_way(bridge, link, entry->publication) ||
-            (streams_is_left_to_sibling(bridge, link) &&
-                receivers_are_known_to_sibling(bridge, link, entry->publication)))) {
+    if (result >= TOPIC_FIRST_LOSS && is_left_to_other_way(bridge, link, entry->publication)) {
         result = TOPIC_NOT_CARRIER;
     }
     streams_settle(bridge, streams_counting_session(link), entry, result);
@@ -327,7 +335,8 @@ make_space(struct bridge *bridge, struct link *link, size_t size)
         if (victim == NULL || size > log->size) {
             return false;
         }
-        streams_drop(bridge, link, victim, TOPIC_QUEUE_FULL, TERM_SILENCE_NS);
+        streams_drop(bridge, link, victim,
+            streams_is_disabled(link) ? TOPIC_LINK_DOWN : TOPIC_QUEUE_FULL, TERM_SILENCE_NS);
     }
     return true;
 }
@@ -445,8 +454,7 @@ streams_accept(
         result = is_served                     ? TOPIC_NOT_CARRIER
                  : interest == INTEREST_WANTED ? result
                                                : TOPIC_NO_INTEREST;
-        if (result == TOPIC_LINK_DOWN &&
-            receivers_have_other_way(bridge, link, &arrival->borrowed)) {
+        if (result == TOPIC_LINK_DOWN && is_left_to_other_way(bridge, link, &arrival->borrowed)) {
             result = TOPIC_NOT_CARRIER;
         }
         book_result(link, stream, result);

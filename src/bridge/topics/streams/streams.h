@@ -87,4 +87,11 @@ enum topic_result streams_check_session(
 bool streams_awaits_checkpoint(
     const struct bridge *bridge, const struct link *link, const struct stream_entry *entry);
 
+/* Whether the entry has arrived while the link was disabled. It is logged only to be counted. */
+static inline bool
+streams_is_withheld(const struct stream_entry *entry)
+{
+    return entry->skip == TOPIC_LINK_DOWN;
+}
+
 #endif
