@@ -494,10 +494,11 @@ admit_kept(struct bridge *bridge, struct carrier *carrier, const struct link_pub
         stream_receiver_refuse_kept(&carrier->receiver);
         return false;
     }
-    /* The wait for one subscriber must not let the publication expire for the others. */
+    /* The wait for one subscriber must not let the publication expire for the others. Without others, it need only spare those behind it. */
     const struct topic_rule *rule =
         &carrier->session->link->topics.sides[POLICY_IMPORT].rules[crossing.verdict.rule];
-    if ((publish->age_ms < rule->keep.for_ns / MS_NS / 2 || (match == NULL && rule->is_awaited)) &&
+    uint64_t tenths = match == NULL && rule->is_awaited ? 9 : 5;
+    if (publish->age_ms < rule->keep.for_ns / MS_NS / 10 * tenths &&
         silent_subscribers_hold(bridge, crossing.verdict.out.identity.name, match)) {
         return false;
     }

@@ -31,6 +31,9 @@ silent_subscribers_await(struct bridge *bridge, struct source *source, struct in
     source->awaited_since = since;
     source->awaited_until = instant_after(since, ABSENCE_MAX_NS);
     bridge->topics.coverage.awaited_until = instant_after(bridge->now.mono, ABSENCE_MAX_NS);
+    BRIDGE_EACH_LINK (bridge, link) {
+        link->topics.wanted_until.ns = 0;
+    }
     LIST_EACH (
         const struct subscription, subscription, &bridge->topics.subscribers.table.all, link) {
         bool is_own = span_equal(node_of(subscription), source->url);
@@ -109,7 +112,10 @@ silent_subscribers_collect(
     return first_end;
 }
 
-/* The wait is up to REUNION_NS for a first member, and then short for the rest, since it ages the exporter's log for all readers. */
+/*
+ * The wait ages the exporter's log for all readers. So it is short once a first member is back, and at a hub, whose partners read too.
+ * Before that it lasts up to REUNION_NS.
+ */
 struct instant
 silent_subscribers_expected_until(const struct bridge *bridge, struct instant since)
 {

@@ -317,7 +317,7 @@ interest_asks_for_kept(
                topic_filter_passes(compose_filter(bridge, session, &set.list, &filter), topic));
 }
 
-/* Whether the catalog has had time to name our cluster's subscribers. The wait for silent ones begins when `carrier` is able; it may be NULL. */
+/* Whether the catalog has had time to name our cluster's subscribers. The wait for silent ones begins when the carrier, if any, is able. */
 static bool
 knows_subscribers(const struct bridge *bridge, const struct carrier *carrier)
 {

@@ -64,13 +64,13 @@ overlaps_kept(const struct topic_side *imports, const struct topic_rule *rule)
 
 /*
  * Set each rule's `is_awaited`, and return until when that holds. An exporter passes over unwanted topics in favour of wanted ones. So
- * a silent member's topics stay wanted while the link has any subscriber. Without one, the backlogs wait anyway.
+ * a silent member's topics stay wanted at a hub, and while the link has any subscriber. Otherwise the backlogs wait anyway.
  */
 static struct instant
 mark_awaited(const struct bridge *bridge, const struct topic_side *imports)
 {
     struct instant until = INSTANT_NEVER;
-    bool is_read = false;
+    bool is_read = transit_is_used(&bridge->topics.transit);
     for (uint32_t i = 0; i < imports->rule_count; i++) {
         is_read = is_read || imports->rules[i].subscribers > 0;
     }

@@ -39,7 +39,7 @@ bool receivers_have_other_way(
 bool receivers_have_skipped_by_other_way(
     struct bridge *bridge, const struct link *link, const struct publication *publication);
 
-/* At a hub: whether only a sibling hears the origin's word on another way, and has the link's partner too. */
+/* At a hub: whether only a sibling hears the origin's word on another way, and keeps books for the link's partner too. */
 bool receivers_are_known_to_sibling(
     const struct bridge *bridge, const struct link *link, const struct publication *publication);
 
