@@ -249,16 +249,6 @@ streams_awaits_checkpoint(
            (is_overdue || !streams_has_live_sibling(bridge));
 }
 
-/* Whether another way accounts for the publication, or a sibling that can tell if there is one. */
-static bool
-is_left_to_other_way(
-    struct bridge *bridge, const struct link *link, const struct publication *publication)
-{
-    return receivers_have_other_way(bridge, link, publication) ||
-           (streams_is_left_to_sibling(bridge, link) &&
-               receivers_are_known_to_sibling(bridge, link, publication));
-}
-
 void
 streams_drop(struct bridge *bridge, struct link *link, struct stream_entry *entry,
     enum topic_result cause, uint64_t age_ns)
@@ -282,7 +272,7 @@ streams_drop(struct bridge *bridge, struct link *link, struct stream_entry *entr
             stream_gaps_note_uncounted(link, entry);
         }
     }
-    if (result >= TOPIC_FIRST_LOSS && is_left_to_other_way(bridge, link, entry->publication)) {
+    if (result >= TOPIC_FIRST_LOSS && receivers_have_other_way(bridge, link, entry->publication)) {
         result = TOPIC_NOT_CARRIER;
     }
     streams_settle(bridge, streams_counting_session(link), entry, result);
@@ -454,7 +444,8 @@ streams_accept(
         result = is_served                     ? TOPIC_NOT_CARRIER
                  : interest == INTEREST_WANTED ? result
                                                : TOPIC_NO_INTEREST;
-        if (result == TOPIC_LINK_DOWN && is_left_to_other_way(bridge, link, &arrival->borrowed)) {
+        if (result == TOPIC_LINK_DOWN &&
+            receivers_have_other_way(bridge, link, &arrival->borrowed)) {
             result = TOPIC_NOT_CARRIER;
         }
         book_result(link, stream, result);

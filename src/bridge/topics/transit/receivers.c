@@ -282,23 +282,75 @@ has_own_topic_other_way(struct bridge *bridge, const struct link *link,
     return has_way;
 }
 
-/* Whether the origin says that the link's partner takes its publications by another way. */
+/* The link on which the origin has last named rerouted receivers, or NULL. */
+static const struct link *
+find_rerouting_link(const struct bridge *bridge, const struct origin *origin)
+{
+    const struct link *from = origin->rerouting_link < bridge->config.link_count
+                                  ? bridge_link(bridge, origin->rerouting_link)
+                                  : NULL;
+    return from == NULL || link_is_removed(from) ||
+                   link_origin_id(link_federation(from)) != origin->id
+               ? NULL
+               : from;
+}
+
+void
+receivers_encode_rerouted(const struct bridge *bridge, struct buf *out)
+{
+    BRIDGE_EACH_ORIGIN (bridge, origin) {
+        const struct link *from = find_rerouting_link(bridge, origin);
+        if (from == NULL) {
+            continue;
+        }
+        LINK_EACH_SESSION (from, session) {
+            const struct span list = session->topics.heard.rerouted;
+            if (list.size > 0 && is_heard(bridge, session)) {
+                buf_add_u64(out, origin->id);
+                buf_add_u32(out, (uint32_t)list.size);
+                buf_add(out, list);
+            }
+        }
+    }
+}
+
+static bool
+names_partner(struct span rerouted, const struct link *link)
+{
+    return is_listed(rerouted, link->topics.receivers.partner_id, TOPIC_BITS, LINK_RECEIVER_TAKES);
+}
+
+static bool
+is_rerouted_at_sibling(const struct bridge *bridge, const struct link *link, uint64_t origin_id)
+{
+    LIST_EACH (const struct transit_sibling, sibling, &bridge->topics.transit.siblings, in_all) {
+        struct cursor cursor = cursor_over(sibling->rerouted);
+        while (cursor.rest.size > 0 && !cursor.failed) {
+            bool is_of_origin = cursor_u64(&cursor) == origin_id;
+            const struct span list = cursor_bytes(&cursor, cursor_u32(&cursor));
+            if (is_of_origin && list.size % LINK_RECEIVER_SIZE == 0 && names_partner(list, link) &&
+                transit_sibling_is_running(bridge, sibling)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Whether the origin says, to this bridge or a sibling, that the link's partner takes its publications by another way. */
 static bool
 is_rerouted(const struct bridge *bridge, const struct link *link, struct span federation)
 {
     const struct origin *origin = origins_find(bridge, link_origin_id(federation));
-    const struct link *from = origin == NULL ? NULL : bridge_link(bridge, origin->rerouting_link);
-    if (from == NULL || link_is_removed(from) || !span_equal(link_federation(from), federation)) {
-        return false;
-    }
-    LINK_EACH_SESSION (from, session) {
-        if (is_heard(bridge, session) &&
-            is_listed(session->topics.heard.rerouted, link->topics.receivers.partner_id, TOPIC_BITS,
-                LINK_RECEIVER_TAKES)) {
-            return true;
+    const struct link *from = origin == NULL ? NULL : find_rerouting_link(bridge, origin);
+    if (from != NULL) {
+        LINK_EACH_SESSION (from, session) {
+            if (is_heard(bridge, session) && names_partner(session->topics.heard.rerouted, link)) {
+                return true;
+            }
         }
     }
-    return false;
+    return origin != NULL && is_rerouted_at_sibling(bridge, link, origin->id);
 }
 
 bool
@@ -320,28 +372,13 @@ receivers_have_skipped_by_other_way(
            has_own_topic_other_way(bridge, link, publication, is_young);
 }
 
-/* NULL: the publication is of our cluster, or its origin is not our partner. */
-static const struct carrier *
-find_origin_carrier(const struct bridge *bridge, const struct publication *publication)
-{
-    return publication->way.size == 0 ? NULL
-                                      : carriers_find(bridge, provenance_origin(publication->way));
-}
-
-bool
-receivers_are_known_to_sibling(
-    const struct bridge *bridge, const struct link *link, const struct publication *publication)
-{
-    const struct carrier *carrier = find_origin_carrier(bridge, publication);
-    return carrier != NULL && carrier->able_since.ns == INSTANT_NEVER.ns &&
-           carriers_sibling(bridge, carrier).size > 0 && transit_siblings_serve(bridge, link);
-}
-
 bool
 receivers_await_origin(const struct bridge *bridge, const struct publication *publication)
 {
     const struct instant now = bridge->now.mono;
-    const struct carrier *carrier = find_origin_carrier(bridge, publication);
+    const struct carrier *carrier =
+        publication->way.size == 0 ? NULL
+                                   : carriers_find(bridge, provenance_origin(publication->way));
     return carrier != NULL && instant_between(carrier->able_since, now) < NEW_WAY_NS &&
            instant_between(publication->arrived_at, now) < 10 * PUBLICATION_WAIT_MAX_NS;
 }

@@ -27,6 +27,9 @@ struct span receivers_list(
 struct span receivers_list_rerouted(
     struct bridge *bridge, const struct session *session, struct receiver_list *list);
 
+/* Append the lists of rerouted receivers that this hub hears now, for its siblings. Each follows its origin's u64 id and a u32 size. */
+void receivers_encode_rerouted(const struct bridge *bridge, struct buf *out);
+
 /* After interest_hear(). Without memory the lists count as empty. */
 void receivers_hear(
     struct bridge *bridge, struct session *session, const struct link_interest *interest);
@@ -38,10 +41,6 @@ bool receivers_have_other_way(
 /* The same for a publication of our cluster that a new term skips, because the hub's previous carrier may have taken it. */
 bool receivers_have_skipped_by_other_way(
     struct bridge *bridge, const struct link *link, const struct publication *publication);
-
-/* At a hub: whether only a sibling hears the origin's word on another way, and keeps books for the link's partner too. */
-bool receivers_are_known_to_sibling(
-    const struct bridge *bridge, const struct link *link, const struct publication *publication);
 
 /* At a hub: whether the origin's link is down or new, so that its word on another way is missing. That holds for 5 minutes at most. */
 bool receivers_await_origin(const struct bridge *bridge, const struct publication *publication);

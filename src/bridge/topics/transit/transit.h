@@ -172,6 +172,7 @@ struct transit_sibling {
     struct span wanted;   /* as in link_checkpoint.origins, in any order */
     struct span partners; /* the u64 ids of those that it has transit rules for */
     struct span ways;
+    struct span rerouted;   /* from receivers_encode_rerouted() */
     bool is_compared;       /* `has_other_partner` is from after the last review */
     bool has_other_partner; /* one that no link of ours has */
 };

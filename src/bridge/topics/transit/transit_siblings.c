@@ -7,6 +7,7 @@
 #include "bridge/topics/origins/origins.h"
 #include "bridge/topics/streams/streams.h"
 #include "bridge/topics/topics.h"
+#include "bridge/topics/transit/receivers.h"
 
 /* ---- The table ---- */
 
@@ -174,6 +175,8 @@ compose_note(struct bridge *bridge)
     BRIDGE_EACH_ORIGIN (bridge, origin) {
         buf_add(out, origin->has_own_way ? origin->way : SPAN_NONE);
     }
+    start = next_part(out, start);
+    receivers_encode_rerouted(bridge, out);
     (void)next_part(out, start);
 }
 
@@ -204,10 +207,12 @@ read_note(struct transit_sibling *sibling)
     sibling->partners = cursor_bytes(&cursor, cursor_u32(&cursor));
     sibling->ways = cursor_bytes(&cursor, cursor_u32(&cursor));
     sibling->ways = link_ways_check(sibling->ways) == LINK_OK ? sibling->ways : SPAN_NONE;
+    sibling->rerouted =
+        cursor.rest.size == 0 ? SPAN_NONE : cursor_bytes(&cursor, cursor_u32(&cursor));
     return !cursor.failed;
 }
 
-/* The note is u8 wants_all, and the four spans of struct transit_sibling, each behind its u32 size. */
+/* The note is u8 wants_all, and the five spans of struct transit_sibling, each behind its u32 size. */
 void
 transit_siblings_receive_note(struct bridge *bridge, const struct sibling_note *note)
 {
