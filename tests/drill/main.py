@@ -26,7 +26,7 @@ SHORT = ("member-to-bridge-refused/1/servers", "bridge-and-member-silent/2/nodes
          "bridge-frozen/2/nodes", "member-frozen/1/nodes", "partner-member-frozen/1/nodes", "disk-full/2/nodes", "renewal/2/nodes",
          "partner-only-on-deferring-bridge/2/nodes", "topic-prefix-misspelt/1/nodes", "partner-limits-publications/1/nodes",
          "partner-address-wrong/1/nodes")
-SHORT_ROWS = ("bridge-drain-us1-5", "path-kill-ap-5/no-eu")
+SHORT_ROWS = ("bridge-drain-us1-5", "path-kill-ap-5/no-eu", "hub-edit-hub1-20/outage/two-hubs/no-eu")
 RUN_SECONDS = 70  # beside its events
 Result = collections.namedtuple("Result", "state summary details exceptions breaches", defaults=((), {}, None))
 
