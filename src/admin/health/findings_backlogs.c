@@ -73,8 +73,9 @@ check_passed_over(
 {
     uint64_t count = admin_topic_counters(link, direction).passed_over;
     struct reason cause;
-    if (admin_topics_age(link, admin_topics_key(link, direction, "passed_over", SPAN("")), count) >=
-        ADMIN_TOPICS_LOSS_NS) {
+    uint64_t age_ns =
+        admin_topics_age(link, admin_topics_key(link, direction, "passed_over", SPAN("")), count);
+    if (age_ns >= ADMIN_TOPICS_LOSS_NS) {
         return;
     }
     reason_set(&cause,
@@ -85,7 +86,7 @@ check_passed_over(
                                .cause = cause.text, .link = link->stats.name,
                                .remedy = "give each subscriber's topics an export rule of their "
                                          "own, and export with keep only what is read",
-                               .has_ended = true });
+                               .has_ended = age_ns > UNDER_WAY_NS });
 }
 
 void

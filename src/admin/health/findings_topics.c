@@ -208,8 +208,9 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
                 ? "mend its network, or stop its clients; all that they publish meanwhile is lost"
             : gap.cause >= GAP_MEMBER_DOWN
                 ? "have that member's clients publish those of this time again"
-            : gap.cause == GAP_SUBSCRIBERS_APART ? "have them published again; a kept topic has "
-                                                   "waited unless another subscriber took it"
+            : gap.cause == GAP_SUBSCRIBERS_APART
+                ? "have them published again; a kept topic has "
+                  "waited unless its export rule had another subscriber"
             : gap.cause == GAP_REFUSED_WAY
                 ? "have them published again; mend the hub's link to the origin, or admit the path"
             : gap.cause == GAP_NEW_WAY

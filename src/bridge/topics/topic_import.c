@@ -446,6 +446,11 @@ import_frame(struct bridge *bridge, struct session *session, const struct link_p
         stream_receiver_repeat_kept(bridge, &carrier->receiver)) {
         result = TOPIC_NOT_CARRIER;
     }
+    /* The exporter counts such a publication as delivered, so this side has to show it. */
+    if (result == TOPIC_NO_INTEREST && link_position_is_kept(&publish->position) &&
+        !transit_is_used(&bridge->topics.transit)) {
+        session->topics.counters[POLICY_IMPORT].passed_over++;
+    }
     topic_count(bridge, &crossing, result);
     if (carries) {
         stream_receiver_poll(bridge, carrier);
