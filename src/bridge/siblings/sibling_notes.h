@@ -21,6 +21,7 @@
     ROW(SAMPLE, "mpreg.bridge.sample") /* a topic that a route on standby has */                   \
     /* The subject is our federation. */                                                           \
     ROW(LAPSE, "mpreg.bridge.lapse")     /* whether a member has sent to a sibling */              \
+    ROW(AWAITED, "mpreg.bridge.awaited") /* a silent member, with its subscriptions */             \
     ROW(TRANSIT, "mpreg.bridge.transit") /* a hub bridge's routes and demand */                    \
     ROW(RELAY, "mpreg.bridge.relay")     /* a publication in transit */
 

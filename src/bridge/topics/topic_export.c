@@ -55,6 +55,9 @@ receive_note(struct bridge *bridge, const struct sibling_note *note)
     case SIBLING_NOTE_GAP:
         stream_gaps_receive_note(bridge, note);
         break;
+    case SIBLING_NOTE_AWAITED:
+        coverage_receive_awaited(bridge, note);
+        break;
     case SIBLING_NOTE_LAPSE:
         lapses_receive_note(bridge, note);
         break;

@@ -352,6 +352,7 @@ review(struct bridge *bridge)
     }
     stream_gaps_review(bridge);
     lapses_review(bridge);
+    coverage_share_awaited(bridge);
     BRIDGE_EACH_SESSION (bridge, session) {
         is_done = review_session(bridge, session) && is_done;
     }

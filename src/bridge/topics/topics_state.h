@@ -163,6 +163,7 @@ enum former_subscription {
 struct coverage {
     struct instant known_at;    /* when the process came to know its cluster */
     struct instant answered_by; /* the siblings have answered the last question by then */
+    bool owes_awaited;          /* a new sibling has yet to hear of the silent members */
     bool has_new_sibling;       /* the siblings have yet to hear of entries that were left to us */
     enum former_exit former_exit;
     enum former_subscription former_subscription;

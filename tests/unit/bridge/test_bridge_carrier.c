@@ -289,6 +289,36 @@ TEST_LOOP(a_kept_topic_that_only_a_silent_member_reads_stays_wanted, 0, 4)
     rig.peer_count += !returns;
 }
 
+/* The bridge's own note comes back as a sibling's, about a member that it has not met. */
+TEST(a_new_sibling_learns_of_a_silent_member)
+{
+    char text[256] = "";
+    open_streams(KEPT_IMPORTS);
+    become_carrier();
+    (void)lose_silent_member();
+    rig.peer_count++;
+    struct rig_peer *sibling = join_bridge();
+    pass(2 * SEC_NS);
+    for (uint32_t i = 0; i < rig.conns[sibling->conn].inbox_count; i++) {
+        struct fabric_publication note;
+        if (rig_read_publication(&rig, rig.conns[sibling->conn].inbox[i], &note) &&
+            span_is(note.published.topic, "mpreg.bridge.awaited")) {
+            (void)snprintf(text, sizeof(text), "%.*s", SPAN_ARGS(note.published.payload));
+        }
+    }
+    char *tail = strstr(text, "3a3100000003612e79"); /* ":1", and the pattern a.y */
+    ck_assert_ptr_nonnull(tail);
+    tail[3] = '2';
+    tail[17] = '8';
+    rig_peer_publish(&rig, sibling,
+        (struct fabric_publication){ .published = { .topic = SPAN("mpreg.bridge.awaited"),
+                                         .publisher = SPAN("us"),
+                                         .payload = span_from_text(text) } });
+    import_kept(1);
+    ck_assert(span_is(bridge_awaited_member(us()), "ws://us-other:2"));
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 0);
+}
+
 /* Only the node's catalog names the other member. Its host refuses the dial in row 0, and does not answer in row 1. */
 TEST_LOOP(a_new_process_waits_for_a_member_that_was_silent_before_its_start, 0, 2)
 {

@@ -2,6 +2,7 @@
 /* coverage.c - see coverage.h. */
 #include "bridge/topics/coverage/coverage.h"
 
+#include "base/cursor.h"
 #include "base/minmax.h"
 #include "bridge/topics/coverage/gap_list.h"
 #include "bridge/topics/coverage/silent_subscribers.h"
@@ -200,6 +201,52 @@ note_unmet(struct bridge *bridge, struct span url)
             min_u64(instant_between(bridge->started_at, bridge->now.mono), MEMBER_TTL_NS);
         silent_subscribers_await(bridge, source, bridge->now.mono);
     }
+}
+
+/* The note is the u64 length of the silence, the URL behind its u32 size, and source.awaited_patterns. */
+void
+coverage_share_awaited(struct bridge *bridge)
+{
+    struct coverage *coverage = &bridge->topics.coverage;
+    if (!coverage->owes_awaited) {
+        return;
+    }
+    coverage->owes_awaited = false;
+    EACH_SOURCE (bridge, source) {
+        if (source->state != SENDING_BEGINS && silent_subscribers_are_awaited(bridge, source)) {
+            buf_reset(&bridge->out);
+            buf_add_u64(&bridge->out,
+                ABSENCE_MAX_NS - instant_between(bridge->now.mono, source->awaited_until));
+            buf_add_u32(&bridge->out, (uint32_t)source->url.size);
+            buf_add(&bridge->out, source->url);
+            buf_add(&bridge->out, buf_span(&source->awaited_patterns));
+            coverage->owes_awaited |=
+                !sibling_notes_send(bridge, SIBLING_NOTE_AWAITED, bridge->config.federation);
+        }
+    }
+}
+
+/* A bridge that has met the member goes by what it has seen itself. */
+void
+coverage_receive_awaited(struct bridge *bridge, const struct sibling_note *note)
+{
+    struct cursor cursor = cursor_over(note->bytes);
+    uint64_t silent_ns = cursor_u64(&cursor);
+    const struct span url = cursor_bytes(&cursor, cursor_u32(&cursor));
+    if (cursor.failed || url.size == 0 || cursor.rest.size == 0 || silent_ns >= ABSENCE_MAX_NS) {
+        return;
+    }
+    struct source *source = coverage_find(bridge, coverage_source_id(bridge, url));
+    source = source != NULL ? source : create_source(bridge, url);
+    if (source == NULL || source->instance != 0) {
+        return;
+    }
+    source->had_subscribers = true;
+    source->lapsed_at.ns = bridge->now.mono.ns - min_u64(bridge->now.mono.ns, silent_ns);
+    silent_subscribers_await(bridge, source, source->lapsed_at);
+    buf_reset(&source->awaited_patterns);
+    buf_add(&source->awaited_patterns, cursor.rest);
+    topics_wake(bridge);
 }
 
 void

@@ -7,6 +7,7 @@
 #ifndef BRIDGE_TOPICS_COVERAGE_COVERAGE_H
 #define BRIDGE_TOPICS_COVERAGE_COVERAGE_H
 
+#include "bridge/siblings/sibling_notes.h"
 #include "bridge/state/bridge_state.h"
 #include "bridge/topics/streams/stream_exporters.h"
 
@@ -87,6 +88,10 @@ coverage_find(const struct bridge *bridge, uint64_t id)
 
 /* member_events.sending_changed */
 void coverage_note_sending(void *owner, const struct sending_event *event);
+
+/* Tell a new sibling of the silent members whose subscribers are awaited. No catalog may name them any more. */
+void coverage_share_awaited(struct bridge *bridge);
+void coverage_receive_awaited(struct bridge *bridge, const struct sibling_note *note);
 
 void coverage_note_publication(struct bridge *bridge, const struct publication *publication);
 

@@ -77,8 +77,8 @@ was_read(const struct source *source, struct span topic)
     return false;
 }
 
-static bool
-is_awaited(const struct bridge *bridge, const struct source *source)
+bool
+silent_subscribers_are_awaited(const struct bridge *bridge, const struct source *source)
 {
     return source->awaited_patterns.size > 0 &&
            !instant_reached(source->awaited_until, bridge->now.mono);
@@ -88,7 +88,7 @@ bool
 silent_subscribers_may_read(
     const struct bridge *bridge, const struct source *source, struct span topic)
 {
-    return is_awaited(bridge, source) && was_read(source, topic);
+    return silent_subscribers_are_awaited(bridge, source) && was_read(source, topic);
 }
 
 struct instant
@@ -129,7 +129,7 @@ silent_subscribers_expected_until(const struct bridge *bridge, struct instant si
             source->state == SENDING_BEGINS && feeds_can_reach(bridge->member, source->url);
         joined_at = is_back ? instant_earlier(joined_at, source->changed_at) : joined_at;
         is_missing =
-            is_missing || (is_awaited(bridge, source) &&
+            is_missing || (silent_subscribers_are_awaited(bridge, source) &&
                               !(is_back && silent_subscribers_are_listed(bridge, source->url)));
     }
     uint64_t wait_ns = min_u64(instant_between(since, joined_at), REUNION_NS) + SIBLINGS_HEARD_NS;
@@ -182,7 +182,8 @@ struct span
 bridge_awaited_member(const struct bridge *bridge)
 {
     EACH_SOURCE (bridge, source) {
-        if (source->state != SENDING_BEGINS && source->holds_kept && is_awaited(bridge, source)) {
+        if (source->state != SENDING_BEGINS && source->holds_kept &&
+            silent_subscribers_are_awaited(bridge, source)) {
             return source->url;
         }
     }

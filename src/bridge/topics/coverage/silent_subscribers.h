@@ -25,6 +25,9 @@ void silent_subscribers_note_break(
 /* The source sends again, and its `has_restarted` is set. */
 void silent_subscribers_note_return(const struct bridge *bridge, struct source *source);
 
+/* Whether the source had subscribers when it fell silent, and the wait for them goes on. */
+bool silent_subscribers_are_awaited(const struct bridge *bridge, const struct source *source);
+
 /* Whether the source had a subscriber of this topic when it fell silent, and may still return with it. */
 bool silent_subscribers_may_read(
     const struct bridge *bridge, const struct source *source, struct span topic);

@@ -299,6 +299,7 @@ checkpoints_reshare(struct bridge *bridge)
         checkpoint->shared_version = 0;
     }
     bridge->topics.coverage.has_new_sibling = true;
+    bridge->topics.coverage.owes_awaited = true;
     bridge->topics.transit.note_digest = 0;
     topics_wake(bridge);
 }
