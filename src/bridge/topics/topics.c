@@ -291,7 +291,7 @@ review_transit(struct bridge *bridge)
     struct instant due = origins_elect(bridge);
     origin_offers_list(bridge);
     ways_review(bridge);
-    transit_siblings_share(bridge);
+    transit_siblings_share(bridge, receivers_encode_rerouted(bridge));
     return due;
 }
 

@@ -295,9 +295,11 @@ find_rerouting_link(const struct bridge *bridge, const struct origin *origin)
                : from;
 }
 
-void
-receivers_encode_rerouted(const struct bridge *bridge, struct buf *out)
+struct span
+receivers_encode_rerouted(struct bridge *bridge)
 {
+    struct buf *out = &bridge->out;
+    buf_reset(out);
     BRIDGE_EACH_ORIGIN (bridge, origin) {
         const struct link *from = find_rerouting_link(bridge, origin);
         if (from == NULL) {
@@ -312,6 +314,8 @@ receivers_encode_rerouted(const struct bridge *bridge, struct buf *out)
             }
         }
     }
+    return out->size == 0 || out->overflowed ? SPAN_NONE
+                                             : arena_copy(&bridge->arena, buf_span(out));
 }
 
 static bool

@@ -27,8 +27,8 @@ struct span receivers_list(
 struct span receivers_list_rerouted(
     struct bridge *bridge, const struct session *session, struct receiver_list *list);
 
-/* Append the lists of rerouted receivers that this hub hears now, for its siblings. Each follows its origin's u64 id and a u32 size. */
-void receivers_encode_rerouted(const struct bridge *bridge, struct buf *out);
+/* The lists of rerouted receivers that this hub hears now, each behind its origin's u64 id and a u32 size. They live for the step. */
+struct span receivers_encode_rerouted(struct bridge *bridge);
 
 /* After interest_hear(). Without memory the lists count as empty. */
 void receivers_hear(

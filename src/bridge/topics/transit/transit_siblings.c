@@ -7,7 +7,6 @@
 #include "bridge/topics/origins/origins.h"
 #include "bridge/topics/streams/streams.h"
 #include "bridge/topics/topics.h"
-#include "bridge/topics/transit/receivers.h"
 
 /* ---- The table ---- */
 
@@ -145,7 +144,7 @@ next_part(struct buf *out, size_t start)
 }
 
 static void
-compose_note(struct bridge *bridge)
+compose_note(struct bridge *bridge, struct span rerouted)
 {
     const struct bridge_transit *transit = &bridge->topics.transit;
     struct buf *out = &bridge->out;
@@ -176,18 +175,18 @@ compose_note(struct bridge *bridge)
         buf_add(out, origin->has_own_way ? origin->way : SPAN_NONE);
     }
     start = next_part(out, start);
-    receivers_encode_rerouted(bridge, out);
+    buf_add(out, rerouted);
     (void)next_part(out, start);
 }
 
 void
-transit_siblings_share(struct bridge *bridge)
+transit_siblings_share(struct bridge *bridge, struct span rerouted)
 {
     struct bridge_transit *transit = &bridge->topics.transit;
     if (!bridge->topics.has_met_sibling || (!transit_is_used(transit) && !transit->has_sent_note)) {
         return;
     }
-    compose_note(bridge);
+    compose_note(bridge, rerouted);
     uint64_t digest = hash_bytes(&bridge->hash_key, buf_span(&bridge->out)) | 1;
     if (digest != transit->note_digest &&
         sibling_notes_send(bridge, SIBLING_NOTE_TRANSIT, bridge->config.federation)) {

@@ -19,7 +19,7 @@ void transit_siblings_destroy(struct bridge *bridge);
 void transit_siblings_expire(struct bridge *bridge);
 
 /* After that review: send our note if it has changed. */
-void transit_siblings_share(struct bridge *bridge);
+void transit_siblings_share(struct bridge *bridge, struct span rerouted);
 
 /* Whether the sibling works, so that its ways count and it gets relays. */
 bool transit_sibling_is_running(const struct bridge *bridge, const struct transit_sibling *sibling);
