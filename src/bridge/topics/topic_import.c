@@ -446,9 +446,10 @@ import_frame(struct bridge *bridge, struct session *session, const struct link_p
         stream_receiver_repeat_kept(bridge, &carrier->receiver)) {
         result = TOPIC_NOT_CARRIER;
     }
-    /* The exporter counts such a publication as delivered, so this side has to show it. */
+    /* The exporter counts such a publication as delivered, so this side has to show it. A hub routinely asks for more than is read. */
     if (result == TOPIC_NO_INTEREST && link_position_is_kept(&publish->position) &&
-        !transit_is_used(&bridge->topics.transit)) {
+        (!transit_is_used(&bridge->topics.transit) ||
+            !instant_reached(bridge->topics.coverage.awaited_until, bridge->now.mono))) {
         session->topics.counters[POLICY_IMPORT].passed_over++;
     }
     topic_count(bridge, &crossing, result);

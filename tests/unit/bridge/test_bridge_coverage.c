@@ -440,7 +440,10 @@ TEST_LOOP(a_disabled_link_reports_no_fault_of_its_own, 0, 2)
     rig_pass(&rig, SEC_NS);
     publish(node);
     if (_i == 0) {
-        rig_pass(&rig, 34 * SEC_NS);
+        for (uint32_t i = 0; i < 34; i++) {
+            rig_peer_status(&rig, sibling);
+            rig_pass(&rig, SEC_NS);
+        }
     } else {
         topics_exit(us(), INSTANT_NEVER);
     }

@@ -213,10 +213,11 @@ coverage_share_awaited(struct bridge *bridge)
     }
     coverage->owes_awaited = false;
     EACH_SOURCE (bridge, source) {
-        if (source->state != SENDING_BEGINS && silent_subscribers_are_awaited(bridge, source)) {
+        bool has_returned =
+            instant_between(source->awaited_since, source->awaited_until) < ABSENCE_MAX_NS;
+        if (!has_returned && silent_subscribers_are_awaited(bridge, source)) {
             buf_reset(&bridge->out);
-            buf_add_u64(&bridge->out,
-                ABSENCE_MAX_NS - instant_between(bridge->now.mono, source->awaited_until));
+            buf_add_u64(&bridge->out, instant_between(source->awaited_since, bridge->now.mono));
             buf_add_u32(&bridge->out, (uint32_t)source->url.size);
             buf_add(&bridge->out, source->url);
             buf_add(&bridge->out, buf_span(&source->awaited_patterns));

@@ -268,12 +268,7 @@ void
 streams_abandon(struct bridge *bridge, struct link *link, struct instant sibling_since)
 {
     struct link_streams *streams = &link->topics.streams;
-    /* An operator has meant these to stop, so the exit is not the cause of their loss. */
-    LIST_EACH (struct stream_entry, entry, &streams->log.entries, in_log) {
-        if (streams_is_withheld(entry)) {
-            streams_drop(bridge, link, entry, TOPIC_LINK_DOWN, TERM_SILENCE_NS);
-        }
-    }
+    uint64_t intended = 0; /* losses of a disabled link, which the exit has not caused */
     const struct stream_books before = streams->books;
     bool is_relayed = transit_siblings_serve(bridge, link);
     (void)streams_follow_checkpoint(bridge, link, true);
@@ -285,12 +280,16 @@ streams_abandon(struct bridge *bridge, struct link *link, struct instant sibling
             (entry->publication->origin_id == 0 || is_relayed)) {
             streams_settle(bridge, streams_counting_session(link), entry, TOPIC_NOT_CARRIER);
         } else {
+            bool is_withheld = streams_is_withheld(entry);
+            uint64_t count = streams->books.results[TOPIC_LINK_DOWN];
             streams_drop(bridge, link, entry, TOPIC_LINK_DOWN, 0);
+            intended += is_withheld ? streams->books.results[TOPIC_LINK_DOWN] - count : 0;
         }
     }
     stream_gaps_exit(bridge, link,
         streams->books.results[TOPIC_NOT_CARRIER] > before.results[TOPIC_NOT_CARRIER]);
-    uint64_t lost = streams->books.results[TOPIC_LINK_DOWN] - before.results[TOPIC_LINK_DOWN];
+    uint64_t lost =
+        streams->books.results[TOPIC_LINK_DOWN] - before.results[TOPIC_LINK_DOWN] - intended;
     uint64_t uncertain = streams->books.results[TOPIC_UNCERTAIN] - before.results[TOPIC_UNCERTAIN];
     streams->abandoned += lost + uncertain;
     if (lost + uncertain > 0) {

@@ -262,7 +262,8 @@ streams_drop(struct bridge *bridge, struct link *link, struct stream_entry *entr
         result = TOPIC_UNCERTAIN;
     } else if (interest_of_link(bridge, link, entry->name) == INTEREST_WANTED) {
         if (result == TOPIC_LINK_DOWN && may_be_sent_elsewhere(bridge, link, entry)) {
-            result = streams_is_withheld(entry)  ? TOPIC_NOT_CARRIER
+            result = streams_is_withheld(entry) && streams_has_live_sibling(bridge)
+                         ? TOPIC_NOT_CARRIER
                      : streams_is_disabled(link) ? result
                                                  : TOPIC_UNCERTAIN;
         }
