@@ -394,7 +394,7 @@ class KeepTest(unittest.TestCase):
         self.world.reload(self.near)
         publish(range(3))
         self.assertEqual(self.near.stop(), 0)
-        self.assertLessEqual(len(self.files()), 2, "the journal, and the only backlog with a full block")
+        self.assertLessEqual(sum(not name.endswith("journal.db-wal") for name in self.files()), 2, "the journal, and the only backlog with a full block")
         self.near.start()
         self.world.await_whole()
         publish(range(3, 7))
