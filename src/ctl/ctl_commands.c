@@ -101,7 +101,8 @@ static const struct command link_verbs[] = {
         "# Block the partner on all bridges\n"
         "mpregctl link disable eu --all",
         "Closes the link, ends its calls, removes the imported functions, and refuses "
-        "connections. With --all, the partner is blocked until link enable --all. NAME may "
+        "connections. With --all, the partner is blocked until link enable --all, and gets nothing "
+        "that is published meanwhile, even with keep. NAME may "
         "then also be a federation behind a hub." UNTIL_RESTART),
     LINK_VERB("drain", NULL, "disable a link when its calls have ended", "mpregctl link drain eu",
         "Removes the imported functions and starts no new call. When the open calls have ended, "
