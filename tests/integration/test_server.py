@@ -49,6 +49,7 @@ class ServerTest(SharedTest):
                 })
                 self.world.eu_node_1.await_knows(f"us.{name}")
                 self.assertEqual(self.world.eu_node_1.call(f"us.{name}", 21), 42)
+                self.world.us_node_2.await_knows(name)
                 self.assertEqual(self.world.us_node_2.call(name, 4), 8)
                 self.assertFalse(self.world.eu_node_1.knows(f"us.{name}_secret"))
                 server.close()
