@@ -37,7 +37,8 @@ class Network(World):
         self.frozen, self.mounts = [], []
 
     def start(self):
-        marks = ", ".join(f"{group} : {group}" for group in GROUPS)
+        # The drill's own connections get the mark 0. Else one that reuses the port of a blocked attempt would inherit its mark, and be blocked too.
+        marks = ", ".join([f"{os.getgid()} : 0", *(f"{group} : {group}" for group in GROUPS)])
         run("ip", "link", "set", "lo", "up")
         run("nft", "add table ip drill; add chain ip drill out { type filter hook output priority 0; }; "
                    "add chain ip drill in { type filter hook input priority 0; }; "
