@@ -630,3 +630,26 @@ TEST(a_backlog_catches_up_until_its_old_publications_are_confirmed)
     ck_assert(bridge_next_backlog(us(), TO_EU, BACKLOGS_PRESENT, rig.now, &view));
     ck_assert_int_eq(view.state, KEEP_LIVE);
 }
+
+/* The disk takes 4 MiB while 5 MiB arrive. */
+TEST(a_disk_that_is_too_slow_loses_only_the_excess)
+{
+    static char payload[256 * 1024];
+    const uint32_t count = 1000;
+    open_with_backlog(ALL, "");
+    rig.store_hangs = true;
+    memset(payload, '1', sizeof(payload));
+    payload[0] = payload[sizeof(payload) - 1] = '"';
+    for (uint32_t i = 0; i < count; i++) {
+        if (i % 20 == 0 || bridge_keep(us())->tasked == NULL) {
+            rig_finish_store_task(us());
+        }
+        rig_peer_publish(&rig, node,
+            (struct fabric_publication){ .published = { .topic = SPAN("a.x"),
+                                             .payload = span_from(payload, sizeof(payload)) } });
+    }
+    const struct stream_books books = keep_books_of(bridge_link_topics(us(), TO_EU), SPAN_NONE);
+    ck_assert_uint_ge(books.waiting, count * 4 / 5);
+    ck_assert_uint_lt(books.waiting, count);
+    expect_books(0, books.waiting, TOPIC_DISK_FAILED, count - books.waiting);
+}

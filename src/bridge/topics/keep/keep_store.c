@@ -110,6 +110,43 @@ excess_of(const struct kept_stream *stream)
     return (size_t)max_u64(stream->spool.tail_size, BLOCKS_SIZE) - BLOCKS_SIZE;
 }
 
+/* The number after the records that the store is writing to a sound file. 0: there are none. */
+static uint64_t
+writing_end(const struct bridge_keep *keep, const struct kept_stream *stream)
+{
+    return keep->tasked == stream && keep->task.block_count > 0 && stream->fault.text[0] == '\0'
+               ? keep->task.blocks[keep->task.block_count - 1].end
+               : 0;
+}
+
+/* Drop the oldest blocks of the longest tail. Those that are being written stay, or a disk that is a little too slow would save nothing. */
+static void
+limit_tails(struct bridge *bridge)
+{
+    struct bridge_keep *keep = &bridge->keep;
+    struct kept_stream *longest = NULL;
+    size_t longest_size = 0;
+    size_t total = 0;
+    LIST_EACH (struct kept_stream, each, &keep->streams, in_all) {
+        size_t size = spool_tail_size_from(&each->spool, writing_end(keep, each));
+        total += excess_of(each);
+        if (size > longest_size && excess_of(each) > 0) {
+            longest = each;
+            longest_size = size;
+        }
+    }
+    if (longest == NULL) {
+        return;
+    }
+    size_t others = total - excess_of(longest);
+    uint64_t count = 1;
+    while (count > 0 && excess_of(longest) > 0 &&
+           others + excess_of(longest) > keep_store_memory_max(bridge)) {
+        count = spool_give_up_tail(&longest->spool, writing_end(keep, longest));
+        keep_count_unread(bridge, longest, count, TOPIC_DISK_FAILED);
+    }
+}
+
 void
 keep_store_note_append(struct bridge *bridge, struct kept_stream *stream, size_t tail_size)
 {
@@ -119,21 +156,8 @@ keep_store_note_append(struct bridge *bridge, struct kept_stream *stream, size_t
         file_within(bridge, stream, is_urgent || bridge->left ? 0 : SAVE_NS);
     }
     /* Most records fit into memory that the tail already has. */
-    if (stream->spool.tail_size <= max_u64(tail_size, BLOCKS_SIZE)) {
-        return;
-    }
-    size_t total = 0;
-    struct kept_stream *longest = stream;
-    LIST_EACH (struct kept_stream, each, &bridge->keep.streams, in_all) {
-        total += excess_of(each);
-        longest = each->spool.tail_size > longest->spool.tail_size ? each : longest;
-    }
-    size_t others = total - excess_of(longest);
-    uint64_t count = 1;
-    while (count > 0 && excess_of(longest) > 0 &&
-           others + excess_of(longest) > keep_store_memory_max(bridge)) {
-        count = spool_give_up_tail(&longest->spool);
-        keep_count_unread(bridge, longest, count, TOPIC_DISK_FAILED);
+    if (stream->spool.tail_size > max_u64(tail_size, BLOCKS_SIZE)) {
+        limit_tails(bridge);
     }
 }
 

@@ -489,13 +489,26 @@ spool_give_up_stored(struct spool *spool)
     return add_lost(spool, spool_stored_end(spool));
 }
 
+size_t
+spool_tail_size_from(const struct spool *spool, uint64_t from)
+{
+    size_t size = spool->tail_size;
+    LIST_EACH (const struct spool_block, block, &spool->tail, in_order) {
+        if (block->end.number > from) {
+            break;
+        }
+        size -= memory_of(block);
+    }
+    return size;
+}
+
 uint64_t
-spool_give_up_tail(struct spool *spool)
+spool_give_up_tail(struct spool *spool, uint64_t from)
 {
     struct spool_block *before = NULL;
     LIST_EACH (struct spool_block, block, &spool->tail, in_order) {
-        if (is_lost(block)) {
-            before = block;
+        if (is_lost(block) || block->end.number <= from) {
+            before = is_lost(block) ? block : NULL;
             continue;
         }
         uint64_t count = block->end.number - block->start.number;
