@@ -16,8 +16,11 @@
 
 #define BIRTH_SIZE (3 * sizeof(uint64_t))
 
-/* A row of the store wastes up to half a page of 16 KiB. So a block takes records until it has this size, which bounds the waste by 15 %. */
-#define BLOCK_FULL_SIZE ((size_t)56 * 1024)
+/*
+ * A block takes records until it has this size. With small records it then just fills four of the store's pages of 16 KiB. Any row
+ * wastes at most half a page, which is under 15 % of it.
+ */
+#define BLOCK_FULL_SIZE ((size_t)62 * 1024)
 
 /* The addresses of a publication's texts, in the order of a record. */
 #define TEXTS_OF(publication_)                                                                     \
