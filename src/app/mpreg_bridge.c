@@ -19,16 +19,11 @@
 
 #define PROGRAM "mpreg-bridge"
 
-static const struct actions *
-step(void *self, const struct event *event, struct now now)
+/* These parts follow the engine's state and their own deadlines, so traffic alone gives them no work. */
+static void
+poll_admin(struct bridge_settings *settings, struct now now)
 {
-    struct bridge_settings *settings = self;
     struct admin_bridge *admin = settings->admin;
-    json_memory_begin_task();
-    const struct actions *actions = bridge_step(admin->bridge, event, now);
-    if (event->kind == EVENT_STOP) {
-        alert_sender_stop(&admin->alerts.sender);
-    }
     policy_store_notice(admin->policies, now.wall);
     bridge_settings_notice(settings);
     admin_bridge_note_history(admin, now.mono);
@@ -39,6 +34,21 @@ step(void *self, const struct event *event, struct now now)
     }
     admin_alerts_notice(admin, now);
     admin_state_notice(admin, now);
+}
+
+static const struct actions *
+step(void *self, const struct event *event, struct now now)
+{
+    struct bridge_settings *settings = self;
+    struct admin_bridge *admin = settings->admin;
+    json_memory_begin_task();
+    const struct actions *actions = bridge_step(admin->bridge, event, now);
+    if (event->kind == EVENT_STOP) {
+        alert_sender_stop(&admin->alerts.sender);
+    }
+    if (!actions->only_forwards) {
+        poll_admin(settings, now);
+    }
     backlog_store_notice(&admin->backlogs);
     return actions;
 }

@@ -164,6 +164,7 @@ struct actions {
     uint64_t lost; /* actions that memory did not allow; the engine counts and logs them */
     const struct cancellation *cancellations; /* performed after the list */
     bool stop_listening; /* close the cluster port's listener, before the list */
+    bool only_forwards;  /* the step has passed traffic on, and changed nothing else */
 };
 
 /* Start an empty list in `arena`, which the caller has reset. */

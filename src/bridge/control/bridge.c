@@ -460,6 +460,7 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     tidy_up(bridge);
     dispatch(bridge, event);
     if (work_scheduler_only_forwarded(bridge, event)) {
+        bridge->actions.only_forwards = true;
         return &bridge->actions;
     }
     cluster_port_poll_siblings(bridge);
