@@ -188,6 +188,15 @@ class KeepTest(unittest.TestCase):
         self.world.reload(self.near)
         await_that("the files are gone", lambda: not self.files())
 
+    def test_only_a_block_warns_that_it_loses_kept_publications(self):
+        self.begin(servers=False)
+        self.assertNotIn("keep", self.ctl("link", "disable", "eu").stderr)
+        self.publish(range(5))
+        self.await_backlog(waiting=5)
+        self.assertIn("during the block is lost, even with keep", self.ctl("link", "disable", "eu", "--all").stderr)
+        self.assertNotIn("keep", self.ctl("link", "enable", "eu", "--all").stderr)
+        self.subscribe().await_count(5)
+
     def test_the_books_of_a_renamed_rule_are_stored_once(self):
         self.begin(servers=False)
         self.publish(range(20))

@@ -105,6 +105,22 @@ change_here(const struct ctl *ctl, struct ctl_block *block, json_t **output)
                : APP_OK;
 }
 
+/* A backlog outlasts a disabled link, so an operator may expect the same of a block. */
+static void
+warn_if_kept(const struct ctl *ctl, const struct ctl_block *block)
+{
+    struct ctl asking = *ctl;
+    asking.quiet = true; /* older bridges lack the route */
+    json_t *topics = ctl_get(&asking, "/v1/topics", NULL);
+    if (json_array_size(ctl_at(find_link(topics, block->link), "streams.backlogs")) > 0) {
+        ctl_warn(ctl,
+            "what is published for %s during the block is lost, even with keep; to pause the link "
+            "without a loss, disable it on each bridge without --all",
+            block->link);
+    }
+    json_decref(topics);
+}
+
 /* The link may exist on siblings only. */
 static int
 change_everywhere(const struct ctl *ctl, struct ctl_block *block, json_t **output)
@@ -125,6 +141,9 @@ change_everywhere(const struct ctl *ctl, struct ctl_block *block, json_t **outpu
     *output = report_link(ctl, block);
     if (*output == NULL && block->federation.text[0] != '\0') {
         ctl_warn(ctl, "this bridge has made the change; only its link's state could not be read");
+    }
+    if (*output != NULL && strcmp(block->verb, "disable") == 0) {
+        warn_if_kept(ctl, block);
     }
     int code = ctl_block_report(ctl, block, *output);
     return *output == NULL ? APP_FAILED : code;
