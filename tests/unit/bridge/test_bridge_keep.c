@@ -410,10 +410,12 @@ static const struct {
     { "topics: {import: " RULES_OF("all", "a.*", "") "}\n", 31000, TOPIC_EXPIRED },
 };
 
-TEST_LOOP(the_importer_takes_nothing_older_than_its_consent, 0, COUNT_OF(ages))
+/* The partner sends a kept publication on a.x, while our only subscriber has this pattern. */
+static const struct topic_counters *
+import_kept(const char *policy, struct span pattern, uint64_t age_ms)
 {
-    open_keep(ages[_i].policy);
-    rig_peer_subscribe(&rig, node, "all", (struct text_list)LIST(T("a.#")), NO_TEXTS);
+    open_keep(policy);
+    rig_peer_subscribe(&rig, node, "all", (struct text_list){ &pattern, 1 }, NO_TEXTS);
     rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
     pass(5 * SEC_NS);
     uint64_t term = bridge_session_topics(us(), TO_EU)->term;
@@ -425,9 +427,23 @@ TEST_LOOP(the_importer_takes_nothing_older_than_its_consent, 0, COUNT_OF(ages))
                 .headers = SPAN("{}"),
                 .payload = SPAN("1"),
                 .position = { 1, 2, 3, 4 },
-                .age_ms = ages[_i].age_ms } });
-    ck_assert_uint_eq(
-        bridge_session_topics(us(), TO_EU)->counters[POLICY_IMPORT].results[ages[_i].result], 1);
+                .age_ms = age_ms } });
+    return &bridge_session_topics(us(), TO_EU)->counters[POLICY_IMPORT];
+}
+
+TEST_LOOP(the_importer_takes_nothing_older_than_its_consent, 0, COUNT_OF(ages))
+{
+    const struct topic_counters *counters =
+        import_kept(ages[_i].policy, SPAN("a.#"), ages[_i].age_ms);
+    ck_assert_uint_eq(counters->results[ages[_i].result], 1);
+    ck_assert_uint_eq(counters->passed_over, 0);
+}
+
+TEST(the_importer_counts_a_kept_publication_that_nobody_reads)
+{
+    const struct topic_counters *counters = import_kept(ages[0].policy, SPAN("a.y"), 0);
+    ck_assert_uint_eq(counters->results[TOPIC_NO_INTEREST], 1);
+    ck_assert_uint_eq(counters->passed_over, 1);
 }
 
 TEST(the_export_rate_delays_kept_publications)
