@@ -421,6 +421,17 @@ import_reply(struct bridge *bridge, struct link_publish *publish, const struct c
                                   : result;
 }
 
+static bool
+has_silent_reader(const struct bridge *bridge, struct span topic)
+{
+    EACH_SOURCE (bridge, source) {
+        if (silent_subscribers_may_read(bridge, source, topic)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 import_frame(struct bridge *bridge, struct session *session, const struct link_publish *publish)
 {
@@ -448,8 +459,7 @@ import_frame(struct bridge *bridge, struct session *session, const struct link_p
     }
     /* The exporter counts such a publication as delivered, so this side has to show it. A hub routinely asks for more than is read. */
     if (result == TOPIC_NO_INTEREST && link_position_is_kept(&publish->position) &&
-        (!transit_is_used(&bridge->topics.transit) ||
-            !instant_reached(bridge->topics.coverage.awaited_until, bridge->now.mono))) {
+        (!transit_is_used(&bridge->topics.transit) || has_silent_reader(bridge, renamed.topic))) {
         session->topics.counters[POLICY_IMPORT].passed_over++;
     }
     topic_count(bridge, &crossing, result);

@@ -27,7 +27,7 @@ struct topic_counters {
         results[TOPIC_RESULT_COUNT]; /* one that passed and was then lost in a queue counts twice */
     uint64_t bytes;
     uint64_t
-        passed_over; /* kept publications that the exporter has let go, since their topics had no subscriber */
+        passed_over; /* kept publications that were let go, since their topics had no subscriber */
 };
 
 enum gap_cause {
