@@ -112,11 +112,16 @@ warn_if_kept(const struct ctl *ctl, const struct ctl_block *block)
     struct ctl asking = *ctl;
     asking.quiet = true; /* older bridges lack the route */
     json_t *topics = ctl_get(&asking, "/v1/topics", NULL);
-    if (json_array_size(ctl_at(find_link(topics, block->link), "streams.backlogs")) > 0) {
+    bool keeps = false;
+    CTL_EACH (link, ctl_at(topics, "links")) {
+        keeps = keeps || (ctl_is(link, "federation", block->federation.text) &&
+                             json_array_size(ctl_at(link, "streams.backlogs")) > 0);
+    }
+    if (keeps) {
         ctl_warn(ctl,
-            "what is published for %s during the block is lost, even with keep; to pause the link "
-            "without a loss, disable it on each bridge without --all",
-            block->link);
+            "what is published for %s during the block is lost, even with keep; if you only want "
+            "a pause, end the block, and disable the link on each bridge without --all",
+            block->federation.text);
     }
     json_decref(topics);
 }
