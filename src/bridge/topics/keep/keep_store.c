@@ -219,13 +219,15 @@ task_due(const struct bridge_keep *keep, const struct kept_stream *stream)
 
 /* Copy the oldest unsaved blocks into the task. *end becomes the end of the last one. false: no memory. */
 static bool
-add_blocks(struct bridge_keep *keep, struct spool *spool, struct spool_place *end)
+add_blocks(struct bridge *bridge, struct spool *spool, struct spool_place *end)
 {
+    struct bridge_keep *keep = &bridge->keep;
+    /* A block can take twice its size in memory, and the next write's blocks need room meanwhile. */
+    const uint64_t size_max = min_u64(WRITE_SIZE_MAX, keep_store_memory_max(bridge) / 4);
     uint32_t count = 0;
     size_t size = 0;
     LIST_EACH (const struct spool_block, block, &spool->unsaved, in_unsaved) {
-        if (count == STORE_BLOCKS_MAX || size >= WRITE_SIZE_MAX ||
-            !is_for_file(keep, spool, block)) {
+        if (count == STORE_BLOCKS_MAX || size >= size_max || !is_for_file(keep, spool, block)) {
             break;
         }
         count++;
@@ -255,7 +257,7 @@ add_writing(struct bridge *bridge, struct kept_stream *stream)
     struct spool *spool = &stream->spool;
     struct spool_place end = spool->head.place;
     struct buf summary;
-    if (!add_blocks(keep, spool, &end)) {
+    if (!add_blocks(bridge, spool, &end)) {
         return false;
     }
     const struct spool_cursor rest = spool_seek_unsaved(spool, end);
