@@ -310,6 +310,7 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             .alert_message = message.text,
             .alert_delay_s = is_of_lost_member(result) ? FINDINGS_TOGETHER_S : 0,
             .has_ended = age_ns > ONGOING_NS,
+            .needs_repair = is_result(result, TOPIC_DISK_FAILED),
         };
         if (direction == POLICY_EXPORT && is_result(result, TOPIC_UNCERTAIN) &&
             has_carried_well(link, up_ns, age_ns)) {

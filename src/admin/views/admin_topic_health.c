@@ -231,7 +231,7 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
         "raise that limit; mpregctl topics shows why the backlog waits";
     static const char *const remedies[TOPIC_RESULT_COUNT] = {
         [TOPIC_LINK_DOWN] = ("mpregctl links shows why the link was down; publications wait for it "
-                             "for 30 s, or longer with keep"),
+                             "for 30 s, or longer with keep, but not during a block"),
         [TOPIC_RATE_LIMITED] = "publish less, or raise limits.rate; mpregctl topics names the rule",
         [TOPIC_TOO_LARGE] = "send smaller messages, or raise limits.size (docs/concepts/topics.md)",
         [TOPIC_QUEUE_FULL] = slow,
