@@ -253,6 +253,33 @@ is_passed_over(const struct bridge *bridge, const struct kept_stream *stream,
            stamp + PASSED_OVER_NS < stream->newest_mark;
 }
 
+/*
+ * Siblings reload in turn. If the sending one has renamed a rule first, it has sent this bridge's last records of the former rule in the
+ * stream of the new one. That holds for a record after that sibling's last gap, once its own former backlog is gone.
+ */
+static bool
+is_sent_under_new_rule(
+    struct bridge *bridge, const struct kept_stream *stream, const struct spool_record *record)
+{
+    if (stream->rule != POLICY_NO_RULE ||
+        instant_between(stream->sibling.heard_at, bridge->now.mono) < SIBLINGS_HEARD_NS) {
+        return false;
+    }
+    struct crossing crossing = keep_crossing(stream, record);
+    const struct kept_stream *successor =
+        topic_judge(bridge, &crossing) == TOPIC_PASSED
+            ? stream->link->topics.sides[POLICY_EXPORT].rules[crossing.verdict.rule].kept
+            : NULL;
+    const struct keep_mark *mark =
+        successor == NULL ? NULL : find_mark(successor, record->publication.source);
+    return mark != NULL && mark->found_end != 0 &&
+           mark->position.stamp > record->publication.stamp &&
+           successor->kept_elsewhere_since != 0 &&
+           !instant_reached(successor->kept_elsewhere_until, bridge->now.mono) &&
+           record->publication.stamp >
+               max_u64(successor->kept_elsewhere_since, stream->sibling.last_gap.until);
+}
+
 /* Settle the head by the stamps. true: it has moved. */
 static bool
 settle_head(struct bridge *bridge, struct kept_stream *stream)
@@ -263,7 +290,7 @@ settle_head(struct bridge *bridge, struct kept_stream *stream)
         return false;
     }
     enum keep_coverage coverage = keep_marks_evaluate(bridge, stream, &record);
-    if (coverage == KEEP_COVERED) {
+    if (coverage == KEEP_COVERED || is_sent_under_new_rule(bridge, stream, &record)) {
         keep_marks_confirm(bridge, stream, &record);
     } else if (coverage == KEEP_NOT_COVERED && is_passed_over(bridge, stream, &record)) {
         enum topic_result result = guess_result(bridge, stream, &record);
@@ -313,7 +340,8 @@ keep_marks_follow(struct bridge *bridge, struct kept_stream *stream)
         }
     } while ((stream->missing_count > 0 &&
                  spool->searched.place.number < spool_window_end(spool).number) ||
-             (stream->mark_count > 0 && settle_head(bridge, stream)));
+             ((stream->mark_count > 0 || stream->rule == POLICY_NO_RULE) &&
+                 settle_head(bridge, stream)));
     if (search.visited > FREE_SEARCH_COUNT) {
         stream->search_at = instant_after(bridge->now.mono, search.visited * SEARCH_PAUSE_NS);
     }
