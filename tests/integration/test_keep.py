@@ -370,11 +370,7 @@ class KeepTest(unittest.TestCase):
         self.subscribe().await_count(10)
 
     def test_exporters_restart_in_turn_while_the_subscriber_is_away(self):
-        self.world = StoringWorld(pairs=2, rules=RULES, more="leave_time: 0s\nrestart_grace: 0s\n", servers=False)
-        self.addCleanup(self.world.close)
-        (holder, _), (other, _) = self.world.pairs
-        for self.near in (holder, other):
-            await_that("the partner consents", lambda: self.backlog()["state"] != "no_consent")
+        holder, other = self.begin_with_siblings()
         self.assertEqual(other.stop(), 0)
         self.publish(range(20))
         other.start()
@@ -387,6 +383,78 @@ class KeepTest(unittest.TestCase):
         holder.start()
         subscriber.await_count(30)
         self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(30)))
+
+    def begin_with_siblings(self):
+        self.world = StoringWorld(pairs=2, rules=RULES, more="leave_time: 0s\nrestart_grace: 0s\n", servers=False)
+        self.addCleanup(self.world.close)
+        bridges = [near for near, _ in self.world.pairs]
+        for self.near in bridges:
+            await_that("the partner consents", lambda: self.backlog()["state"] != "no_consent")
+        return bridges
+
+    def let_send(self, sender, other):
+        self.near = other
+        self.ctl("link", "disable", "eu")
+        self.near = sender
+        self.await_backlog(state="live")
+        self.near = other
+        self.ctl("link", "enable", "eu")
+        self.world.await_whole()
+        self.near = sender
+
+    def restart_on_faulty_disk(self):
+        self.restart(env={**os.environ, "LD_PRELOAD": os.path.join(programs_folder(), "tests", "faulty_disk.so"),
+                          "MPREG_FAULTY_DISK": os.path.realpath(self.world.path(f"{self.near.name}-state/keep"))})
+
+    def overflow_full_disks(self, full_count):
+        """Returns the numbers that arrive, without copies. The sending bridge has the first full disk."""
+        bridges = self.begin_with_siblings()
+        for self.near in bridges[:full_count]:
+            with open(self.near.config_file, "a", encoding="utf-8") as config:
+                config.write("memory_max: 64MiB\n")
+            self.restart_on_faulty_disk()
+            self.world.await_whole()
+        self.let_send(*bridges)
+        markers = [self.world.write(f"{bridge.name}-state/keep.full", "") for bridge in bridges[:full_count]]
+        for first in range(0, 140, 20):
+            self.publish(range(first, first + 20), padding=100_000)
+            await_that("both have them", lambda first=first: all(books(bridge, "orders")["accepted"] == first + 20 for bridge in bridges))
+        self.assertGreater(books(self.near, "orders")["lost"], 0)
+        for marker in markers:
+            os.remove(marker)
+        self.await_backlog(disk_fault=None)
+        subscriber = self.subscribe()
+        await_that("the last one arrives", lambda: 139 in (payload[0] for payload in subscriber.payloads()))
+        return list(dict.fromkeys(payload[0] for payload in subscriber.payloads()))
+
+    def test_a_sibling_sends_what_a_full_disk_has_lost(self):
+        self.assertEqual(self.overflow_full_disks(1), list(range(140)))
+
+    def test_siblings_whose_disks_were_both_full_send_the_rest(self):
+        arrived = self.overflow_full_disks(2)
+        self.assertEqual(arrived, sorted(arrived))
+        self.assertIn(140 - len(arrived), range(1, sum(books(near, "orders")["lost"] for near, _ in self.world.pairs) + 1))
+
+    def test_a_rule_that_siblings_rename_in_turn_leaves_no_backlog(self):
+        def rules_of(bridge):
+            return [(one["rule"], one["state"]) for one in topics(bridge)["streams"]["backlogs"]]
+
+        sender, other = self.begin_with_siblings()
+        subscriber = self.subscribe()
+        self.let_send(sender, other)
+        self.world.write_policies(RULES.replace("id: orders", "id: renamed"))
+        self.world.reload(sender)
+        await_that("the sender has the new rule", lambda: rules_of(sender) == [("renamed", "live")])
+        self.publish(range(10))
+        subscriber.await_count(10)
+        self.world.reload(other)
+        await_that("its sibling keeps for it too", lambda: ("renamed", "no_carrier") in rules_of(other))
+        self.publish([10])
+        await_that("the former backlog is gone", lambda: rules_of(other) == [("renamed", "no_carrier")])
+        self.assertEqual(sender.stop(), 0)
+        self.publish([11])
+        subscriber.await_payload([11, ""])
+        self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(12)))
 
     def test_many_backlogs_share_the_journal_across_a_stop_and_a_kill(self):
         def waiting():
@@ -475,8 +543,7 @@ class KeepTest(unittest.TestCase):
 
     def test_a_full_disk_stops_no_live_publication(self):
         self.begin(servers=False)
-        self.restart(env={**os.environ, "LD_PRELOAD": os.path.join(programs_folder(), "tests", "faulty_disk.so"),
-                          "MPREG_FAULTY_DISK": os.path.realpath(self.world.path("us-1-state/keep"))})
+        self.restart_on_faulty_disk()
         marker = self.world.write("us-1-state/keep.full", "")
         self.world.await_whole()
         subscriber = self.subscribe()

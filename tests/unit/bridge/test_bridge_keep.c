@@ -208,7 +208,8 @@ backlog(void)
 TEST(a_consent_does_not_shorten_the_lapse_that_siblings_hear_of)
 {
     open_keep(ALL);
-    const struct keep_gap lapse = { keep_now(us()), keep_now(us()) + 30 * SEC_NS, true };
+    const struct keep_gap lapse = { keep_now(us()), keep_now(us()) + 30 * SEC_NS,
+        .is_reported = true };
     keep_note_lapse(us(), backlog()->link, lapse);
     tell_checkpoint();
     tell_interest(NULL);
@@ -242,7 +243,7 @@ static const struct {
 TEST_LOOP(a_gap_is_passed_only_after_a_wait_for_the_sibling_that_has_it, 0, COUNT_OF(holders))
 {
     open_with_backlog(ALL, "x");
-    const struct keep_gap gap = { keep_now(us()), keep_now(us()) + SEC_NS, _i == 1 };
+    const struct keep_gap gap = { keep_now(us()), keep_now(us()) + SEC_NS, .is_reported = _i == 1 };
     pass(10 * SEC_NS);
     keep_gaps_add(backlog(), gap);
     hear_sibling(gap.from + 1, (struct keep_gap){ 0 }, holders[_i].is_unlinked);
@@ -268,7 +269,8 @@ TEST_LOOP(a_gap_is_passed_only_after_a_wait_for_the_sibling_that_has_it, 0, COUN
 TEST(siblings_that_missed_different_servers_both_send_their_part_of_that_time)
 {
     open_with_backlog(ALL, "");
-    const struct keep_gap gap = { keep_now(us()), keep_now(us()) + 5 * SEC_NS, true };
+    const struct keep_gap gap = { keep_now(us()), keep_now(us()) + 5 * SEC_NS,
+        .is_reported = true };
     pass(SEC_NS);
     publish("x");
     pass(9 * SEC_NS);
@@ -292,7 +294,7 @@ TEST(publications_that_a_sibling_has_passed_over_are_not_called_delivered)
     ck_assert(spool_peek(&backlog()->spool, &cursor, &record));
     told.term = 0;
     tell_interest("a.#");
-    hear_sibling(0, (struct keep_gap){ 1, keep_now(us()), false }, false);
+    hear_sibling(0, (struct keep_gap){ .from = 1, .until = keep_now(us()) }, false);
     told.term = 1;
     told_position =
         (struct link_position){ record.publication.source, backlog()->id, 1, keep_now(us()) };

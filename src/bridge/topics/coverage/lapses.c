@@ -114,7 +114,7 @@ leave_to_sibling(struct bridge *bridge, struct lapse lapse, bool is_of_start)
         link->topics.streams.leaves_lapse = true;
         keep_note_lapse(bridge, link,
             (struct keep_gap){ (uint64_t)coverage_wall_of(bridge, lapse.from).ns,
-                (uint64_t)coverage_wall_of(bridge, lapse.until).ns, is_of_start });
+                (uint64_t)coverage_wall_of(bridge, lapse.until).ns, .is_reported = is_of_start });
     }
 }
 

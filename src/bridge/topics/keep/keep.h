@@ -38,6 +38,7 @@ struct keep_gap {
     uint64_t from;
     uint64_t until;   /* 0: the process has not joined its cluster yet */
     bool is_reported; /* or nothing was promised for that time */
+    bool is_loss;     /* the disk has lost records of this time; others of it may be left */
 };
 
 /* The session that reads a backlog. Only keep_sender.c writes it, but for the two counts. */

@@ -23,6 +23,33 @@ keep_gaps_add(struct kept_stream *stream, struct keep_gap gap)
     last->from = min_u64(last->from, gap.from);
     last->until = last->until == 0 || gap.until == 0 ? 0 : max_u64(last->until, gap.until);
     last->is_reported = last->is_reported && gap.is_reported;
+    last->is_loss = last->is_loss && gap.is_loss;
+}
+
+/* The records may be older than other gaps, and the reader needs them in order. A full list takes no loss. */
+void
+keep_gaps_note_loss(struct kept_stream *stream, uint64_t from, uint64_t until)
+{
+    struct keep_gap *gaps = stream->gaps;
+    uint32_t at = 0;
+    while (at < stream->gap_count && gaps[at].from <= from) {
+        at++;
+    }
+    /* The open gap of a start has to stay the last one, and covers the loss. */
+    if (at > 0 && gaps[at - 1].until == 0) {
+        return;
+    }
+    if (at == 0 || !gaps[at - 1].is_loss) {
+        if (stream->gap_count == KEEP_GAPS_MAX) {
+            return;
+        }
+        memmove(&gaps[at + 1], &gaps[at], (stream->gap_count++ - at) * sizeof(*gaps));
+        gaps[at++] = (struct keep_gap){ from, from + 1, .is_reported = true, .is_loss = true };
+    }
+    struct keep_gap *gap = &gaps[at - 1];
+    gap->until =
+        max_u64(gap->until, at < stream->gap_count ? min_u64(until, gaps[at].from - 1) : until);
+    stream->last_gap = gap->until > stream->last_gap.until ? *gap : stream->last_gap;
 }
 
 static void
@@ -107,6 +134,19 @@ is_sibling_first(
                sibling_has_older(stream, min_u64(stamp, returned));
     }
     return sibling_has_older(stream, min_u64(stamp, doubt_end(gap)));
+}
+
+/* A reader that waits beside a failing disk loses more. So it waits only for a sibling that is in service, and lacks nothing of that time. */
+static bool
+is_final_loss(
+    const struct bridge *bridge, const struct kept_stream *stream, const struct keep_gap *gap)
+{
+    const struct keep_sibling *sibling = &stream->sibling;
+    return gap->is_loss && !keep_awaits_first_note(bridge, stream) &&
+           (sibling->heard_at.ns == 0 ||
+               instant_between(sibling->heard_at, bridge->now.mono) > YIELD_NS ||
+               sibling->is_unlinked ||
+               (sibling->last_gap.from < gap->until && gap->from < sibling->last_gap.until));
 }
 
 /* Whether a sibling that is not heard any more has taken a backlog of this gap with it. */
@@ -247,7 +287,12 @@ keep_gaps_admit(
     while (stream->gap_count > 0 && stream->gaps[0].from < stamp) {
         struct keep_gap *gap = &stream->gaps[0];
         bool is_known = is_heard(bridge, &stream->sibling);
+        if (is_final_loss(bridge, stream, gap)) {
+            remove_first(bridge, stream);
+            continue;
+        }
         if (gap->until == 0 || keep_awaits_first_note(bridge, stream) ||
+            (gap->is_loss && !is_known) ||
             (stamp > gap->until && !is_past(bridge, gap) && bridge->topics.has_met_sibling)) {
             return false;
         }
@@ -264,7 +309,7 @@ keep_gaps_admit(
             gap->is_reported = false;
             gap->from = max_u64(gap->from, stream->sibling.oldest_stamp - 1);
             gap->until = max_u64(gap->until, stream->sibling.oldest_stamp);
-        } else if (stamp <= gap->until) {
+        } else if (stamp <= gap->until && !gap->is_loss) {
             break;
         }
         if (!is_known) {
@@ -283,8 +328,8 @@ keep_gaps_note_end(const struct bridge *bridge, struct kept_stream *stream, bool
 {
     const struct keep_gap *gap = &stream->gaps[0];
     bool yields = is_read && stream->gap_count > 0 && is_past(bridge, gap) &&
-                  is_heard(bridge, &stream->sibling) && stream->sibling.has_backlog &&
-                  stream->sibling.oldest_stamp > gap->from &&
+                  !is_final_loss(bridge, stream, gap) && is_heard(bridge, &stream->sibling) &&
+                  stream->sibling.has_backlog && stream->sibling.oldest_stamp > gap->from &&
                   is_sibling_first(stream, gap, doubt_end(gap), gap->until);
     stream->yields_since.ns = yields ? bridge->now.mono.ns : 0;
 }
@@ -379,7 +424,7 @@ report_common_gaps(struct bridge *bridge, struct kept_stream *stream, struct kee
     for (uint32_t i = 0; i < stream->gap_count; i++) {
         struct keep_gap *own = &stream->gaps[i];
         struct keep_gap common = { max_u64(own->from, other.from), min_u64(own->until, other.until),
-            own->is_reported };
+            .is_reported = own->is_reported };
         if (common.from < common.until) {
             report(bridge, stream, &common);
             own->is_reported = true;

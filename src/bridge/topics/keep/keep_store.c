@@ -4,6 +4,7 @@
 
 #include "base/minmax.h"
 #include "bridge/topics/keep/keep_demand.h"
+#include "bridge/topics/keep/keep_gaps.h"
 #include "bridge/topics/keep/keep_journal.h"
 #include "bridge/topics/keep/keep_marks.h"
 #include "bridge/topics/keep/keep_summary.h"
@@ -110,6 +111,16 @@ excess_of(const struct kept_stream *stream)
     return (size_t)max_u64(stream->spool.tail_size, BLOCKS_SIZE) - BLOCKS_SIZE;
 }
 
+/* The stamps of the loss may be bounds. */
+static void
+count_loss(struct bridge *bridge, struct kept_stream *stream, struct spool_loss loss)
+{
+    if (loss.count > 0) {
+        keep_count_unread(bridge, stream, loss.count, TOPIC_DISK_FAILED);
+        keep_gaps_note_loss(stream, loss.first_stamp - 1, loss.last_stamp);
+    }
+}
+
 /* The number after the records that the store is writing to a sound file. 0: there are none. */
 static uint64_t
 writing_end(const struct bridge_keep *keep, const struct kept_stream *stream)
@@ -139,11 +150,11 @@ limit_tails(struct bridge *bridge)
         return;
     }
     size_t others = total - excess_of(longest);
-    uint64_t count = 1;
-    while (count > 0 && excess_of(longest) > 0 &&
+    struct spool_loss loss = { .count = 1 };
+    while (loss.count > 0 && excess_of(longest) > 0 &&
            others + excess_of(longest) > keep_store_memory_max(bridge)) {
-        count = spool_give_up_tail(&longest->spool, writing_end(keep, longest));
-        keep_count_unread(bridge, longest, count, TOPIC_DISK_FAILED);
+        loss = spool_give_up_tail(&longest->spool, writing_end(keep, longest));
+        count_loss(bridge, longest, loss);
     }
 }
 
@@ -164,7 +175,10 @@ keep_store_note_append(struct bridge *bridge, struct kept_stream *stream, size_t
 static void
 give_up_stored(struct bridge *bridge, struct kept_stream *stream)
 {
-    keep_count_unread(bridge, stream, spool_give_up_stored(&stream->spool), TOPIC_DISK_FAILED);
+    struct spool *spool = &stream->spool;
+    uint64_t count = spool_give_up_stored(spool);
+    count_loss(
+        bridge, stream, (struct spool_loss){ count, spool->window_stamp + 1, spool->newest_stamp });
 }
 
 /* Whether the head has passed several blocks of the file, or all of them. */
@@ -374,14 +388,15 @@ load_blocks(struct bridge *bridge, struct kept_stream *stream, const struct stor
     const struct store_task *task = &bridge->keep.task;
     struct spool *spool = &stream->spool;
     enum spool_load_result loaded = SPOOL_LOADED;
-    uint64_t lost = 0;
+    struct spool_loss loss = { .first_stamp = spool->window_stamp + 1 };
     if (spool_window_end(spool).number != task->read_from || !needs_reading(stream)) {
         return; /* it was dropped meanwhile, or read only for a search */
     }
     for (uint32_t i = 0; i < result->block_count && loaded != SPOOL_LOAD_NO_MEMORY; i++) {
-        loaded = spool_load(spool, result->blocks[i].bytes, &lost);
+        loaded = spool_load(spool, result->blocks[i].bytes, &loss.count);
     }
-    keep_count_unread(bridge, stream, lost, TOPIC_DISK_FAILED);
+    loss.last_stamp = spool->window_stamp;
+    count_loss(bridge, stream, loss);
     stream->starved_since.ns = 0;
     if (loaded != SPOOL_LOAD_NO_MEMORY && spool_window_end(spool).number == task->read_from) {
         give_up_stored(bridge, stream);

@@ -5,6 +5,9 @@
 #include "base/cursor.h"
 #include "bridge/topics/keep/keep_books.h"
 
+/* A gap's last byte is `is_reported`, or this for a loss. 0.6.0 takes it for a reported gap. */
+#define GAP_OF_LOSS 2u
+
 void
 keep_summary_encode(struct buf *out, const struct bridge *bridge, const struct kept_stream *stream,
     struct spool_cursor rest, bool closes)
@@ -24,7 +27,7 @@ keep_summary_encode(struct buf *out, const struct bridge *bridge, const struct k
     for (uint32_t i = 0; i < stream->gap_count; i++) {
         buf_add_u64(out, stream->gaps[i].from);
         buf_add_u64(out, stream->gaps[i].until);
-        buf_add_u8(out, stream->gaps[i].is_reported);
+        buf_add_u8(out, stream->gaps[i].is_loss ? GAP_OF_LOSS : stream->gaps[i].is_reported);
     }
     buf_add(out, stream->rule_id);
 }
@@ -53,7 +56,9 @@ keep_summary_decode(struct span bytes, struct keep_summary *summary)
     for (uint32_t i = 0; i < summary->gap_count && i < KEEP_GAPS_MAX; i++) {
         summary->gaps[i].from = cursor_u64(&cursor);
         summary->gaps[i].until = cursor_u64(&cursor);
-        summary->gaps[i].is_reported = cursor_u8(&cursor) != 0;
+        uint8_t kind = cursor_u8(&cursor);
+        summary->gaps[i].is_reported = kind != 0;
+        summary->gaps[i].is_loss = kind == GAP_OF_LOSS;
     }
     summary->rule_id = cursor.rest;
     return !cursor.failed && summary->gap_count <= KEEP_GAPS_MAX && summary->rule_id.size > 0 &&

@@ -505,7 +505,20 @@ spool_tail_size_from(const struct spool *spool, uint64_t from)
     return size;
 }
 
-uint64_t
+static struct spool_loss
+loss_of(const struct spool_block *block)
+{
+    struct spool_loss loss = { .count = 0 };
+    struct spool_record record;
+    for (struct span rest = bytes_at(block, block->start); decode_record(rest, &record);
+         rest = span_after(rest, record.size)) {
+        loss.last_stamp = record.publication.stamp;
+        loss.first_stamp = loss.count++ == 0 ? loss.last_stamp : loss.first_stamp;
+    }
+    return loss;
+}
+
+struct spool_loss
 spool_give_up_tail(struct spool *spool, uint64_t from)
 {
     struct spool_block *before = NULL;
@@ -514,21 +527,21 @@ spool_give_up_tail(struct spool *spool, uint64_t from)
             before = is_lost(block) ? block : NULL;
             continue;
         }
-        uint64_t count = block->end.number - block->start.number;
+        const struct spool_loss loss = loss_of(block);
         spool->tail_size -= memory_of(block);
         if (before != NULL && before->end.number == block->start.number) {
             before->end = block->end;
             free_block(spool, block);
-            return count;
+            return loss;
         }
         list_remove(&block->in_unsaved);
         buf_destroy(&block->bytes);
         buf_init(&block->bytes, spool->mem, 0);
         block->is_sealed = true;
         spool->tail_size += memory_of(block);
-        return count;
+        return loss;
     }
-    return 0;
+    return (struct spool_loss){ .count = 0 };
 }
 
 struct spool_cursor

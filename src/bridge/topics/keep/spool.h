@@ -145,8 +145,14 @@ uint64_t spool_give_up_stored(struct spool *spool);
 /* The memory of the tail's blocks from the record with the number `from`. */
 size_t spool_tail_size_from(const struct spool *spool, uint64_t from);
 
-/* Give up the oldest of those blocks. Returns the number of its records; 0: there is none. */
-uint64_t spool_give_up_tail(struct spool *spool, uint64_t from);
+struct spool_loss {
+    uint64_t count;
+    uint64_t first_stamp;
+    uint64_t last_stamp;
+};
+
+/* Give up the oldest of those blocks. .count 0: there is none. */
+struct spool_loss spool_give_up_tail(struct spool *spool, uint64_t from);
 
 /* The first unsaved record at or after `from` that is not before the head. .block NULL: there is none, and the place is the end. */
 struct spool_cursor spool_seek_unsaved(const struct spool *spool, struct spool_place from);
