@@ -26,32 +26,6 @@ keep_gaps_add(struct kept_stream *stream, struct keep_gap gap)
     last->is_loss = last->is_loss && gap.is_loss;
 }
 
-/* The records may be older than other gaps, and the reader needs them in order. A full list takes no loss. */
-void
-keep_gaps_note_loss(struct kept_stream *stream, uint64_t from, uint64_t until)
-{
-    struct keep_gap *gaps = stream->gaps;
-    uint32_t at = 0;
-    while (at < stream->gap_count && gaps[at].from <= from) {
-        at++;
-    }
-    /* The open gap of a start has to stay the last one, and covers the loss. */
-    if (at > 0 && gaps[at - 1].until == 0) {
-        return;
-    }
-    if (at == 0 || !gaps[at - 1].is_loss) {
-        if (stream->gap_count == KEEP_GAPS_MAX) {
-            return;
-        }
-        memmove(&gaps[at + 1], &gaps[at], (stream->gap_count++ - at) * sizeof(*gaps));
-        gaps[at++] = (struct keep_gap){ from, from + 1, .is_reported = true, .is_loss = true };
-    }
-    struct keep_gap *gap = &gaps[at - 1];
-    gap->until =
-        max_u64(gap->until, at < stream->gap_count ? min_u64(until, gaps[at].from - 1) : until);
-    stream->last_gap = gap->until > stream->last_gap.until ? *gap : stream->last_gap;
-}
-
 static void
 remove_first(struct bridge *bridge, struct kept_stream *stream)
 {
@@ -236,6 +210,37 @@ keep_note_lapse(struct bridge *bridge, struct link *link, struct keep_gap gap)
         stream->last_gap = stream->gaps[stream->gap_count - 1];
         keep_save_within(bridge, stream, SEC_NS);
     }
+}
+
+/* The records may be older than other gaps, and the reader needs them in order. A full list takes no loss. */
+void
+keep_gaps_note_loss(
+    struct bridge *bridge, struct kept_stream *stream, uint64_t from, uint64_t until)
+{
+    struct keep_gap *gaps = stream->gaps;
+    uint32_t at = 0;
+    while (at < stream->gap_count && gaps[at].from <= from) {
+        at++;
+    }
+    /* Only the last gap can be open. That of the start lasts until the bridge has joined, and then awaits the word of a handover. */
+    if (at > 0 && gaps[at - 1].until == 0) {
+        stream->was_closed = false;
+        if (!bridge->topics.knows_cluster) {
+            return;
+        }
+        end_start_gap(bridge, stream);
+    }
+    if (at == 0 || !gaps[at - 1].is_loss) {
+        if (stream->gap_count == KEEP_GAPS_MAX) {
+            return;
+        }
+        memmove(&gaps[at + 1], &gaps[at], (stream->gap_count++ - at) * sizeof(*gaps));
+        gaps[at++] = (struct keep_gap){ from, from + 1, .is_reported = true, .is_loss = true };
+    }
+    struct keep_gap *gap = &gaps[at - 1];
+    gap->until =
+        max_u64(gap->until, at < stream->gap_count ? min_u64(until, gaps[at].from - 1) : until);
+    stream->last_gap = gap->until > stream->last_gap.until ? *gap : stream->last_gap;
 }
 
 /* Yielding also ends with a new position (keep_marks.c). It outlasts a change of term, since siblings that all yield would take turns for ever. */

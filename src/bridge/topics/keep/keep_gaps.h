@@ -14,7 +14,8 @@
 void keep_gaps_add(struct kept_stream *stream, struct keep_gap gap);
 
 /* The disk has lost records between these stamps. They are counted, so the gap only lets a sibling send its copies. */
-void keep_gaps_note_loss(struct kept_stream *stream, uint64_t from, uint64_t until);
+void keep_gaps_note_loss(
+    struct bridge *bridge, struct kept_stream *stream, uint64_t from, uint64_t until);
 
 /* Once a second: end the gap of the start, and forget gaps that no sibling can fill. */
 void keep_gaps_review(struct bridge *bridge, struct kept_stream *stream);

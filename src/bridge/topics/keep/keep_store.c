@@ -117,7 +117,7 @@ count_loss(struct bridge *bridge, struct kept_stream *stream, struct spool_loss 
 {
     if (loss.count > 0) {
         keep_count_unread(bridge, stream, loss.count, TOPIC_DISK_FAILED);
-        keep_gaps_note_loss(stream, loss.first_stamp - 1, loss.last_stamp);
+        keep_gaps_note_loss(bridge, stream, loss.first_stamp - 1, loss.last_stamp);
     }
 }
 
