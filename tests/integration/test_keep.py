@@ -419,6 +419,7 @@ class KeepTest(unittest.TestCase):
         for first in range(0, 140, 20):
             self.publish(range(first, first + 20), padding=100_000)
             await_that("both have them", lambda first=first: all(books(bridge, "orders")["accepted"] == first + 20 for bridge in bridges))
+            await_that("the second of doubt after each start is over", lambda: self.backlog()["oldest_seconds"] > 3)
         self.assertGreater(books(self.near, "orders")["lost"], 0)
         for marker in markers:
             os.remove(marker)
