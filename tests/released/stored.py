@@ -14,14 +14,12 @@ From 0.6.0 on, the state of us also has what stored_traffic.py describes.
 Certificates and usage records expire, so the programs run with their wall clock set to an hour after the recording.
 """
 import contextlib
-import ctypes
 import fcntl
 import hashlib
 import json
 import os
 import re
 import shutil
-import socket
 import struct
 import subprocess
 import sys
@@ -379,14 +377,6 @@ class MembersTest(StoredCase):
 
     def test_a_stored_member_is_found_while_the_seed_is_down(self):
         self.us.await_connected([self.member])
-
-
-def use_own_network():
-    """Give this process a loopback interface of its own, so that its sites need not take turns with others. Only root can."""
-    clone_newnet, set_flags, up = 0x40000000, 0x8914, 1
-    if ctypes.CDLL(None).unshare(clone_newnet) == 0:
-        with socket.socket() as control:
-            fcntl.ioctl(control, set_flags, struct.pack("16sH22x", b"lo", up))
 
 
 def list_tests():
