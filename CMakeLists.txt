@@ -5,7 +5,7 @@
 #
 # The presets take Ninja, which script/bootstrap installs; without it add -G "Unix Makefiles" to the first.
 cmake_minimum_required(VERSION 3.20)
-project(mpreg-bridge VERSION 0.7.0 LANGUAGES C
+project(mpreg-bridge VERSION 0.8.0 LANGUAGES C
     DESCRIPTION "Gateway between federations of MPREG clusters")
 
 option(MPREG_IPO "Optimise the programs as a whole (LTO)" OFF)

@@ -6,7 +6,7 @@
 # configuration and the version of clang-tidy. Exit 77: no files are given and the history is missing.
 set -u -o pipefail
 cd "$(dirname "$0")/.." || exit 1
-since=5823e510 # this check has passed there in CI
+since=fad1fe07 # the last release
 since=${CHANGED_SINCE:-$since}
 # The analyzer's default of 225,000 steps for each function takes six times as long, which CI cannot afford.
 flags=(-xc -std=c17 -D_GNU_SOURCE -Isrc -I. -Ibuild/tidy -Xclang -analyzer-config -Xclang max-nodes=30000)
