@@ -58,6 +58,13 @@ struct call_limit {
     struct list in_list;
 };
 
+/* The past use of a rule's rate by one backlog, for topic_rate_charge(). */
+struct kept_rate {
+    struct instant last_departure;
+    /* Until then, a sibling or the rule's former limit let publications leave. */
+    struct instant uncounted_until;
+};
+
 /* Of one link. */
 struct call_limits {
     struct mem *mem;

@@ -454,11 +454,50 @@ TEST(the_export_rate_delays_kept_publications)
         "topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1h}, limits: {rate: 1/s}, ") "}\n",
         "abcdef");
     tell_interest("a.#");
-    ck_assert_str_eq(exported(), "ab");
-    pass(4 * SEC_NS);
+    ck_assert_str_eq(exported(), "abc"); /* two seconds after they were published */
+    pass(3 * SEC_NS);
     ck_assert_str_eq(exported(), "abcdef");
     confirm_all();
     expect_books(6, 0, TOPIC_RATE_LIMITED, 0);
+}
+
+#define LIMITED(rate)                                                                              \
+    "topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1h}, limits: {rate: " rate "}, ") "}"  \
+                                                                                              "\n"
+
+TEST(the_export_rate_does_not_delay_the_backlog_of_a_publisher_within_it)
+{
+    open_with_backlog(LIMITED("5/s, burst: 1"), "");
+    for (int i = 0; i < 40; i++) {
+        publish("a");
+        pass(220 * MS_NS);
+    }
+    tell_interest("a.#");
+    ck_assert_uint_eq(strlen(exported()), 40);
+    publish("bcdef");
+    ck_assert_str_eq(exported() + 40, "b");
+}
+
+TEST(a_publication_that_is_sent_again_counts_once_against_the_export_rate)
+{
+    open_with_backlog(LIMITED("1/m"), "ab");
+    tell_interest("a.#");
+    told.term++;
+    tell_checkpoint();
+    tell_interest("a.#");
+    ck_assert_str_eq(exported(), "aa");
+}
+
+TEST(a_changed_export_rate_does_not_apply_to_the_past)
+{
+    open_with_backlog(LIMITED("1/s"), "abcdefghijklmnopqrstuvwxyz");
+    tell_interest("a.#");
+    pass(7 * SEC_NS);
+    ck_assert_str_eq(exported(), "abcdefghij");
+    reload(LIMITED("59/m"));
+    pass(SEC_NS);
+    ck_assert_uint_gt(strlen(exported()), 10);
+    ck_assert_uint_le(strlen(exported()), 14);
 }
 
 static bool

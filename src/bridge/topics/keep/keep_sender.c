@@ -174,6 +174,18 @@ is_within_rate(struct bridge *bridge, const struct crossing *crossing)
     return wait_ns == 0;
 }
 
+/*
+ * The time from publishing to the arrival here, as during a restart of this bridge. The publisher
+ * chooses its timestamp, so one beyond the longest such delay does not count.
+ */
+static uint64_t
+arrival_delay_ns(const struct publication *publication)
+{
+    uint64_t published = wall_between((struct wall){ 0 }, publication->timestamp);
+    uint64_t delay_ns = publication->stamp - min_u64(publication->stamp, published);
+    return delay_ns > TRANSIT_AGE_MAX_NS ? 0 : delay_ns;
+}
+
 /* Whether an old publication waits for the further subscribers of a site that has returned. */
 static bool
 awaits_subscribers(struct bridge *bridge, struct keep_reader *reader, uint64_t age_ns)
@@ -288,6 +300,7 @@ send_wanted(struct bridge *bridge, struct kept_stream *stream, const struct cros
         find_consent(reader->session, crossing->verdict.out.identity.name);
     uint64_t age_ns = keep_age_of(stream, record, bridge->now);
     bool is_old = age_ns > PUBLICATION_WAIT_MAX_NS;
+    bool is_repeat = record->number < stream->sent_end;
     enum topic_result result = check_record(stream, crossing, record, consent, age_ns);
     result = result == TOPIC_PASSED ? streams_check_session(bridge, crossing) : result;
     bool is_early = awaits_subscribers(bridge, reader, age_ns);
@@ -299,13 +312,15 @@ send_wanted(struct bridge *bridge, struct kept_stream *stream, const struct cros
     if (is_after_closing(reader->session, record, is_old) || has_predecessor(stream, record) ||
         lapses_hold(bridge, stream->link, record->publication.source) ||
         !keep_gaps_admit(bridge, stream, &record->publication) ||
-        !is_within_rate(bridge, crossing) || is_early ||
+        (!is_repeat && !is_within_rate(bridge, crossing)) || is_early ||
         !take_turn(bridge, reader, consent, age_ns) ||
         !offer_record(bridge, stream, crossing, &record->publication, age_ns)) {
         return OUTCOME_WAITS;
     }
-    (void)topic_admit(
-        bridge, crossing, (struct wall){ 0 }, 0); /* size and rate were checked above */
+    if (!is_repeat) {
+        topic_rate_charge(
+            bridge, crossing, age_ns + arrival_delay_ns(&record->publication), &stream->rate);
+    }
     note_sent(bridge, stream, record);
     return OUTCOME_SENT;
 }

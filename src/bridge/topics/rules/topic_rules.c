@@ -253,6 +253,14 @@ find_limit(const struct crossing *crossing)
                : call_limits_find(limits, crossing->direction, crossing->verdict.rule_id);
 }
 
+/* The clock of the buckets. It runs ahead, since a backlog can be older than the host's uptime. */
+static struct instant
+rate_time(const struct bridge *bridge, uint64_t age_ns)
+{
+    return instant_after(
+        bridge->now.mono, POLICY_KEEP_FOR_MAX_NS - min_u64(age_ns, POLICY_KEEP_FOR_MAX_NS));
+}
+
 /* 0: the time shows no delay, or is of a clock that is plainly wrong. */
 static uint64_t
 delay_since(const struct bridge *bridge, struct wall time)
@@ -296,7 +304,7 @@ topic_admit(const struct bridge *bridge, const struct crossing *crossing, struct
     if (limit == NULL || limit->limits.rate == 0) {
         return TOPIC_PASSED;
     }
-    uint64_t full_ns = instant_between(limit->bucket.full_at, bridge->now.mono);
+    uint64_t full_ns = instant_between(limit->bucket.full_at, rate_time(bridge, 0));
     if (full_ns > 0) {
         limit->arrears = (struct rate_arrears){
             .unused_ns = min_u64(limit->arrears.unused_ns + full_ns, TRANSIT_AGE_MAX_NS)
@@ -305,7 +313,7 @@ topic_admit(const struct bridge *bridge, const struct crossing *crossing, struct
     /* Delayed ones may take the last token, and the next one has no delay of its own. */
     uint64_t delay_ns = max_u64(delay_since(bridge, timestamp), delay_since_stamp(bridge, stamp));
     limit->arrears.delay_ns = max_u64(limit->arrears.delay_ns, delay_ns);
-    return token_bucket_take(&limit->bucket, bridge->now.mono) || take_arrears(limit)
+    return token_bucket_take(&limit->bucket, rate_time(bridge, 0)) || take_arrears(limit)
                ? TOPIC_PASSED
                : TOPIC_RATE_LIMITED;
 }
@@ -323,7 +331,26 @@ topic_rate_wait_ns(const struct bridge *bridge, const struct crossing *crossing)
     const struct call_limit *limit = find_limit(crossing);
     return limit == NULL || limit->limits.rate == 0
                ? 0
-               : token_bucket_wait_ns(&limit->bucket, bridge->now.mono);
+               : token_bucket_wait_ns(&limit->bucket, rate_time(bridge, 0));
+}
+
+void
+topic_rate_charge(const struct bridge *bridge, const struct crossing *crossing, uint64_t age_ns,
+    struct kept_rate *rate)
+{
+    struct call_limit *limit = find_limit(crossing);
+    if (limit != NULL && limit->limits.rate > 0) {
+        /* A reload has replaced the bucket, which does not know the earlier departures. */
+        if (limit->bucket.full_at.ns == 0) {
+            rate->uncounted_until.ns = max_u64(rate->uncounted_until.ns, rate->last_departure.ns);
+        }
+        if (token_bucket_wait_ns(&limit->bucket, rate_time(bridge, age_ns)) > 0) {
+            age_ns = min_u64(age_ns, instant_between(bridge->started_at, bridge->now.mono));
+            age_ns = min_u64(age_ns, instant_between(rate->uncounted_until, bridge->now.mono));
+        }
+        token_bucket_spend(&limit->bucket, 1, rate_time(bridge, age_ns), UINT64_MAX);
+    }
+    rate->last_departure = bridge->now.mono;
 }
 
 enum topic_result

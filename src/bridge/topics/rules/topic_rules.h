@@ -50,6 +50,15 @@ bool topic_exceeds_size(const struct crossing *crossing);
 /* The time until the rule's rate lets topic_admit() pass a publication; 0: at once. A kept publication waits for that. */
 uint64_t topic_rate_wait_ns(const struct bridge *bridge, const struct crossing *crossing);
 
+/*
+ * Count a kept publication that leaves against its rule's rate, at the time of its publication,
+ * `age_ns` ago. So the backlog of a publisher within the limit leaves without a wait. One that
+ * exceeded the limit counts no earlier than this process's start and `uncounted_until`. Otherwise
+ * each restart and takeover would grant the same time again.
+ */
+void topic_rate_charge(const struct bridge *bridge, const struct crossing *crossing,
+    uint64_t age_ns, struct kept_rate *rate);
+
 /* Judge a reply by the present rule of its request, which went the other way. */
 enum topic_result topic_judge_reply(
     struct bridge *bridge, const struct crossing *reply, const struct reply_route *route);
