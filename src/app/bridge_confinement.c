@@ -42,19 +42,6 @@ is_access_log(const void *owner, const char *path)
     return is_named;
 }
 
-static void
-deny_writes(const char *state_dir, const struct bridge_fallback *fallback)
-{
-    struct state_folders state;
-    char snapshot[sizeof(fallback->file)];
-    const struct reason runtime = daemon_service_runtime_folder();
-    memcpy(snapshot, fallback->file, sizeof(snapshot));
-    state_folders_prepare(&state, state_dir);
-    const char *const folders[] = { state_dir, state.backlogs, state.database,
-        snapshot[0] == '\0' ? NULL : dirname(snapshot), runtime.text };
-    confinement_deny_writes(folders, COUNT_OF(folders));
-}
-
 bool
 bridge_confinement_begin(const struct config_bridge *config, const char *path,
     const struct bridge_fallback *fallback, struct reason *reason)
@@ -62,8 +49,15 @@ bridge_confinement_begin(const struct config_bridge *config, const char *path,
     if (!config->confine) {
         return true;
     }
+    struct state_folders state;
+    char snapshot[sizeof(fallback->file)];
+    const struct reason runtime = daemon_service_runtime_folder();
+    memcpy(snapshot, fallback->file, sizeof(snapshot));
+    state_folders_prepare(&state, config->state_dir);
+    const char *const folders[] = { config->state_dir, state.backlogs, state.database,
+        snapshot[0] == '\0' ? NULL : dirname(snapshot), runtime.text };
     confinement_deny_calls();
-    if (!confinement_can_deny_writes()) {
+    if (!confinement_can_deny_writes(folders, COUNT_OF(folders))) {
         return true;
     }
     if (!log_opener_start(is_access_log, &(struct source){ config, path })) {
@@ -73,7 +67,7 @@ bridge_confinement_begin(const struct config_bridge *config, const char *path,
             strerror(errno));
         return false;
     }
-    deny_writes(config->state_dir, fallback);
+    confinement_deny_writes(folders, COUNT_OF(folders));
     return true;
 }
 

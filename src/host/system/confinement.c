@@ -20,6 +20,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/check.h"
+
 #if defined(__x86_64__) && defined(__LP64__)
 #define NATIVE_ARCHITECTURE AUDIT_ARCH_X86_64
 #elif defined(__AARCH64EL__) && defined(__LP64__)
@@ -174,55 +176,6 @@ landlock_version(void)
     return syscall(CALL_LANDLOCK_CREATE_RULESET, NULL, 0L, (long)RULESET_GET_VERSION);
 }
 
-/* An inherited filter may kill the process for a call that it does not know, so a child tries first. Returns an errno, or 0. */
-static int
-probe_landlock(void)
-{
-    int ends[2];
-    int error = EPERM;
-    if (pipe(ends) != 0) {
-        return errno;
-    }
-    pid_t child = fork();
-    if (child == 0) {
-        (void)prctl(PR_SET_DUMPABLE, 0L, 0L, 0L, 0L);
-        error = landlock_version() > 0 ? 0 : errno;
-        _exit(write(ends[1], &error, sizeof(error)) < 0);
-    }
-    error = child < 0 ? errno : error;
-    (void)close(ends[1]);
-    if (read(ends[0], &error, sizeof(error)) < 0) {
-        error = errno;
-    }
-    (void)close(ends[0]);
-    if (child > 0) {
-        (void)waitpid(child, NULL, 0);
-    }
-    return error;
-}
-
-bool
-confinement_can_deny_writes(void)
-{
-    const char *preloaded = getenv("LD_PRELOAD");
-    status.is_enabled = true;
-    if (!is_known_architecture("Landlock")) {
-        return false;
-    }
-    if (preloaded != NULL && strstr(preloaded, "/vgpreload_core") != NULL) {
-        note_missing("Landlock", "Valgrind writes files of its own");
-        return false;
-    }
-    int error = probe_landlock();
-    if (error != 0) {
-        note_missing("Landlock", error == ENOSYS ? "the kernel or the container engine lacks it"
-                                 : error == EOPNOTSUPP ? "the kernel was started without it"
-                                 : error == EPERM ? "the service's or container's filter forbids it"
-                                                  : strerror(error));
-    }
-    return error == 0;
-}
-
 /* false: errno says why. */
 static bool
 allow_path(int ruleset, const char *path, int flags, uint64_t access)
@@ -256,8 +209,9 @@ allow_reports(int ruleset, uint64_t access)
 }
 #endif
 
-void
-confinement_deny_writes(const char *const *folders, size_t count)
+/* Returns an errno, or 0. */
+static int
+restrict_writes(const char *const *folders, size_t count)
 {
     const uint64_t of_file =
         ACCESS_WRITE_FILE | (landlock_version() >= VERSION_WITH_TRUNCATE ? ACCESS_TRUNCATE : 0);
@@ -273,12 +227,107 @@ confinement_deny_writes(const char *const *folders, size_t count)
 #ifdef MPREG_SANITIZED
     allow_reports(ruleset, of_folder);
 #endif
-    status.has_landlock = done && prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0 &&
-                          syscall(CALL_LANDLOCK_RESTRICT_SELF, (long)ruleset, 0L) == 0;
-    if (!status.has_landlock) {
-        note_missing("Landlock", strerror(errno));
-    }
+    done = done && prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0 &&
+           syscall(CALL_LANDLOCK_RESTRICT_SELF, (long)ruleset, 0L) == 0;
+    int error = done ? 0 : errno;
     if (ruleset >= 0) {
         (void)close(ruleset);
+    }
+    return error;
+}
+
+/* Create a file in the folder, and remove it. Returns an errno, or 0. */
+static int
+try_write(const char *folder)
+{
+    char path[PATH_MAX];
+    if (folder == NULL || folder[0] == '\0' ||
+        (size_t)snprintf(path, sizeof(path), "%s/.landlock-trial", folder) >= sizeof(path)) {
+        return ENOENT;
+    }
+    (void)unlink(path);
+    int file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    return file >= 0 && close(file) == 0 && unlink(path) == 0 ? 0 : errno;
+}
+
+struct trial {
+    int error;       /* of the restriction itself; or 0 */
+    uint32_t denied; /* a bit for each folder in which the confined child could not write */
+};
+
+/*
+ * Try the restriction in a child, since it cannot be undone. An inherited filter may kill a process
+ * for a call that it does not know. And on some shared file systems, such as 9p, Landlock denies
+ * writes that a rule allows.
+ */
+static struct trial
+try_landlock(const char *const *folders, size_t count)
+{
+    int ends[2];
+    struct trial trial = { .error = EPERM };
+    if (pipe(ends) != 0) {
+        return (struct trial){ .error = errno };
+    }
+    pid_t child = fork();
+    if (child == 0) {
+        (void)prctl(PR_SET_DUMPABLE, 0L, 0L, 0L, 0L);
+        trial.error = restrict_writes(folders, count);
+        for (size_t i = 0; trial.error == 0 && i < count; i++) {
+            trial.denied |= (uint32_t)(try_write(folders[i]) == EACCES) << i;
+        }
+        _exit(write(ends[1], &trial, sizeof(trial)) < 0);
+    }
+    trial.error = child < 0 ? errno : trial.error;
+    (void)close(ends[1]);
+    if (read(ends[0], &trial, sizeof(trial)) < 0) {
+        trial.error = errno;
+    }
+    (void)close(ends[0]);
+    if (child > 0) {
+        (void)waitpid(child, NULL, 0);
+    }
+    return trial;
+}
+
+bool
+confinement_can_deny_writes(const char *const *folders, size_t count)
+{
+    const char *preloaded = getenv("LD_PRELOAD");
+    CHECK(count <= 32);
+    status.is_enabled = true;
+    if (!is_known_architecture("Landlock")) {
+        return false;
+    }
+    if (preloaded != NULL && strstr(preloaded, "/vgpreload_core") != NULL) {
+        note_missing("Landlock", "Valgrind writes files of its own");
+        return false;
+    }
+    const struct trial trial = try_landlock(folders, count);
+    int error = trial.error;
+    if (error != 0) {
+        note_missing("Landlock", error == ENOSYS ? "the kernel or the container engine lacks it"
+                                 : error == EOPNOTSUPP ? "the kernel was started without it"
+                                 : error == EPERM ? "the service's or container's filter forbids it"
+                                                  : strerror(error));
+        return false;
+    }
+    for (size_t i = 0; i < count; i++) {
+        /* A folder that is not writable anyway is no reason to give up the protection. */
+        if ((trial.denied >> i & 1) != 0 && try_write(folders[i]) == 0) {
+            note_missing("Landlock", "the bridge may write all files of its user, since ");
+            reason_add(&status.reason, "Landlock fails on the file system of %s", folders[i]);
+            return false;
+        }
+    }
+    return true;
+}
+
+void
+confinement_deny_writes(const char *const *folders, size_t count)
+{
+    int error = restrict_writes(folders, count);
+    status.has_landlock = error == 0;
+    if (error != 0) {
+        note_missing("Landlock", strerror(error));
     }
 }

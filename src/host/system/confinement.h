@@ -23,8 +23,11 @@ struct confinement_status {
 /* With seccomp: starting programs, tracing, and administration of the kernel fail with EPERM. */
 void confinement_deny_calls(void);
 
-/* Whether Landlock is available. It forks, so call it before confinement_deny_writes() and before the first thread. */
-MUST_CHECK bool confinement_can_deny_writes(void);
+/*
+ * Whether Landlock is available, and lets the process write in these folders, at most 32. It forks,
+ * so call it before confinement_deny_writes() and before the first thread.
+ */
+MUST_CHECK bool confinement_can_deny_writes(const char *const *folders, size_t count);
 
 /*
  * With Landlock: writing, creating and removing files fails with EACCES, except below these folders. Symbolic links and special

@@ -146,7 +146,7 @@ static void
 deny_writes(void)
 {
     const char *const folders[] = { NULL, "", "absent", "policy", "state" };
-    CHECK(confinement_can_deny_writes());
+    CHECK(confinement_can_deny_writes(folders, COUNT_OF(folders)));
     confinement_deny_writes(folders, COUNT_OF(folders));
     CHECK(confinement_status()->has_landlock);
 }
@@ -241,7 +241,7 @@ go_on_without(int row)
 {
     answer_call_with(lacks[row].number, lacks[row].action);
     confinement_deny_calls();
-    if (confinement_can_deny_writes()) {
+    if (confinement_can_deny_writes(NULL, 0)) {
         confinement_deny_writes(NULL, 0);
     }
     const struct confinement_status *status = confinement_status();
@@ -253,4 +253,21 @@ go_on_without(int row)
 TEST_LOOP(a_missing_restriction_is_named_and_stops_nothing, 0, COUNT_OF(lacks))
 {
     run_in_child(go_on_without, _i);
+}
+
+/* A rule that succeeds without effect, as one does on 9p. */
+static void
+go_on_with_idle_rules(int unused)
+{
+    const char *const folders[] = { "absent", "state" };
+    (void)unused;
+    answer_call_with(LANDLOCK_CREATE_RULESET + 1, SECCOMP_RET_ERRNO | 0);
+    CHECK(!confinement_can_deny_writes(folders, COUNT_OF(folders)));
+    CHECK(strstr(confinement_status()->reason.text, "fails on the file system of state") != NULL);
+    CHECK(access("state/.landlock-trial", F_OK) != 0);
+}
+
+TEST_IF(landlock_is_left_out_where_it_would_deny_the_state, LANDLOCK_VERSION > 0)
+{
+    run_in_child(go_on_with_idle_rules, 0);
 }
