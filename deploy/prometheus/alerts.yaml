@@ -4,6 +4,7 @@
 # A bridge judges itself, and mpreg_findings carries its findings (docs/reference/findings.md#findings). The rules only say which of them
 # are worth an alert, and after how long. A symptom that an outage explains has the label explained_by, and raises no second alert.
 # During a silence (mpregctl silence), that label is "silence".
+# Three rules describe a case of another rule more exactly. With inhibit.yaml, Alertmanager notifies only of the exact one.
 
 groups:
   - name: mpreg-links
@@ -48,7 +49,7 @@ groups:
           action: mpregctl doctor names the partner and the sibling
           runbook: docs/runbook/symptoms.md#siblings-differ
       - alert: MpregSiblingUnreachable
-        expr: mpreg_findings{id="sibling-unreachable", explained_by!="silence"} > 0 unless on (job) ALERTS{alertname=~"MpregDown|MpregBridgeRedundancyLost", alertstate="firing"}
+        expr: mpreg_findings{id="sibling-unreachable", explained_by!="silence"} > 0 unless on (job) ALERTS{alertname="MpregDown", alertstate="firing"}
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -112,7 +113,7 @@ groups:
       - alert: MpregFunctionDown
         # The bridge has waited a minute before it says "all_calls".
         # It does not begin while the function's breaker, or the overload that refuses its calls, has an alert.
-        # Once it fires, it stays with the finding. Otherwise a partial recovery would leave the function without an alert for 5 minutes.
+        # Once it fires, it stays with the finding. Otherwise a partial recovery would resolve it, and notify under another name.
         expr: >-
           max without (id) ((mpreg_findings{id=~"function-failing|calls-refused", explained_by=""} > 0)
           * on (job, instance, id, subject) group_left (function) mpreg_finding_info)
@@ -129,8 +130,7 @@ groups:
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregCallsNotDelivered
         expr: >-
-          label_replace(max without (subject) (mpreg_findings{id="calls-refused", explained_by=""} > 0
-          unless on (job, instance, subject) ALERTS{alertname="MpregFunctionDown", alertstate="firing"}), "port", "$1", "link", "(.*)")
+          label_replace(max without (subject) (mpreg_findings{id="calls-refused", explained_by=""} > 0), "port", "$1", "link", "(.*)")
           unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregBreakersOpen|MpregProbeFails", alertstate="firing"}
         for: 5m
         labels: {severity: warning}
@@ -141,7 +141,6 @@ groups:
       - alert: MpregFunctionFails
         expr: >-
           mpreg_findings{id="function-failing", explained_by=""} > 0
-          unless on (job, instance, subject) ALERTS{alertname="MpregFunctionDown", alertstate="firing"}
           unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregBreakersOpen|MpregProbeFails", alertstate="firing"}
         for: 5m
         labels: {severity: warning}
@@ -202,21 +201,10 @@ groups:
           summary: A restart of {{ $labels.instance }} would undo its latest changes
           action: mpregctl status says what is wrong with state_dir
           runbook: docs/runbook/symptoms.md#state-is-not-stored
-      - alert: MpregClusterRedundancyLost
-        expr: >-
-          mpreg_findings{id=~"cluster-lost|member-silent|member-disconnected|server-cannot-dial|server-not-dialed|offers-not-listed", explained_by!="silence"} > 0
-          and on (job, instance, id, subject) mpreg_finding_info{harm="redundancy"}
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} reports {{ $labels.id }} for {{ $labels.subject }}, and traffic takes another path"
-          action: mpregctl doctor names the cause; repair it before you stop a sibling
-          runbook: docs/runbook/alerts.md#alerts-about-the-cluster
       - alert: MpregBridgeFault
         expr: >-
           label_replace(
           mpreg_findings{id=~"cluster-lost|member-silent|member-disconnected|server-cannot-dial|server-not-dialed|offers-not-listed", explained_by!="silence"} > 0
-          unless on (job, instance, id, subject) mpreg_finding_info{harm="redundancy"}
           or mpreg_findings{id=~"link-stalls|reconnect-failing|certificate-refused|bridge-cloned|two-carriers", explained_by!="silence"} > 0
           or mpreg_findings{id=~"topics-stopped|state-on-network|access-log-failing", explained_by=""} > 0,
           "rule", "$1", "id", "(.*)")
@@ -226,6 +214,17 @@ groups:
           summary: "{{ $labels.instance }} reports {{ $labels.id }} for {{ $labels.subject }}"
           action: mpregctl doctor names the cause and the remedy
           runbook: docs/runbook/alerts.md
+      - alert: MpregClusterRedundancyLost
+        # It begins in the same evaluation as MpregBridgeFault, and so in time to inhibit it.
+        expr: >-
+          mpreg_findings{id=~"cluster-lost|member-silent|member-disconnected|server-cannot-dial|server-not-dialed|offers-not-listed", explained_by!="silence"} > 0
+          and on (job, instance, id, subject) mpreg_finding_info{harm="redundancy"}
+          and on (job, instance, id, subject) ALERTS{alertname="MpregBridgeFault", alertstate="firing"}
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.id }} for {{ $labels.subject }}, and traffic takes another path"
+          action: mpregctl doctor names the cause; repair it before you stop a sibling
+          runbook: docs/runbook/alerts.md#alerts-about-the-cluster
 
   # A node has no findings, so these rules also judge its counters.
   - name: mpreg-programs
@@ -321,26 +320,12 @@ groups:
   # What a program cannot say of itself: that it is gone, and how today compares with its past.
   - name: mpreg-outside
     rules:
-      - alert: MpregBridgeRedundancyLost
-        # The bridge had the same partners as its siblings, and one of them is ready and misses it.
-        expr: >-
-          up == 0 and on (job, instance) (last_over_time(mpreg_bridge_info[7d]) and on (job, federation, bridge) label_replace(
-          (mpreg_findings{id="sibling-unreachable", explained_by!="silence"} > 0 and on (job, instance) mpreg_ready == 1)
-          * on (job, instance) group_left (federation) mpreg_bridge_info, "bridge", "$1", "subject", "(.*)"))
-          and on (job, instance) last_over_time(mpreg_sibling_differences[7d]) == 0
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} does not answer, and a sibling carries its traffic"
-          action: systemctl status and the log say why; repair it before you stop that sibling
-          runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregDown
         # A stopped bridge cannot report its silence, so its siblings speak for it.
         # A replaced pod is a new instance that has never answered. The Prometheus Operator labels it with its container.
         expr: >-
           (up{job=~".*mpreg.*"} == 0 or up{container=~"mpreg-bridge|mpreg-node"} == 0
           or (up == 0 and on (job, instance) last_over_time(mpreg_build_info[7d])))
-          unless on (job, instance) ALERTS{alertname="MpregBridgeRedundancyLost"}
           unless on (job, instance) (last_over_time(mpreg_bridge_info[7d]) and on (job, federation, bridge) label_replace(
           (mpreg_findings{id="sibling-unreachable", explained_by="silence"} > 0 and on (job, instance) mpreg_ready == 1)
           * on (job, instance) group_left (federation) mpreg_bridge_info, "bridge", "$1", "subject", "(.*)"))
@@ -349,6 +334,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           action: systemctl status and the log say why
+          runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
+      - alert: MpregBridgeRedundancyLost
+        # The bridge had the same partners as its siblings, and one of them is ready and misses it.
+        # It begins in the same evaluation as MpregDown, and so in time to inhibit it.
+        expr: >-
+          up == 0 and on (job, instance) (last_over_time(mpreg_bridge_info[7d]) and on (job, federation, bridge) label_replace(
+          (mpreg_findings{id="sibling-unreachable", explained_by!="silence"} > 0 and on (job, instance) mpreg_ready == 1)
+          * on (job, instance) group_left (federation) mpreg_bridge_info, "bridge", "$1", "subject", "(.*)"))
+          and on (job, instance) last_over_time(mpreg_sibling_differences[7d]) == 0
+          and on (job, instance) ALERTS{alertname="MpregDown", alertstate="firing"}
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer, and a sibling carries its traffic"
+          action: systemctl status and the log say why; repair it before you stop that sibling
           runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregAbsent
         expr: absent(mpreg_build_info)
@@ -360,7 +359,7 @@ groups:
           runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregNotReady
         expr: >-
-          mpreg_ready == 0 unless on (job, instance) ALERTS{alertname=~"MpregLinkDown|MpregLinkRedundancyLost|MpregClusterRedundancyLost|MpregBridgeFault", alertstate="firing"}
+          mpreg_ready == 0 unless on (job, instance) ALERTS{alertname=~"MpregLinkDown|MpregLinkRedundancyLost|MpregBridgeFault", alertstate="firing"}
           unless on (job, instance) mpreg_findings{explained_by="silence", id=~"link-down|link-stalls|cluster-lost|deferred|member-.*|server-.*|offers-not-listed"}
         for: 5m
         labels: {severity: error}

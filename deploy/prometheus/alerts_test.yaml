@@ -268,7 +268,7 @@ tests:
         eval_time: 18m
         exp_samples: []
 
-  - name: a function that fails all calls alerts without a further delay, and only once
+  - name: a function that fails all calls alerts without a further delay, and later under the general names too
     interval: 1m
     input_series:
       - {series: 'mpreg_findings{instance="us-1", id="function-failing", subject="eu:import:pay"}', values: "1x20"}
@@ -291,7 +291,8 @@ tests:
         exp_samples:
           - {labels: '{alertname="MpregFunctionDown", function="pay"}', value: 1}
           - {labels: '{alertname="MpregFunctionDown", function="hang"}', value: 1}
-          - {labels: '{alertname="MpregFunctionFails"}', value: 1}
+          - {labels: '{alertname="MpregFunctionFails"}', value: 2}
+          - {labels: '{alertname="MpregCallsNotDelivered"}', value: 1}
 
   - name: a function whose breaker or overloaded link has alerted raises no second alert, and hides no other function
     interval: 1m
@@ -329,7 +330,7 @@ tests:
           - {labels: '{function="shop:get"}', value: 1}
           - {labels: '{function="price.get"}', value: 1}
 
-  - name: a dead bridge is a warning for as long as its sibling is ready
+  - name: a dead bridge has an inhibiting warning for as long as its sibling is ready
     interval: 1m
     input_series:
       - {series: 'up{instance="us-2"}', values: "1 0x19"}
@@ -344,6 +345,7 @@ tests:
         eval_time: 17m
         exp_samples:
           - {labels: '{alertname="MpregBridgeRedundancyLost", severity="warning"}', value: 1}
+          - {labels: '{alertname="MpregDown", severity="critical"}', value: 1}
       - expr: count by (alertname, severity) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
         eval_time: 20m
         exp_samples:
@@ -380,7 +382,7 @@ tests:
         eval_time: 18m
         exp_samples: []
 
-  - name: a bridge that defers to a sibling only warns
+  - name: a bridge that defers to a sibling has an inhibiting warning
     interval: 1m
     input_series:
       - {series: 'mpreg_findings{instance="us-1", id="server-cannot-dial", subject="ws://a"}', values: "1x20"}
@@ -391,6 +393,7 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="MpregClusterRedundancyLost", severity="warning"}', value: 1}
+          - {labels: '{alertname="MpregBridgeFault", severity="error"}', value: 1}
 
   - name: the crashes of one bridge raise one alert
     interval: 1m
