@@ -53,20 +53,25 @@ OpenSSL, curl, SQLite and the other libraries that
 %install
 mkdir -p '%{buildroot}/var/lib/mpreg-bridge'
 cp -a '%{mpreg_root}/.' '%{buildroot}'
-install -D -m 644 '%{mpreg_root}/usr/share/mpreg-bridge/logrotate.conf' '%{buildroot}/etc/logrotate.d/mpreg-bridge'
 
 %pre -n mpreg-libs
 [ ! -e /usr/local/lib/systemd/system/mpreg-bridge.service ] ||
     echo "warning: the MPREG services in /usr/local hide those of these packages; run the tarball's 'install --uninstall', and enable them again" >&2
 
 %pre
-getent passwd mpreg-bridge >/dev/null || useradd --system --user-group --home-dir /var/lib/mpreg-bridge --shell /sbin/nologin mpreg-bridge
+getent passwd mpreg-bridge >/dev/null || useradd --system --user-group --home-dir /var/lib/mpreg-bridge --shell /sbin/nologin mpreg-bridge || exit
+# Version 0.7.0 owns this rule, so its removal would take the rule along. logrotate ignores the copy's name.
+rule=/etc/logrotate.d/mpreg-bridge
+[ "$1" -eq 1 ] || [ ! -f $rule ] || cp -p $rule $rule.upgrade~
 
 %pre -n mpreg-node
 getent passwd mpreg >/dev/null || useradd --system --user-group --home-dir /var/lib/mpreg --shell /sbin/nologin mpreg
 
 # At the end of the transaction, the libraries and the programs are of one version.
 %posttrans
+rule=/etc/logrotate.d/mpreg-bridge
+[ ! -f $rule.upgrade~ ] || mv -f $rule.upgrade~ $rule
+/usr/share/mpreg-bridge/upgrade-logrotate /usr/share/mpreg-bridge/logrotate.conf
 [ -d /run/systemd/system ] || exit 0
 modprobe --quiet tcp_bbr 2>/dev/null
 systemctl daemon-reload
@@ -90,7 +95,6 @@ systemctl disable --quiet mpreg-node mpreg-node@.service || true
 %files
 %dir /etc/mpreg
 %config(noreplace) /etc/mpreg/bridge.yaml
-%config(noreplace) /etc/logrotate.d/mpreg-bridge
 %dir %attr(700, mpreg-bridge, mpreg-bridge) /var/lib/mpreg-bridge
 /usr/bin/mpreg-bridge
 /usr/lib/modules-load.d/*
