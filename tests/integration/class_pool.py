@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: Apache-2.0
+"""class_pool.py - runs test classes side by side, each in a process and, where possible, a network namespace of its own.
+
+Most classes wait for timers, and some need a whole core. Starved programs miss the timeouts of their protocols. So the pool begins a
+further class only while the machine has idle time.
+"""
+import multiprocessing
+import multiprocessing.connection
+import os
+import time
+from pathlib import Path
+
+import own_network
+import world
+
+CORES = len(os.sched_getaffinity(0))
+# Without namespaces, each class gets a share of the ports. Only every second one is used, since a test may take some ports above its own.
+PORT_SHARES = 16
+SAMPLE_SECONDS = 0.5
+IDLE_SHARE_MIN = 0.35
+
+
+class IdleMeter:
+    def __init__(self):
+        self.began, self.ticks = time.monotonic(), self.read()
+
+    @staticmethod
+    def read():
+        return [int(word) for word in Path("/proc/stat").read_text(encoding="ascii").split()[1:9]]
+
+    def has_capacity(self):
+        """Whether a sample has just ended with enough idle time."""
+        if time.monotonic() - self.began < SAMPLE_SECONDS:
+            return False
+        before, self.began, self.ticks = self.ticks, time.monotonic(), self.read()
+        return self.ticks[3] - before[3] > IDLE_SHARE_MIN * (sum(self.ticks) - sum(before))
+
+
+def run_child(function, task, slot, pipe):
+    if not own_network.enter():
+        world.share_ports(2 * slot, PORT_SHARES)
+    pipe.send(function(task))
+
+
+def run(function, tasks):
+    """Yields function(task) for each task, as they end."""
+    context = multiprocessing.get_context("fork")
+    slots = list(range(8 * CORES if own_network.is_available() else PORT_SHARES // 2))
+    waiting, running, meter = list(tasks), {}, IdleMeter()
+    while waiting or running:
+        while waiting and slots and (len(running) <= CORES or meter.has_capacity()):
+            reader, writer = context.Pipe(duplex=False)
+            task, slot = waiting.pop(0), slots.pop(0)
+            child = context.Process(target=run_child, args=(function, task, slot, writer))
+            child.start()
+            writer.close()
+            running[reader] = child, task, slot
+        for reader in multiprocessing.connection.wait(running, SAMPLE_SECONDS):
+            child, task, slot = running.pop(reader)
+            with reader:
+                try:
+                    yield reader.recv()
+                except EOFError:
+                    raise ChildProcessError(f"the process of {task} has ended without a result") from None
+            child.kill()  # a test may have left a thread, for which its exit would wait
+            child.join()
+            slots.append(slot)
