@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""going_back.py - "Going back to 0.3.0" of docs/reference/versions.md: today's bridge, that of 0.3.0 and today's again use one folder."""
+"""going_back.py - the manual's steps for going back: today's bridge, a released one and today's again use one folder."""
 import os
 import subprocess
 import unittest
@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pubsub
 from stored import ADDRESSES, APPLIED, Site
+from stored_wss import BILLS, crash_with_backlog, edit, read_bills
 from world import PATIENCE_SECONDS, Bridge, await_that, program
 
 TOPICS = 'topics: {export: {rules: [{id: news, match: {topic: "news.*"}, action: accept}]}}\n'
@@ -18,12 +19,14 @@ def run_released(name: str, *arguments: str) -> subprocess.CompletedProcess[str]
                           stdin=subprocess.DEVNULL, timeout=PATIENCE_SECONDS, check=False)
 
 
-class GoingBackTest(unittest.TestCase):
+class GoingBackCase(unittest.TestCase):
     """us exports math.* and the topics news.* to eu, and has a link to af. Today's `init` and `peer` have written all files."""
 
+    versions: tuple[str, ...] = ()
+
     def setUp(self) -> None:
-        if "0.3.0" not in run_released("mpreg-bridge", "--version").stdout.split():
-            self.skipTest("the manual describes going back to 0.3.0 only")
+        if run_released("mpreg-bridge", "--version").stdout.split()[1] not in self.versions:
+            self.skipTest("these steps are for another version")
         self.world = site = Site()
         self.addCleanup(site.close)
         for name in ("us", "eu", "af"):
@@ -43,7 +46,7 @@ class GoingBackTest(unittest.TestCase):
         self.eu_node.await_knows("math.add", "math.square")
 
     def refusal(self) -> str:
-        """Why 0.3.0 does not take the configuration of us; empty if it does."""
+        """Why the release does not take the configuration of us; empty if it does."""
         done = run_released("mpreg-bridge", "--check", "--config", self.world.path("us/bridge.yaml"))
         self.assertIn(done.returncode, (0, 2), done.stderr)
         return done.stderr if done.returncode else ""
@@ -57,7 +60,8 @@ class GoingBackTest(unittest.TestCase):
         self.world.ask("us", "policy", "apply", self.world.write("applied.yaml", text), "--force")
 
     def restart(self, bridge: Bridge, released: bool) -> None:
-        self.assertEqual(bridge.stop(), 0)
+        if bridge.is_running():
+            self.assertEqual(bridge.stop(), 0)
         bridge.programs = os.environ["RELEASED_PROGRAMS"] if released else None
         bridge.start()
         await_that("the bridge answers", lambda: bridge.get("/v1/status"))
@@ -79,6 +83,16 @@ class GoingBackTest(unittest.TestCase):
 
     def usage(self) -> dict:
         return self.world.ask("us", "usage", "--since", "1d")
+
+    def crash_with_backlog(self) -> None:
+        self.start()
+        edit(self.world, "us", "share eu --export-topic bills.* --keep 1h")
+        edit(self.world, "eu", "share us --import-topic bills.* --keep 1h")
+        crash_with_backlog(self.world, self.us_node, self.us)
+
+
+class BackTo3Test(GoingBackCase):
+    versions = ("0.3.0",)
 
     def test_the_keys_that_the_manual_lists_are_refused(self) -> None:
         for section in ("topics", "services"):
@@ -140,4 +154,50 @@ class GoingBackTest(unittest.TestCase):
         self.world.ask("us", "policy", "reload", "--force")
         self.await_exports(2, 0)
         self.world.ask("us", "policy", "rollback")
+        self.await_exports(0, 2)
+
+
+class BackTo6Test(GoingBackCase):
+    versions = ("0.6.0",)
+
+    def test_a_start_and_a_stop_after_a_crash_save_the_backlog_while_the_partner_is_away(self) -> None:
+        self.crash_with_backlog()
+        self.eu.stop()
+        journal = Path(self.world.path("us/state/keep/journal.db"))
+        self.assertTrue(journal.exists())
+        self.restart(self.us, released=False)
+        self.assertEqual(self.us.stop(), 0)
+        self.assertFalse(journal.exists())
+        self.assertEqual(self.refusal(), "")
+        self.restart(self.us, released=True)
+        self.restart(self.eu, released=False)
+        self.assertEqual(read_bills(self.eu_node), BILLS)
+
+    def test_a_list_in_purge_on_must_leave_the_files_and_the_applied_policy(self) -> None:
+        text = APPLIED.replace("action: accept", "cache: {for: 1m, purge_on: [a.b]}, action: accept")
+        self.start()
+        self.apply(text)
+        self.world.write(POLICY, text)
+        self.assertIn("purge_on", self.refusal())
+        self.world.write(POLICY, text.replace("[a.b]", "a.b"))
+        self.world.ask("us", "policy", "reload", "--force")
+        self.assertEqual(self.refusal(), "")
+        self.restart(self.us, released=True)
+        self.assertIn("policy.not_restored", self.us.text())  # the past version
+        self.await_exports(1, 1)
+
+
+class BackTo7Test(GoingBackCase):
+    versions = ("0.7.0",)
+
+    def test_the_backlog_of_a_crash_arrives(self) -> None:
+        self.crash_with_backlog()
+        self.restart(self.us, released=True)
+        self.assertEqual(read_bills(self.eu_node), BILLS)
+
+    def test_what_is_unshared_stays_so(self) -> None:
+        self.start()
+        edit(self.world, "us", "unshare eu --export math.* --yes --force")
+        self.assertEqual(self.refusal(), "")
+        self.restart(self.us, released=True)
         self.await_exports(0, 2)
