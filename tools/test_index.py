@@ -18,7 +18,7 @@ STEP_OF_FILES = {
     "package/installation": "installation",
     "package/portable": "portable",
     "package/*": "package",
-    "released/stored.py": "released",
+    "released/stored*.py": "released",
     "released/*": "released-link",
     "integration/released_*": "released-link",
 }

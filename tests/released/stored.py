@@ -398,4 +398,4 @@ def run_test(folder, case, name):
     test = case(name)
     test.folder = folder
     result = test.run(unittest.TestResult())
-    return f"{folder.name}/{case.__name__}.{name}", [text for _, text in result.failures + result.errors]
+    return f"{folder.relative_to(STORED)}/{case.__name__}.{name}", [text for _, text in result.failures + result.errors]
