@@ -4,6 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
@@ -15,7 +16,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 45
     container:
       # The style checks need the tool versions of Debian 12. Tests make network and mount namespaces, and leave orphans to reap.
       image: debian:12
@@ -27,7 +28,6 @@ jobs:
         with:
           fetch-depth: 0 # the compatibility tests build earlier releases
           persist-credentials: false
-      - uses: azure/setup-helm@v4
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -17,6 +17,14 @@ jobs:
           persist-credentials: false
       - run: tools/check_versions.py --tag "$GITHUB_REF_NAME"
 
+  ci:
+    needs: versions
+    uses: ./.github/workflows/ci.yml
+
+  nightly:
+    needs: versions
+    uses: ./.github/workflows/nightly.yml
+
   packages:
     needs: versions
     runs-on: ubuntu-24.04
@@ -95,7 +103,7 @@ jobs:
           if-no-files-found: error
 
   draft:
-    needs: [packages, portable, image-and-chart]
+    needs: [ci, nightly, packages, portable, image-and-chart]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

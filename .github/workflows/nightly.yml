@@ -1,0 +1,38 @@
+# The slow checks, with real MPREG servers. CONTRIBUTING.md describes the image that they need.
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    container:
+      # Tests make network and mount namespaces, and leave orphans to reap.
+      image: ${{ vars.REFERENCE_IMAGE || 'debian:12' }}
+      options: --privileged --init
+    steps:
+      - name: Install what the checkout needs
+        run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the compatibility tests build earlier releases
+          persist-credentials: false
+      - uses: azure/setup-helm@v4
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: .ci/run release
+      - name: Keep the logs
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: nightly-logs
+          path: build/log
