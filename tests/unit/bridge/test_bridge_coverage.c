@@ -307,6 +307,30 @@ TEST_LOOP(a_server_has_routes_to_a_returning_bridge_unless_it_is_new, 0, 2)
 }
 
 static const struct {
+    const char *name;
+    bool has_partner;
+} newcomers[] = { { "in a new installation", false }, { "beside a partner", true } };
+
+TEST_LOOP(a_new_server_has_a_gap_only_if_a_partner_was_there_first, 0, COUNT_OF(newcomers))
+{
+    far_features = LINK_FEATURE_STREAMS;
+    open_world(EXPORTS("'a.*'"));
+    pass(10 * SEC_NS);
+    if (newcomers[_i].has_partner) {
+        begin_term(1, true);
+    }
+    coverage_note_sending(us(),
+        &(struct sending_event){ .node_id = SPAN(SERVER), .is_server = true, .uptime_ns = MS_NS });
+    pass(2 * SEC_NS);
+    begin_term(1, true);
+    coverage_note_publication(
+        us(), &(struct publication){ .source = coverage_source_id(us(), SPAN(SERVER)) });
+    pass(2 * SEC_NS);
+    ck_assert_msg(
+        (gap()->cause == GAP_MEMBER_DOWN) == newcomers[_i].has_partner, "%s", newcomers[_i].name);
+}
+
+static const struct {
     const char *policy;
     bool has_gap;
 } edits[] = { { EXPORTS("a.x"), false }, { EXPORTS("['a.*', b]"), true },

@@ -53,6 +53,17 @@ is_promised(const struct link *link)
            keep_has_consent(link);
 }
 
+static bool
+is_any_promised(const struct bridge *bridge)
+{
+    EACH_EXPORTING_LINK (bridge, link) {
+        if (is_promised(link)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 report(struct bridge *bridge, struct link *link, const struct lapse *lapse)
 {
@@ -280,7 +291,8 @@ is_due(const struct bridge *bridge, struct source *source)
                instant_between(source->changed_at, bridge->now.mono) < TERM_SILENCE_NS) {
         return false; /* most members are back by then, and one decision covers the whole time */
     } else if (source->lapse != LAPSE_OF_BREAK && source->first_published_at.ns == 0) {
-        if (source->lapse == LAPSE_OF_SERVER &&
+        /* A server that was there before the first partner belongs to a new installation. */
+        if (source->lapse == LAPSE_OF_SERVER && is_any_promised(bridge) &&
             instant_between(source->covered_since, bridge->now.mono) < ROUTE_CACHE_NS) {
             return false;
         }
