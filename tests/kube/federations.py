@@ -94,7 +94,7 @@ def make_namespace(name):
 
 class Federations:
     def __init__(self, images):
-        self.images = images
+        self.images, self.server = images, None
         self.calls, self.publications = [], []
         self.options = {release: " --set cluster.ipFamily=IPv6" if IPV6 else "" for release in ("us", "eu")}
         self.commands = [re.sub(r"(us|eu)-(\d)\.example", r"\1-link-\2.mpreg", command[4:]).replace("registry.example/mpreg-bridge", REPOSITORY)
@@ -137,7 +137,12 @@ class Federations:
         with open("/var/log/server.log", "wb") as log:
             subprocess.Popen([*shlex.split(os.environ.get("REFERENCE_PYTHON", "python3.14")), ROOT / "tests/kube/server.py", address, "us", seed],
                              env={**os.environ, "PYTHONPATH": path, "LOGURU_DIAGNOSE": "NO"}, stdout=log, stderr=log)
-        server, far = f"ws://{address}:9101", service_url("eu-node")
+        self.server = f"ws://{address}:9101"
+        for pod in pods_of("us"):
+            until(f"{pod} has met the server", lambda pod=pod: re.search(rf"peer\.up.*{re.escape(self.server)}", sh(f"kubectl logs {pod}")))
+
+    def _load_server(self):
+        server, far = self.server, service_url("eu-node")
         self.calls += [Calls(server, "eu.example.hello", 5), Calls(far, "us.example.server", 5)]
         self.publications += [Publications(server, "news.server", far, "us.news.server", 5), Publications(far, "news.server", server, "eu.news.server", 5)]
 
@@ -150,13 +155,16 @@ class Federations:
             release = re.search(r"--install (\w+)", command)
             topics = " --export-topic 'news.*' --import-topic 'news.*'" if "--export" in command else ""
             sh(self._helm(release[1]) if release else command + topics)
+            # A server that joins while publications cross has a gap, of which `doctor` rightly warns.
+            if REFERENCE and release and release[1] == "us":
+                self._start_server()
         assert until("the documented call", lambda: sh(self.commands[-1]), 30) == '"hello"\n'
         self._await_mesh()
         self.calls += [Calls(service_url("us-node"), "eu.example.hello", 20), Calls(service_url("eu-node"), "us.example.hello", 20)]
         self.publications += [Publications(service_url(f"{own}-node"), "news.node", service_url(f"{far}-node"), f"{own}.news.node", 20)
                               for own, far in (("us", "eu"), ("eu", "us"))]
         if REFERENCE:
-            self._start_server()
+            self._load_server()
 
     def tools(self):
         for command in documented("docs/tasks/kubernetes.md", "Check", "helm|kubectl exec us-0 -- mpregctl links"):
