@@ -53,7 +53,7 @@ class Recipes(FrontEndCase):
 
     def test_haproxy_that_encrypts_and_checks_after_a_proxy_header(self):
         us = self.listener(proxy_protocol_from="127.0.0.1")
-        self.haproxy((" check", " check inter 100ms fall 999 rise 1 ssl verify none send-proxy-v2"), ("timeout connect 5s", "timeout connect 30s\n timeout check 30s"))
+        self.haproxy((" check", " check inter 1s fall 999 rise 1 ssl verify none send-proxy-v2"), ("timeout connect 5s", "timeout connect 30s\n timeout check 30s"))
         self.dialer().await_link("us")
         await_that("health checks", lambda: us.metric("mpreg_link_handshakes_total", result="silent") > 2)
         self.assertEqual(us.facts("link.rejected"), [])
