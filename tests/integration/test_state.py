@@ -345,7 +345,8 @@ class StateDiskTest(StateTest):
         self.bridge.stop()
         hour = int(time.time()) // 3600 * 3600000
         self.sql("WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 799) "
-                 "INSERT INTO usage_keys SELECT i, json_object('function', i, 'rule', hex(zeroblob(1800))) FROM n",
+                 "INSERT INTO usage_keys SELECT i, json_object('link', 'eu', 'direction', 'import', 'function', '' || i, "
+                 "'rule', hex(zeroblob(1800))) FROM n",
                  f"INSERT INTO usage SELECT {hour} - id * 3600000, id, 1, 0, 0, 0, 0, 0, 0, 0, 0 FROM usage_keys",
                  "UPDATE recorded SET since = 0")
         self.start()
@@ -353,7 +354,7 @@ class StateDiskTest(StateTest):
         self.configure("state_max: 4MiB\n")
         self.crash()
         usage = self.ask("usage", "--since", "29d")
-        kept = sorted(row["function"] for row in usage["functions"])
+        kept = sorted(int(row["function"]) for row in usage["functions"])
         self.assertTrue(100 < len(kept) < 400, len(kept))
         self.assertEqual(kept, list(range(len(kept))))
         self.assertEqual(usage["gaps"][0]["from"], usage["from"])
