@@ -21,6 +21,12 @@ foreach(page IN ITEMS mpregctl.1 mpreg-bridge.8 mpreg-node.8)
     install(FILES ${manual_folder}/${program}.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d
         COMPONENT ${program})
 endforeach()
+# The JSON Schemas of the configurations come from the tables of keys.
+foreach(daemon IN ITEMS bridge node)
+    list(APPEND manual_files ${manual_folder}/${daemon}.schema.json)
+    install(FILES ${manual_folder}/${daemon}.schema.json DESTINATION ${CMAKE_INSTALL_DATADIR}/mpreg-${daemon}
+        COMPONENT mpreg-${daemon})
+endforeach()
 add_custom_command(OUTPUT ${manual_files}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${manual_folder}
     COMMAND mpreg-manual ${manual_folder} ${CMAKE_INSTALL_FULL_DOCDIR}

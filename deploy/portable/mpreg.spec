@@ -110,6 +110,7 @@ systemctl disable --quiet mpreg-node mpreg-node@.service || true
 /usr/bin/mpreg-node
 /usr/lib/systemd/system/mpreg-node*
 /usr/share/{bash-completion,fish,man,zsh}/*/*mpreg-node*
+/usr/share/mpreg-node
 
 %files -n mpregctl
 /usr/bin/mpregctl

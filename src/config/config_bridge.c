@@ -456,11 +456,11 @@ load_policies(struct loader *loader)
 /* ---- Loading ---- */
 
 /* Keys that may be written without a value, as templates leave them. Not those whose absence opens something. */
-static const char *const may_be_empty[] = { "cluster.seeds", "cluster.resources", "cluster.tags",
-    "cluster.allowed_origins", "link_handshakes", "proxy_protocol_from", "forwarded_for_from",
-    "links", "links.connect", "links.probes", "links.probes.args", "retry", "damping", "breaker",
-    "policies", "admin", "admin.allowed_hosts", "monitoring", "alerts", "alerts.rules",
-    "access_log", "log", NULL };
+const char *const config_bridge_may_be_empty[] = { "cluster.seeds", "cluster.resources",
+    "cluster.tags", "cluster.allowed_origins", "link_handshakes", "proxy_protocol_from",
+    "forwarded_for_from", "links", "links.connect", "links.probes", "links.probes.args", "retry",
+    "damping", "breaker", "policies", "admin", "admin.allowed_hosts", "monitoring", "alerts",
+    "alerts.rules", "access_log", "log", NULL };
 static const char *const may_be_empty_in_peer[] = { "connect", "probes", "probes.args", NULL };
 
 static void
@@ -513,7 +513,7 @@ config_bridge_load(const char *path, enum config_loading loading,
         yaml_doc_free(doc);
         return NULL;
     }
-    yaml_prune(doc, may_be_empty);
+    yaml_prune(doc, config_bridge_may_be_empty);
     yaml_read_mapping(yaml_doc_root(doc), &config_bridge_shape, errors, config);
     config->doc = doc;
     loader->config = config;

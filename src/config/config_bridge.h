@@ -177,6 +177,9 @@ void config_bridge_diff(const struct config_bridge *before, const struct config_
 /* All keys of the file. */
 extern const struct yaml_shape config_bridge_shape;
 
+/* The keys that count as absent when they have no value, as paths for yaml_prune(). */
+extern const char *const config_bridge_may_be_empty[];
+
 /* The effective configuration, as YAML that loads to the same. */
 void config_bridge_print(const struct config_bridge *config, FILE *out);
 

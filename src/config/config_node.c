@@ -437,7 +437,7 @@ find_workers(struct config_node *config, struct yaml_errors *errors)
 /* ---- Loading ---- */
 
 /* Keys that may stand without a value, as templates leave them: their absence opens nothing. */
-static const char *const may_be_empty[] = { "node.seeds", "node.resources", "node.tags",
+const char *const config_node_may_be_empty[] = { "node.seeds", "node.resources", "node.tags",
     "node.allowed_origins", "federation", "federation.allowed_foreign_cluster_ids",
     "federation.bridges", "functions", "functions.tags", "functions.resources", "workers", "admin",
     "admin.allowed_hosts", "monitoring", "log", NULL };
@@ -457,7 +457,7 @@ config_node_load_file(
         yaml_doc_free(doc);
         return NULL;
     }
-    yaml_prune(doc, may_be_empty);
+    yaml_prune(doc, config_node_may_be_empty);
     yaml_read_mapping(yaml_doc_root(doc), &config_node_shape, errors, config);
     config->doc = doc;
     config_cluster_check(&config->node, folder, errors);

@@ -131,6 +131,9 @@ void config_node_diff(const struct config_node *before, const struct config_node
 /* All keys of the file. */
 extern const struct yaml_shape config_node_shape;
 
+/* The keys that count as absent when they have no value, as paths for yaml_prune(). */
+extern const char *const config_node_may_be_empty[];
+
 /* Everything of the engine's configuration but the member's instance_id. Lives as long as `config`.
  * false: no memory. */
 MUST_CHECK bool config_node_engine(const struct config_node *config, struct node_config *engine);

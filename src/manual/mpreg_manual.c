@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * mpreg_manual.c - `mpreg-manual FOLDER DOCUMENTS`: writes all pages and completions into FOLDER. The build runs it;
- * DOCUMENTS is where the documentation will be installed.
+ * mpreg_manual.c - `mpreg-manual FOLDER DOCUMENTS`: writes all pages, completions and schemas into
+ * FOLDER. The build runs it; DOCUMENTS is where the documentation will be installed.
  */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "app/daemon_commands.h"
+#include "config/config_bridge.h"
+#include "config/config_node.h"
 #include "ctl/ctl_commands.h"
 #include "manual/manual.h"
+#include "manual/manual_schema.h"
 
 struct product {
     const char *format; /* of its file name, from the program's */
@@ -36,6 +39,22 @@ write_file(const char *folder, const struct product *product, const struct manua
     return true;
 }
 
+/* false: reported. */
+static bool
+write_schema(const char *folder, const struct manual_config_file *file)
+{
+    char path[4096];
+    int size = snprintf(path, sizeof(path), "%s/%s.schema.json", folder, file->name);
+    json_t *schema = manual_schema_create(file);
+    bool is_written = size > 0 && (size_t)size < sizeof(path) &&
+                      json_dump_file(schema, path, JSON_INDENT(2)) == 0;
+    if (!is_written) {
+        (void)fprintf(stderr, "mpreg-manual: cannot write %s: %s\n", path, strerror(errno));
+    }
+    json_decref(schema);
+    return is_written;
+}
+
 int
 main(int argc, char **argv)
 {
@@ -53,7 +72,14 @@ main(int argc, char **argv)
         { "_%s", manual_write_zsh },
         { "%s.fish", manual_write_fish },
     };
+    static const struct manual_config_file configs[] = {
+        { "bridge", &config_bridge_shape, config_bridge_may_be_empty },
+        { "node", &config_node_shape, config_node_may_be_empty },
+    };
     bool good = true;
+    for (size_t i = 0; i < COUNT_OF(configs); i++) {
+        good = write_schema(argv[1], &configs[i]) && good;
+    }
     for (size_t i = 0; i < sizeof(manuals) / sizeof(manuals[0]); i++) {
         const struct product page = { manuals[i].section == 1 ? "%s.1" : "%s.8",
             manual_write_page };
