@@ -151,10 +151,13 @@ void admin_reload_change(void *self, const struct admin_call *call);
         .is_private = true, .takes_turn = true                                                     \
     }
 
-/* admin_page.c; "/" and "/page/{file}" */
+#define ADMIN_OPENAPI_PATH "/v1/openapi.yaml"
+
+/* admin_page.c; "/", "/page/{file}" and the OpenAPI description */
 void admin_serve_page(void *self, const struct admin_call *call);
 #define ADMIN_PAGE_FILES                                                                           \
-    { .path = "/", .serve = admin_serve_page, .is_open = true },                                   \
+    { .path = ADMIN_OPENAPI_PATH, .serve = admin_serve_page, .is_open = true },                    \
+        { .path = "/", .serve = admin_serve_page, .is_open = true },                               \
     {                                                                                              \
         .path = "/page/{file}", .serve = admin_serve_page, .is_open = true                         \
     }

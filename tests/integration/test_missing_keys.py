@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A key that mpregctl looks up in vain fails the tests, unless it is optional, and never disturbs a user."""
+"""A key that mpregctl looks up in vain fails the tests, unless the route is described with it, and never disturbs a user."""
 import http.server
 import json
 import re
@@ -10,6 +10,7 @@ from pathlib import Path
 from unittest import mock
 
 import missing_keys
+import openapi
 from world import PATIENCE_SECONDS, ROOT, program
 
 SILENCE = {"id": "1", "kind": "partner", "name": "eu", "until": "later", "author": "anna", "comment": "work"}
@@ -28,14 +29,23 @@ class MissingKeysTest(unittest.TestCase):
         self.assertEqual((done.returncode, done.stderr), (0, ""))
         return [re.search("reads (.*), which", message)[1] for message in wrong]
 
-    @mock.patch("missing_keys.recorded_keys", set)
     def test_a_key_that_the_route_spells_otherwise_is_found(self):
         self.assertEqual(self.find_wrong_keys("silence", {"silences": [SILENCE]}), [])
         renamed = {key.replace("author", "writer"): value for key, value in SILENCE.items()}
-        self.assertEqual(self.find_wrong_keys("silence", {"silences": [renamed]}), ["/v1/silences .silences[].author"])
+        fields = openapi.answers("GET", "/v1/silences")["200"]["application/json"]["properties"]["silences"]["items"]["properties"]
+        with mock.patch.dict(fields):
+            fields["writer"] = fields.pop("author")
+            self.assertEqual(self.find_wrong_keys("silence", {"silences": [renamed]}), ["/v1/silences .silences[].author"])
 
-    def test_optional_keys_and_those_of_a_release_may_be_missing(self):
+    def test_a_described_key_may_be_missing(self):
         self.assertEqual(self.find_wrong_keys("alerts", {"alerts": [{"id": "a"}]}), [])
+
+    def test_a_key_is_described_only_at_its_place(self):
+        for line, is_described in {"/v1/links .links[].state": True, "/v1/links .state": False, "/v1/paths .links": False,
+                                   "/v1/links .links[].calls.to_link.results.ok": True, "/v1/links .links[].calls.to_link.results.okay": False,
+                                   "/v1/partners .partners.eu.example.blocked": True, "/v1/partners .partners.eu.block": False,
+                                   "/v1/links/eu/drain .stored": True, "/v1/unknown .error": False}.items():
+            self.assertEqual(missing_keys.is_described(line), is_described, line)
 
     def test_no_lookup_of_a_fixed_key_avoids_the_check(self):
         unchecked = re.compile(r'\b(?:json_object_get|admin_get_\w+)\((?:[^()]|\([^()]*\))*,\s*"\w+"\)')

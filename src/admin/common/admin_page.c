@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * admin_page.c - the web page at "/", and the files that it loads from "/page/".
+ * admin_page.c - the web page at "/", the files that it loads, and the OpenAPI description.
  *
  * The files are the same for everybody and tell nothing, so they need no token. What the page shows it asks for as any other
  * client. Texts that peers chose are on it: the policy below lets nothing run, load or be sent but by the page's own files.
@@ -21,7 +21,7 @@ static const struct http_header page_headers[] = {
     { "referrer-policy", "no-referrer" },
     { "cache-control", "no-cache" },
 };
-static_assert(COUNT_OF(page_headers) <= HTTP_HEADER_COUNT_MAX, "they fit");
+static_assert(COUNT_OF(page_headers) < HTTP_HEADER_COUNT_MAX, "they fit, with the header Link");
 
 static const struct {
     const char *ending;
@@ -32,6 +32,7 @@ static const struct {
     { ".js", "text/javascript; charset=utf-8" },
     { ".md", "text/markdown; charset=utf-8" },
     { ".svg", "image/svg+xml" },
+    { ".yaml", "application/yaml" },
 };
 
 static const char *
@@ -46,13 +47,22 @@ type_of(const char *name)
     return "application/octet-stream";
 }
 
+static struct span
+name_of(struct span path)
+{
+    if (span_is(path, ADMIN_OPENAPI_PATH)) {
+        return SPAN("docs/reference/openapi.yaml");
+    }
+    return span_is(path, "/") ? SPAN("index.html") : span_after(path, PAGE_FOLDER.size);
+}
+
 void
 admin_serve_page(void *self, const struct admin_call *call)
 {
     (void)self;
     struct http_response *response = call->response;
     struct span path = call->request->path;
-    struct span name = span_is(path, "/") ? SPAN("index.html") : span_after(path, PAGE_FOLDER.size);
+    struct span name = name_of(path);
     size_t at = 0;
     while (at < page_file_count && !span_is(name, page_files[at].name)) {
         at++;

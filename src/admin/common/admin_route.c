@@ -199,8 +199,8 @@ fail_if_incomplete(struct http_response *response)
     admin_reply_json(response, NULL);
 }
 
-void
-admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_count,
+static void
+dispatch(struct admin *admin, const struct admin_page *pages, size_t page_count,
     const struct http_request *request, struct http_response *response)
 {
     json_memory_begin_task();
@@ -254,6 +254,17 @@ admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_cou
     if (admin->on_answered != NULL) {
         admin->on_answered(admin, &call);
     }
+}
+
+void
+admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_count,
+    const struct http_request *request, struct http_response *response)
+{
+    dispatch(admin, pages, page_count, request, response);
+    /* Point to the description, so that a client can discover it from any answer (RFC 8631). */
+    CHECK(response->header_count < HTTP_HEADER_COUNT_MAX);
+    response->headers[response->header_count++] =
+        (struct http_header){ "link", "<" ADMIN_OPENAPI_PATH ">; rel=\"service-desc\"" };
 }
 
 void

@@ -304,8 +304,9 @@ TEST_LOOP(pages_can_only_be_read, 0, 2)
     ask_with(admin_bridge_serve, &admin_us, &request);
     json_t *json = answer(405);
     ck_assert_str_eq(text_at(json, "error"), "this page is read-only: use GET");
-    ck_assert_uint_eq(desk.response.header_count, 1);
+    ck_assert_uint_eq(desk.response.header_count, 2);
     ck_assert_str_eq(desk.response.headers[0].name, "allow");
+    ck_assert_str_eq(desk.response.headers[1].name, "link");
     json_decref(json);
 }
 
@@ -342,7 +343,7 @@ TEST(unknown_pages_name_the_known_ones)
     ask("/v1/status/", "");
     json_t *json = answer(404);
     ck_assert_str_eq(text_at(json, "pages.0"), "/healthz");
-    ck_assert_uint_eq(json_array_size(at(json, "pages")), 47);
+    ck_assert_uint_eq(json_array_size(at(json, "pages")), 48);
     json_decref(json);
 }
 
