@@ -94,3 +94,12 @@ class PolicyShowTest(HostsCase):
         self.assertIn("each federation once", self.us.ctl("explain --topic a --path x,x", 1))
         for verb, option in (("policy show", ""), ("link drain", ""), ("functions", "--link"), ("topics", "--link")):
             self.assertEqual(self.us.ctl(f"{verb} {option} ue", 1), f"mpregctl {verb}: there is no link 'ue'; the links are: eu\n")
+
+    def test_80_columns_keep_rules_versions_and_times_whole(self):
+        self.start(POLICY.replace("id: sums", "id: unshared-orders-delete"))
+        self.us.ctl("silence --function orders.delete --for 1h --comment 'unshare eu --export orders.delete, until the review has ended'")
+        for words, expected in (("policy show", "unshared-orders-delete"), ("functions", r"(?s)^LINK.* VERSION .* RULE .*unshared-orders-delete"),
+                                ("silence", re.escape(self.us.json("silence")["silences"][0]["until"]))):
+            shown = Terminal(self.us, *words.split(), NO_COLOR="1").end()
+            self.assertRegex(shown, expected)
+            self.assertLessEqual(max(map(len, shown.splitlines())), 80)

@@ -60,10 +60,10 @@ describe_stream(const struct admin_link *link, const struct backlog_view *stream
         admin_backlog_describe_state(link, stream), "waiting", admin_u64(waiting), "waiting_bytes",
         admin_u64(stream->size), "oldest_seconds",
         waiting == 0 ? json_null() : admin_seconds(stream->oldest_ns), "for_seconds",
-        !stream->keeps ? json_null() : admin_seconds(stream->age_max_ns), "size_bytes",
-        admin_u64(stream->size_max), "used_percent", admin_u64(admin_backlog_used_percent(stream)),
-        "done_percent", catches_up ? admin_u64((peak - waiting) * 100 / peak) : json_null(),
-        "seconds_left",
+        !stream->keeps || !stream->has_rule ? json_null() : admin_seconds(stream->age_max_ns),
+        "size_bytes", admin_u64(stream->size_max), "used_percent",
+        admin_u64(admin_backlog_used_percent(stream)), "done_percent",
+        catches_up ? admin_u64((peak - waiting) * 100 / peak) : json_null(), "seconds_left",
         catches_up && stream->drain_rate > 0 ? admin_seconds(waiting / stream->drain_rate * SEC_NS)
                                              : json_null(),
         "disk_fault", stream->disk_fault);

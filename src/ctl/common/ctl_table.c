@@ -74,6 +74,9 @@ ctl_table_add(struct ctl_table *table, const char *const *texts)
 /* No column is wrapped any narrower. */
 #define WRAP_WIDTH_MIN 10
 
+/* Names and times up to this width stay on one line, if other columns can be wrapped instead. */
+#define WHOLE_WORD_MAX 32
+
 /* Columns that say nothing go before all others. */
 #define RANK_EMPTY 256u
 
@@ -122,20 +125,43 @@ hide_one(const struct ctl_table *table, struct layout *layout)
     return highest > 0;
 }
 
-/* Narrow the widest columns until the table fits. If it cannot fit, the layout is unchanged. */
-static void
-narrow(const struct ctl_table *table, struct layout *layout, size_t width)
+static size_t
+widest_word(const struct ctl_table *table, size_t column)
+{
+    size_t widest = 0;
+    for (const struct ctl_table_row *row = table->first; row != NULL; row = row->next) {
+        for (struct span rest = row->cells[column]; rest.size > 0;) {
+            size_t width = printable_width(span_take_until(&rest, ' '));
+            widest = width > widest ? width : widest;
+        }
+    }
+    return widest;
+}
+
+/*
+ * Narrow the widest columns until the table fits, without splitting a word in the first
+ * `whole_count` columns. false: it cannot fit, and the layout is unchanged.
+ */
+static bool
+narrow(const struct ctl_table *table, struct layout *layout, size_t width, size_t whole_count)
 {
     struct layout tried = *layout;
+    size_t floors[CTL_TABLE_COLUMNS_MAX] = { 0 };
+    for (size_t i = 0; i < whole_count; i++) {
+        size_t word = widest_word(table, i);
+        floors[i] = word <= WHOLE_WORD_MAX ? word : 0;
+    }
     for (size_t limit = width; limit >= WRAP_WIDTH_MIN; limit--) {
         for (size_t i = 0; i < table->column_count; i++) {
-            tried.widths[i] = tried.widths[i] < limit ? tried.widths[i] : limit;
+            size_t allowed = floors[i] > limit ? floors[i] : limit;
+            tried.widths[i] = tried.widths[i] < allowed ? tried.widths[i] : allowed;
         }
         if (total_width(table, &tried) <= width) {
             *layout = tried;
-            return;
+            return true;
         }
     }
+    return false;
 }
 
 static struct layout
@@ -158,7 +184,10 @@ make_layout(const struct ctl_table *table, size_t width)
     if (total > width && before + LAST_WIDTH_MIN <= width) {
         layout.widths[layout.last] = width - before;
     } else if (total > width) {
-        narrow(table, &layout, width);
+        size_t whole_count = table->clips ? 0 : table->column_count;
+        while (!narrow(table, &layout, width, whole_count) && whole_count > 0) {
+            whole_count--;
+        }
     }
     return layout;
 }

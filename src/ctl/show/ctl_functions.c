@@ -130,7 +130,7 @@ print_table(const json_t *answer)
 {
     static const char *const heads[] = { "LINK", "SIDE", "FUNCTION", "VERSION", "WAS", "ORIGIN",
         "RULE", "WHY" };
-    static const uint8_t ranks[] = { 0, 0, 0, 3, 4, 5, 2, 0 };
+    static const uint8_t ranks[] = { 0, 0, 0, 0, 4, 5, 0, 0 };
     static const char *const node_heads[] = { "SIDE", "FUNCTION", "VERSION", "NODE" };
     struct ctl_table table;
     const json_t *list = ctl_at(answer, "functions");

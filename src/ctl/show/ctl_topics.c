@@ -271,12 +271,12 @@ print_sides(const json_t *links, const char *list, const struct ctl_column *colu
 
 /* A row for each item of the link's list that has books. */
 static void
-add_stream_rows(json_t *rows, const json_t *link, const char *list)
+add_stream_rows(json_t *rows, const json_t *link, const char *list, const char *suffix)
 {
     CTL_EACH (rule, ctl_at(link, list)) {
         if (json_is_object(ctl_at(rule, "stream"))) {
-            json_t *row = json_pack("{s:O*,s:s,s:s}", "bridge", ctl_at(link, "bridge"), "link",
-                ctl_text(link, "name"), "rule", ctl_text(rule, "rule"));
+            json_t *row = json_pack("{s:O*,s:s,s:s+}", "bridge", ctl_at(link, "bridge"), "link",
+                ctl_text(link, "name"), "rule", ctl_text(rule, "rule"), suffix);
             (void)json_object_update(row, ctl_at(rule, "stream"));
             (void)json_array_append_new(rows, ctl_keys_watch_copy(row, ctl_at(rule, "stream")));
         }
@@ -303,8 +303,8 @@ print_streams(const json_t *links)
     json_t *rows = json_array();
     CTL_EACH (link, links) {
         if (is_shown(links, link_at, 0)) {
-            add_stream_rows(rows, link, "export.rules");
-            add_stream_rows(rows, link, "streams.backlogs");
+            add_stream_rows(rows, link, "export.rules", "");
+            add_stream_rows(rows, link, "streams.backlogs", " (former backlog)");
         }
     }
     ctl_print_rows(rows, stream_columns, true);
