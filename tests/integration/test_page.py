@@ -228,8 +228,17 @@ class PageTest(SharedTest):
         self.click("Apply, and go back after 2 min unless confirmed")
         self.click("Confirm")
         await_that("the change is kept", lambda: bridge.get_json("/v1/policy")["author"] == "web page")
+        self.browser.await_text("+ export.rules[a].set.function: us.sum")
         self.click("History")
         self.browser.await_text("math.add\trenamed to us.sum (rule a)")
+
+    def test_a_rule_outside_its_period_is_marked(self):
+        policy = ("policy: p\nlinks: ap\nexport: {rules: [{id: a, valid: {until: 2020-01-01}, action: accept},"
+                  " {id: b, valid: {from: 2200-01-01}, action: accept}]}")
+        bridge = self.start_another_bridge("us-periods", [], ["{name: ap, federation: ap, accept: true}"], policies=[self.world.write("periods.yaml", policy)])
+        self.show("rules/ap", bridge)
+        self.browser.await_text("expired", "[data-key='functions export a']")
+        self.browser.await_text("pending", "[data-key='functions export b']")
 
     def test_a_failing_function_needs_attention_and_sorts_first(self):
         bridge = self.world.eu_bridge

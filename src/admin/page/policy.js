@@ -12,9 +12,33 @@ let files = [];
 /** @type {any} */
 let differences = null;
 
+/** The changed keys of each version. They are fetched once, since the bridge parses files for them. @type {Map<string, any[] | null>} */
+const changedKeys = new Map();
+
+/** @param {any} version */
+async function loadKeys({ version, applied_at }) {
+  const id = `${version} ${applied_at}`;
+  if (!changedKeys.has(id)) {
+    const { versions } = await get("/v1/policy/versions", { changes: version });
+    changedKeys.set(id, versions.find((/** @type {any} */ one) => one.version === version)?.keys ?? null);
+  }
+  return changedKeys.get(id);
+}
+
+/** @param {any} change */
+const changeLines = ({ key, before, after }) => [["−", before], ["+", after]].filter(([, value]) => value !== null)
+  .map(([sign, value]) => h("div", {}, h("code", {}, `${sign} ${key}: ${value}`)));
+
+/** @param {any[] | null} groups */
+const changesOf = (groups) => (groups === null || groups.length === 0 ? h("span", { class: "hint" }, groups === null ? "not compared" : "no key")
+  : groups.map((group) => [h("div", {}, `Link ${group.links.join(", ")}`), group.changes.map(changeLines), group.more && h("div", {}, "and more")]));
+
 /** @param {string[]} _names @param {any} status */
 export async function load(_names, status) {
   const [policy, { versions }] = await Promise.all([get("/v1/policy"), get("/v1/policy/versions")]);
+  for (const version of versions) {
+    version.keys = await loadKeys(version);
+  }
   return { policy, versions, status };
 }
 
@@ -95,8 +119,8 @@ export function draw({ policy, versions, status }, page) {
       one.policy, one.file ?? "–", one.links.map((/** @type {string} */ link) => [h("a", { href: addressOfRules(link) }, link), " "]),
       `${one.rules.export} export, ${one.rules.import} import`])),
     "No link has a policy: nothing passes."),
-    table("Versions", ["Version", "Applied (UTC)", "Author", "Origin", "In use"], versions.map((/** @type {any} */ one) => row(String(one.version), [
-      String(one.version), time(one.applied_at), one.author || "–", one.origin, one.current ? "yes" : "no"])), "None."),
+    table("Versions", ["Version", "Applied (UTC)", "Author", "Origin", "In use", "Changes"], versions.map((/** @type {any} */ one) => row(String(one.version), [
+      String(one.version), time(one.applied_at), one.author || "–", one.origin, one.current ? "yes" : "no", changesOf(one.keys)])), "None."),
     token.get() === null ? h("p", { class: "hint" }, "Sign in with the admin token to compare and apply other policies.")
       : comparison(page),
   ];

@@ -15,12 +15,12 @@ const DIRECTIONS = ["export", "import"];
 /** The last question of the field, with an answer for each direction. @type {{ link: string, answers: any[] } | null} */
 let explained = null;
 
-/** @typedef {{ section: string, direction: string, rule: string, name: string, as?: string, obstacle?: string | false }} Decided */
+/** @typedef {{ section: string, direction: string, rule: string, name: string, version?: string, as?: string, obstacle?: string | false }} Decided */
 
 /** @param {any} one an item of /v1/functions @returns {Decided} */
 const ofFunction = (one) => ({
   section: "functions", direction: ["exported", "denied"].includes(one.side) ? "export" : "import", rule: one.rule, name: one.source_name ?? one.name, as: one.name,
-  obstacle: one.link_closed ? `link ${one.link_closed}` : one.reason !== "policy_rejected" && one.reason });
+  version: one.version, obstacle: one.link_closed ? `link ${one.link_closed}` : one.reason !== "policy_rejected" && one.reason });
 
 /** The functions, recent topics and service records of a link, each with its rule. @param {any} link */
 async function loadDecided(link) {
@@ -49,8 +49,11 @@ export async function load([name], status) {
 function effectOf(rule, decided) {
   const accepts = rule.action === "accept";
   const own = decided.filter((one) => one.rule === rule.rule);
-  const lines = [...new Set(own.map((one) => (accepts && one.obstacle ? `${one.name} (held back: ${one.obstacle.replaceAll("_", " ")})`
-    : one.as && one.as !== one.name ? `${one.name} → ${one.as}` : one.name)))].sort().map((text) => h("div", {}, text));
+  const elsewhere = new Set(decided.filter((one) => one.rule !== rule.rule).map((one) => one.name));
+  /** A name that several rules decide is shown with its version. @param {Decided} one */
+  const label = (one) => (one.version && elsewhere.has(one.name) ? `${one.name} ${one.version}` : one.name);
+  const lines = [...new Set(own.map((one) => (accepts && one.obstacle ? `${label(one)} (held back: ${one.obstacle.replaceAll("_", " ")})`
+    : one.as && one.as !== one.name ? `${label(one)} → ${one.as}` : label(one))))].sort().map((text) => h("div", {}, text));
   return lines.length === 0 ? h("span", { class: "hint" }, rule.hits === null ? "not recorded" : "nothing now") : [lines.slice(0, NAMES_SHOWN),
     lines.length > NAMES_SHOWN && h("details", {}, h("summary", {}, `${count(lines.length - NAMES_SHOWN)} more`), lines.slice(NAMES_SHOWN))];
 }
@@ -61,7 +64,8 @@ const codeLines = (text) => text?.split("; ").map((part) => h("div", {}, h("code
 /** @param {any} rule @param {Decided[]} decided */
 const ruleRow = (rule, decided) => row(`${rule.section} ${rule.direction} ${rule.rule}`, [
   [rule.rule, rule.reason && h("small", {}, rule.reason)], rule.rule === "default" ? h("span", { class: "hint" }, "all other names") : codeLines(rule.match),
-  badge(rule.action, rule.action === "accept" ? "good" : "off"), codeLines(rule.rename), codeLines(rule.options), count(rule.hits), effectOf(rule, decided)]);
+  rule.inactive ? [badge(rule.inactive, "part"), h("small", {}, rule.action)] : badge(rule.action, rule.action === "accept" ? "good" : "off"),
+  codeLines(rule.rename), codeLines(rule.options), count(rule.hits), effectOf(rule, decided)]);
 
 /** @param {any} data @param {string} section @param {string} direction */
 function ruleTable({ link, policy, decided }, section, direction) {

@@ -3,6 +3,7 @@
 #include "admin/views/admin_backlogs.h"
 #include "admin/views/admin_bridge.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "admin/common/policy_json.h"
@@ -11,6 +12,9 @@
 
 /* The longest policy value that a preview shows. A definition may have a thousand names. */
 #define VALUE_SHOWN_MAX 1000u
+
+/* Two versions are compared in the event loop, so only up to this many bytes of changed files. */
+#define COMPARED_SIZE_MAX ((size_t)256 * 1024)
 
 /* ---- What is in use ---- */
 
@@ -102,50 +106,6 @@ admin_policy_serve(void *self, const struct admin_call *call)
                 policy_store_outcome_name)));
 }
 
-void
-admin_policy_serve_versions(void *self, const struct admin_call *call)
-{
-    const struct admin_bridge *admin = self;
-    const struct policy_version *version;
-    json_t *list = json_array();
-    for (uint32_t i = 0; (version = policy_store_version(admin->policies, i)) != NULL; i++) {
-        json_t *names = json_array();
-        for (size_t file = 0; file < version->set.file_count; file++) {
-            (void)json_array_append_new(
-                names, admin_text(version->set.files[file]->loaded->source.name));
-        }
-        (void)json_array_append_new(list,
-            json_pack("{s:I,s:o,s:s,s:s,s:b,s:o}", "version", (json_int_t)version->number,
-                "applied_at", admin_time(version->applied_at), "author", version->author, "origin",
-                policy_origin_name(version->origin), "current", i == 0, "policies", names));
-    }
-    admin_reply_json(call->response, json_pack("{s:o}", "versions", list));
-}
-
-/* ---- What another would change ---- */
-
-static json_t *
-describe_counts(const struct rib_comparison *comparison)
-{
-    json_t *counts = json_object();
-    for (uint32_t i = 0; i < RIB_DIFFERENCE_KIND_COUNT; i++) {
-        (void)json_object_set_new(
-            counts, rib_difference_kind_name(i), admin_u64(comparison->counts[i]));
-    }
-    return counts;
-}
-
-static json_t *
-describe_difference(const struct rib_difference *item, enum policy_subject subject)
-{
-    return json_pack("{s:s*,s:s,s:s,s:o,s:o,s:o,s:o,s:o,s:o*}", "section", section_name(subject),
-        "kind", rib_difference_kind_name(item->kind), "direction",
-        admin_bridge_direction(item->direction), "function", admin_text(item->function), "before",
-        admin_text_or_null(item->before), "after", admin_text_or_null(item->after), "rule_before",
-        admin_text_or_null(item->rule_before), "rule_after", admin_text_or_null(item->rule_after),
-        "at", item->at.ns == 0 ? NULL : admin_time(item->at));
-}
-
 static json_t *
 describe_value(const char *value)
 {
@@ -178,6 +138,97 @@ describe_keys(const struct policy_diff *diff)
                                                 changes, "more", group->changes.more));
     }
     return groups;
+}
+
+/* The bytes of the files of `set` that `other` lacks. */
+static size_t
+measure_changed(const struct policy_set *set, const struct policy_set *other)
+{
+    size_t size = 0;
+    for (size_t i = 0; i < set->file_count; i++) {
+        const struct policy_yaml *loaded = set->files[i]->loaded;
+        bool is_common = false;
+        for (size_t k = 0; !is_common && k < other->file_count; k++) {
+            is_common = set->files[i] == other->files[k];
+        }
+        for (size_t k = 0; !is_common && k <= loaded->included_count; k++) {
+            size +=
+                yaml_doc_text(k < loaded->included_count ? loaded->included[k] : loaded->doc).size;
+        }
+    }
+    return size;
+}
+
+/* The keys that a version has changed. null: the one `before` is not kept, or they are too large. */
+static json_t *
+describe_version_keys(const struct policy_version *before, const struct policy_version *version)
+{
+    if (before == NULL || measure_changed(&before->set, &version->set) +
+                                  measure_changed(&version->set, &before->set) >
+                              COMPARED_SIZE_MAX) {
+        return json_null();
+    }
+    struct policy_diff *diff = calloc(1, sizeof(*diff));
+    if (diff == NULL) {
+        return json_null();
+    }
+    json_t *keys =
+        policy_diff_compare(diff, &before->set, &version->set) ? describe_keys(diff) : json_null();
+    policy_diff_destroy(diff);
+    free(diff);
+    return keys;
+}
+
+void
+admin_policy_serve_versions(void *self, const struct admin_call *call)
+{
+    const struct admin_bridge *admin = self;
+    const struct policy_version *version;
+    uint64_t detailed = 0;
+    if (!admin_query_number(call, "changes", UINT32_MAX, &detailed)) {
+        return;
+    }
+    json_t *list = json_array();
+    for (uint32_t i = 0; (version = policy_store_version(admin->policies, i)) != NULL; i++) {
+        json_t *names = json_array();
+        for (size_t file = 0; file < version->set.file_count; file++) {
+            (void)json_array_append_new(
+                names, admin_text(version->set.files[file]->loaded->source.name));
+        }
+        (void)json_array_append_new(list,
+            json_pack("{s:I,s:o,s:s,s:s,s:b,s:o}", "version", (json_int_t)version->number,
+                "applied_at", admin_time(version->applied_at), "author", version->author, "origin",
+                policy_origin_name(version->origin), "current", i == 0, "policies", names));
+        if (detailed > 0 && version->number == detailed) {
+            (void)json_object_set_new(json_array_get(list, i), "keys",
+                describe_version_keys(policy_store_version(admin->policies, i + 1), version));
+        }
+    }
+    admin_reply_json(call->response, json_pack("{s:o}", "versions", list));
+}
+
+/* ---- What another would change ---- */
+
+static json_t *
+describe_counts(const struct rib_comparison *comparison)
+{
+    json_t *counts = json_object();
+    for (uint32_t i = 0; i < RIB_DIFFERENCE_KIND_COUNT; i++) {
+        (void)json_object_set_new(
+            counts, rib_difference_kind_name(i), admin_u64(comparison->counts[i]));
+    }
+    return counts;
+}
+
+static json_t *
+describe_difference(const struct rib_difference *item, enum policy_subject subject)
+{
+    return json_pack("{s:s*,s:s,s:s,s:o,s:o,s:o,s:o,s:o,s:o*}", "section", section_name(subject),
+        "kind", rib_difference_kind_name(item->kind), "direction",
+        admin_bridge_direction(item->direction), "function", admin_text(item->function), "before",
+        admin_text_or_null(item->before), "after", admin_text_or_null(item->after), "rule_before",
+        admin_text_or_null(item->rule_before), "rule_after", admin_text_or_null(item->rule_after),
+        "at", item->at.ns == 0 ? NULL : admin_time(item->at));
 }
 
 /* Item 0 of a link opens its object; its differences follow. */
@@ -399,6 +450,11 @@ list_summary(void *state)
     }
     json_t *rule = policy_json_rule(at->next);
     (void)json_object_set_new(rule, "hits", describe_hits(at, at->next));
+    int64_t now_ns = at->stream.now.wall.ns;
+    (void)json_object_set_new(rule, "inactive",
+        admin_string_or_null(now_ns >= at->next->valid.until.ns ? "expired"
+                             : now_ns < at->next->valid.from.ns ? "pending"
+                                                                : NULL));
     admin_stream_add(&at->stream, rule);
     at->next = at->next->next;
     return true;

@@ -121,6 +121,8 @@ describe_rule(
                                        .rules[summary->index]
                                        .yaml;
     summary->action = rule->action;
+    summary->valid.from = rule->has_valid_from ? rule->valid_from : summary->valid.from;
+    summary->valid.until = rule->has_valid_until ? rule->valid_until : summary->valid.until;
     summary->id = keep(writer, rule->id);
     summary->match = describe_match(writer, node, noun);
     summary->rename = keep(writer, rule->set_function);
@@ -145,6 +147,7 @@ append_side(struct writer *writer, const struct policy_yaml *loaded, enum policy
             .index = i < count ? i : POLICY_NO_RULE,
             .action = POLICY_REJECT,
             .id = SPAN("default"),
+            .valid = { POLICY_VALID_FROM_EVER, POLICY_VALID_FOR_EVER },
             .match = SPAN("**") };
         if (i < count) {
             describe_rule(writer, loaded, summary);

@@ -21,6 +21,7 @@ struct policy_rule_summary {
     struct span rename;
     struct span options; /* "rate: 500/s; cache.for: 10s" */
     struct span reason;
+    struct policy_period valid;
 };
 
 /*
