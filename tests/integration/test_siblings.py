@@ -516,7 +516,7 @@ class TrustTest(TrustCase):
             self.assertRegex(self.ctl(2, "links", "--all"), r"us-2 +europe")
 
     def test_a_sibling_gets_only_some_routes(self):
-        for path, post in (("/v1/policy", False), ("/v1/audit", False), ("/v1/reload", True), ("/v1/policy/apply", True),
+        for path, post in (("/v1/policy/differences", False), ("/v1/policy/rollback", True), ("/v1/audit", False), ("/v1/reload", True), ("/v1/policy/apply", True),
                            ("/v1/siblings", False), ("/alerts/acknowledge", True)):
             self.assertEqual(self.ask("us-2", path, post=post), {"error": "a sibling cannot ask for this page"}, path)
 
