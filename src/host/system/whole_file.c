@@ -9,6 +9,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/minmax.h"
@@ -79,6 +80,16 @@ whole_file_enter_folder(const char *path)
     return !done ? NULL : slash == NULL ? path : slash + 1;
 }
 
+/* Give the new file the POSIX ACL of `path`, if that has one. A later fchmod() sets its mask. */
+static bool
+copy_acl(const char *path, int descriptor)
+{
+    static const char name[] = "system.posix_acl_access";
+    uint8_t acl[4096];
+    ssize_t size = lgetxattr(path, name, acl, sizeof(acl));
+    return size <= 0 || fsetxattr(descriptor, name, acl, (size_t)size, 0) == 0;
+}
+
 bool
 whole_file_write(const char *path, struct span text, mode_t mode, bool replace)
 {
@@ -97,7 +108,8 @@ whole_file_write(const char *path, struct span text, mode_t mode, bool replace)
         fchown(descriptor, status.st_uid, status.st_gid) != 0) {
         errno = 0; /* who may not give files away makes an own one */
     }
-    bool good = fchmod(descriptor, mode) == 0 && whole_file_write_to(descriptor, text);
+    bool good = (!replace || copy_acl(path, descriptor)) && fchmod(descriptor, mode) == 0 &&
+                whole_file_write_to(descriptor, text);
     good = close(descriptor) == 0 && good &&
            (replace ? rename(beside, path) : link(beside, path)) == 0;
     int reason = errno;
