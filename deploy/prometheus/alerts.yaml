@@ -205,7 +205,7 @@ groups:
         expr: >-
           label_replace(
           mpreg_findings{id=~"cluster-lost|member-silent|member-disconnected|server-cannot-dial|server-not-dialed|offers-not-listed", explained_by!="silence"} > 0
-          or mpreg_findings{id=~"link-stalls|reconnect-failing|certificate-refused|bridge-cloned|two-carriers", explained_by!="silence"} > 0
+          or mpreg_findings{id=~"link-stalls|reconnect-failing|certificate-refused|bridge-cloned|still-shared|two-carriers", explained_by!="silence"} > 0
           or mpreg_findings{id=~"topics-stopped|state-on-network|access-log-failing", explained_by=""} > 0,
           "rule", "$1", "id", "(.*)")
         for: 1m

@@ -429,7 +429,8 @@ load_policies(struct loader *loader)
     }
     config_check_unique(config->yaml, "policies", loader->errors);
     bool runs = loader->loading == CONFIG_LOAD_TO_RUN;
-    bool loads = runs || loader->loading == CONFIG_LOAD_ALL;
+    bool loads =
+        runs || loader->loading == CONFIG_LOAD_ALL || loader->loading == CONFIG_LOAD_LENIENTLY;
     bool whole = loads;
     for (size_t i = 0; i < config->policy_count; i++) {
         paths[i] = config_path(config->yaml, loader->folder, config->policies[i], loader->errors);
@@ -538,7 +539,8 @@ config_bridge_load(const char *path, enum config_loading loading,
     config_alerts_check(
         &config->alerts, config->links, config->link_count, loader->folder, doc, errors);
     load_policies(loader);
-    if (errors->error_count > error_count && loading != CONFIG_LOAD_PARTLY) {
+    if (errors->error_count > error_count && loading != CONFIG_LOAD_PARTLY &&
+        loading != CONFIG_LOAD_LENIENTLY) {
         config_bridge_free(config);
         return NULL;
     }

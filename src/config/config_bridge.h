@@ -147,6 +147,7 @@ enum config_loading {
     CONFIG_LOAD_TO_RUN, /* for a bridge that will run: after policy_file_compact(), which needs the process's environment */
     CONFIG_LOAD_SETTINGS, /* the file alone: `policies` are names of files that policy_store_follow() will read */
     CONFIG_LOAD_PARTLY, /* for a client of the bridge: the same, and despite errors, which leave their keys unset */
+    CONFIG_LOAD_LENIENTLY, /* as CONFIG_LOAD_ALL, but despite errors, which the caller evaluates */
 };
 
 /* NULL: there were errors, which are in `errors` now; if loaded partly, the file is not YAML. There may be warnings in any case. */

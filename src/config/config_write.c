@@ -9,53 +9,27 @@
 
 #include "base/redact.h"
 #include "config/yaml/yaml_format.h"
+#include "config/yaml/yaml_scalar.h"
 
 #define INDENT 2
 
 /* ---- Values ---- */
 
-/* Whether a text can stand without quotes, also inside of brackets. `any_type`: also what is then a number, say. */
-static bool
-is_plain(const char *text, bool any_type)
-{
-    static const char first[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/";
-    static const char others[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._:-";
-    size_t size = strlen(text);
-    return size > 0 && strchr(first, text[0]) != NULL && strspn(text, others) == size &&
-           text[size - 1] != ':' && (any_type || yaml_is_text_when_plain(span_from_text(text)));
-}
-
+/* `any_type`: a text that reads as a number, say, needs no quotes. */
 static void
 write_text(FILE *out, const char *text, bool any_type)
 {
-    if (is_plain(text, any_type)) {
+    struct mem mem;
+    struct buf scalar;
+    if (any_type && !yaml_has_special_characters(text, YAML_STYLE_LISTING)) {
         (void)fputs(text, out);
         return;
     }
-    (void)fputc('"', out);
-    for (const char *at = text; *at != '\0'; at++) {
-        switch (*at) {
-        case '"':
-        case '\\':
-            (void)fprintf(out, "\\%c", *at);
-            break;
-        case '\n':
-            (void)fputs("\\n", out);
-            break;
-        case '\t':
-            (void)fputs("\\t", out);
-            break;
-        case '$':
-            /* One dollar sign would begin a variable. */
-            (void)fputs("$$", out);
-            break;
-        default:
-            (void)fputc(*at, out);
-            break;
-        }
-    }
-    (void)fputc('"', out);
+    mem_init(&mem, YAML_MEMORY_MAX);
+    buf_init(&scalar, &mem, YAML_MEMORY_MAX);
+    yaml_write_styled(text, YAML_STYLE_LISTING, &scalar);
+    (void)fprintf(out, "%.*s", SPAN_ARGS(buf_span(&scalar)));
+    buf_destroy(&scalar);
 }
 
 static uint64_t

@@ -466,7 +466,8 @@ static const struct command verbs[] = {
         .text = "Edits the partner's policy file, proves that only the given names change, runs "
                 "its tests and asserts, and reloads the bridge. Without names, lists what crosses, "
                 "and what the partner offers.\n"
-                "With --cache, --keep or --replies, it also changes what is shared already. "
+                "With --cache, --keep or --replies, names that cross already get that option, and "
+                "no others begin to cross. "
                 "The TIME off removes cache or keep.\n"
                 "Exit codes: 0 done, 2 written, but the bridge does not answer or --all has missed "
                 "a sibling, 1 nothing was changed.",
@@ -481,10 +482,12 @@ static const struct command verbs[] = {
     { .name = "unshare",
         .usage = "PARTNER OPTION...",
         .summary = "stop functions, topics or services from crossing",
-        .text = "The reverse of share. It also holds back a name that a wildcard accepts. It shows "
-                "the recent use and asks first, and then silences our alerts about these names.\n"
-                "Give an import the name that it has at the partner. The exit codes are those of "
-                "share.",
+        .text =
+            "The reverse of share. It also holds back a name that a wildcard accepts. It shows "
+            "the recent use and asks first, and then silences our alerts about these names.\n"
+            "Give an import the name that it has at the partner. The rules stay in the file, and "
+            "share with the same names restores them.\n"
+            "The exit codes are those of share; 2 also means that a sibling may still share it.",
         .examples = "mpregctl unshare eu --export orders.delete --dry-run\n"
                     "# On all siblings, and without the question\n"
                     "mpregctl unshare eu --export orders.delete --all --yes",
@@ -722,7 +725,7 @@ static const struct command verbs[] = {
         .usage = "[OPTION]... [SIBLING]",
         .summary = "carry this bridge's files to its siblings, over ssh",
         .text = "Copies the configuration, partners and policies to each sibling, or to one, and "
-                "reloads it. "
+                "reloads it. It refuses files that this bridge does not use. "
                 "It runs your ssh with the sibling's name as the host. With --address, it sets up "
                 "a new sibling (docs/tasks/second-bridge.md).\n"
                 "Exit codes: 0 done, 2 a sibling still differs or something is left to do, 1 a "

@@ -48,6 +48,7 @@ static const struct command_option fmt_options[] = {
 
 static const struct command_option show_options[] = {
     { 0, "rules", NULL, COMMAND_TEXT, NULL, "show the rules, also in a pipe or in JSON" },
+    CTL_ALL_OPTION("show the policies and rules of each sibling too"),
     END,
 };
 

@@ -72,6 +72,13 @@ class PeersUpdate(PeerCase):
         us.start().await_fact("bridge.ready")
         await_that("the link is up", lambda: self.states(us) == {"eu": "up"})
 
+    def test_a_formatted_link_takes_an_update(self):
+        us, eu = self.side("us"), self.side("eu")
+        self.pair(us, eu)
+        self.world.write("eu-peers/us.yaml", self.read("eu-peers/us.yaml").replace("'", '"').replace("\n  - ", " "))
+        self.accept(eu, self.update(us, "eu", "--address", "127.0.0.1:1"))
+        self.assertIn("connect:\n  - '127.0.0.1:1'\naccept:", self.read("eu-peers/us.yaml"))
+
     def test_a_refused_update_changes_nothing(self):
         us, eu = self.side("us"), self.side("eu")
         self.pair(us, eu)

@@ -19,6 +19,31 @@ digest_policy(const struct policy_file *file)
     return digest;
 }
 
+json_t *
+admin_partners_list_unshared(const struct policy_file *file)
+{
+    json_t *list = json_array();
+    for (uint32_t i = 0; file != NULL && i < file->unshare_count; i++) {
+        const struct policy_file_unshare *item = &file->unshares[i];
+        (void)json_array_append_new(
+            list, json_pack("{s:s,s:s}", "section", policy_subject_name(item->subject),
+                      item->is_origin ? "origin" : "pattern", item->name));
+    }
+    return list;
+}
+
+/* A partner without unshared exports lacks the key. Links that share a policy add its list once. */
+static void
+add_unshared(json_t *partner, const struct policy_file *file)
+{
+    if (file != NULL && file->unshare_count > 0 &&
+        json_object_get(json_object_get(partner, "policy"), digest_policy(file).text) == NULL) {
+        json_t *list = admin_partners_list_unshared(file);
+        (void)json_array_extend(list, json_object_get(partner, "unshared"));
+        (void)json_object_set_new(partner, "unshared", list);
+    }
+}
+
 static bool
 carries_traffic(const struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
@@ -55,6 +80,7 @@ describe_partners(const struct admin_bridge *admin)
             (void)json_object_set_new(partner, "in_maintenance", json_true());
         }
         struct reason hash = digest_policy(set->of_link[i]);
+        add_unshared(partner, set->of_link[i]);
         add_to_set(partner, "links", link->name);
         add_to_set(partner, "policy", hash.text);
         if (carries_traffic(admin, &stats)) {

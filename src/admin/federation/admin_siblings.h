@@ -140,4 +140,7 @@ void admin_partners_serve(void *self, const struct admin_call *call);
 void admin_siblings_serve(void *self, const struct admin_call *call);
 void admin_siblings_forward(void *self, const struct admin_call *call);
 
+/* The exports that `unshare` has ended: [{section, pattern or origin}]. `file` may be NULL. */
+MUST_CHECK json_t *admin_partners_list_unshared(const struct policy_file *file);
+
 #endif

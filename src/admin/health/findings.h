@@ -89,6 +89,7 @@ enum finding_kind {
     FINDING_CERTIFICATE_ENDING,
     FINDING_RENEWAL_OVERDUE,
     FINDING_BLOCK_INCOMPLETE,
+    FINDING_STILL_SHARED,
     FINDING_SIBLINGS_DIFFER,
     FINDING_POLICY_DIFFERS,
     FINDING_STATE_ON_NETWORK,
@@ -337,6 +338,7 @@ bool findings_has_rule_alert(const struct findings *findings, const struct findi
 
 /* The checks of a round, each in the file of its name. */
 void findings_check_cluster(struct admin_bridge *admin);
+void findings_check_unshared(struct admin_bridge *admin);
 
 bool findings_has_failed_member(const struct findings *findings, struct span url);
 /* The next round reports this member as silent, unless it is connected. */

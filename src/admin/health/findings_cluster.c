@@ -476,6 +476,7 @@ findings_check_cluster(struct admin_bridge *admin)
         check_sibling(admin, admin->siblings.slots[i].entry);
     }
     check_block_gaps(admin);
+    findings_check_unshared(admin);
     for (size_t i = 0; i < json_array_size(admin->siblings.differences); i++) {
         const json_t *difference = json_array_get(admin->siblings.differences, i);
         const struct span partner = admin_get_span(difference, "partner");

@@ -177,6 +177,10 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         ALERT("certificate", "warning", 0) },
     [FINDING_BLOCK_INCOMPLETE] = { "block-incomplete", "siblings", FINDING_WARNING, "siblings-differ", PARTY_BRIDGE, HARM_NONE,
         REMEDY("upgrade the older bridge or hub") },
+    [FINDING_STILL_SHARED] = { "still-shared", "siblings", FINDING_BRIDGE_FAILS, "siblings-differ",
+        PARTY_BRIDGE, HARM_NONE,
+        REMEDY("repeat the unshare with --all; if it should cross again, share it on each bridge"),
+        ALERT("siblings", "error", 15) },
     [FINDING_SIBLINGS_DIFFER] = { "siblings-differ", "siblings", FINDING_WARNING, "siblings-differ", PARTY_BRIDGE, HARM_NONE,
         REMEDY("on the bridge with the right files: mpregctl sync; "
                "for a block: mpregctl link disable|enable LINK --all") },

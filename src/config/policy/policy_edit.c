@@ -5,12 +5,10 @@
 #include <inttypes.h>
 
 #include "base/ascii.h"
+#include "config/value/value.h"
 #include "config/yaml/yaml_edit.h"
 #include "policy/pattern_search.h"
 #include "policy/policy_rule_view.h"
-
-/* The start of the id of a rejecting rule that unshare has written, and that share may therefore remove. */
-#define UNSHARED "unshared-"
 
 /* The part of an id that comes from the name. It leaves room for a start and a number. */
 #define ID_NAME_SIZE_MAX 40u
@@ -20,6 +18,7 @@ struct editing {
     struct policy_scope scope;
     struct policy_edit_terms terms;
     struct arena arena;
+    bool may_rename;  /* nothing in the scope has crossed, so no name is in use */
     struct buf value; /* of the next step */
 };
 
@@ -56,12 +55,6 @@ refuse_for_rule(const struct editing *editing, uint32_t rule, const char *what)
 {
     reason_set(&editing->edit->remark, "%s %s", name_rule(rule_at(editing, rule)).text, what);
     return false;
-}
-
-static bool
-is_unshared(const struct policy_rule_source *rule)
-{
-    return rule->action == POLICY_REJECT && span_starts_with(rule->id, SPAN(UNSHARED));
 }
 
 static bool
@@ -107,12 +100,26 @@ is_rule_inside(struct editing *editing, const struct policy_rule_source *rule)
     return is_inside;
 }
 
-/* As policy_scope_find_deciders(). NULL: the remark says why. */
-static const bool *
-find_deciders(struct editing *editing, bool is_local)
+/* The scope without names in transit, which a new rule for a pattern does not accept. */
+static struct policy_scope
+local_scope(const struct editing *editing)
 {
     struct policy_scope scope = editing->scope;
-    scope.is_local = is_local && scope.direction == POLICY_EXPORT && scope.origin == NULL;
+    scope.is_local = scope.direction == POLICY_EXPORT && scope.origin == NULL;
+    return scope;
+}
+
+static struct policy_scope
+before_unshares(struct policy_scope scope)
+{
+    scope.skips_unshared = true;
+    return scope;
+}
+
+/* As policy_scope_find_deciders(). NULL: the remark says why. */
+static const bool *
+find_deciders(struct editing *editing, struct policy_scope scope)
+{
     const bool *decides =
         policy_scope_find_deciders(&scope, editing->edit->loaded, &editing->arena);
     if (decides == NULL) {
@@ -120,6 +127,43 @@ find_deciders(struct editing *editing, bool is_local)
             yaml_doc_name(editing->edit->loaded->doc));
     }
     return decides;
+}
+
+/* The first accepting rule from `rule` on that meets the scope; rule_count() if there is none. */
+static uint32_t
+next_meeting(const struct editing *editing, struct policy_scope scope, uint32_t rule)
+{
+    while (rule < rule_count(editing) &&
+           !(rule_at(editing, rule)->action == POLICY_ACCEPT &&
+               policy_scope_meets(&scope, editing->edit->loaded, rule, editing->edit->mem))) {
+        rule++;
+    }
+    return rule;
+}
+
+/* Whether unshare has written the rule, and nobody has added a condition since. */
+static bool
+is_plain_unshare(const struct editing *editing, uint32_t rule)
+{
+    const struct yaml_node *match = yaml_find(node_at(editing, rule), "match");
+    return policy_rule_is_unshared(rule_at(editing, rule)) && match != NULL && match->count == 1 &&
+           yaml_find(node_at(editing, rule), "valid") == NULL;
+}
+
+/* The rule of the last unshare of exactly this scope; rule_count() if there is none. */
+static uint32_t
+find_own_unshare(const struct editing *editing)
+{
+    const struct policy_scope *scope = &editing->scope;
+    for (uint32_t i = 0; i < rule_count(editing); i++) {
+        const struct policy_rule_source *rule = rule_at(editing, i);
+        if (is_plain_unshare(editing, i) &&
+            (scope->origin != NULL ? is_only(rule->origins, scope->origin)
+                                   : is_only(rule->functions, scope->pattern))) {
+            return i;
+        }
+    }
+    return rule_count(editing);
 }
 
 /* The first deciding rule that accepts; rule_count() if there is none. */
@@ -196,54 +240,6 @@ step(struct editing *editing, uint32_t rule, const char *below, const char *valu
 
 /* ---- New rules ---- */
 
-struct policy_renaming
-policy_edit_renaming(const char *pattern, const char *prefix)
-{
-    struct policy_renaming renaming = { .match = { "" } };
-    reason_set(&renaming.template, "%s", prefix);
-    for (unsigned part = 1; pattern[0] != '\0'; part++) {
-        int size = (int)strcspn(pattern, "*");
-        size_t stars = strspn(&pattern[size], "*");
-        reason_add(&renaming.match, "%.*s", size, pattern);
-        reason_add(&renaming.template, "%.*s", size, pattern);
-        if (stars > 0) {
-            reason_add(&renaming.match, "{part%u%s}", part, stars > 1 ? "**" : "");
-            reason_add(&renaming.template, "{part%u}", part);
-        }
-        pattern += (size_t)size + stars;
-    }
-    return renaming;
-}
-
-/* The text with {x} in place of {x**}, which mean the same in a template. */
-static struct reason
-shorten_captures(struct span text)
-{
-    struct reason shortened = { "" };
-    for (size_t i = 0; i < text.size; i++) {
-        i += span_starts_with(span_after(text, i), SPAN("**}")) ? 2 : 0;
-        reason_add(&shortened, "%c", text.data[i]);
-    }
-    return shortened;
-}
-
-bool
-policy_edit_find_prefix(const struct policy_rule_source *rule, struct reason *prefix)
-{
-    *prefix = shorten_captures(rule->set_function);
-    if (rule->set_function.size == 0 || rule->functions.count != 1) {
-        return rule->set_function.size == 0;
-    }
-    const struct reason name = shorten_captures(rule->functions.items[0]);
-    size_t size = strlen(prefix->text);
-    if (size < strlen(name.text) ||
-        strcmp(&prefix->text[size - strlen(name.text)], name.text) != 0) {
-        return false;
-    }
-    prefix->text[size - strlen(name.text)] = '\0';
-    return strchr(prefix->text, '{') == NULL;
-}
-
 static bool
 has_id(const struct editing *editing, const char *id)
 {
@@ -278,79 +274,33 @@ choose_id(const struct editing *editing, const char *start)
     return id;
 }
 
-/* In a rule, a single @ would begin the name of a definition. */
-static void
-add_scalar(struct buf *out, const char *text)
+/* Apply step() with editing->value. */
+static bool
+step_with_value(struct editing *editing, uint32_t rule, const char *below)
 {
-    struct reason escaped;
-    reason_set(&escaped, "%s%s", text[0] == '@' ? "@" : "", text);
-    yaml_write_scalar(escaped.text, out);
+    buf_add_u8(&editing->value, '\0');
+    reason_set(&editing->edit->remark, "there is no memory for the rule");
+    return !editing->value.overflowed &&
+           step(editing, rule, below, (const char *)editing->value.data);
 }
 
-static void
-add_name(struct buf *out, const char *before, const char *key, const char *name)
-{
-    buf_add_text(out, before);
-    buf_add_text(out, key);
-    buf_add_text(out, ": ");
-    add_scalar(out, name);
-    buf_add_u8(out, '}');
-}
-
-/* Copy a node in flow style, behind its key if it has one. */
-static void
-add_node(struct buf *out, const struct yaml_node *node)
-{
-    if (node->key != NULL) {
-        buf_add_text(out, node->key->text);
-        buf_add_text(out, ": ");
-    }
-    if (node->kind == YAML_SCALAR) {
-        bool is_flag = strcmp(node->text, "true") == 0 || strcmp(node->text, "false") == 0;
-        (is_flag ? buf_add_text : add_scalar)(out, node->text);
-        return;
-    }
-    buf_add_u8(out, node->kind == YAML_MAPPING ? '{' : '[');
-    for (const struct yaml_node *child = node->first; child != NULL; child = child->next) {
-        buf_add_text(out, child == node->first ? "" : ", ");
-        add_node(out, child);
-    }
-    buf_add_u8(out, node->kind == YAML_MAPPING ? '}' : ']');
-}
-
-/* Insert a rule for the scope at `place`. It gets the further keys of the rule `model`, unless that is NULL. */
+/* Insert a rule for the scope at `place`. `prefix` and `model` are those of struct policy_draft. */
 static bool
 insert_rule(struct editing *editing, uint32_t place, enum policy_action action, const char *prefix,
     const struct yaml_node *model)
 {
-    static const char *const own_keys[] = { "id", "match", "set", "action" };
-    const struct policy_scope *scope = &editing->scope;
-    const char *noun = policy_subject_noun(scope->subject);
-    struct buf *out = &editing->value;
-    buf_reset(out);
-    buf_add_text(out, "{id: ");
-    add_scalar(out, choose_id(editing, action == POLICY_REJECT ? UNSHARED : "").text);
-    if (scope->origin != NULL) {
-        add_name(out, ", match: {", "origin", scope->origin);
-        buf_add_text(out, action == POLICY_ACCEPT ? ", transit: true" : "");
-    } else if (prefix == NULL || prefix[0] == '\0') {
-        add_name(out, ", match: {", noun, scope->pattern);
-    } else {
-        const struct policy_renaming renaming = policy_edit_renaming(scope->pattern, prefix);
-        add_name(out, ", match: {", noun, renaming.match.text);
-        add_name(out, ", set: {", noun, renaming.template.text);
-    }
-    for (const struct yaml_node *value = model == NULL ? NULL : model->first; value != NULL;
-         value = value->next) {
-        if (!span_is_one_of(span_from_text(value->key->text), own_keys, COUNT_OF(own_keys))) {
-            buf_add_text(out, ", ");
-            add_node(out, value);
-        }
-    }
-    buf_add_text(out, action == POLICY_ACCEPT ? ", action: accept}" : ", action: reject}");
-    buf_add_u8(out, '\0');
-    reason_set(&editing->edit->remark, "there is no memory for the rule");
-    return !out->overflowed && step(editing, place, "", (const char *)out->data);
+    const struct reason id =
+        choose_id(editing, action == POLICY_REJECT ? POLICY_UNSHARED_PREFIX : "");
+    const struct policy_draft draft = { .subject = editing->scope.subject,
+        .id = id.text,
+        .pattern = editing->scope.pattern,
+        .origin = editing->scope.origin,
+        .prefix = prefix,
+        .action = action,
+        .model = model };
+    buf_reset(&editing->value);
+    policy_draft_write(&draft, &editing->value);
+    return step_with_value(editing, place, "");
 }
 
 /* ---- Terms ---- */
@@ -360,7 +310,13 @@ static bool
 has_time(const struct yaml_node *rule, const char *key, const char *wanted)
 {
     const struct yaml_node *time = yaml_find(yaml_find(rule, key), "for");
-    return wanted == NULL || strcmp(wanted, time == NULL ? POLICY_EDIT_OFF : time->text) == 0;
+    uint64_t present_ns = 0;
+    uint64_t wanted_ns = 0;
+    if (wanted == NULL || time == NULL) {
+        return wanted == NULL || strcmp(wanted, POLICY_EDIT_OFF) == 0;
+    }
+    return value_read_duration(time->text, &present_ns) == VALUE_OK &&
+           value_read_duration(wanted, &wanted_ns) == VALUE_OK && present_ns == wanted_ns;
 }
 
 static bool
@@ -383,32 +339,62 @@ has_terms(const struct editing *editing, uint32_t rule)
            (!editing->terms.replies || rule_at(editing, rule)->replies);
 }
 
-/* Whether a mapping is absent, or has no other key than the name. */
+/*
+ * Insert a copy of a wider rule at `place`, for the scope alone and with the same conditions.
+ * A rule with `limits` is refused, since two rules would together admit twice as much.
+ */
 static bool
-has_only_name(const struct editing *editing, const struct yaml_node *mapping)
-{
-    return mapping == NULL ||
-           mapping->count ==
-               (yaml_find(mapping, policy_subject_noun(editing->scope.subject)) == NULL ? 0u : 1u);
-}
-
-/* Put a copy of a wider rule above it, for the scope alone. A copy of `limits` would let more pass in all. */
-static bool
-split_rule(struct editing *editing, uint32_t rule)
+split_rule(struct editing *editing, uint32_t rule, uint32_t place)
 {
     const struct yaml_node *node = node_at(editing, rule);
+    const struct policy_rule_source *source = rule_at(editing, rule);
     struct reason prefix;
     if (editing->scope.pattern == NULL || yaml_find(node, "limits") != NULL ||
-        !has_only_name(editing, yaml_find(node, "match")) ||
-        !has_only_name(editing, yaml_find(node, "set")) ||
-        !policy_edit_find_prefix(rule_at(editing, rule), &prefix) ||
-        !includes(
-            editing, rule_at(editing, rule)->functions, span_from_text(editing->scope.pattern))) {
+        source->set_function_id.size > 0 || !policy_draft_find_prefix(source, &prefix) ||
+        !includes(editing, source->functions, span_from_text(editing->scope.pattern))) {
         return refuse_for_rule(editing, rule,
             "accepts it together with other names, and cannot be split; give the rule's whole "
             "pattern, or edit it");
     }
-    return insert_rule(editing, rule, POLICY_ACCEPT, prefix.text, node);
+    return insert_rule(editing, place, POLICY_ACCEPT, prefix.text, node);
+}
+
+/* Set the name below the key `match` or `set` of a rule. */
+static bool
+set_name(struct editing *editing, uint32_t rule, const char *key, const char *name)
+{
+    struct reason path;
+    reason_set(&path, ".%s.%s", key, policy_subject_noun(editing->scope.subject));
+    buf_reset(&editing->value);
+    policy_draft_write_text(name, &editing->value);
+    return step_with_value(editing, rule, path.text);
+}
+
+static bool
+set_prefix(struct editing *editing, uint32_t rule)
+{
+    const struct policy_rule_source *source = rule_at(editing, rule);
+    const char *wanted = editing->terms.prefix;
+    struct reason text;
+    bool has_prefix = policy_draft_find_prefix(source, &text);
+    if (wanted == NULL || (has_prefix && strcmp(text.text, wanted) == 0)) {
+        return true;
+    }
+    if (!editing->may_rename || !has_prefix || source->functions.count != 1 ||
+        !is_rule_inside(editing, source)) {
+        return refuse_for_rule(editing, rule,
+            "accepts it under another name, which may be in use; leave out --prefix, or first "
+            "unshare the rule's whole pattern");
+    }
+    if (source->set_function.size > 0) {
+        const struct span name = span_after(source->set_function, strlen(text.text));
+        reason_set(&text, "%s%.*s", wanted, SPAN_ARGS(name));
+        return set_name(editing, rule, "set", text.text);
+    }
+    const struct policy_renaming renaming = policy_draft_renaming(
+        policy_draft_without_captures(source->functions.items[0]).text, wanted);
+    return set_name(editing, rule, "match", renaming.match.text) &&
+           set_name(editing, rule, "set", renaming.template.text);
 }
 
 /* Give the terms to the part of the scope that this rule accepts. */
@@ -416,15 +402,11 @@ static bool
 apply_terms(struct editing *editing, uint32_t rule)
 {
     const struct policy_edit_terms *terms = &editing->terms;
-    struct reason prefix;
-    if (terms->prefix != NULL && (!policy_edit_find_prefix(rule_at(editing, rule), &prefix) ||
-                                     strcmp(prefix.text, terms->prefix) != 0)) {
-        return refuse_for_rule(editing, rule,
-            "accepts it under another name, which may be in use; leave out --prefix, or first "
-            "unshare the rule's whole pattern");
+    if (!set_prefix(editing, rule)) {
+        return false;
     }
     return has_terms(editing, rule) ||
-           ((is_rule_inside(editing, rule_at(editing, rule)) || split_rule(editing, rule)) &&
+           ((is_rule_inside(editing, rule_at(editing, rule)) || split_rule(editing, rule, rule)) &&
                set_time(editing, rule, "cache", terms->cache) &&
                set_time(editing, rule, "keep", terms->keep) &&
                (!terms->replies || step(editing, rule, ".replies", "true")) &&
@@ -434,22 +416,6 @@ apply_terms(struct editing *editing, uint32_t rule)
 
 /* ---- share ---- */
 
-static bool
-undo_unshare(struct editing *editing)
-{
-    const struct policy_scope *scope = &editing->scope;
-    bool done = true;
-    for (uint32_t i = rule_count(editing); done && i-- > 0;) {
-        const struct policy_rule_source *rule = rule_at(editing, i);
-        if (is_unshared(rule) &&
-            (scope->origin != NULL ? is_only(rule->origins, scope->origin)
-                                   : is_only(rule->functions, scope->pattern))) {
-            done = step(editing, i, "", NULL);
-        }
-    }
-    return done;
-}
-
 /* The place of the default. A last rule of the policy's own file that rejects everything only gives the default a reason. */
 static uint32_t
 find_default(struct editing *editing)
@@ -458,7 +424,7 @@ find_default(struct editing *editing)
     uint32_t count = rule_count(editing);
     const struct policy_rule_source *last = count == 0 ? NULL : rule_at(editing, count - 1);
     bool is_default =
-        last != NULL && last->action == POLICY_REJECT &&
+        last != NULL && last->action == POLICY_REJECT && !policy_rule_is_unshared(last) &&
         node_at(editing, count - 1)->doc == editing->edit->loaded->doc &&
         policy_rule_view_init(last, editing->scope.direction, &editing->arena, &view) &&
         policy_rule_is_catch_all(&view);
@@ -481,11 +447,33 @@ name_rejecting_rules(struct editing *editing, const bool *decides)
             name_rule(rule).text, accepts ? "a part of it" : "it");
         if (rule->reason.size > 0) {
             reason_add(remark, ": %.*s", SPAN_ARGS(rule->reason));
-        } else if (is_unshared(rule) && rule->functions.count == 1) {
+        } else if (policy_rule_is_unshared(rule) && rule->functions.count == 1) {
             reason_add(remark, ", until you share %.*s", SPAN_ARGS(rule->functions.items[0]));
+        } else if (policy_rule_is_unshared(rule) && rule->origins.count == 1) {
+            reason_add(
+                remark, ", until you share --transit %.*s", SPAN_ARGS(rule->origins.items[0]));
         }
     }
-    if (!accepts && remark->text[0] == '\0') {
+    return accepts;
+}
+
+/* Set the remark to why a part of the scope does not cross. Returns whether another part does. */
+static bool
+explain_rest(struct editing *editing, struct policy_scope scope)
+{
+    struct reason *remark = &editing->edit->remark;
+    const bool *local = find_deciders(editing, local_scope(editing));
+    const bool *decides = local == NULL ? NULL : find_deciders(editing, scope);
+    if (decides == NULL) {
+        return false;
+    }
+    bool accepts = name_rejecting_rules(editing, decides);
+    if (local[find_default(editing)]) {
+        reason_add(remark,
+            "%s%s; another share, with only these names, would add a rule for all of it",
+            remark->text[0] == '\0' ? "" : "; ",
+            accepts ? "the rules accept only a part of it" : "no rule accepts it now");
+    } else if (!accepts && remark->text[0] == '\0') {
         reason_set(remark, editing->scope.subject == POLICY_SERVICES
                                ? "a service is written NAME.NAMESPACE"
                                : "MPREG reserves that name, so it cannot cross");
@@ -493,84 +481,157 @@ name_rejecting_rules(struct editing *editing, const bool *decides)
     return accepts;
 }
 
+/* Insert a rule without conditions, and note the accepting rules whose conditions it gets around. */
+static bool
+add_rule(struct editing *editing, uint32_t place)
+{
+    struct reason *bypassed = &editing->edit->bypassed;
+    const struct policy_scope scope = local_scope(editing);
+    for (uint32_t i = 0; (i = next_meeting(editing, scope, i)) < rule_count(editing); i++) {
+        struct policy_rule_view view;
+        if (scope.origin != NULL ||
+            !policy_rule_view_init(rule_at(editing, i), scope.direction, &editing->arena, &view) ||
+            !policy_rule_is_unconditional(&view)) {
+            reason_add(bypassed, "%s%s", bypassed->text[0] == '\0' ? "" : ", ",
+                name_rule(rule_at(editing, i)).text);
+        }
+    }
+    return insert_rule(editing, place, POLICY_ACCEPT, editing->terms.prefix, NULL);
+}
+
+/* Whether the rule is from an unshare of a pattern that includes the whole scope. */
+static bool
+is_wider_unshare(struct editing *editing, uint32_t rule)
+{
+    const struct text_list names = rule_at(editing, rule)->functions;
+    return is_plain_unshare(editing, rule) && editing->scope.pattern != NULL && names.count > 0 &&
+           includes(editing, names, span_from_text(editing->scope.pattern));
+}
+
+/*
+ * Except the scope from the wider unshare at `place`: the rules that accepted it before are copied
+ * above that rule. A copy must not overtake another rejecting rule, so that case is refused.
+ */
+static bool
+add_exception(struct editing *editing, uint32_t place, bool may_add)
+{
+    const bool *local = find_deciders(editing, before_unshares(local_scope(editing)));
+    const bool *decides =
+        local == NULL ? NULL : find_deciders(editing, before_unshares(editing->scope));
+    uint32_t end = find_default(editing);
+    uint32_t added = 0;
+    if (decides == NULL) {
+        return false;
+    }
+    for (uint32_t i = place + 1; i < end; i++) {
+        if (rule_at(editing, i)->action == POLICY_REJECT && !is_wider_unshare(editing, i) &&
+            policy_scope_meets(&editing->scope, editing->edit->loaded, i, editing->edit->mem)) {
+            return true; /* explain_rest() names the unshare to undo */
+        }
+    }
+    for (uint32_t i = place + 1; i < end; i++) {
+        if (decides[i] && !split_rule(editing, i + added, place + added)) {
+            return false;
+        }
+        added += decides[i];
+        may_add = may_add && !local[i];
+    }
+    return !may_add || add_rule(editing, place + added);
+}
+
+/* Accept more of a scope that was not unshared. Without `may_add`, only existing rules count. */
+static bool
+widen(struct editing *editing, bool may_add)
+{
+    const bool *decides = find_deciders(editing, local_scope(editing));
+    uint32_t end = find_default(editing);
+    if (decides == NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < end; i++) {
+        if (decides[i] && is_wider_unshare(editing, i)) {
+            return first_accepting(editing, decides) < i || add_exception(editing, i, may_add);
+        }
+    }
+    return !decides[end] || !may_add || add_rule(editing, end);
+}
+
+/* A wider rule that accepts only transit is left alone if the pattern has local rules. */
+static bool
+apply_terms_to_all(struct editing *editing)
+{
+    const bool *local = find_deciders(editing, local_scope(editing));
+    const bool *decides = local == NULL ? NULL : find_deciders(editing, editing->scope);
+    bool done = decides != NULL;
+    bool has_local = done && first_accepting(editing, local) < rule_count(editing);
+    /* A split moves the rules below it, so the terms are applied from the bottom up. */
+    for (uint32_t i = rule_count(editing); done && i-- > 0;) {
+        if (decides[i] && rule_at(editing, i)->action == POLICY_ACCEPT &&
+            (local[i] || !has_local || is_rule_inside(editing, rule_at(editing, i)))) {
+            done = apply_terms(editing, i);
+        }
+    }
+    return done;
+}
+
+static bool
+is_on(const char *time)
+{
+    return time != NULL && strcmp(time, POLICY_EDIT_OFF) != 0;
+}
+
 static bool
 share(struct editing *editing)
 {
-    const bool *decides = undo_unshare(editing) ? find_deciders(editing, true) : NULL;
-    uint32_t end = find_default(editing);
-    if (decides == NULL ||
-        (decides[end] && !insert_rule(editing, end, POLICY_ACCEPT, editing->terms.prefix, NULL))) {
+    const struct policy_edit_terms *terms = &editing->terms;
+    const struct policy_edit_state state = policy_edit_find_state(editing->edit, editing->scope);
+    bool has_option = terms->cache != NULL || terms->keep != NULL || terms->replies;
+    bool turns_on = is_on(terms->cache) || is_on(terms->keep) || terms->replies;
+    bool keeps_reach = terms->keeps_reach || (has_option && (state.crosses || !turns_on));
+    bool undoes = !keeps_reach && state.is_unshared;
+    /* An unshare of 0.7.0 has deleted the accepting rules, so there may be none to return to. */
+    bool widens = !keeps_reach && !(undoes && state.has_rules);
+    editing->may_rename = !state.crosses;
+    if ((undoes && !step(editing, find_own_unshare(editing), "", NULL)) ||
+        (widens && !widen(editing, !has_option || !state.has_rules)) ||
+        !apply_terms_to_all(editing)) {
         return false;
     }
-    /* A split moves the rules below it, so the terms are applied from the bottom up. */
-    for (uint32_t i = end + 1; i-- > 0;) {
-        if (decides[i] && rule_at(editing, i)->action == POLICY_ACCEPT &&
-            !apply_terms(editing, i)) {
-            return false;
-        }
-    }
-    decides = find_deciders(editing, true);
-    return decides != NULL && name_rejecting_rules(editing, decides);
+    return explain_rest(editing, widens ? local_scope(editing) : editing->scope) || undoes;
 }
 
 /* ---- unshare ---- */
 
-/* Remove the rule, or its patterns, inside the scope. A step fails for an anchor or a definition, and a rejecting rule then covers that. */
-static void
-remove_inside(struct editing *editing, uint32_t rule)
-{
-    if (is_rule_inside(editing, rule_at(editing, rule))) {
-        (void)step(editing, rule, "", NULL);
-        return;
-    }
-    for (uint32_t i = rule_at(editing, rule)->functions.count; i-- > 0;) {
-        const struct text_list names = rule_at(editing, rule)->functions;
-        if (i < names.count && is_pattern_inside(editing, names.items[i])) {
-            struct reason path;
-            reason_set(&path, ".match.%s.%" PRIu32, policy_subject_noun(editing->scope.subject), i);
-            (void)step(editing, rule, path.text, NULL);
-        }
-    }
-}
-
-/* Set *rule to first_accepting(). false: the remark says why it is unknown. */
-static bool
-find_accepting(struct editing *editing, uint32_t *rule)
-{
-    const bool *decides = find_deciders(editing, false);
-    *rule = decides == NULL ? 0 : first_accepting(editing, decides);
-    return decides != NULL;
-}
-
+/* Other unshares do not count, so this one still holds after they are undone. */
 static bool
 unshare(struct editing *editing)
 {
-    uint32_t first = 0;
-    if (!find_accepting(editing, &first)) {
+    const bool *decides = find_deciders(editing, before_unshares(editing->scope));
+    if (decides == NULL) {
         return false;
     }
-    if (first == rule_count(editing)) {
-        return true;
+    uint32_t first = first_accepting(editing, decides);
+    return find_own_unshare(editing) <= first ||
+           insert_rule(editing, first, POLICY_REJECT, NULL, NULL);
+}
+
+struct policy_edit_state
+policy_edit_find_state(struct policy_edit *edit, struct policy_scope scope)
+{
+    struct editing editing = { .edit = edit, .scope = scope };
+    arena_init(&editing.arena, edit->mem);
+    struct policy_edit_state state = { .crosses = false };
+    struct pattern pattern;
+    if (scope.pattern == NULL ||
+        pattern_compile(span_from_text(scope.pattern), &editing.arena, &pattern) == PATTERN_OK) {
+        const bool *decides = find_deciders(&editing, scope);
+        state.crosses =
+            decides == NULL || first_accepting(&editing, decides) < rule_count(&editing);
+        state.is_unshared = find_own_unshare(&editing) < rule_count(&editing);
+        state.has_rules = next_meeting(&editing, scope, 0) < rule_count(&editing);
     }
-    /* An included file always gets a rejecting rule, since another policy may have a wider rule below that file. */
-    bool is_included = node_at(editing, first)->doc != editing->edit->loaded->doc;
-    if (is_included && !insert_rule(editing, first, POLICY_REJECT, NULL, NULL)) {
-        return false;
-    }
-    uint32_t top = is_included ? first + 1 : first - node_at(editing, first)->position;
-    for (uint32_t i = rule_count(editing); i-- > top;) {
-        const struct yaml_doc *doc = node_at(editing, i)->doc;
-        if ((doc == editing->edit->loaded->doc || doc == node_at(editing, first)->doc) &&
-            (rule_at(editing, i)->action == POLICY_ACCEPT || is_unshared(rule_at(editing, i)))) {
-            remove_inside(editing, i);
-        }
-    }
-    return find_accepting(editing, &first) &&
-           (first == rule_count(editing) ||
-               (insert_rule(editing, first, POLICY_REJECT, NULL, NULL) &&
-                   find_accepting(editing, &first) &&
-                   (first == rule_count(editing) ||
-                       refuse_for_rule(editing, first, "would still accept it; edit that rule"))));
+    arena_destroy(&editing.arena);
+    return state;
 }
 
 static bool
@@ -578,6 +639,7 @@ run(struct editing *editing, bool (*change)(struct editing *editing))
 {
     struct pattern pattern;
     const char *text = editing->scope.pattern;
+    editing->edit->bypassed.text[0] = '\0';
     arena_init(&editing->arena, editing->edit->mem);
     buf_init(&editing->value, editing->edit->mem, YAML_FILE_SIZE_MAX);
     enum pattern_result result =

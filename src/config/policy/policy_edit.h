@@ -8,6 +8,7 @@
 #define CONFIG_POLICY_POLICY_EDIT_H
 
 #include "base/reason.h"
+#include "config/policy/policy_draft.h"
 #include "config/policy/policy_scope.h"
 
 /* The value of `cache` and `keep` that removes the key. */
@@ -19,35 +20,42 @@ struct policy_edit_terms {
     const char *cache;  /* cache.for */
     const char *keep;   /* keep.for */
     bool replies;
+    bool keeps_reach; /* accept nothing more, even if nothing of the scope crosses */
 };
 
 struct policy_edit {
     /* The result so far, whose documents have the texts. The caller loads the first one from `mem`, and frees the last. */
     struct policy_yaml *loaded;
     struct mem *mem;
-    /* Why the last call has failed. After a successful share: the rules that still reject a part, or nothing. */
+    /* Why the last call has failed. After a successful share: why a part does not cross. */
     struct reason remark;
+    /* After a successful share: the rules whose conditions its new rule gets around, or nothing. */
+    struct reason bypassed;
 };
 
+/* What a policy does with a scope. All is false for a pattern that is not valid. */
+struct policy_edit_state {
+    bool crosses;     /* a rule accepts a part of it, now or later */
+    bool is_unshared; /* policy_edit_unshare() has written a rule for exactly this scope */
+    bool has_rules;   /* an accepting rule matches a part of it, but may be expired or hidden */
+};
+struct policy_edit_state policy_edit_find_state(
+    struct policy_edit *edit, struct policy_scope scope);
+
 /*
- * Accept what no rule decides, and give the terms to all of the scope that is accepted. Of the rejecting rules, only the one that
- * policy_edit_unshare() has written for this scope is removed. After false, `loaded` may hold a part of the change.
+ * Do the first of these that applies, and give the terms to what is then accepted:
+ *
+ * - With cache, keep or replies for a scope of which a part crosses, accept nothing more.
+ * - Undo the last policy_edit_unshare() of this scope.
+ * - Inside a wider unshared pattern, accept what was accepted before that unshare.
+ * - Accept what no rule decides.
+ *
+ * After false, `loaded` may hold a part of the change.
  */
 MUST_CHECK bool policy_edit_share(
     struct policy_edit *edit, struct policy_scope scope, struct policy_edit_terms terms);
 
-/* Remove the accepting rules and patterns inside the scope, and put a rejecting rule above the wider ones. false: as above. */
+/* Put a rejecting rule above the rules that accept a part of the scope. These stay as they are. */
 MUST_CHECK bool policy_edit_unshare(struct policy_edit *edit, struct policy_scope scope);
-
-/* math.* with the prefix eu. becomes the pattern math.{part1} and the template eu.math.{part1}. */
-struct policy_renaming {
-    struct reason match;
-    struct reason template;
-};
-struct policy_renaming policy_edit_renaming(const char *pattern, const char *prefix);
-
-/* The prefix that a rule gives each name; empty if it keeps the names. false: it renames in another way. */
-MUST_CHECK bool policy_edit_find_prefix(
-    const struct policy_rule_source *rule, struct reason *prefix);
 
 #endif

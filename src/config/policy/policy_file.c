@@ -52,11 +52,39 @@ write_digest(struct policy_file *file)
     }
 }
 
+/* The rules' sources do not survive compacting, so these few values are copied. */
+static void
+list_unshares(struct policy_file *file, enum policy_subject subject)
+{
+    const struct policy_source *section = policy_source_section(&file->loaded->source, subject);
+    for (uint32_t i = 0;
+         i < section->rule_count[POLICY_EXPORT] && file->unshare_count < POLICY_FILE_UNSHARES_MAX;
+         i++) {
+        const struct policy_rule_source *rule = &section->rules[POLICY_EXPORT][i];
+        if (!policy_rule_is_unshared(rule) || rule->functions.count + rule->origins.count != 1) {
+            continue;
+        }
+        struct policy_file_unshare *list =
+            realloc(file->unshares, (file->unshare_count + 1) * sizeof(*list));
+        if (list == NULL) {
+            return; /* the siblings still compare the digests */
+        }
+        struct policy_file_unshare *item = &list[file->unshare_count++];
+        const struct span name =
+            (rule->origins.count == 1 ? rule->origins : rule->functions).items[0];
+        *item = (struct policy_file_unshare){ .subject = subject,
+            .is_origin = rule->origins.count == 1 };
+        (void)snprintf(item->name, sizeof(item->name), "%.*s", SPAN_ARGS(name));
+        file->unshares = list;
+    }
+}
+
 static void
 free_file(struct policy_file *file)
 {
     policy_yaml_free(file->loaded);
     yaml_errors_destroy(&file->warnings);
+    free(file->unshares);
     free(file);
 }
 
@@ -82,6 +110,9 @@ policy_file_load(const char *name, const struct policy_yaml_sent *sent,
     }
     measure(file);
     write_digest(file);
+    for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        list_unshares(file, subject);
+    }
     list_push(files, &file->link);
     return file;
 }

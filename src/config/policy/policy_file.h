@@ -6,6 +6,7 @@
 #include "base/list.h"
 #include "base/sha256.h"
 #include "config/policy/policy_yaml.h"
+#include "policy/pattern.h"
 
 /* Compiled policies of one file: more than YAML_FILE_SIZE_MAX of rules need. */
 #define POLICY_FILE_MEMORY_MAX ((size_t)1024 * 1024 * 1024)
@@ -13,14 +14,26 @@
 /* A file in use that takes more memory stays parsed: `policy explain` would hold up calls while it parses the file again. */
 #define POLICY_FILE_COMPACT_MAX ((size_t)4 * 1024 * 1024)
 
+/* The export rules of `unshare` that a bridge reports to its siblings, of one file. */
+#define POLICY_FILE_UNSHARES_MAX 64u
+
+/* An export that `unshare` has ended. */
+struct policy_file_unshare {
+    enum policy_subject subject;
+    bool is_origin; /* `name` is a federation in transit, and not a pattern */
+    char name[PATTERN_SIZE_MAX + 1];
+};
+
 struct policy_file {
     struct policy_yaml *loaded; /* see policy_file_compact() */
     struct mem mem; /* of its policy: its own, so that it can be loaded beside the loop */
     size_t size;    /* all its memory */
     char digest[SHA256_TEXT_SIZE + 1];
-    uint64_t rules_hash;         /* of define and all rules, also in the includes */
-    struct yaml_errors warnings; /* of its loading */
-    struct policy_period proved; /* in which its tests and asserts are known to hold */
+    uint64_t rules_hash;                  /* of define and all rules, also in the includes */
+    struct yaml_errors warnings;          /* of its loading */
+    struct policy_period proved;          /* in which its tests and asserts are known to hold */
+    struct policy_file_unshare *unshares; /* owned */
+    uint32_t unshare_count;
     uint32_t holders;
     struct list link; /* in a list of files */
 };

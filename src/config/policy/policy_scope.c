@@ -114,19 +114,77 @@ policy_scope_find_deciders(
     struct span text;
     const struct policy_rule_source match = match_of(scope, &text);
     bool *decides = arena_take(arena, (size_t)rules.count + 1);
-    if (decides == NULL || !probe_reserve(&probe, (size_t)rules.count + 1)) {
+    uint32_t *positions = arena_take(arena, ((size_t)rules.count + 1) * sizeof(*positions));
+    if (decides == NULL || positions == NULL || !probe_reserve(&probe, (size_t)rules.count + 1)) {
         return NULL;
     }
     for (uint32_t i = 0; i <= rules.count; i++) {
-        probe_add(&probe, i < rules.count ? &rules.items[i] : &everything)->action = POLICY_ACCEPT;
+        const struct policy_rule_source *source = i < rules.count ? &rules.items[i] : &everything;
+        if (!scope->skips_unshared || !policy_rule_is_unshared(source)) {
+            positions[probe.count] = i;
+            probe_add(&probe, source)->action = POLICY_ACCEPT;
+        }
     }
     uint32_t rule = 0;
     enum prove_result result;
     while ((result = probe_prove(&probe, &match, &rule)) == PROVE_BROKEN) {
-        decides[rule] = true;
+        decides[positions[rule]] = true;
         probe.rules[rule].action = POLICY_REJECT;
     }
     return result == PROVE_HOLDS ? decides : NULL;
+}
+
+bool
+policy_scope_meets(const struct policy_scope *scope, const struct policy_yaml *loaded,
+    uint32_t rule, struct mem *mem)
+{
+    struct arena arena;
+    struct probe probe = { .scope = scope, .loaded = loaded, .arena = &arena };
+    struct span text;
+    const struct policy_rule_source match = match_of(scope, &text);
+    bool meets = true;
+    arena_init(&arena, mem);
+    if (probe_reserve(&probe, 1)) {
+        struct policy_rule_source *alone =
+            probe_add(&probe, &policy_scope_rules(scope, loaded).items[rule]);
+        alone->action = POLICY_ACCEPT;
+        alone->has_valid_from = alone->has_valid_until = false;
+        meets = probe_prove(&probe, &match, &rule) != PROVE_HOLDS;
+    }
+    arena_destroy(&arena);
+    return meets;
+}
+
+static struct policy_proof
+prove_never(const struct policy_scope *scope, const struct policy_yaml *loaded,
+    const struct policy_query *query, struct arena *arena)
+{
+    const struct policy_border border = policy_assert_border(loaded, scope->since);
+    const struct policy_assert never = { .claim = POLICY_NEVER,
+        .subject = scope->subject,
+        .direction = scope->direction,
+        .query = *query };
+    struct policy_proof proof;
+    policy_prove(loaded->policy, &never, &border, arena, &proof);
+    return proof;
+}
+
+struct policy_proof
+policy_scope_prove_closed(
+    const struct policy_scope *scope, const struct policy_yaml *loaded, struct arena *arena)
+{
+    struct span text;
+    return prove_never(
+        scope, loaded, &(struct policy_query){ .match = match_of(scope, &text) }, arena);
+}
+
+struct policy_proof
+policy_scope_prove_no_result(
+    const struct policy_scope *scope, const struct policy_yaml *loaded, struct arena *arena)
+{
+    const struct span pattern = span_from_text(scope->pattern);
+    const struct policy_query query = { .as_functions = { .items = &pattern, .count = 1 } };
+    return prove_never(scope, loaded, &query, arena);
 }
 
 /* ---- Comparing ---- */

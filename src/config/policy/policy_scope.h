@@ -12,6 +12,7 @@ struct policy_scope {
     const char *pattern; /* one that pattern_compile() takes, without captures */
     const char *origin;  /* all names of this federation */
     bool is_local;       /* of an export: only what our own cluster serves */
+    bool skips_unshared; /* decide as if the rules of `unshare` were absent */
     struct wall since;   /* earlier times do not count */
 };
 
@@ -32,6 +33,18 @@ const struct yaml_node *policy_scope_rule_node(
  * NULL: the prover cannot tell, or there is no memory.
  */
 MUST_CHECK bool *policy_scope_find_deciders(
+    const struct policy_scope *scope, const struct policy_yaml *loaded, struct arena *arena);
+
+/* Whether a rule alone may match something in the scope, at any time. */
+bool policy_scope_meets(const struct policy_scope *scope, const struct policy_yaml *loaded,
+    uint32_t rule, struct mem *mem);
+
+/* Prove that the policy accepts nothing in the scope. `loaded` may be compacted. */
+struct policy_proof policy_scope_prove_closed(
+    const struct policy_scope *scope, const struct policy_yaml *loaded, struct arena *arena);
+
+/* Prove that nothing is accepted whose name matches the scope's pattern after its rename. */
+struct policy_proof policy_scope_prove_no_result(
     const struct policy_scope *scope, const struct policy_yaml *loaded, struct arena *arena);
 
 /* Whether it is proved that both policies have the same settings, and decide all that is outside the scope by equal rules. */

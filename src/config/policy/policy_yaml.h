@@ -15,6 +15,7 @@
 #include "config/yaml/yaml_errors.h"
 #include "core/limits.h"
 #include "policy/policy.h"
+#include "policy/policy_unshared.h"
 
 /* Of the name of a policy and of the id of a rule: they stand in metrics, events and error messages. */
 #define POLICY_YAML_ID_SIZE_MAX 64

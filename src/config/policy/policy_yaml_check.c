@@ -202,7 +202,9 @@ check_side(
                     loader->errors, yaml_place(rule->yaml), yaml_place(catch_all->yaml));
             }
             rule->is_behind_catch_all = true;
-        } else if (rule_is_catch_all(loader, rule, subject, direction)) {
+        } else if (rule_is_catch_all(loader, rule, subject, direction) &&
+                   !(rule->action == POLICY_YAML_REJECT &&
+                       span_starts_with(span_from_text(rule->id), SPAN(POLICY_UNSHARED_PREFIX)))) {
             catch_all = rule;
         }
     }

@@ -230,7 +230,9 @@ check_hidden(struct linter *linter, uint32_t rule)
         return;
     }
     linter->never[rule] = true;
-    if (!policy_rule_is_catch_all(&linter->views[hiding]) && !linter->side->rules[rule].is_late) {
+    /* `unshare` hides rules on purpose, so that `share` can bring them back. */
+    if (!policy_rule_is_unshared(linter->views[hiding].source) &&
+        !policy_rule_is_catch_all(&linter->views[hiding]) && !linter->side->rules[rule].is_late) {
         struct yaml_place before = place_of(linter, hiding);
         yaml_errors_add(linter->errors, YAML_WARNING, place_of(linter, rule),
             "this rule can never match: rule '%.*s' before it matches all that it does",

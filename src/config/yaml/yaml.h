@@ -80,6 +80,9 @@ struct yaml_environment {
     size_t file_count;
 };
 
+/* The end of the error for a variable that has no value and no default. */
+#define YAML_UNDEFINED_TEXT "is not defined in the environment"
+
 /* The environment of this process. */
 extern const struct yaml_environment yaml_process_environment;
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/ascii.h"
+#include "base/decode.h"
 #include "config/yaml/yaml_format.h"
 #include "config/yaml/yaml_layout.h"
 
@@ -227,8 +228,12 @@ write_flow(const struct editor *editor, const struct yaml_layout *node, bool wit
 static bool
 needs_block(const struct yaml_layout *node)
 {
-    return node->first != NULL && (node->kind == YAML_SEQUENCE ? node->first->kind == YAML_MAPPING
-                                                               : needs_block(node->first));
+    for (const struct yaml_layout *child = node->first; child != NULL; child = child->next) {
+        if (node->kind == YAML_SEQUENCE ? child->kind == YAML_MAPPING : needs_block(child)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static size_t
@@ -287,7 +292,9 @@ learn_style(struct editor *editor, const struct yaml_layout *node)
 static void
 replace(struct editor *editor, const struct yaml_layout *old, const struct yaml_layout *node)
 {
-    if (old->key != NULL && !old->parent->is_flow && needs_block(node)) {
+    bool was_block = old->first != NULL && !old->is_flow;
+    if (old->key != NULL && !old->parent->is_flow &&
+        (needs_block(node) || (!node->is_flow && node->first != NULL))) {
         copy_to(editor, after_key(editor, old));
         skip_to(editor, old->end);
         copy_to(editor, line_end(editor, old->end));
@@ -296,9 +303,16 @@ replace(struct editor *editor, const struct yaml_layout *old, const struct yaml_
         }
         return;
     }
-    copy_to(editor, after_anchor(old));
-    buf_add_text(editor->out, byte_at(editor, editor->done - 1) > ' ' ? " " : "");
+    copy_to(editor, was_block ? after_key(editor, old) : after_anchor(old));
+    buf_add_text(editor->out, strchr("[ \t\n", byte_at(editor, editor->done - 1)) == NULL ? " " : "");
+    /* A text in place of a quoted one gets the same quotes. A plain one needs no escapes. */
+    uint8_t quote = byte_at(editor, skip_blanks(editor, after_anchor(old)));
+    bool keeps_quotes = !editor->is_json && old->kind == YAML_SCALAR &&
+                        (quote == '"' || quote == '\'') && node->is_plain &&
+                        yaml_is_text_when_plain(node->text);
+    buf_add(editor->out, span_from(&quote, keeps_quotes));
     write_flow(editor, node, false);
+    buf_add(editor->out, span_from(&quote, keeps_quotes));
     skip_to(editor, old->end);
 }
 
@@ -351,9 +365,10 @@ insert(struct editor *editor, const struct yaml_layout *container, const struct 
 }
 
 static void
-remove_lines(struct editor *editor, size_t start, size_t end)
+remove_lines(struct editor *editor, const struct yaml_layout *node, size_t end)
 {
-    copy_to(editor, previous_line_end(editor, start));
+    copy_to(editor, node->key == NULL ? above_entry(editor, node)
+                                      : previous_line_end(editor, entry_start(editor, node)));
     skip_to(editor, line_end(editor, end));
 }
 
@@ -366,7 +381,7 @@ remove_from_block(struct editor *editor, const struct yaml_layout *node)
         buf_add_text(editor->out, node->key == NULL ? " []" : " {}");
     }
     if (begins_line(editor, start)) {
-        remove_lines(editor, start, node->end);
+        remove_lines(editor, node, node->end);
     } else {
         copy_to(editor, start);
         skip_to(editor, node->next == NULL ? node->end : skip_space(editor, node->end));
@@ -387,7 +402,7 @@ remove_from_flow(struct editor *editor, const struct yaml_layout *node)
         skip_to(editor, skip_blanks(editor, comma + 1) == start ? start : comma + 1);
     }
     if (begins_line(editor, start) && ends_line(editor, end)) {
-        remove_lines(editor, start, end);
+        remove_lines(editor, node, end);
     } else {
         copy_to(editor, start);
         skip_to(editor, byte_at(editor, end) == '#' ? end - 1 : end);
@@ -504,20 +519,49 @@ yaml_edit(struct span text, const char *path, const char *value, struct buf *out
     return done && !out->overflowed;
 }
 
-void
-yaml_write_scalar(const char *text, struct buf *out)
+bool
+yaml_edit_file(struct buf *file, const char *path, const char *value)
 {
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
-    if (text[strspn(text, plain)] == '\0' && yaml_is_text_when_plain(span_from_text(text))) {
-        buf_add_text(out, text);
-        return;
+    struct yaml_errors errors;
+    struct buf edited;
+    struct buf encoded;
+    yaml_errors_init(&errors);
+    buf_init(&edited, file->mem, file->size_max);
+    buf_init(&encoded, file->mem, file->size_max);
+    struct yaml_doc *doc = yaml_load_text("", buf_span(file), NULL, &errors);
+    bool done = doc != NULL && yaml_edit(yaml_doc_text(doc), path, value, &edited);
+    if (done) {
+        encode_text_like(buf_span(&edited), buf_span(file), &encoded);
+        done = !encoded.overflowed;
     }
-    buf_add_u8(out, '\'');
-    for (const char *at = text; *at != '\0'; at++) {
-        if (*at == '\'' || *at == '$') {
-            buf_add_u8(out, (uint8_t)*at);
-        }
-        buf_add_u8(out, (uint8_t)*at);
+    buf_destroy(done ? file : &encoded);
+    *file = done ? encoded : *file;
+    buf_destroy(&edited);
+    yaml_doc_free(doc);
+    yaml_errors_destroy(&errors);
+    return done;
+}
+
+/* A list of one item says the same as that item, and a key without a value as an absent one. */
+static const struct yaml_node *
+simplest_form(const struct yaml_node *node)
+{
+    node = node != NULL && node->kind == YAML_SEQUENCE && node->count <= 1 ? node->first : node;
+    return node != NULL && node->no_value ? NULL : node;
+}
+
+bool
+yaml_values_equal(const struct yaml_node *a, const struct yaml_node *b)
+{
+    a = simplest_form(a);
+    b = simplest_form(b);
+    if (a == NULL || b == NULL) {
+        return a == b;
     }
-    buf_add_u8(out, '\'');
+    bool is_equal = a->kind == b->kind && a->count == b->count && strcmp(a->text, b->text) == 0;
+    for (const struct yaml_node *item = a->first; is_equal && item != NULL; item = item->next) {
+        is_equal = yaml_values_equal(
+            item, item->key != NULL ? yaml_find(b, item->key->text) : yaml_item(b, item->position));
+    }
+    return is_equal;
 }

@@ -9,7 +9,7 @@
 
 #include "base/ascii.h"
 #include "base/printable.h"
-#include "base/utf8.h"
+#include "config/yaml/yaml_scalar.h"
 
 #define COLUMNS_MAX  100u
 #define INDENT       2u
@@ -23,64 +23,10 @@ struct printer {
 
 /* ---- Texts ---- */
 
-static bool
-needs_quotes(struct span text)
-{
-    for (size_t i = 0; i < text.size; i++) {
-        uint8_t byte = text.data[i];
-        bool joins = byte == '.' || byte == '-' || byte == '/' || byte == ' ';
-        bool inside = i > 0 && i + 1 < text.size;
-        if (!ascii_is_word(byte) && !(joins && inside)) {
-            return true;
-        }
-    }
-    return !yaml_is_text_when_plain(text);
-}
-
-/* What YAML takes for a line break, or does not allow unescaped. */
-static bool
-needs_escape(uint32_t character)
-{
-    return (character >= 0x7f && character < 0xa0) || character == 0x2028 || character == 0x2029 ||
-           character == 0xfeff || (character & 0xfffe) == 0xfffe;
-}
-
-static void
-add_character(struct buf *out, struct span character)
-{
-    char escaped[16];
-    uint32_t decoded = utf8_decode(character);
-    if (decoded == '"' || decoded == '\\') {
-        buf_add_text(out, "\\");
-        buf_add(out, character);
-    } else if (decoded == '\n') {
-        buf_add_text(out, "\\n");
-    } else if (decoded == '\t') {
-        buf_add_text(out, "\\t");
-    } else if (needs_escape(decoded)) {
-        (void)snprintf(escaped, sizeof(escaped), "\\U%08x", decoded);
-        buf_add_text(out, escaped);
-    } else {
-        buf_add(out, character);
-    }
-}
-
 static void
 add_text(struct buf *out, const char *text)
 {
-    struct span rest = span_from_text(text);
-    if (!needs_quotes(rest)) {
-        buf_add(out, rest);
-        return;
-    }
-    buf_add_text(out, "\"");
-    while (rest.size > 0) {
-        size_t size = utf8_sequence_size(rest, 0);
-        CHECK(size > 0);
-        add_character(out, span_part(rest, 0, size));
-        rest = span_after(rest, size);
-    }
-    buf_add_text(out, "\"");
+    yaml_write_styled(text, YAML_STYLE_CANONICAL, out);
 }
 
 /* ---- The order of keys ---- */

@@ -46,7 +46,7 @@ put_variable(struct replacement *replacement, const char *name, struct span fall
     } else if (value == NULL) {
         char hint[YAML_VARIABLE_SIZE_MAX + 48];
         snprintf(hint, sizeof(hint), "define it, or write ${%s:-default}", name);
-        fault(replacement, name, "is not defined in the environment", hint);
+        fault(replacement, name, YAML_UNDEFINED_TEXT, hint);
     } else {
         buf_add_text(replacement->out, value);
     }

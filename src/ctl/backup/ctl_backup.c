@@ -161,6 +161,10 @@ add_sibling_authority(struct backup *backup, const char *identity)
         !peering_has_issued(peer, root.text, tls->cert_file, tls->key_file)) {
         return true; /* another authority signs the sibling's request */
     }
+    if (!is_issued && peer->is_dry) {
+        ctl_warn(peer->ctl, "%s would also get a new authority", peer->sibling);
+        return true;
+    }
     (void)mkdir(folder.text, 0700);
     if (!is_issued && !tls_issue_create_certificate(&request, &reason)) {
         (void)rmdir(folder.text);
@@ -352,7 +356,7 @@ bundle_backup(struct peering *peer)
     bool done = (peer->sibling == NULL ||
                     (add_sibling_identity(&backup) && add_sibling_names(&backup, history))) &&
                 add_files(&backup) && add_state(&backup) && bundle_write(peer, bundle) &&
-                (peer->sibling == NULL || write_history(&backup, history));
+                (peer->sibling == NULL || peer->is_dry || write_history(&backup, history));
     int code = done ? report(&backup, is_piped, json_array_size(history) == 1) : APP_FAILED;
     json_decref(history);
     json_decref(backup.outside);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/yaml/yaml_edit.h"
 #include "ctl/backup/ctl_bundle.h"
 #include "host/ws/http_host.h"
 
@@ -20,7 +21,7 @@ replace_part(json_t *text, const char *at, size_t size, const char *replacement)
 
 struct value {
     struct ctl_path text; /* empty: the key is absent */
-    const char *at;       /* in the file's text; NULL: it is not written there as it reads */
+    bool is_item;         /* of a list */
 };
 
 /* The value of SECTION.KEY, or the first item of a list. `section` may be NULL. */
@@ -34,17 +35,8 @@ find(const json_t *text, const char *section, const char *key,
     const struct yaml_node *node = doc == NULL ? NULL : yaml_doc_root(doc);
     node = yaml_find(section == NULL ? node : yaml_find(node, section), key);
     node = node != NULL && node->kind == YAML_SEQUENCE ? node->first : node;
-    struct value value = { ctl_path("%s", node == NULL || node->no_value ? "" : node->text), NULL };
-    const char *line = json_string_value(text);
-    for (uint32_t i = 1; node != NULL && i < node->line; i++) {
-        line += strcspn(line, "\n");
-        line += line[0] == '\n';
-    }
-    size_t size = strcspn(line, "\n");
-    if (value.text.text[0] != '\0' && node->column <= size) {
-        value.at = memmem(
-            &line[node->column - 1], size + 1 - node->column, node->text, strlen(node->text));
-    }
+    const struct value value = { ctl_path("%s", node == NULL || node->no_value ? "" : node->text),
+        node != NULL && node->key == NULL };
     yaml_doc_free(doc);
     yaml_errors_destroy(&errors);
     return value;
@@ -56,17 +48,26 @@ set(const struct peering *peer, json_t *text, const char *section, const char *k
     const char *replacement)
 {
     const struct value value = find(text, section, key, NULL);
-    if (value.at == NULL) {
-        return peering_fail(peer,
-            "nothing was changed: cannot set %s; the saved configuration needs it as plain text on "
-            "one line, in UTF-8",
-            key);
-    }
-    /* The brackets of an IPv6 address need quotes. */
-    bool needs_quotes = strchr("'\"", value.at[-1]) == NULL && strchr(replacement, '[') != NULL;
-    replace_part(text, value.at, strlen(value.text.text),
-        ctl_path(needs_quotes ? "'%s'" : "%s", replacement).text);
-    return true;
+    const struct ctl_path path = ctl_path("%s%s%s%s", section == NULL ? "" : section,
+        section == NULL ? "" : ".", key, value.is_item ? ".0." : "");
+    struct buf file = ctl_buf(SIZE_MAX);
+    struct buf scalar = ctl_buf(SIZE_MAX);
+    buf_add(&file, peering_span(text));
+    /* The replacement may contain variables of the old value, which must stay variables. */
+    yaml_write_styled(replacement,
+        strchr(replacement, '$') != NULL                               ? YAML_STYLE_CANONICAL
+        : yaml_has_special_characters(replacement, YAML_STYLE_LISTING) ? YAML_STYLE_FILE
+                                                                       : YAML_STYLE_LISTING,
+        &scalar);
+    buf_add_u8(&scalar, '\0');
+    bool done = value.text.text[0] != '\0' && !scalar.overflowed &&
+                yaml_edit_file(&file, path.text, (const char *)scalar.data) &&
+                json_string_setn_nocheck(text, (const char *)file.data, file.size) == 0;
+    buf_destroy(&scalar);
+    buf_destroy(&file);
+    return done ||
+           peering_fail(peer,
+               "nothing was changed: cannot set %s; the saved configuration needs that key", key);
 }
 
 /* Wildcards and variables stay, and no port but the cluster's is opened to the network if it was on loopback. */

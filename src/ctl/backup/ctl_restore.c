@@ -15,9 +15,11 @@
 #include "ctl/backup/ctl_bundle.h"
 #include "ctl/common/ctl_carry.h"
 #include "ctl/common/ctl_http.h"
+#include "ctl/common/ctl_line_diff.h"
 #include "ctl/common/ctl_problems.h"
 #include "ctl/common/ctl_siblings.h"
 #include "ctl/init/ctl_init.h"
+#include "ctl/policy/ctl_policy_differences.h"
 #include "host/system/whole_file.h"
 
 struct restore {
@@ -107,6 +109,9 @@ prepare(struct restore *restore)
     peer->record = json_load_file(ctl_path_beside(peer->config_file, BUNDLE_RECORD).text, 0, NULL);
     restore->is_update = restore->sibling[0] != '\0' &&
                          strcmp(restore->sibling, ctl_text(peer->record, "bridge")) == 0;
+    if (peer->is_dry && !restore->is_update) {
+        return peering_fail(peer, "--dry-run needs the files of a sibling that is set up here");
+    }
     if (restore->is_update) {
         note_present(restore);
         peer->host =
@@ -463,6 +468,9 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
     }
     if (restore->is_update) {
         print_update(restore, links);
+        if (ctl_policy_differences_any(peer->effect)) {
+            ctl_policy_differences_print(peer->effect, stdout);
+        }
         (void)fputs(reload == PEERING_RELOADED ? "The bridge has reloaded.\n"
                                                : peering_effect_text(peer, reload),
             stdout);
@@ -536,6 +544,55 @@ report(const struct restore *restore, enum peering_reload reload)
                : APP_OK;
 }
 
+static bool
+is_policy(const struct config_bridge *config, const char *path)
+{
+    bool is_found = false;
+    for (size_t i = 0; config != NULL && i < config->policy_set.file_count; i++) {
+        const struct policy_yaml *policy = config->policy_set.files[i]->loaded;
+        is_found = is_found || ctl_is_same_file(yaml_doc_name(policy->doc), path);
+        for (size_t k = 0; k < policy->included_count; k++) {
+            is_found = is_found || ctl_is_same_file(yaml_doc_name(policy->included[k]), path);
+        }
+    }
+    return is_found;
+}
+
+/* For --dry-run. Only policies are shown as a diff, since other files may hold secrets. */
+static int
+report_plan(const struct restore *restore)
+{
+    struct peering *peer = restore->peer;
+    int code = json_array_size(peer->kept) > 0 ? APP_DIFFERENT : APP_OK;
+    if (peer->ctl->json) {
+        ctl_print_json(json_pack("{s:b,s:s,s:O,s:O,s:b}", "ok", true, "bridge", restore->sibling,
+            "changed", restore->changes, "kept", peer->kept, "in_effect", false));
+        return code;
+    }
+    peer->config = peering_load_config(peer);
+    CTL_EACH (change, restore->changes) {
+        const char *name = json_string_value(change);
+        const json_t *text = json_object_get(restore->bundle.texts, name);
+        const struct ctl_path path = path_of(restore, name);
+        ctl_print_line("Would %s %s",
+            json_object_get(restore->bundle.files, name) == NULL ? "remove" : "write", name);
+        if (text != NULL && is_policy(peer->config, path.text)) {
+            json_t *present = peering_read_text(peer, path.text);
+            struct buf diff = ctl_buf(SIZE_MAX);
+            ctl_line_diff(peering_span(present), peering_span(text), &diff);
+            (void)printf("%.*s", SPAN_ARGS(buf_span(&diff)));
+            buf_destroy(&diff);
+            json_decref(present);
+        }
+    }
+    CTL_EACH (path, peer->kept) {
+        ctl_print_line(
+            "%s was edited here and would stay; --force replaces it.", json_string_value(path));
+    }
+    (void)fputs(json_array_size(restore->changes) == 0 ? "No file would change.\n" : "", stdout);
+    return code;
+}
+
 int
 bundle_restore(struct peering *peer)
 {
@@ -549,14 +606,18 @@ bundle_restore(struct peering *peer)
         .blocked = json_object(),
         .lost = json_object() };
     int code = APP_FAILED;
-    if (bundle_read(peer, &restore.bundle) && prepare(&restore) && take_state(&restore) &&
-        plan(&restore) && write_files(&restore) && make_certificate(&restore)) {
+    bool is_read = bundle_read(peer, &restore.bundle);
+    peering_lock(peer);
+    bool is_planned = is_read && prepare(&restore) && take_state(&restore) && plan(&restore);
+    if (is_planned && !peer->is_dry && write_files(&restore) && make_certificate(&restore)) {
         peer->config = peering_load_config(peer);
     }
     enum peering_reload reload = peer->config == NULL ? PEERING_REFUSED
                                  : restore.is_update  ? peering_apply(peer)
                                                       : PEERING_NOT_RUNNING;
-    if (reload == PEERING_REFUSED) {
+    if (is_planned && peer->is_dry) {
+        code = report_plan(&restore);
+    } else if (reload == PEERING_REFUSED) {
         ctl_changes_undo(&peer->changes);
     } else if (finish(&restore)) {
         code = report(&restore, reload);

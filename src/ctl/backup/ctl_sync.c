@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "admin/common/admin_json.h"
+#include "base/printable.h"
 #include "base/shell_quote.h"
 #include "ctl/backup/ctl_bundle.h"
 #include "ctl/common/ctl_carry.h"
@@ -27,8 +28,10 @@ struct sync {
     const struct peering *peer;
     const char *only; /* this sibling; NULL: all */
     bool replaces_edits;
-    bool is_verbose; /* print what a sibling says also after a success */
+    bool is_verbose; /* the verb is `sync`, which prints all that siblings say and compares them */
     json_t *results;
+    const char *words; /* for mpregctl there, in place of `restore`; or NULL */
+    FILE *out;         /* for people */
 };
 
 static void
@@ -48,7 +51,12 @@ write_remote_line(const struct sync *sync, struct buf *line)
     const char *program = ctl_setting(ctl_option(peer->ctl, "remote"), "MPREG_REMOTE");
     program = program == NULL ? "mpregctl" : program;
     buf_add_text(line, program);
-    buf_add_text(line, " restore -");
+    if (sync->words != NULL) {
+        buf_add_u8(line, ' ');
+        buf_add(line, span_from(sync->words, strlen(sync->words) + 1));
+        return;
+    }
+    buf_add_text(line, peer->is_dry ? " restore - --dry-run" : " restore -");
     add_option(line, " --address ", peer->host);
     add_option(line, " --seed ", peer->seed);
     buf_add_text(line, sync->replaces_edits ? " --force" : "");
@@ -112,7 +120,27 @@ run_ssh(const struct sync *sync, const char *sibling, struct span bundle, struct
     return code;
 }
 
-/* Write the sibling's bundle, and have it restored there. Returns the exit code of the step that has done worse. */
+/* Whether the bridge uses its files. A stopped bridge cannot say, so the operator must. */
+static bool
+check_in_use(const struct sync *sync, const struct peering *source)
+{
+    struct ctl_local local;
+    struct reason why;
+    const struct ctl *bridge = peering_find_bridge(source, &local);
+    reason_set(&why, "this bridge does not answer, so its files may be a draft or rolled back; "
+                     "start it, or check them and run mpregctl sync --files-only");
+    bool is_in_use = bridge == NULL ? sync->peer->files_only || sync->peer->host != NULL ||
+                                          source->config->admin.listen.port == 0
+                                    : peering_uses_policy_files(bridge, NULL, &why) &&
+                                          peering_has_no_draft(bridge, &why);
+    if (!is_in_use && why.text[0] != '\0') {
+        (void)fprintf(sync->is_verbose ? stderr : sync->out, "No files are sent to %s: %s.\n",
+            source->sibling, why.text);
+    }
+    return is_in_use;
+}
+
+/* Write the sibling's bundle, and have it restored there. Returns the worse exit code of the two. */
 static int
 send_files(const struct sync *sync, const char *sibling, struct buf *said)
 {
@@ -120,23 +148,38 @@ send_files(const struct sync *sync, const char *sibling, struct buf *said)
     struct ctl plain = *sync->peer->ctl;
     struct peering source = { .ctl = &plain,
         .config_file = sync->peer->config_file,
-        .config = sync->peer->config,
         .authority = sync->peer->authority,
         .sibling = sibling,
+        .is_dry = sync->peer->is_dry,
         .has_bundle = true,
         .changes = { .ctl = &plain } };
     plain.json = false;
     mem_init(&source.mem, SIZE_MAX);
     buf_init(&source.text, &source.mem, BUNDLE_SIZE_MAX);
-    int made = bundle_backup(&source);
+    peering_lock(&source);
+    source.config = peering_load_config(&source);
+    int made =
+        source.config != NULL && check_in_use(sync, &source) ? bundle_backup(&source) : APP_FAILED;
+    peering_unlock();
     int code = made == APP_FAILED ? made : run_ssh(sync, sibling, buf_span(&source.text), said);
+    config_bridge_free(source.config);
     buf_destroy(&source.text);
     return code == APP_OK ? made : code;
 }
 
 static const char *
-describe_result(int code)
+describe_result(const struct sync *sync, int code)
 {
+    bool has_run = code == APP_OK || code == APP_DIFFERENT;
+    if (sync->words != NULL) {
+        return has_run ? "has run the same command"
+                       : "could not run the same command; see --ssh and --remote";
+    }
+    if (sync->peer->is_dry) {
+        return has_run             ? "was compared, and is unchanged"
+               : code == APP_USAGE ? "cannot be compared: --dry-run needs 0.8.0 there"
+                                   : "cannot be compared";
+    }
     return code == APP_OK          ? "has the files"
            : code == APP_DIFFERENT ? "was reached, but something is left to do"
            : code == EXIT_OF_SSH ? "lacks the files: ssh cannot log in to a host of that name; see "
@@ -146,46 +189,72 @@ describe_result(int code)
                : "lacks the files; correct the error above, and run mpregctl sync again";
 }
 
+json_t *
+ctl_sync_find_result(const json_t *results, const char *sibling)
+{
+    CTL_EACH (item, results) {
+        if (ctl_is(item, "bridge", sibling)) {
+            return json_array_get(results, item_at);
+        }
+    }
+    return NULL;
+}
+
+/* Print and record how ssh has ended. Returns APP_OK, APP_DIFFERENT or APP_FAILED. */
+static int
+report(const struct sync *sync, const char *sibling, int code, struct span said)
+{
+    /* A repeated command exits with 2 while further siblings lack it. The caller checks the result. */
+    code = sync->words != NULL && code == APP_DIFFERENT ? APP_OK : code;
+    int result = code == APP_OK || code == APP_DIFFERENT ? code : APP_FAILED;
+    (void)fprintf(sync->out, "Sibling %s %s.\n", sibling, describe_result(sync, code));
+    for (struct span rest = said;
+         !sync->peer->ctl->json && (sync->is_verbose || code != APP_OK) && rest.size > 0;) {
+        struct buf line = ctl_buf(SIZE_MAX);
+        printable_add(&line, span_take_until(&rest, '\n'), 0);
+        (void)fprintf(sync->out, "    %.*s\n", SPAN_ARGS(buf_span(&line)));
+        buf_destroy(&line);
+    }
+    json_t *earlier = ctl_sync_find_result(sync->results, sibling);
+    json_t *item = json_pack("{s:s,s:s,s:o}", "bridge", sibling, "result",
+        result == APP_OK       ? "done"
+        : result == APP_FAILED ? "failed"
+                               : "incomplete",
+        "output", admin_text(said));
+    (void)(earlier == NULL ? json_array_append_new(sync->results, item)
+                           : json_object_update_new(earlier, item));
+    return result;
+}
+
 /* Returns APP_OK, APP_DIFFERENT or APP_FAILED. */
 static int
 carry_to(const struct sync *sync, const char *sibling)
 {
-    const struct ctl *ctl = sync->peer->ctl;
     const struct ctl_path history =
         ctl_path_beside(sync->peer->config_file, ctl_path(SIBLINGS_FOLDER "/%s", sibling).text);
     bool is_new = access(history.text, F_OK) != 0;
-    struct buf said = ctl_buf(PEERING_TEXT_SIZE_MAX);
+    struct buf said = ctl_buf(CTL_HTTP_BODY_MAX);
     int code = send_files(sync, sibling, &said);
-    int result = code == APP_OK || code == APP_DIFFERENT ? code : APP_FAILED;
+    int result = report(sync, sibling, code, buf_span(&said));
     /* The bridge would otherwise wait for a sibling that was never set up. */
     if (is_new && result == APP_FAILED) {
         (void)unlink(history.text);
     }
-    (void)fprintf(ctl->json ? stderr : stdout, "Sibling %s %s.\n", sibling, describe_result(code));
-    for (struct span rest = buf_span(&said);
-         !ctl->json && (sync->is_verbose || code != APP_OK) && rest.size > 0;) {
-        const struct span line = span_take_until(&rest, '\n');
-        ctl_print_line("    %.*s", SPAN_ARGS(line));
-    }
-    (void)json_array_append_new(
-        sync->results, json_pack("{s:s,s:s,s:o}", "bridge", sibling, "result",
-                           result == APP_OK       ? "done"
-                           : result == APP_FAILED ? "failed"
-                                                  : "incomplete",
-                           "output", admin_text(buf_span(&said))));
     buf_destroy(&said);
     return result;
 }
 
-static json_t *
-find_result(const struct sync *sync, const char *sibling)
+void
+ctl_sync_run_there(
+    const struct peering *peer, const char *sibling, const char *words, json_t *results, FILE *out)
 {
-    CTL_EACH (item, sync->results) {
-        if (ctl_is(item, "bridge", sibling)) {
-            return json_array_get(sync->results, item_at);
-        }
-    }
-    return NULL;
+    const struct sync sync = { .peer = peer, .results = results, .words = words, .out = out };
+    struct buf said = ctl_buf(CTL_HTTP_BODY_MAX);
+    /* A valid name cannot be an option of ssh. */
+    int code = ctl_init_check_name(sibling) == NULL ? run_ssh(&sync, sibling, SPAN(""), &said)
+                                                    : APP_FAILED;
+    (void)report(&sync, sibling, code, buf_span(&said));
+    buf_destroy(&said);
 }
 
 /* Name the siblings that differ although they have got the files, and those that get none from here. Returns their number. */
@@ -204,12 +273,12 @@ name_remaining(const struct sync *sync, json_t *expected)
     size_t count = 0;
     json_object_foreach(differing, name, is_known)
     {
-        json_t *result = find_result(sync, name);
+        json_t *result = ctl_sync_find_result(sync->results, name);
         bool differs = running != NULL && json_is_true(is_known);
         if (differs && ctl_is(result, "result", "done")) {
             (void)fprintf(peer->ctl->json ? stderr : stdout,
-                "Sibling %s still differs. If a file was edited there: mpregctl sync --force. If a "
-                "bridge does not use its files: mpregctl policy reload.\n",
+                "Sibling %s still differs: it has an edited file, or an applied policy. To see "
+                "what --force would replace: mpregctl sync --force --dry-run\n",
                 name);
             (void)json_object_set_new(result, "result", json_string("differs"));
             count++;
@@ -246,15 +315,15 @@ carry(const struct sync *sync)
             code = code == APP_FAILED || result == APP_OK ? code : result;
         }
     }
-    size_t remaining = name_remaining(sync, expected);
+    size_t remaining = sync->is_verbose && !peer->is_dry ? name_remaining(sync, expected) : 0;
     json_decref(expected);
     return code == APP_OK && remaining > 0 ? APP_DIFFERENT : code;
 }
 
-int
-ctl_sync_all(const struct peering *peer, json_t *results)
+void
+ctl_sync_all(const struct peering *peer, json_t *results, FILE *out)
 {
-    return carry(&(struct sync){ .peer = peer, .results = results });
+    (void)carry(&(struct sync){ .peer = peer, .results = results, .out = out });
 }
 
 /* APP_OK, or the exit code. */
@@ -270,6 +339,10 @@ check_sibling(const struct peering *peer, const char *sibling)
     const char *fault = ctl_init_check_name(sibling);
     if (fault != NULL) {
         return options_fault(&ctl->line, "%s %s", value_quote(sibling).text, fault);
+    }
+    if (peer->is_dry && !ctl_carry_is_source(peer->config_file, sibling)) {
+        return ctl_fail(
+            ctl, "%s was not set up from here, so --dry-run has nothing to compare", sibling);
     }
     return peer->host != NULL || ctl_carry_is_source(peer->config_file, sibling)
                ? APP_OK
@@ -290,12 +363,12 @@ ctl_sync(struct ctl *ctl)
         .authority = ctl_option(ctl, "authority"),
         .host = ctl_option(ctl, "address"),
         .seed = ctl_option(ctl, "seed"),
+        .is_dry = ctl_option(ctl, "dry-run") != NULL,
         .has_bundle = true };
     int code = ctl_local_check_owner(ctl) ? check_sibling(&peer, ctl->argument) : APP_FAILED;
     if (code != APP_OK) {
         return code;
     }
-    peering_lock(&peer);
     /* A bundle needs the keys and tokens, so the configuration is loaded as without --files-only. */
     peer.config = peering_load_config(&peer);
     peer.files_only = ctl_option(ctl, "files-only") != NULL;
@@ -306,6 +379,7 @@ ctl_sync(struct ctl *ctl)
         .only = ctl->argument,
         .replaces_edits = ctl_option(ctl, "force") != NULL,
         .is_verbose = true,
+        .out = ctl->json ? stderr : stdout,
         .results = json_array() };
     code = carry(&sync);
     if (ctl->json) {
@@ -320,6 +394,7 @@ ctl_sync(struct ctl *ctl)
 
 const struct command_option ctl_sync_options[] = {
     CTL_SSH_OPTIONS,
+    { 'n', "dry-run", NULL, COMMAND_TEXT, NULL, "show what would change at each sibling" },
     { 0, "force", NULL, COMMAND_TEXT, NULL,
         "replace files that were edited there, and keep numbered copies" },
     { 0, "files-only", NULL, COMMAND_TEXT, NULL,

@@ -10,9 +10,16 @@ extern const struct command_option ctl_sync_options[];
 int ctl_sync(struct ctl *ctl);
 
 /*
- * For --all of another verb: carry the files to each sibling, and name those that still differ. Appends {bridge, result, output}
- * to `results`, and returns the exit code of sync.
+ * For --all of another verb: carry the files to each sibling that gets them from here, if they are
+ * in use. Appends {bridge, result, output} to `results`, and the lines for people to `out`.
  */
-int ctl_sync_all(const struct peering *peer, json_t *results);
+void ctl_sync_all(const struct peering *peer, json_t *results, FILE *out);
+
+/* Run mpregctl on a sibling with these shell words, and report in the same way. */
+void ctl_sync_run_there(
+    const struct peering *peer, const char *sibling, const char *words, json_t *results, FILE *out);
+
+/* The item of `results` for a sibling, or NULL. */
+json_t *ctl_sync_find_result(const json_t *results, const char *sibling);
 
 #endif

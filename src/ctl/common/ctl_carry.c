@@ -55,6 +55,15 @@ ctl_carry_find_differing(const struct ctl *ctl)
 }
 
 void
+ctl_carry_print_command(const char *config_file, FILE *out)
+{
+    const struct ctl ordinary = { .config_file = NULL };
+    bool is_default = ctl_is_same_file(config_file, ctl_local_config_file(&ordinary));
+    (void)fprintf(out, "To carry the change over: mpregctl sync%s%s\n",
+        is_default ? "" : " --config ", is_default ? "" : shell_quote_path(config_file).text);
+}
+
+void
 ctl_carry_print_differing(const struct ctl *ctl, const char *config_file, json_t *names)
 {
     FILE *out = ctl->json ? stderr : stdout;
@@ -73,10 +82,7 @@ ctl_carry_print_differing(const struct ctl *ctl, const char *config_file, json_t
                 : " It does not get its files from here, so make the same change there.");
     }
     if (can_sync) {
-        const struct ctl ordinary = { .config_file = NULL };
-        bool is_default = ctl_is_same_file(config_file, ctl_local_config_file(&ordinary));
-        (void)fprintf(out, "To carry the change over: mpregctl sync%s%s\n",
-            is_default ? "" : " --config ", is_default ? "" : shell_quote_path(config_file).text);
+        ctl_carry_print_command(config_file, out);
     }
 }
 

@@ -11,6 +11,9 @@ bool ctl_carry_is_source(const char *config_file, const char *sibling);
 /* Ask the running siblings. Returns {NAME: true} for those with other partners or policies, and false for those that cannot be asked. */
 MUST_CHECK json_t *ctl_carry_find_differing(const struct ctl *ctl);
 
+/* Print the line that advises `mpregctl sync`. */
+void ctl_carry_print_command(const char *config_file, FILE *out);
+
 /* Print such names, and what to do. `config_file` is NULL for a change that is not in the files. With -o json the lines go to standard error. */
 void ctl_carry_print_differing(const struct ctl *ctl, const char *config_file, json_t *names);
 

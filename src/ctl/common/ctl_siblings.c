@@ -181,3 +181,38 @@ ctl_siblings_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner), vo
     ctl->bridges = NULL;
     return code;
 }
+
+int
+ctl_siblings_show_each(
+    const struct ctl *ctl, json_t *(*show)(struct ctl *ctl, void *owner), void *owner)
+{
+    json_t *bridges = ctl_siblings_list(ctl);
+    json_t *items = json_array();
+    int code = bridges == NULL ? APP_FAILED : APP_OK;
+    CTL_EACH (bridge, bridges) {
+        struct ctl passed = through(ctl, bridge);
+        const char *error = ctl_text(bridge, "error");
+        passed.all = false;
+        if (!ctl->json) {
+            (void)fputs(bridge_at == 0 ? "" : "\n", stdout);
+            ctl_print_line("On %s:", ctl_text(bridge, "bridge"));
+        }
+        json_t *item = error[0] == '\0' ? show(&passed, owner) : NULL;
+        if (item == NULL) {
+            error = error[0] != '\0' ? error : "it lacks that link, or is older than 0.8.0";
+            item = json_pack("{s:s}", "error", error);
+            code = APP_DIFFERENT;
+        }
+        if (error[0] != '\0' && !ctl->json) {
+            ctl_print_line("%s cannot be asked: %s", ctl_text(bridge, "bridge"), error);
+        }
+        (void)json_object_set(item, "bridge", ctl_at(bridge, "bridge"));
+        (void)json_array_append_new(items, item);
+    }
+    if (ctl->json && code != APP_FAILED) {
+        ctl_print_answer(ctl, json_pack("{s:O}", "bridges", items), "bridges");
+    }
+    json_decref(items);
+    json_decref(bridges);
+    return code;
+}

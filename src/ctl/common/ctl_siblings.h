@@ -21,6 +21,13 @@ void ctl_siblings_trim(json_t *bridge);
  */
 int ctl_siblings_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner), void *owner);
 
+/*
+ * Call `show` for each bridge, with a `ctl` that asks it, and below its name. `show` returns its
+ * JSON output, or NULL if the bridge has not answered. Returns the exit code.
+ */
+int ctl_siblings_show_each(
+    const struct ctl *ctl, json_t *(*show)(struct ctl *ctl, void *owner), void *owner);
+
 /* As ctl_get(), from one bridge. NULL: reported, or noted in the member "error" of `bridge`. */
 MUST_CHECK json_t *ctl_siblings_get(
     const struct ctl *ctl, json_t *bridge, const char *path, const char *query);

@@ -182,6 +182,7 @@ read_options(struct peering *peer)
     peer->out = ctl_option(ctl, "out");
     peer->only_dials = ctl_option(ctl, "dial") != NULL;
     peer->files_only = ctl_option(ctl, "files-only") != NULL;
+    peer->is_dry = ctl_option(ctl, "dry-run") != NULL;
     peer->force = ctl_option(ctl, "force") != NULL;
     if (peer->files_only && ctl->all) {
         ctl->exit_code =
@@ -249,11 +250,12 @@ peering_run(struct ctl *ctl, int (*verb)(struct peering *peer))
         .addresses = json_array(),
         .changes = { .ctl = ctl, .log = json_array() },
         .kept = json_array(),
+        .effect = json_object(),
         .terms = json_pack("{s:[],s:[]}", "export", "import") };
     peer.has_bundle =
         ctl->command->options == ctl_backup_options || ctl->command->options == ctl_restore_options;
     size_t size_max = peer.has_bundle ? BUNDLE_SIZE_MAX : PEERING_TEXT_SIZE_MAX;
-    mem_init(&peer.mem, peer.has_bundle ? SIZE_MAX : 8 * size_max);
+    mem_init(&peer.mem, peer.has_bundle ? SIZE_MAX : YAML_MEMORY_MAX);
     buf_init(&peer.text, &peer.mem, size_max);
     if (read_options(&peer)) {
         peering_terms_warn(&peer);
@@ -269,6 +271,7 @@ peering_run(struct ctl *ctl, int (*verb)(struct peering *peer))
     json_decref(peer.record);
     json_decref(peer.changes.log);
     json_decref(peer.kept);
+    json_decref(peer.effect);
     config_bridge_free(peer.config);
     return ctl->exit_code;
 }
@@ -358,6 +361,7 @@ const struct command_option ctl_restore_options[] = {
     { 0, "address", "IP", COMMAND_TEXT, NULL, "the address of this host, if it is another one" },
     { 0, "seed", "URL", COMMAND_TEXT, NULL, "a node of the cluster, in place of the first seed" },
     { 0, "force", NULL, COMMAND_TEXT, NULL, "replace files that differ, and keep numbered copies" },
+    { 'n', "dry-run", NULL, COMMAND_TEXT, NULL, "on a sibling: show what an update would change" },
     FILES_ONLY_OPTION,
     { .name = NULL },
 };

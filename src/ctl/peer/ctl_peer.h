@@ -33,7 +33,9 @@ struct peering {
     bool ignores_guard; /* guard.withdraw_max, in a reload */
     bool only_dials;
     bool files_only;
-    bool has_bundle; /* the verb is `backup` or `restore` */
+    bool is_dry;              /* --dry-run */
+    bool edits_only_policies; /* the verb is `share` or `unshare` */
+    bool has_bundle;          /* the verb is `backup` or `restore` */
     uint64_t wait_ns;
     uint64_t expires_ns;
     unsigned bridge_max; /* max_bridges of a new link */
@@ -45,6 +47,7 @@ struct peering {
     json_t *pending; /* PEERING_PENDING of the partner; NULL: none */
     json_t *record;  /* PEERING_RECORD of the partner; empty: none */
     json_t *kept;    /* [PATH] of files whose edits were preserved */
+    json_t *effect;  /* an object for /v1/policy/differences after a reload; or NULL */
     struct ctl_changes changes;
     struct mem mem;
     struct buf text; /* of the file that is being read or written */
@@ -220,13 +223,26 @@ MUST_CHECK bool peering_write_addresses(struct peering *peer, const struct confi
 /* Let the link accept dials at the addresses of peer->own, unless those keys were edited. */
 MUST_CHECK bool peering_write_accept(struct peering *peer, const struct config_link *link);
 
-/* ---- ctl_peer_bridge.c ---- */
+/* ---- ctl_peer_config.c ---- */
 
 /* Read the configuration and check its policies; errors are printed. `peer --files-only` needs no private key or token. */
 MUST_CHECK struct config_bridge *peering_load_config(const struct peering *peer);
 
-/* Wait for other commands that hold this lock on the configuration, and hold it until the process ends. */
+/* ---- ctl_peer_bridge.c ---- */
+
+/* Wait for the lock on the configuration. Release it before waiting for a person or for ssh. */
 void peering_lock(const struct peering *peer);
+void peering_unlock(void);
+
+/* The running bridge, in `local`; it reports no failures. NULL as for peering_get(). */
+struct ctl *peering_find_bridge(const struct peering *peer, struct ctl_local *local);
+
+/* Whether a link, or with NULL each link, has no applied or rolled back policy. If not, see *why. */
+MUST_CHECK bool peering_uses_policy_files(
+    const struct ctl *bridge, const char *link, struct reason *why);
+
+/* Whether a reload would change nothing. If not, see *why; it is empty after a reported failure. */
+MUST_CHECK bool peering_has_no_draft(const struct ctl *bridge, struct reason *why);
 
 /*
  * A member of the running bridge's answer; `from_all` adds the siblings' lists, and an item with `bridge` and `error` for each

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_peer_bridge.c - the bridge that gets a partner: its configuration, and the running program. */
+/* ctl_peer_bridge.c - the running bridge whose files a command changes, and the lock on them. */
 #include <errno.h>
 #include <string.h>
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <unistd.h>
 
 #include "ctl/common/ctl_carry.h"
 #include "ctl/common/ctl_keys.h"
@@ -12,101 +13,88 @@
 #include "ctl/common/ctl_socket.h"
 #include "ctl/peer/ctl_peer.h"
 #include "ctl/policy/ctl_policy_change.h"
+#include "ctl/policy/ctl_policy_differences.h"
 
-/* Whether `error` is about the file that `key` of `group` names. `path` is NULL if the key itself is wrong. */
-static bool
-is_about_file(const struct yaml_error *error, const struct yaml_node *group, const char *key,
-    const char *path)
-{
-    if (path == NULL) {
-        return false;
-    }
-    const struct yaml_place place = yaml_place(yaml_find(group, key));
-    return place.line == error->place.line && place.column == error->place.column &&
-           strcmp(place.file, error->place.file) == 0;
-}
-
-static bool
-is_about_secret(const struct yaml_error *error, const struct config_bridge *config)
-{
-    const struct config_admin *admin = &config->admin;
-    bool found =
-        is_about_file(error, config->tls.yaml, "key_file", config->tls.key_file) ||
-        is_about_file(error, config->cluster.tls.yaml, "key_file", config->cluster.tls.key_file) ||
-        is_about_file(error, admin->tls.yaml, "key_file", admin->tls.key_file) ||
-        is_about_file(error, admin->yaml, "token_file", admin->token_file);
-    for (size_t i = 0; !found && i < admin->token_count; i++) {
-        found = is_about_file(error, admin->tokens[i].yaml, "token_file", admin->tokens[i].file);
-    }
-    return found;
-}
-
-/*
- * `errors` are those of a full load. Drops the ones about private keys and tokens, which a repository lacks or holds
- * encrypted. If no error is left, returns the configuration without its policies.
- */
-static struct config_bridge *
-load_without_secrets(const char *path, struct yaml_errors *errors)
-{
-    static struct yaml_errors others;
-    yaml_errors_init(&others);
-    struct config_bridge *config =
-        config_bridge_load(path, CONFIG_LOAD_PARTLY, &yaml_process_environment, &others);
-    yaml_errors_destroy(&others);
-    if (config == NULL || errors->more > 0) {
-        config_bridge_free(config);
-        return NULL;
-    }
-    for (size_t i = 0; i < errors->count; i++) {
-        const struct yaml_error *error = &errors->list[i];
-        if (!is_about_secret(error, config)) {
-            yaml_errors_add(&others, error->severity, error->place, "%s", error->message);
-            yaml_errors_hint(&others, "%s", error->hint);
-        }
-    }
-    yaml_errors_destroy(errors);
-    yaml_errors_append(errors, &others);
-    yaml_errors_destroy(&others);
-    if (errors->error_count > 0) {
-        config_bridge_free(config);
-        return NULL;
-    }
-    return config;
-}
-
-struct config_bridge *
-peering_load_config(const struct peering *peer)
-{
-    static struct yaml_errors errors;
-    yaml_errors_init(&errors);
-    struct config_bridge *config =
-        config_bridge_load(peer->config_file, CONFIG_LOAD_ALL, &yaml_process_environment, &errors);
-    if (config == NULL && peer->files_only && strcmp(peer->ctl->command->name, "restore") != 0) {
-        config = load_without_secrets(peer->config_file, &errors);
-    }
-    if (config == NULL) {
-        yaml_errors_print(&errors, stderr);
-        bool may_omit_secrets = !peer->files_only && !peer->has_bundle;
-        struct config_bridge *rest =
-            may_omit_secrets ? load_without_secrets(peer->config_file, &errors) : NULL;
-        (void)ctl_fail(peer->ctl, "nothing was changed: the configuration has errors%s",
-            rest == NULL ? "" : "; in a folder without keys and tokens, add --files-only");
-        config_bridge_free(rest);
-    }
-    yaml_errors_destroy(&errors);
-    return config;
-}
+static int lock_descriptor = -1;
 
 void
 peering_lock(const struct peering *peer)
 {
-    /* The descriptor stays open. A file that cannot be opened is reported when it is loaded. */
-    int descriptor = open(peer->config_file, O_RDONLY | O_CLOEXEC);
-    if (descriptor >= 0 && flock(descriptor, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-        (void)fprintf(stderr, "%s: waiting for another command that works on these files\n",
+    /* A file that cannot be opened is reported when it is loaded. */
+    peering_unlock();
+    lock_descriptor = open(peer->config_file, O_RDONLY | O_CLOEXEC);
+    if (lock_descriptor >= 0 && flock(lock_descriptor, LOCK_EX | LOCK_NB) != 0 &&
+        errno == EWOULDBLOCK) {
+        (void)fprintf(stderr,
+            "%s: waiting for another command that works on these files; lslocks names its "
+            "process\n",
             peer->ctl->program);
-        (void)flock(descriptor, LOCK_EX);
+        (void)flock(lock_descriptor, LOCK_EX);
     }
+}
+
+void
+peering_unlock(void)
+{
+    if (lock_descriptor >= 0) {
+        (void)close(lock_descriptor);
+    }
+    lock_descriptor = -1;
+}
+
+struct ctl *
+peering_find_bridge(const struct peering *peer, struct ctl_local *local)
+{
+    json_t *name = peering_get(peer, "/v1/status", "bridge", false);
+    bool runs = name != NULL && ctl_local_init(local, peer->ctl, &peer->config->admin);
+    json_decref(name);
+    local->ctl.quiet = true;
+    return runs ? &local->ctl : NULL;
+}
+
+bool
+peering_uses_policy_files(const struct ctl *bridge, const char *link, struct reason *why)
+{
+    json_t *status = ctl_get(bridge, "/v1/status", NULL);
+    reason_set(why, "%s", status == NULL ? "the bridge has stopped answering" : "");
+    CTL_EACH (name, ctl_at(status, "state.policy_differs")) {
+        if (json_is_string(name) && (link == NULL || strcmp(link, json_string_value(name)) == 0)) {
+            reason_set(why,
+                "link %s has an applied or rolled back policy, so its file is not in use; "
+                "first correct that file, check it with mpregctl policy diff, and reload",
+                json_string_value(name));
+        }
+    }
+    json_decref(status);
+    return why->text[0] == '\0';
+}
+
+bool
+peering_has_no_draft(const struct ctl *bridge, struct reason *why)
+{
+    char author[CTL_POLICY_AUTHOR_SIZE_MAX + 1];
+    struct ctl loud = *bridge;
+    loud.quiet = false;
+    ctl_write_author(author, sizeof(author));
+    json_t *trial =
+        ctl_reload_run(&loud, &(struct ctl_reload_request){ .author = author, .dry_run = true });
+    json_t *differences = ctl_is(trial, "outcome", "compared")
+                              ? ctl_get(bridge, "/v1/policy/differences", NULL)
+                              : NULL;
+    bool differs = differences == NULL || ctl_policy_differences_any(differences);
+    CTL_EACH (change, ctl_at(trial, "changes")) {
+        /* Equal values mean new contents of a file, such as a renewed certificate. */
+        differs = differs || (!ctl_flag(change, "needs_restart") &&
+                                 !ctl_is(change, "after", ctl_text(change, "before")));
+    }
+    reason_set(why, "%s",
+        trial == NULL ? ""
+                      : "the files have other changes that are not in use; see mpregctl reload "
+                        "--dry-run, and reload first");
+    (void)ctl_end_change(&loud, APP_FAILED);
+    json_decref(differences);
+    json_decref(trial);
+    return !differs;
 }
 
 json_t *
@@ -187,6 +175,11 @@ peering_apply(const struct peering *peer)
         .force = peer->ignores_guard };
     json_t *answer = ctl_reload_run(&local.ctl, &request);
     bool applied = ctl_is(answer, "outcome", "applied");
+    if (applied && peer->effect != NULL) {
+        struct ctl quiet = local.ctl;
+        quiet.quiet = true;
+        (void)json_object_update_new(peer->effect, ctl_get(&quiet, "/v1/policy/differences", NULL));
+    }
     (void)ctl_end_change(&local.ctl, applied ? APP_OK : APP_FAILED);
     if (answer == NULL) {
         (void)fprintf(stderr,

@@ -6,7 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config/policy/policy_edit.h"
+#include "config/policy/policy_draft.h"
+#include "config/yaml/yaml_edit.h"
 #include "ctl/init/ctl_init.h"
 #include "ctl/peer/ctl_peer.h"
 #include "host/system/whole_file.h"
@@ -117,73 +118,39 @@ peering_write_json(struct peering *peer, const char *path, const json_t *json)
     return peering_write_text(peer, path, path);
 }
 
-/* Begin a line of a rule with `text`. Those of a section are indented one level more. */
+/* Append one direction of a section to the policy in peer->text. */
 static void
-add_indented(struct buf *out, enum policy_subject subject, const char *text)
+add_rules(struct peering *peer, enum policy_subject subject, enum policy_direction side)
 {
-    buf_add_text(out, subject == POLICY_FUNCTIONS ? "" : "  ");
-    buf_add_text(out, text);
-}
-
-static void
-add_name(struct buf *out, enum policy_subject subject, const char *key, const char *name)
-{
-    add_indented(out, subject, key);
-    buf_add_text(out, policy_subject_noun(subject));
-    peering_add_line(out, ": ", name, "}\n");
-}
-
-/* The last lines of a rule. */
-static void
-add_actions(struct peering *peer, enum policy_subject subject, const char *direction)
-{
-    struct buf *out = &peer->text;
-    if (peering_terms_allow_replies(peer, subject, direction)) {
-        add_indented(out, subject, "      replies: true\n");
-    }
-    if (peering_terms_keep(peer, subject) != NULL) {
-        add_indented(out, subject, "      keep: {");
-        peering_add_line(out, "for: ", peering_terms_keep(peer, subject), "}\n");
-    }
-    add_indented(out, subject, "      action: accept\n");
-}
-
-static void
-add_rules(struct peering *peer, enum policy_subject subject, const char *direction)
-{
+    const char *direction = policy_side_name(POLICY_FUNCTIONS, side);
     const struct reason prefix = peering_terms_prefix(peer, subject, direction);
-    struct buf *out = &peer->text;
-    const json_t *patterns = peering_terms_patterns(peer, subject, direction);
-    const json_t *origins =
-        strcmp(direction, "export") == 0 ? peering_terms_patterns(peer, subject, "transit") : NULL;
-    peering_add_line(out, subject == POLICY_FUNCTIONS ? "\n" : "  ", direction, ":\n");
-    add_indented(out, subject,
-        json_array_size(patterns) + json_array_size(origins) == 0 ? "  rules: []\n" : "  rules:\n");
-    for (size_t i = 0; i < json_array_size(patterns); i++) {
-        const char *pattern = json_string_value(json_array_get(patterns, i));
-        add_indented(out, subject, "    - id: ");
-        peering_add_line(out, "", direction, "-");
-        buf_add_decimal(out, i + 1);
-        buf_add_u8(out, '\n');
-        if (pattern != NULL && prefix.text[0] != '\0') {
-            const struct policy_renaming renaming = policy_edit_renaming(pattern, prefix.text);
-            add_name(out, subject, "      match: {", renaming.match.text);
-            add_name(out, subject, "      set: {", renaming.template.text);
-        } else {
-            add_name(out, subject, "      match: {", pattern == NULL ? "" : pattern);
+    const char *const terms[] = { direction, "transit" };
+    struct buf rules = ctl_buf(PEERING_TEXT_SIZE_MAX);
+    buf_add_u8(&rules, '[');
+    for (size_t i = 0; i < (side == POLICY_EXPORT ? 2u : 1u); i++) {
+        CTL_EACH (item, peering_terms_patterns(peer, subject, terms[i])) {
+            const struct ctl_path id = ctl_path("%s-%zu", terms[i], item_at + 1);
+            struct policy_draft draft = { .subject = subject,
+                .id = id.text,
+                .prefix = prefix.text,
+                .keep = peering_terms_keep(peer, subject),
+                .replies = peering_terms_allow_replies(peer, subject, direction),
+                .action = POLICY_ACCEPT };
+            *(i == 0 ? &draft.pattern : &draft.origin) =
+                json_is_string(item) ? json_string_value(item) : "";
+            policy_draft_write(&draft, &rules);
+            buf_add_u8(&rules, ',');
         }
-        add_actions(peer, subject, direction);
     }
-    for (size_t i = 0; i < json_array_size(origins); i++) {
-        const char *origin = json_string_value(json_array_get(origins, i));
-        add_indented(out, subject, "    - id: transit-");
-        buf_add_decimal(out, i + 1);
-        buf_add_u8(out, '\n');
-        add_indented(out, subject, "      match: {");
-        peering_add_line(out, "origin: ", origin == NULL ? "" : origin, "}\n");
-        add_indented(out, subject, "      transit: true\n");
-        add_actions(peer, subject, direction);
+    buf_add(&rules, span_from("]", sizeof("]")));
+    peering_add_line(&peer->text, subject == POLICY_FUNCTIONS ? "\n" : "  ", direction,
+        subject == POLICY_FUNCTIONS ? ":\n  rules:\n" : ":\n    rules:\n");
+    if (rules.overflowed || peer->text.overflowed ||
+        !yaml_edit_file(&peer->text, ctl_path("%s.rules", policy_side_name(subject, side)).text,
+            (const char *)rules.data)) {
+        peer->text.overflowed = true;
     }
+    buf_destroy(&rules);
 }
 
 bool
@@ -217,8 +184,8 @@ peering_write_policy(struct peering *peer, const char *name)
         if (subject != POLICY_FUNCTIONS) {
             peering_add_line(out, "\n", policy_subject_name(subject), ":\n");
         }
-        add_rules(peer, subject, "export");
-        add_rules(peer, subject, "import");
+        add_rules(peer, subject, POLICY_EXPORT);
+        add_rules(peer, subject, POLICY_IMPORT);
     }
 
     const struct ctl_path path = peering_path(peer, name, PEERING_POLICY);

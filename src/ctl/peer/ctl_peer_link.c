@@ -2,14 +2,16 @@
 /*
  * ctl_peer_link.c - the text of a partner's link.
  *
- * The cards decide a few keys; the rest of the file belongs to the operator. Keys are therefore replaced line by line, and only
- * while they hold what this command last generated.
+ * The cards decide a few keys; the rest of the file belongs to the operator. Keys are therefore replaced one by one, and only
+ * while they have the value that this command last generated.
  */
 #include <errno.h>
 #include <string.h>
 
 #include <unistd.h>
 
+#include "config/yaml/yaml_edit.h"
+#include "config/yaml/yaml_layout.h"
 #include "ctl/peer/ctl_peer.h"
 
 /* Two bridges, and room to replace both. */
@@ -17,29 +19,85 @@
 
 #define WSS_ACCEPT_LINE "wss_accept: true\n"
 
-/* The lines of a top-level key, with those that continue it. An absent key is the empty span at the end. */
-static struct span
-find_key(const char *text, const char *key)
+/* A document without expanded variables, for yaml_doc_free(). NULL: the text is not YAML. */
+static struct yaml_doc *
+parse(struct span text)
 {
-    const char *start = NULL;
-    const char *end = NULL;
-    const char *line = text;
-    while (line[0] != '\0') {
-        const char *next = line + strcspn(line, "\n");
-        next += next[0] == '\n';
-        if (start == NULL && strncmp(line, key, strlen(key)) == 0 && line[strlen(key)] == ':') {
-            start = line;
-            end = next;
-        } else if (start != NULL && strchr("#\r\n", line[strspn(line, " ")]) == NULL) {
-            if (strchr(" -]", line[0]) == NULL) {
-                break;
-            }
-            end = next;
+    static struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    struct yaml_doc *doc = yaml_load_text("link", text, NULL, &errors);
+    yaml_errors_destroy(&errors);
+    return doc;
+}
+
+static const struct yaml_node *
+value_of(const struct yaml_doc *doc, const char *key)
+{
+    return doc == NULL ? NULL : yaml_find(yaml_doc_root(doc), key);
+}
+
+/* Whether a key has the same value in the link `text` and in `lines`. Empty lines lack the key. */
+static bool
+has_value(const json_t *text, const char *key, const char *lines)
+{
+    struct yaml_doc *link = parse(peering_span(text));
+    struct yaml_doc *other = parse(span_from_text(lines));
+    bool is_equal = yaml_values_equal(value_of(link, key), value_of(other, key));
+    yaml_doc_free(other);
+    yaml_doc_free(link);
+    return is_equal;
+}
+
+/* A comment on a value, as in `accept: false # by order`, makes it the operator's choice. */
+static bool
+has_comment(struct peering *peer, const json_t *text, const char *key)
+{
+    struct arena arena;
+    struct yaml_doc *doc = parse(peering_span(text));
+    bool is_found = false;
+    arena_init(&arena, &peer->mem);
+    const struct yaml_layout *root =
+        doc == NULL ? NULL : yaml_layout_read(yaml_doc_text(doc), &arena);
+    for (const struct yaml_layout *node = root == NULL ? NULL : root->first; node != NULL;
+         node = node->next) {
+        if (node->key != NULL && span_is(node->key->text, key)) {
+            size_t end = node->end + span_find(span_after(yaml_doc_text(doc), node->end), '\n');
+            is_found =
+                node->key->end + span_find(span_after(yaml_doc_text(doc), node->key->end), '#') <
+                end;
         }
-        line = next;
     }
-    return start == NULL ? (struct span){ (const uint8_t *)line, 0 }
-                         : (struct span){ (const uint8_t *)start, (size_t)(end - start) };
+    arena_destroy(&arena);
+    yaml_doc_free(doc);
+    return is_found;
+}
+
+/*
+ * Give a key of the link in peer->text the value in `lines`, or remove it if they are empty.
+ * An absent key is added first, since only a replacement takes a list in block style.
+ */
+static bool
+set_key(struct peering *peer, const char *key, const char *lines, bool is_absent)
+{
+    if (lines[0] == '\0') {
+        return yaml_edit_file(&peer->text, key, NULL);
+    }
+    return (!is_absent || yaml_edit_file(&peer->text, key, "~")) &&
+           yaml_edit_file(&peer->text, key, &lines[strlen(key) + 1]);
+}
+
+static void
+warn_of_replacement(const struct peering *peer, const json_t *text, const char *key)
+{
+    struct yaml_doc *link = parse(peering_span(text));
+    const struct yaml_node *old = value_of(link, key);
+    struct reason was;
+    reason_set(&was, "%s", old == NULL ? "" : old->text);
+    for (const struct yaml_node *item = yaml_item(old, 0); item != NULL; item = item->next) {
+        reason_add(&was, "%s%s", item->position == 0 ? "" : ", ", item->text);
+    }
+    ctl_warn(peer->ctl, "the link's key '%s' is replaced; it was: %s", key, was.text);
+    yaml_doc_free(link);
 }
 
 /* Put the `lines` of a key into the link `text`, and return true, unless the operator has edited that key. */
@@ -48,9 +106,9 @@ merge_key(struct peering *peer, json_t *text, const char *key, const char *lines
 {
     json_t *written = ctl_at(peer->record, "written");
     const char *last = json_string_value(json_object_get(written, key));
-    const char *old = json_string_value(text);
-    const struct span found = find_key(old, key);
-    if (last != NULL && !span_is(found, last) && !span_is(found, lines)) {
+    bool differs = !has_value(text, key, lines);
+    bool is_present = !has_value(text, key, "");
+    if (last != NULL && differs && (!has_value(text, key, last) || has_comment(peer, text, key))) {
         if (strcmp(last, lines) != 0) {
             (void)fprintf(stderr,
                 "%s: warning: the link keeps its edited key '%s'; the partner's file asks for %s%s",
@@ -59,19 +117,18 @@ merge_key(struct peering *peer, json_t *text, const char *key, const char *lines
         return false;
     }
     /* Without a record, an identity that the card does not need may be the operator's restriction. */
-    if (last == NULL && found.size > 0 && lines[0] == '\0' && strcmp(key, "identity") == 0) {
+    if (last == NULL && is_present && lines[0] == '\0' && strcmp(key, "identity") == 0) {
         return false;
     }
-    if (last == NULL && found.size > 0 && !span_is(found, lines)) {
-        (void)fprintf(stderr, "%s: warning: the link's key '%s' is replaced; it was:\n%.*s",
-            peer->ctl->program, key, (int)found.size, (const char *)found.data);
+    if (last == NULL && is_present && differs) {
+        warn_of_replacement(peer, text, key);
     }
-    const char *start = (const char *)found.data;
     buf_reset(&peer->text);
-    buf_add(&peer->text, (struct span){ (const uint8_t *)old, (size_t)(start - old) });
-    buf_add_text(&peer->text, start > old && start[-1] != '\n' ? "\n" : "");
-    buf_add_text(&peer->text, lines);
-    buf_add_text(&peer->text, start + found.size);
+    buf_add(&peer->text, peering_span(text));
+    if (differs && !set_key(peer, key, lines, !is_present)) {
+        ctl_warn(peer->ctl, "the link's key '%s' cannot be changed; edit it", key);
+        return false;
+    }
     (void)json_object_set_new(written, key, json_string(lines));
     (void)json_string_setn_nocheck(text, (const char *)peer->text.data, peer->text.size);
     return true;
@@ -97,9 +154,18 @@ add_addresses(struct peering *peer)
     }
 }
 
-/* The link as the cards describe it. */
+/* Note the lines from *start to the end of `out` as those of a key, and advance *start. */
+static void
+note_lines(json_t *lines, const char *key, const struct buf *out, size_t *start)
+{
+    const struct span added = span_after(buf_span(out), *start);
+    (void)json_object_set_new(lines, key, json_sprintf("%.*s", SPAN_ARGS(added)));
+    *start = out->size;
+}
+
+/* The link as the cards describe it. `lines` gets the text of each key that they decide. */
 static json_t *
-generate(struct peering *peer, const char *name)
+generate(struct peering *peer, const char *name, json_t *lines)
 {
     struct buf *out = &peer->text;
     struct reason file;
@@ -111,16 +177,22 @@ generate(struct peering *peer, const char *name)
     peering_add_line(out, "federation: ", name, "\nmax_bridges: ");
     buf_add_decimal(out, peer->bridge_max);
     buf_add_u8(out, '\n');
+    size_t start = out->size;
     add_addresses(peer);
+    note_lines(lines, "connect", out, &start);
     buf_add_text(out,
         json_array_size(ctl_at(peer->own, "addresses")) > 0 ? "accept: true\n" : "accept: false\n");
+    note_lines(lines, "accept", out, &start);
     buf_add_text(out, peering_card_has_wss(peer->own) ? WSS_ACCEPT_LINE : "");
+    note_lines(lines, "wss_accept", out, &start);
     if (!tls_identity_matches(span_from_text(peer->config->tls.identity), span_from_text(name),
             span_from_text(identity))) {
         peering_add_line(out, "identity: ", identity, "\n");
     }
+    note_lines(lines, "identity", out, &start);
     reason_set(&file, "%s.d/ca.pem", name);
     peering_add_line(out, "ca_file: ", file.text, "\n");
+    note_lines(lines, "ca_file", out, &start);
     reason_set(&file, "%s" PEERING_POLICY, name);
     peering_add_line(out, "policy: ", file.text, "\n");
     return peering_string(out);
@@ -134,9 +206,9 @@ read_link(struct peering *peer, const char *path)
     if (text == NULL) {
         (void)ctl_fail_path(peer->ctl, "read", path);
     } else if (json_string_length(text) > PEERING_TEXT_SIZE_MAX / 2 ||
-               find_key(json_string_value(text), "name").size == 0) {
+               has_value(text, "name", "")) {
         (void)ctl_fail(peer->ctl,
-            "cannot merge '%s': it is too large, or its keys do not start their lines; edit or "
+            "cannot merge '%s': it is too large, or not the YAML of a link; edit or "
             "delete it",
             path);
         json_decref(text);
@@ -151,7 +223,8 @@ peering_write_link(struct peering *peer, const char *name)
     static const char *const keys[] = { "connect", "accept", "wss_accept", "identity", "ca_file" };
     const struct ctl_path path = peering_path(peer, name, ".yaml");
     const struct ctl_path removed = peering_path(peer, name, PEERING_REMOVED_LINK);
-    json_t *generated = generate(peer, name);
+    json_t *lines = json_object();
+    json_t *generated = generate(peer, name, lines);
     bool returns = access(removed.text, F_OK) == 0;
     if (!returns) {
         for (size_t i = 0; i < COUNT_OF(keys); i++) {
@@ -160,11 +233,9 @@ peering_write_link(struct peering *peer, const char *name)
     }
     json_t *text = returns ? read_link(peer, removed.text) : json_copy(generated);
     for (size_t i = 0; text != NULL && i < COUNT_OF(keys); i++) {
-        const struct span found = find_key(json_string_value(generated), keys[i]);
-        json_t *lines = json_stringn((const char *)found.data, found.size);
-        (void)merge_key(peer, text, keys[i], json_string_value(lines));
-        json_decref(lines);
+        (void)merge_key(peer, text, keys[i], ctl_text(lines, keys[i]));
     }
+    json_decref(lines);
     if (text != NULL && !json_equal(text, generated)) {
         (void)json_array_append_new(peer->kept, json_string(path.text));
         (void)fprintf(stderr, "%s: %s keeps the settings of the removed link\n", peer->ctl->program,
@@ -175,7 +246,7 @@ peering_write_link(struct peering *peer, const char *name)
                                     peering_path(peer, name, PEERING_RECORD).text, peer->record);
     if (done) {
         buf_reset(&peer->text);
-        buf_add_text(&peer->text, json_string_value(text));
+        buf_add(&peer->text, peering_span(text));
         done = peering_write_text(peer, path.text, removed.text);
     }
     json_decref(generated);

@@ -41,6 +41,10 @@ print_rules(const json_t *link)
     const json_t *rules = ctl_at(link, "rules");
     json_t *rows = json_array();
     CTL_EACH (rule, rules) {
+        if (json_is_string(ctl_at(rule, "inactive"))) {
+            (void)json_object_set(
+                json_array_get(rules, rule_at), "action", ctl_at(rule, "inactive"));
+        }
         (void)json_array_append(rows, json_array_get(rules, rule_at));
         if (ctl_is(rule, "rule", "default")) {
             (void)putchar('\n');
@@ -96,11 +100,30 @@ add_rules(const struct ctl *ctl, json_t *answer)
     return is_complete;
 }
 
+static json_t *
+show_one_bridge(struct ctl *ctl, void *owner)
+{
+    (void)owner;
+    json_t *answer = ctl_get(ctl, "/v1/policy", NULL);
+    if (answer == NULL || json_object_get(answer, "error") != NULL || !add_rules(ctl, answer) ||
+        json_object_get(json_array_get(ctl_at(answer, "links"), 0), "error") != NULL) {
+        json_decref(answer);
+        return NULL;
+    }
+    if (!ctl->json) {
+        print_show_with_rules(answer);
+    }
+    return answer;
+}
+
 int
 ctl_policy_show(struct ctl *ctl)
 {
     if (!ctl_read(ctl, NULL, NULL)) {
         return ctl->exit_code;
+    }
+    if (ctl->all) {
+        return ctl_siblings_show_each(ctl, show_one_bridge, NULL);
     }
     bool needs_rules = ctl_option(ctl, "rules") != NULL || ctl->argument != NULL;
     bool wants_rules = needs_rules || (!ctl->json && ctl_screen_of(stdout).is_terminal);

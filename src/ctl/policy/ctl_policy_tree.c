@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_policy_tree.c - block style down to the keys of rules and tests, flow style below. */
+/* ctl_policy_tree.c - each top-level value is written on one line, and yaml_edit() lays it out. */
 #include "ctl/policy/ctl_policy_tree.h"
 
-#include <ctype.h>
-#include <stdlib.h>
 #include <strings.h>
+
+#include "config/policy/policy_yaml_keys.h"
+#include "config/yaml/yaml_edit.h"
 
 /* ---- Reading ---- */
 
@@ -66,32 +67,18 @@ struct writer {
     bool has_definitions; /* in this section a leading @ names one */
 };
 
-static bool
-is_plain(const char *text)
-{
-    bool plain = isalnum((uint8_t)text[0]) && strcasecmp(text, "null") != 0;
-    for (size_t i = 0; plain && text[i] != '\0'; i++) {
-        plain = isalnum((uint8_t)text[i]) || strchr("._-/%", text[i]) != NULL;
-    }
-    return plain;
-}
-
+/* The tree has numbers and flags as strings, so these get no quotes. */
 static void
 write_text(const struct writer *writer, const char *text, bool is_key)
 {
-    if (is_plain(text)) {
+    enum yaml_style style = is_key                    ? YAML_STYLE_CANONICAL
+                            : writer->has_definitions ? YAML_STYLE_RULE
+                                                      : YAML_STYLE_FILE;
+    if (yaml_has_special_characters(text, style) || strcasecmp(text, "null") == 0) {
+        yaml_write_styled(text, style, writer->out);
+    } else {
         buf_add_text(writer->out, text);
-        return;
     }
-    json_t *json =
-        json_sprintf("%s%s", !is_key && writer->has_definitions && text[0] == '@' ? "@" : "", text);
-    char *quoted = json_dumps(json, JSON_ENCODE_ANY | JSON_ENSURE_ASCII);
-    writer->out->overflowed |= quoted == NULL;
-    for (size_t i = 0; quoted != NULL && quoted[i] != '\0'; i++) {
-        buf_add(writer->out, quoted[i] == '$' && !is_key ? SPAN("$$") : span_from(&quoted[i], 1));
-    }
-    free(quoted);
-    json_decref(json);
 }
 
 static bool
@@ -128,45 +115,27 @@ write_flow(const struct writer *writer, json_t *json)
     buf_add_text(writer->out, json_is_array(json) ? "]" : "}");
 }
 
-/* `is_item`: its first line begins with the dash of a list. */
-static void
-write_block(struct writer *writer, json_t *mapping, size_t depth, bool is_item)
+void
+ctl_policy_tree_write(struct buf *out, json_t *tree)
 {
+    struct buf line = ctl_buf(out->size_max);
     const char *key = NULL;
     json_t *value = NULL;
-    json_object_foreach(mapping, key, value)
+    buf_add_text(out, "policy:\n");
+    json_object_foreach(tree, key, value)
     {
         if (is_absent(value)) {
             continue;
         }
-        if (depth == 0) {
-            writer->has_definitions = strcmp(key, "export") == 0 || strcmp(key, "import") == 0 ||
-                                      strcmp(key, "assert") == 0;
-        }
-        for (size_t i = 1; i <= depth; i++) {
-            buf_add_text(writer->out, is_item && i == depth ? "- " : "  ");
-        }
-        is_item = false;
-        write_text(writer, key, true);
-        if (json_array_size(ctl_at(value, "rules")) > 0) {
-            buf_add_text(writer->out, ":\n");
-            write_block(writer, value, depth + 1, false);
-        } else if (json_is_object(json_array_get(value, 0))) {
-            buf_add_text(writer->out, ":\n");
-            for (size_t i = 0; i < json_array_size(value); i++) {
-                write_block(writer, json_array_get(value, i), depth + 2, true);
-            }
-        } else {
-            buf_add_text(writer->out, ": ");
-            write_flow(writer, value);
-            buf_add_u8(writer->out, '\n');
+        buf_reset(&line);
+        write_flow(
+            &(struct writer){ &line, policy_yaml_holds_rules(key) || strcmp(key, "assert") == 0 },
+            value);
+        buf_add_u8(&line, '\0');
+        if (line.overflowed || !yaml_edit_file(out, key, (const char *)line.data)) {
+            out->overflowed = true;
+            break;
         }
     }
-}
-
-void
-ctl_policy_tree_write(struct buf *out, json_t *tree)
-{
-    struct writer writer = { .out = out };
-    write_block(&writer, tree, 0, false);
+    buf_destroy(&line);
 }

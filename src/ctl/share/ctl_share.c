@@ -2,6 +2,7 @@
 /* ctl_share.c - the steps of share and unshare: edit in memory, check, ask, write, reload, and tell the siblings and the partner's operator. */
 #include "ctl/share/ctl_share.h"
 
+#include <stdlib.h>
 #include <strings.h>
 #include <unistd.h>
 
@@ -11,6 +12,9 @@
 #include "ctl/peer/ctl_peer.h"
 #include "ctl/policy/ctl_policy_change.h"
 #include "ctl/show/ctl_view.h"
+
+/* In place of an exit code: the operator has agreed, and the files must be read again. */
+#define START_AGAIN (-1)
 
 /* PARTNER is the name of a link, or else that of a federation. */
 static bool
@@ -39,7 +43,7 @@ warn_of_other_links(const struct sharing *sharing)
         const struct config_link *link = &config->links[i];
         if (strcmp(link->federation, sharing->link->federation) == 0 &&
             !text_list_has(&sharing->before->links, span_from_text(link->name))) {
-            ctl_warn(sharing->peer->ctl,
+            share_warn(sharing,
                 "link %s also leads to %s, and has another policy; repeat this command for it",
                 link->name, link->federation);
         }
@@ -70,7 +74,7 @@ check_terms(const struct sharing *sharing)
                         : lacks_function       ? "--cache needs --export, --import or --transit"
                         : lacks_topic          ? "--keep needs a topic"
                         : lacks_exported_topic ? "--replies needs an exported topic"
-                        : sharing->item_count == 0 && (!sharing->shares || ctl->all)
+                        : sharing->item_count == 0 && !sharing->shares
                             ? "say what to change, as with --export or --import"
                             : NULL;
     return fault == NULL ? APP_OK : options_fault(&ctl->line, "%s", fault);
@@ -81,26 +85,34 @@ edit(struct sharing *sharing)
 {
     const char *remark = sharing->edit.remark.text;
     for (size_t i = 0; i < sharing->item_count; i++) {
-        const struct share_item *item = &sharing->items[i];
+        struct share_item *item = &sharing->items[i];
         if (!(sharing->shares ? policy_edit_share(&sharing->edit, item->scope, item->terms)
                               : policy_edit_unshare(&sharing->edit, item->scope))) {
             return peering_fail(sharing->peer, "nothing was changed: %s: %s",
                 share_option(&item->scope).text, remark);
         }
-        if (!sharing->shares && !share_check_not_renamed(sharing, &item->scope)) {
-            return false;
+        if (sharing->edit.bypassed.text[0] != '\0') {
+            reason_add(&sharing->bypassed, "%s;", sharing->edit.bypassed.text);
+            share_warn(sharing, "%s adds a rule without the conditions and limits of %s",
+                share_option(&item->scope).text, sharing->edit.bypassed.text);
         }
-        if (sharing->shares && remark[0] != '\0') {
-            ctl_warn(sharing->peer->ctl, "%s: %s", share_option(&item->scope).text, remark);
+        item->is_partial = sharing->shares && remark[0] != '\0';
+        if (item->is_partial) {
+            share_warn(sharing, "%s: %s", share_option(&item->scope).text, remark);
+        }
+    }
+    for (size_t i = 0; !sharing->shares && i < sharing->item_count; i++) {
+        if (!share_check_not_renamed(sharing, &sharing->items[i])) {
+            return false;
         }
     }
     return true;
 }
 
+/* `period` is from share_live_find_use(). */
 static void
-show_use(struct sharing *sharing)
+show_use(const struct sharing *sharing, const char *period)
 {
-    const char *period = share_live_find_use(sharing);
     /* Standard output is left to the JSON or the diff. */
     const struct ctl *ctl = sharing->peer->ctl;
     FILE *out = ctl->json || ctl_option(ctl, "dry-run") != NULL ? stderr : stdout;
@@ -109,8 +121,10 @@ show_use(struct sharing *sharing)
         return;
     }
     (void)fprintf(out, "%s in %s%s\n",
-        json_array_size(sharing->use) > 0 ? "In use" : "No call or publication", period,
-        json_array_size(sharing->use) > 0 ? ":" : ".");
+        json_array_size(sharing->use) > 0 ? "In use"
+        : sharing->has_backlog ? "Publications wait for the partner, but none has crossed"
+                               : "No call or publication",
+        period, json_array_size(sharing->use) > 0 ? ":" : ".");
     CTL_EACH (row, sharing->use) {
         json_int_t count = ctl_integer(row, "count");
         (void)fprintf(out, "    %s: %" JSON_INTEGER_FORMAT " %s%s\n",
@@ -126,20 +140,37 @@ show_use(struct sharing *sharing)
 }
 
 static bool
-confirm(const struct sharing *sharing)
+needs_consent(const struct sharing *sharing)
 {
+    const struct share_dialog *dialog = sharing->dialog;
+    if (ctl_option(sharing->peer->ctl, "yes") != NULL ||
+        (dialog->has_consent && strcmp(dialog->bypassed.text, sharing->bypassed.text) == 0)) {
+        return false;
+    }
+    return sharing->shares ? sharing->bypassed.text[0] != '\0' && isatty(STDIN_FILENO)
+                           : !sharing->peer->files_only;
+}
+
+/* Other commands may edit the files while the question is open. Returns START_AGAIN or APP_FAILED. */
+static int
+ask(const struct sharing *sharing)
+{
+    const struct ctl *ctl = sharing->peer->ctl;
     char answer[16] = "";
-    if (ctl_option(sharing->peer->ctl, "yes") != NULL) {
-        return true;
-    }
+    share_print_warnings(sharing);
     if (!isatty(STDIN_FILENO)) {
-        return peering_fail(sharing->peer, "nothing was changed: without a terminal, add --yes");
+        return ctl_fail(ctl, "nothing was changed: without a terminal, add --yes");
     }
-    (void)fprintf(stderr, "Stop sharing this with %s? [y/N] ", sharing->link->name);
+    share_effect_preview(sharing);
+    peering_unlock();
+    (void)fprintf(stderr, "%s this with %s? [y/N] ",
+        sharing->shares ? "Share all of" : "Stop sharing", sharing->link->name);
     (void)fflush(stderr);
-    bool has_answer = fgets(answer, sizeof(answer), stdin) != NULL;
-    return (has_answer && (strcasecmp(answer, "y\n") == 0 || strcasecmp(answer, "yes\n") == 0)) ||
-           peering_fail(sharing->peer, "nothing was changed");
+    sharing->dialog->bypassed = sharing->bypassed;
+    sharing->dialog->has_consent =
+        fgets(answer, sizeof(answer), stdin) != NULL &&
+        (strcasecmp(answer, "y\n") == 0 || strcasecmp(answer, "yes\n") == 0);
+    return sharing->dialog->has_consent ? START_AGAIN : ctl_fail(ctl, "nothing was changed");
 }
 
 /* Write the files and reload, or leave everything as it was. */
@@ -152,43 +183,20 @@ commit(struct sharing *sharing)
         ctl_changes_undo(&peer->changes);
         return result;
     }
-    /* A repository has its own history, so it gets no numbered copies. */
-    CTL_EACH (change, peer->files_only ? peer->changes.log : NULL) {
-        (void)unlink(ctl_text(change, "old"));
-    }
+    share_files_tidy(sharing);
     share_live_set_silences(sharing);
     return result;
 }
 
-/* Carry the files over, or name the siblings that differ. Returns whether --all has missed one. */
-static bool
-tell_siblings(const struct sharing *sharing, bool has_changed, json_t *results)
-{
-    const struct peering *peer = sharing->peer;
-    if (peer->ctl->all) {
-        return ctl_sync_all(peer, results) != APP_OK;
-    }
-    if (sharing->bridge != NULL) {
-        json_t *differing = ctl_carry_find_differing(sharing->bridge);
-        const char *name = NULL;
-        const json_t *value = NULL;
-        ctl_carry_print_differing(peer->ctl, peer->config_file, differing);
-        json_object_foreach(differing, name, value)
-        {
-            (void)json_array_append_new(results,
-                json_pack("{s:s,s:s,s:s}", "bridge", name, "result", "differs", "output", ""));
-        }
-        json_decref(differing);
-    } else if (has_changed) {
-        ctl_carry_print(peer->ctl, peer->config_file, peer->config->bridge.name, NULL);
-    }
-    return false;
-}
-
 static void
-print_result(struct sharing *sharing, const json_t *output, enum peering_reload result)
+print_result(struct sharing *sharing, const json_t *output, enum peering_reload result,
+    const json_t *functions)
 {
+    (void)fputs(result == PEERING_RELOADED ? "" : "In the file only:\n", stdout);
     share_items_print(sharing);
+    if (result == PEERING_RELOADED) {
+        share_effect_print(sharing, functions);
+    }
     CTL_EACH (path, ctl_at(output, "files")) {
         ctl_print_line("Changed %s.", json_string_value(path));
     }
@@ -197,13 +205,24 @@ print_result(struct sharing *sharing, const json_t *output, enum peering_reload 
                                              : peering_effect_text(sharing->peer, result),
         stdout);
     if (json_is_string(ctl_at(output, "partner_command"))) {
-        const char *command = ctl_text(output, "partner_command");
-        ctl_print_line("Unless that is done, the operator of %s runs%s:", sharing->link->federation,
-            strstr(command, " " SHARE_UNKNOWN_NAMES) == NULL
-                ? ""
-                : " this, with the names that it gets as " SHARE_UNKNOWN_NAMES);
-        ctl_print_line("    %s", command);
+        ctl_print_line(
+            "Ask the operator of %s to run this, if they have not yet:", sharing->link->federation);
+        ctl_print_line("    %s", ctl_text(output, "partner_command"));
     }
+}
+
+/* Whether the command has done less than it was asked for. `lacking` names siblings. */
+static bool
+is_incomplete(const struct sharing *sharing, const struct reason *lacking, const json_t *results)
+{
+    bool is_short = lacking->text[0] != '\0' && (sharing->peer->ctl->all || !sharing->shares);
+    for (size_t i = 0; !sharing->shares && i < sharing->item_count; i++) {
+        is_short = is_short || sharing->items[i].is_partial;
+    }
+    CTL_EACH (result, sharing->peer->ctl->all ? results : NULL) {
+        is_short = is_short || !ctl_is(result, "result", "done");
+    }
+    return is_short;
 }
 
 /* Put the checked edit into use, and complete the JSON `output`. Returns the exit code. */
@@ -212,9 +231,6 @@ apply(struct sharing *sharing, json_t *output)
 {
     const struct peering *peer = sharing->peer;
     bool has_changed = json_array_size(ctl_at(output, "files")) > 0;
-    if (has_changed && !sharing->shares && !peer->files_only && !confirm(sharing)) {
-        return APP_FAILED;
-    }
     enum peering_reload result = has_changed               ? commit(sharing)
                                  : sharing->bridge != NULL ? PEERING_RELOADED
                                                            : PEERING_NOT_RUNNING;
@@ -222,41 +238,82 @@ apply(struct sharing *sharing, json_t *output)
         return APP_FAILED;
     }
     json_t *functions = share_live_list(sharing, POLICY_FUNCTIONS);
-    (void)json_object_update_new(
-        output, json_pack("{s:b,s:o?}", "in_effect", result == PEERING_RELOADED, "partner_command",
-                    share_partner_command(sharing, functions)));
-    json_decref(functions);
-    if (!peer->ctl->json) {
-        print_result(sharing, output, result);
+    json_t *changes = share_effect_list(peer->effect);
+    sharing->changes = changes;
+    peering_unlock();
+    (void)json_object_update_new(output,
+        json_pack("{s:b,s:o?,s:o}", "in_effect", result == PEERING_RELOADED, "partner_command",
+            share_partner_command(sharing, functions), "changes", changes));
+    /* The siblings that lack the change come first, so the details about them are buffered. */
+    char *details = NULL;
+    size_t size = 0;
+    FILE *buffer = open_memstream(&details, &size);
+    FILE *out = peer->ctl->json ? stderr : stdout;
+    CHECK(buffer != NULL);
+    if (peer->ctl->all) {
+        ctl_sync_all(peer, ctl_at(output, "siblings"), buffer);
     }
-    bool has_missed = tell_siblings(sharing, has_changed, ctl_at(output, "siblings"));
-    return has_missed || (result != PEERING_RELOADED && !peer->files_only) ? APP_DIFFERENT : APP_OK;
+    const struct reason lacking =
+        peer->files_only ? (struct reason){ "" }
+                         : share_siblings_update(sharing, ctl_at(output, "siblings"), buffer);
+    CHECK(fclose(buffer) == 0);
+    if (lacking.text[0] != '\0') {
+        (void)fprintf(out, "%s On %s:\n", lacking.text, peer->config->bridge.name);
+    }
+    if (!peer->ctl->json) {
+        print_result(sharing, output, result, functions);
+    }
+    (void)fputs(details, out);
+    if (peer->files_only && has_changed) {
+        ctl_carry_print(peer->ctl, peer->config_file, peer->config->bridge.name, NULL);
+    }
+    free(details);
+    json_decref(functions);
+    return is_incomplete(sharing, &lacking, ctl_at(output, "siblings")) ||
+                   (result != PEERING_RELOADED && !peer->files_only)
+               ? APP_DIFFERENT
+               : APP_OK;
 }
 
 static int
 change(struct sharing *sharing)
 {
     const struct ctl *ctl = sharing->peer->ctl;
-    bool is_dry = ctl_option(ctl, "dry-run") != NULL;
-    if (!edit(sharing) || !share_files_check(sharing, ctl_option(ctl, "shared-file") != NULL) ||
-        (!is_dry && !share_live_is_current(sharing)) || !share_live_check_names(sharing)) {
+    bool is_dry = sharing->peer->is_dry;
+    if (!edit(sharing) || !share_files_check(sharing) || !share_live_is_current(sharing) ||
+        !share_live_check_names(sharing)) {
         return APP_FAILED;
     }
     struct buf diff = ctl_buf(SIZE_MAX);
     share_files_diff(sharing, &diff);
     warn_of_other_links(sharing);
-    if (diff.size > 0 && !sharing->shares && !sharing->peer->files_only) {
-        show_use(sharing);
+    bool stops = diff.size > 0 && !sharing->shares && !sharing->peer->files_only;
+    const char *period = stops ? share_live_find_use(sharing) : NULL;
+    if (diff.size > 0 && !is_dry && needs_consent(sharing)) {
+        buf_destroy(&diff);
+        if (stops) {
+            show_use(sharing, period);
+        }
+        return ask(sharing);
     }
-    json_t *output = json_pack("{s:b,s:s,s:o,s:o,s:O,s:b,s:n,s:[]}", "ok", true, "peer",
+    json_t *output = json_pack("{s:b,s:s,s:o,s:o,s:O,s:b,s:n,s:[],s:[]}", "ok", true, "peer",
         sharing->link->name, "files", share_files_list(sharing), "diff", peering_string(&diff),
-        "use", sharing->use, "in_effect", false, "partner_command", "siblings");
+        "use", sharing->use, "in_effect", false, "partner_command", "siblings", "changes");
     int code = is_dry ? APP_OK : apply(sharing, output);
-    if (ctl->json && code != APP_FAILED) {
-        ctl_print_json(json_incref(output));
-    } else if (is_dry) {
+    if (is_dry && !ctl->json) {
         (void)fputs(ctl_text(output, "diff"), stdout);
         (void)fputs(diff.size == 0 ? "The policy says so already.\n" : "", stderr);
+    }
+    (void)fflush(stdout);
+    if (is_dry && diff.size > 0) {
+        share_effect_preview(sharing);
+    }
+    if (stops && code != APP_FAILED && !sharing->dialog->has_consent) {
+        show_use(sharing, period);
+    }
+    if (code != APP_FAILED) {
+        share_print_warnings(sharing);
+        ctl_print_json(ctl->json ? json_incref(output) : NULL);
     }
     json_decref(output);
     buf_destroy(&diff);
@@ -277,46 +334,57 @@ list_or_change(struct sharing *sharing)
     if (code != APP_OK || sharing->item_count > 0) {
         return code != APP_OK ? code : change(sharing);
     }
-    share_list(sharing);
-    return APP_OK;
+    return share_list(sharing);
 }
 
 static int
-run(struct peering *peer)
+attempt(struct peering *peer, struct share_dialog *dialog)
 {
-    static char author[CTL_POLICY_AUTHOR_SIZE_MAX + 1];
     struct ctl_local local;
-    if (!peering_terms_are_empty(peer->terms) && ctl_option(peer->ctl, "dry-run") == NULL) {
+    if (!peering_terms_are_empty(peer->terms) && !peer->is_dry) {
         peering_lock(peer);
     }
-    ctl_write_author(author, sizeof(author));
-    peer->author = author;
-    peer->ignores_guard = peer->force;
+    config_bridge_free(peer->config);
     peer->config = peering_load_config(peer);
     if (peer->config == NULL) {
         return APP_FAILED;
     }
     struct sharing sharing = { .peer = peer,
+        .dialog = dialog,
+        .allows_others = ctl_option(peer->ctl, "shared-file") != NULL,
+        .bridge = peering_find_bridge(peer, &local),
         .shares = strcmp(peer->ctl->command->name, "share") == 0,
         .links = json_array(),
         .use = json_array(),
         .silences = json_object() };
-    json_t *running = peering_get(peer, "/v1/status", "bridge", false);
-    if (running != NULL && ctl_local_init(&local, peer->ctl, &peer->config->admin)) {
-        local.ctl.quiet = true;
-        sharing.bridge = &local.ctl;
-    }
-    json_decref(running);
     list_init(&sharing.files);
     mem_init(&sharing.mem, CTL_POLICY_MEMORY_MAX);
     arena_init(&sharing.arena, &sharing.mem);
     int code = list_or_change(&sharing);
+
     policy_yaml_free(sharing.edit.loaded);
     (void)policy_files_sweep(&sharing.files);
     arena_destroy(&sharing.arena);
     json_decref(sharing.links);
     json_decref(sharing.use);
     json_decref(sharing.silences);
+    return code;
+}
+
+static int
+run(struct peering *peer)
+{
+    static char author[CTL_POLICY_AUTHOR_SIZE_MAX + 1];
+    struct share_dialog dialog = { .warnings = json_object() };
+    int code = START_AGAIN;
+    ctl_write_author(author, sizeof(author));
+    peer->author = author;
+    peer->ignores_guard = peer->force;
+    peer->edits_only_policies = true;
+    while (code == START_AGAIN) {
+        code = attempt(peer, &dialog);
+    }
+    json_decref(dialog.warnings);
     return code;
 }
 
@@ -328,10 +396,11 @@ ctl_share(struct ctl *ctl)
 
 /* clang-format off */
 #define EDIT_OPTIONS \
+    { 'y', "yes", NULL, COMMAND_TEXT, NULL, "do not ask" }, \
     { 'n', "dry-run", NULL, COMMAND_TEXT, NULL, "print the edit as a diff, and change nothing" }, \
     { 0, "files-only", NULL, COMMAND_TEXT, NULL, "edit the file, and do not contact the bridge" }, \
     { 0, "shared-file", NULL, COMMAND_TEXT, NULL, "also edit a file that other partners use" }, \
-    CTL_ALL_OPTION("then carry the files to all siblings, as mpregctl sync does"), \
+    CTL_ALL_OPTION("on all siblings; a change reaches them over ssh, as with mpregctl sync"), \
     CTL_SSH_OPTIONS
 /* clang-format on */
 
@@ -352,8 +421,8 @@ const struct command_option ctl_unshare_options[] = {
     { 0, "export-service", "PATTERN", COMMAND_TEXT, NULL, "service records to export no longer" },
     { 0, "import-service", "PATTERN", COMMAND_TEXT, NULL, "service records to import no longer" },
     { 0, "transit", "FEDERATION", COMMAND_LINK, NULL, "pass on nothing of this federation" },
-    { 'y', "yes", NULL, COMMAND_TEXT, NULL, "do not ask" },
-    { 0, "force", NULL, COMMAND_TEXT, NULL, "ignore the policy's guard.withdraw_max" },
+    { 0, "force", NULL, COMMAND_TEXT, NULL,
+        "ignore guard.withdraw_max, and accept a name that looks renamed" },
     EDIT_OPTIONS,
     { .name = NULL },
 };

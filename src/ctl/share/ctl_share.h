@@ -11,11 +11,26 @@ struct share_item {
     struct policy_scope scope;
     struct policy_edit_terms terms;
     struct reason prefix; /* the text of terms.prefix */
+    struct policy_edit_state before;
+    bool is_partial; /* the wish holds only for a part of the scope */
+};
+
+/* What a command remembers when it starts again, after the operator has answered its question. */
+struct share_dialog {
+    bool has_consent;
+    struct reason bypassed; /* what the consent was for */
+    json_t *warnings;       /* {text: whether it was printed} */
 };
 
 struct sharing {
     struct peering *peer;
-    bool shares; /* false: the verb is unshare */
+    struct share_dialog *dialog;
+    struct reason bypassed; /* the rules whose conditions the edit gets around */
+    uint64_t digest_before; /* rules_hash of `before` */
+    const json_t *changes;  /* share_effect_list() of the reload */
+    bool allows_others;     /* --shared-file */
+    bool has_backlog;       /* publications wait that unshare discards */
+    bool shares;            /* false: the verb is unshare */
     const struct config_link *link;
     struct ctl
         *bridge; /* asks the running bridge without reporting failures; NULL: it is not asked */
@@ -33,6 +48,10 @@ struct sharing {
 
 /* ---- ctl_share_items.c ---- */
 
+/* Note a warning. It is printed after the result, or before a question. */
+void share_warn(const struct sharing *sharing, const char *format, ...) PRINTF(2);
+void share_print_warnings(const struct sharing *sharing);
+
 /* Set the items from the options. */
 void share_items_read(struct sharing *sharing);
 
@@ -46,11 +65,8 @@ struct reason share_option(const struct policy_scope *scope);
 bool share_covers(struct sharing *sharing, const struct policy_scope *scope, const char *name,
     const char *origin);
 
-/* For unshare: refuse a scope that passes only as the result of a rule's prefix, since those names would go on crossing. */
-MUST_CHECK bool share_check_not_renamed(struct sharing *sharing, const struct policy_scope *scope);
-
-/* In the partner's command, this stands for names that no pattern is known for. */
-#define SHARE_UNKNOWN_NAMES "PATTERN"
+/* After unshare: report names that a rename still makes match the pattern. false: it is refused. */
+MUST_CHECK bool share_check_not_renamed(struct sharing *sharing, struct share_item *item);
 
 /* The command that completes the change at the partner, as a JSON string; NULL: none is needed. `functions` is from share_live_list(). */
 MUST_CHECK json_t *share_partner_command(struct sharing *sharing, const json_t *functions);
@@ -64,13 +80,19 @@ void share_items_print(struct sharing *sharing);
 MUST_CHECK bool share_files_load(struct sharing *sharing);
 
 /* Run the tests and asserts of each policy that the edit changes, and set `links`. Unless `allows_others`, that of another partner must not be among them. */
-MUST_CHECK bool share_files_check(struct sharing *sharing, bool allows_others);
+MUST_CHECK bool share_files_check(struct sharing *sharing);
 
 /* The paths of the files that the edit changes, as a new array. */
 MUST_CHECK json_t *share_files_list(const struct sharing *sharing);
 
 /* Append the unified diff of these files. */
 void share_files_diff(const struct sharing *sharing, struct buf *out);
+
+/* The body of a request that compares the edited policies with those in use. */
+MUST_CHECK json_t *share_files_describe(const struct sharing *sharing);
+
+/* After a reload: keep one copy of each former file, as NAME~. */
+void share_files_tidy(const struct sharing *sharing);
 
 /* Write them, and log that in peer->changes. */
 MUST_CHECK bool share_files_write(struct sharing *sharing);
@@ -92,10 +114,34 @@ const char *share_live_find_use(struct sharing *sharing);
 /* After unshare: begin the `silences`. After share: end the silences of an earlier unshare. */
 void share_live_set_silences(const struct sharing *sharing);
 
+/* ---- ctl_share_effect.c ---- */
+
+/* The names in an answer of /v1/policy/differences: [{link, kind, direction, change, name, as}]. */
+MUST_CHECK json_t *share_effect_list(const json_t *differences);
+
+/* Print what the reload has changed, and the present functions that share has not let cross. */
+void share_effect_print(struct sharing *sharing, const json_t *functions);
+
+/* Have the bridge compare the edit, and print on standard error what it would change. */
+void share_effect_preview(const struct sharing *sharing);
+
+/* ---- ctl_share_siblings.c ---- */
+
+/*
+ * With --all, repeat the command where sync has not brought the change. Returns one line that
+ * names the siblings which lack it, or nothing.
+ * Appends {bridge, result, output} to `results`, and the details for people to `out`.
+ */
+struct reason share_siblings_update(struct sharing *sharing, json_t *results, FILE *out);
+
+/* The policy that a running bridge uses for a link, for policy_yaml_free(). NULL: it is unknown. */
+MUST_CHECK struct policy_yaml *share_fetch_policy(
+    struct sharing *sharing, const struct ctl *bridge, const char *link);
+
 /* ---- ctl_share_list.c, ctl_share.c ---- */
 
-/* `share PARTNER` without names. */
-void share_list(struct sharing *sharing);
+/* `share PARTNER` without names. Returns the exit code. */
+int share_list(struct sharing *sharing);
 
 extern const struct command_option ctl_share_options[];
 extern const struct command_option ctl_unshare_options[];

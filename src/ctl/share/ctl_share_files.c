@@ -3,10 +3,12 @@
 #include <stdlib.h>
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "admin/common/admin_json.h"
+#include "admin/common/policy_json.h"
 #include "base/decode.h"
-#include "ctl/share/ctl_line_diff.h"
+#include "ctl/common/ctl_line_diff.h"
 #include "ctl/share/ctl_share.h"
 #include "host/loop/log_sink.h"
 #include "host/system/whole_file.h"
@@ -47,12 +49,12 @@ share_files_load(struct sharing *sharing)
     struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
     struct yaml_errors errors;
     yaml_errors_init(&errors);
-    /* A configuration that was loaded without its secrets has only the names of its policies. */
     for (size_t i = 0; i < config->policy_count; i++) {
         const struct policy_file *file = policy_file_load(
             config->policies[i], NULL, &yaml_process_environment, &sharing->files, &errors);
         if (file != NULL && text_list_has(&file->loaded->links, span_from_text(link))) {
             sharing->before = file->loaded;
+            sharing->digest_before = file->rules_hash;
         }
     }
     if (sharing->before != NULL) {
@@ -118,7 +120,7 @@ check_policy(const struct policy_yaml_sent *texts, struct yaml_errors *errors)
 }
 
 bool
-share_files_check(struct sharing *sharing, bool allows_others)
+share_files_check(struct sharing *sharing)
 {
     struct reason others = { "" };
     const char *shared = NULL;
@@ -134,14 +136,14 @@ share_files_check(struct sharing *sharing, bool allows_others)
             check_policy(&texts, &errors);
         }
     }
-    if (others.text[0] != '\0' && !allows_others) {
+    if (others.text[0] != '\0' && !sharing->allows_others) {
         yaml_errors_destroy(&errors);
         return peering_fail(sharing->peer,
             "nothing was changed: %s also applies to %s; --shared-file changes it for them too",
             shared, others.text);
     }
     if (others.text[0] != '\0') {
-        ctl_warn(sharing->peer->ctl, "the change also applies to %s", others.text);
+        share_warn(sharing, "the change also applies to %s", others.text);
     }
     return end_check(sharing, &errors, "the edited policy would fail a test or an assert");
 }
@@ -198,7 +200,7 @@ write_doc(struct peering *peer, const struct yaml_doc *doc)
 bool
 share_files_write(struct sharing *sharing)
 {
-    /* A text editor takes no lock, and the question of unshare can wait for long. */
+    /* A text editor takes no lock. */
     LIST_EACH (const struct policy_file, file, &sharing->files, link) {
         if (!policy_file_is_current(file)) {
             return peering_fail(sharing->peer,
@@ -212,4 +214,30 @@ share_files_write(struct sharing *sharing)
         done = doc == NULL || write_doc(sharing->peer, doc);
     }
     return done;
+}
+
+json_t *
+share_files_describe(const struct sharing *sharing)
+{
+    const struct policy_yaml *edited = sharing->edit.loaded;
+    json_t *file = policy_source_json(edited);
+    (void)json_object_set_new(file, "path", admin_text(span_from_text(yaml_doc_name(edited->doc))));
+    return json_pack("{s:[o]}", "files", file);
+}
+
+void
+share_files_tidy(const struct sharing *sharing)
+{
+    const struct peering *peer = sharing->peer;
+    char *folder = realpath(ctl_path_beside(peer->config_file, ".").text, NULL);
+    CTL_EACH (change, peer->changes.log) {
+        const char *path = ctl_text(change, "path");
+        /* A repository has its own history. A file outside the bridge's folder may be in one. */
+        bool keeps =
+            !peer->files_only && folder != NULL &&
+            span_starts_with(span_from_text(path), span_from_text(ctl_path("%s/", folder).text));
+        (void)(keeps ? rename(ctl_text(change, "old"), ctl_path("%s~", path).text)
+                     : unlink(ctl_text(change, "old")));
+    }
+    free(folder);
 }

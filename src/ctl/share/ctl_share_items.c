@@ -1,9 +1,38 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_share_items.c - the options of share and unshare as scopes of a policy, and those scopes as words and options again. */
+#include <stdarg.h>
+
 #include "base/shell_quote.h"
 #include "ctl/share/ctl_share.h"
 #include "host/loop/log_sink.h"
 #include "policy/pattern.h"
+
+void
+share_warn(const struct sharing *sharing, const char *format, ...)
+{
+    char text[2 * REASON_SIZE];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    if (json_object_get(sharing->dialog->warnings, text) == NULL) {
+        (void)json_object_set_new_nocheck(sharing->dialog->warnings, text, json_false());
+    }
+}
+
+void
+share_print_warnings(const struct sharing *sharing)
+{
+    json_t *warnings = sharing->dialog->warnings;
+    (void)fflush(stdout);
+    for (void *at = json_object_iter(warnings); at != NULL;
+         at = json_object_iter_next(warnings, at)) {
+        if (json_is_false(json_object_iter_value(at))) {
+            ctl_warn(sharing->peer->ctl, "%s", json_object_iter_key(at));
+            (void)json_object_iter_set_new(warnings, at, json_true());
+        }
+    }
+}
 
 const char *
 share_direction(const struct policy_scope *scope)
@@ -57,7 +86,7 @@ find_accepted(struct sharing *sharing, const struct policy_scope *scope,
     for (uint32_t i = 0; decides != NULL && i < rules.count; i++) {
         if (decides[i] && rules.items[i].action == POLICY_ACCEPT) {
             const struct reason earlier = *prefix;
-            *has_prefix = *has_prefix && policy_edit_find_prefix(&rules.items[i], prefix) &&
+            *has_prefix = *has_prefix && policy_draft_find_prefix(&rules.items[i], prefix) &&
                           (!accepts || strcmp(earlier.text, prefix->text) == 0);
             accepts = true;
         }
@@ -91,6 +120,7 @@ add_item(struct sharing *sharing, const struct policy_scope *scope)
     const struct peering *peer = sharing->peer;
     struct share_item *item = &sharing->items[sharing->item_count++];
     item->scope = *scope;
+    item->before = policy_edit_find_state(&sharing->edit, *scope);
     item->prefix = peering_terms_prefix(peer, scope->subject, share_direction(scope));
     item->terms = (struct policy_edit_terms){
         .prefix = item->prefix.text[0] == '\0' ? NULL : item->prefix.text,
@@ -102,10 +132,42 @@ add_item(struct sharing *sharing, const struct policy_scope *scope)
     };
 }
 
+/*
+ * Add the sections of a transit that exists: with an option those that cross, and else those that
+ * were unshared. Other sections must not begin to cross with them. Returns whether it exists.
+ */
+static bool
+add_existing_transit(struct sharing *sharing, struct policy_scope scope)
+{
+    const json_t *terms = sharing->peer->terms;
+    const char *const times[] = { ctl_text(terms, "cache"), ctl_text(terms, "keep") };
+    const bool has_option[POLICY_SUBJECT_COUNT] = { [POLICY_FUNCTIONS] = times[0][0] != '\0',
+        [POLICY_TOPICS] = times[1][0] != '\0' || ctl_flag(terms, "replies") };
+    struct policy_edit_state states[POLICY_SUBJECT_COUNT];
+    bool crosses = false;
+    bool is_unshared = false;
+    for (scope.subject = 0; scope.subject < POLICY_SUBJECT_COUNT; scope.subject++) {
+        states[scope.subject] = policy_edit_find_state(&sharing->edit, scope);
+        crosses = crosses || states[scope.subject].crosses;
+        is_unshared = is_unshared || states[scope.subject].is_unshared;
+    }
+    bool keeps_reach = crosses && (has_option[POLICY_FUNCTIONS] || has_option[POLICY_TOPICS]);
+    for (scope.subject = 0; scope.subject < POLICY_SUBJECT_COUNT; scope.subject++) {
+        if (keeps_reach ? has_option[scope.subject] : states[scope.subject].is_unshared) {
+            add_item(sharing, &scope);
+            sharing->items[sharing->item_count - 1].terms.keeps_reach = keeps_reach;
+        }
+    }
+    return keeps_reach || is_unshared;
+}
+
 static void
 add_transit(struct sharing *sharing, struct policy_scope scope)
 {
     bool imports_any = !sharing->shares;
+    if (sharing->shares && add_existing_transit(sharing, scope)) {
+        return;
+    }
     for (scope.subject = 0; scope.subject < POLICY_SUBJECT_COUNT; scope.subject++) {
         struct reason prefix;
         bool imports = sharing->shares && find_imported(sharing, scope, &prefix);
@@ -115,8 +177,8 @@ add_transit(struct sharing *sharing, struct policy_scope scope)
         }
     }
     if (!peering_is_partner(sharing->peer, scope.origin) || !imports_any) {
-        ctl_warn(sharing->peer->ctl, "--transit %s names no partner that this bridge imports from",
-            scope.origin);
+        share_warn(
+            sharing, "--transit %s names no partner that this bridge imports from", scope.origin);
     }
 }
 
@@ -144,31 +206,46 @@ share_items_read(struct sharing *sharing)
 }
 
 bool
-share_check_not_renamed(struct sharing *sharing, const struct policy_scope *scope)
+share_check_not_renamed(struct sharing *sharing, struct share_item *item)
 {
-    const struct policy_scope_rules rules = policy_scope_rules(scope, sharing->before);
-    struct policy_scope earlier = *scope;
-    struct reason prefix;
-    bool has_prefix = false;
-    if (scope->pattern == NULL ||
-        find_accepted(sharing, scope, sharing->before, &prefix, &has_prefix)) {
+    const struct policy_scope *scope = &item->scope;
+    if (scope->pattern == NULL) {
         return true;
     }
-    for (uint32_t i = 0; i < rules.count; i++) {
-        size_t size = policy_edit_find_prefix(&rules.items[i], &prefix) ? strlen(prefix.text) : 0;
-        if (size == 0 || strncmp(scope->pattern, prefix.text, size) != 0 ||
-            scope->pattern[size] == '\0') {
-            continue;
-        }
-        earlier.pattern = &scope->pattern[size];
-        const bool *decides =
-            policy_scope_find_deciders(&earlier, sharing->before, &sharing->arena);
-        if (decides != NULL && decides[i]) {
-            return peering_fail(sharing->peer,
-                "nothing was changed: %s matches only after a rename; give the earlier name: %s",
-                share_option(scope).text, share_option(&earlier).text);
-        }
+    const struct policy_proof proof =
+        policy_scope_prove_no_result(scope, sharing->edit.loaded, &sharing->arena);
+    if (proof.result == PROVE_UNDECIDED) {
+        share_warn(sharing,
+            "%s stops names as they are before a rename; whether others get such a name is "
+            "unknown, since %s",
+            share_option(scope).text, prove_doubt_text(proof.doubt));
     }
+    if (proof.result != PROVE_BROKEN) {
+        return true;
+    }
+    const struct policy_rule_source *rule =
+        &policy_scope_rules(scope, sharing->edit.loaded).items[proof.rule];
+    struct reason name;
+    bool has_prefix = policy_draft_find_prefix(rule, &name) &&
+                      span_starts_with(span_from_text(scope->pattern), span_from_text(name.text)) &&
+                      scope->pattern[strlen(name.text)] != '\0';
+    const struct span source =
+        has_prefix ? span_from_text(&scope->pattern[strlen(name.text)]) : proof.in.identity.name;
+    struct policy_scope earlier = *scope;
+    reason_set(&name, "%.*s", SPAN_ARGS(source));
+    earlier.pattern = name.text;
+    if ((has_prefix || !item->before.has_rules) && !sharing->peer->force) {
+        return peering_fail(sharing->peer,
+            "nothing was changed: %s would go on crossing, since rule '%.*s' makes that name by a "
+            "rename; give the earlier name%s %s",
+            scope->pattern, SPAN_ARGS(rule->id), has_prefix ? ":" : ", such as",
+            share_option(&earlier).text);
+    }
+    item->is_partial = true;
+    share_warn(sharing,
+        "%.*s can still cross, since rule '%.*s' makes that name by a rename; to stop it, unshare "
+        "%s",
+        SPAN_ARGS(proof.becomes), SPAN_ARGS(rule->id), share_option(&earlier).text);
     return true;
 }
 
@@ -225,13 +302,12 @@ share_items_print(struct sharing *sharing)
             reason_set(&what, "%s %s%s%s", kind, scope->pattern, is_renamed ? " as " : "",
                 is_renamed ? resulting.text : "");
         }
+        reason_add(&what, "%s", item->is_partial && passes ? ", in part" : "");
         reason_add(&what, "%s", item->terms.replies ? ", with replies" : "");
         add_time(&what, "kept", item->terms.keep);
         add_time(&what, "cached", item->terms.cache);
         ctl_print_line("%s %s %s: %s",
-            sharing->shares ? "Now"
-            : passes        ? "No longer"
-                            : "Was not",
+            sharing->shares ? (passes ? "Now" : "Still not") : (passes ? "No longer" : "Was not"),
             scope->direction == POLICY_EXPORT ? "exported to" : "imported from",
             sharing->link->name, what.text);
     }
@@ -252,6 +328,33 @@ is_offered(struct sharing *sharing, const struct policy_scope *scope, const json
     return false;
 }
 
+/* Where no pattern describes the names that the partner sees, append an option for each known one. */
+static void
+add_known_names(struct sharing *sharing, const struct share_item *item, struct buf *options)
+{
+    const struct policy_scope *scope = &item->scope;
+    struct policy_scope mirrored = { .subject = scope->subject, .direction = POLICY_IMPORT };
+    size_t size = options->size;
+    CTL_EACH (change, sharing->changes) {
+        mirrored.pattern = ctl_text(change, "as");
+        /* A name may contain a star, which the partner's command would read as a wildcard. */
+        if (ctl_is(change, "link", sharing->link->name) && ctl_is(change, "direction", "export") &&
+            ctl_is(change, "kind", policy_subject_noun(scope->subject)) &&
+            strpbrk(mirrored.pattern, "*{}") == NULL &&
+            share_covers(sharing, scope, ctl_text(change, "name"), scope->origin)) {
+            buf_add_u8(options, ' ');
+            buf_add_text(options, share_option(&mirrored).text);
+        }
+    }
+    if (options->size == size) {
+        share_warn(sharing,
+            "%s: tell the operator of %s the names of these %s on the link; mpregctl policy show "
+            "%s has the renames",
+            share_option(scope).text, sharing->link->federation,
+            policy_subject_name(scope->subject), sharing->link->name);
+    }
+}
+
 /* Append the partner's option for an item, if it needs one. Returns whether the partner should give these new names a prefix. */
 static bool
 add_mirrored(struct sharing *sharing, const struct share_item *item, struct buf *options)
@@ -259,8 +362,6 @@ add_mirrored(struct sharing *sharing, const struct share_item *item, struct buf 
     struct policy_scope mirrored = { .subject = item->scope.subject,
         .pattern = item->scope.pattern };
     struct reason resulting;
-    struct reason prefix;
-    bool has_prefix = false;
     if (!find_resulting(sharing, item, &resulting)) {
         return false;
     }
@@ -269,13 +370,16 @@ add_mirrored(struct sharing *sharing, const struct share_item *item, struct buf 
         bool is_unknown = resulting.text[0] == '\0' ||
                           (item->scope.origin != NULL && strcmp(resulting.text, "**") == 0);
         mirrored.direction = POLICY_IMPORT;
-        mirrored.pattern = is_unknown ? SHARE_UNKNOWN_NAMES : resulting.text;
+        mirrored.pattern = resulting.text;
+        if (is_unknown) {
+            add_known_names(sharing, item, options);
+            return false;
+        }
     }
     buf_add_u8(options, ' ');
     buf_add_text(options, share_option(&mirrored).text);
     return sharing->shares && mirrored.direction == POLICY_IMPORT && item->scope.pattern != NULL &&
-           strcmp(mirrored.pattern, item->scope.pattern) == 0 &&
-           !find_accepted(sharing, &item->scope, sharing->before, &prefix, &has_prefix);
+           strcmp(mirrored.pattern, item->scope.pattern) == 0 && !item->before.has_rules;
 }
 
 json_t *

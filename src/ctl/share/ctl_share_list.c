@@ -5,6 +5,7 @@
 #include "base/shell_quote.h"
 #include "ctl/share/ctl_share.h"
 #include "ctl/show/ctl_view.h"
+#include "host/loop/log_sink.h"
 
 #define OFFERED "offered"
 
@@ -73,35 +74,38 @@ add_services(const struct sharing *sharing, json_t *rows)
     json_decref(services);
 }
 
-/* A pattern as the options take it: {x} becomes *, and {x**} becomes **. */
-static struct reason
-without_captures(struct span pattern)
+/* Whether an unshare of its patterns or of its origin leaves nothing to a rule. */
+static bool
+is_unshared(struct sharing *sharing, const struct policy_scope *side, uint32_t rule)
 {
-    struct reason plain = { "" };
-    while (pattern.size > 0) {
-        const struct span literal = span_take_until(&pattern, '{');
-        const struct span capture = span_take_until(&pattern, '}');
-        reason_add(&plain, "%.*s%s", SPAN_ARGS(literal),
-            capture.size == 0                        ? ""
-            : span_find(capture, '*') < capture.size ? "**"
-                                                     : "*");
+    const struct policy_rule_source *rules = policy_scope_rules(side, sharing->before).items;
+    for (uint32_t i = 0; rules[rule].origins.count == 1 && i < rule; i++) {
+        if (policy_rule_is_unshared(&rules[i]) && rules[i].functions.count == 0 &&
+            text_list_has(&rules[i].origins, rules[rule].origins.items[0])) {
+            return true;
+        }
     }
-    return plain;
+    return policy_rule_is_suspended(policy_section(sharing->before->policy, side->subject),
+        side->direction, rule, &sharing->mem);
 }
 
 static void
-add_rules(const struct sharing *sharing, struct policy_scope side, json_t *rows)
+add_rules(struct sharing *sharing, struct policy_scope side, json_t *rows)
 {
     static const char *const states[2][2] = { { "not exported", "exported" },
         { "not imported", "imported" } };
     const struct policy_scope_rules rules = policy_scope_rules(&side, sharing->before);
     for (uint32_t i = 0; i < rules.count; i++) {
         const struct policy_rule_source *rule = &rules.items[i];
+        if ((rule->has_valid_until && rule->valid_until.ns <= log_sink_now().wall.ns) ||
+            (rule->action == POLICY_ACCEPT && is_unshared(sharing, &side, i))) {
+            continue;
+        }
         for (uint32_t k = 0; k == 0 || k < rule->functions.count; k++) {
-            const struct reason name = without_captures(
+            const struct reason name = policy_draft_without_captures(
                 rule->functions.count == 0 ? SPAN("**") : rule->functions.items[k]);
             struct reason as;
-            bool has_prefix = policy_edit_find_prefix(rule, &as);
+            bool has_prefix = policy_draft_find_prefix(rule, &as);
             reason_add(&as, "%s", name.text);
             add_row(
                 rows, (struct row){ states[side.direction][rule->action], side.subject,
@@ -161,7 +165,7 @@ print_advice(const struct sharing *sharing, const json_t *rows)
     const struct policy_scope_rules rules = policy_scope_rules(&scope, sharing->before);
     struct reason prefix;
     bool has_prefix = rules.count > 0 &&
-                      policy_edit_find_prefix(&rules.items[rules.count - 1], &prefix) &&
+                      policy_draft_find_prefix(&rules.items[rules.count - 1], &prefix) &&
                       prefix.text[0] != '\0';
     CTL_EACH (row, rows) {
         if (!ctl_is(row, "state", OFFERED)) {
@@ -180,13 +184,16 @@ print_advice(const struct sharing *sharing, const json_t *rows)
     }
 }
 
-void
-share_list(struct sharing *sharing)
+/* Print the list of sharing->bridge, unless JSON is wanted. Returns that JSON. */
+static json_t *
+list_names(struct sharing *sharing)
 {
     static const struct ctl_column columns[] = { { "STATE", "state", 0 }, { "KIND", "kind", 0 },
         { "NAME", "name", 0 }, { "AS", "as", 0 }, { "RULE", "rule", 1 }, { 0 } };
-    json_t *links = peering_get(sharing->peer, "/v1/links?view=partners", "links", false);
-    bool is_live = ctl_is(ctl_local_link(links, sharing->link->name), "state", "up");
+    json_t *links =
+        sharing->bridge == NULL ? NULL : ctl_get(sharing->bridge, "/v1/links", "view=partners");
+    bool is_live =
+        ctl_is(ctl_local_link(ctl_at(links, "links"), sharing->link->name), "state", "up");
     json_t *rows = json_array();
     json_decref(links);
     if (is_live) {
@@ -201,11 +208,10 @@ share_list(struct sharing *sharing)
         }
     }
     rows = sort_unique(rows);
+    json_t *output =
+        json_pack("{s:s,s:b,s:o}", "peer", sharing->link->name, "live", is_live, "names", rows);
     if (sharing->peer->ctl->json) {
-        ctl_print_answer(sharing->peer->ctl,
-            json_pack("{s:s,s:b,s:o}", "peer", sharing->link->name, "live", is_live, "names", rows),
-            "names");
-        return;
+        return output;
     }
     if (!is_live && !sharing->peer->files_only) {
         ctl_print_line("%s, so this is only what the rules name.",
@@ -217,5 +223,40 @@ share_list(struct sharing *sharing)
         ctl_print_rows(rows, columns, false);
     }
     print_advice(sharing, rows);
-    json_decref(rows);
+    return output;
+}
+
+/* The same by the policy that `bridge` uses, which may differ from the file. NULL: it is unknown. */
+static json_t *
+list_bridge(struct ctl *bridge, void *owner)
+{
+    struct sharing *sharing = owner;
+    struct ctl *own = sharing->bridge;
+    const struct policy_yaml *file = sharing->before;
+    struct policy_yaml *used = share_fetch_policy(sharing, bridge, sharing->link->name);
+    sharing->bridge = bridge;
+    sharing->before = used;
+    json_t *output = used == NULL ? NULL : list_names(sharing);
+    sharing->bridge = own;
+    sharing->before = file;
+    policy_yaml_free(used);
+    return output;
+}
+
+int
+share_list(struct sharing *sharing)
+{
+    const struct ctl *ctl = sharing->peer->ctl;
+    if (ctl->all) {
+        return sharing->bridge == NULL
+                   ? ctl_fail(ctl, "--all needs the running bridge, which does not answer")
+                   : ctl_siblings_show_each(sharing->bridge, list_bridge, sharing);
+    }
+    json_t *output = sharing->bridge == NULL ? NULL : list_bridge(sharing->bridge, sharing);
+    output = output != NULL ? output : list_names(sharing);
+    if (ctl->json) {
+        ctl_print_answer(ctl, json_incref(output), "names");
+    }
+    json_decref(output);
+    return APP_OK;
 }

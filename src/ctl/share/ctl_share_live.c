@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_share_live.c - what share and unshare ask and tell the running bridge, besides the reload. */
 #include "core/wire/pubsub.h"
-#include "ctl/policy/ctl_policy_change.h"
-#include "ctl/policy/ctl_policy_differences.h"
 #include "ctl/share/ctl_share.h"
 #include "ctl/show/ctl_view.h"
 
@@ -25,46 +23,22 @@ share_live_list(const struct sharing *sharing, enum policy_subject subject)
     return rows;
 }
 
-/* Why a reload would do more than the edit; NULL: it would not. */
-static const char *
-find_pending(const struct sharing *sharing, const json_t *trial)
-{
-    json_t *differences = ctl_get(sharing->bridge, "/v1/policy/differences", NULL);
-    json_t *status = ctl_get(sharing->bridge, "/v1/status", NULL);
-    bool differs = ctl_is(trial, "outcome", "compared") && ctl_policy_differences_any(differences);
-    bool is_applied = peering_has_text(ctl_at(status, "state.policy_differs"), sharing->link->name);
-    CTL_EACH (change, ctl_at(trial, "changes")) {
-        /* Equal values mean new contents of a file, such as a renewed certificate. */
-        differs = differs || (!ctl_flag(change, "needs_restart") &&
-                                 !ctl_is(change, "after", ctl_text(change, "before")));
-    }
-    json_decref(status);
-    json_decref(differences);
-    return is_applied
-               ? "the link has an applied or rolled back policy, which the edited file would "
-                 "replace; correct the file, and run mpregctl policy reload first"
-           : differs || ctl_is(trial, "outcome", "refused")
-               ? "the files have other changes that are not in use; see mpregctl reload --dry-run, "
-                 "and reload first"
-               : NULL;
-}
-
 bool
 share_live_is_current(const struct sharing *sharing)
 {
-    if (sharing->bridge == NULL) {
+    struct reason why;
+    /* A diff needs no token, unless it is empty and so claims that the bridge needs no change. */
+    bool is_only_diff = sharing->peer->is_dry && json_array_size(sharing->links) > 0;
+    if (sharing->bridge == NULL ||
+        (peering_uses_policy_files(sharing->bridge, sharing->link->name, &why) &&
+            (is_only_diff || peering_has_no_draft(sharing->bridge, &why)))) {
         return true;
     }
-    struct ctl loud = *sharing->bridge;
-    loud.quiet = false;
-    json_t *trial = ctl_reload_run(
-        &loud, &(struct ctl_reload_request){ .author = sharing->peer->author, .dry_run = true });
-    const char *pending = trial == NULL ? NULL : find_pending(sharing, trial);
-    bool is_current = trial != NULL && (pending == NULL || peering_fail(sharing->peer,
-                                                               "nothing was changed: %s", pending));
-    (void)ctl_end_change(&loud, APP_FAILED);
-    json_decref(trial);
-    return is_current;
+    if (why.text[0] != '\0' && !sharing->shares) {
+        reason_add(&why, ". To stop all of its traffic at once: mpregctl link disable %s --all",
+            sharing->link->name);
+    }
+    return why.text[0] != '\0' && peering_fail(sharing->peer, "nothing was changed: %s", why.text);
 }
 
 /* Whether a row of /v1/functions is in the scope, and on the side of those that pass or of those that do not. */
@@ -91,18 +65,17 @@ check_name(struct sharing *sharing, const struct policy_scope *scope, const json
             source = ctl_text(row, "source_name");
         }
     }
-    if (source != NULL && !sharing->shares) {
+    if (source != NULL && !sharing->shares && !sharing->peer->force) {
         return peering_fail(sharing->peer,
             "nothing was changed: %s matches only after a rename; give the earlier name, such as "
             "%s",
             share_option(scope).text, reason_escape(span_from_text(source)).text);
     }
     if (source != NULL) {
-        ctl_warn(sharing->peer->ctl,
-            "%s matches only after a rename; give the earlier name, such as %s",
+        share_warn(sharing, "%s matches only after a rename; give the earlier name, such as %s",
             share_option(scope).text, reason_escape(span_from_text(source)).text);
     } else {
-        ctl_warn(sharing->peer->ctl, "%s matches no function that %s now", share_option(scope).text,
+        share_warn(sharing, "%s matches no function that %s now", share_option(scope).text,
             scope->direction == POLICY_EXPORT ? "our cluster has" : "the partner offers");
     }
     return true;
@@ -277,9 +250,10 @@ warn_of_backlogs(struct sharing *sharing, const struct policy_scope *scope, cons
             i++;
         }
         if (i < rules.count && decides[i] && ctl_integer(backlog, "waiting") > 0) {
-            ctl_warn(sharing->peer->ctl,
-                "%" JSON_INTEGER_FORMAT
-                " publications wait in the backlog of rule %s; those of %s will be lost",
+            sharing->has_backlog = true;
+            share_warn(sharing,
+                "%" JSON_INTEGER_FORMAT " publications wait in the backlog of rule %s; those of %s "
+                                        "are not sent, and may be lost",
                 ctl_integer(backlog, "waiting"), ctl_text(backlog, "rule"),
                 share_option(scope).text);
         }
@@ -321,13 +295,36 @@ warn_of_wide_silence(const struct sharing *sharing, struct span pattern, const j
         if (!is_affected(sharing, name) &&
             (has_passed(ctl_at(link, "export.topics"), "topic", pattern) ||
                 has_passed(ctl_at(link, "import.topics"), "as", pattern))) {
-            ctl_warn(sharing->peer->ctl,
+            share_warn(sharing,
                 "the silence of topic %s also holds back its alerts on link %.*s; see mpregctl "
                 "silence",
                 reason_escape(pattern).text, SPAN_ARGS(name));
             return;
         }
     }
+}
+
+/* A partner learns of an unshare only over the link. */
+static void
+warn_of_cached_answers(struct sharing *sharing, const struct policy_scope *scope)
+{
+    const bool *decides = policy_scope_find_deciders(scope, sharing->before, &sharing->arena);
+    bool is_cached = false;
+    for (uint32_t i = 0; decides != NULL && i < policy_scope_rules(scope, sharing->before).count;
+         i++) {
+        is_cached = is_cached || (decides[i] && policy_rule_cache(sharing->before->policy,
+                                                    scope->direction, i) != NULL);
+    }
+    json_t *links = is_cached && scope->direction == POLICY_EXPORT
+                        ? peering_get(sharing->peer, "/v1/links?view=partners", "links", false)
+                        : NULL;
+    if (links != NULL && !ctl_is(ctl_local_link(links, sharing->link->name), "state", "up")) {
+        share_warn(sharing,
+            "the link is not up, so %s may use its cached answers until they expire or the link "
+            "returns",
+            sharing->link->federation);
+    }
+    json_decref(links);
 }
 
 const char *
@@ -346,7 +343,7 @@ share_live_find_use(struct sharing *sharing)
     struct calls calls = { ctl_at(usage, "functions"), is_stored && !ctl_flag(usage, "more") };
     CTL_EACH (bridge, all.bridges) {
         if (ctl_at(bridge, "error") != NULL) {
-            ctl_warn(&all, "the use on sibling %s is unknown: %s", ctl_text(bridge, "bridge"),
+            share_warn(sharing, "the use on sibling %s is unknown: %s", ctl_text(bridge, "bridge"),
                 ctl_text(bridge, "error"));
             calls.is_complete = false;
         }
@@ -355,6 +352,7 @@ share_live_find_use(struct sharing *sharing)
         const struct policy_scope *scope = &sharing->items[i].scope;
         if (scope->subject == POLICY_FUNCTIONS) {
             add_functions(sharing, scope, functions, &calls);
+            warn_of_cached_answers(sharing, scope);
         } else if (scope->subject == POLICY_TOPICS) {
             add_topics_of_links(sharing, scope, ctl_at(topics, "links"));
         }
@@ -377,14 +375,15 @@ share_live_find_use(struct sharing *sharing)
 /* ---- Silences ---- */
 
 static void
-warn_of_older_bridges(const struct ctl *ctl)
+warn_of_older_bridges(const struct sharing *sharing)
 {
+    const struct ctl *ctl = sharing->bridge;
     json_t *bridges = ctl_siblings_list(ctl);
     CTL_EACH (bridge, bridges) {
         json_t *status =
             ctl_siblings_get(ctl, json_array_get(bridges, bridge_at), "/v1/status", NULL);
         if (status != NULL && strverscmp(ctl_text(status, "version"), "0.7") < 0) {
-            ctl_warn(ctl,
+            share_warn(sharing,
                 "%s may raise an alert: before 0.7.0, a bridge cannot silence a topic, or a "
                 "function on one link",
                 ctl_text(bridge, "bridge"));
@@ -407,12 +406,12 @@ add_silences(const struct sharing *sharing)
         refused += !ctl_send(sharing->bridge, "/v1/silences/add", json_incref(body));
     }
     if (refused > 0) {
-        ctl_warn(sharing->bridge,
+        share_warn(sharing,
             "the bridge has refused %zu of %zu silences; see mpregctl silence and mpregctl alerts",
             refused, json_object_size(sharing->silences));
     }
     if (needs_newer) {
-        warn_of_older_bridges(sharing->bridge);
+        warn_of_older_bridges(sharing);
     }
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_line_diff.h - the difference between two texts, in the unified format that `patch` reads. */
-#ifndef CTL_SHARE_CTL_LINE_DIFF_H
-#define CTL_SHARE_CTL_LINE_DIFF_H
+#ifndef CTL_COMMON_CTL_LINE_DIFF_H
+#define CTL_COMMON_CTL_LINE_DIFF_H
 
 #include "base/buf.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_line_diff.c - behind each difference, looks for the nearest place where the texts agree again. */
-#include "ctl/share/ctl_line_diff.h"
+#include "ctl/common/ctl_line_diff.h"
 
 #include "base/arena.h"
 #include "base/minmax.h"

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_peer_config.c - loads the configuration without the secrets that a command does not need. */
+#include "ctl/peer/ctl_peer.h"
+
+/* Whether `error` is about the file that `key` of `group` names. `path` is NULL if the key itself is wrong. */
+static bool
+is_about_file(const struct yaml_error *error, const struct yaml_node *group, const char *key,
+    const char *path)
+{
+    if (path == NULL) {
+        return false;
+    }
+    const struct yaml_place place = yaml_place(yaml_find(group, key));
+    return place.line == error->place.line && place.column == error->place.column &&
+           strcmp(place.file, error->place.file) == 0;
+}
+
+static bool
+is_about_secret(const struct yaml_error *error, const struct config_bridge *config)
+{
+    const struct config_admin *admin = &config->admin;
+    bool found =
+        is_about_file(error, config->tls.yaml, "key_file", config->tls.key_file) ||
+        is_about_file(error, config->cluster.tls.yaml, "key_file", config->cluster.tls.key_file) ||
+        is_about_file(error, admin->tls.yaml, "key_file", admin->tls.key_file) ||
+        is_about_file(error, admin->yaml, "token_file", admin->token_file);
+    for (size_t i = 0; !found && i < admin->token_count; i++) {
+        found = is_about_file(error, admin->tokens[i].yaml, "token_file", admin->tokens[i].file);
+    }
+    return found;
+}
+
+/* The scalar below `node` that an error is about, or NULL. */
+static const struct yaml_node *
+find_node(const struct yaml_node *node, struct yaml_place place)
+{
+    if (node->kind == YAML_SCALAR && node->line == place.line && node->column == place.column) {
+        return strcmp(yaml_doc_name(node->doc), place.file) == 0 ? node : NULL;
+    }
+    const struct yaml_node *found = NULL;
+    for (const struct yaml_node *item = node->first; found == NULL && item != NULL;
+         item = item->next) {
+        found = find_node(item, place);
+    }
+    return found;
+}
+
+/* Whether the node, or a container around it, has one of these keys. */
+static bool
+is_below(const struct yaml_node *node, const char *const *keys, size_t count)
+{
+    return node != NULL &&
+           ((node->key != NULL && span_is_one_of(span_from_text(node->key->text), keys, count)) ||
+               is_below(node->parent, keys, count));
+}
+
+/*
+ * Whether `error` is about a variable that only the service needs. A policy edit must find the
+ * links, their policies and the bridge. Other verbs also read addresses and files.
+ */
+static bool
+is_about_service_variable(
+    const struct peering *peer, const struct yaml_error *error, const struct config_bridge *config)
+{
+    static const char *const needed_by_edits[] = { "name", "federation", "policy", "policies",
+        "peers_dir" };
+    static const char *const needed_by_none[] = { "url", "proxy", "args" };
+    const struct yaml_node *node = find_node(yaml_doc_root(config->doc), error->place);
+    for (size_t i = 0; node == NULL && i < config->peers.count; i++) {
+        node = find_node(yaml_doc_root(config->peers.docs[i]), error->place);
+    }
+    if (node == NULL || strstr(error->message, YAML_UNDEFINED_TEXT) == NULL) {
+        return false;
+    }
+    if (node == yaml_find(config->admin.yaml, "listen")) {
+        return peer->edits_only_policies && (peer->files_only || peer->ctl->admin != NULL);
+    }
+    return peer->edits_only_policies ? !is_below(node, needed_by_edits, COUNT_OF(needed_by_edits))
+                                     : is_below(node, needed_by_none, COUNT_OF(needed_by_none));
+}
+
+struct config_bridge *
+peering_load_config(const struct peering *peer)
+{
+    static struct yaml_errors errors;
+    static struct yaml_errors relevant;
+    /* A repository lacks the private keys and tokens, or holds them encrypted. */
+    bool omits_secrets = peer->files_only && !peer->has_bundle;
+    size_t secret_count = 0;
+    size_t excused_count = 0;
+    yaml_errors_init(&errors);
+    yaml_errors_init(&relevant);
+    struct config_bridge *config = config_bridge_load(
+        peer->config_file, CONFIG_LOAD_LENIENTLY, &yaml_process_environment, &errors);
+    for (size_t i = 0; i < errors.count; i++) {
+        const struct yaml_error *error = &errors.list[i];
+        bool may_excuse = config != NULL && error->severity == YAML_ERROR;
+        bool is_secret = may_excuse && is_about_secret(error, config);
+        if ((is_secret && omits_secrets) ||
+            (may_excuse && is_about_service_variable(peer, error, config))) {
+            excused_count++;
+            continue;
+        }
+        secret_count += is_secret;
+        yaml_errors_add(&relevant, error->severity, error->place, "%s", error->message);
+        yaml_errors_hint(&relevant, "%s", error->hint);
+    }
+    if (config == NULL || errors.error_count > excused_count) {
+        bool lacks_only_secrets =
+            !peer->has_bundle && secret_count == errors.error_count - excused_count;
+        relevant.more = errors.more;
+        yaml_errors_print(&relevant, stderr);
+        (void)ctl_fail(peer->ctl, "nothing was changed: the configuration has errors%s",
+            lacks_only_secrets ? "; in a folder without keys and tokens, add --files-only" : "");
+        config_bridge_free(config);
+        config = NULL;
+    }
+    yaml_errors_destroy(&relevant);
+    yaml_errors_destroy(&errors);
+    return config;
+}

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_share_effect.c - what an edit changes, as the running bridge has measured it. */
+#include "ctl/policy/ctl_policy_change.h"
+#include "ctl/share/ctl_share.h"
+
+/* Names that are printed of one list. */
+#define SHOWN_MAX 50u
+
+/* The kinds of /v1/policy/differences, with their words after and before the change. */
+static const struct {
+    const char *kind;
+    const char *words[2];
+} changes[] = {
+    { "appear", { "now crosses", "would cross" } },
+    { "vanish", { "no longer crosses", "would stop" } },
+    { "rename", { "is renamed", "would be renamed" } },
+    { "alter", { "crosses on other terms", "would cross on other terms" } },
+};
+
+json_t *
+share_effect_list(const json_t *differences)
+{
+    json_t *rows = json_array();
+    json_t *seen = json_object();
+    CTL_EACH (link, ctl_at(differences, "links")) {
+        CTL_EACH (one, ctl_at(link, "differences")) {
+            const char *kind = ctl_is(one, "section", "topics")     ? "topic"
+                               : ctl_is(one, "section", "services") ? "service"
+                                                                    : "function";
+            json_t *row = json_pack("{s:s,s:s,s:s,s:s,s:s,s:s,s:O*}", "link",
+                ctl_text(link, "link"), "kind", kind, "direction", ctl_text(one, "direction"),
+                "change", ctl_text(one, "kind"), "name", ctl_text(one, "function"), "as",
+                ctl_text(one, ctl_is(one, "kind", "vanish") ? "before" : "after"), "at",
+                ctl_at(one, "at"));
+            /* A name has a difference for each of its versions and providers. */
+            struct ctl_path key = { "" };
+            (void)json_dumpb(row, key.text, sizeof(key.text) - 1, JSON_COMPACT);
+            if (json_object_get(seen, key.text) == NULL) {
+                (void)json_object_set_new_nocheck(seen, key.text, json_true());
+                (void)json_array_append(rows, row);
+            }
+            json_decref(row);
+        }
+    }
+    json_decref(seen);
+    return rows;
+}
+
+static struct reason_escaped
+escaped(const json_t *row, const char *key)
+{
+    return reason_escape(span_from_text(ctl_text(row, key)));
+}
+
+static void
+print_change(const json_t *row, const char *words, FILE *out)
+{
+    bool is_renamed = !ctl_is(row, "as", ctl_text(row, "name"));
+    (void)fprintf(out, "    %s %s %s: %s %s%s%s%s%s\n", words,
+        ctl_is(row, "direction", "export") ? "to" : "from", escaped(row, "link").text,
+        ctl_text(row, "kind"), escaped(row, "name").text, is_renamed ? " as " : "",
+        is_renamed ? escaped(row, "as").text : "", ctl_at(row, "at") == NULL ? "" : ", from ",
+        escaped(row, "at").text);
+}
+
+static void
+print_changes(const json_t *differences, bool is_preview, FILE *out)
+{
+    json_t *rows = share_effect_list(differences);
+    for (size_t i = 0; i < COUNT_OF(changes); i++) {
+        json_int_t total = 0;
+        size_t count = 0;
+        CTL_EACH (link, ctl_at(differences, "links")) {
+            total += ctl_integer(ctl_at(link, "counts"), changes[i].kind);
+        }
+        CTL_EACH (row, rows) {
+            if (ctl_is(row, "change", changes[i].kind) && count++ < SHOWN_MAX) {
+                print_change(row, changes[i].words[is_preview], out);
+            }
+        }
+        if (count > SHOWN_MAX) {
+            (void)fprintf(out, "    ... and more, %" JSON_INTEGER_FORMAT " in all\n", total);
+        }
+    }
+    if (json_array_size(rows) == 0) {
+        (void)fputs(json_object_size(differences) == 0
+                        ? "    the bridge has not said which names that affects\n"
+                        : "    no name that the bridge knows now begins or stops crossing\n",
+            out);
+    }
+    json_decref(rows);
+}
+
+void
+share_effect_print(struct sharing *sharing, const json_t *functions)
+{
+    size_t count = 0;
+    if (json_array_size(sharing->links) > 0) {
+        print_changes(sharing->peer->effect, false, stdout);
+    }
+    for (size_t i = 0; sharing->shares && i < sharing->item_count; i++) {
+        const struct policy_scope *scope = &sharing->items[i].scope;
+        CTL_EACH (row, scope->subject == POLICY_FUNCTIONS ? functions : NULL) {
+            if (ctl_is(row, "side", scope->direction == POLICY_EXPORT ? "denied" : "rejected") &&
+                share_covers(sharing, scope, ctl_text(row, "name"), "") && count++ < SHOWN_MAX) {
+                ctl_print_line("    still held back: function %s %s (%s)", ctl_text(row, "name"),
+                    ctl_text(row, "version"),
+                    ctl_is(row, "rule", "default") ? "no rule accepts it" : "see mpregctl explain");
+            }
+        }
+    }
+    if (count > SHOWN_MAX) {
+        ctl_print_line("    ... and more, %zu in all", count);
+    }
+}
+
+void
+share_effect_preview(const struct sharing *sharing)
+{
+    if (sharing->bridge == NULL) {
+        return;
+    }
+    json_t *policy = ctl_policy_change_perform(
+        sharing->bridge, "/v1/policy/diff", share_files_describe(sharing));
+    json_t *differences = ctl_is(policy, "reload.outcome", "compared")
+                              ? ctl_get(sharing->bridge, "/v1/policy/differences", NULL)
+                              : NULL;
+    (void)ctl_end_change(sharing->bridge, APP_FAILED);
+    (void)fputs("With this edit:\n", stderr);
+    print_changes(differences, true, stderr);
+    json_decref(differences);
+    json_decref(policy);
+}

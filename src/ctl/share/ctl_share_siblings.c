@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_share_siblings.c - whether the siblings have the change, and bringing it to them. */
+#include <inttypes.h>
+
+#include "admin/common/policy_json.h"
+#include "base/shell_quote.h"
+#include "ctl/backup/ctl_sync.h"
+#include "ctl/common/ctl_carry.h"
+#include "ctl/common/ctl_siblings.h"
+#include "ctl/share/ctl_share.h"
+
+enum standing {
+    SIBLING_DONE = 0,
+    SIBLING_BEHIND,  /* it has the rules that this bridge had before the edit */
+    SIBLING_DIFFERS, /* it has other rules; after unshare, they accept some of the names */
+    SIBLING_OPAQUE,  /* it has other rules, and does not show them, as before 0.8.0 */
+    SIBLING_AWAY,
+};
+
+struct policy_yaml *
+share_fetch_policy(struct sharing *sharing, const struct ctl *bridge, const char *link)
+{
+    struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
+    struct yaml_errors errors;
+    json_t *answer = ctl_get(bridge, "/v1/policy/source", ctl_path("link=%s", link).text);
+    const struct policy_yaml_sent sent =
+        policy_source_json_read(json_object_get(answer, "source"), link, parts);
+    yaml_errors_init(&errors);
+    struct policy_yaml *loaded =
+        sent.text.size == 0
+            ? NULL
+            : policy_yaml_load_sent(&sent, &yaml_process_environment, &sharing->mem, &errors);
+    yaml_errors_destroy(&errors);
+    json_decref(answer);
+    return loaded;
+}
+
+static bool
+accepts_any(struct sharing *sharing, const struct policy_yaml *policy)
+{
+    bool accepts = false;
+    for (size_t i = 0; !accepts && i < sharing->item_count; i++) {
+        accepts =
+            policy_scope_prove_closed(&sharing->items[i].scope, policy, &sharing->arena).result !=
+            PROVE_HOLDS;
+    }
+    return accepts;
+}
+
+/* `bridges` is from list_bridges(). */
+static enum standing
+evaluate(struct sharing *sharing, const json_t *bridges, const json_t *sibling)
+{
+    if (sharing->bridge == NULL || ctl_at(sibling, "error") != NULL) {
+        return SIBLING_AWAY;
+    }
+    const char *federation = sharing->link->federation;
+    const json_t *ours =
+        json_object_get(ctl_at(json_array_get(bridges, 0), "partners"), federation);
+    const json_t *theirs = json_object_get(ctl_at(sibling, "partners"), federation);
+    if (json_equal(ctl_at(ours, "policy"), ctl_at(theirs, "policy"))) {
+        return SIBLING_DONE;
+    }
+    bool is_behind = json_object_get(ctl_at(theirs, "policy"),
+                         ctl_path("%016" PRIx64, sharing->digest_before).text) != NULL;
+    enum standing standing = sharing->shares ? SIBLING_DIFFERS : SIBLING_DONE;
+    struct ctl passed = *sharing->bridge;
+    const char *link = NULL;
+    const json_t *value = NULL;
+    passed.sibling = ctl_text(sibling, "address");
+    json_object_foreach(ctl_at(theirs, "links"), link, value)
+    {
+        struct policy_yaml *policy = share_fetch_policy(sharing, &passed, link);
+        if (policy == NULL) {
+            return SIBLING_OPAQUE;
+        }
+        if (sharing->shares || accepts_any(sharing, policy)) {
+            standing = is_behind ? SIBLING_BEHIND : SIBLING_DIFFERS;
+        }
+        policy_yaml_free(policy);
+    }
+    return standing;
+}
+
+/* This bridge, and then its siblings. Without a running bridge, those that its folder names. */
+static json_t *
+list_bridges(const struct sharing *sharing)
+{
+    json_t *bridges = sharing->bridge == NULL ? NULL : ctl_siblings_list(sharing->bridge);
+    if (bridges == NULL) {
+        bridges = json_pack("[{s:s}]", "bridge", sharing->peer->config->bridge.name);
+        ctl_siblings_add_unmet(sharing->peer->config_file, bridges);
+    }
+    return bridges;
+}
+
+/* This command as shell words for a sibling, with a NUL. */
+static void
+write_command(const struct sharing *sharing, struct buf *words)
+{
+    static const char *const options[] = { "prefix", "cache", "keep" };
+    const struct peering *peer = sharing->peer;
+    buf_add_text(words,
+        ctl_path("%s %s --yes", peer->ctl->command->name, shell_quote(peer->argument).text).text);
+    for (size_t i = 0; i < sharing->item_count; i++) {
+        const struct policy_scope *scope = &sharing->items[i].scope;
+        if (i == 0 || scope->origin == NULL ||
+            scope->origin != sharing->items[i - 1].scope.origin) {
+            buf_add_text(words, ctl_path(" %s", share_option(scope).text).text);
+        }
+    }
+    for (size_t i = 0; i < COUNT_OF(options); i++) {
+        const char *value = json_string_value(json_object_get(peer->terms, options[i]));
+        if (value != NULL) {
+            buf_add_text(words, ctl_path(" --%s %s", options[i], shell_quote(value).text).text);
+        }
+    }
+    buf_add_text(words, ctl_flag(peer->terms, "replies") ? " --replies" : "");
+    buf_add_text(words, peer->force ? " --force" : "");
+    buf_add_text(words, sharing->allows_others ? " --shared-file" : "");
+    buf_add_u8(words, '\0');
+    CHECK(!words->overflowed);
+}
+
+/*
+ * Run the command on each sibling that the files have not changed. A share runs only where the
+ * rules were equal to ours, since it could get around conditions that the operator has not seen.
+ */
+static void
+repeat_there(struct sharing *sharing, json_t *results, FILE *out)
+{
+    json_t *bridges = list_bridges(sharing);
+    json_t *expected = expected_siblings_read(sharing->peer->config_file);
+    struct buf words = ctl_buf(SIZE_MAX);
+    write_command(sharing, &words);
+    CTL_EACH (bridge, bridges) {
+        const char *name = ctl_text(bridge, "bridge");
+        enum standing standing = bridge_at == 0 ? SIBLING_DONE : evaluate(sharing, bridges, bridge);
+        /* Any member of the cluster can claim a name, so ssh gets only authenticated or stored ones. */
+        bool is_trusted = standing != SIBLING_AWAY || json_object_get(expected, name) != NULL;
+        if (is_trusted &&
+            (sharing->shares ? standing == SIBLING_BEHIND : standing != SIBLING_DONE)) {
+            ctl_sync_run_there(sharing->peer, name, (const char *)words.data, results, out);
+        }
+    }
+    buf_destroy(&words);
+    json_decref(expected);
+    json_decref(bridges);
+}
+
+static const char *
+describe(const struct sharing *sharing, enum standing standing)
+{
+    if (sharing->shares) {
+        return standing == SIBLING_AWAY ? "cannot be asked, and may differ" : "now differs";
+    }
+    return standing == SIBLING_AWAY     ? "cannot be asked, and may still share this"
+           : standing == SIBLING_OPAQUE ? "has other rules, and may still share this"
+                                        : "still shares this";
+}
+
+struct reason
+share_siblings_update(struct sharing *sharing, json_t *results, FILE *out)
+{
+    const struct peering *peer = sharing->peer;
+    struct reason line = { "" };
+    bool can_sync = true;
+    if (peer->ctl->all) {
+        repeat_there(sharing, results, out);
+    }
+    json_t *bridges = list_bridges(sharing);
+    CTL_EACH (bridge, bridges) {
+        const char *name = ctl_text(bridge, "bridge");
+        enum standing standing = bridge_at == 0 ? SIBLING_DONE : evaluate(sharing, bridges, bridge);
+        json_t *result = ctl_sync_find_result(results, name);
+        if (standing == SIBLING_DONE) {
+            continue;
+        }
+        reason_add(&line, "%sSibling %s %s.", line.text[0] == '\0' ? "" : " ",
+            reason_escape(span_from_text(name)).text, describe(sharing, standing));
+        can_sync = can_sync && ctl_carry_is_source(peer->config_file, name);
+        if (result == NULL) {
+            (void)json_array_append_new(results,
+                json_pack("{s:s,s:s,s:s}", "bridge", name, "result", "differs", "output", ""));
+        } else if (ctl_is(result, "result", "done")) {
+            (void)json_object_set_new(
+                result, "result", json_string(standing == SIBLING_AWAY ? "incomplete" : "differs"));
+        }
+    }
+    if (line.text[0] != '\0' && !sharing->shares) {
+        (void)fprintf(out, "To stop it there, repeat this command %s.\n",
+            peer->ctl->all ? "on that sibling" : "with --all");
+    } else if (line.text[0] != '\0' && can_sync) {
+        ctl_carry_print_command(peer->config_file, out);
+    } else if (line.text[0] != '\0') {
+        (void)fputs(
+            "Make the same change on each sibling that does not get its files from here.\n", out);
+    }
+    json_decref(bridges);
+    return line;
+}
