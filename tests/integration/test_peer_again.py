@@ -150,11 +150,17 @@ class PeersAgain(PeerCase):
         self.file("eu-peers/us.yaml").write_text(json.dumps({"name": "us", "federation": "us", "connect": "127.0.0.1:1", "accept": False,
                                                             "ca_file": "us.d/ca.pem"}))
         self.part(us, eu)
+        removed = self.file("eu-peers/us.d/removed-link.yaml")
+        whole = removed.read_text()
+        removed.write_text(whole[:-1])
         invitation, before = self.send(us, "invite", "eu"), self.files()
         self.assertIn("cannot merge", self.send(eu, "accept", invitation["file"], "--import", "**", OFFLINE, code=1)["error"])
         after = self.files()
         self.assertEqual({path: after[path] for path in before}, before)
         self.assertEqual(self.states(eu), {})
+        removed.write_text(whole)
+        self.send(eu, "accept", invitation["file"], "--import", "**", OFFLINE)
+        self.assertEqual(json.loads(self.file("eu-peers/us.yaml").read_text())["connect"], "127.0.0.1:1")
 
     def test_old_files_do_not_restore_a_removed_partner(self):
         us, eu = self.sides()

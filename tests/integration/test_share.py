@@ -73,7 +73,7 @@ class ShareTest(HostsCase):
         for host in (us, ap):
             host.node.await_knows("eu.orders.get")
             host.node.call("eu.orders.get", 1)
-        self.assertIn("give the earlier name, such as orders.get", ap.ctl("unshare eu --import eu.orders.get --yes", 1))
+        self.assertIn("give the earlier name: --import orders.get", ap.ctl("unshare eu --import eu.orders.get --yes", 1))
         eu.ctl("unshare us --export orders.get --yes")
         self.await_silenced(eu, "function-lost")
         with pubsub.Subscriber(us.node, "eu.orders.#") as at_us, pubsub.Subscriber(ap.node, "eu.orders.#") as at_ap:
@@ -105,15 +105,16 @@ class ShareTest(HostsCase):
         self.assertIn("In use in the last minutes:\n    eu.orders.get: ", us.ctl("unshare eu --import 'orders.*' --yes"))
         self.assertEqual({one["name"] for one in us.json("silence")["silences"]}, {"eu.orders.get", "eu.orders.delete"})
 
-    def answer(self, text, meanwhile=lambda: None):
-        """The exit code of an unshare whose question gets this answer."""
+    def answer(self, text, meanwhile=lambda: None, verb="unshare"):
+        """The exit code of a command whose question gets this answer. `asked` is what it has printed before."""
         master, slave = pty.openpty()
         self.addCleanup(os.close, master)
         self.addCleanup(os.close, slave)
-        with subprocess.Popen([program("mpregctl"), "unshare", "us", "--export", "orders.delete"], cwd=self.eu.folder, stdin=slave,
+        with subprocess.Popen([program("mpregctl"), verb, "us", "--export", "orders.delete"], cwd=self.eu.folder, stdin=slave,
                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as process:
-            while process.stderr.read(1) not in (b"?", b""):
-                pass
+            self.asked = b""
+            while (byte := process.stderr.read(1)) not in (b"?", b""):
+                self.asked += byte
             meanwhile()
             os.write(master, text)
             return process.wait(PATIENCE_SECONDS)
@@ -137,11 +138,62 @@ class ShareTest(HostsCase):
         eu.ctl("share us --export stock.count")
         eu.ctl("policy rollback")
         refused("share us --export price.get", "rolled back policy")
+        refused("unshare us --export price.get --dry-run", "rolled back policy")
         eu.ctl("policy reload")
 
-        self.assertEqual([self.answer(b"\n"), self.answer(b"y\n", lambda: eu.append(POLICY, "# an edit\n"))], [1, 1])
+        self.assertEqual(self.answer(b"\n"), 1)
         self.assertNotIn("unshared", eu.read(POLICY))
-        self.assertEqual(self.answer(b"y\n"), 0)
+        self.assertEqual(self.answer(b"y\n", lambda: eu.append(POLICY, "# an edit\n")), 0)
+        self.assertIn("# an edit", eu.read(POLICY))
         self.assertNotIn("orders.delete", listed(eu, "us", "exported"))
         eu.stop()
         self.assertIn("does not answer", eu.ctl("share us --export price.get", 2))
+
+    def test_an_open_question_holds_up_no_other_unshare(self):
+        _, eu = self.link()
+        self.assertEqual(self.answer(b"y\n", lambda: eu.ctl("unshare us --export orders.get --yes")), 0)
+        self.assertEqual(listed(eu, "us", "exported"), {"orders.*"})
+        self.assertEqual([name for name in eu.files() if name.startswith(POLICY) and name != POLICY], [POLICY + "~"])
+
+    def test_share_asks_before_it_gets_around_a_condition(self):
+        _, eu = self.link()
+        replace(eu, POLICY, "{function: 'orders.*'}", "{function: 'orders.*', tags: {any: public}}")
+        eu.ctl("reload")
+        self.assertRegex(eu.ctl("share us --export 'orders.*' --cache 5s"), r"(?s)in part.*still held back: function orders.delete")
+        self.assertEqual((self.answer(b"\n", verb="share"), listed(eu, "us", "exported")), (1, {"orders.*"}))
+        self.assertRegex(self.asked, b"(?s)without the conditions and limits of rule 'export-1'.*would cross to us: function orders.delete")
+        self.assertEqual((self.answer(b"y\n", verb="share"), listed(eu, "us", "exported")), (0, {"orders.*", "orders.delete"}))
+
+    def test_the_partner_gets_the_names_of_a_renamed_export(self):
+        _, eu = self.link()
+        replace(eu, POLICY, "{function: 'orders.*'}", "{function: 'orders.{x}'}\n      set: {function: 'shop.{x}'}")
+        eu.ctl("reload")
+        for verb in ("unshare", "share"):
+            self.assertEqual(eu.json(f"{verb} us --export orders.get --yes")["partner_command"], f"mpregctl {verb} eu --import shop.get")
+
+    def test_an_unshared_import_is_no_longer_requested(self):
+        us, eu = self.link()
+        self.enterContext(pubsub.Subscriber(us.node, "eu.orders.#"))
+        for verb, wanted in (("share", True), ("unshare", False), ("share", True)):
+            us.ctl(f"{verb} eu --import-topic 'orders.*' --yes")
+            await_that(f"the partner follows {verb}", lambda wanted=wanted: bool(eu.get_json("/v1/topics")["links"][0]["partner"]["wants"]) == wanted)
+
+    def test_an_outage_shows_in_the_messages(self):
+        us, eu = self.link()
+        subscriber = self.enterContext(pubsub.Subscriber(us.node, "eu.orders.#"))
+        eu.ctl("share us --export-topic 'orders.*' --keep 6h --export 'orders.*' --cache 5s")
+        us.ctl("share eu --import-topic 'orders.*' --keep 6h")
+
+        def backlogs(key):
+            return [one[key] for one in eu.get_json("/v1/topics")["links"][0]["streams"]["backlogs"] if one[key]]
+        await_that("the rule keeps", lambda: (pubsub.publish(eu.node, "orders.new", 1), subscriber.messages and backlogs("for_seconds"))[1])
+        us.stop()
+        eu.await_far()
+        await_that("publications wait", lambda: (pubsub.publish(eu.node, "orders.old", 1), backlogs("waiting"))[1])
+        self.assertIn("may use its cached answers", eu.ctl("unshare us --export orders.get --yes"))
+        said = eu.ctl("unshare us --export-topic orders.old --dry-run")
+        self.assertIn("publications wait in the backlog", said)
+        self.assertNotIn("No call or publication", said)
+        eu.ctl("share us --export-topic 'orders.*' --keep off")
+        await_that("the time is gone", lambda: not backlogs("for_seconds"))
+        self.assertIn("export-1 (former backlog)", eu.ctl("topics"))

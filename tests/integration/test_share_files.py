@@ -5,6 +5,7 @@ import concurrent.futures
 import json
 import os
 import pathlib
+import struct
 
 from hosts import HostsCase, absent_node
 
@@ -56,8 +57,10 @@ class FilesTest(HostsCase):
                  "    # O", "    - {id: orders-put, match: {function: orders.put}, compression: 'off', action: accept}\n    # O")),
             (WILD, "unshare eu --export orders.delete",
              WILD.replace("    # O", "    - {id: unshared-orders-delete, match: {function: orders.delete}, action: reject}\n    # O")),
-            (WILD, "unshare eu --export '**'", "export:\n  rules: []\n    # Orders\n"),
-            (WILD.replace("'orders.*'", "[a.b, a.c, b.d]"), "unshare eu --export 'a.*'", WILD.replace("'orders.*'", "[b.d]")),
+            (WILD, "unshare eu --export '**'", WILD.replace("    # O", "    - {id: unshared-names, match: {function: '**'}, action: reject}\n    # O")),
+            (WILD.replace("'orders.*'", "[a.b, a.c, b.d]"), "unshare eu --export 'a.*'",
+             WILD.replace("'orders.*'", "[a.b, a.c, b.d]").replace("    # O", "    - {id: unshared-a, match: {function: 'a.*'}, action: reject}\n    # O")),
+            (WILD.replace("    # O", "    # Paused\n    - {id: unshared-x, match: {function: orders.x}, action: reject}\n    # O"), "share eu --export orders.x", WILD),
             (anchored, "unshare eu --export a.b", anchored.replace("- &", "- {id: unshared-a-b, match: {function: a.b}, action: reject}\n- &")),
         ):
             with self.subTest(command):
@@ -102,6 +105,8 @@ class FilesTest(HostsCase):
             (f"x-base: &base {{rules: [{STOCK}]}}\nexport: {{<<: *base}}", "share eu --export a.b", "would change more"),
             (WILD.replace("accept", "accept, limits: {rate: 1/s}"), "share eu --export orders.get --cache 1s", "cannot be split"),
             (WILD.replace("export", "import"), "share eu --import orders.get --prefix eu.", "under another name"),
+            ("", "share eu --export '**' --cache off", "no rule accepts it now"),
+            (WILD.replace("accept", "accept, valid: {until: 2020-01-01}"), "share eu --export 'orders.*' --cache 1s", "no rule accepts it now"),
             ("", "share eu --export-topic mpreg.x", "reserves"),
             ("", "share eu --export-service db", "NAME.NAMESPACE"),
             ("", "share eu --export " + "*." * 20, "wildcards"),
@@ -121,6 +126,49 @@ class FilesTest(HostsCase):
         text = self.edit("", "share eu --import-topic 'tick.*' --prefix eu.")
         self.refuse(text, "unshare eu --import-topic 'eu.tick.*'", r"earlier name: --import-topic 'tick\.\*'")
         self.assertIn("Was not imported", self.us.ctl("unshare eu --import-topic eu.other --files-only"))
+
+    def test_unshare_refuses_a_local_name_that_a_wide_rule_makes(self):
+        for option, pattern, local, earlier in (("--import", "**", "eu.a.b", "a.b"), ("--import-topic", "**", "eu.a.b", "a.b"),
+                                                ("--import-service", "*.shop", "eu-db.shop", "db.shop")):
+            text = self.edit("", f"share eu {option} '{pattern}' --prefix eu.")
+            self.refuse(text, f"unshare eu {option} {local}", f"earlier name: {option} {earlier}")
+            self.assertIn(f"{local} can still cross", self.us.ctl(f"unshare eu {option} {local} --force --files-only", 2))
+
+    def test_a_narrowed_transit_stays_narrow(self):
+        self.add_link("ap")
+        everything = "import: {rules: [{id: all, action: accept}]}"
+        (self.folder / "ap.yaml").write_text(f"policy: ap\nlinks: ap\n{everything}\ntopics: {{{everything}}}\nservices: {{{everything}}}")
+        text = WILD.replace("'}", "', origin: ap}, transit: true")
+        for names in ("--transit ap", "--export 'orders.*'"):
+            self.assertEqual(self.edit(text, f"share eu {names} --cache 5s"), text.replace("accept", "accept, cache: {for: 5s}"))
+            self.assertEqual(self.edit(self.edit(text, f"unshare eu {names}"), f"share eu {names}"), text)
+        self.refuse(text, "share eu --transit ap --keep 1h", "no rule accepts it now")
+
+    def test_an_unshared_import_can_get_another_prefix_and_keeps_its_limits(self):
+        text = WILD.replace("export", "import").replace("accept", "accept, limits: {rate: 1/s}")
+        for prefix in ("eu", "eu."):
+            text = self.edit(self.edit(text, "unshare eu --import 'orders.*'"), f"share eu --import 'orders.*' --prefix {prefix}")
+            self.assertIn(f"limits: {{rate: 1/s}}, set: {{function: '{prefix}orders.{{part1}}'}}", text)
+
+    def test_a_name_inside_an_unshare_returns_with_its_conditions(self):
+        for pattern in ("orders.*", "**"):
+            text = self.edit(WILD.replace("'}", "', tags: {any: public}}"), f"unshare eu --export '{pattern}'")
+            self.assertNotIn("never match", self.us.ctl("policy check eu.yaml"))
+            self.assertIn("rules:\n    - {id: orders-get, match: {function: orders.get, tags: {any: public}}", self.edit(text, "share eu --export orders.get"))
+
+    def test_a_name_inside_an_unshare_returns_with_its_rule_for_transit(self):
+        text = "export: {rules: [{id: ap, match: {origin: ap}, transit: true, set: {cost: 7}, action: accept}, {id: all, transit: true, action: accept}]}"
+        text = self.edit(self.edit(text, "unshare eu --export 'a.*'"), "share eu --export a.b")
+        self.assertRegex(text, r"rules: \[\{id: a-b, match: \{function: a.b, origin: ap}, set: \{cost: 7}.*id: a-b-2.*id: unshared-a")
+
+    def test_the_file_keeps_its_acl(self):
+        anyone = 0xffffffff
+        entries = ((0x01, 6, anyone), (0x02, 4, 1234), (0x04, 0, anyone), (0x10, 4, anyone), (0x20, 0, anyone))  # u::rw,u:1234:r,g::-,m::r,o::-
+        acl = struct.pack("<I", 2) + b"".join(struct.pack("<HHI", *entry) for entry in entries)
+        self.file.write_text(HEAD)
+        os.setxattr(self.file, "system.posix_acl_access", acl)
+        self.us.ctl("share eu --export a.b --files-only")
+        self.assertEqual(os.getxattr(self.file, "system.posix_acl_access"), acl)
 
     def test_the_own_federation_is_no_origin_for_transit(self):
         for verb in ("share eu", "peer invite ap"):

@@ -5,7 +5,7 @@ import os
 from hosts import HostsCase, printed_commands
 from sshd import Sshd
 from test_findings import findings, replace
-from world import await_that
+from world import await_that, free_port
 
 POLICY = "peers/eu.d/policy.yaml"
 
@@ -14,7 +14,13 @@ def exported(host):
     return {one["name"] for one in host.get_json("/v1/functions?side=exported")["functions"]}
 
 
-class SiblingsTest(HostsCase):
+def still_shared(*hosts):
+    for host in hosts:
+        host.get_json("/v1/siblings?fresh=1")
+    return [one["cause"] for host in hosts for one in findings(host) if one["id"] == "still-shared"]
+
+
+class SiblingsCase(HostsCase):
     def setUp(self):
         super().setUp()
         self.us, self.eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
@@ -22,8 +28,10 @@ class SiblingsTest(HostsCase):
         self.sshd = Sshd(self)
         self.us.environment = {"MPREG_SSH": self.sshd.command}
 
-    def add_siblings(self, *names):
+    def add_siblings(self, *names, programs=None):
         hosts = [self.new_host(name) for name in names]
+        for host in hosts:
+            host.programs = programs
         self.sshd.admit(*hosts)
         for host in hosts:
             self.us.ctl(f"sync {host.name} --address {host.address} --force")
@@ -32,6 +40,8 @@ class SiblingsTest(HostsCase):
             one["bridge"] for one in self.us.get_json("/v1/siblings?fresh=1")["bridges"] if one.get("partners", {}).get("eu", {}).get("working")})
         return hosts
 
+
+class SiblingsTest(SiblingsCase):
     def test_one_command_reaches_each_sibling(self):
         us, (second, third) = self.us, self.add_siblings("us-2", "us-3")
         self.assertRegex(us.ctl("share eu --export text.upper --all"), r"(Sibling us-[23] has the files.\n){2}$")
@@ -47,7 +57,10 @@ class SiblingsTest(HostsCase):
         us.ctl(printed_commands("tasks/second-bridge.md", "Keep them alike")[0][1].removeprefix("mpregctl "))
         self.assertEqual(exported(second), {"math.add"})
 
+        second.environment = us.environment
+        self.sshd.admit(second)
         self.assertIn("Sibling us-1", second.ctl("share eu --export text.upper --all", 2))
+        self.sshd.admit(second, third)
         self.assertIn("Sibling us-2 still differs", us.ctl("sync us-2", 2))
         us.append(POLICY, "guard: {withdraw_max: 0%}\n")
         us.ctl("reload")
@@ -76,7 +89,8 @@ class SiblingsTest(HostsCase):
         replace(us, POLICY, "action: accept", "action: reject")
         for command in ("reload", "policy reload", "share eu --export text.upper"):
             said = us.ctl(command)
-            self.assertTrue(said.endswith("Sibling us-2 now differs.\nTo carry the change over: mpregctl sync\n"), said)
+            before = r"^Sibling us-2 now differs. On us-1:\n(.*\n)+" if command.startswith("share") else r"Sibling us-2 now differs.\n"
+            self.assertRegex(said, before + r"To carry the change over: mpregctl sync\n$")
             self.assertNotIn("everything is in use", said)
         await_that("the verdict says so", lambda: "us-1 has stopped exporting math.add, but it is still shared by us-2"
                    in us.get_json("/v1/findings?fresh=1")["verdict"]["text"])
@@ -85,3 +99,53 @@ class SiblingsTest(HostsCase):
         us.ctl("sync")
         us.ctl("share eu --export stock.count")
         await_that("another difference hides no loss", lambda: "function-lost" in [one["id"] for one in findings(us)])
+
+
+class EmergencyTest(SiblingsCase):
+    def test_a_sibling_that_still_shares_is_named_first_and_raises_an_alert(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        us.ctl("share eu --export text.upper")
+        self.assertNotIn("Sibling", us.ctl("unshare eu --export text.upper --yes"))
+        self.assertEqual(still_shared(us, second), [])
+        self.assertRegex(us.ctl("unshare eu --export math.add --yes", 2), "^Sibling us-2 still shares this")
+        self.assertEqual({one["bridge"]: [row["name"] for row in one["names"]] for one in us.json("share eu --all")["bridges"]}, {"us-1": [], "us-2": ["math.add"]})
+        self.assertEqual(["unshared-math-add" in part for part in us.ctl("policy show --all").split("On us-2:")], [True, False])
+        second.stop()
+        self.sshd.admit()
+        self.assertRegex(us.ctl("unshare eu --export math.add --yes --all --ssh false", 2), "^Sibling us-2 cannot be asked")
+        second.start()
+        await_that("both report it", lambda: still_shared(us, second))
+        self.assertIn("us-2 still exports the functions math.add to eu, which us-1 has unshared", second.ctl("doctor", 1))
+        await_that("the alert fires", lambda: [one for one in second.get_json("/v1/alerts")["alerts"] if (one["rule"], one["state"]) == ("still-shared", "firing")])
+        self.sshd.admit(second)
+        us.ctl("sync")
+        await_that("it has ended", lambda: not still_shared(us, second))
+
+    def test_all_works_from_any_bridge_and_without_the_variables_of_the_service(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        for host in (us, second):
+            host.stop()
+            host.append("bridge.yaml", f"alerts: {{webhook: {{url: 'http://127.0.0.1:{free_port()}/${{HOOK}}'}}}}\n")
+            host.environment = {"HOOK": "secret"}
+            host.start().await_far("eu-1")
+            host.environment = {"MPREG_SSH": self.sshd.command}
+        self.sshd.admit(us, second)
+        for host in (us, second):
+            await_that("the siblings have met", lambda host=host: ["error" in one for one in host.get_json("/v1/siblings?fresh=1")["bridges"]] == [False] * 2)
+        us.ctl("sync --force")
+        for host, verb, names in ((second, "unshare", set()), (us, "share", {"math.add"}), (us, "unshare", set()), (second, "share", {"math.add"})):
+            host.ctl(f"{verb} eu --export math.add --yes --all")
+            await_that(f"{verb} holds on both", lambda names=names: exported(us) == exported(second) == names)
+
+    def test_sync_shows_what_it_would_undo(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        second.ctl("unshare eu --export math.add --yes", 2)
+
+        def files():
+            return [{name: file for name, file in host.files().items() if not name.startswith("state/")} for host in (us, second)]
+        before = files()
+        self.assertRegex(us.ctl("sync --force --dry-run"), f"(?s)Would write {POLICY}.*\n    -    - id: unshared-math-add")
+        self.assertEqual(files(), before)
+        self.assertRegex(us.ctl("sync --force"), "export +appears +math.add")
+        us.stop()
+        self.assertIn("may be a draft", us.ctl("sync", 1))

@@ -171,6 +171,7 @@ struct change {
     struct policy_scope scope;
     struct policy_edit_terms terms;
     bool shares;
+    bool undoes; /* a share after an unshare of the same scope */
 };
 
 struct sample {
@@ -242,7 +243,10 @@ is_right(struct scene *scene, const struct policy_yaml *before, const struct cha
     if (is.action == POLICY_REJECT) {
         struct reason named;
         reason_set(&named, "rule '%.*s'", SPAN_ARGS(is.rule_id));
-        return stays && strstr(scene->edit.remark.text, named.text) != NULL;
+        /* An option or an undo adds no rule, and says that the default keeps the rest. */
+        return stays && (strstr(scene->edit.remark.text, named.text) != NULL ||
+                            ((change->terms.cache != NULL || change->undoes) &&
+                                strstr(scene->edit.remark.text, "would add a rule") != NULL));
     }
     const struct policy_scope_rules rules = policy_scope_rules(&change->scope, before);
     bool was_default = was.rule == POLICY_NO_RULE ||
@@ -295,6 +299,7 @@ draw_change(struct scene *scene)
     scope->pattern = scope->origin == NULL ? PICK(scene, patterns) : NULL;
     change.terms.prefix = scope->direction == POLICY_IMPORT && chance(scene, 400) ? "eu-" : NULL;
     change.terms.cache = scope->subject == POLICY_FUNCTIONS ? PICK(scene, caches) : NULL;
+    change.undoes = change.shares && policy_edit_find_state(&scene->edit, *scope).is_unshared;
     return change;
 }
 
@@ -305,15 +310,20 @@ changes_what_is_named(struct scene *scene)
     struct policy_yaml *before = load(scene, yaml_doc_text(scene->edit.loaded->doc));
     bool done = perform(scene, &change);
     const struct span text = arena_copy(&scene->arena, yaml_doc_text(scene->edit.loaded->doc));
-    /* Only share may refuse, and only for a rule that it names. */
+    /* Only share may refuse, and only for a rule that it names or an option without a rule. */
     bool holds = done ? keeps_style(scene, yaml_doc_text(before->doc), text)
-                      : change.shares && strncmp(scene->edit.remark.text, "rule '", 6) == 0;
+                      : change.shares &&
+                            (strncmp(scene->edit.remark.text, "rule '", 6) == 0 ||
+                                (change.terms.cache != NULL &&
+                                    strncmp(scene->edit.remark.text, "no rule accepts", 15) == 0));
     for (unsigned i = 0; done && holds && i < 12 * COUNT_OF(names); i++) {
         const struct sample sample = { i % 3, i / 3 % 2, names[i / 12], i / 6 % 2 == 1 };
         holds = is_right(scene, before, &change, &sample);
     }
-    holds = holds && (!done || (perform(scene, &change) &&
-                                   span_equal(text, yaml_doc_text(scene->edit.loaded->doc))));
+    holds =
+        holds &&
+        (!done || change.undoes ||
+            (perform(scene, &change) && span_equal(text, yaml_doc_text(scene->edit.loaded->doc))));
     if (!holds) {
         printf("%s %s %s: %s\n%.*s\n---\n%.*s\n", change.shares ? "share" : "unshare",
             policy_side_name(change.scope.subject, change.scope.direction),
@@ -324,14 +334,13 @@ changes_what_is_named(struct scene *scene)
     return holds;
 }
 
-/* A new name is shared and unshared; below a wildcard, the other way round. An absent or empty list may stay as `rules: []`. */
+/* A name is unshared and shared again: below a wildcard, or after a share has added its rule. */
 static bool
 is_undone_exactly(struct scene *scene)
 {
     struct change change = { .scope = draw_change(scene).scope };
     change.scope.origin = NULL;
     change.scope.pattern = "a.new";
-    const struct span text = arena_copy(&scene->arena, yaml_doc_text(scene->edit.loaded->doc));
     struct sample sample = { change.scope.subject, change.scope.direction, "a.new", true };
     enum policy_action of_ap = judge(scene, scene->edit.loaded, &sample).action;
     sample.is_of_ap = false;
@@ -341,6 +350,11 @@ is_undone_exactly(struct scene *scene)
         (change.shares && (was.rule != POLICY_NO_RULE || of_ap == POLICY_ACCEPT))) {
         return true;
     }
+    if (change.shares && !perform(scene, &change)) {
+        return false;
+    }
+    const struct span text = arena_copy(&scene->arena, yaml_doc_text(scene->edit.loaded->doc));
+    change.shares = false;
     bool holds =
         perform(scene, &change) && !span_equal(text, yaml_doc_text(scene->edit.loaded->doc));
     change.shares = !change.shares;
