@@ -195,6 +195,7 @@ paths:
       operationId: getFunctions
       summary: the functions of each link, or a node's catalog
       tags: [bridge, node]
+      x-forwarded-by-siblings: true
       description: >-
         A page may be empty when a search has examined many functions. Functions that change between pages can be missing or come
         twice. A node ignores `link` and `after`.
@@ -483,6 +484,7 @@ paths:
       operationId: getServices
       summary: service records
       tags: [bridge]
+      x-forwarded-by-siblings: true
       parameters:
         - {$ref: "#/components/parameters/link"}
         - {name: limit, in: query, schema: {type: integer, minimum: 0}, description: the most records of each session and direction}
@@ -609,6 +611,7 @@ paths:
       operationId: getPolicies
       summary: the policies in use, and their last change
       tags: [bridge]
+      x-forwarded-by-siblings: true
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Policies"}}}}
         default: {$ref: "#/components/responses/Failure"}
@@ -618,6 +621,8 @@ paths:
       operationId: getPolicyVersions
       summary: earlier versions
       tags: [bridge]
+      parameters:
+        - {name: changes, in: query, schema: {type: integer, minimum: 0}, description: the version that gets `keys`}
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/PolicyVersions"}}}}
         default: {$ref: "#/components/responses/Failure"}
@@ -645,6 +650,7 @@ paths:
       operationId: getPolicyRules
       summary: the rules of a link
       tags: [bridge]
+      x-forwarded-by-siblings: true
       parameters:
         - {name: link, in: query, required: true, schema: {type: string}, description: the link}
       responses:
@@ -657,6 +663,7 @@ paths:
       operationId: getPolicySource
       summary: the text of a link's policy
       tags: [bridge]
+      x-forwarded-by-siblings: true
       parameters:
         - {name: link, in: query, schema: {type: string}, description: the link; required if there are several}
       responses:
@@ -2842,6 +2849,17 @@ components:
                 additionalProperties: {type: boolean}
               blocked: {type: boolean, description: whether all the links are disabled or blocked}
               in_maintenance: {type: boolean, description: true after `link disable` on this bridge alone}
+              unshared:
+                description: the exports that `unshare` has ended, up to 64 of each policy
+                x-siblings-only: true
+                type: array
+                items:
+                  type: object
+                  required: [section]
+                  properties:
+                    section: {type: string, enum: [functions, topics, services], description: the part of the policy}
+                    pattern: {type: string, description: the names}
+                    origin: {type: string, description: "in place of `pattern`, the federation whose transit has ended"}
         shares_blocks: {type: boolean, description: "whether it [exchanges blocks](../adr/0053-blocks-belong-to-the-federation.md)"}
         older_hubs: {type: array, items: {type: string}, description: links to connected hubs that cannot be told of a block}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}, description: its own findings}
@@ -3604,6 +3622,19 @@ components:
             properties:
               current: {type: boolean, description: whether it is the newest}
               policies: {type: array, items: {type: string}, description: the names of its policies}
+              keys:
+                description: with `changes`, what it has changed; null for the oldest version, and above 256 KiB of changed files
+                type: [array, "null"]
+                items: {$ref: "#/components/schemas/PolicyKeyChanges"}
+
+    PolicyKeyChanges:
+      description: The changed keys of the links that share a policy.
+      type: object
+      required: [links, changes, more]
+      properties:
+        links: {type: array, items: {type: string}, description: the links that share these changes}
+        changes: {type: array, items: {$ref: "#/components/schemas/KeyChange"}, description: the changes}
+        more: {type: boolean, description: whether some are left out}
 
     PolicyDifferences:
       description: What the last change, comparison or shadow alters.
@@ -3615,13 +3646,7 @@ components:
         keys:
           description: "changed keys, as in [`policy diff`](mpregctl.md#policy-diff)"
           type: array
-          items:
-            type: object
-            required: [links, changes, more]
-            properties:
-              links: {type: array, items: {type: string}, description: the links that share these changes}
-              changes: {type: array, items: {$ref: "#/components/schemas/KeyChange"}, description: the changes}
-              more: {type: boolean, description: whether some are left out}
+          items: {$ref: "#/components/schemas/PolicyKeyChanges"}
         discards:
           description: backlogs that would lose publications
           type: array
@@ -3718,6 +3743,7 @@ components:
               options: {type: [string, "null"], description: its other keys}
               reason: {type: [string, "null"], description: its `reason`}
               hits: {type: [integer, "null"], description: its decisions; null if they are not counted}
+              inactive: {type: [string, "null"], description: "`expired` after its period, `pending` before it, and else null"}
 
     Attributes:
       description: A function as a policy sees it.

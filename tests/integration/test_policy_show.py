@@ -103,3 +103,11 @@ class PolicyShowTest(HostsCase):
             shown = Terminal(self.us, *words.split(), NO_COLOR="1").end()
             self.assertRegex(shown, expected)
             self.assertLessEqual(max(map(len, shown.splitlines())), 80)
+
+    def test_a_version_lists_the_keys_that_it_has_changed(self):
+        self.start(POLICY)
+        self.us.ctl("unshare eu --export math.add --yes")
+        number = self.us.get_json("/v1/policy")["version"]
+        (group,) = self.us.get_json(f"/v1/policy/versions?changes={number}")["versions"][0]["keys"]
+        self.assertEqual([(one["key"], one["before"]) for one in group["changes"]], [("export.rules[unshared-math-add]", None)])
+        self.assertIsNone(self.us.get_json("/v1/policy/versions?changes=1")["versions"][-1]["keys"])
