@@ -44,6 +44,19 @@ draw_end(struct sim_pubsub *pubsub)
 }
 
 static void
+trace_fault(const struct sim_pubsub *pubsub, const struct sim_host *host, const char *what,
+    const char *other, uint64_t until_ns)
+{
+    if (pubsub->world->trace) {
+        printf("%.3f s: %s %s%s", (double)pubsub->world->now_ns / 1e9, host->name, what, other);
+        if (until_ns != 0) {
+            printf(" until %.3f s", (double)until_ns / 1e9);
+        }
+        putchar('\n');
+    }
+}
+
+static void
 reset_stream(struct sim_pubsub *pubsub)
 {
     const struct sim_host *host = sim_pubsub_draw_bridge(pubsub, draw_federation(pubsub));
@@ -52,6 +65,8 @@ reset_stream(struct sim_pubsub *pubsub)
         uint32_t a = stream->ends[0].host;
         uint32_t b = stream->ends[1].host;
         pubsub->apart_at[a][b] = pubsub->apart_at[b][a] = pubsub->world->now_ns;
+        trace_fault(pubsub, &pubsub->world->hosts[a], "loses a connection to ",
+            pubsub->world->hosts[b].name, 0);
         sim_world_reset(pubsub->world, stream);
     }
 }
@@ -63,6 +78,7 @@ cut_path(struct sim_pubsub *pubsub)
     const struct sim_host *b = draw_host(pubsub, draw_federation(pubsub));
     uint64_t *until = &pubsub->world->cut_until[a->index][b->index];
     *until = max_u64(*until, draw_end(pubsub));
+    trace_fault(pubsub, a, "cannot reach ", b->name, *until);
 }
 
 static void
@@ -71,6 +87,7 @@ freeze_host(struct sim_pubsub *pubsub)
     struct sim_host *host = draw_host(pubsub, draw_federation(pubsub));
     if (host->alive) {
         host->frozen_until = max_u64(host->frozen_until, draw_end(pubsub) | 1);
+        trace_fault(pubsub, host, "is frozen", "", host->frozen_until);
     }
 }
 
@@ -79,6 +96,7 @@ kill_host(struct sim_pubsub *pubsub)
 {
     struct sim_host *host = draw_host(pubsub, draw_federation(pubsub));
     if (host->alive) {
+        trace_fault(pubsub, host, "gets KILL", "", 0);
         sim_world_crash(pubsub->world, host);
         memset(pubsub->provides[host->index], 0, sizeof(pubsub->provides[0]));
     }
@@ -89,6 +107,7 @@ stop_bridge(struct sim_pubsub *pubsub)
 {
     struct sim_host *host = sim_pubsub_draw_bridge(pubsub, draw_federation(pubsub));
     if (sim_world_has_operator(pubsub->world, host)) {
+        trace_fault(pubsub, host, "stops", "", 0);
         sim_world_stop(pubsub->world, host, draw(pubsub, 4) == 0);
     }
 }
@@ -160,6 +179,7 @@ plan_restarts(struct sim_pubsub *pubsub)
         struct sim_host *host = &pubsub->world->hosts[i];
         if (!host->alive && host->restart_at == UINT64_MAX) {
             host->restart_at = draw_end(pubsub);
+            trace_fault(pubsub, host, "is down", "", host->restart_at);
         }
     }
 }

@@ -51,7 +51,7 @@ trace_step(const struct sim_pubsub *pubsub, const struct sim_publication *public
     uint32_t from, uint32_t to)
 {
     const struct sim_world *world = pubsub->world;
-    if (world->trace && pubsub->has_hubs) {
+    if (world->trace) {
         printf("      %.3f publication %u: %s > %s\n", (double)world->now_ns / 1e9, publication->id,
             world->hosts[from].name, world->hosts[to].name);
     }
