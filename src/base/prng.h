@@ -25,6 +25,13 @@ prng_next(struct prng *prng)
     return z ^ (z >> 31);
 }
 
+/* A new generator, seeded from `parent`. Later draws from one do not affect the other. */
+static inline struct prng
+prng_split(struct prng *parent)
+{
+    return (struct prng){ .state = prng_next(parent) };
+}
+
 /* A number in [0, limit). The bias is below limit / 2^64. */
 static inline uint64_t
 prng_below(struct prng *prng, uint64_t limit)

@@ -177,13 +177,14 @@ link_session_init(struct link_session *session, const struct link_session_config
     CHECK(config->address_count <= LINK_ADDRESSES_MAX);
     CHECK(config->greeting_timeout_ns > 0);
     CHECK(config->own_bridge.size <= LINK_BRIDGE_NAME_MAX);
-    *session = (struct link_session){ .config = *config, .log = log, .prng = prng };
+    *session = (struct link_session){ .config = *config, .log = log };
+    session->ids = prng_split(prng);
+    session->jitter = prng_split(prng);
     session->config.keepalive_ns = link_session_keepalive_ns(config->keepalive_ns);
     session->keepalive_next_ns = session->config.keepalive_ns;
     link_retry_init(&session->retry, &config->retry);
     buf_init(&session->scratch, mem, SCRATCH_SIZE_MAX);
-    link_queue_init(
-        &session->sender.queue, mem, prng_next(&(struct prng){ .state = ~prng->state }));
+    link_queue_init(&session->sender.queue, mem, prng_next(&session->ids));
     buf_init(&session->unsent_calls, mem, CALLS_IN_FLIGHT_MAX * sizeof(uint64_t));
     link_outbox_init(&session->sender.outbox, mem);
     link_assembly_init(&session->assembly, mem);

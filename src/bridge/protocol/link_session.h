@@ -309,7 +309,8 @@ struct link_topic_class {
 struct link_session {
     struct link_session_config config;
     struct log *log;
-    struct prng *prng;
+    struct prng ids;    /* for tickets, session numbers and hash keys */
+    struct prng jitter; /* for the pauses between dials */
     enum link_state state;
     bool stopping;
     enum link_error_code stopped_for; /* while `stopping`: what whoever comes is told */
@@ -379,6 +380,7 @@ struct link_session {
     struct link_session_stats stats;
 };
 
+/* `prng` seeds the session's own generators, and is not kept. */
 void link_session_init(struct link_session *session, const struct link_session_config *config,
     struct mem *mem, struct log *log, struct prng *prng);
 void link_session_destroy(struct link_session *session);

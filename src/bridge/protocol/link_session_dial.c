@@ -19,12 +19,8 @@ link_session_dial(struct link_session *session, struct instant now, struct actio
             max_u64(session->retry_at.ns, now.ns + MS_NS); /* memory is short now */
         return;
     }
-    /* A dial after a routine cut takes no random number, so the pauses of a simulated world do not depend on it. */
-    if (link_session_is_reconnecting(session) && !link_session_is_moving(session)) {
-        session->dial_ticket = session->suspension.number + session->stats.dials;
-    }
     while (session->dial_ticket == 0) {
-        session->dial_ticket = prng_next(session->prng);
+        session->dial_ticket = prng_next(&session->ids);
     }
     action->port = PORT_LINK;
     action->link = config->name;

@@ -117,17 +117,17 @@ link_session_arm_retry(struct link_session *session, struct instant now)
     if (link_session_is_reconnecting(session) && asked_ns == 0) {
         bool is_first = session->stats.broke_at.ns == now.ns && !session->found_no_bridge;
         link_retry_init(&session->retry, &session->config.retry);
-        session->retry_at =
-            instant_after(now, is_first ? 0 : 1 + prng_below(session->prng, LINK_RESTART_PAUSE_NS));
+        session->retry_at = instant_after(
+            now, is_first ? 0 : 1 + prng_below(&session->jitter, LINK_RESTART_PAUSE_NS));
         return;
     }
     if (!instant_reached(session->upgrade_until, now) && asked_ns <= LINK_DISABLED_PAUSE_NS) {
         uint64_t half_ns = min_u64(LINK_UPGRADE_PAUSE_NS, session->config.retry.cap_ns) / 2;
-        session->retry_at = instant_after(now, half_ns + prng_below(session->prng, half_ns + 1));
+        session->retry_at = instant_after(now, half_ns + prng_below(&session->jitter, half_ns + 1));
         return;
     }
     asked_ns = pause_due_ns(session, asked_ns);
-    uint64_t pause_ns = link_retry_pause_ns(&session->retry, session->prng, asked_ns);
+    uint64_t pause_ns = link_retry_pause_ns(&session->retry, &session->jitter, asked_ns);
     session->retry_at = instant_after(now, pause_ns);
     if (asked_ns > 0) {
         session->asked_until = session->retry_at;

@@ -99,9 +99,9 @@ link_session_choose_number(struct link_session *session, struct span bridge)
     const struct link_suspension *suspension = &session->suspension;
     session->offers =
         link_session_is_suspended_with(session, bridge) && !session->sender.overflowed;
-    session->number = session->offers ? suspension->number : prng_next(session->prng);
+    session->number = session->offers ? suspension->number : prng_next(&session->ids);
     while (session->number == 0) {
-        session->number = prng_next(session->prng); /* 0 says that there is none */
+        session->number = prng_next(&session->ids); /* 0 says that there is none */
     }
 }
 

@@ -48,7 +48,6 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
         .config = *config,
         .mem = mem,
         .log = log,
-        .prng = prng,
         .events = *events,
         .now = events->now,
         .actions = events->actions,
@@ -65,7 +64,9 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
     seen_init(seen, hash_key);
     skipped_init(&member->skipped, mem);
     roster_init(&member->roster, mem, hash_key);
-    calls_init(&member->calls, mem, hash_key, prng);
+    member->ids = prng_split(prng);
+    member->jitter = prng_split(prng);
+    calls_init(&member->calls, mem, hash_key, &member->ids);
     pool_init(&member->backs, mem, sizeof(struct member_back) + BACK_TEXTS_USUAL);
     json_tape_init(&member->tape, mem);
     buf_init(&member->out, mem, MEMBER_COMPOSE_MAX);

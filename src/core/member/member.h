@@ -193,7 +193,7 @@ struct member_offer {
     void *context;
 };
 
-/* NULL: no memory. */
+/* `prng` seeds the member's own generators, and is not kept. NULL: no memory. */
 MUST_CHECK struct member *member_create(const struct member_config *config, struct mem *mem,
     struct hash_key hash_key, const struct member_events *events, struct log *log,
     struct prng *prng);

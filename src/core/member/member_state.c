@@ -89,8 +89,8 @@ struct span
 member_unique(struct member *member, struct arena *arena)
 {
     uint8_t id[32];
-    ascii_write_hex(id, prng_next(member->prng), 16);
-    ascii_write_hex(&id[16], prng_next(member->prng), 16);
+    ascii_write_hex(id, prng_next(&member->ids), 16);
+    ascii_write_hex(&id[16], prng_next(&member->ids), 16);
     struct span copy = arena_copy(arena, span_from(id, sizeof(id)));
     return copy.data == NULL ? SPAN("00000000000000000000000000000000") : copy;
 }

@@ -58,7 +58,8 @@ struct member {
     struct member_config config;
     struct mem *mem;
     struct log *log;
-    struct prng *prng;
+    struct prng ids;    /* for the ids of messages and calls */
+    struct prng jitter; /* for the pauses between dials and between announcements */
     struct member_events events;
     const struct now *now; /* these two: of `events` */
     struct actions *actions;

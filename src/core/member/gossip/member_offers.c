@@ -132,7 +132,7 @@ schedule_refresh(struct member *member, struct offer *offer, struct instant now)
     uint64_t period = max_u64(min_u64(ttl_ns / 3, MEMBER_REFRESH_NS), MEMBER_ITEM_REFRESH_MIN_NS);
     /* An item's life may be as short as its period. */
     uint64_t spread = offer->kind == OFFER_ITEM ? period / 4 : period / 2;
-    uint64_t wait_ns = period - period / 4 + prng_below(member->prng, spread);
+    uint64_t wait_ns = period - period / 4 + prng_below(&member->jitter, spread);
     struct instant at = offer->is_disputed ? instant_after(member->now->mono,
                                                  min_u64(wait_ns, CORRECTION_REPEAT_NS))
                                            : instant_after(now, wait_ns);

@@ -226,7 +226,7 @@ fail_seed(struct member *member, struct seed *seed, enum dial_end end, struct sp
     }
     dialer_note_error(&seed->dialer, error);
     dialer_fail(&seed->dialer,
-        end == DIAL_END_UNANSWERED ? MEMBER_DIAL_SEED_CAP_NS : MEMBER_DIAL_CAP_NS, member->prng,
+        end == DIAL_END_UNANSWERED ? MEMBER_DIAL_SEED_CAP_NS : MEMBER_DIAL_CAP_NS, &member->jitter,
         member->now->mono);
     log_failure(member, &seed->url, &seed->dialer);
     if (member_seed_is_missing(member, seed) && seed_becomes_overdue(seed, member->now->mono)) {
@@ -286,7 +286,7 @@ fail_node(struct member *member, struct roster_node *node, enum dial_end end, st
     if (node->presence.state == PRESENCE_LOST && node->stop.state != STOP_RESTARTING) {
         member_note_death(member, node);
     }
-    dialer_fail(dialer, pause_cap_ns(node, end), member->prng, member->now->mono);
+    dialer_fail(dialer, pause_cap_ns(node, end), &member->jitter, member->now->mono);
     log_failure(member, &node->url, dialer);
     if (addresses_next(&node->addresses, false) == NULL) {
         /* All its addresses belong to others now. Another cluster would count each further dial as a breach. */
@@ -402,7 +402,7 @@ member_dial_note_closed(struct member *member, struct roster_node *node, uint64_
 void
 member_dial_note_lost(struct member *member, struct roster_node *node)
 {
-    dialer_hurry(&node->dialer, member->prng, member->now->mono);
+    dialer_hurry(&node->dialer, &member->jitter, member->now->mono);
     wake_seeds(member, node);
 }
 
