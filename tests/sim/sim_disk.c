@@ -149,7 +149,7 @@ begin_task(struct sim_world *world, struct sim_disk *disk, const struct store_ta
         disk->task_blocks[i] = (struct store_block){ task->blocks[i].end,
             arena_copy(&disk->task_memory, task->blocks[i].bytes) };
     }
-    disk->done_at = max_u64(world->now_ns + 1 + prng_below(&world->prng, TASK_MAX_NS),
+    disk->done_at = max_u64(world->now_ns + 1 + prng_below(&world->timing, TASK_MAX_NS),
         disk->fault == SIM_DISK_HANGS ? disk->fault_until : 0);
 }
 

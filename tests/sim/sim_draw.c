@@ -405,6 +405,7 @@ sim_world_init_empty(struct sim_world *world, uint64_t seed, bool trace)
     memset(world, 0, sizeof(*world));
     world->seed = seed;
     world->prng.state = seed;
+    world->timing.state = seed ^ UINT64_C(0x74696d696e67);
     world->clocks.state = seed + INT64_MAX;
     world->renewals.state = seed ^ UINT64_C(0x72656e6577);
     world->hash = UINT64_C(0xcbf29ce484222325);

@@ -17,7 +17,7 @@ sim_work_begin(struct sim_world *world, struct sim_host *host, const struct acti
             SPAN_ARGS(action->function));
         result.json = span_from_text(text);
         result.fails = !clients->executes(clients->owner, host, action->function, action->args);
-        result.takes_ns = prng_below(&world->prng, 200 * MS_NS);
+        result.takes_ns = prng_below(&world->timing, 200 * MS_NS);
     }
     struct sim_work *work = sim_world_take(world, sizeof(*work) + result.json.size);
     work->host = host->index;

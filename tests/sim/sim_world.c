@@ -88,7 +88,7 @@ sim_world_now(const struct sim_world *world, const struct sim_host *host)
 uint64_t
 sim_world_draw_delay(struct sim_world *world)
 {
-    return 50 * US_NS + prng_below(&world->prng, world->faults.delay_max_ns);
+    return 50 * US_NS + prng_below(&world->timing, world->faults.delay_max_ns);
 }
 
 void *
@@ -129,7 +129,7 @@ deadline_of(struct sim_world *world, struct sim_host *host, struct now now)
         return host->is_server ? sim_server_deadline(host->server) : node_deadline(host->node, now);
     }
     if (rib_has_work(bridge_rib(host->bridge))) {
-        return instant_after(now.mono, prng_below(&world->prng, WORK_PAUSE_NS));
+        return instant_after(now.mono, prng_below(&world->timing, WORK_PAUSE_NS));
     }
     struct instant due = sim_disk_deadline(host, now);
     /* No link is forgotten, whichever of them the last step has looked at. */
@@ -708,7 +708,7 @@ wake(struct sim_world *world, struct sim_host *host)
     } else if (host->finished) {
         sim_world_crash(world, host);
         if (world->scenario == NULL) {
-            host->restart_at = world->now_ns + prng_below(&world->prng, 10 * SEC_NS);
+            host->restart_at = world->now_ns + prng_below(&world->timing, 10 * SEC_NS);
         }
     } else {
         sim_world_wake(world, host);
@@ -849,8 +849,8 @@ sim_world_start(struct sim_world *world, struct sim_host *host)
     host->handover_due = host->can_hand_over;
     snprintf(host->instance, sizeof(host->instance), "%.64s-%llu", host->name,
         (unsigned long long)host->life);
-    struct hash_key key = { prng_next(&world->prng), prng_next(&world->prng) };
-    uint64_t seed = prng_next(&world->prng);
+    struct hash_key key = { prng_next(&world->timing), prng_next(&world->timing) };
+    uint64_t seed = prng_next(&world->timing);
     if (host->is_bridge) {
         host->bridge_config.member.instance_id = span_from_text(host->instance);
         for (uint32_t i = 0; i < host->bridge_config.link_count; i++) {

@@ -338,7 +338,8 @@ struct sim_world {
     uint64_t seed;
     const char *scenario; /* its name (sim_scenario.h); NULL: hosts and policies are drawn */
     struct prng prng;
-    struct prng clocks;    /* of its own: what other seeds mean does not depend on it */
+    struct prng timing; /* for delays and starts, so that one more message draws no other faults */
+    struct prng clocks; /* of its own: what other seeds mean does not depend on it */
     int64_t least_skew_ns; /* that any clock has had so far */
     int64_t most_skew_ns;
     struct prng settings_prng; /* of settings that change: other seeds do not depend on it */
