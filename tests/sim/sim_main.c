@@ -4,7 +4,7 @@
  *
  *   mpreg-sim --seed N [--trace]      one world; --trace prints what its engines log
  *   mpreg-sim --seed N --hash         print only the hash of its trace
- *   mpreg-sim --seconds S [--seed N]  as many worlds as fit, from seed N (1) on: drawn ones and all scenarios
+ *   mpreg-sim --seconds S [--seed N]  worlds for S seconds of CPU time, from seed N (1) on: drawn ones and all scenarios
  *   mpreg-sim --count C [--seed N]    the worlds of C seeds, from N (1) on
  *   mpreg-sim --seeds FILE            the worlds of a file: one seed a line, `#` comments
  *   mpreg-sim --limits FILE           the same for known limits: each of these worlds has to fail
@@ -207,11 +207,12 @@ run_seed(const struct sim_scenario_kind *kind, uint64_t seed, bool trace, bool p
     return outcome;
 }
 
+/* A busy machine gets through as many worlds as an idle one. */
 static double
-wall_seconds(void)
+cpu_seconds(void)
 {
     struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
+    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
     return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
 }
 
@@ -270,15 +271,15 @@ run_for(const struct sim_scenario_kind *only, uint64_t first, double seconds, bo
     struct tally tally = { .passed = 0 };
     double spent[COUNT_OF(scenarios)] = { 0 };
     uint64_t runs[COUNT_OF(scenarios)] = { 0 };
-    double end = wall_seconds() + seconds;
-    while (wall_seconds() < end && (tally.failed == 0 || !fail_fast)) {
+    double end = cpu_seconds() + seconds;
+    while (cpu_seconds() < end && (tally.failed == 0 || !fail_fast)) {
         size_t next = only == NULL ? 0 : (size_t)(only - scenarios);
         for (size_t i = 1; only == NULL && i <= scenario_count; i++) {
             next = spent[i] < spent[next] ? i : next;
         }
-        double began = wall_seconds();
+        double began = cpu_seconds();
         struct outcome outcome = run_seed(&scenarios[next], first + runs[next]++, false, false);
-        spent[next] += (wall_seconds() - began) * (next == 0 ? 1 : (double)scenario_count);
+        spent[next] += (cpu_seconds() - began) * (next == 0 ? 1 : (double)scenario_count);
         count(&tally, &outcome);
     }
     return conclude(&tally);
@@ -296,7 +297,7 @@ run_range(const struct sim_scenario_kind *kind, uint64_t first, uint64_t seed_co
 }
 
 static int
-run_file(const char *path, bool has_limits)
+run_file(const char *path, bool has_limits, bool fail_fast)
 {
     struct tally tally = { .passed = 0 };
     FILE *file = fopen(path, "r");
@@ -305,7 +306,7 @@ run_file(const char *path, bool has_limits)
         perror(path);
         return EXIT_FAILURE;
     }
-    while (fgets(line, sizeof(line), file) != NULL) {
+    while (fgets(line, sizeof(line), file) != NULL && (tally.failed == 0 || !fail_fast)) {
         char *end;
         size_t name_size = strspn(line, "abcdefghijklmnopqrstuvwxyz");
         const struct sim_scenario_kind *kind = find_scenario(span_from(line, name_size));
@@ -422,7 +423,7 @@ main(int argc, char **argv)
         }
     }
     if (file != NULL) {
-        return run_file(file, has_limits);
+        return run_file(file, has_limits, fail_fast);
     }
     if (seed_count > 0) {
         return run_range(kind, seed, seed_count);
