@@ -64,7 +64,7 @@ reset_stream(struct sim_pubsub *pubsub)
     if (stream != NULL) {
         uint32_t a = stream->ends[0].host;
         uint32_t b = stream->ends[1].host;
-        pubsub->apart_at[a][b] = pubsub->apart_at[b][a] = pubsub->world->now_ns;
+        sim_incidents_note(&pubsub->incidents, a, b, pubsub->world->now_ns);
         trace_fault(pubsub, &pubsub->world->hosts[a], "loses a connection to ",
             pubsub->world->hosts[b].name, 0);
         sim_world_reset(pubsub->world, stream);

@@ -4,12 +4,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include "base/reason.h"
-
-#define DELIVERIES_IN " deliveries in "
 
 #define EACH_USE(flaw_, excuse_)                                                                   \
     for (enum sim_flaw flaw_ = 0; flaw_ < SIM_FLAW_COUNT; flaw_++)                                 \
@@ -41,13 +35,11 @@ sim_excuse_name(enum sim_excuse excuse)
     return "none";
 }
 
-static struct reason
-label_of(enum sim_flaw flaw, enum sim_excuse excuse)
+const char *
+sim_flaw_name(enum sim_flaw flaw)
 {
-    struct reason label;
-    reason_set(&label, "excused %s %s:", flaw == SIM_FLAW_DUPLICATE ? "duplicate" : "disorder",
-        sim_excuse_name(excuse));
-    return label;
+    static const char *const names[SIM_FLAW_COUNT] = { "duplicate", "disorder" };
+    return names[flaw];
 }
 
 void
@@ -74,46 +66,8 @@ sim_excuses_print(const struct sim_excuses *excuses)
     {
         const struct sim_excuse_use use = excuses->uses[flaw][excuse];
         if (use.deliveries > 0) {
-            printf("%s %" PRIu64 DELIVERIES_IN "%" PRIu64 " worlds\n", label_of(flaw, excuse).text,
-                use.deliveries, use.worlds);
+            printf("excused %s %s: %" PRIu64 " deliveries in %" PRIu64 " worlds\n",
+                sim_flaw_name(flaw), sim_excuse_name(excuse), use.deliveries, use.worlds);
         }
     }
-}
-
-bool
-sim_excuses_parse(struct sim_excuses *excuses, const char *line)
-{
-    EACH_USE(flaw, excuse)
-    {
-        const struct reason label = label_of(flaw, excuse);
-        const char *rest = strstr(line, DELIVERIES_IN);
-        if (rest != NULL && strncmp(line, label.text, strlen(label.text)) == 0) {
-            excuses->uses[flaw][excuse] = (struct sim_excuse_use){
-                .deliveries = strtoull(line + strlen(label.text), NULL, 10),
-                .worlds = strtoull(rest + strlen(DELIVERIES_IN), NULL, 10),
-            };
-            return true;
-        }
-    }
-    return false;
-}
-
-bool
-sim_excuses_check(const struct sim_excuses *excuses, const struct sim_excuses *ceilings)
-{
-    bool holds = true;
-    EACH_USE(flaw, excuse)
-    {
-        const struct sim_excuse_use use = excuses->uses[flaw][excuse];
-        const struct sim_excuse_use ceiling = ceilings->uses[flaw][excuse];
-        bool is_above = use.deliveries > ceiling.deliveries || use.worlds > ceiling.worlds;
-        if (use.deliveries != ceiling.deliveries || use.worlds != ceiling.worlds) {
-            printf("%s %s %" PRIu64 DELIVERIES_IN "%" PRIu64 " worlds, with a ceiling of %" PRIu64
-                   " in %" PRIu64 "\n",
-                is_above ? "FAILED:" : "lower the ceiling:", label_of(flaw, excuse).text,
-                use.deliveries, use.worlds, ceiling.deliveries, ceiling.worlds);
-        }
-        holds = holds && !is_above;
-    }
-    return holds;
 }

@@ -3,7 +3,6 @@
 #ifndef TESTS_SIM_SIM_EXCUSES_H
 #define TESTS_SIM_SIM_EXCUSES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Why a subscriber may get a publication twice, or after a later one of its publisher. */
@@ -44,6 +43,7 @@ struct sim_excuses {
     struct sim_excuse_use uses[SIM_FLAW_COUNT][SIM_EXCUSE_COUNT];
 };
 
+const char *sim_flaw_name(enum sim_flaw flaw);
 const char *sim_excuse_name(enum sim_excuse excuse);
 
 /* Count one delivery of a world. */
@@ -52,10 +52,5 @@ void sim_excuses_add(struct sim_excuses *sum, const struct sim_excuses *part);
 
 /* Print "excused FLAW EXCUSE: N deliveries in N worlds" for each excuse that was used. */
 void sim_excuses_print(const struct sim_excuses *excuses);
-/* Read one such line into `excuses`. false: it is none. */
-bool sim_excuses_parse(struct sim_excuses *excuses, const char *line);
-
-/* Print each count that differs from its ceiling. false: one is above it. */
-bool sim_excuses_check(const struct sim_excuses *excuses, const struct sim_excuses *ceilings);
 
 #endif

@@ -7,8 +7,6 @@
  *   mpreg-sim --seconds S [--seed N]  worlds for S seconds of CPU time, from seed N (1) on: drawn ones and all scenarios
  *   mpreg-sim --count C [--seed N]    the worlds of C seeds, from N (1) on
  *   mpreg-sim --seeds FILE            the worlds of a file: one seed a line, `#` comments
- *   mpreg-sim --limits FILE           the same for known limits: each of these worlds has to fail
- *   mpreg-sim --ceilings FILE         ranges of seeds, which may use each excuse only as often as the file says
  *   mpreg-sim --scenario NAME …       only this scenario (sim_scenario.h); in a file, NAME stands before the seed
  *
  * Two phases a world: safety (clients call, things break) and liveness (all is healed; links, tables and
@@ -297,7 +295,7 @@ run_range(const struct sim_scenario_kind *kind, uint64_t first, uint64_t seed_co
 }
 
 static int
-run_file(const char *path, bool has_limits, bool fail_fast)
+run_file(const char *path, bool fail_fast)
 {
     struct tally tally = { .passed = 0 };
     FILE *file = fopen(path, "r");
@@ -314,56 +312,10 @@ run_file(const char *path, bool has_limits, bool fail_fast)
         unsigned long long seed = strtoull(&line[name_size], &end, 10);
         if (end != &line[name_size]) {
             struct outcome outcome = run_seed(kind, seed, false, false);
-            if (has_limits && outcome.passed) {
-                printf("seed %llu no longer shows its limit\n", seed);
-            }
-            outcome.passed = outcome.passed != has_limits;
             count(&tally, &outcome);
         }
     }
     fclose(file);
-    return conclude(&tally);
-}
-
-/* Run the seeds of a line "SCENARIO FIRST-LAST". false: the line has another form. */
-static bool
-run_range_line(const char *line, struct tally *tally)
-{
-    char *end;
-    size_t name_size = strcspn(line, " ");
-    const struct sim_scenario_kind *kind = find_scenario(span_from(line, name_size));
-    uint64_t first = strtoull(&line[name_size], &end, 10);
-    uint64_t last = *end == '-' ? strtoull(end + 1, NULL, 10) : 0;
-    if (kind == NULL || first == 0 || last < first) {
-        return false;
-    }
-    for (uint64_t seed = first; seed <= last; seed++) {
-        struct outcome outcome = run_seed(kind, seed, false, false);
-        count(tally, &outcome);
-    }
-    return true;
-}
-
-static int
-run_ceilings(const char *path)
-{
-    struct tally tally = { .passed = 0 };
-    struct sim_excuses ceilings = { 0 };
-    FILE *file = fopen(path, "r");
-    char line[256];
-    if (file == NULL) {
-        perror(path);
-        return EXIT_FAILURE;
-    }
-    while (fgets(line, sizeof(line), file) != NULL) {
-        if (line[0] != '#' && line[0] != '\n' && !sim_excuses_parse(&ceilings, line) &&
-            !run_range_line(line, &tally)) {
-            fprintf(stderr, "%s: neither a range of seeds nor a ceiling: %s", path, line);
-            tally.failed++;
-        }
-    }
-    fclose(file);
-    tally.failed += !sim_excuses_check(&tally.excuses, &ceilings);
     return conclude(&tally);
 }
 
@@ -373,7 +325,7 @@ usage(void)
     fprintf(stderr, "usage: mpreg-sim [--scenario NAME] --seed N [--trace | --hash]\n"
                     "       mpreg-sim [--scenario NAME] --seconds S [--seed N] [--fail-fast]\n"
                     "       mpreg-sim [--scenario NAME] --count C [--seed N]\n"
-                    "       mpreg-sim --seeds FILE | --limits FILE | --ceilings FILE\n"
+                    "       mpreg-sim --seeds FILE [--fail-fast]\n"
                     "scenarios:");
     for (size_t i = 0; i < COUNT_OF(scenarios); i++) {
         fprintf(stderr, " %s", scenarios[i].name);
@@ -393,7 +345,6 @@ main(int argc, char **argv)
     bool trace = false;
     bool hash = false;
     bool fail_fast = false;
-    bool has_limits = false;
     for (int i = 1; i < argc; i++) {
         bool more = i + 1 < argc;
         if (strcmp(argv[i], "--trace") == 0) {
@@ -408,11 +359,8 @@ main(int argc, char **argv)
             seed_count = strtoull(argv[++i], NULL, 10);
         } else if (strcmp(argv[i], "--seconds") == 0 && more) {
             seconds = strtod(argv[++i], NULL);
-        } else if ((strcmp(argv[i], "--seeds") == 0 || strcmp(argv[i], "--limits") == 0) && more) {
-            has_limits = strcmp(argv[i], "--limits") == 0;
+        } else if (strcmp(argv[i], "--seeds") == 0 && more) {
             file = argv[++i];
-        } else if (strcmp(argv[i], "--ceilings") == 0 && more && argc == 3) {
-            return run_ceilings(argv[i + 1]);
         } else if (strcmp(argv[i], "--scenario") == 0 && more) {
             kind = find_scenario(span_from_text(argv[++i]));
             if (kind == NULL) {
@@ -423,7 +371,7 @@ main(int argc, char **argv)
         }
     }
     if (file != NULL) {
-        return run_file(file, has_limits, fail_fast);
+        return run_file(file, fail_fast);
     }
     if (seed_count > 0) {
         return run_range(kind, seed, seed_count);

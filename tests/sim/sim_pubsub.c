@@ -12,7 +12,6 @@
 #include "tests/sim/sim_server.h"
 
 #define RULES_SIZE 4096u
-#define LOOK_NS    (50 * MS_NS)
 #define BALANCE_NS (500 * MS_NS)
 
 #define PUBLISHER(host)  (SIM_OTHER_CLIENT + 1 + 2 * (host))
@@ -273,12 +272,14 @@ look(struct sim_pubsub *pubsub)
             continue;
         }
         end_former_policies(pubsub, bridge);
-        pubsub->down_at[a] = bridge->alive ? pubsub->down_at[a] : world->now_ns;
+        if (!bridge->alive || bridge->stops_until != 0) {
+            sim_incidents_note(&pubsub->incidents, a, a, world->now_ns);
+        }
         for (uint32_t b = 0; b < world->host_count; b++) {
             const struct sim_host *other = &world->hosts[b];
             if (a != b && other->federation == bridge->federation &&
                 is_apart(world, bridge, other)) {
-                pubsub->apart_at[a][b] = pubsub->apart_at[b][a] = world->now_ns;
+                sim_incidents_note(&pubsub->incidents, a, b, world->now_ns);
             }
         }
     }
@@ -294,7 +295,7 @@ sim_pubsub_wait(struct sim_pubsub *pubsub, uint64_t duration_ns)
             pubsub->balance_at = pubsub->world->now_ns + BALANCE_NS;
             sim_books_check_balance(pubsub);
         }
-        sim_world_run(pubsub->world, min_u64(end, pubsub->world->now_ns + LOOK_NS));
+        sim_world_run(pubsub->world, min_u64(end, pubsub->world->now_ns + SIM_INCIDENT_POLL_NS));
     }
 }
 

@@ -9,12 +9,13 @@
  *   - Nothing returns to a federation that it has passed. A reply retraces its request, and reaches only that one's topic.
  *   - The path of a PUBLISH is true, and so is the header that an import rule sets to the origin.
  *   - A PUBLISH matches an INTEREST of its term, and an INTEREST has only the patterns of import rules.
- *   - A subscriber gets a far publication once, and in its publisher's order within an export rule, except as enum sim_excuse says.
+ *   - A subscriber gets a far publication once, and in its publisher's order within an export rule, except as sim_causes.h says.
  */
 #ifndef TESTS_SIM_SIM_PUBSUB_H
 #define TESTS_SIM_SIM_PUBSUB_H
 
 #include "tests/sim/sim_books.h"
+#include "tests/sim/sim_incidents.h"
 #include "tests/sim/sim_topic_policy.h"
 #include "tests/sim/sim_topology.h"
 
@@ -35,6 +36,13 @@ struct sim_feeding {
     uint64_t connection; /* when that was opened */
 };
 
+/* A publication as the subscriber of one node has got it. */
+struct sim_receipt {
+    uint64_t first_at;
+    uint64_t feeders; /* a bit for each bridge that has sent it to the node */
+    uint32_t copies;
+};
+
 struct sim_publication {
     uint32_t id;
     uint32_t from; /* host */
@@ -50,6 +58,7 @@ struct sim_publication {
     uint64_t replied;             /* likewise: its reply has reached the publisher */
     uint64_t connections[SIM_PUBSUB_HOSTS]; /* on which its node sent it to each host; 0: none */
     struct sim_feeding feedings[SIM_PUBSUB_HOSTS][2]; /* the first and the last */
+    struct sim_receipt receipts[SIM_PUBSUB_HOSTS];
 };
 
 struct sim_subscriber {
@@ -93,9 +102,8 @@ struct sim_pubsub {
     struct sim_stream *publishers[SIM_PUBSUB_HOSTS];
     struct sim_subscriber subscribers[SIM_PUBSUB_HOSTS];
     bool provides[SIM_PUBSUB_HOSTS][SIM_SERVICE_NAMES];
-    struct buf listings[SIM_PUBSUB_HOSTS];                 /* the last answers to dns_list */
-    uint64_t apart_at[SIM_PUBSUB_HOSTS][SIM_PUBSUB_HOSTS]; /* the last time, within a cluster */
-    uint64_t down_at[SIM_PUBSUB_HOSTS];                    /* the last time, of a bridge */
+    struct buf listings[SIM_PUBSUB_HOSTS]; /* the last answers to dns_list */
+    struct sim_incidents incidents;
     struct sim_interest interests[SIM_INTERESTS_MAX];
     uint32_t interest_count;
     uint32_t serial;              /* of subscriptions */

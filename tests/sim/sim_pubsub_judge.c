@@ -4,18 +4,13 @@
 #include <string.h>
 
 #include "bridge/topics/topics.h"
+#include "tests/sim/sim_causes.h"
 #include "tests/sim/sim_routes.h"
 #include "tests/sim/sim_server_items.h"
 #include "tests/support/topics_inside.h"
 
-/* Hosts that were apart have heard of each other again after this. */
-#define REUNION_NS (200 * MS_NS)
-
 /* A frame may wait so long for a link, and be sent again after that. */
 #define QUEUED_NS (60 * SEC_NS)
-
-/* Ordered pairs of federations. */
-#define BORDER_COUNT (SIM_PUBSUB_FEDERATIONS * SIM_PUBSUB_FEDERATIONS)
 
 struct sim_publication *
 sim_pubsub_find(struct sim_pubsub *pubsub, struct span bytes)
@@ -84,184 +79,26 @@ sim_pubsub_judge(struct sim_pubsub *pubsub, const struct sim_publication *public
 /* Duplicates and order. */
 
 static bool
-were_apart(const struct sim_pubsub *pubsub, uint32_t a, uint32_t b, uint64_t since)
+is_wrapped(const struct sim_publication *publication)
 {
-    return pubsub->apart_at[a][b] + REUNION_NS >= since;
+    return strncmp(publication->topic, "wrap.", strlen("wrap.")) == 0;
 }
 
-/* Whether the publication has come through a hub, or may have. */
-static bool
-has_passed_hub(
-    const struct sim_pubsub *pubsub, const struct sim_publication *publication, uint32_t node)
-{
-    uint64_t senders = publication->senders[federation_of(pubsub, node)];
-    return pubsub->has_hubs && senders != SIM_BIT(federation_of(pubsub, publication->from));
-}
-
-/* Whether the publication has crossed this border, or may have. */
-static bool
-may_have_crossed(const struct sim_publication *publication, uint32_t from, uint32_t to)
-{
-    return publication->is_large || (publication->senders[to] & SIM_BIT(from)) != 0;
-}
-
-/* Whether the export rules of the border may have had a part in bringing the publication to the node. */
-static bool
-may_have_exported(const struct sim_pubsub *pubsub, const struct sim_publication *publication,
-    uint32_t border, uint32_t node)
-{
-    uint32_t from = border / SIM_PUBSUB_FEDERATIONS;
-    uint32_t to = border % SIM_PUBSUB_FEDERATIONS;
-    return (from == federation_of(pubsub, publication->from) &&
-               to == federation_of(pubsub, node)) ||
-           (pubsub->has_hubs && may_have_crossed(publication, from, to));
-}
-
-static struct sim_rule_set
-rules_of_border(const struct sim_pubsub *pubsub, uint32_t border, uint64_t since)
-{
-    return sim_rule_set_of(
-        pubsub, border / SIM_PUBSUB_FEDERATIONS, border % SIM_PUBSUB_FEDERATIONS, since);
-}
-
-/* Whether export rules since the publication have differed in the topics that they pass, or in their names on the link. */
-static bool
-have_rules_differed(
-    const struct sim_pubsub *pubsub, const struct sim_publication *publication, uint32_t node)
-{
-    bool differ = false;
-    for (uint32_t border = 0; border < BORDER_COUNT; border++) {
-        const struct sim_rule_set exports = rules_of_border(pubsub, border, publication->at);
-        for (uint32_t i = 1;
-             i < exports.count && may_have_exported(pubsub, publication, border, node); i++) {
-            const struct sim_topic_rules *a = exports.items[0];
-            const struct sim_topic_rules *b = exports.items[i];
-            differ = differ || a->modes[POLICY_EXPORT] != b->modes[POLICY_EXPORT] ||
-                     a->hides != b->hides || a->unwraps != b->unwraps;
-        }
-    }
-    return differ;
-}
-
-/* Whether two siblings of a hub that the publication has entered were apart since it was made. */
-static bool
-was_hub_divided(
-    const struct sim_pubsub *pubsub, const struct sim_publication *publication, uint32_t node)
-{
-    bool was_divided = false;
-    for (uint32_t hub = 0; hub < pubsub->world->federation_count; hub++) {
-        const struct sim_federation *own = &pubsub->world->federations[hub];
-        bool has_entered = hub != federation_of(pubsub, node) &&
-                           hub != federation_of(pubsub, publication->from) &&
-                           (publication->is_large || publication->senders[hub] != 0);
-        for (uint32_t i = 0; has_entered && i < own->bridge_count * own->bridge_count; i++) {
-            uint32_t a = own->bridges[i / own->bridge_count];
-            uint32_t b = own->bridges[i % own->bridge_count];
-            was_divided = was_divided || (a != b && were_apart(pubsub, a, b, publication->at));
-        }
-    }
-    return was_divided;
-}
-
-/* Whether some federation has got the two from more than one partner. */
-static bool
-have_routes_differed(const struct sim_publication *a, const struct sim_publication *b)
-{
-    bool differ = a->is_large || b->is_large;
-    for (uint32_t to = 0; to < SIM_PUBSUB_FEDERATIONS; to++) {
-        uint32_t senders = a->senders[to] | b->senders[to];
-        differ = differ || (senders & (senders - 1)) != 0;
-    }
-    return differ;
-}
-
-/* Whether a bridge that has got the publication on a second route may have been started since the first. */
-static bool
-has_importer_restarted(
-    const struct sim_pubsub *pubsub, const struct sim_publication *publication, uint32_t node)
-{
-    bool has_restarted = false;
-    for (uint32_t i = 0; i < pubsub->world->host_count; i++) {
-        uint32_t federation = federation_of(pubsub, i);
-        uint32_t senders = publication->senders[federation];
-        bool may_import =
-            federation != federation_of(pubsub, node) || i == publication->feedings[node][1].bridge;
-        has_restarted |= may_import && (publication->is_large || (senders & (senders - 1)) != 0) &&
-                         pubsub->down_at[i] >= publication->at;
-    }
-    return has_restarted;
-}
-
-/* `late` has arrived after `early`, which may be the same publication. */
+/* Each publication up to `last` that has overtaken `late` needs an excuse. Returns that of `last`. */
 static enum sim_excuse
-find_excuse(const struct sim_pubsub *pubsub, const struct sim_publication *early,
+excuse_disorder(const struct sim_pubsub *pubsub, const struct sim_publication *last,
     const struct sim_publication *late, uint32_t node)
 {
-    const struct sim_federation *origin =
-        &pubsub->world->federations[federation_of(pubsub, late->from)];
-    bool exporter_lags = false;
-    bool has_moved = false;
-    bool has_restarted = false;
-    for (uint32_t i = 0; i < origin->bridge_count; i++) {
-        uint32_t exporter = origin->bridges[i];
-        bool lags = were_apart(pubsub, late->from, exporter, late->at);
-        exporter_lags |= lags;
-        has_restarted |= pubsub->down_at[exporter] >= late->at;
-        has_moved |= lags && late->connections[exporter] != 0 &&
-                     early->connections[exporter] != 0 &&
-                     late->connections[exporter] != early->connections[exporter];
-    }
-    if (pubsub->has_hubs && strcmp(early->topic, late->topic) != 0 &&
-        have_routes_differed(early, late)) {
-        return SIM_EXCUSE_NEW_ROUTE;
-    }
-    if (pubsub->has_hubs && has_importer_restarted(pubsub, late, node)) {
-        return SIM_EXCUSE_ROUTE_FORGOTTEN;
-    }
-    /* The term that has ended may be that of a hub. */
-    bool is_in_transit = has_passed_hub(pubsub, late, node);
-    if (is_in_transit && was_hub_divided(pubsub, late, node)) {
-        return SIM_EXCUSE_SIBLINGS_APART;
-    }
-    for (uint32_t i = 0; i < 4; i++) {
-        const struct sim_feeding *a = &early->feedings[node][i / 2];
-        const struct sim_feeding *b = &late->feedings[node][i % 2];
-        bool has_changed = a->term != b->term || is_in_transit;
-        if (a->bridge != b->bridge && were_apart(pubsub, a->bridge, b->bridge, late->at)) {
-            return SIM_EXCUSE_SIBLINGS_APART;
-        }
-        if (has_changed && exporter_lags && origin->bridge_count > 1) {
-            return SIM_EXCUSE_EXPORTER_LAGS;
-        }
-        if (has_changed && has_restarted && origin->bridge_count > 1 &&
-            have_rules_differed(pubsub, late, node)) {
-            return SIM_EXCUSE_RULES_DIFFER;
-        }
-        bool feed_lags = early != late && were_apart(pubsub, b->bridge, node, late->at);
-        if (a->term != b->term && feed_lags) {
-            return SIM_EXCUSE_FEED_LAGS;
-        }
-        if (has_moved || (a->connection != b->connection && feed_lags)) {
-            return SIM_EXCUSE_NEW_CONNECTION;
+    bool has_two_rules = sim_causes_has_two_rules(pubsub, late, node);
+    for (const struct sim_publication *early = late + 1; early < last; early++) {
+        if (early->from == late->from && early->answers == NULL &&
+            early->receipts[node].first_at > pubsub->subscribers[node].since &&
+            (is_wrapped(early) == is_wrapped(late) || !has_two_rules) &&
+            sim_causes_find(pubsub, early, late, node) == SIM_EXCUSE_NONE) {
+            return SIM_EXCUSE_NONE;
         }
     }
-    return SIM_EXCUSE_NONE;
-}
-
-/* Whether wrap.** may have had an export rule of its own since the publication. All other topics share one. */
-static bool
-has_two_rules(
-    const struct sim_pubsub *pubsub, const struct sim_publication *publication, uint32_t node)
-{
-    bool unwraps = false;
-    for (uint32_t border = 0; border < BORDER_COUNT; border++) {
-        const struct sim_rule_set exports = rules_of_border(pubsub, border, publication->at);
-        for (uint32_t i = 0;
-             i < exports.count && may_have_exported(pubsub, publication, border, node); i++) {
-            unwraps = unwraps || exports.items[i]->unwraps;
-        }
-    }
-    return unwraps;
+    return sim_causes_find(pubsub, last, late, node);
 }
 
 void
@@ -269,21 +106,22 @@ sim_pubsub_judge_order(
     struct sim_pubsub *pubsub, struct sim_publication *publication, uint32_t node)
 {
     const struct sim_publication **newest = pubsub->subscribers[node].newest[publication->from];
-    bool is_wrapped = strncmp(publication->topic, "wrap.", strlen("wrap.")) == 0;
-    const struct sim_publication *last = newest[is_wrapped];
-    const struct sim_publication *other = newest[!is_wrapped];
+    const struct sim_publication *last = newest[is_wrapped(publication)];
+    const struct sim_publication *other = newest[!is_wrapped(publication)];
     if (other != NULL && (last == NULL || last->id < other->id) &&
-        !has_two_rules(pubsub, publication, node)) {
+        !sim_causes_has_two_rules(pubsub, publication, node)) {
         last = other;
     }
-    bool is_repeated = (publication->received & SIM_BIT(node)) != 0;
+    struct sim_receipt *receipt = &publication->receipts[node];
+    bool is_repeated = receipt->copies++ > 0;
+    receipt->first_at = is_repeated ? receipt->first_at : pubsub->world->now_ns;
     publication->received |= SIM_BIT(node);
     /* Replies leave on the subscriber's connection, so they have no order with the publisher's messages. */
     if (!is_repeated && publication->answers != NULL) {
         return;
     }
     if (!is_repeated && (last == NULL || last->id < publication->id)) {
-        newest[is_wrapped] = publication;
+        newest[is_wrapped(publication)] = publication;
         return;
     }
     if (is_repeated && pubsub->repeats_left > 0) {
@@ -292,16 +130,8 @@ sim_pubsub_judge_order(
         return;
     }
     const char *what = is_repeated ? "gets a duplicate" : "gets publications out of order";
-    enum sim_excuse excuse =
-        find_excuse(pubsub, is_repeated ? publication : last, publication, node);
-    /* That excuse must not hide a later publication of the same topic. */
-    for (uint32_t i = publication->id + 1; excuse == SIM_EXCUSE_NEW_ROUTE && i < last->id; i++) {
-        const struct sim_publication *later = &pubsub->publications[i];
-        if (later->from == publication->from && (later->received & SIM_BIT(node)) != 0 &&
-            strcmp(later->topic, publication->topic) == 0) {
-            excuse = find_excuse(pubsub, later, publication, node);
-        }
-    }
+    enum sim_excuse excuse = is_repeated ? sim_causes_find(pubsub, publication, publication, node)
+                                         : excuse_disorder(pubsub, last, publication, node);
     if (excuse == SIM_EXCUSE_NONE) {
         fail(pubsub, publication, node, what);
         return;
@@ -375,7 +205,7 @@ read_route(const struct sim_pubsub *pubsub, const struct sim_publication *public
             next++;
         }
         if (next == SIM_ROUTE_MAX || sim_route_has(route, next) ||
-            (i > 0 && !may_have_crossed(publication, route->items[i - 1], next))) {
+            (i > 0 && !sim_publication_may_have_crossed(publication, route->items[i - 1], next))) {
             return false;
         }
         route->items[route->count++] = next;
@@ -392,7 +222,8 @@ judge_reply(
     uint32_t receiver = federation_of(pubsub, to);
     bool is_direct = sender == federation_of(pubsub, reply->from) &&
                      receiver == federation_of(pubsub, request->from);
-    if (pubsub->has_hubs ? !may_have_crossed(request, receiver, sender) : !is_direct) {
+    if (pubsub->has_hubs ? !sim_publication_may_have_crossed(request, receiver, sender)
+                         : !is_direct) {
         fail(pubsub, reply, from, "sends a reply where its request has not come from");
     }
 }
@@ -495,6 +326,7 @@ sim_pubsub_sent(
         fail(pubsub, publication, sender->index, "brings a publication back to its cluster");
     } else {
         trace_step(pubsub, publication, sender->index, receiver->index);
+        publication->receipts[receiver->index].feeders |= SIM_BIT(sender->index);
         struct sim_feeding *feedings = publication->feedings[receiver->index];
         feedings[1] = (struct sim_feeding){ sender->index, term_of(pubsub, sender, origin),
             stream->opened_at };
