@@ -6,7 +6,7 @@
 
 #include "base/minmax.h"
 #include "bridge/topics/topics.h"
-#include "tests/sim/sim_pubsub.h"
+#include "tests/sim/sim_uncertain.h"
 #include "tests/support/topics_inside.h"
 
 static bool
@@ -194,7 +194,7 @@ void
 sim_books_expect_no_loss(const struct sim_books_episode *episode, struct sim_pubsub *pubsub)
 {
     const struct sim_link_books books = read_episode(episode, pubsub);
-    if (books.missed[POLICY_EXPORT] + books.missed[POLICY_IMPORT] + books.gaps > 0) {
+    if (books.gaps > 0 || !sim_uncertain_excuse(pubsub, episode, books.missed)) {
         fail(pubsub, "a loss is reported", &books, pubsub->count - episode->first, 0);
     }
 }
@@ -221,7 +221,8 @@ sim_books_compare_all(
     uint64_t missed = added.missed[POLICY_EXPORT] + added.missed[POLICY_IMPORT];
     if (added.gaps == 0 && missing > missed) {
         fail(pubsub, "a loss is not counted", &added, pubsub->count - episode->first, missing);
-    } else if (!may_lose && missed + added.gaps > 0) {
+    } else if (!may_lose &&
+               (added.gaps > 0 || !sim_uncertain_excuse(pubsub, episode, added.missed))) {
         fail(pubsub, "a loss is reported", &added, pubsub->count - episode->first, missing);
     }
 }

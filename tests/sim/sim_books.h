@@ -4,7 +4,8 @@
  *
  *   - At all times: accepted = waiting + all results, for each link and each stream, and `waiting` is what the log has.
  *   - After an episode: each publication that a subscriber lacks is counted as lost or uncertain, or still waits. No bridge counts more
- *     as delivered than arrived or were reported. Where nothing is lost, nothing is reported.
+ *     as delivered than arrived or were reported. Where nothing is lost, nothing is reported,
+ *     except as sim_uncertain.h says.
  */
 #ifndef TESTS_SIM_SIM_BOOKS_H
 #define TESTS_SIM_SIM_BOOKS_H

@@ -7,9 +7,6 @@
 #include "base/minmax.h"
 #include "tests/sim/sim_routes.h"
 
-/* An exporter holds a publication this long (docs/internals/streams.md). */
-#define HELD_NS (30 * SEC_NS)
-
 /* A new route repeats 10 s (docs/internals/transit.md), by clocks that may differ by 1 s. */
 #define OVERLAP_NS (11 * SEC_NS)
 
@@ -282,6 +279,52 @@ count_routes_forgotten(const struct flaw *flaw)
     return count;
 }
 
+/* The exporters with a sibling for which the publisher's node has held the late publication. */
+static uint32_t
+count_holds(const struct flaw *flaw)
+{
+    const struct sim_period made = { flaw->late->at, flaw->late->at };
+    return flaw->origin->bridge_count > 1 ? count_exporter_restarts(flaw, made) : 0;
+}
+
+/* Whether each bridge of `own` with a link to `far` has been down since the publication. */
+static bool
+have_all_restarted(const struct flaw *flaw, uint32_t own, uint32_t far)
+{
+    const struct sim_federation *federation = &flaw->pubsub->world->federations[own];
+    bool have_all = true;
+    for (uint32_t i = 0; i < federation->bridge_count; i++) {
+        have_all &= (flaw->pubsub->topology.borders[own][far].unlinked & SIM_BIT(i)) != 0 ||
+                    count_restarts(flaw, federation->bridges[i], flaw->held) > 0;
+    }
+    return have_all;
+}
+
+static uint32_t
+count_holds_forgotten(const struct flaw *flaw)
+{
+    uint32_t origin = federation_of(flaw->pubsub, flaw->late->from);
+    for (uint32_t next = 0; next < flaw->pubsub->world->federation_count; next++) {
+        if ((next == federation_of(flaw->pubsub, flaw->node) || may_be_hub(flaw, next)) &&
+            sim_publication_may_have_crossed(flaw->late, origin, next) &&
+            have_all_restarted(flaw, origin, next) && have_all_restarted(flaw, next, origin)) {
+            return count_holds(flaw);
+        }
+    }
+    return 0;
+}
+
+static uint32_t
+count_holds_restamped(const struct flaw *flaw)
+{
+    uint32_t origin = federation_of(flaw->pubsub, flaw->late->from);
+    bool links_differ = false;
+    for (uint32_t far = 0; far < flaw->pubsub->world->federation_count; far++) {
+        links_differ |= flaw->pubsub->topology.borders[origin][far].unlinked != 0;
+    }
+    return links_differ && have_routes_differed(flaw) ? count_holds(flaw) : 0;
+}
+
 enum sim_excuse
 sim_causes_find(const struct sim_pubsub *pubsub, const struct sim_publication *early,
     const struct sim_publication *late, uint32_t node)
@@ -293,7 +336,7 @@ sim_causes_find(const struct sim_pubsub *pubsub, const struct sim_publication *e
         .node = node,
         .origin = &pubsub->world->federations[federation_of(pubsub, late->from)],
         .under_way = { late->at, early->receipts[node].first_at },
-        .held = { late->at, early->receipts[node].first_at + HELD_NS },
+        .held = { late->at, early->receipts[node].first_at + SIM_HELD_NS },
     };
     const uint32_t counts[SIM_EXCUSE_COUNT] = {
         [SIM_EXCUSE_SIBLINGS_APART] = count_siblings_apart(&flaw),
@@ -303,6 +346,8 @@ sim_causes_find(const struct sim_pubsub *pubsub, const struct sim_publication *e
         [SIM_EXCUSE_RULES_DIFFER] = count_rules_differ(&flaw),
         [SIM_EXCUSE_NEW_ROUTE] = count_new_routes(&flaw),
         [SIM_EXCUSE_ROUTE_FORGOTTEN] = count_routes_forgotten(&flaw),
+        [SIM_EXCUSE_HELD_FORGOTTEN] = count_holds_forgotten(&flaw),
+        [SIM_EXCUSE_HELD_RESTAMPED] = count_holds_restamped(&flaw),
     };
     enum sim_excuse found = SIM_EXCUSE_NONE;
     uint32_t incident_count = 0;

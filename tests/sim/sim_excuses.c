@@ -31,6 +31,16 @@ sim_excuse_name(enum sim_excuse excuse)
         return "route_forgotten";
     case SIM_EXCUSE_KEPT_AGAIN:
         return "kept_again";
+    case SIM_EXCUSE_HELD_FORGOTTEN:
+        return "held_forgotten";
+    case SIM_EXCUSE_HELD_RESTAMPED:
+        return "held_restamped";
+    case SIM_EXCUSE_KEEP_BEGINS:
+        return "keep_begins";
+    case SIM_EXCUSE_DIRECT_REFUSED:
+        return "direct_refused";
+    case SIM_EXCUSE_FEED_REPLACED:
+        return "feed_replaced";
     }
     return "none";
 }
@@ -38,7 +48,7 @@ sim_excuse_name(enum sim_excuse excuse)
 const char *
 sim_flaw_name(enum sim_flaw flaw)
 {
-    static const char *const names[SIM_FLAW_COUNT] = { "duplicate", "disorder" };
+    static const char *const names[SIM_FLAW_COUNT] = { "duplicate", "disorder", "uncertain" };
     return names[flaw];
 }
 

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sim_excuses.h - the duplicates and the disorder that the judge of publications forgives, and how often it does so. */
+/* sim_excuses.h - the flaws that the judge of publications forgives, and how often it does so. */
 #ifndef TESTS_SIM_SIM_EXCUSES_H
 #define TESTS_SIM_SIM_EXCUSES_H
 
 #include <stdint.h>
 
-/* Why a subscriber may get a publication twice, or after a later one of its publisher. */
+/*
+ * Why a subscriber may get a publication twice, or after a later one of its publisher ("both"); or
+ * why the books may count it as uncertain. sim_causes.h and sim_uncertain.h have the bounds.
+ */
 enum sim_excuse {
     SIM_EXCUSE_NONE = 0,
     /* Both: two siblings carried while they could not reach each other. */
@@ -24,14 +27,25 @@ enum sim_excuse {
     SIM_EXCUSE_ROUTE_FORGOTTEN,
     /* Duplicates: a kept stream repeats what was not confirmed, within sim_pubsub.repeats_left. */
     SIM_EXCUSE_KEPT_AGAIN,
+    /* Both: a node held it for a restarting exporter, and all that knew its position restarted. */
+    SIM_EXCUSE_HELD_FORGOTTEN,
+    /* Both: a node held it for a restarting exporter, whose sibling served another route. */
+    SIM_EXCUSE_HELD_RESTAMPED,
+    /* Uncertain: a rule got `keep`, and one link logged what another sent from its backlog. */
+    SIM_EXCUSE_KEEP_BEGINS,
+    /* Uncertain: an importer restarted whose rules refuse the origin on its direct link. */
+    SIM_EXCUSE_DIRECT_REFUSED,
+    /* Uncertain: a new importer replaced its connection to a server before the confirmation. */
+    SIM_EXCUSE_FEED_REPLACED,
 };
-#define SIM_EXCUSE_COUNT (SIM_EXCUSE_KEPT_AGAIN + 1)
+#define SIM_EXCUSE_COUNT (SIM_EXCUSE_FEED_REPLACED + 1)
 
 enum sim_flaw {
     SIM_FLAW_DUPLICATE = 0,
     SIM_FLAW_DISORDER,
+    SIM_FLAW_UNCERTAIN, /* a bridge counts it so, although nothing has failed */
 };
-#define SIM_FLAW_COUNT (SIM_FLAW_DISORDER + 1)
+#define SIM_FLAW_COUNT (SIM_FLAW_UNCERTAIN + 1)
 
 struct sim_excuse_use {
     uint64_t deliveries;

@@ -26,6 +26,9 @@
 #define SIM_TOPIC_USES_MAX      16u
 #define SIM_INTERESTS_MAX       32768u
 
+/* An exporter holds a publication this long (docs/internals/streams.md). */
+#define SIM_HELD_NS (30 * SEC_NS)
+
 #define SIM_SERVICE_NAMES 3u /* the last one is denied */
 extern const char *const sim_service_names[SIM_SERVICE_NAMES];
 
