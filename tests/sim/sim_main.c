@@ -58,6 +58,7 @@ static const struct sim_scenario_kind scenarios[] = {
     { "cache", sim_cache_run },
     { "hubs", sim_hubs_run },
     { "transit", sim_transit_run },
+    { "limits", sim_limits_run },
     { "guards", sim_guards_run },
 };
 

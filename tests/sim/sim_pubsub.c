@@ -162,7 +162,7 @@ on_end(void *owner, const struct sim_host *host)
 }
 
 static struct sim_pubsub *
-create(struct sim_scenario *scenario, bool open, bool has_hubs)
+create_empty(struct sim_scenario *scenario, bool has_hubs)
 {
     struct sim_pubsub *pubsub = calloc(1, sizeof(*pubsub));
     CHECK(pubsub != NULL);
@@ -174,7 +174,44 @@ create(struct sim_scenario *scenario, bool open, bool has_hubs)
     world->on_end_owner = pubsub;
     arena_init(&pubsub->arena, &world->mem);
     buf_init(&pubsub->text, &world->mem, SIZE_MAX);
+    for (uint32_t i = 0; i < SIM_PUBSUB_HOSTS; i++) {
+        buf_init(&pubsub->listings[i], &world->mem, SIZE_MAX);
+    }
     pubsub->has_hubs = has_hubs;
+    return pubsub;
+}
+
+struct sim_pubsub *
+sim_pubsub_build(struct sim_scenario *scenario, const struct sim_layout *layout)
+{
+    struct sim_pubsub *pubsub = create_empty(scenario, layout->bridge_counts[2] > 0);
+    struct sim_world *world = pubsub->world;
+    sim_topology_build(&pubsub->topology, scenario, layout);
+    world->faults.delay_max_ns = MS_NS;
+    for (uint32_t i = 0; i < world->host_count; i++) {
+        struct sim_host *host = &world->hosts[i];
+        for (uint32_t far = 0; host->is_bridge && far < world->federation_count; far++) {
+            const struct sim_topic_rules rules = {
+                .own = host->federation,
+                .far = far,
+                .modes = { SIM_TOPICS_OPEN, SIM_TOPICS_OPEN },
+                .has_hubs = pubsub->has_hubs,
+                .transit = layout->borders[host->federation][far].transit,
+                .sets_origin = sets_origin(pubsub, host->federation),
+            };
+            if (sim_pubsub_are_linked(pubsub, host->federation, far)) {
+                (void)sim_pubsub_reload(pubsub, host, &rules);
+            }
+        }
+    }
+    return pubsub;
+}
+
+static struct sim_pubsub *
+create(struct sim_scenario *scenario, bool open, bool has_hubs)
+{
+    struct sim_pubsub *pubsub = create_empty(scenario, has_hubs);
+    struct sim_world *world = pubsub->world;
     if (has_hubs) {
         sim_topology_generate_hubs(&pubsub->topology, scenario, world->has_disks);
     } else {
@@ -185,7 +222,6 @@ create(struct sim_scenario *scenario, bool open, bool has_hubs)
     world->path.delay_ns = max_u64(world->path.delay_ns, 4 * MS_NS);
     for (uint32_t i = 0; i < world->host_count; i++) {
         struct sim_host *host = &world->hosts[i];
-        buf_init(&pubsub->listings[i], &world->mem, SIZE_MAX);
         host->is_server |= !host->is_bridge && sim_topology_draw(&pubsub->topology, 4) == 0;
         if (has_hubs) {
             host->block_list =

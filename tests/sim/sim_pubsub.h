@@ -123,6 +123,8 @@ struct sim_pubsub {
 struct sim_pubsub *sim_pubsub_create(struct sim_scenario *scenario, bool open);
 /* The same with hubs, where orders.new passes each border that admits its route. A world with disks is a tree. */
 struct sim_pubsub *sim_pubsub_create_hubs(struct sim_scenario *scenario, bool open);
+/* The world of the layout, with policies that pass all topics. It is not started. */
+struct sim_pubsub *sim_pubsub_build(struct sim_scenario *scenario, const struct sim_layout *layout);
 /* NULL is allowed. */
 void sim_pubsub_free(struct sim_pubsub *pubsub);
 

@@ -92,6 +92,7 @@ void sim_cache_run(struct sim_scenario *scenario);
 void sim_churn_run(struct sim_scenario *scenario);
 void sim_hubs_run(struct sim_scenario *scenario);
 void sim_transit_run(struct sim_scenario *scenario);
+void sim_limits_run(struct sim_scenario *scenario);
 void sim_blocks_run(struct sim_scenario *scenario);
 void sim_guards_run(struct sim_scenario *scenario);
 

@@ -319,6 +319,19 @@ begin_world(struct sim_topology *topology, struct sim_scenario *scenario)
 }
 
 static void
+add_all_links(struct sim_topology *topology)
+{
+    const struct sim_world *world = topology->world;
+    for (uint32_t own = 0; own < world->federation_count; own++) {
+        for (uint32_t number = 0; number < world->federations[own].bridge_count; number++) {
+            for (uint32_t far = 0; far < world->federation_count; far++) {
+                add_links(topology, own, number, far);
+            }
+        }
+    }
+}
+
+static void
 add_hosts_and_links(struct sim_topology *topology, bool may_divide)
 {
     const struct sim_world *world = topology->world;
@@ -328,13 +341,28 @@ add_hosts_and_links(struct sim_topology *topology, bool may_divide)
             divide_links(topology, i);
         }
     }
-    for (uint32_t own = 0; own < world->federation_count; own++) {
-        for (uint32_t number = 0; number < world->federations[own].bridge_count; number++) {
-            for (uint32_t far = 0; far < world->federation_count; far++) {
-                add_links(topology, own, number, far);
-            }
+    add_all_links(topology);
+}
+
+void
+sim_topology_build(
+    struct sim_topology *topology, struct sim_scenario *scenario, const struct sim_layout *layout)
+{
+    struct sim_world *world = &scenario->world;
+    begin_world(topology, scenario);
+    topology->shape = "scripted";
+    world->path.delay_ns = 8 * MS_NS;
+    memcpy(topology->borders, layout->borders, sizeof(topology->borders));
+    for (uint32_t i = 0; i < SIM_TOPOLOGY_FEDERATIONS && layout->bridge_counts[i] > 0; i++) {
+        world->federation_count = i + 1;
+        name_federation(topology, i);
+        sim_world_add_node(world, i)->is_server = layout->has_servers;
+        (void)sim_world_add_node(world, i);
+        for (uint32_t number = 0; number < layout->bridge_counts[i]; number++) {
+            sim_world_add_bridge(world, i)->bridge_config.link_room = SIM_LINKS_MAX;
         }
     }
+    add_all_links(topology);
 }
 
 void

@@ -59,6 +59,16 @@ struct sim_topology {
     uint32_t address_count;
 };
 
+/* A world in which nothing is drawn. Each federation has two nodes. */
+struct sim_layout {
+    uint32_t bridge_counts[SIM_TOPOLOGY_FEDERATIONS]; /* 0: no such federation */
+    struct sim_border borders[SIM_TOPOLOGY_FEDERATIONS][SIM_TOPOLOGY_FEDERATIONS];
+    bool has_servers; /* the first node of each federation is one */
+};
+
+/* Add the hosts and links of the layout. They are not started. */
+void sim_topology_build(
+    struct sim_topology *topology, struct sim_scenario *scenario, const struct sim_layout *layout);
 /* Add the hosts and links of the scenario's seed. They are not started. */
 void sim_topology_generate(
     struct sim_topology *topology, struct sim_scenario *scenario, uint32_t federations_max);
