@@ -130,6 +130,14 @@ may_be_hub(const struct flaw *flaw, uint32_t federation)
            (flaw->late->is_large || flaw->late->senders[federation] != 0);
 }
 
+/* Whether the bridge may have imported the copy that arrives now. */
+static bool
+may_have_imported(const struct flaw *flaw, uint32_t bridge)
+{
+    return may_be_hub(flaw, federation_of(flaw->pubsub, bridge)) ||
+           bridge == flaw->late->feedings[flaw->node][1].bridge;
+}
+
 /* Whether the origin's other exporter may have taken over. The term may be that of a hub. */
 static bool
 may_exporter_have_changed(const struct flaw *flaw)
@@ -244,10 +252,15 @@ count_new_connections(const struct flaw *flaw)
 static uint32_t
 count_rules_differ(const struct flaw *flaw)
 {
-    return may_exporter_have_changed(flaw) &&
-                   have_rules_differed(flaw->pubsub, flaw->late, flaw->node)
-               ? count_exporter_restarts(flaw, flaw->under_way)
-               : 0;
+    const struct sim_pubsub *pubsub = flaw->pubsub;
+    if (!may_exporter_have_changed(flaw) || !have_rules_differed(pubsub, flaw->late, flaw->node)) {
+        return 0;
+    }
+    uint32_t count = count_exporter_restarts(flaw, flaw->under_way);
+    for (uint32_t i = 0; pubsub->has_hubs && i < pubsub->world->host_count; i++) {
+        count += may_have_imported(flaw, i) ? count_restarts(flaw, i, flaw->held) : 0;
+    }
+    return count;
 }
 
 /* The overlap counts from the stamp. That is later if the publication had to wait for a bridge. */
@@ -264,16 +277,38 @@ count_new_routes(const struct flaw *flaw)
            (flaw->late->at >= oldest || has_waited);
 }
 
+/* The reloads that removed all import rules of the bridge for a sender of the early publication. */
+static uint32_t
+count_removed_imports(const struct flaw *flaw, uint32_t bridge)
+{
+    uint32_t own = federation_of(flaw->pubsub, bridge);
+    uint32_t count = 0;
+    for (uint32_t far = 0; far < SIM_PUBSUB_FEDERATIONS; far++) {
+        const struct sim_topic_uses *uses = &flaw->pubsub->uses[bridge][far];
+        for (uint32_t i = 1; i < uses->count; i++) {
+            count += uses->rules[i].modes[POLICY_IMPORT] == SIM_TOPICS_NONE &&
+                     uses->until[i - 1] >= flaw->held.from &&
+                     uses->until[i - 1] <= flaw->held.until &&
+                     sim_publication_may_have_crossed(flaw->early, far, own);
+        }
+    }
+    return count;
+}
+
 static uint32_t
 count_routes_forgotten(const struct flaw *flaw)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < flaw->pubsub->world->host_count; i++) {
         uint32_t federation = federation_of(flaw->pubsub, i);
-        bool may_import =
-            may_be_hub(flaw, federation) || i == flaw->late->feedings[flaw->node][1].bridge;
-        if (may_import && has_two_senders(flaw, federation)) {
+        if (!has_two_senders(flaw, federation)) {
+            continue;
+        }
+        if (may_have_imported(flaw, i)) {
             count += count_restarts(flaw, i, flaw->held);
+        }
+        if (may_be_hub(flaw, federation) || i == flaw->early->feedings[flaw->node][0].bridge) {
+            count += count_removed_imports(flaw, i);
         }
     }
     return count;
@@ -325,6 +360,33 @@ count_holds_restamped(const struct flaw *flaw)
     return links_differ && have_routes_differed(flaw) ? count_holds(flaw) : 0;
 }
 
+/* Whether a carrier asked the exporter for publications in the period. */
+static bool
+has_begun_term(const struct sim_pubsub *pubsub, uint32_t exporter, struct sim_period period)
+{
+    for (uint32_t i = pubsub->interest_count; i-- > 0 && pubsub->interests[i].at >= period.from;) {
+        const struct sim_interest *interest = &pubsub->interests[i];
+        if (interest->to == exporter && interest->term != 0 && interest->at <= period.until) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint32_t
+count_holds_too_long(const struct flaw *flaw)
+{
+    const struct sim_period made = { flaw->late->at, flaw->late->at };
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < flaw->origin->bridge_count && may_exporter_have_changed(flaw); i++) {
+        uint32_t exporter = flaw->origin->bridges[i];
+        const struct sim_period at_node = { flaw->late->at, flaw->late->sent_at[exporter] };
+        count += count_restarts(flaw, exporter, made) > 0 &&
+                 has_begun_term(flaw->pubsub, exporter, at_node);
+    }
+    return count;
+}
+
 enum sim_excuse
 sim_causes_find(const struct sim_pubsub *pubsub, const struct sim_publication *early,
     const struct sim_publication *late, uint32_t node)
@@ -348,6 +410,7 @@ sim_causes_find(const struct sim_pubsub *pubsub, const struct sim_publication *e
         [SIM_EXCUSE_ROUTE_FORGOTTEN] = count_routes_forgotten(&flaw),
         [SIM_EXCUSE_HELD_FORGOTTEN] = count_holds_forgotten(&flaw),
         [SIM_EXCUSE_HELD_RESTAMPED] = count_holds_restamped(&flaw),
+        [SIM_EXCUSE_HELD_TOO_LONG] = count_holds_too_long(&flaw),
     };
     enum sim_excuse found = SIM_EXCUSE_NONE;
     uint32_t incident_count = 0;

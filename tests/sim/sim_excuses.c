@@ -35,6 +35,8 @@ sim_excuse_name(enum sim_excuse excuse)
         return "held_forgotten";
     case SIM_EXCUSE_HELD_RESTAMPED:
         return "held_restamped";
+    case SIM_EXCUSE_HELD_TOO_LONG:
+        return "held_too_long";
     case SIM_EXCUSE_KEEP_BEGINS:
         return "keep_begins";
     case SIM_EXCUSE_DIRECT_REFUSED:

@@ -19,11 +19,11 @@ enum sim_excuse {
     SIM_EXCUSE_FEED_LAGS,
     /* Order: a node and a bridge changed their connection while the publication was held up on the former one. */
     SIM_EXCUSE_NEW_CONNECTION,
-    /* Both: the cluster kept the publication for a restarting exporter, while a sibling with other export rules served. */
+    /* Both: exporting siblings had different rules, and one restarted, or an importer beside hubs. */
     SIM_EXCUSE_RULES_DIFFER,
     /* Order, between two topics: a new route has brought what the former one had denied or lost. */
     SIM_EXCUSE_NEW_ROUTE,
-    /* Both: the route changed, and the importing bridge restarted too, so it did not know what the former route had brought. */
+    /* Both: the route changed, and a restart or a reload of the importer dropped its marks. */
     SIM_EXCUSE_ROUTE_FORGOTTEN,
     /* Duplicates: a kept stream repeats what was not confirmed, within sim_pubsub.repeats_left. */
     SIM_EXCUSE_KEPT_AGAIN,
@@ -31,6 +31,8 @@ enum sim_excuse {
     SIM_EXCUSE_HELD_FORGOTTEN,
     /* Both: a node held it for a restarting exporter, whose sibling served another route. */
     SIM_EXCUSE_HELD_RESTAMPED,
+    /* Both: a node held it for a restarting exporter, until after the first term had begun. */
+    SIM_EXCUSE_HELD_TOO_LONG,
     /* Uncertain: a rule got `keep`, and one link logged what another sent from its backlog. */
     SIM_EXCUSE_KEEP_BEGINS,
     /* Uncertain: an importer restarted whose rules refuse the origin on its direct link. */

@@ -91,7 +91,7 @@ static void
 begin(struct script *script)
 {
     sim_scenario_start(script->scenario, NULL);
-    sim_pubsub_subscribe(script->pubsub, node_of(script, RECEIVER), "orders.#");
+    sim_pubsub_subscribe(script->pubsub, node_of(script, RECEIVER), "#.orders.#");
     pass_time(script, 3 * SEC_NS);
     sim_books_begin(
         &script->books, script->pubsub, node_of(script, ORIGIN), node_of(script, RECEIVER));
@@ -143,6 +143,15 @@ start_bridge(struct script *script, enum role role, uint32_t number)
     if (!script->world->failed) {
         sim_world_start(script->world, bridge_of(script, role, number));
     }
+}
+
+static void
+command_first_importer(struct script *script, enum link_verb verb)
+{
+    struct sim_host *bridge = bridge_of(script, RECEIVER, 0);
+    enum link_verb_result result = bridge_link_command(bridge->bridge, 0, verb);
+    CHECK(result == LINK_VERB_TAKEN);
+    sim_world_wake(script->world, bridge);
 }
 
 /* Break the connections between two hosts, and refuse their dials for this time. */
@@ -211,6 +220,22 @@ forget_skipped_publications(struct script *script)
     kill_bridge(script, ORIGIN, 1);
     kill_bridge(script, RECEIVER, 0);
     start_bridge(script, RECEIVER, 0);
+    start_bridge(script, ORIGIN, 0);
+    pass_time(script, RETURN_NS);
+}
+
+static void
+release_held_publications_late(struct script *script)
+{
+    struct sim_world *world = script->world;
+    add_border(script, ORIGIN, RECEIVER);
+    build(script, 2, 1);
+    begin(script);
+    stop_bridge(script, ORIGIN, 0);
+    publish(script, TOPIC, SEC_NS);
+    stop_bridge(script, ORIGIN, 1);
+    world->refused_until[node_of(script, ORIGIN)->index][bridge_of(script, ORIGIN, 0)->index] =
+        world->now_ns + SEC_NS;
     start_bridge(script, ORIGIN, 0);
     pass_time(script, RETURN_NS);
 }
@@ -293,6 +318,51 @@ static void
 forget_route_that_denied(struct script *script)
 {
     forget_route(script, HIDDEN_TOPIC);
+}
+
+/* The receiver's first bridge has only the direct link, and its second only that to the hub. */
+static void
+remove_imports_of_holder(struct script *script)
+{
+    add_border(script, ORIGIN, RECEIVER);
+    add_hub(script, HUB);
+    script->layout.borders[RECEIVER][ORIGIN].unlinked = SIM_BIT(1);
+    script->layout.borders[RECEIVER][HUB].unlinked = SIM_BIT(0);
+    build(script, 1, 2);
+    begin(script);
+    command_first_importer(script, LINK_VERB_DISABLE);
+    publish(script, TOPIC, 6 * SEC_NS);
+    struct sim_topic_rules rules = *sim_pubsub_rules(script->pubsub, RECEIVER, HUB);
+    rules.modes[POLICY_IMPORT] = SIM_TOPICS_NONE;
+    reload_bridge(script, &rules, 1);
+    pass_time(script, 12 * SEC_NS);
+    command_first_importer(script, LINK_VERB_ENABLE);
+    pass_time(script, RETURN_NS);
+}
+
+/* The second exporter has other names on the link, so it finds no position of the first. */
+static void
+return_to_other_rules(struct script *script)
+{
+    add_border(script, ORIGIN, RECEIVER);
+    add_hub(script, HUB);
+    script->layout.borders[RECEIVER][ORIGIN].unlinked = SIM_BIT(1);
+    script->layout.borders[RECEIVER][HUB].unlinked = SIM_BIT(0);
+    build(script, 2, 2);
+    struct sim_topic_rules rules = *sim_pubsub_rules(script->pubsub, ORIGIN, RECEIVER);
+    rules.modes[POLICY_EXPORT] = SIM_TOPICS_PREFIXED;
+    reload_bridge(script, &rules, 1);
+    disconnect(script, bridge_of(script, ORIGIN, 1), bridge_of(script, RECEIVER, 0), 2 * SEC_NS);
+    rules = *sim_pubsub_rules(script->pubsub, HUB, RECEIVER);
+    rules.hides = true;
+    reload(script, &rules);
+    begin(script);
+    publish(script, HIDDEN_TOPIC, 2 * SEC_NS);
+    stop_bridge(script, RECEIVER, 0);
+    pass_time(script, 5 * SEC_NS);
+    disconnect(script, bridge_of(script, ORIGIN, 0), bridge_of(script, RECEIVER, 0), RETURN_NS);
+    start_bridge(script, RECEIVER, 0);
+    pass_time(script, RETURN_NS);
 }
 
 /* The origin's first bridge has only the direct link, and its second only that to the hub. */
@@ -406,6 +476,8 @@ static const struct limit {
         SIM_FLAW_DUPLICATE, SIM_EXCUSE_HELD_FORGOTTEN },
     { "all bridges restart, and held publications come late", forget_skipped_publications,
         SIM_FLAW_DISORDER, SIM_EXCUSE_HELD_FORGOTTEN },
+    { "a node dials a restarted exporter late", release_held_publications_late, SIM_FLAW_DUPLICATE,
+        SIM_EXCUSE_HELD_TOO_LONG },
     { "a new importer replaces its connection to a server", replace_server_connection,
         SIM_FLAW_UNCERTAIN, SIM_EXCUSE_FEED_REPLACED },
     { "a new route brings a denied topic late", change_to_wider_route, SIM_FLAW_DISORDER,
@@ -414,6 +486,10 @@ static const struct limit {
         SIM_FLAW_DUPLICATE, SIM_EXCUSE_ROUTE_FORGOTTEN },
     { "the importer restarts, and a returning route is late", forget_route_that_denied,
         SIM_FLAW_DISORDER, SIM_EXCUSE_ROUTE_FORGOTTEN },
+    { "a reload removes the holder's imports", remove_imports_of_holder, SIM_FLAW_DUPLICATE,
+        SIM_EXCUSE_ROUTE_FORGOTTEN },
+    { "a route returns at an exporter with other rules", return_to_other_rules, SIM_FLAW_DUPLICATE,
+        SIM_EXCUSE_RULES_DIFFER },
     { "an exporter restarts whose sibling has other links", stamp_held_publications,
         SIM_FLAW_DUPLICATE, SIM_EXCUSE_HELD_RESTAMPED },
     { "an importer restarts that refuses the direct link", refuse_direct_link, SIM_FLAW_UNCERTAIN,

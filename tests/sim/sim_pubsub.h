@@ -60,6 +60,7 @@ struct sim_publication {
     uint64_t received;            /* a bit for the subscriber of each host */
     uint64_t replied;             /* likewise: its reply has reached the publisher */
     uint64_t connections[SIM_PUBSUB_HOSTS]; /* on which its node sent it to each host; 0: none */
+    uint64_t sent_at[SIM_PUBSUB_HOSTS];     /* and when */
     struct sim_feeding feedings[SIM_PUBSUB_HOSTS][2]; /* the first and the last */
     struct sim_receipt receipts[SIM_PUBSUB_HOSTS];
 };
@@ -83,6 +84,7 @@ struct sim_interest {
     uint32_t from; /* hosts */
     uint32_t to;
     uint64_t term;
+    uint64_t at;
     char pattern[16];
 };
 

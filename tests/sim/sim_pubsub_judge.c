@@ -173,7 +173,8 @@ judge_interest(
                 "%s asks for %.*s, which is in no import rule", pubsub->world->hosts[from].name,
                 SPAN_ARGS(pattern));
         }
-        note_interest(pubsub, (struct sim_interest){ from, to, interest->term, "" }, pattern);
+        note_interest(
+            pubsub, (struct sim_interest){ from, to, interest->term, now_ns, "" }, pattern);
     }
 }
 
@@ -275,7 +276,8 @@ judge_frame(struct sim_pubsub *pubsub, uint32_t from, uint32_t to, struct span b
     } else if (frame.type == LINK_FRAME_SEGMENT &&
                frame.segment.message_type == LINK_FRAME_INTEREST) {
         /* It may be compressed, so it counts as interest in everything. */
-        note_interest(pubsub, (struct sim_interest){ from, to, UINT64_MAX, "" }, SPAN("#"));
+        note_interest(pubsub,
+            (struct sim_interest){ from, to, UINT64_MAX, pubsub->world->now_ns, "" }, SPAN("#"));
     } else if (frame.type == LINK_FRAME_SERVICES && sim_text_after(bytes, "vault").data != NULL) {
         sim_scenario_fail(pubsub->scenario, NULL, "%s exports a service that its policy denies",
             pubsub->world->hosts[from].name);
@@ -321,6 +323,7 @@ sim_pubsub_sent(
     if (!sender->is_bridge) {
         if (sender->index == publication->from) {
             publication->connections[receiver->index] = stream->opened_at;
+            publication->sent_at[receiver->index] = pubsub->world->now_ns;
         }
     } else if (origin == sender->federation) {
         fail(pubsub, publication, sender->index, "brings a publication back to its cluster");
