@@ -263,18 +263,42 @@ count_rules_differ(const struct flaw *flaw)
     return count;
 }
 
-/* The overlap counts from the stamp. That is later if the publication had to wait for a bridge. */
+/* Whether the late publication has a sender that the early one lacks, and that has carried before. */
+static bool
+has_route_returned(const struct flaw *flaw)
+{
+    const struct sim_pubsub *pubsub = flaw->pubsub;
+    uint32_t origin = federation_of(pubsub, flaw->late->from);
+    for (const struct sim_publication *older = pubsub->publications; older < flaw->late; older++) {
+        for (uint32_t to = 0; to < SIM_PUBSUB_FEDERATIONS; to++) {
+            if (federation_of(pubsub, older->from) == origin &&
+                older->entered_at[to] < flaw->under_way.until &&
+                (older->first_sender[to] & flaw->late->senders[to] &
+                    ~flaw->early->first_sender[to]) != 0) {
+                return true;
+            }
+        }
+    }
+    return flaw->late->is_large;
+}
+
+/*
+ * A standby repeats only the overlap. A route that returns has its whole log, and after a restart
+ * or a wait for the exporter, the stamps do not show where the former route has ended.
+ */
 static uint32_t
 count_new_routes(const struct flaw *flaw)
 {
-    uint64_t oldest = flaw->early->at - min_u64(flaw->early->at, OVERLAP_NS);
-    const struct sim_period overlap = { oldest, flaw->under_way.until };
-    const struct sim_period made = { flaw->late->at, flaw->late->at };
-    bool has_waited =
-        count_exporter_restarts(flaw, made) + count_exporter_separations(flaw, made) > 0 &&
-        count_exporter_restarts(flaw, overlap) + count_exporter_separations(flaw, overlap) > 0;
-    return strcmp(flaw->early->topic, flaw->late->topic) != 0 && have_routes_differed(flaw) &&
-           (flaw->late->at >= oldest || has_waited);
+    if (strcmp(flaw->early->topic, flaw->late->topic) == 0 || !have_routes_differed(flaw)) {
+        return 0;
+    }
+    uint64_t lead_ns = flaw->early->at - flaw->late->at;
+    uint32_t incident_count = count_exporter_separations(flaw, flaw->under_way);
+    for (uint32_t i = 0; i < flaw->pubsub->world->host_count; i++) {
+        incident_count += count_restarts(flaw, i, flaw->held);
+    }
+    return lead_ns <= OVERLAP_NS ||
+           (lead_ns <= SIM_HELD_NS && (incident_count > 0 || has_route_returned(flaw)));
 }
 
 /* The reloads that removed all import rules of the bridge for a sender of the early publication. */

@@ -8,7 +8,7 @@
  *     under way until the subscriber gets it, or gets the one that overtakes it.
  *   - An importer's restart covers those that an exporter still held: 30 s.
  *   - An exporter's restart covers those that were published while it was stopping or down.
- *   - A change of route covers those that the new route repeats: 10 s.
+ *   - A change of route covers those that the new route repeats: 10 s of a standby, else 30 s.
  *   - Each incident at most doubles the copies of a publication.
  */
 #ifndef TESTS_SIM_SIM_CAUSES_H

@@ -57,8 +57,10 @@ struct sim_publication {
     bool crossed;                          /* some link, in one piece */
     uint8_t senders
         [SIM_PUBSUB_FEDERATIONS]; /* likewise, to each federation: a bit for each that has sent it */
-    uint64_t received;            /* a bit for the subscriber of each host */
-    uint64_t replied;             /* likewise: its reply has reached the publisher */
+    uint8_t first_sender[SIM_PUBSUB_FEDERATIONS]; /* the first of those bits */
+    uint64_t entered_at[SIM_PUBSUB_FEDERATIONS];  /* and when it was set */
+    uint64_t received;                            /* a bit for the subscriber of each host */
+    uint64_t replied;                       /* likewise: its reply has reached the publisher */
     uint64_t connections[SIM_PUBSUB_HOSTS]; /* on which its node sent it to each host; 0: none */
     uint64_t sent_at[SIM_PUBSUB_HOSTS];     /* and when */
     struct sim_feeding feedings[SIM_PUBSUB_HOSTS][2]; /* the first and the last */

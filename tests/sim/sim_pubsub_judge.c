@@ -243,6 +243,10 @@ judge_publish(
     };
     trace_step(pubsub, publication, from, to);
     publication->crossed = true;
+    if (publication->senders[receiver] == 0) {
+        publication->first_sender[receiver] = (uint8_t)SIM_BIT(federation_of(pubsub, from));
+        publication->entered_at[receiver] = pubsub->world->now_ns;
+    }
     publication->senders[receiver] |= (uint8_t)SIM_BIT(federation_of(pubsub, from));
     if (sim_text_after(frame->headers, "reply").data != NULL) {
         fail(pubsub, publication, from, "exports a reply topic");
