@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sim_causes.c - see sim_causes.h. The times are those of the manual, not the engine's constants. */
+/* sim_causes.c - see sim_causes.h. The times come from the manual, not from the engine. */
 #include "tests/sim/sim_causes.h"
 
 #include <string.h>
@@ -48,7 +48,7 @@ sim_publication_may_have_crossed(
     return publication->is_large || (publication->senders[to] & SIM_BIT(from)) != 0;
 }
 
-/* Whether the export rules of the border may have had a part in bringing the publication to the node. */
+/* Whether the export rules of the border may have passed the publication to the node. */
 static bool
 may_have_exported(const struct sim_pubsub *pubsub, const struct sim_publication *publication,
     uint32_t border, uint32_t node)
@@ -67,7 +67,7 @@ rules_of_border(const struct sim_pubsub *pubsub, uint32_t border, uint64_t since
         pubsub, border / SIM_PUBSUB_FEDERATIONS, border % SIM_PUBSUB_FEDERATIONS, since);
 }
 
-/* Whether export rules since the publication have differed in the topics that they pass, or in their names on the link. */
+/* Whether export rules since the publication have passed different topics, or renamed them. */
 static bool
 have_rules_differed(
     const struct sim_pubsub *pubsub, const struct sim_publication *publication, uint32_t node)
@@ -263,7 +263,7 @@ count_rules_differ(const struct flaw *flaw)
     return count;
 }
 
-/* Whether the late publication has a sender that the early one lacks, and that has carried before. */
+/* Whether the late publication has a sender that has carried before, but not the early one. */
 static bool
 has_route_returned(const struct flaw *flaw)
 {

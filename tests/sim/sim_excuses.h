@@ -19,7 +19,7 @@ enum sim_excuse {
     SIM_EXCUSE_FEED_LAGS,
     /* Order: a node and a bridge changed their connection while the publication was held up on the former one. */
     SIM_EXCUSE_NEW_CONNECTION,
-    /* Both: exporting siblings had different rules, and one restarted, or an importer beside hubs. */
+    /* Both: the exporters' rules differed, and one restarted. With hubs, an importer counts too. */
     SIM_EXCUSE_RULES_DIFFER,
     /* Order, between two topics: a new route has brought what the former one had denied or lost. */
     SIM_EXCUSE_NEW_ROUTE,

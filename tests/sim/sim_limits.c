@@ -86,7 +86,7 @@ build(struct script *script, uint32_t exporter_count, uint32_t importer_count)
     script->pubsub = sim_pubsub_build(script->scenario, &script->layout);
 }
 
-/* Start the world. Its first publications are confirmed before any fault, so nothing excuses them. */
+/* Start the world. Its first publications are confirmed before any fault. */
 static void
 begin(struct script *script)
 {
@@ -382,7 +382,10 @@ stamp_held_publications(struct script *script)
     pass_time(script, RETURN_NS);
 }
 
-/* The hub's link returns after the direct one, which has then taken the origin. */
+/*
+ * The direct link comes up last at the first start, and first after the restart. The new process
+ * then takes it for the origin's former route, and doubts what the hub has held.
+ */
 static void
 refuse_direct_link(struct script *script)
 {

@@ -4,7 +4,8 @@
  *
  *   mpreg-sim --seed N [--trace]      one world; --trace prints what its engines log
  *   mpreg-sim --seed N --hash         print only the hash of its trace
- *   mpreg-sim --seconds S [--seed N]  worlds for S seconds of CPU time, from seed N (1) on: drawn ones and all scenarios
+ *   mpreg-sim --seconds S [--seed N]  worlds for S seconds of CPU time, from seed N (1) on:
+ *                                     drawn ones and all scenarios
  *   mpreg-sim --count C [--seed N]    the worlds of C seeds, from N (1) on
  *   mpreg-sim --seeds FILE            the worlds of a file: one seed a line, `#` comments
  *   mpreg-sim --scenario NAME …       only this scenario (sim_scenario.h); in a file, NAME stands before the seed

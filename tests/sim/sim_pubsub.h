@@ -9,7 +9,8 @@
  *   - Nothing returns to a federation that it has passed. A reply retraces its request, and reaches only that one's topic.
  *   - The path of a PUBLISH is true, and so is the header that an import rule sets to the origin.
  *   - A PUBLISH matches an INTEREST of its term, and an INTEREST has only the patterns of import rules.
- *   - A subscriber gets a far publication once, and in its publisher's order within an export rule, except as sim_causes.h says.
+ *   - A subscriber gets a far publication once, and in its publisher's order within an export
+ *     rule, except as sim_causes.h says.
  */
 #ifndef TESTS_SIM_SIM_PUBSUB_H
 #define TESTS_SIM_SIM_PUBSUB_H

@@ -84,7 +84,7 @@ is_wrapped(const struct sim_publication *publication)
     return strncmp(publication->topic, "wrap.", strlen("wrap.")) == 0;
 }
 
-/* Each publication up to `last` that has overtaken `late` needs an excuse. Returns that of `last`. */
+/* Each publication up to `last` that has overtaken `late` needs an excuse. Returns the last. */
 static enum sim_excuse
 excuse_disorder(const struct sim_pubsub *pubsub, const struct sim_publication *last,
     const struct sim_publication *late, uint32_t node)

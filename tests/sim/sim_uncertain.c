@@ -68,7 +68,7 @@ count_refusing_restarts(const struct sim_pubsub *pubsub, const struct sim_public
     return count;
 }
 
-/* The servers that got the publication from a new process, on a connection that lasted under 1 s. */
+/* The servers that got the publication from a new process, on a connection of under 1 s. */
 static uint32_t
 count_replaced_feeds(const struct sim_pubsub *pubsub, const struct sim_publication *publication)
 {
