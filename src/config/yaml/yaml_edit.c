@@ -304,7 +304,8 @@ replace(struct editor *editor, const struct yaml_layout *old, const struct yaml_
         return;
     }
     copy_to(editor, was_block ? after_key(editor, old) : after_anchor(old));
-    buf_add_text(editor->out, strchr("[ \t\n", byte_at(editor, editor->done - 1)) == NULL ? " " : "");
+    buf_add_text(
+        editor->out, strchr("[ \t\n", byte_at(editor, editor->done - 1)) == NULL ? " " : "");
     /* A text in place of a quoted one gets the same quotes. A plain one needs no escapes. */
     uint8_t quote = byte_at(editor, skip_blanks(editor, after_anchor(old)));
     bool keeps_quotes = !editor->is_json && old->kind == YAML_SCALAR &&

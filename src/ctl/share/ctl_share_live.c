@@ -253,7 +253,7 @@ warn_of_backlogs(struct sharing *sharing, const struct policy_scope *scope, cons
             sharing->has_backlog = true;
             share_warn(sharing,
                 "%" JSON_INTEGER_FORMAT " publications wait in the backlog of rule %s; those of %s "
-                                        "are not sent, and may be lost",
+                "are not sent, and may be lost",
                 ctl_integer(backlog, "waiting"), ctl_text(backlog, "rule"),
                 share_option(scope).text);
         }

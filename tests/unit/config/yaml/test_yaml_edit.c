@@ -62,25 +62,31 @@ TEST(a_value_is_replaced_in_the_style_of_its_file)
     }
 }
 
+static void
+expect_round_trip(const char *text, enum yaml_style style)
+{
+    struct mem mem;
+    mem_init(&mem, YAML_MEMORY_MAX);
+    struct buf file;
+    buf_init(&file, &mem, YAML_FILE_SIZE_MAX);
+    buf_add_text(&file, "{a: ");
+    yaml_write_styled(text, style, &file);
+    buf_add_text(&file, "}");
+    struct yaml_doc *doc =
+        load(buf_span(&file), style == YAML_STYLE_CANONICAL ? NULL : &yaml_process_environment);
+    ck_assert_str_eq(yaml_doc_root(doc)->first->text, text);
+    ck_assert(!yaml_doc_root(doc)->first->no_value);
+    yaml_doc_free(doc);
+    buf_destroy(&file);
+}
+
 TEST(each_style_writes_a_text_that_reads_back)
 {
     static const char *const texts[] = { "", "-", "null", "a: b", "a:", "it's \"${X}\" \\",
         "[::1]:1", "ws://h:1/", "a\nb", "a\xe2\x80\xa8 b", "a #b" };
-    struct mem mem;
-    mem_init(&mem, YAML_MEMORY_MAX);
     for (enum yaml_style style = 0; style <= YAML_STYLE_RULE; style++) {
         for (size_t i = 0; i < COUNT_OF(texts); i++) {
-            struct buf file;
-            buf_init(&file, &mem, YAML_FILE_SIZE_MAX);
-            buf_add_text(&file, "{a: ");
-            yaml_write_styled(texts[i], style, &file);
-            buf_add_text(&file, "}");
-            struct yaml_doc *doc = load(
-                buf_span(&file), style == YAML_STYLE_CANONICAL ? NULL : &yaml_process_environment);
-            ck_assert_str_eq(yaml_doc_root(doc)->first->text, texts[i]);
-            ck_assert(!yaml_doc_root(doc)->first->no_value);
-            yaml_doc_free(doc);
-            buf_destroy(&file);
+            expect_round_trip(texts[i], style);
         }
     }
 }
