@@ -11,6 +11,7 @@
 
 enum standing {
     SIBLING_DONE = 0,
+    SIBLING_CLOSED,  /* after unshare: it has other rules, which accept none of the names */
     SIBLING_BEHIND,  /* it has the rules that this bridge had before the edit */
     SIBLING_DIFFERS, /* it has other rules; after unshare, they accept some of the names */
     SIBLING_OPAQUE,  /* it has other rules, and does not show them, as before 0.8.0 */
@@ -63,7 +64,7 @@ evaluate(struct sharing *sharing, const json_t *bridges, const json_t *sibling)
     }
     bool is_behind = json_object_get(ctl_at(theirs, "policy"),
                          ctl_path("%016" PRIx64, sharing->digest_before).text) != NULL;
-    enum standing standing = sharing->shares ? SIBLING_DIFFERS : SIBLING_DONE;
+    enum standing standing = sharing->shares ? SIBLING_DIFFERS : SIBLING_CLOSED;
     struct ctl passed = *sharing->bridge;
     const char *link = NULL;
     const json_t *value = NULL;
@@ -139,7 +140,7 @@ repeat_there(struct sharing *sharing, json_t *results, FILE *out)
         /* Any member of the cluster can claim a name, so ssh gets only authenticated or stored ones. */
         bool is_trusted = standing != SIBLING_AWAY || json_object_get(expected, name) != NULL;
         if (is_trusted &&
-            (sharing->shares ? standing == SIBLING_BEHIND : standing != SIBLING_DONE)) {
+            (sharing->shares ? standing == SIBLING_BEHIND : standing > SIBLING_CLOSED)) {
             ctl_sync_run_there(sharing->peer, name, (const char *)words.data, results, out);
         }
     }
@@ -176,8 +177,13 @@ share_siblings_update(struct sharing *sharing, json_t *results, FILE *out)
         if (standing == SIBLING_DONE) {
             continue;
         }
-        reason_add(&line, "%sSibling %s %s.", line.text[0] == '\0' ? "" : " ",
-            reason_escape(span_from_text(name)).text, describe(sharing, standing));
+        if (standing == SIBLING_CLOSED) {
+            (void)fprintf(out, "%s has other rules, but does not share this.\n",
+                reason_escape(span_from_text(name)).text);
+        } else {
+            reason_add(&line, "%sSibling %s %s.", line.text[0] == '\0' ? "" : " ",
+                reason_escape(span_from_text(name)).text, describe(sharing, standing));
+        }
         can_sync = can_sync && ctl_carry_is_source(peer->config_file, name);
         if (result == NULL) {
             (void)json_array_append_new(results,
