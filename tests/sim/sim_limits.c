@@ -187,13 +187,21 @@ separate_siblings(struct script *script)
     publish(script, TOPIC, 15 * SEC_NS);
 }
 
+/* The first exporter serves, since its sibling's link comes later. So its stop begins a hold. */
 static void
-forget_sent_publications(struct script *script)
+begin_with_hold(struct script *script)
 {
     add_border(script, ORIGIN, RECEIVER);
     build(script, 2, 1);
+    disconnect(script, bridge_of(script, ORIGIN, 1), bridge_of(script, RECEIVER, 0), 2 * SEC_NS);
     begin(script);
     stop_bridge(script, ORIGIN, 0);
+}
+
+static void
+forget_sent_publications(struct script *script)
+{
+    begin_with_hold(script);
     publish(script, TOPIC, SEC_NS);
     pass_time(script, 2 * SEC_NS);
     kill_bridge(script, ORIGIN, 1);
@@ -207,10 +215,7 @@ forget_sent_publications(struct script *script)
 static void
 forget_skipped_publications(struct script *script)
 {
-    add_border(script, ORIGIN, RECEIVER);
-    build(script, 2, 1);
-    begin(script);
-    stop_bridge(script, ORIGIN, 0);
+    begin_with_hold(script);
     pass_time(script, SEC_NS);
     bridge_of(script, RECEIVER, 0)->frozen_until = (script->world->now_ns + SEC_NS) | 1;
     publish(script, TOPIC, 500 * MS_NS);
@@ -228,10 +233,7 @@ static void
 release_held_publications_late(struct script *script)
 {
     struct sim_world *world = script->world;
-    add_border(script, ORIGIN, RECEIVER);
-    build(script, 2, 1);
-    begin(script);
-    stop_bridge(script, ORIGIN, 0);
+    begin_with_hold(script);
     publish(script, TOPIC, SEC_NS);
     stop_bridge(script, ORIGIN, 1);
     world->refused_until[node_of(script, ORIGIN)->index][bridge_of(script, ORIGIN, 0)->index] =
