@@ -6,6 +6,7 @@ Either way the program itself answers: `VERB --option=VALUE --help` ends with 0 
 """
 import re
 import subprocess
+import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
 from record import Items
@@ -21,8 +22,10 @@ OPTION = re.compile(r"(?:-(\w), )?--([a-z][a-z-]+)(?: ([A-Z]+|table\|json\S*)\b)
 
 
 def run(command):
-    return subprocess.run([program(command[0]), *command[1:]], capture_output=True, text=True, stdin=subprocess.DEVNULL,
-                          timeout=PATIENCE_SECONDS, check=False)
+    # An option that lacks its value takes --help for it. The verb then runs, and may write files.
+    with tempfile.TemporaryDirectory() as folder:
+        return subprocess.run([program(command[0]), *command[1:]], capture_output=True, text=True, stdin=subprocess.DEVNULL,
+                              cwd=folder, timeout=PATIENCE_SECONDS, check=False)
 
 
 def knows(command):
