@@ -26,7 +26,10 @@ class IdleMeter:
 
     @staticmethod
     def read():
-        return [int(word) for word in Path("/proc/stat").read_text(encoding="ascii").split()[1:9]]
+        """The ticks in each state, of the cores that this process may use."""
+        names = {f"cpu{core}" for core in os.sched_getaffinity(0)}
+        rows = [row for row in map(str.split, Path("/proc/stat").read_text(encoding="ascii").splitlines()) if row[0] in names]
+        return [sum(int(row[column]) for row in rows) for column in range(1, 9)]
 
     def has_capacity(self):
         """Whether a sample has just ended with enough idle time."""
