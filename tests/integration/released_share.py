@@ -17,7 +17,7 @@ class OlderShare(test_share_siblings.SiblingsCase):
 
     def test_an_older_sibling(self):
         us, (old,) = self.us, self.add_siblings("us-2", programs=self.released)
-        self.assertRegex(us.ctl("unshare eu --export 'math.*' --yes", 2), "^Sibling us-2 has other rules, and may still share")
+        self.assertRegex(us.ctl("unshare eu --export 'math.*' --yes"), "^Sibling us-2 has other rules, and may still share")
         await_that("the newer bridge reports it", lambda: still_shared(us))
         for command in ("share eu --all", "policy show --all"):
             self.assertIn("older than 0.8.0", us.ctl(command, 2))

@@ -105,12 +105,12 @@ class ShareTest(HostsCase):
         self.assertIn("In use in the last minutes:\n    eu.orders.get: ", us.ctl("unshare eu --import 'orders.*' --yes"))
         self.assertEqual({one["name"] for one in us.json("silence")["silences"]}, {"eu.orders.get", "eu.orders.delete"})
 
-    def answer(self, text, meanwhile=lambda: None, verb="unshare"):
+    def answer(self, text, meanwhile=lambda: None, verb="unshare", options=()):
         """The exit code of a command whose question gets this answer. `asked` is what it has printed before."""
         master, slave = pty.openpty()
         self.addCleanup(os.close, master)
         self.addCleanup(os.close, slave)
-        with subprocess.Popen([program("mpregctl"), verb, "us", "--export", "orders.delete"], cwd=self.eu.folder, stdin=slave,
+        with subprocess.Popen([program("mpregctl"), verb, "us", "--export", "orders.delete", *options], cwd=self.eu.folder, stdin=slave,
                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as process:
             self.asked = b""
             while (byte := process.stderr.read(1)) not in (b"?", b""):
@@ -153,7 +153,46 @@ class ShareTest(HostsCase):
         _, eu = self.link()
         self.assertEqual(self.answer(b"y\n", lambda: eu.ctl("unshare us --export orders.get --yes")), 0)
         self.assertEqual(listed(eu, "us", "exported"), {"orders.*"})
-        self.assertEqual([name for name in eu.files() if name.startswith(POLICY) and name != POLICY], [POLICY + "~"])
+        self.assertEqual({name for name in eu.files() if name.startswith(POLICY)}, {POLICY, POLICY + ".~1~", POLICY + ".~2~"})
+
+    def test_an_option_asks_before_it_lifts_an_unshare(self):
+        _, eu = self.link()
+        eu.ctl("unshare us --export orders.delete --yes")
+        self.assertEqual(self.answer(b"\n", verb="share", options=("--cache", "5s")), 1)
+        self.assertIn(b"stopped by rule 'unshared-orders-delete'", self.asked)
+        self.assertNotIn("orders.delete", listed(eu, "us", "exported"))
+
+    def test_only_a_known_renamed_name_makes_an_unshare_incomplete(self):
+        us, eu = self.link()
+        us.ctl("share eu --import '**' --import-topic '**' --import-service '*.*' --prefix eu.")
+        eu.ctl("share us --export-service '*.shop'")
+        pubsub.register_service(eu.node, "db", "shop")
+        subscriber = self.enterContext(pubsub.Subscriber(us.node, "eu.orders.#"))
+        await_that("all cross", lambda: (pubsub.publish(eu.node, "orders.new", 1), subscriber.messages and "eu-db.shop" in listed(us, "eu", "imported"))[1])
+        self.assertNotIn("in part", us.ctl("unshare eu --import '*.delete' --yes"))
+        for names in ("--import '*.*.get' --force", "--import-topic '*.*.new'", "--import-service '*-db.shop'"):
+            self.assertIn("in part", us.ctl(f"unshare eu {names} --yes", 2))
+
+    def test_an_unshared_backlog_waits_unsent_until_it_is_shared_again(self):
+        us, eu = self.link()
+        subscriber = self.enterContext(pubsub.Subscriber(us.node, "eu.orders.#"))
+        eu.ctl("share us --export-topic 'orders.*' --keep 6h")
+        us.ctl("share eu --import-topic 'orders.*' --keep 6h")
+
+        def total(key):
+            return sum(one[key] or 0 for one in eu.get_json("/v1/topics")["links"][0]["streams"]["backlogs"])
+        await_that("the rule keeps", lambda: (pubsub.publish(eu.node, "orders.new", 1), subscriber.messages and total("for_seconds"))[1])
+        await_that("nothing waits", lambda: not total("waiting"))
+        us.stop()
+        eu.await_far()
+        await_that("publications wait", lambda: (pubsub.publish(eu.node, "orders.old", "old"), total("waiting") > 2)[1])
+        self.assertIn("until then a share releases them", eu.ctl("unshare us --export-topic 'orders.*' --yes"))
+        us.start().await_far("eu-1")
+        await_that("a call passes", lambda: us.shell("mpregctl call eu.orders.get 7 || true") == "7\n")
+        self.assertGreater(total("waiting"), 2)
+        self.assertNotIn("old", subscriber.payloads())
+        eu.ctl("share us --export-topic 'orders.*'")
+        await_that("they arrive", lambda: "old" in subscriber.payloads())
 
     def test_share_asks_before_it_gets_around_a_condition(self):
         _, eu = self.link()

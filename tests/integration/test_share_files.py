@@ -5,6 +5,7 @@ import concurrent.futures
 import json
 import os
 import pathlib
+import re
 import struct
 
 from hosts import HostsCase, absent_node
@@ -160,6 +161,71 @@ class FilesTest(HostsCase):
         text = "export: {rules: [{id: ap, match: {origin: ap}, transit: true, set: {cost: 7}, action: accept}, {id: all, transit: true, action: accept}]}"
         text = self.edit(self.edit(text, "unshare eu --export 'a.*'"), "share eu --export a.b")
         self.assertRegex(text, r"rules: \[\{id: a-b, match: \{function: a.b, origin: ap}, set: \{cost: 7}.*id: a-b-2.*id: unshared-a")
+
+    def action(self, attributes):
+        return self.us.json(f"policy explain eu.yaml export function={attributes}")["action"]
+
+    def test_a_copy_follows_definitions_and_variables(self):
+        text = "define: {ids: [a, b]}\n" + WILD.replace("'}", "', function_id: '@ids', version: '${V:->=2.0.0}'}")
+        for before in (text, self.edit(text, "unshare eu --export '**'")):
+            self.us.environment = {"V": ">=1.0.0"}
+            self.file.write_text(HEAD + self.edit(before, "share eu --export orders.get --cache 5s").replace("[a, b]", "[a]", 1))
+            self.us.environment = {}
+            self.assertEqual([self.action(f"orders.get function_id={name} version={major}.0.0") for name, major in ("a2", "b2", "a1")], ["accept", "reject", "reject"])
+        for value in ("'orders.*'", "accept"):
+            self.refuse(WILD.replace(value, "'${V:-%s}'" % value.strip("'")), "share eu --export orders.get --cache 5s", "has a variable")
+
+    def test_a_missing_variable_is_named_if_the_edit_needs_it(self):
+        config = self.folder / "bridge.yaml"
+        text = re.sub(r"(?m)^ *(#.*)?\n", "", config.read_text()) + "links:\n"
+        needed = {"bridge", "name", "federation", "admin", "token_file", "links", "peers_dir"}
+        for key in re.finditer(r"(?m)^(?=(( *)(\w+):).*\n(?:\2 .*\n)*((?s:.*)))", text):
+            with self.subTest(key[3]):
+                self.file.write_text(HEAD + WILD)
+                config.write_text(f"{text[:key.end(1)]} ${{NOPE}}\n{key[4]}")
+                said = self.us.shell("mpregctl unshare eu --export orders.get --yes; echo $?")
+                self.assertRegex(said, r"(?s)NOPE.*\n1\n$" if key[3] in needed else r"(?s)(NOPE.*\n1|Changed.*\n2)\n$")
+
+    def test_share_works_inside_a_wide_unshare(self):
+        plain = f"export:\n  rules:\n    - {{id: a, match: {{function: a.b}}, action: accept}}\n    - {STOCK}\n"
+        for before, patterns, crossing, stopped in (
+            (plain.replace(STOCK, STOCK + "  # since May"), ["stock.*"], ["stock.count", "stock.list"], "a.b"),
+            (WILD.replace("accept", "accept, limits: {rate: 1/s}"), ["orders.get"], ["orders.get"], "orders.put"),
+            (WILD, ["orders.get", "orders.g*"], ["orders.get", "orders.give"], "orders.put"),
+            (plain, ["stock.*"], ["stock.count", "stock.list"], "a.b"),
+        ):
+            text = self.edit(before, "unshare eu --export '**'")
+            for pattern in patterns:
+                text = self.edit(text, f"share eu --export '{pattern}'")
+            self.assertEqual([name for name in (*crossing, stopped) if self.action(name) == "accept"], crossing)
+            self.assertEqual((text.count("#"), text.count("limits")), (before.count("#"), 2 * before.count("limits")))
+        self.assertIn(f"rules:\n    - {STOCK}", text)
+        self.us.ctl("policy check eu.yaml")
+
+    def test_share_undoes_the_unshare_of_an_expired_rule(self):
+        text = WILD.replace("accept", "accept, valid: {until: 2020-01-01}")
+        self.assertEqual(self.edit(self.edit(text, "unshare eu --export 'orders.*'"), "share eu --export 'orders.*'"), text)
+
+    def test_a_warning_names_the_present_cause(self):
+        text = self.edit(WILD, "unshare eu --export orders.get")
+        self.assertNotIn("unshared", self.us.ctl("share eu --export 'orders.*' --export orders.get --files-only"))
+        self.file.write_text(HEAD + text.replace("reject", "reject, reason: legal"))
+        self.assertRegex(self.us.ctl("share eu --export orders.get --files-only"), "stopped by rule 'unshared-orders-get' .*: legal")
+        self.edit(WILD.replace("'}", "', version: '>=2.0.0'}"), "unshare eu --export 'orders.*'")
+        for _ in range(2):
+            self.assertIn("outside the conditions", self.us.ctl("share eu --export orders.get --files-only"))
+        self.assertEqual(self.action("orders.get version=1.0.0"), "reject")
+
+    def test_the_last_ten_texts_stay_as_numbered_copies(self):
+        target = self.folder.parent / "outside.yaml"
+        target.write_text(HEAD)
+        self.file.symlink_to(target)
+        texts = []
+        for number in range(12):
+            texts.append(target.read_text())
+            self.us.ctl(f"share eu --export job.n{number}", 2)
+        self.assertEqual({copy.suffix: copy.read_text() for copy in target.parent.glob("outside.yaml?*")},
+                         {f".~{number}~": text for number, text in enumerate(texts[2:], 1)})
 
     def test_the_file_keeps_its_acl(self):
         anyone = 0xffffffff

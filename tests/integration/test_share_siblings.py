@@ -107,7 +107,7 @@ class EmergencyTest(SiblingsCase):
         us.ctl("share eu --export text.upper")
         self.assertNotIn("Sibling", us.ctl("unshare eu --export text.upper --yes"))
         self.assertEqual(still_shared(us, second), [])
-        self.assertRegex(us.ctl("unshare eu --export math.add --yes", 2), "^Sibling us-2 still shares this")
+        self.assertRegex(us.ctl("unshare eu --export math.add --yes"), "^Sibling us-2 still shares this")
         self.assertEqual({one["bridge"]: [row["name"] for row in one["names"]] for one in us.json("share eu --all")["bridges"]}, {"us-1": [], "us-2": ["math.add"]})
         self.assertEqual(["unshared-math-add" in part for part in us.ctl("policy show --all").split("On us-2:")], [True, False])
         second.stop()
@@ -139,7 +139,7 @@ class EmergencyTest(SiblingsCase):
 
     def test_sync_shows_what_it_would_undo(self):
         us, (second,) = self.us, self.add_siblings("us-2")
-        second.ctl("unshare eu --export math.add --yes", 2)
+        second.ctl("unshare eu --export math.add --yes")
 
         def files():
             return [{name: file for name, file in host.files().items() if not name.startswith("state/")} for host in (us, second)]
@@ -147,5 +147,28 @@ class EmergencyTest(SiblingsCase):
         self.assertRegex(us.ctl("sync --force --dry-run"), f"(?s)Would write {POLICY}.*\n    -    - id: unshared-math-add")
         self.assertEqual(files(), before)
         self.assertRegex(us.ctl("sync --force"), "export +appears +math.add")
+
+    def test_sync_carries_what_the_next_start_uses(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        us.append("bridge.yaml", "confine: false\n")
+        self.assertIn("only from its next start: confine", us.ctl("sync --dry-run"))
+        replace(us, "bridge.yaml", "confine: false\n", "")
+        before = us.read(POLICY)
+        us.ctl("share eu --export text.upper")
+        us.ctl("policy rollback")
         us.stop()
-        self.assertIn("may be a draft", us.ctl("sync", 1))
+        for command in ("sync", "sync --files-only"):
+            self.assertIn("rolled back", us.ctl(command, 1))
+        self.assertEqual(second.read(POLICY), before)
+        self.world.write(f"us-1/{POLICY}", before)
+        self.assertNotIn("next start", us.ctl("sync"))
+        us.ctl("unshare eu --export math.add --yes", 2)
+        self.assertIn("next start: the policy of link eu", us.ctl("sync"))
+        self.assertEqual(exported(second), set())
+
+    def test_a_sibling_is_not_judged_by_our_variables(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        replace(second, POLICY, "math.*", "${NAMES:-math.*}")
+        second.ctl("reload")
+        us.environment["NAMES"] = "other.*"
+        self.assertRegex(us.ctl("unshare eu --export math.add --yes"), "^Sibling us-2 has other rules, and may still share")

@@ -88,6 +88,8 @@ add_node(struct buf *out, const struct yaml_node *node)
         if (!node->quoted &&
             (is_number || strcmp(node->text, "true") == 0 || strcmp(node->text, "false") == 0)) {
             buf_add_text(out, node->text);
+        } else if (node->text[0] == '@' || strchr(node->text, '$') != NULL) {
+            yaml_write_styled(node->text, YAML_STYLE_CANONICAL, out);
         } else {
             policy_draft_write_text(node->text, out);
         }
@@ -128,6 +130,12 @@ void
 policy_draft_write(const struct policy_draft *draft, struct buf *out)
 {
     static const char *const own_keys[] = { "id", "match", "set", "action" };
+    add_key(out, "{", "id", draft->id);
+    if (draft->pattern == NULL && draft->origin == NULL) {
+        add_other_keys(out, draft->model, own_keys, 1);
+        buf_add_u8(out, '}');
+        return;
+    }
     const char *key = draft->origin != NULL ? "origin" : policy_subject_noun(draft->subject);
     const char *name = draft->origin != NULL ? draft->origin : draft->pattern;
     const struct yaml_node *set = yaml_find(draft->model, "set");
@@ -135,7 +143,6 @@ policy_draft_write(const struct policy_draft *draft, struct buf *out)
     const struct policy_renaming renaming = policy_draft_renaming(name, prefix);
     bool renames = prefix[0] != '\0' || yaml_find(set, key) != NULL;
     bool accepts = draft->action == POLICY_ACCEPT;
-    add_key(out, "{", "id", draft->id);
     add_key(out, ", match: {", key, renames ? renaming.match.text : name);
     add_other_keys(out, yaml_find(draft->model, "match"), &key, 1);
     buf_add_text(out, draft->origin != NULL && accepts ? "}, transit: true" : "}");

@@ -6,7 +6,7 @@
 #include "base/reason.h"
 #include "config/policy/policy_yaml.h"
 
-/* Either `pattern` or `origin` is set. Texts other than the id may be NULL. */
+/* Without `pattern` and `origin`, all of `model` is copied. Texts but the id may be NULL. */
 struct policy_draft {
     enum policy_subject subject;
     const char *id;
@@ -16,7 +16,8 @@ struct policy_draft {
     const char *keep;    /* keep.for */
     bool replies;
     enum policy_action action;
-    const struct yaml_node *model; /* a rule whose other conditions and keys are copied; or NULL */
+    /* A rule whose other keys are copied, with variables and definitions unexpanded; or NULL. */
+    const struct yaml_node *model;
 };
 
 /* Append the rule. */

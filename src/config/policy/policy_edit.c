@@ -18,8 +18,9 @@ struct editing {
     struct policy_scope scope;
     struct policy_edit_terms terms;
     struct arena arena;
-    bool may_rename;  /* nothing in the scope has crossed, so no name is in use */
-    struct buf value; /* of the next step */
+    bool may_rename;     /* nothing in the scope has crossed, so no name is in use */
+    bool keeps_comments; /* a step fails if it would remove one */
+    struct buf value;    /* of the next step */
 };
 
 /* ---- Rules ---- */
@@ -48,6 +49,13 @@ name_rule(const struct policy_rule_source *rule)
     struct reason name;
     reason_set(&name, "rule '%.*s' (%s:%" PRIu32 ")", SPAN_ARGS(rule->id), rule->file, rule->line);
     return name;
+}
+
+static void
+list_rule(const struct editing *editing, uint32_t rule, struct reason *list)
+{
+    reason_add(
+        list, "%s%s", list->text[0] == '\0' ? "" : ", ", name_rule(rule_at(editing, rule)).text);
 }
 
 static bool
@@ -205,6 +213,16 @@ load_with(struct policy_edit *edit, const struct yaml_doc *doc, struct span text
     return loaded;
 }
 
+static size_t
+count_comment_signs(struct span text)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < text.size; i++) {
+        count += text.data[i] == '#';
+    }
+    return count;
+}
+
 /*
  * Apply yaml_edit() at the place of a rule, followed by the path `below`. The place rule_count() is the end of the policy's own
  * file. false: the policy is as before, and the remark says why.
@@ -224,9 +242,10 @@ step(struct editing *editing, uint32_t rule, const char *below, const char *valu
         "the edit would change more than that, as through an anchor or a merge key; edit %s",
         yaml_doc_name(doc));
     buf_init(&text, edit->mem, 2 * YAML_FILE_SIZE_MAX);
-    struct policy_yaml *next = yaml_edit(yaml_doc_text(doc), path.text, value, &text)
-                                   ? load_with(edit, doc, buf_span(&text))
-                                   : NULL;
+    bool is_edited = yaml_edit(yaml_doc_text(doc), path.text, value, &text) &&
+                     (!editing->keeps_comments || count_comment_signs(buf_span(&text)) ==
+                                                      count_comment_signs(yaml_doc_text(doc)));
+    struct policy_yaml *next = is_edited ? load_with(edit, doc, buf_span(&text)) : NULL;
     buf_destroy(&text);
     struct arena scratch;
     arena_init(&scratch, edit->mem);
@@ -284,10 +303,9 @@ step_with_value(struct editing *editing, uint32_t rule, const char *below)
            step(editing, rule, below, (const char *)editing->value.data);
 }
 
-/* Insert a rule for the scope at `place`. `prefix` and `model` are those of struct policy_draft. */
+/* Insert a rule for the scope at `place`. */
 static bool
-insert_rule(struct editing *editing, uint32_t place, enum policy_action action, const char *prefix,
-    const struct yaml_node *model)
+insert_rule(struct editing *editing, uint32_t place, enum policy_action action, const char *prefix)
 {
     const struct reason id =
         choose_id(editing, action == POLICY_REJECT ? POLICY_UNSHARED_PREFIX : "");
@@ -296,14 +314,97 @@ insert_rule(struct editing *editing, uint32_t place, enum policy_action action, 
         .pattern = editing->scope.pattern,
         .origin = editing->scope.origin,
         .prefix = prefix,
-        .action = action,
-        .model = model };
+        .action = action };
     buf_reset(&editing->value);
     policy_draft_write(&draft, &editing->value);
     return step_with_value(editing, place, "");
 }
 
+/* The node at the same place in another reading of its document. */
+static const struct yaml_node *
+find_twin(const struct yaml_doc *doc, const struct yaml_node *node)
+{
+    if (node->parent == NULL) {
+        return yaml_doc_root(doc);
+    }
+    const struct yaml_node *parent = find_twin(doc, node->parent);
+    return node->key != NULL ? yaml_find(parent, node->key->text)
+                             : yaml_item(parent, node->position);
+}
+
+static bool
+has_variable(const struct yaml_node *node)
+{
+    bool has = node != NULL && strstr(node->text, "${") != NULL;
+    for (const struct yaml_node *item = node == NULL ? NULL : node->first; !has && item != NULL;
+         item = item->next) {
+        has = has_variable(item);
+    }
+    return has;
+}
+
+/*
+ * Insert a copy of an accepting rule at `place`: for the scope and with `prefix`, or whole if that
+ * is NULL. Variables and definitions stay as written, so that the copy follows their changes.
+ */
+static bool
+copy_rule(struct editing *editing, uint32_t rule, uint32_t place, const char *prefix)
+{
+    const struct yaml_node *node = node_at(editing, rule);
+    const char *noun = policy_subject_noun(editing->scope.subject);
+    const struct reason id = choose_id(editing, "");
+    struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    struct yaml_doc *written = yaml_load_text("", yaml_doc_text(node->doc), NULL, &errors);
+    const struct policy_draft draft = { .subject = editing->scope.subject,
+        .id = id.text,
+        .pattern = prefix == NULL ? NULL : editing->scope.pattern,
+        .prefix = prefix,
+        .action = POLICY_ACCEPT,
+        .model = written == NULL ? NULL : find_twin(written, node) };
+    const char *fault = draft.model == NULL ? "cannot be read again" : NULL;
+    if (has_variable(yaml_find(yaml_find(draft.model, "match"), noun)) ||
+        has_variable(yaml_find(yaml_find(draft.model, "set"), noun)) ||
+        has_variable(yaml_find(draft.model, "action"))) {
+        fault = "has a variable in its names or its action, and cannot be split; edit it";
+    }
+    buf_reset(&editing->value);
+    policy_draft_write(&draft, &editing->value);
+    yaml_doc_free(written);
+    yaml_errors_destroy(&errors);
+    return fault == NULL ? step_with_value(editing, place, "")
+                         : refuse_for_rule(editing, rule, fault);
+}
+
+/* Move a rule up to `place`. It is only copied if its comments, anchors or file would be lost. */
+static bool
+raise_rule(struct editing *editing, uint32_t rule, uint32_t place)
+{
+    struct reason id;
+    reason_set(&id, "%.*s", SPAN_ARGS(rule_at(editing, rule)->id));
+    if (!copy_rule(editing, rule, place, NULL)) {
+        return false;
+    }
+    editing->keeps_comments = true;
+    bool is_moved = node_at(editing, place)->doc == node_at(editing, rule + 1)->doc &&
+                    step(editing, rule + 1, "", NULL);
+    editing->keeps_comments = false;
+    if (!is_moved) {
+        list_rule(editing, rule + 1, &editing->edit->copied);
+        return true;
+    }
+    buf_reset(&editing->value);
+    policy_draft_write_text(id.text, &editing->value);
+    return step_with_value(editing, place, ".id");
+}
+
 /* ---- Terms ---- */
+
+static bool
+has_any_option(const struct policy_edit_terms *terms)
+{
+    return terms->cache != NULL || terms->keep != NULL || terms->replies;
+}
 
 /* Whether the rule's `cache` or `keep` is as wanted. */
 static bool
@@ -341,7 +442,8 @@ has_terms(const struct editing *editing, uint32_t rule)
 
 /*
  * Insert a copy of a wider rule at `place`, for the scope alone and with the same conditions.
- * A rule with `limits` is refused, since two rules would together admit twice as much.
+ * A rule with `limits` is refused, since two rules would together admit twice as much,
+ * unless an unshare between the two suspends it.
  */
 static bool
 split_rule(struct editing *editing, uint32_t rule, uint32_t place)
@@ -349,14 +451,18 @@ split_rule(struct editing *editing, uint32_t rule, uint32_t place)
     const struct yaml_node *node = node_at(editing, rule);
     const struct policy_rule_source *source = rule_at(editing, rule);
     struct reason prefix;
-    if (editing->scope.pattern == NULL || yaml_find(node, "limits") != NULL ||
+    if (editing->scope.pattern == NULL || (place == rule && yaml_find(node, "limits") != NULL) ||
         source->set_function_id.size > 0 || !policy_draft_find_prefix(source, &prefix) ||
         !includes(editing, source->functions, span_from_text(editing->scope.pattern))) {
         return refuse_for_rule(editing, rule,
             "accepts it together with other names, and cannot be split; give the rule's whole "
             "pattern, or edit it");
     }
-    return insert_rule(editing, place, POLICY_ACCEPT, prefix.text, node);
+    if (!copy_rule(editing, rule, place, prefix.text)) {
+        return false;
+    }
+    list_rule(editing, rule + 1, &editing->edit->copied);
+    return true;
 }
 
 /* Set the name below the key `match` or `set` of a rule. */
@@ -431,6 +537,20 @@ find_default(struct editing *editing)
     return count - is_default;
 }
 
+/* Whether a rule below this one would accept a part of the scope without the unshares. */
+static bool
+hides_accepting_rule(struct editing *editing, uint32_t rule)
+{
+    const struct policy_scope scope = before_unshares(editing->scope);
+    const bool *decides =
+        policy_scope_find_deciders(&scope, editing->edit->loaded, &editing->arena);
+    bool hides = decides == NULL;
+    for (uint32_t i = rule + 1; !hides && i < rule_count(editing); i++) {
+        hides = decides[i] && rule_at(editing, i)->action == POLICY_ACCEPT;
+    }
+    return hides;
+}
+
 /* Set the remark to the rejecting rules among the deciders. Returns whether any rule accepts. */
 static bool
 name_rejecting_rules(struct editing *editing, const bool *decides)
@@ -447,6 +567,8 @@ name_rejecting_rules(struct editing *editing, const bool *decides)
             name_rule(rule).text, accepts ? "a part of it" : "it");
         if (rule->reason.size > 0) {
             reason_add(remark, ": %.*s", SPAN_ARGS(rule->reason));
+        } else if (policy_rule_is_unshared(rule) && accepts && !hides_accepting_rule(editing, i)) {
+            reason_add(remark, ", which is also outside the conditions of the accepting rules");
         } else if (policy_rule_is_unshared(rule) && rule->functions.count == 1) {
             reason_add(remark, ", until you share %.*s", SPAN_ARGS(rule->functions.items[0]));
         } else if (policy_rule_is_unshared(rule) && rule->origins.count == 1) {
@@ -485,18 +607,16 @@ explain_rest(struct editing *editing, struct policy_scope scope)
 static bool
 add_rule(struct editing *editing, uint32_t place)
 {
-    struct reason *bypassed = &editing->edit->bypassed;
     const struct policy_scope scope = local_scope(editing);
     for (uint32_t i = 0; (i = next_meeting(editing, scope, i)) < rule_count(editing); i++) {
         struct policy_rule_view view;
         if (scope.origin != NULL ||
             !policy_rule_view_init(rule_at(editing, i), scope.direction, &editing->arena, &view) ||
             !policy_rule_is_unconditional(&view)) {
-            reason_add(bypassed, "%s%s", bypassed->text[0] == '\0' ? "" : ", ",
-                name_rule(rule_at(editing, i)).text);
+            list_rule(editing, i, &editing->edit->bypassed);
         }
     }
-    return insert_rule(editing, place, POLICY_ACCEPT, editing->terms.prefix, NULL);
+    return insert_rule(editing, place, POLICY_ACCEPT, editing->terms.prefix);
 }
 
 /* Whether the rule is from an unshare of a pattern that includes the whole scope. */
@@ -506,6 +626,19 @@ is_wider_unshare(struct editing *editing, uint32_t rule)
     const struct text_list names = rule_at(editing, rule)->functions;
     return is_plain_unshare(editing, rule) && editing->scope.pattern != NULL && names.count > 0 &&
            includes(editing, names, span_from_text(editing->scope.pattern));
+}
+
+/* An operator who sets an option, or has not seen the rule's reason, may not mean to lift it. */
+static void
+note_lifted(struct editing *editing, uint32_t unshare)
+{
+    const struct span reason = rule_at(editing, unshare)->reason;
+    if (has_any_option(&editing->terms) || reason.size > 0) {
+        list_rule(editing, unshare, &editing->edit->lifted);
+    }
+    if (reason.size > 0) {
+        reason_add(&editing->edit->lifted, ": %.*s", SPAN_ARGS(reason));
+    }
 }
 
 /*
@@ -529,12 +662,23 @@ add_exception(struct editing *editing, uint32_t place, bool may_add)
             return true; /* explain_rest() names the unshare to undo */
         }
     }
+    note_lifted(editing, place);
+    /* The conditions of a rule for the whole scope hold for the exception too. */
+    may_add = may_add && local[end];
+    for (uint32_t i = 0; may_add && i < end; i++) {
+        const struct policy_rule_source *rule = rule_at(editing, i);
+        may_add = !local[i] || rule->action != POLICY_ACCEPT ||
+                  !includes(editing, rule->functions, span_from_text(editing->scope.pattern));
+    }
+    const uint32_t count = rule_count(editing);
     for (uint32_t i = place + 1; i < end; i++) {
-        if (decides[i] && !split_rule(editing, i + added, place + added)) {
+        uint32_t rule = i + rule_count(editing) - count;
+        if (decides[i] && !(is_rule_inside(editing, rule_at(editing, rule))
+                                  ? raise_rule(editing, rule, place + added)
+                                  : split_rule(editing, rule, place + added))) {
             return false;
         }
         added += decides[i];
-        may_add = may_add && !local[i];
     }
     return !may_add || add_rule(editing, place + added);
 }
@@ -550,7 +694,7 @@ widen(struct editing *editing, bool may_add)
     }
     for (uint32_t i = 0; i < end; i++) {
         if (decides[i] && is_wider_unshare(editing, i)) {
-            return first_accepting(editing, decides) < i || add_exception(editing, i, may_add);
+            return add_exception(editing, i, may_add);
         }
     }
     return !decides[end] || !may_add || add_rule(editing, end);
@@ -585,19 +729,29 @@ share(struct editing *editing)
 {
     const struct policy_edit_terms *terms = &editing->terms;
     const struct policy_edit_state state = policy_edit_find_state(editing->edit, editing->scope);
-    bool has_option = terms->cache != NULL || terms->keep != NULL || terms->replies;
+    bool has_option = has_any_option(terms);
     bool turns_on = is_on(terms->cache) || is_on(terms->keep) || terms->replies;
     bool keeps_reach = terms->keeps_reach || (has_option && (state.crosses || !turns_on));
     bool undoes = !keeps_reach && state.is_unshared;
     /* An unshare of 0.7.0 has deleted the accepting rules, so there may be none to return to. */
     bool widens = !keeps_reach && !(undoes && state.has_rules);
     editing->may_rename = !state.crosses;
+    editing->edit->wished = widens ? local_scope(editing) : editing->scope;
+    if (undoes) {
+        note_lifted(editing, find_own_unshare(editing));
+    }
     if ((undoes && !step(editing, find_own_unshare(editing), "", NULL)) ||
         (widens && !widen(editing, !has_option || !state.has_rules)) ||
         !apply_terms_to_all(editing)) {
         return false;
     }
-    return explain_rest(editing, widens ? local_scope(editing) : editing->scope) || undoes;
+    return explain_rest(editing, editing->edit->wished) || undoes;
+}
+
+static bool
+explain(struct editing *editing)
+{
+    return explain_rest(editing, editing->scope);
 }
 
 /* ---- unshare ---- */
@@ -611,8 +765,11 @@ unshare(struct editing *editing)
         return false;
     }
     uint32_t first = first_accepting(editing, decides);
-    return find_own_unshare(editing) <= first ||
-           insert_rule(editing, first, POLICY_REJECT, NULL, NULL);
+    /* An expired rule is suspended too, or the next share would add a rule without conditions. */
+    if (first == rule_count(editing)) {
+        first = next_meeting(editing, editing->scope, 0);
+    }
+    return find_own_unshare(editing) <= first || insert_rule(editing, first, POLICY_REJECT, NULL);
 }
 
 struct policy_edit_state
@@ -640,6 +797,8 @@ run(struct editing *editing, bool (*change)(struct editing *editing))
     struct pattern pattern;
     const char *text = editing->scope.pattern;
     editing->edit->bypassed.text[0] = '\0';
+    editing->edit->lifted.text[0] = '\0';
+    editing->edit->copied.text[0] = '\0';
     arena_init(&editing->arena, editing->edit->mem);
     buf_init(&editing->value, editing->edit->mem, YAML_FILE_SIZE_MAX);
     enum pattern_result result =
@@ -659,6 +818,12 @@ policy_edit_share(
     struct policy_edit *edit, struct policy_scope scope, struct policy_edit_terms terms)
 {
     return run(&(struct editing){ .edit = edit, .scope = scope, .terms = terms }, share);
+}
+
+bool
+policy_edit_explain(struct policy_edit *edit, struct policy_scope scope)
+{
+    return run(&(struct editing){ .edit = edit, .scope = scope }, explain);
 }
 
 bool

@@ -31,6 +31,10 @@ struct policy_edit {
     struct reason remark;
     /* After a successful share: the rules whose conditions its new rule gets around, or nothing. */
     struct reason bypassed;
+    /* The same for an unshare that it has lifted with an option, or in spite of a `reason`. */
+    struct reason lifted;
+    struct reason copied;       /* the same for the rules that it has copied */
+    struct policy_scope wished; /* what the remark of a successful share is about */
 };
 
 /* What a policy does with a scope. All is false for a pattern that is not valid. */
@@ -54,6 +58,9 @@ struct policy_edit_state policy_edit_find_state(
  */
 MUST_CHECK bool policy_edit_share(
     struct policy_edit *edit, struct policy_scope scope, struct policy_edit_terms terms);
+
+/* Set the remark to why a part of the scope does not cross. Returns whether another part does. */
+bool policy_edit_explain(struct policy_edit *edit, struct policy_scope scope);
 
 /* Put a rejecting rule above the rules that accept a part of the scope. These stay as they are. */
 MUST_CHECK bool policy_edit_unshare(struct policy_edit *edit, struct policy_scope scope);

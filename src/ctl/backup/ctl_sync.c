@@ -13,6 +13,7 @@
 #include "admin/common/admin_json.h"
 #include "base/printable.h"
 #include "base/shell_quote.h"
+#include "config/policy_store.h"
 #include "ctl/backup/ctl_bundle.h"
 #include "ctl/common/ctl_carry.h"
 #include "ctl/common/ctl_siblings.h"
@@ -120,19 +121,76 @@ run_ssh(const struct sync *sync, const char *sibling, struct span bundle, struct
     return code;
 }
 
-/* Whether the bridge uses its files. A stopped bridge cannot say, so the operator must. */
+/* The newest version of the policies in the database, as a new object. NULL: it has none. */
+static json_t *
+read_newest_version(struct state_db *db)
+{
+    json_t *newest = NULL;
+    for (unsigned i = 0; i < POLICY_STORE_VERSIONS_MAX; i++) {
+        json_t *version = json_object();
+        bool is_newer = bundle_read_setting(db, ctl_path("policy.%u", i).text, version) &&
+                        ctl_integer(version, "number") > ctl_integer(newest, "number");
+        json_decref(is_newer ? newest : version);
+        newest = is_newer ? version : newest;
+    }
+    return newest;
+}
+
+/*
+ * Whether a stopped bridge would start with its policy files. An applied or rolled back policy
+ * stays in use until its file changes. Files that have changed are appended to `waiting`.
+ */
+static bool
+starts_with_files(const struct config_bridge *config, struct reason *why, struct reason *waiting)
+{
+    struct state_db db = { .directory = config->state_dir };
+    if (db.directory == NULL || !state_db_exists(&db)) {
+        return true;
+    }
+    const struct policy_set *files = &config->policy_set;
+    json_t *last_read = json_object();
+    bool is_read = state_db_open_snapshot(&db) && bundle_read_setting(&db, "configured", last_read);
+    json_t *version = is_read ? read_newest_version(&db) : NULL;
+    reason_set(why, "%s", is_read ? "" : db.fault.text);
+    for (size_t i = 0; i < files->bridge->link_count; i++) {
+        const char *link = files->bridge->links[i].name;
+        const char *digest = policy_digest(files->of_link[i]);
+        const json_t *used = json_object_get(ctl_at(version, "links"), link);
+        if (used == NULL || ctl_is(used, "digest", digest)) {
+            continue;
+        }
+        if (ctl_is(json_object_get(last_read, link), "digest", digest)) {
+            reason_set(why,
+                "link %s has an applied or rolled back policy, so its file is not in use; first "
+                "correct that file",
+                link);
+        } else {
+            reason_add(
+                waiting, "%sthe policy of link %s", waiting->text[0] == '\0' ? "" : ", ", link);
+        }
+    }
+    json_decref(version);
+    json_decref(last_read);
+    state_db_close(&db);
+    return why->text[0] == '\0';
+}
+
+/* Whether the bridge uses its files, or only a start is missing for that. */
 static bool
 check_in_use(const struct sync *sync, const struct peering *source)
 {
     struct ctl_local local;
-    struct reason why;
+    struct reason why = { "" };
+    struct reason waiting = { "" };
     const struct ctl *bridge = peering_find_bridge(source, &local);
-    reason_set(&why, "this bridge does not answer, so its files may be a draft or rolled back; "
-                     "start it, or check them and run mpregctl sync --files-only");
-    bool is_in_use = bridge == NULL ? sync->peer->files_only || sync->peer->host != NULL ||
-                                          source->config->admin.listen.port == 0
+    bool is_in_use = bridge == NULL ? starts_with_files(source->config, &why, &waiting)
                                     : peering_uses_policy_files(bridge, NULL, &why) &&
-                                          peering_has_no_draft(bridge, &why);
+                                          peering_has_no_draft(bridge, &why, &waiting);
+    if (is_in_use && waiting.text[0] != '\0') {
+        ctl_warn(source->ctl,
+            "the files for %s have changes that this bridge uses only from its next start: %s",
+            source->sibling, waiting.text);
+    }
     if (!is_in_use && why.text[0] != '\0') {
         (void)fprintf(sync->is_verbose ? stderr : sync->out, "No files are sent to %s: %s.\n",
             source->sibling, why.text);

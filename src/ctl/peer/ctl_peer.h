@@ -241,8 +241,12 @@ struct ctl *peering_find_bridge(const struct peering *peer, struct ctl_local *lo
 MUST_CHECK bool peering_uses_policy_files(
     const struct ctl *bridge, const char *link, struct reason *why);
 
-/* Whether a reload would change nothing. If not, see *why; it is empty after a reported failure. */
-MUST_CHECK bool peering_has_no_draft(const struct ctl *bridge, struct reason *why);
+/*
+ * Whether a reload would change nothing. If not, see *why; it is empty after a reported failure.
+ * Keys that wait for a restart are no draft. They are appended to `waiting`, which may be NULL.
+ */
+MUST_CHECK bool peering_has_no_draft(
+    const struct ctl *bridge, struct reason *why, struct reason *waiting);
 
 /*
  * A member of the running bridge's answer; `from_all` adds the siblings' lists, and an item with `bridge` and `error` for each

@@ -70,7 +70,7 @@ peering_uses_policy_files(const struct ctl *bridge, const char *link, struct rea
 }
 
 bool
-peering_has_no_draft(const struct ctl *bridge, struct reason *why)
+peering_has_no_draft(const struct ctl *bridge, struct reason *why, struct reason *waiting)
 {
     char author[CTL_POLICY_AUTHOR_SIZE_MAX + 1];
     struct ctl loud = *bridge;
@@ -83,6 +83,10 @@ peering_has_no_draft(const struct ctl *bridge, struct reason *why)
                               : NULL;
     bool differs = differences == NULL || ctl_policy_differences_any(differences);
     CTL_EACH (change, ctl_at(trial, "changes")) {
+        if (waiting != NULL && ctl_flag(change, "needs_restart")) {
+            reason_add(
+                waiting, "%s%s", waiting->text[0] == '\0' ? "" : ", ", ctl_text(change, "key"));
+        }
         /* Equal values mean new contents of a file, such as a renewed certificate. */
         differs = differs || (!ctl_flag(change, "needs_restart") &&
                                  !ctl_is(change, "after", ctl_text(change, "before")));

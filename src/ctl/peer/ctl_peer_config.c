@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_peer_config.c - loads the configuration without the secrets that a command does not need. */
+#include <stdlib.h>
+
 #include "ctl/peer/ctl_peer.h"
 
 /* Whether `error` is about the file that `key` of `group` names. `path` is NULL if the key itself is wrong. */
@@ -54,6 +56,44 @@ is_below(const struct yaml_node *node, const char *const *keys, size_t count)
                is_below(node->parent, keys, count));
 }
 
+static bool
+has_token(const struct ctl *ctl, const struct config_admin *admin)
+{
+    bool has = admin->token != NULL || (ctl->token_file != NULL && !ctl->token_is_found) ||
+               getenv("MPREG_TOKEN_FILE") != NULL || getenv("MPREG_TOKEN") != NULL;
+    for (size_t i = 0; !has && i < admin->token_count; i++) {
+        has = admin->tokens[i].text != NULL && admin->tokens[i].role == CONFIG_ROLE_CHANGE;
+    }
+    return has;
+}
+
+/* Whether the command needs this value to find the bridge, or to be admitted by it. */
+static bool
+is_needed_for_access(
+    const struct ctl *ctl, const struct config_bridge *config, const struct yaml_node *node)
+{
+    static const char *const tokens[] = { "token_file", "tokens" };
+    const struct yaml_node *admin = yaml_find(yaml_doc_root(config->doc), "admin");
+    const struct yaml_node *tls = yaml_find(admin, "tls");
+    if (node == admin || node == yaml_find(admin, "listen") || node == tls ||
+        node == yaml_find(tls, "cert_file")) {
+        return ctl->admin == NULL;
+    }
+    return is_below(node, tokens, COUNT_OF(tokens)) && !has_token(ctl, &config->admin);
+}
+
+static bool
+has_all_names(const struct config_bridge *config)
+{
+    const struct yaml_node *links = yaml_find(yaml_doc_root(config->doc), "links");
+    bool has = config->bridge.name != NULL && config->bridge.federation != NULL &&
+               (links == NULL || !links->faulty);
+    for (size_t i = 0; has && i < config->link_count; i++) {
+        has = config->links[i].name != NULL && config->links[i].federation != NULL;
+    }
+    return has;
+}
+
 /*
  * Whether `error` is about a variable that only the service needs. A policy edit must find the
  * links, their policies and the bridge. Other verbs also read addresses and files.
@@ -72,8 +112,9 @@ is_about_service_variable(
     if (node == NULL || strstr(error->message, YAML_UNDEFINED_TEXT) == NULL) {
         return false;
     }
-    if (node == yaml_find(config->admin.yaml, "listen")) {
-        return peer->edits_only_policies && (peer->files_only || peer->ctl->admin != NULL);
+    if (node->parent == NULL ||
+        (!peer->files_only && is_needed_for_access(peer->ctl, config, node))) {
+        return false;
     }
     return peer->edits_only_policies ? !is_below(node, needed_by_edits, COUNT_OF(needed_by_edits))
                                      : is_below(node, needed_by_none, COUNT_OF(needed_by_none));
@@ -94,7 +135,7 @@ peering_load_config(const struct peering *peer)
         peer->config_file, CONFIG_LOAD_LENIENTLY, &yaml_process_environment, &errors);
     for (size_t i = 0; i < errors.count; i++) {
         const struct yaml_error *error = &errors.list[i];
-        bool may_excuse = config != NULL && error->severity == YAML_ERROR;
+        bool may_excuse = config != NULL && has_all_names(config) && error->severity == YAML_ERROR;
         bool is_secret = may_excuse && is_about_secret(error, config);
         if ((is_secret && omits_secrets) ||
             (may_excuse && is_about_service_variable(peer, error, config))) {

@@ -80,6 +80,26 @@ check_terms(const struct sharing *sharing)
     return fault == NULL ? APP_OK : options_fault(&ctl->line, "%s", fault);
 }
 
+/* Warn of what the last policy_edit_share() has done besides the wish. */
+static void
+warn_of_side_effects(struct sharing *sharing, const char *option)
+{
+    const struct policy_edit *edit = &sharing->edit;
+    reason_add(&sharing->bypassed, "%s%s", edit->bypassed.text, edit->lifted.text);
+    if (edit->bypassed.text[0] != '\0') {
+        share_warn(sharing, "%s adds a rule without the conditions and limits of %s", option,
+            edit->bypassed.text);
+    }
+    if (edit->lifted.text[0] != '\0') {
+        share_warn(sharing, "%s shares again what was stopped by %s", option, edit->lifted.text);
+    }
+    if (edit->copied.text[0] != '\0') {
+        share_warn(sharing,
+            "%s copies %s; make later edits in both rules, which count any limits separately",
+            option, edit->copied.text);
+    }
+}
+
 static bool
 edit(struct sharing *sharing)
 {
@@ -91,12 +111,14 @@ edit(struct sharing *sharing)
             return peering_fail(sharing->peer, "nothing was changed: %s: %s",
                 share_option(&item->scope).text, remark);
         }
-        if (sharing->edit.bypassed.text[0] != '\0') {
-            reason_add(&sharing->bypassed, "%s;", sharing->edit.bypassed.text);
-            share_warn(sharing, "%s adds a rule without the conditions and limits of %s",
-                share_option(&item->scope).text, sharing->edit.bypassed.text);
-        }
-        item->is_partial = sharing->shares && remark[0] != '\0';
+        warn_of_side_effects(sharing, share_option(&item->scope).text);
+        item->wished = sharing->edit.wished;
+    }
+    /* A later item can complete an earlier one, so the remarks are made after all edits. */
+    for (size_t i = 0; sharing->shares && i < sharing->item_count; i++) {
+        struct share_item *item = &sharing->items[i];
+        (void)policy_edit_explain(&sharing->edit, item->wished);
+        item->is_partial = remark[0] != '\0';
         if (item->is_partial) {
             share_warn(sharing, "%s: %s", share_option(&item->scope).text, remark);
         }
@@ -215,7 +237,7 @@ print_result(struct sharing *sharing, const json_t *output, enum peering_reload 
 static bool
 is_incomplete(const struct sharing *sharing, const struct reason *lacking, const json_t *results)
 {
-    bool is_short = lacking->text[0] != '\0' && (sharing->peer->ctl->all || !sharing->shares);
+    bool is_short = lacking->text[0] != '\0' && sharing->peer->ctl->all;
     for (size_t i = 0; !sharing->shares && i < sharing->item_count; i++) {
         is_short = is_short || sharing->items[i].is_partial;
     }

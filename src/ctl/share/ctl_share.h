@@ -12,7 +12,8 @@ struct share_item {
     struct policy_edit_terms terms;
     struct reason prefix; /* the text of terms.prefix */
     struct policy_edit_state before;
-    bool is_partial; /* the wish holds only for a part of the scope */
+    struct policy_scope wished; /* see struct policy_edit */
+    bool is_partial;            /* the wish holds only for a part of the scope */
 };
 
 /* What a command remembers when it starts again, after the operator has answered its question. */
@@ -25,11 +26,11 @@ struct share_dialog {
 struct sharing {
     struct peering *peer;
     struct share_dialog *dialog;
-    struct reason bypassed; /* the rules whose conditions the edit gets around */
+    struct reason bypassed; /* the rules that the edit gets around or lifts */
     uint64_t digest_before; /* rules_hash of `before` */
     const json_t *changes;  /* share_effect_list() of the reload */
     bool allows_others;     /* --shared-file */
-    bool has_backlog;       /* publications wait that unshare discards */
+    bool has_backlog;       /* publications wait that unshare holds back */
     bool shares;            /* false: the verb is unshare */
     const struct config_link *link;
     struct ctl
@@ -91,7 +92,7 @@ void share_files_diff(const struct sharing *sharing, struct buf *out);
 /* The body of a request that compares the edited policies with those in use. */
 MUST_CHECK json_t *share_files_describe(const struct sharing *sharing);
 
-/* After a reload: keep one copy of each former file, as NAME~. */
+/* After a reload: bound the numbered copies of each file. --files-only leaves none. */
 void share_files_tidy(const struct sharing *sharing);
 
 /* Write them, and log that in peer->changes. */
@@ -107,6 +108,9 @@ MUST_CHECK bool share_live_is_current(const struct sharing *sharing);
 
 /* Warn of a pattern that matches no present function, since it may be misspelt. false: unshare has got a renamed name. */
 MUST_CHECK bool share_live_check_names(struct sharing *sharing);
+
+/* Whether a known name, which no item covers, crosses under a new name inside the scope. */
+bool share_live_has_renamed(struct sharing *sharing, const struct policy_scope *scope);
 
 /* Fill `use` and `silences`. Returns the period that they cover, as words; NULL: there is no bridge. */
 const char *share_live_find_use(struct sharing *sharing);
@@ -135,8 +139,8 @@ void share_effect_preview(const struct sharing *sharing);
 struct reason share_siblings_update(struct sharing *sharing, json_t *results, FILE *out);
 
 /* The policy that a running bridge uses for a link, for policy_yaml_free(). NULL: it is unknown. */
-MUST_CHECK struct policy_yaml *share_fetch_policy(
-    struct sharing *sharing, const struct ctl *bridge, const char *link);
+MUST_CHECK struct policy_yaml *share_fetch_policy(struct sharing *sharing, const struct ctl *bridge,
+    const char *link, const struct yaml_environment *environment);
 
 /* ---- ctl_share_list.c, ctl_share.c ---- */
 

@@ -234,14 +234,17 @@ share_check_not_renamed(struct sharing *sharing, struct share_item *item)
     struct policy_scope earlier = *scope;
     reason_set(&name, "%.*s", SPAN_ARGS(source));
     earlier.pattern = name.text;
-    if ((has_prefix || !item->before.has_rules) && !sharing->peer->force) {
+    bool is_mistaken = has_prefix || !item->before.has_rules;
+    if (is_mistaken && !sharing->peer->force) {
         return peering_fail(sharing->peer,
             "nothing was changed: %s would go on crossing, since rule '%.*s' makes that name by a "
             "rename; give the earlier name%s %s",
             scope->pattern, SPAN_ARGS(rule->id), has_prefix ? ":" : ", such as",
             share_option(&earlier).text);
     }
-    item->is_partial = true;
+    /* A wildcard often matches a renamed name that could exist, but does not. */
+    item->is_partial = is_mistaken || strchr(scope->pattern, '*') == NULL ||
+                       share_live_has_renamed(sharing, scope);
     share_warn(sharing,
         "%.*s can still cross, since rule '%.*s' makes that name by a rename; to stop it, unshare "
         "%s",

@@ -233,7 +233,8 @@ list_bridge(struct ctl *bridge, void *owner)
     struct sharing *sharing = owner;
     struct ctl *own = sharing->bridge;
     const struct policy_yaml *file = sharing->before;
-    struct policy_yaml *used = share_fetch_policy(sharing, bridge, sharing->link->name);
+    struct policy_yaml *used =
+        share_fetch_policy(sharing, bridge, sharing->link->name, &yaml_process_environment);
     sharing->bridge = bridge;
     sharing->before = used;
     json_t *output = used == NULL ? NULL : list_names(sharing);

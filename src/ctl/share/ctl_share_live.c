@@ -31,7 +31,7 @@ share_live_is_current(const struct sharing *sharing)
     bool is_only_diff = sharing->peer->is_dry && json_array_size(sharing->links) > 0;
     if (sharing->bridge == NULL ||
         (peering_uses_policy_files(sharing->bridge, sharing->link->name, &why) &&
-            (is_only_diff || peering_has_no_draft(sharing->bridge, &why)))) {
+            (is_only_diff || peering_has_no_draft(sharing->bridge, &why, NULL)))) {
         return true;
     }
     if (why.text[0] != '\0' && !sharing->shares) {
@@ -94,6 +94,48 @@ share_live_check_names(struct sharing *sharing)
     }
     json_decref(functions);
     return is_good;
+}
+
+static bool
+is_renamed_into(struct sharing *sharing, const struct policy_scope *scope, const char *source,
+    const char *result)
+{
+    bool remains = source[0] != '\0' && share_covers(sharing, scope, result, "");
+    for (size_t i = 0; remains && i < sharing->item_count; i++) {
+        const struct policy_scope *other = &sharing->items[i].scope;
+        remains = other->subject != scope->subject || other->direction != scope->direction ||
+                  !share_covers(sharing, other, source, "");
+    }
+    return remains;
+}
+
+bool
+share_live_has_renamed(struct sharing *sharing, const struct policy_scope *scope)
+{
+    bool is_export = scope->direction == POLICY_EXPORT;
+    bool is_topic = scope->subject == POLICY_TOPICS;
+    bool has = false;
+    json_t *rows = is_topic ? peering_get(sharing->peer, "/v1/topics", "links", false)
+                            : share_live_list(sharing, scope->subject);
+    CTL_EACH (row, rows) {
+        if (scope->subject == POLICY_FUNCTIONS) {
+            has = has || (ctl_is(row, "side", is_export ? "exported" : "imported") &&
+                             is_renamed_into(sharing, scope, ctl_text(row, "source_name"),
+                                 ctl_text(row, "name")));
+        } else if (!is_topic) {
+            has = has || (ctl_is(row, "direction", share_direction(scope)) &&
+                             ctl_is(row, "result", "passed") &&
+                             is_renamed_into(
+                                 sharing, scope, ctl_text(row, "service"), ctl_text(row, "as")));
+        } else if (span_is(ctl_link_name(row, "name"), sharing->link->name)) {
+            CTL_EACH (one, ctl_at(row, is_export ? "export.topics" : "import.topics")) {
+                has = has ||
+                      is_renamed_into(sharing, scope, ctl_text(one, "topic"), ctl_text(one, "as"));
+            }
+        }
+    }
+    json_decref(rows);
+    return has;
 }
 
 /* ---- Recent use ---- */
@@ -238,7 +280,7 @@ add_topics(struct sharing *sharing, const struct policy_scope *scope, const json
     }
 }
 
-/* Publications that wait for the partner are discarded if the new policy denies them. */
+/* Publications that wait for the partner are judged by the policy when their turn comes. */
 static void
 warn_of_backlogs(struct sharing *sharing, const struct policy_scope *scope, const json_t *link)
 {
@@ -253,7 +295,8 @@ warn_of_backlogs(struct sharing *sharing, const struct policy_scope *scope, cons
             sharing->has_backlog = true;
             share_warn(sharing,
                 "%" JSON_INTEGER_FORMAT " publications wait in the backlog of rule %s; those of %s "
-                "are not sent, and may be lost",
+                "are not sent. They are dropped when their turn comes or they expire, and until "
+                "then a share releases them; mpregctl link discard drops the backlog now",
                 ctl_integer(backlog, "waiting"), ctl_text(backlog, "rule"),
                 share_option(scope).text);
         }

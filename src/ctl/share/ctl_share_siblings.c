@@ -14,12 +14,13 @@ enum standing {
     SIBLING_CLOSED,  /* after unshare: it has other rules, which accept none of the names */
     SIBLING_BEHIND,  /* it has the rules that this bridge had before the edit */
     SIBLING_DIFFERS, /* it has other rules; after unshare, they accept some of the names */
-    SIBLING_OPAQUE,  /* it has other rules, and does not show them, as before 0.8.0 */
+    SIBLING_OPAQUE,  /* it has other rules, with variables, or hidden as before 0.8.0 */
     SIBLING_AWAY,
 };
 
 struct policy_yaml *
-share_fetch_policy(struct sharing *sharing, const struct ctl *bridge, const char *link)
+share_fetch_policy(struct sharing *sharing, const struct ctl *bridge, const char *link,
+    const struct yaml_environment *environment)
 {
     struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
     struct yaml_errors errors;
@@ -28,12 +29,19 @@ share_fetch_policy(struct sharing *sharing, const struct ctl *bridge, const char
         policy_source_json_read(json_object_get(answer, "source"), link, parts);
     yaml_errors_init(&errors);
     struct policy_yaml *loaded =
-        sent.text.size == 0
-            ? NULL
-            : policy_yaml_load_sent(&sent, &yaml_process_environment, &sharing->mem, &errors);
+        sent.text.size == 0 ? NULL
+                            : policy_yaml_load_sent(&sent, environment, &sharing->mem, &errors);
     yaml_errors_destroy(&errors);
     json_decref(answer);
     return loaded;
+}
+
+/* A yaml_lookup that sets a flag, since a sibling's variables may have other values than ours. */
+static const char *
+note_variable(void *has_variable, const char *name)
+{
+    *(bool *)has_variable = true;
+    return yaml_process_environment.lookup(yaml_process_environment.host, name);
 }
 
 static bool
@@ -71,8 +79,11 @@ evaluate(struct sharing *sharing, const json_t *bridges, const json_t *sibling)
     passed.sibling = ctl_text(sibling, "address");
     json_object_foreach(ctl_at(theirs, "links"), link, value)
     {
-        struct policy_yaml *policy = share_fetch_policy(sharing, &passed, link);
-        if (policy == NULL) {
+        bool has_variable = false;
+        const struct yaml_environment noting = { .lookup = note_variable, .host = &has_variable };
+        struct policy_yaml *policy = share_fetch_policy(sharing, &passed, link, &noting);
+        if (policy == NULL || (has_variable && !sharing->shares)) {
+            policy_yaml_free(policy);
             return SIBLING_OPAQUE;
         }
         if (sharing->shares || accepts_any(sharing, policy)) {
