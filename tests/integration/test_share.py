@@ -46,6 +46,7 @@ class ShareTest(HostsCase):
 
         us.node.call("eu.orders.delete", 1)
         before = eu.read(POLICY)
+        self.assertIn("orders.delete: 1 call\n", eu.ctl("unshare us --export 'orders.*' --export orders.delete --dry-run"))
         self.assertIn("orders.delete: 1 call\n", self.type("tasks/policy.md", "Stop sharing")[0])
         self.assertEqual(listed(eu, "us", "exported"), {"orders.get", "stock.count", "orders.*"})
         for host in (eu, us):

@@ -101,7 +101,7 @@ class FilesTest(HostsCase):
             (rejects, "share eu --export a.b --export orders.get", r"rule 'orders' \(\S*eu.yaml:6\) rejects it: ask legal"),
             (f"export: {{rules: [{{id: pause, action: reject}}, {STOCK}]}}", "share eu --export a.b", "rule 'pause'"),
             ("assert: [never: {export: {function: 'vault.**'}}]", "share eu --export '*.open'", "does not hold.*vault.open"),
-            (WILD + "tests: [{name: t, export: {function: orders.get}, expect: {action: accept}}]", "unshare eu --export orders.get", "test 't' fails"),
+            (WILD + "tests: [{name: t, export: {function: orders.get}, expect: {action: accept}}]", "unshare eu --export orders.get", "(?s)test 't' fails.*link disable"),
             (f"export: {{rules: &both [{STOCK}]}}\nimport: {{rules: *both}}", "share eu --export a.b", "would change more"),
             (f"x-base: &base {{rules: [{STOCK}]}}\nexport: {{<<: *base}}", "share eu --export a.b", "would change more"),
             (WILD.replace("accept", "accept, limits: {rate: 1/s}"), "share eu --export orders.get --cache 1s", "cannot be split"),
@@ -162,6 +162,21 @@ class FilesTest(HostsCase):
         text = self.edit(self.edit(text, "unshare eu --export 'a.*'"), "share eu --export a.b")
         self.assertRegex(text, r"rules: \[\{id: a-b, match: \{function: a.b, origin: ap}, set: \{cost: 7}.*id: a-b-2.*id: unshared-a")
 
+    def test_a_hub_refuses_the_name_that_the_origin_uses(self):
+        self.add_link("ap")
+        self.file.write_text(HEAD)
+        (self.folder / "ap.yaml").write_text("policy: ap\nlinks: ap\n")
+        self.us.ctl("share ap --import '**' --import-topic '**' --import-service '*.shop' --prefix ap. --files-only")
+        text = self.edit("", "share eu --transit ap")
+        for option, name, local in (("--export", "a.b", "ap.a.b"), ("--export-topic", "a.b", "ap.a.b"), ("--export-service", "db.shop", "ap-db.shop")):
+            self.refuse(text, f"unshare eu {option} {name}", f"give {option} {local}")
+            self.assertNotIn("in transit", self.us.ctl(f"unshare eu {option} {local} --files-only"))
+        for before in ("", self.edit(text, "unshare eu --transit ap")):
+            self.file.write_text(HEAD + before)
+            self.assertRegex(self.us.ctl("share eu --export ap.a.b --files-only"), "(?s)only of our own cluster.*use --transit")
+        self.edit(text, "share eu --export a.b")
+        self.assertIn("give --export ap.a.b", self.us.ctl("unshare eu --export a.b --files-only"))
+
     def action(self, attributes):
         return self.us.json(f"policy explain eu.yaml export function={attributes}")["action"]
 
@@ -202,6 +217,11 @@ class FilesTest(HostsCase):
         self.assertIn(f"rules:\n    - {STOCK}", text)
         self.us.ctl("policy check eu.yaml")
 
+    def test_an_exception_takes_a_rejecting_rule_along(self):
+        text = WILD.replace("    # O", f"    - {STOCK}\n    - {{id: internal, match: {{tags: {{any: internal}}}}, action: reject}}\n    # O")
+        self.edit(self.edit(text, "unshare eu --export '**'"), "share eu --export 'orders.*'")
+        self.assertEqual([self.action(name) for name in ("orders.get", "orders.get tags=internal", "stock.count")], ["accept", "reject", "reject"])
+
     def test_share_undoes_the_unshare_of_an_expired_rule(self):
         text = WILD.replace("accept", "accept, valid: {until: 2020-01-01}")
         self.assertEqual(self.edit(self.edit(text, "unshare eu --export 'orders.*'"), "share eu --export 'orders.*'"), text)
@@ -215,6 +235,7 @@ class FilesTest(HostsCase):
         for _ in range(2):
             self.assertIn("outside the conditions", self.us.ctl("share eu --export orders.get --files-only"))
         self.assertEqual(self.action("orders.get version=1.0.0"), "reject")
+        self.assertIn("more will cross once 'unshared-orders' is undone", self.us.ctl("share eu --export 'orders.**' --files-only"))
 
     def test_the_last_ten_texts_stay_as_numbered_copies(self):
         target = self.folder.parent / "outside.yaml"

@@ -44,7 +44,7 @@ class SiblingsCase(HostsCase):
 class SiblingsTest(SiblingsCase):
     def test_one_command_reaches_each_sibling(self):
         us, (second, third) = self.us, self.add_siblings("us-2", "us-3")
-        self.assertRegex(us.ctl("share eu --export text.upper --all"), r"(Sibling us-[23] has the files.\n){2}$")
+        self.assertRegex(us.ctl("share eu --export text.upper --all"), r"(Sibling us-[23] has the files.\n.* appears +text.upper.*\n){2}$")
         for host in (second, third):
             self.assertEqual(host.read(POLICY), us.read(POLICY))
             await_that("the sibling exports it", lambda host=host: exported(host) == {"math.add", "text.upper"})
@@ -117,6 +117,8 @@ class EmergencyTest(SiblingsCase):
         await_that("both report it", lambda: still_shared(us, second))
         self.assertIn("us-2 still exports the functions math.add to eu, which us-1 has unshared", second.ctl("doctor", 1))
         await_that("the alert fires", lambda: [one for one in second.get_json("/v1/alerts")["alerts"] if (one["rule"], one["state"]) == ("still-shared", "firing")])
+        us.ctl("unshare eu --export math.sub --yes")
+        await_that("it names both", lambda: "functions math.add, functions math.sub to eu" in "".join(still_shared(second)))
         self.sshd.admit(second)
         us.ctl("sync")
         await_that("it has ended", lambda: not still_shared(us, second))
@@ -144,26 +146,57 @@ class EmergencyTest(SiblingsCase):
         def files():
             return [{name: file for name, file in host.files().items() if not name.startswith("state/")} for host in (us, second)]
         before = files()
+        self.assertRegex(us.ctl("sync --dry-run", 2), "(?s)was only compared.*would stay")
         self.assertRegex(us.ctl("sync --force --dry-run"), f"(?s)Would write {POLICY}.*\n    -    - id: unshared-math-add")
         self.assertEqual(files(), before)
         self.assertRegex(us.ctl("sync --force"), "export +appears +math.add")
+        second.stop()
+        self.assertRegex(us.ctl("unshare eu --export math.add --yes --all", 2), "has run the same command.\nThe files there have the change")
+
+
+class InUseTest(SiblingsCase):
+    def test_the_draft_or_rollback_of_a_sibling_stays(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        replace(second, POLICY, "math.*", "*.*")
+        for command in ("sync --dry-run", "sync"):
+            self.assertIn("has not reloaded", us.ctl(command, 1))
+        us.ctl("unshare eu --export math.sub --yes --all", 2)
+        self.assertNotIn("text.upper", exported(second))
+        us.ctl("sync --force")
+        us.ctl("share eu --export text.upper --all")
+        second.ctl("policy rollback")
+        self.assertIn("Sibling us-2 still shares this", us.ctl("unshare eu --export math.add --yes --all", 2))
+        self.assertIn("rolled back policy, which a changed file replaces", us.ctl("sync --dry-run"))
+        self.assertNotIn("text.upper", exported(second))
+        us.ctl("policy rollback")
+        self.assertIn("rolled back", us.ctl("backup --sibling us-2 ../copy", 1))
+
+    def test_all_completes_an_undo_and_adds_no_rule(self):
+        us = self.us
+        replace(us, POLICY, "'math.*'", "'math.*', tags: {any: public}")
+        us.ctl("reload")
+        (second,), before = self.add_siblings("us-2"), us.read(POLICY)
+        for steps in (((us, "unshare --yes --all"), (us, "share")), ((second, "unshare --yes"),)):
+            for host, verb in (*steps, (us, "share --all")):
+                host.ctl(f"{verb} eu --export 'math.*'")
+            self.assertEqual([host.read(POLICY) for host in (us, second)], [before] * 2)
 
     def test_sync_carries_what_the_next_start_uses(self):
         us, (second,) = self.us, self.add_siblings("us-2")
         us.append("bridge.yaml", "confine: false\n")
-        self.assertIn("only from its next start: confine", us.ctl("sync --dry-run"))
+        self.assertIn("does not use yet: confine", us.ctl("sync --dry-run"))
         replace(us, "bridge.yaml", "confine: false\n", "")
         before = us.read(POLICY)
         us.ctl("share eu --export text.upper")
         us.ctl("policy rollback")
         us.stop()
-        for command in ("sync", "sync --files-only"):
+        for command in ("sync", "sync --files-only", "unshare eu --export math.add --yes"):
             self.assertIn("rolled back", us.ctl(command, 1))
         self.assertEqual(second.read(POLICY), before)
         self.world.write(f"us-1/{POLICY}", before)
-        self.assertNotIn("next start", us.ctl("sync"))
+        self.assertNotIn("not use yet", us.ctl("sync"))
         us.ctl("unshare eu --export math.add --yes", 2)
-        self.assertIn("next start: the policy of link eu", us.ctl("sync"))
+        self.assertIn("not use yet: the policy of link eu", us.ctl("sync"))
         self.assertEqual(exported(second), set())
 
     def test_a_sibling_is_not_judged_by_our_variables(self):

@@ -68,6 +68,9 @@ count_equal(const json_t *list, const json_t *item)
     return count;
 }
 
+/* The unshares that one finding names. */
+#define NAMED_MAX 3u
+
 struct pair {
     const char *partner;
     struct span exporter;
@@ -81,26 +84,29 @@ static bool
 check_pair(struct admin_bridge *admin, const struct pair *pair)
 {
     json_t *own = admin_partners_list_unshared(pair->policy);
-    const json_t *found = NULL;
-    for (size_t i = 0; pair->policy != NULL && found == NULL &&
+    struct reason names = { "" };
+    size_t count = 0;
+    for (size_t i = 0; pair->policy != NULL && count <= NAMED_MAX &&
                        i < json_array_size(pair->unshared) && i < POLICY_FILE_UNSHARES_MAX;
          i++) {
         const json_t *item = json_array_get(pair->unshared, i);
         if (count_equal(own, item) < count_equal(pair->unshared, item) &&
             is_exported(&admin->alerts.findings, pair->policy, item)) {
-            found = item;
+            reason_add(&names, "%s%s", count == 0 ? "" : ", ",
+                count == NAMED_MAX ? "and more"
+                                   : reason_escape(span_from_text(describe(item).text)).text);
+            count++;
         }
     }
     json_decref(own);
-    if (found != NULL) {
+    if (count > 0) {
         struct reason cause;
         reason_set(&cause, "%.*s still exports the %s to %s, which %.*s has unshared",
-            SPAN_ARGS(pair->exporter), reason_escape(span_from_text(describe(found).text)).text,
-            pair->partner, SPAN_ARGS(pair->other));
+            SPAN_ARGS(pair->exporter), names.text, pair->partner, SPAN_ARGS(pair->other));
         findings_report(admin, &(struct finding){ FINDING_STILL_SHARED,
                                    span_from_text(pair->partner), .cause = cause.text });
     }
-    return found != NULL;
+    return count > 0;
 }
 
 static bool

@@ -344,7 +344,7 @@ has_variable(const struct yaml_node *node)
 }
 
 /*
- * Insert a copy of an accepting rule at `place`: for the scope and with `prefix`, or whole if that
+ * Insert a copy of a rule at `place`: for the scope and with `prefix`, or whole if that
  * is NULL. Variables and definitions stay as written, so that the copy follows their changes.
  */
 static bool
@@ -360,7 +360,7 @@ copy_rule(struct editing *editing, uint32_t rule, uint32_t place, const char *pr
         .id = id.text,
         .pattern = prefix == NULL ? NULL : editing->scope.pattern,
         .prefix = prefix,
-        .action = POLICY_ACCEPT,
+        .action = rule_at(editing, rule)->action,
         .model = written == NULL ? NULL : find_twin(written, node) };
     const char *fault = draft.model == NULL ? "cannot be read again" : NULL;
     if (has_variable(yaml_find(yaml_find(draft.model, "match"), noun)) ||
@@ -616,6 +616,13 @@ add_rule(struct editing *editing, uint32_t place)
             list_rule(editing, i, &editing->edit->bypassed);
         }
     }
+    for (uint32_t i = 0; editing->edit->bypassed.text[0] != '\0' && i < place; i++) {
+        if (policy_rule_is_unshared(rule_at(editing, i)) &&
+            policy_scope_meets(&scope, editing->edit->loaded, i, editing->edit->mem)) {
+            reason_add(&editing->edit->bypassed, "; more will cross once '%.*s' is undone",
+                SPAN_ARGS(rule_at(editing, i)->id));
+        }
+    }
     return insert_rule(editing, place, POLICY_ACCEPT, editing->terms.prefix);
 }
 
@@ -642,8 +649,9 @@ note_lifted(struct editing *editing, uint32_t unshare)
 }
 
 /*
- * Except the scope from the wider unshare at `place`: the rules that accepted it before are copied
- * above that rule. A copy must not overtake another rejecting rule, so that case is refused.
+ * Except the scope from the wider unshare at `place`: the rules that decided it before are copied
+ * above that rule. A copy must not overtake another unshare, or a rejecting rule that cannot be
+ * narrowed to the scope, so these cases are refused.
  */
 static bool
 add_exception(struct editing *editing, uint32_t place, bool may_add)
@@ -657,8 +665,12 @@ add_exception(struct editing *editing, uint32_t place, bool may_add)
         return false;
     }
     for (uint32_t i = place + 1; i < end; i++) {
-        if (rule_at(editing, i)->action == POLICY_REJECT && !is_wider_unshare(editing, i) &&
-            policy_scope_meets(&editing->scope, editing->edit->loaded, i, editing->edit->mem)) {
+        const struct policy_rule_source *rule = rule_at(editing, i);
+        if (policy_rule_is_unshared(rule)
+                ? !is_wider_unshare(editing, i) && policy_scope_meets(&editing->scope,
+                                                       editing->edit->loaded, i, editing->edit->mem)
+                : decides[i] && rule->action == POLICY_REJECT && !is_rule_inside(editing, rule) &&
+                      !includes(editing, rule->functions, span_from_text(editing->scope.pattern))) {
             return true; /* explain_rest() names the unshare to undo */
         }
     }

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "ctl/backup/ctl_bundle.h"
+#include "ctl/backup/ctl_in_use.h"
 #include "ctl/common/ctl_problems.h"
 #include "ctl/common/ctl_siblings.h"
 #include "host/system/whole_file.h"
@@ -336,6 +337,11 @@ bundle_backup(struct peering *peer)
     bool is_piped = peer->argument == NULL || strcmp(peer->argument, "-") == 0;
     if (is_piped && peer->argument != NULL && isatty(STDOUT_FILENO)) {
         return ctl_fail(peer->ctl, "a backup holds keys and is not written to a terminal");
+    }
+    /* `sync` gives no file name, and has made a stricter check. */
+    struct reason why;
+    if (peer->sibling != NULL && peer->argument != NULL && !ctl_in_use_check(peer, true, &why)) {
+        return ctl_fail(peer->ctl, "nothing was written: %s", why.text);
     }
     struct backup backup = { .peer = peer,
         .folder = config_folder(config->doc, peer->config_file),

@@ -35,6 +35,7 @@ struct restore {
     struct ctl_token token; /* of the running sibling */
     json_t *old_links;      /* of the sibling, before the update */
     json_t *unchanged;      /* [NAME] that only get their permissions */
+    json_t *edited;         /* [PATH] that differ from the bundle, and stay */
     int lock;               /* of state_dir, or -1 */
     json_t *digests;        /* {NAME: digest} for the next record */
     json_t *changes;        /* [NAME] to write, or to remove if the bundle lacks it */
@@ -193,6 +194,9 @@ compare(struct restore *restore, const char *name)
     /* A file that is gone at the source goes here too, edited or not: it may be the link of a removed partner. */
     bool may_change = peer->force || text == NULL || strcmp(here, last) == 0;
     bool is_kept = strcmp(here, wanted) != 0 && !may_change && strcmp(wanted, last) != 0;
+    if (strcmp(here, wanted) != 0 && !may_change) {
+        (void)json_array_append_new(restore->edited, json_string(path.text));
+    }
     if (is_kept) {
         (void)json_array_append_new(peer->kept, json_string(path.text));
     } else if (strcmp(here, wanted) != 0 && may_change) {
@@ -558,18 +562,56 @@ is_policy(const struct config_bridge *config, const char *path)
     return is_found;
 }
 
+/* The reload of an update must not put a policy into use that somebody is still editing here. */
+static bool
+check_no_draft(const struct restore *restore)
+{
+    struct peering present = *restore->peer;
+    struct yaml_errors errors;
+    struct ctl_local local;
+    struct reason why = { "" };
+    const char *edited = NULL;
+    if (json_array_size(restore->edited) == 0) {
+        return true;
+    }
+    yaml_errors_init(&errors);
+    present.config = config_bridge_load(
+        present.config_file, CONFIG_LOAD_LENIENTLY, &yaml_process_environment, &errors);
+    yaml_errors_destroy(&errors);
+    CTL_EACH (path, restore->edited) {
+        edited =
+            is_policy(present.config, json_string_value(path)) ? json_string_value(path) : edited;
+    }
+    bool asks = edited != NULL && present.config->bridge.name != NULL &&
+                present.config->bridge.federation != NULL;
+    const struct ctl *bridge = asks ? peering_find_bridge(&present, &local) : NULL;
+    bool is_clear = bridge == NULL || peering_has_no_draft(bridge, &why, NULL);
+    config_bridge_free(present.config);
+    return is_clear || (why.text[0] != '\0' &&
+                           peering_fail(restore->peer,
+                               "nothing was changed: %s was edited on %s, which has not reloaded "
+                               "its files; reload there, or replace the edit with --force",
+                               edited, restore->sibling));
+}
+
 /* For --dry-run. Only policies are shown as a diff, since other files may hold secrets. */
 static int
 report_plan(const struct restore *restore)
 {
     struct peering *peer = restore->peer;
+    peer->config = peering_load_config(peer);
+    CTL_EACH (path, restore->edited) {
+        const char *text = json_string_value(path);
+        if (is_policy(peer->config, text) && !peering_has_text(peer->kept, text)) {
+            (void)json_array_append_new(peer->kept, json_string(text));
+        }
+    }
     int code = json_array_size(peer->kept) > 0 ? APP_DIFFERENT : APP_OK;
     if (peer->ctl->json) {
         ctl_print_json(json_pack("{s:b,s:s,s:O,s:O,s:b}", "ok", true, "bridge", restore->sibling,
             "changed", restore->changes, "kept", peer->kept, "in_effect", false));
         return code;
     }
-    peer->config = peering_load_config(peer);
     CTL_EACH (change, restore->changes) {
         const char *name = json_string_value(change);
         const json_t *text = json_object_get(restore->bundle.texts, name);
@@ -602,13 +644,15 @@ bundle_restore(struct peering *peer)
         .digests = json_object(),
         .changes = json_array(),
         .unchanged = json_array(),
+        .edited = json_array(),
         .problems = json_array(),
         .blocked = json_object(),
         .lost = json_object() };
     int code = APP_FAILED;
     bool is_read = bundle_read(peer, &restore.bundle);
     peering_lock(peer);
-    bool is_planned = is_read && prepare(&restore) && take_state(&restore) && plan(&restore);
+    bool is_planned = is_read && prepare(&restore) && take_state(&restore) && plan(&restore) &&
+                      check_no_draft(&restore);
     if (is_planned && !peer->is_dry && write_files(&restore) && make_certificate(&restore)) {
         peer->config = peering_load_config(peer);
     }
@@ -633,6 +677,7 @@ bundle_restore(struct peering *peer)
     json_decref(restore.problems);
     json_decref(restore.blocked);
     json_decref(restore.unchanged);
+    json_decref(restore.edited);
     json_decref(restore.old_links);
     peer->ctl->former_token = NULL;
     return code;

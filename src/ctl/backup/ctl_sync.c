@@ -13,8 +13,8 @@
 #include "admin/common/admin_json.h"
 #include "base/printable.h"
 #include "base/shell_quote.h"
-#include "config/policy_store.h"
 #include "ctl/backup/ctl_bundle.h"
+#include "ctl/backup/ctl_in_use.h"
 #include "ctl/common/ctl_carry.h"
 #include "ctl/common/ctl_siblings.h"
 #include "ctl/ctl_commands.h"
@@ -121,75 +121,20 @@ run_ssh(const struct sync *sync, const char *sibling, struct span bundle, struct
     return code;
 }
 
-/* The newest version of the policies in the database, as a new object. NULL: it has none. */
-static json_t *
-read_newest_version(struct state_db *db)
-{
-    json_t *newest = NULL;
-    for (unsigned i = 0; i < POLICY_STORE_VERSIONS_MAX; i++) {
-        json_t *version = json_object();
-        bool is_newer = bundle_read_setting(db, ctl_path("policy.%u", i).text, version) &&
-                        ctl_integer(version, "number") > ctl_integer(newest, "number");
-        json_decref(is_newer ? newest : version);
-        newest = is_newer ? version : newest;
-    }
-    return newest;
-}
-
-/*
- * Whether a stopped bridge would start with its policy files. An applied or rolled back policy
- * stays in use until its file changes. Files that have changed are appended to `waiting`.
- */
+/* Only the verb `sync` may end a sibling's rollback, since it shows what changes there. */
 static bool
-starts_with_files(const struct config_bridge *config, struct reason *why, struct reason *waiting)
+check_in_use(const struct sync *sync, const struct peering *source, const char *applied_link)
 {
-    struct state_db db = { .directory = config->state_dir };
-    if (db.directory == NULL || !state_db_exists(&db)) {
-        return true;
-    }
-    const struct policy_set *files = &config->policy_set;
-    json_t *last_read = json_object();
-    bool is_read = state_db_open_snapshot(&db) && bundle_read_setting(&db, "configured", last_read);
-    json_t *version = is_read ? read_newest_version(&db) : NULL;
-    reason_set(why, "%s", is_read ? "" : db.fault.text);
-    for (size_t i = 0; i < files->bridge->link_count; i++) {
-        const char *link = files->bridge->links[i].name;
-        const char *digest = policy_digest(files->of_link[i]);
-        const json_t *used = json_object_get(ctl_at(version, "links"), link);
-        if (used == NULL || ctl_is(used, "digest", digest)) {
-            continue;
-        }
-        if (ctl_is(json_object_get(last_read, link), "digest", digest)) {
-            reason_set(why,
-                "link %s has an applied or rolled back policy, so its file is not in use; first "
-                "correct that file",
-                link);
-        } else {
-            reason_add(
-                waiting, "%sthe policy of link %s", waiting->text[0] == '\0' ? "" : ", ", link);
-        }
-    }
-    json_decref(version);
-    json_decref(last_read);
-    state_db_close(&db);
-    return why->text[0] == '\0';
-}
-
-/* Whether the bridge uses its files, or only a start is missing for that. */
-static bool
-check_in_use(const struct sync *sync, const struct peering *source)
-{
-    struct ctl_local local;
     struct reason why = { "" };
-    struct reason waiting = { "" };
-    const struct ctl *bridge = peering_find_bridge(source, &local);
-    bool is_in_use = bridge == NULL ? starts_with_files(source->config, &why, &waiting)
-                                    : peering_uses_policy_files(bridge, NULL, &why) &&
-                                          peering_has_no_draft(bridge, &why, &waiting);
-    if (is_in_use && waiting.text[0] != '\0') {
-        ctl_warn(source->ctl,
-            "the files for %s have changes that this bridge uses only from its next start: %s",
-            source->sibling, waiting.text);
+    bool is_in_use = ctl_in_use_check(source, false, &why);
+    if (is_in_use && applied_link[0] != '\0') {
+        reason_set(&why,
+            "its link %s has an applied or rolled back policy, which a changed file replaces",
+            applied_link);
+        is_in_use = sync->is_verbose;
+        if (is_in_use) {
+            ctl_warn(source->ctl, "sibling %s: %s", source->sibling, why.text);
+        }
     }
     if (!is_in_use && why.text[0] != '\0') {
         (void)fprintf(sync->is_verbose ? stderr : sync->out, "No files are sent to %s: %s.\n",
@@ -214,10 +159,14 @@ send_files(const struct sync *sync, const char *sibling, struct buf *said)
     plain.json = false;
     mem_init(&source.mem, SIZE_MAX);
     buf_init(&source.text, &source.mem, BUNDLE_SIZE_MAX);
+    /* The sibling may be slow, so it is asked without the lock. */
+    source.config = sync->peer->config;
+    const struct reason applied = ctl_in_use_find_applied(&source);
     peering_lock(&source);
     source.config = peering_load_config(&source);
-    int made =
-        source.config != NULL && check_in_use(sync, &source) ? bundle_backup(&source) : APP_FAILED;
+    int made = source.config != NULL && check_in_use(sync, &source, applied.text)
+                   ? bundle_backup(&source)
+                   : APP_FAILED;
     peering_unlock();
     int code = made == APP_FAILED ? made : run_ssh(sync, sibling, buf_span(&source.text), said);
     config_bridge_free(source.config);
@@ -234,7 +183,7 @@ describe_result(const struct sync *sync, int code)
                        : "could not run the same command; see --ssh and --remote";
     }
     if (sync->peer->is_dry) {
-        return has_run             ? "was compared, and is unchanged"
+        return has_run             ? "was only compared"
                : code == APP_USAGE ? "cannot be compared: --dry-run needs 0.8.0 there"
                                    : "cannot be compared";
     }
@@ -266,10 +215,15 @@ report(const struct sync *sync, const char *sibling, int code, struct span said)
     code = sync->words != NULL && code == APP_DIFFERENT ? APP_OK : code;
     int result = code == APP_OK || code == APP_DIFFERENT ? code : APP_FAILED;
     (void)fprintf(sync->out, "Sibling %s %s.\n", sibling, describe_result(sync, code));
-    for (struct span rest = said;
-         !sync->peer->ctl->json && (sync->is_verbose || code != APP_OK) && rest.size > 0;) {
+    /* The files may bring earlier changes too, so names that begin to cross there are shown. */
+    bool is_shown = sync->is_verbose || code != APP_OK;
+    for (struct span rest = said; !sync->peer->ctl->json && rest.size > 0;) {
+        const struct span text = span_take_until(&rest, '\n');
+        if (!is_shown && memmem(text.data, text.size, " appears ", strlen(" appears ")) == NULL) {
+            continue;
+        }
         struct buf line = ctl_buf(SIZE_MAX);
-        printable_add(&line, span_take_until(&rest, '\n'), 0);
+        printable_add(&line, text, 0);
         (void)fprintf(sync->out, "    %.*s\n", SPAN_ARGS(buf_span(&line)));
         buf_destroy(&line);
     }

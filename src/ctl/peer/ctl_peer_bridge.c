@@ -94,7 +94,7 @@ peering_has_no_draft(const struct ctl *bridge, struct reason *why, struct reason
     reason_set(why, "%s",
         trial == NULL ? ""
                       : "the files have other changes that are not in use; see mpregctl reload "
-                        "--dry-run, and reload first");
+                        "--dry-run, and first undo or reload them");
     (void)ctl_end_change(&loud, APP_FAILED);
     json_decref(differences);
     json_decref(trial);

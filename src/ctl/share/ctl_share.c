@@ -117,6 +117,7 @@ edit(struct sharing *sharing)
     /* A later item can complete an earlier one, so the remarks are made after all edits. */
     for (size_t i = 0; sharing->shares && i < sharing->item_count; i++) {
         struct share_item *item = &sharing->items[i];
+        share_warn_of_transit(sharing, item);
         (void)policy_edit_explain(&sharing->edit, item->wished);
         item->is_partial = remark[0] != '\0';
         if (item->is_partial) {
@@ -124,7 +125,10 @@ edit(struct sharing *sharing)
         }
     }
     for (size_t i = 0; !sharing->shares && i < sharing->item_count; i++) {
-        if (!share_check_not_renamed(sharing, &sharing->items[i])) {
+        struct share_item *item = &sharing->items[i];
+        if (!share_check_not_renamed(
+                sharing, item, share_live_has_renamed(sharing, &item->scope)) ||
+            !share_check_not_prefixed(sharing, item)) {
             return false;
         }
     }
@@ -302,6 +306,9 @@ change(struct sharing *sharing)
 {
     const struct ctl *ctl = sharing->peer->ctl;
     bool is_dry = sharing->peer->is_dry;
+    if (sharing->shares && ctl->all) {
+        share_siblings_find_undos(sharing);
+    }
     if (!edit(sharing) || !share_files_check(sharing) || !share_live_is_current(sharing) ||
         !share_live_check_names(sharing)) {
         return APP_FAILED;

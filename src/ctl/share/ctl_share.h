@@ -13,6 +13,7 @@ struct share_item {
     struct reason prefix; /* the text of terms.prefix */
     struct policy_edit_state before;
     struct policy_scope wished; /* see struct policy_edit */
+    bool lacks_transit;         /* the names look imported, but no rule passes them on */
     bool is_partial;            /* the wish holds only for a part of the scope */
 };
 
@@ -66,8 +67,18 @@ struct reason share_option(const struct policy_scope *scope);
 bool share_covers(struct sharing *sharing, const struct policy_scope *scope, const char *name,
     const char *origin);
 
-/* After unshare: report names that a rename still makes match the pattern. false: it is refused. */
-MUST_CHECK bool share_check_not_renamed(struct sharing *sharing, struct share_item *item);
+/*
+ * After unshare: report names that a rename still makes match the pattern. false: it is refused.
+ * `is_known` is from share_live_has_renamed().
+ */
+MUST_CHECK bool share_check_not_renamed(
+    struct sharing *sharing, struct share_item *item, bool is_known);
+
+/* The same for an export in transit that is given without the prefix of its import. */
+MUST_CHECK bool share_check_not_prefixed(struct sharing *sharing, const struct share_item *item);
+
+/* After share: set item->lacks_transit, and warn of it. */
+void share_warn_of_transit(struct sharing *sharing, struct share_item *item);
 
 /* The command that completes the change at the partner, as a JSON string; NULL: none is needed. `functions` is from share_live_list(). */
 MUST_CHECK json_t *share_partner_command(struct sharing *sharing, const json_t *functions);
@@ -130,6 +141,9 @@ void share_effect_print(struct sharing *sharing, const json_t *functions);
 void share_effect_preview(const struct sharing *sharing);
 
 /* ---- ctl_share_siblings.c ---- */
+
+/* For share --all: an item that only a sibling has unshared is an undo, and adds no rule here. */
+void share_siblings_find_undos(struct sharing *sharing);
 
 /*
  * With --all, repeat the command where sync has not brought the change. Returns one line that

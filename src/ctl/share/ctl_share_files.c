@@ -148,7 +148,14 @@ share_files_check(struct sharing *sharing)
     if (others.text[0] != '\0') {
         share_warn(sharing, "the change also applies to %s", others.text);
     }
-    return end_check(sharing, &errors, "the edited policy would fail a test or an assert");
+    struct reason failure = { "the edited policy would fail a test or an assert" };
+    if (!sharing->shares) {
+        reason_add(&failure,
+            "; change that one, and reload. To stop all of the link's traffic at once: mpregctl "
+            "link disable %s --all",
+            sharing->link->name);
+    }
+    return end_check(sharing, &errors, failure.text);
 }
 
 json_t *

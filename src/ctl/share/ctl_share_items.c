@@ -206,7 +206,7 @@ share_items_read(struct sharing *sharing)
 }
 
 bool
-share_check_not_renamed(struct sharing *sharing, struct share_item *item)
+share_check_not_renamed(struct sharing *sharing, struct share_item *item, bool is_known)
 {
     const struct policy_scope *scope = &item->scope;
     if (scope->pattern == NULL) {
@@ -243,12 +243,109 @@ share_check_not_renamed(struct sharing *sharing, struct share_item *item)
             share_option(&earlier).text);
     }
     /* A wildcard often matches a renamed name that could exist, but does not. */
-    item->is_partial = is_mistaken || strchr(scope->pattern, '*') == NULL ||
-                       share_live_has_renamed(sharing, scope);
+    item->is_partial = is_mistaken || strchr(scope->pattern, '*') == NULL || is_known;
     share_warn(sharing,
         "%.*s can still cross, since rule '%.*s' makes that name by a rename; to stop it, unshare "
         "%s",
         SPAN_ARGS(proof.becomes), SPAN_ARGS(rule->id), share_option(&earlier).text);
+    return true;
+}
+
+/* Whether the edited policy accepts a part of the scope by a rule for transit. */
+static bool
+passes_on(struct sharing *sharing, const struct policy_scope *scope)
+{
+    const struct policy_scope_rules rules = policy_scope_rules(scope, sharing->edit.loaded);
+    const bool *decides = policy_scope_find_deciders(scope, sharing->edit.loaded, &sharing->arena);
+    bool passes = false;
+    for (uint32_t i = 0; decides != NULL && !passes && i < rules.count; i++) {
+        passes = decides[i] && rules.items[i].action == POLICY_ACCEPT && rules.items[i].transit;
+    }
+    return passes;
+}
+
+/* Whether a rule accepted names of our own cluster in the scope, before any unshare. */
+static bool
+exported_own(struct sharing *sharing, struct policy_scope scope)
+{
+    const struct span own = span_from_text(sharing->peer->config->bridge.federation);
+    const struct policy_scope_rules rules = policy_scope_rules(&scope, sharing->before);
+    scope.is_local = scope.skips_unshared = true;
+    const bool *decides = policy_scope_find_deciders(&scope, sharing->before, &sharing->arena);
+    bool accepts = decides == NULL;
+    for (uint32_t i = 0; !accepts && i < rules.count; i++) {
+        const struct policy_rule_source *rule = &rules.items[i];
+        accepts = decides[i] && rule->action == POLICY_ACCEPT &&
+                  (rule->origins.count == 0 || text_list_has(&rule->origins, own));
+    }
+    return accepts;
+}
+
+void
+share_warn_of_transit(struct sharing *sharing, struct share_item *item)
+{
+    struct policy_scope imported = item->scope;
+    if (item->scope.pattern == NULL || item->scope.direction != POLICY_EXPORT) {
+        return;
+    }
+    imported.direction = POLICY_IMPORT;
+    LIST_EACH (const struct policy_file, file, &sharing->files, link) {
+        const struct policy_scope_rules rules = policy_scope_rules(&imported, file->loaded);
+        for (uint32_t i = 0; file->loaded != sharing->before && i < rules.count; i++) {
+            struct reason prefix;
+            if (policy_draft_find_prefix(&rules.items[i], &prefix) && prefix.text[0] != '\0' &&
+                span_starts_with(span_from_text(imported.pattern), span_from_text(prefix.text)) &&
+                !passes_on(sharing, &item->scope)) {
+                item->lacks_transit = true;
+                share_warn(sharing,
+                    "%s has the prefix of an import, but no import is passed on by it; use "
+                    "--transit FEDERATION, or a rule with transit: true",
+                    share_option(&item->scope).text);
+                return;
+            }
+        }
+    }
+}
+
+bool
+share_check_not_prefixed(struct sharing *sharing, const struct share_item *item)
+{
+    struct policy_scope imported = item->scope;
+    struct reason options = { "" };
+    struct reason name;
+    bool has_prefix = false;
+    if (item->scope.pattern == NULL || item->scope.direction != POLICY_EXPORT) {
+        return true;
+    }
+    imported.direction = POLICY_IMPORT;
+    LIST_EACH (const struct policy_file, file, &sharing->files, link) {
+        if (file->loaded == sharing->before && file->loaded->links.count == 1) {
+            continue;
+        }
+        if (policy_scope_prove_no_result(&imported, file->loaded, &sharing->arena).result !=
+            PROVE_HOLDS) {
+            return true; /* an import can have the name as it is given */
+        }
+        if (find_accepted(sharing, &imported, file->loaded, &name, &has_prefix) && has_prefix) {
+            struct policy_scope prefixed = item->scope;
+            reason_add(&name, "%s", item->scope.pattern);
+            prefixed.pattern = name.text;
+            if (policy_edit_find_state(&sharing->edit, prefixed).crosses &&
+                passes_on(sharing, &prefixed)) {
+                reason_add(&options, " %s", share_option(&prefixed).text);
+            }
+        }
+    }
+    if (options.text[0] == '\0') {
+        return true;
+    }
+    reason_set(&name,
+        "%s stops nothing in transit, since the import adds a prefix; for that, give%s",
+        share_option(&item->scope).text, options.text);
+    if (!exported_own(sharing, item->scope) && !sharing->peer->force) {
+        return peering_fail(sharing->peer, "nothing was changed: %s", name.text);
+    }
+    share_warn(sharing, "%s", name.text);
     return true;
 }
 
@@ -306,6 +403,7 @@ share_items_print(struct sharing *sharing)
                 is_renamed ? resulting.text : "");
         }
         reason_add(&what, "%s", item->is_partial && passes ? ", in part" : "");
+        reason_add(&what, "%s", item->lacks_transit ? ", only of our own cluster" : "");
         reason_add(&what, "%s", item->terms.replies ? ", with replies" : "");
         add_time(&what, "kept", item->terms.keep);
         add_time(&what, "cached", item->terms.cache);

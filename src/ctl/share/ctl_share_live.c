@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_share_live.c - what share and unshare ask and tell the running bridge, besides the reload. */
 #include "core/wire/pubsub.h"
+#include "ctl/backup/ctl_in_use.h"
 #include "ctl/share/ctl_share.h"
 #include "ctl/show/ctl_view.h"
 
@@ -27,11 +28,16 @@ bool
 share_live_is_current(const struct sharing *sharing)
 {
     struct reason why;
+    if (sharing->bridge == NULL) {
+        struct reason waiting = { "" };
+        return sharing->peer->files_only ||
+               ctl_in_use_at_start(sharing->peer->config, sharing->links, &why, &waiting) ||
+               peering_fail(sharing->peer, "nothing was changed: %s", why.text);
+    }
     /* A diff needs no token, unless it is empty and so claims that the bridge needs no change. */
     bool is_only_diff = sharing->peer->is_dry && json_array_size(sharing->links) > 0;
-    if (sharing->bridge == NULL ||
-        (peering_uses_policy_files(sharing->bridge, sharing->link->name, &why) &&
-            (is_only_diff || peering_has_no_draft(sharing->bridge, &why, NULL)))) {
+    if (peering_uses_policy_files(sharing->bridge, sharing->link->name, &why) &&
+        (is_only_diff || peering_has_no_draft(sharing->bridge, &why, NULL))) {
         return true;
     }
     if (why.text[0] != '\0' && !sharing->shares) {
@@ -146,6 +152,21 @@ is_affected(const struct sharing *sharing, struct span link)
     return peering_has_text(sharing->links, ctl_cell("%.*s", SPAN_ARGS(link)).text);
 }
 
+/* Whether an item before that of `scope` has the name, so that its use is counted already. */
+static bool
+is_counted(
+    struct sharing *sharing, const struct policy_scope *scope, const char *name, const char *origin)
+{
+    bool is_found = false;
+    for (const struct share_item *item = sharing->items; !is_found && &item->scope != scope;
+         item++) {
+        is_found = item->scope.subject == scope->subject &&
+                   item->scope.direction == scope->direction &&
+                   share_covers(sharing, &item->scope, name, origin);
+    }
+    return is_found;
+}
+
 /* The comment by which share recognizes the silences of an unshare. */
 static struct reason
 comment_of(const struct sharing *sharing, const struct policy_scope *scope)
@@ -225,12 +246,14 @@ add_functions(struct sharing *sharing, const struct policy_scope *scope, const j
         const char *judged = ctl_text(row, is_export ? "function" : "link_function");
         if (judged[0] != '\0' && ctl_is(row, "direction", share_direction(scope)) &&
             is_affected(sharing, ctl_link_name(row, "link")) &&
-            share_covers(sharing, scope, judged, ctl_text(facts, "origin"))) {
+            share_covers(sharing, scope, judged, ctl_text(facts, "origin")) &&
+            !is_counted(sharing, scope, judged, ctl_text(facts, "origin"))) {
             (void)json_object_set_new(names, ctl_text(row, "function"), json_true());
         }
     }
     CTL_EACH (row, calls->is_complete ? NULL : functions) {
-        if (has_function(sharing, scope, row, true)) {
+        if (has_function(sharing, scope, row, true) &&
+            !is_counted(sharing, scope, ctl_text(row, "source_name"), ctl_text(row, "origin"))) {
             (void)json_object_set_new(
                 names, ctl_text(row, is_export ? "source_name" : "name"), json_true());
         }
@@ -273,7 +296,8 @@ add_topics(struct sharing *sharing, const struct policy_scope *scope, const json
         const char *local = is_export ? topic : ctl_text(row, "as");
         if (local[0] != '\0' && ctl_integer(row, "passed") > 0 &&
             ctl_real(row, "seconds_ago") < IN_USE_SECONDS &&
-            share_covers(sharing, scope, topic, ctl_text(row, "origin"))) {
+            share_covers(sharing, scope, topic, ctl_text(row, "origin")) &&
+            !is_counted(sharing, scope, topic, ctl_text(row, "origin"))) {
             add_use(sharing, scope, local, ctl_integer(row, "passed"),
                 silence_of_topic(scope, topic, local).text);
         }

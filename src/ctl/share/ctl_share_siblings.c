@@ -12,7 +12,7 @@
 enum standing {
     SIBLING_DONE = 0,
     SIBLING_CLOSED,  /* after unshare: it has other rules, which accept none of the names */
-    SIBLING_BEHIND,  /* it has the rules that this bridge had before the edit */
+    SIBLING_BEHIND,  /* it has the rules that this bridge had before the edit, or its unshare */
     SIBLING_DIFFERS, /* it has other rules; after unshare, they accept some of the names */
     SIBLING_OPAQUE,  /* it has other rules, with variables, or hidden as before 0.8.0 */
     SIBLING_AWAY,
@@ -56,6 +56,27 @@ accepts_any(struct sharing *sharing, const struct policy_yaml *policy)
     return accepts;
 }
 
+static bool
+has_unshared(struct sharing *sharing, struct policy_yaml *policy, struct policy_scope scope)
+{
+    struct policy_edit edit = { .loaded = policy, .mem = &sharing->mem };
+    const struct policy_edit_state state = policy_edit_find_state(&edit, scope);
+    return state.is_unshared && state.has_rules;
+}
+
+/* Whether this command would do nothing to the policy but undo unshares. */
+static bool
+only_undoes(struct sharing *sharing, struct policy_yaml *policy)
+{
+    bool undoes = sharing->shares;
+    for (size_t i = 0; undoes && i < sharing->item_count; i++) {
+        const struct share_item *item = &sharing->items[i];
+        undoes = item->terms.cache == NULL && item->terms.keep == NULL && !item->terms.replies &&
+                 has_unshared(sharing, policy, item->scope);
+    }
+    return undoes;
+}
+
 /* `bridges` is from list_bridges(). */
 static enum standing
 evaluate(struct sharing *sharing, const json_t *bridges, const json_t *sibling)
@@ -87,7 +108,7 @@ evaluate(struct sharing *sharing, const json_t *bridges, const json_t *sibling)
             return SIBLING_OPAQUE;
         }
         if (sharing->shares || accepts_any(sharing, policy)) {
-            standing = is_behind ? SIBLING_BEHIND : SIBLING_DIFFERS;
+            standing = is_behind || only_undoes(sharing, policy) ? SIBLING_BEHIND : SIBLING_DIFFERS;
         }
         policy_yaml_free(policy);
     }
@@ -104,6 +125,48 @@ list_bridges(const struct sharing *sharing)
         ctl_siblings_add_unmet(sharing->peer->config_file, bridges);
     }
     return bridges;
+}
+
+/* Keep the reach of the items that `policy` has unshared. Such a transit gains no section. */
+static void
+mark_undos(struct sharing *sharing, struct policy_yaml *policy)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < sharing->item_count; i++) {
+        struct share_item *item = &sharing->items[i];
+        struct policy_scope scope = item->scope;
+        bool is_undo = false;
+        for (scope.subject = 0; scope.subject < POLICY_SUBJECT_COUNT; scope.subject++) {
+            is_undo = is_undo || ((scope.origin != NULL || scope.subject == item->scope.subject) &&
+                                     has_unshared(sharing, policy, scope) &&
+                                     policy_edit_find_state(&sharing->edit, scope).has_rules);
+        }
+        item->terms.keeps_reach |= is_undo && !item->before.is_unshared;
+        if (!is_undo || item->before.has_rules) {
+            sharing->items[count++] = *item;
+        }
+    }
+    sharing->item_count = count;
+}
+
+void
+share_siblings_find_undos(struct sharing *sharing)
+{
+    json_t *bridges = sharing->bridge == NULL ? NULL : ctl_siblings_list(sharing->bridge);
+    CTL_EACH (sibling, bridges) {
+        if (sharing->bridge == NULL || sibling_at == 0 || ctl_at(sibling, "error") != NULL) {
+            continue;
+        }
+        struct ctl passed = *sharing->bridge;
+        passed.sibling = ctl_text(sibling, "address");
+        struct policy_yaml *policy =
+            share_fetch_policy(sharing, &passed, sharing->link->name, &yaml_process_environment);
+        if (policy != NULL) {
+            mark_undos(sharing, policy);
+        }
+        policy_yaml_free(policy);
+    }
+    json_decref(bridges);
 }
 
 /* This command as shell words for a sibling, with a NUL. */
@@ -177,6 +240,7 @@ share_siblings_update(struct sharing *sharing, json_t *results, FILE *out)
     const struct peering *peer = sharing->peer;
     struct reason line = { "" };
     bool can_sync = true;
+    bool have_run = true; /* all that lack the change have run the command, and do not answer */
     if (peer->ctl->all) {
         repeat_there(sharing, results, out);
     }
@@ -195,6 +259,8 @@ share_siblings_update(struct sharing *sharing, json_t *results, FILE *out)
             reason_add(&line, "%sSibling %s %s.", line.text[0] == '\0' ? "" : " ",
                 reason_escape(span_from_text(name)).text, describe(sharing, standing));
         }
+        have_run = have_run && (standing == SIBLING_CLOSED ||
+                                   (standing == SIBLING_AWAY && ctl_is(result, "result", "done")));
         can_sync = can_sync && ctl_carry_is_source(peer->config_file, name);
         if (result == NULL) {
             (void)json_array_append_new(results,
@@ -204,7 +270,10 @@ share_siblings_update(struct sharing *sharing, json_t *results, FILE *out)
                 result, "result", json_string(standing == SIBLING_AWAY ? "incomplete" : "differs"));
         }
     }
-    if (line.text[0] != '\0' && !sharing->shares) {
+    if (line.text[0] != '\0' && have_run) {
+        (void)fputs(
+            "The files there have the change. A stopped bridge uses it when it starts.\n", out);
+    } else if (line.text[0] != '\0' && !sharing->shares) {
         (void)fprintf(out, "To stop it there, repeat this command %s.\n",
             peer->ctl->all ? "on that sibling" : "with --all");
     } else if (line.text[0] != '\0' && can_sync) {
