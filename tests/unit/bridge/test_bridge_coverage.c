@@ -308,13 +308,23 @@ TEST_LOOP(a_server_has_routes_to_a_returning_bridge_unless_it_is_new, 0, 2)
 
 static const struct {
     const char *name;
+    const char *policy;
     bool has_partner;
-} newcomers[] = { { "in a new installation", false }, { "beside a partner", true } };
+    bool has_gap;
+} newcomers[] = {
+    { "in a new installation", EXPORTS("'a.*'"), .has_gap = false },
+    { "beside a partner", EXPORTS("'a.*'"), .has_partner = true, .has_gap = true },
+    { "with keep",
+        "topics: {export: {rules: [{id: all, keep: {for: 1h}, match: {topic: a.x}, "
+        "action: accept}]}}\n",
+        .has_gap = true },
+};
 
-TEST_LOOP(a_new_server_has_a_gap_only_if_a_partner_was_there_first, 0, COUNT_OF(newcomers))
+TEST_LOOP(a_new_server_has_a_gap_unless_the_installation_is_new, 0, COUNT_OF(newcomers))
 {
     far_features = LINK_FEATURE_STREAMS;
-    open_world(EXPORTS("'a.*'"));
+    rig.has_stores = true;
+    open_world(newcomers[_i].policy);
     pass(10 * SEC_NS);
     if (newcomers[_i].has_partner) {
         begin_term(1, true);
@@ -327,7 +337,7 @@ TEST_LOOP(a_new_server_has_a_gap_only_if_a_partner_was_there_first, 0, COUNT_OF(
         us(), &(struct publication){ .source = coverage_source_id(us(), SPAN(SERVER)) });
     pass(2 * SEC_NS);
     ck_assert_msg(
-        (gap()->cause == GAP_MEMBER_DOWN) == newcomers[_i].has_partner, "%s", newcomers[_i].name);
+        (gap()->cause == GAP_MEMBER_DOWN) == newcomers[_i].has_gap, "%s", newcomers[_i].name);
 }
 
 static const struct {

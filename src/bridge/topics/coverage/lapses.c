@@ -53,11 +53,12 @@ is_promised(const struct link *link)
            keep_has_consent(link);
 }
 
+/* A rule with `keep` counts before the consent too, which may come within seconds. */
 static bool
 is_any_promised(const struct bridge *bridge)
 {
     EACH_EXPORTING_LINK (bridge, link) {
-        if (is_promised(link)) {
+        if (is_promised(link) || !list_empty(&link->topics.kept)) {
             return true;
         }
     }
