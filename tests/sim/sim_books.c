@@ -80,13 +80,17 @@ add_process(struct sim_books *books, const struct sim_host *host)
         const struct stream_books kept =
             keep_books_of(bridge_link_topics(host->bridge, link), SPAN_NONE);
         for (size_t result = TOPIC_FIRST_LOSS; result < TOPIC_RESULT_COUNT; result++) {
-            sums->missed[POLICY_EXPORT] += kept.results[result];
-            sums->missed[POLICY_EXPORT] += streams->books.results[result];
+            uint64_t counts[2] = { 0, 0 };
+            counts[POLICY_EXPORT] = kept.results[result] + streams->books.results[result];
             for (uint32_t id = link; id != SESSION_NONE;
                  id = bridge_next_session(host->bridge, id)) {
-                sums->missed[POLICY_IMPORT] += bridge_session_topics(host->bridge, id)
-                                                   ->counters[POLICY_IMPORT]
-                                                   .results[result];
+                counts[POLICY_IMPORT] += bridge_session_topics(host->bridge, id)
+                                             ->counters[POLICY_IMPORT]
+                                             .results[result];
+            }
+            for (size_t side = 0; side < COUNT_OF(counts); side++) {
+                sums->missed[side] += counts[side];
+                sums->lost[side] += result == TOPIC_UNCERTAIN ? 0 : counts[side];
             }
         }
     }
@@ -139,12 +143,14 @@ read_episode(const struct sim_books_episode *episode, const struct sim_pubsub *p
         }
         if (host->federation == to && host->link_far[link] == from) {
             added.missed[POLICY_IMPORT] += b->missed[POLICY_IMPORT] - a->missed[POLICY_IMPORT];
+            added.lost[POLICY_IMPORT] += b->lost[POLICY_IMPORT] - a->lost[POLICY_IMPORT];
         } else if (host->federation == from && host->link_far[link] == to) {
             uint64_t delivered = b->delivered - a->delivered;
             added.accepted = max_u64(added.accepted, b->accepted - a->accepted);
             added.delivered = max_u64(added.delivered, delivered - min_u64(delivered, a->waiting));
             added.waiting = max_u64(added.waiting, b->waiting);
             added.missed[POLICY_EXPORT] += b->missed[POLICY_EXPORT] - a->missed[POLICY_EXPORT];
+            added.lost[POLICY_EXPORT] += b->lost[POLICY_EXPORT] - a->lost[POLICY_EXPORT];
             added.gaps += b->gaps - a->gaps;
         }
     }
@@ -190,11 +196,20 @@ sim_books_compare(const struct sim_books_episode *episode, struct sim_pubsub *pu
     }
 }
 
+/* Only uncertain publications can have an excuse. */
+static bool
+reports_loss(const struct sim_books_episode *episode, struct sim_pubsub *pubsub,
+    const struct sim_link_books *books)
+{
+    return books->gaps + books->lost[POLICY_EXPORT] + books->lost[POLICY_IMPORT] > 0 ||
+           !sim_uncertain_excuse(pubsub, episode, books->missed);
+}
+
 void
 sim_books_expect_no_loss(const struct sim_books_episode *episode, struct sim_pubsub *pubsub)
 {
     const struct sim_link_books books = read_episode(episode, pubsub);
-    if (books.gaps > 0 || !sim_uncertain_excuse(pubsub, episode, books.missed)) {
+    if (reports_loss(episode, pubsub, &books)) {
         fail(pubsub, "a loss is reported", &books, pubsub->count - episode->first, 0);
     }
 }
@@ -212,7 +227,9 @@ sim_books_compare_all(
             &episode->before.links[i / SIM_LINKS_MAX][i % SIM_LINKS_MAX];
         const struct sim_link_books *b = &now.links[i / SIM_LINKS_MAX][i % SIM_LINKS_MAX];
         added.missed[POLICY_EXPORT] += b->missed[POLICY_EXPORT] - a->missed[POLICY_EXPORT];
+        added.lost[POLICY_EXPORT] += b->lost[POLICY_EXPORT] - a->lost[POLICY_EXPORT];
         added.missed[POLICY_IMPORT] += b->missed[POLICY_IMPORT] - a->missed[POLICY_IMPORT];
+        added.lost[POLICY_IMPORT] += b->lost[POLICY_IMPORT] - a->lost[POLICY_IMPORT];
         added.gaps += b->gaps - a->gaps;
     }
     for (uint32_t i = episode->first; i < pubsub->count; i++) {
@@ -221,8 +238,7 @@ sim_books_compare_all(
     uint64_t missed = added.missed[POLICY_EXPORT] + added.missed[POLICY_IMPORT];
     if (added.gaps == 0 && missing > missed) {
         fail(pubsub, "a loss is not counted", &added, pubsub->count - episode->first, missing);
-    } else if (!may_lose &&
-               (added.gaps > 0 || !sim_uncertain_excuse(pubsub, episode, added.missed))) {
+    } else if (!may_lose && reports_loss(episode, pubsub, &added)) {
         fail(pubsub, "a loss is reported", &added, pubsub->count - episode->first, missing);
     }
 }

@@ -20,6 +20,7 @@ struct sim_link_books {
     uint64_t delivered;
     uint64_t waiting;
     uint64_t missed[2]; /* lost or uncertain, by enum policy_direction */
+    uint64_t lost[2];   /* those of them that are not uncertain */
     uint64_t gaps;
 };
 
