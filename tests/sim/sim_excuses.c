@@ -39,8 +39,6 @@ sim_excuse_name(enum sim_excuse excuse)
         return "held_too_long";
     case SIM_EXCUSE_KEEP_BEGINS:
         return "keep_begins";
-    case SIM_EXCUSE_DIRECT_REFUSED:
-        return "direct_refused";
     case SIM_EXCUSE_FEED_REPLACED:
         return "feed_replaced";
     }

@@ -35,8 +35,6 @@ enum sim_excuse {
     SIM_EXCUSE_HELD_TOO_LONG,
     /* Uncertain: a rule got `keep`, and one link logged what another sent from its backlog. */
     SIM_EXCUSE_KEEP_BEGINS,
-    /* Uncertain: an importer restarted whose rules refuse the origin on its direct link. */
-    SIM_EXCUSE_DIRECT_REFUSED,
     /* Uncertain: a new importer replaced its connection to a server before the confirmation. */
     SIM_EXCUSE_FEED_REPLACED,
 };

@@ -9,7 +9,6 @@
 #include "base/minmax.h"
 #include "tests/sim/sim_routes.h"
 #include "tests/sim/sim_server_catalog.h"
-#include "tests/sim/sim_uncertain.h"
 
 #define EPISODES 2u
 #define TOPIC    "orders.new"
@@ -391,16 +390,7 @@ is_divided_hub(const struct episode *episode, uint32_t own)
 static void
 expect_orderly_restart(struct episode *episode, uint32_t federation)
 {
-    if (is_divided_hub(episode, federation)) {
-        expect_counted_loss(episode);
-    } else if (sim_uncertain_refuses_direct(
-                   episode->pubsub, federation, episode->source->federation)) {
-        /* The new process may drop what a hub has held, within the bound of sim_uncertain.h. */
-        expect_counted_loss(episode);
-        sim_books_compare_all(&episode->books, episode->pubsub, may_doubt_copies(episode));
-    } else {
-        expect_no_loss(episode);
-    }
+    (is_divided_hub(episode, federation) ? expect_counted_loss : expect_no_loss)(episode);
 }
 
 static void

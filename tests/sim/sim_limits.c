@@ -386,7 +386,7 @@ stamp_held_publications(struct script *script)
 
 /*
  * The direct link comes up last at the first start, and first after the restart. The new process
- * then takes it for the origin's former route, and doubts what the hub has held.
+ * must not take it for the origin's former route. This script needs no excuse.
  */
 static void
 refuse_direct_link(struct script *script)
@@ -498,7 +498,7 @@ static const struct limit {
     { "an exporter restarts whose sibling has other links", stamp_held_publications,
         SIM_FLAW_DUPLICATE, SIM_EXCUSE_HELD_RESTAMPED },
     { "an importer restarts that refuses the direct link", refuse_direct_link, SIM_FLAW_UNCERTAIN,
-        SIM_EXCUSE_DIRECT_REFUSED },
+        SIM_EXCUSE_NONE },
     { "the exporter gets keep", add_keep_to_exporter, SIM_FLAW_UNCERTAIN, SIM_EXCUSE_KEEP_BEGINS },
     { "the importers get keep in turn", add_keep_to_importers, SIM_FLAW_UNCERTAIN,
         SIM_EXCUSE_KEEP_BEGINS },
@@ -511,7 +511,8 @@ sim_limits_run(struct sim_scenario *scenario)
     struct script script = { .scenario = scenario, .world = &scenario->world };
     sim_scenario_phase(scenario, limit->name);
     limit->run(&script);
-    if (scenario->world.excuses.uses[limit->flaw][limit->excuse].deliveries == 0) {
+    if (limit->excuse != SIM_EXCUSE_NONE &&
+        scenario->world.excuses.uses[limit->flaw][limit->excuse].deliveries == 0) {
         sim_scenario_fail(scenario, NULL, "the limit does not show: nothing is excused as %s %s",
             sim_flaw_name(limit->flaw), sim_excuse_name(limit->excuse));
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sim_uncertain.c - see sim_false_losses.h. */
+/* sim_uncertain.c - see sim_uncertain.h. */
 #include "tests/sim/sim_uncertain.h"
 
 #include "base/minmax.h"
@@ -40,32 +40,6 @@ count_links_before_keep(
                    meets_new_keep(pubsub, publication, to, from)
                ? world->federations[from].bridge_count * world->federations[to].bridge_count - 1
                : 0;
-}
-
-bool
-sim_uncertain_refuses_direct(const struct sim_pubsub *pubsub, uint32_t own, uint32_t origin)
-{
-    const struct sim_topic_route direct = { { origin }, 1 };
-    const struct sim_topic_rules *rules = sim_pubsub_rules(pubsub, own, origin);
-    return rules != NULL && pubsub->has_hubs &&
-           !sim_topic_rules_admit(rules, POLICY_IMPORT, &direct);
-}
-
-/* Restarts of importers that refuse the origin's direct link, while a hub held the publication. */
-static uint32_t
-count_refusing_restarts(const struct sim_pubsub *pubsub, const struct sim_publication *publication)
-{
-    const struct sim_world *world = pubsub->world;
-    uint32_t origin = world->hosts[publication->from].federation;
-    /* The new process also doubts what was published in its first second. */
-    const struct sim_period held = { publication->at - SEC_NS, publication->at + SIM_HELD_NS };
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < world->host_count; i++) {
-        if (sim_uncertain_refuses_direct(pubsub, world->hosts[i].federation, origin)) {
-            count += sim_incidents_count(&pubsub->incidents, i, i, held);
-        }
-    }
-    return count;
 }
 
 /* The servers that got the publication from a new process, on a connection of under 1 s. */
@@ -110,8 +84,6 @@ sim_uncertain_excuse(
         const struct sim_publication *publication = &pubsub->publications[i];
         excuse_up_to(pubsub, SIM_EXCUSE_KEEP_BEGINS,
             count_links_before_keep(pubsub, publication, episode->target->federation), &exports);
-        excuse_up_to(pubsub, SIM_EXCUSE_DIRECT_REFUSED,
-            count_refusing_restarts(pubsub, publication), &imports);
         excuse_up_to(
             pubsub, SIM_EXCUSE_FEED_REPLACED, count_replaced_feeds(pubsub, publication), &imports);
     }

@@ -2,7 +2,7 @@
 /*
  * sim_uncertain.h - how many publications the books may count as uncertain without a failure.
  *
- * Three documented limits cause that (sim_excuses.h). Each excuses only the publications that met
+ * Two documented limits cause that (sim_excuses.h). Each excuses only the publications that met
  * its reload or restart, once for each link or server that counts them.
  */
 #ifndef TESTS_SIM_SIM_UNCERTAIN_H
@@ -13,8 +13,5 @@
 /* `missed`: the episode's counted losses, by enum policy_direction. false: they are too many. */
 bool sim_uncertain_excuse(
     struct sim_pubsub *pubsub, const struct sim_books_episode *episode, const uint64_t missed[2]);
-
-/* Whether the import rules of `own` refuse the origin on their direct link. */
-bool sim_uncertain_refuses_direct(const struct sim_pubsub *pubsub, uint32_t own, uint32_t origin);
 
 #endif

@@ -490,7 +490,7 @@ origins_admit(struct bridge *bridge, struct carrier *carrier, const struct link_
         return is_direct ? TOPIC_PASSED : TOPIC_NO_MEMORY;
     }
     if (!is_direct) {
-        origins_note_indirect(bridge, origin);
+        origin_offers_note_indirect(bridge, origin);
     }
     if (origin->holder == NULL) {
         take_for_arrival(bridge, carrier, origin, is_kept);

@@ -3,7 +3,9 @@
 #include "bridge/topics/origins/origin_offers.h"
 
 #include "base/minmax.h"
+#include "bridge/topics/carrier/carriers.h"
 #include "bridge/topics/carrier/stream_receiver.h"
+#include "bridge/topics/origins/origin_marks.h"
 #include "bridge/topics/origins/origins.h"
 #include "bridge/topics/rules/provenance.h"
 
@@ -37,6 +39,28 @@ origin_offers_judge(const struct bridge *bridge, const struct link *link, struct
         }
     }
     return offer;
+}
+
+void
+origin_offers_note_indirect(struct bridge *bridge, struct origin *origin)
+{
+    struct carrier *direct =
+        origin_is_indirect(bridge, origin) ? NULL : carriers_find(bridge, origin->federation);
+    /* The direct link has delivered without an election, and without marks. */
+    if (direct != NULL) {
+        origin_marks_restart(bridge, origin);
+    }
+    bool is_up = direct != NULL && direct->session != NULL;
+    if (is_up && origin_offers_judge(bridge, direct->session->link, SPAN_NONE).is_refused) {
+        /* Beside such a holder, the hub that has carried the origin would go on standby. */
+        origin->holder = NULL;
+    } else if (is_up &&
+               link_origins_find(direct->receiver.origins, origin->id).use != LINK_ORIGIN_STANDBY) {
+        origin->holder = direct;
+        origin->last_holder = direct->id;
+        origin->taken_at = bridge->now.mono;
+    }
+    origin->indirect_at = bridge->now.mono;
 }
 
 /* The checkpoint lists an origin that the partner does not announce now. Its path is unknown, so any rule may admit it. */
@@ -75,7 +99,7 @@ add_offer(struct bridge *bridge, struct carrier *carrier, struct link_origin lis
         offer->next = offer->origin->offers;
         offer->origin->offers = offer;
         if (is_indirect && (!is_direct || !origin_is_indirect(bridge, offer->origin))) {
-            origins_note_indirect(bridge, offer->origin);
+            origin_offers_note_indirect(bridge, offer->origin);
         }
     }
 }
@@ -142,7 +166,7 @@ add_claimed_origins(struct bridge *bridge)
                     ? origins_ensure(bridge, claim->subject, NULL)
                     : NULL;
             if (origin != NULL) {
-                origins_note_indirect(bridge, origin);
+                origin_offers_note_indirect(bridge, origin);
             }
         }
     }

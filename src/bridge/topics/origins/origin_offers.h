@@ -27,4 +27,7 @@ origin_offer_is_taken(const struct carrier *carrier, struct link_origin listed)
            (listed.use == LINK_ORIGIN_UNLISTED && listed.id == carrier->id);
 }
 
+/* The origin has a way through a hub now. */
+void origin_offers_note_indirect(struct bridge *bridge, struct origin *origin);
+
 #endif

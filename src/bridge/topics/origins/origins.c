@@ -2,7 +2,6 @@
 /* origins.c - see origins.h. */
 #include "bridge/topics/origins/origins.h"
 
-#include "bridge/topics/carrier/carriers.h"
 #include "bridge/topics/origins/origin_marks.h"
 #include "bridge/topics/origins/origin_samples.h"
 
@@ -74,24 +73,6 @@ origins_ensure(struct bridge *bridge, struct span federation, struct carrier *sp
         origin->needed_at = bridge->now.mono;
     }
     return origin;
-}
-
-void
-origins_note_indirect(struct bridge *bridge, struct origin *origin)
-{
-    struct carrier *direct =
-        origin_is_indirect(bridge, origin) ? NULL : carriers_find(bridge, origin->federation);
-    /* The direct link has delivered without an election, and without marks. */
-    if (direct != NULL) {
-        origin_marks_restart(bridge, origin);
-    }
-    if (direct != NULL && direct->session != NULL &&
-        link_origins_find(direct->receiver.origins, origin->id).use != LINK_ORIGIN_STANDBY) {
-        origin->holder = direct;
-        origin->last_holder = direct->id;
-        origin->taken_at = bridge->now.mono;
-    }
-    origin->indirect_at = bridge->now.mono;
 }
 
 void

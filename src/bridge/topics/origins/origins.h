@@ -18,9 +18,6 @@ void origins_destroy(struct bridge *bridge);
 struct origin *origins_ensure(
     struct bridge *bridge, struct span federation, struct carrier *sponsor);
 
-/* The origin has a way through a hub now. */
-void origins_note_indirect(struct bridge *bridge, struct origin *origin);
-
 /* It must have no claim. */
 void origins_free(struct bridge *bridge, struct origin *origin);
 
