@@ -26,8 +26,8 @@ topics:
 
 
 class KeepTest(unittest.TestCase):
-    def begin(self, servers, rules=RULES):
-        self.world = StoringWorld(servers=servers, rules=rules, more="leave_time: 0s\n")
+    def begin(self, servers):
+        self.world = StoringWorld(servers=servers, rules=RULES, more="leave_time: 0s\n")
         self.addCleanup(self.world.close)
         self.near, self.far = self.world.pairs[0]
         await_that("the partner consents", lambda: self.backlog()["state"] != "no_consent")
@@ -86,17 +86,6 @@ class KeepTest(unittest.TestCase):
 
     def test_an_outage_between_servers(self):
         self.check_outage(servers=True)
-
-    def test_a_restart_does_not_grant_the_export_rate_of_the_past_again(self):
-        self.begin(servers=True, rules=RULES.replace("1h},", "1h}, limits: {rate: 50/s, burst: 1},"))
-        subscriber, began = self.subscribe(), time.monotonic()
-        self.publish(range(300))
-        subscriber.await_count(150)
-        self.restart()
-        subscriber.await_count(300)
-        # A slow machine only widens this bound. Each process has its own burst.
-        self.assertLessEqual(300, 50 * (time.monotonic() - began) + 4)
-        self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(300)))
 
     def restart_importer_in_outage(self, change=None):
         """The frozen server confirms only after the link has broken, so no exporter gets that checkpoint."""

@@ -121,6 +121,7 @@ adopt(struct call_limit *limit, const struct policy_call_limits *wanted, uint32_
     limit->generation = generation;
     if (wanted->rate > 0 && !same) {
         token_bucket_init(&limit->bucket, wanted->rate, wanted->rate_per_ns, wanted->burst);
+        limit->published = limit->bucket;
     }
 }
 

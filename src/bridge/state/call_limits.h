@@ -48,6 +48,8 @@ struct call_limit {
     uint32_t generation;                      /* of the newest policy that has the rule */
     bool forgotten;                           /* nobody finds it any more; it waits for its calls */
     struct token_bucket bucket;               /* limits.rate > 0 */
+    /* The same rate, by the times at which kept publications were published. */
+    struct token_bucket published;
     /* For delayed publications (topic_admit()), as times of the rate: */
     struct rate_arrears {
         uint64_t unused_ns; /* in which the bucket was full */
@@ -56,13 +58,6 @@ struct call_limit {
     } arrears;
     struct mem *mem;
     struct list in_list;
-};
-
-/* The past use of a rule's rate by one backlog, for topic_rate_charge(). */
-struct kept_rate {
-    struct instant last_departure;
-    /* Until then, a sibling or the rule's former limit let publications leave. */
-    struct instant uncounted_until;
 };
 
 /* Of one link. */

@@ -454,8 +454,8 @@ TEST(the_export_rate_delays_kept_publications)
         "topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1h}, limits: {rate: 1/s}, ") "}\n",
         "abcdef");
     tell_interest("a.#");
-    ck_assert_str_eq(exported(), "abc"); /* two seconds after they were published */
-    pass(3 * SEC_NS);
+    ck_assert_str_eq(exported(), "ab");
+    pass(4 * SEC_NS);
     ck_assert_str_eq(exported(), "abcdef");
     confirm_all();
     expect_books(6, 0, TOPIC_RATE_LIMITED, 0);
@@ -470,12 +470,25 @@ TEST(the_export_rate_does_not_delay_the_backlog_of_a_publisher_within_it)
     open_with_backlog(LIMITED("5/s, burst: 1"), "");
     for (int i = 0; i < 40; i++) {
         publish("a");
-        pass(220 * MS_NS);
+        pass(300 * MS_NS);
     }
     tell_interest("a.#");
     ck_assert_uint_eq(strlen(exported()), 40);
     publish("bcdef");
     ck_assert_str_eq(exported() + 40, "b");
+}
+
+/* The reload leaves the limit without a past, as a restart does. */
+TEST(a_burst_in_a_backlog_delays_only_until_the_publisher_is_within_the_rate_again)
+{
+    open_with_backlog(LIMITED("4/s, burst: 1"), "aaaa");
+    for (int i = 0; i < 36; i++) {
+        publish("b");
+        pass(300 * MS_NS);
+    }
+    reload(LIMITED("5/s, burst: 1"));
+    tell_interest("a.#");
+    ck_assert_uint_eq(strlen(exported()), 40);
 }
 
 TEST(a_publication_that_is_sent_again_counts_once_against_the_export_rate)
@@ -492,7 +505,7 @@ TEST(a_changed_export_rate_does_not_apply_to_the_past)
 {
     open_with_backlog(LIMITED("1/s"), "abcdefghijklmnopqrstuvwxyz");
     tell_interest("a.#");
-    pass(7 * SEC_NS);
+    pass(8 * SEC_NS);
     ck_assert_str_eq(exported(), "abcdefghij");
     reload(LIMITED("59/m"));
     pass(SEC_NS);

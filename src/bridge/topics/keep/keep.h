@@ -20,7 +20,6 @@
 #define BRIDGE_TOPICS_KEEP_KEEP_H
 
 #include "base/token_bucket.h"
-#include "bridge/state/call_limits.h"
 #include "bridge/topics/keep/keep_view.h"
 #include "bridge/topics/keep/spool.h"
 #include "policy/policy.h"
@@ -113,7 +112,6 @@ struct kept_stream {
     uint64_t sent_end;     /* the number after the last record that this process has sent */
     uint64_t break_term;   /* the last break that a reader has met, and `sent_end` at that time: */
     uint64_t doubtful_end; /* the partner may have the records before it without a confirmation */
-    struct kept_rate rate;
     struct keep_reader reader;
     struct keep_demand demand;
     uint64_t passed_over; /* for the next struct link_publish */

@@ -155,9 +155,6 @@ keep_marks_confirm(
         record->number < stream->sent_end ? TOPIC_PASSED : guess_result(bridge, stream, record);
     bool is_skipped = record->number >= stream->sent_end && stream->skipped.from < stamp &&
                       stamp <= stream->skipped.until;
-    if (record->number >= stream->sent_end) {
-        stream->rate.uncounted_until = bridge->now.mono;
-    }
     keep_settle(
         bridge, stream, record, is_skipped && result == TOPIC_PASSED ? TOPIC_UNCERTAIN : result);
 }

@@ -165,9 +165,9 @@ is_after_closing(const struct session *session, const struct spool_record *recor
 
 /* Whether the export rule's limits.rate lets a record leave now. */
 static bool
-is_within_rate(struct bridge *bridge, const struct crossing *crossing)
+is_within_rate(struct bridge *bridge, const struct crossing *crossing, uint64_t age_ns)
 {
-    uint64_t wait_ns = topic_rate_wait_ns(bridge, crossing);
+    uint64_t wait_ns = topic_kept_wait_ns(bridge, crossing, age_ns);
     if (wait_ns > 0) {
         keep_wake_at(bridge, instant_after(bridge->now.mono, wait_ns));
     }
@@ -300,6 +300,7 @@ send_wanted(struct bridge *bridge, struct kept_stream *stream, const struct cros
         find_consent(reader->session, crossing->verdict.out.identity.name);
     uint64_t age_ns = keep_age_of(stream, record, bridge->now);
     bool is_old = age_ns > PUBLICATION_WAIT_MAX_NS;
+    uint64_t published_ago_ns = age_ns + arrival_delay_ns(&record->publication);
     bool is_repeat = record->number < stream->sent_end;
     enum topic_result result = check_record(stream, crossing, record, consent, age_ns);
     result = result == TOPIC_PASSED ? streams_check_session(bridge, crossing) : result;
@@ -312,14 +313,13 @@ send_wanted(struct bridge *bridge, struct kept_stream *stream, const struct cros
     if (is_after_closing(reader->session, record, is_old) || has_predecessor(stream, record) ||
         lapses_hold(bridge, stream->link, record->publication.source) ||
         !keep_gaps_admit(bridge, stream, &record->publication) ||
-        (!is_repeat && !is_within_rate(bridge, crossing)) || is_early ||
+        (!is_repeat && !is_within_rate(bridge, crossing, published_ago_ns)) || is_early ||
         !take_turn(bridge, reader, consent, age_ns) ||
         !offer_record(bridge, stream, crossing, &record->publication, age_ns)) {
         return OUTCOME_WAITS;
     }
     if (!is_repeat) {
-        topic_rate_charge(
-            bridge, crossing, age_ns + arrival_delay_ns(&record->publication), &stream->rate);
+        topic_charge_kept(bridge, crossing, published_ago_ns);
     }
     note_sent(bridge, stream, record);
     return OUTCOME_SENT;

@@ -4,7 +4,6 @@
 
 #include "base/minmax.h"
 #include "bridge/topics/rules/provenance.h"
-#include "policy/policy_unshared.h"
 
 #define WARN_PAUSE_NS (10 * SEC_NS)
 
@@ -80,18 +79,10 @@ load_side(struct topic_side *side, const struct policy *section, enum policy_dir
     uint32_t count = section == NULL ? 0 : policy_rule_count(section, direction);
     struct topic_rule *rules = count == 0 ? NULL : arena_take(arena, count * sizeof(*rules));
     bool whole = count == 0 || rules != NULL;
-    bool has_unshare = false;
     side->accepts = side->keeps = side->passes_through = false;
     for (uint32_t i = 0; whole && i < count; i++) {
         struct topic_rule *rule = &rules[i];
         rule->id = arena_copy(arena, policy_rule_id(section, direction, i));
-        rule->use = former_use(side, i, rule->id);
-        has_unshare = has_unshare || span_starts_with(rule->id, SPAN(POLICY_UNSHARED_PREFIX));
-        /* A suspended rule has no subscription and no backlog, like one that rejects. */
-        if (has_unshare && rule->id.data != NULL &&
-            policy_rule_is_suspended(section, direction, i, arena->mem)) {
-            continue;
-        }
         whole = rule->id.data != NULL &&
                 policy_rule_topics(
                     section, direction, i, POLICY_TOPICS_MATCHED, arena, &rule->matched) &&
@@ -99,6 +90,7 @@ load_side(struct topic_side *side, const struct policy *section, enum policy_dir
                     section, direction, i, POLICY_TOPICS_RESULTING, arena, &rule->resulting);
         rule->wanted = rule->matched;
         rule->keep = policy_rule_keep(section, direction, i);
+        rule->use = former_use(side, i, rule->id);
         rule->passes_through = direction == POLICY_EXPORT && policy_rule_passes_through(section, i);
         rule->renames = policy_rule_renames(section, direction, i);
         side->accepts = side->accepts || rule->matched.count > 0;
@@ -261,14 +253,6 @@ find_limit(const struct crossing *crossing)
                : call_limits_find(limits, crossing->direction, crossing->verdict.rule_id);
 }
 
-/* The clock of the buckets. It runs ahead, since a backlog can be older than the host's uptime. */
-static struct instant
-rate_time(const struct bridge *bridge, uint64_t age_ns)
-{
-    return instant_after(
-        bridge->now.mono, POLICY_KEEP_FOR_MAX_NS - min_u64(age_ns, POLICY_KEEP_FOR_MAX_NS));
-}
-
 /* 0: the time shows no delay, or is of a clock that is plainly wrong. */
 static uint64_t
 delay_since(const struct bridge *bridge, struct wall time)
@@ -312,7 +296,7 @@ topic_admit(const struct bridge *bridge, const struct crossing *crossing, struct
     if (limit == NULL || limit->limits.rate == 0) {
         return TOPIC_PASSED;
     }
-    uint64_t full_ns = instant_between(limit->bucket.full_at, rate_time(bridge, 0));
+    uint64_t full_ns = instant_between(limit->bucket.full_at, bridge->now.mono);
     if (full_ns > 0) {
         limit->arrears = (struct rate_arrears){
             .unused_ns = min_u64(limit->arrears.unused_ns + full_ns, TRANSIT_AGE_MAX_NS)
@@ -321,7 +305,7 @@ topic_admit(const struct bridge *bridge, const struct crossing *crossing, struct
     /* Delayed ones may take the last token, and the next one has no delay of its own. */
     uint64_t delay_ns = max_u64(delay_since(bridge, timestamp), delay_since_stamp(bridge, stamp));
     limit->arrears.delay_ns = max_u64(limit->arrears.delay_ns, delay_ns);
-    return token_bucket_take(&limit->bucket, rate_time(bridge, 0)) || take_arrears(limit)
+    return token_bucket_take(&limit->bucket, bridge->now.mono) || take_arrears(limit)
                ? TOPIC_PASSED
                : TOPIC_RATE_LIMITED;
 }
@@ -339,26 +323,34 @@ topic_rate_wait_ns(const struct bridge *bridge, const struct crossing *crossing)
     const struct call_limit *limit = find_limit(crossing);
     return limit == NULL || limit->limits.rate == 0
                ? 0
-               : token_bucket_wait_ns(&limit->bucket, rate_time(bridge, 0));
+               : token_bucket_wait_ns(&limit->bucket, bridge->now.mono);
+}
+
+/* The clock of call_limit.published runs ahead, since a backlog can be older than the uptime. */
+static struct instant
+publication_time(const struct bridge *bridge, uint64_t age_ns)
+{
+    return instant_after(
+        bridge->now.mono, POLICY_KEEP_FOR_MAX_NS - min_u64(age_ns, POLICY_KEEP_FOR_MAX_NS));
+}
+
+uint64_t
+topic_kept_wait_ns(const struct bridge *bridge, const struct crossing *crossing, uint64_t age_ns)
+{
+    const struct call_limit *limit = find_limit(crossing);
+    bool was_excess = limit != NULL && limit->limits.rate > 0 &&
+                      token_bucket_wait_ns(&limit->published, publication_time(bridge, age_ns)) > 0;
+    return was_excess ? token_bucket_wait_ns(&limit->bucket, bridge->now.mono) : 0;
 }
 
 void
-topic_rate_charge(const struct bridge *bridge, const struct crossing *crossing, uint64_t age_ns,
-    struct kept_rate *rate)
+topic_charge_kept(const struct bridge *bridge, const struct crossing *crossing, uint64_t age_ns)
 {
     struct call_limit *limit = find_limit(crossing);
     if (limit != NULL && limit->limits.rate > 0) {
-        /* A reload has replaced the bucket, which does not know the earlier departures. */
-        if (limit->bucket.full_at.ns == 0) {
-            rate->uncounted_until.ns = max_u64(rate->uncounted_until.ns, rate->last_departure.ns);
-        }
-        if (token_bucket_wait_ns(&limit->bucket, rate_time(bridge, age_ns)) > 0) {
-            age_ns = min_u64(age_ns, instant_between(bridge->started_at, bridge->now.mono));
-            age_ns = min_u64(age_ns, instant_between(rate->uncounted_until, bridge->now.mono));
-        }
-        token_bucket_spend(&limit->bucket, 1, rate_time(bridge, age_ns), UINT64_MAX);
+        token_bucket_spend(&limit->published, 1, publication_time(bridge, age_ns), UINT64_MAX);
+        (void)token_bucket_take(&limit->bucket, bridge->now.mono);
     }
-    rate->last_departure = bridge->now.mono;
 }
 
 enum topic_result

@@ -51,13 +51,15 @@ bool topic_exceeds_size(const struct crossing *crossing);
 uint64_t topic_rate_wait_ns(const struct bridge *bridge, const struct crossing *crossing);
 
 /*
- * Count a kept publication that leaves against its rule's rate, at the time of its publication,
- * `age_ns` ago. So the backlog of a publisher within the limit leaves without a wait. One that
- * exceeded the limit counts no earlier than this process's start and `uncounted_until`. Otherwise
- * each restart and takeover would grant the same time again.
+ * Likewise for a publication that leaves a backlog, and was published `age_ns` ago. It waits only
+ * if it exceeded the rate at that time, so the backlog of a publisher within the limit does not.
  */
-void topic_rate_charge(const struct bridge *bridge, const struct crossing *crossing,
-    uint64_t age_ns, struct kept_rate *rate);
+uint64_t topic_kept_wait_ns(
+    const struct bridge *bridge, const struct crossing *crossing, uint64_t age_ns);
+
+/* Count that publication against the rate, when it first leaves. */
+void topic_charge_kept(
+    const struct bridge *bridge, const struct crossing *crossing, uint64_t age_ns);
 
 /* Judge a reply by the present rule of its request, which went the other way. */
 enum topic_result topic_judge_reply(
