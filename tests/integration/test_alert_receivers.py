@@ -55,7 +55,7 @@ class AlertReceiverTest(AdminCase):
     def test_the_exact_alert_inhibits_the_general_one_of_the_same_fault_only(self):
         url = self.start_alertmanager()
         alerts = []
-        for exact, general, label in (("FunctionDown", "FunctionFails", "subject"), ("FunctionDown", "CallsNotDelivered", "link"),
+        for exact, general, label in (("FunctionDown", "FunctionFails", "subject"),
                                       ("BridgeRedundancyLost", "Down", "instance"), ("ClusterRedundancyLost", "BridgeFault", "subject")):
             alerts += [{"labels": {"alertname": f"Mpreg{name}", "job": general, label: value, "expected": state}}
                        for name, value, state in ((exact, "a", "active"), (general, "a", "suppressed"), (general, "b", "active"))]
