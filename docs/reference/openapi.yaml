@@ -204,7 +204,7 @@ paths:
         - name: side
           in: query
           schema: {type: string, enum: [exported, denied, imported, rejected, local, remote]}
-          description: only this side
+          description: only this side. A bridge takes the first four, and a node the last two
         - {name: search, in: query, schema: {type: string}, description: "a text in the name before or after renaming, ignoring case"}
         - {name: limit, in: query, schema: {type: integer, minimum: 0, maximum: 1000000, default: 10000}, description: the most functions}
         - name: after

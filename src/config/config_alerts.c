@@ -37,13 +37,17 @@ config_condition_name(enum config_condition condition)
 
 /* ---- Keys ---- */
 
+static const struct yaml_choice severities[] = { { .name = "critical" }, { .name = "error" },
+    { .name = "warning" }, { .name = "info" }, { .name = NULL } };
+
 static const char *
 check_severity(const char *text)
 {
-    static const char *const names[] = { "critical", "error", "warning", "info" };
-    return span_is_one_of(span_from_text(text), names, COUNT_OF(names))
-               ? NULL
-               : "is no severity; write critical, error, warning or info";
+    const struct yaml_choice *choice = severities;
+    while (choice->name != NULL && strcmp(choice->name, text) != 0) {
+        choice++;
+    }
+    return choice->name != NULL ? NULL : "is no severity; write critical, error, warning or info";
 }
 
 static const char *
@@ -101,8 +105,8 @@ static const struct yaml_key rule_keys[] = {
     YAML_TEXTS(struct config_alert, functions, function_count, "functions", .or_one = true,
         .max = LIST_COUNT_MAX),
     YAML_DURATION(struct config_alert, for_ns, "for", .fallback = "1m", .max = 24 * 3600 * SEC_NS),
-    YAML_TEXT(
-        struct config_alert, severity, "severity", .fallback = "warning", .check = check_severity),
+    YAML_TEXT(struct config_alert, severity, "severity", .fallback = "warning",
+        .check = check_severity, .choices = severities),
 };
 static const struct yaml_shape rule_shape =
     YAML_SHAPE(struct config_alert, rule_keys, "this rule", .on_reload = YAML_LIVE);

@@ -8,6 +8,9 @@
 
 /* ---- Keys ---- */
 
+const struct yaml_choice config_scopes[] = { { .name = "local" }, { .name = "zone" },
+    { .name = "region" }, { .name = "global" }, { .name = NULL } };
+
 const char *
 config_check_scope(const char *text)
 {
@@ -49,7 +52,7 @@ static const struct yaml_key window_keys[] = {
         .check = check_time, .free_text = true),
     YAML_TEXT(struct config_window, ends_at, "ends_at", .check = check_time, .free_text = true),
     YAML_TEXTS(struct config_window, scopes, scope_count, "export_scopes", .or_one = true,
-        .max = LIST_COUNT_MAX, .check = config_check_scope),
+        .max = LIST_COUNT_MAX, .check = config_check_scope, .choices = config_scopes),
     YAML_CHOICE(
         struct config_window, summaries, window_summaries, "summaries", .fallback = "as_rule"),
 };

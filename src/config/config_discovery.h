@@ -95,6 +95,7 @@ extern const struct yaml_shape config_discovery_shape;
 
 /* A yaml_check: local, zone, region or global. */
 const char *config_check_scope(const char *text);
+extern const struct yaml_choice config_scopes[];
 
 void config_discovery_check(const struct config_discovery *config, struct yaml_errors *errors);
 

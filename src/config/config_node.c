@@ -107,7 +107,8 @@ static const struct yaml_key function_keys[] = {
         .or_one = true, .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label),
     YAML_TEXTS(struct config_function, tags, tag_count, "tags", .or_one = true,
         .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label),
-    YAML_TEXT(struct config_function, scope, "scope", .check = config_check_scope),
+    YAML_TEXT(struct config_function, scope, "scope", .check = config_check_scope,
+        .choices = config_scopes),
     YAML_GROUP(struct config_function, spec, &spec_shape, "spec", .on_reload = YAML_LIVE),
 };
 static const struct yaml_shape function_shape =

@@ -168,6 +168,9 @@ describe_value(const struct manual_config_file *file, const struct yaml_key *key
     case YAML_TYPE_PAIR:
         break;
     }
+    if (key->choices != NULL) {
+        return describe_choice(key->choices);
+    }
     return json_pack("{s:[s,s,s],s:i}", "type", "string", "number", "boolean", "minLength",
         key->may_be_empty ? 0 : 1);
 }

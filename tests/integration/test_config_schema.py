@@ -29,6 +29,8 @@ VALUES = {
     "bridge cluster.region": (["west", 5, True], ["", {}]),
     "bridge log.level": (["debug", "${UNSET:-info}"], ["DEBUG", 1]),
     "bridge alerts": ([False, {"webhook": "http://127.0.0.1:1/"}, {"rules": None}], ["never", {"rules": []}]),
+    "bridge alerts.rules": ([[{"name": "a", "when": "link_down", "severity": "info"}]], [[{"name": "a", "when": "link_down", "severity": "INFO"}]]),
+    "node discovery.summary_export.scope": (["local", "zone", "region", "global"], ["GLOBAL"]),
     "bridge x-anchors": ([{"any": 1}], []),
     "bridge log.x-anchors": ([], [1]),
     "node functions": ([None, [{"name": "f", "exec": "true", "tags": None}],

@@ -114,7 +114,7 @@ struct yaml_key {
     yaml_check check; /* texts; see free_text */
     bool
         free_text; /* a text with a check is a name or a pattern, which yaml_judge_name() judges too; not this one */
-    const struct yaml_choice *choices; /* YAML_TYPE_CHOICE */
+    const struct yaml_choice *choices; /* YAML_TYPE_CHOICE; or all texts that `check` accepts */
     const struct yaml_shape *shape;    /* YAML_TYPE_MAPPING */
     enum yaml_on_reload on_reload; /* see yaml_shape_key(); of a list: of items that come and go */
     bool names_item; /* in a list of mappings: two files mean the same item when these are equal */
