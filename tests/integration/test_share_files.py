@@ -233,7 +233,7 @@ class FilesTest(HostsCase):
         self.assertRegex(self.us.ctl("share eu --export orders.get --files-only"), "stopped by rule 'unshared-orders-get' .*: legal")
         self.edit(WILD.replace("'}", "', version: '>=2.0.0'}"), "unshare eu --export 'orders.*'")
         for _ in range(2):
-            self.assertIn("outside the conditions", self.us.ctl("share eu --export orders.get --files-only"))
+            self.assertRegex(self.us.ctl("share eu --export orders.get --files-only"), "(?s)only if it meets.*outside the conditions")
         self.assertEqual(self.action("orders.get version=1.0.0"), "reject")
         self.assertIn("more will cross once 'unshared-orders' is undone", self.us.ctl("share eu --export 'orders.**' --files-only"))
 

@@ -402,7 +402,12 @@ share_items_print(struct sharing *sharing)
             reason_set(&what, "%s %s%s%s", kind, scope->pattern, is_renamed ? " as " : "",
                 is_renamed ? resulting.text : "");
         }
-        reason_add(&what, "%s", item->is_partial && passes ? ", in part" : "");
+        if (item->is_partial && passes) {
+            bool is_one_name = scope->pattern != NULL && strchr(scope->pattern, '*') == NULL;
+            reason_add(&what, sharing->shares && is_one_name
+                                  ? ", only if it meets the rules' conditions"
+                                  : ", in part");
+        }
         reason_add(&what, "%s", item->lacks_transit ? ", only of our own cluster" : "");
         reason_add(&what, "%s", item->terms.replies ? ", with replies" : "");
         add_time(&what, "kept", item->terms.keep);
