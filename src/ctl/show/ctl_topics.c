@@ -269,14 +269,26 @@ print_sides(const json_t *links, const char *list, const struct ctl_column *colu
     json_decref(rows);
 }
 
-/* A row for each item of the link's list that has books. */
+static bool
+has_stream(const json_t *link, const char *rule_id)
+{
+    CTL_EACH (rule, ctl_at(link, "export.rules")) {
+        if (ctl_is(rule, "rule", rule_id) && json_is_object(ctl_at(rule, "stream"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A row for each item of the list that has books. `suffix` follows the name of a present stream. */
 static void
 add_stream_rows(json_t *rows, const json_t *link, const char *list, const char *suffix)
 {
     CTL_EACH (rule, ctl_at(link, list)) {
         if (json_is_object(ctl_at(rule, "stream"))) {
             json_t *row = json_pack("{s:O*,s:s,s:s+}", "bridge", ctl_at(link, "bridge"), "link",
-                ctl_text(link, "name"), "rule", ctl_text(rule, "rule"), suffix);
+                ctl_text(link, "name"), "rule", ctl_text(rule, "rule"),
+                has_stream(link, ctl_text(rule, "rule")) ? suffix : "");
             (void)json_object_update(row, ctl_at(rule, "stream"));
             (void)json_array_append_new(rows, ctl_keys_watch_copy(row, ctl_at(rule, "stream")));
         }
