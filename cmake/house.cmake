@@ -62,6 +62,9 @@ function(house_add_room room)
         # No traffic passes these rooms, so they are compiled once, and not again for each program.
         if(NOT room MATCHES "^(admin|config|ctl|manual)")
             flags_ipo_code(${name})
+        elseif(MPREG_SANITIZE AND NOT MPREG_FUZZ_COMPARISONS AND NOT room MATCHES "^config")
+            # With sanitizers, -O1 compiles four times as long. The property tests need config's speed.
+            target_compile_options(${name} PRIVATE -O0)
         endif()
     endif()
 endfunction()
