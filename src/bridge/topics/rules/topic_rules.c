@@ -4,6 +4,7 @@
 
 #include "base/minmax.h"
 #include "bridge/topics/rules/provenance.h"
+#include "policy/policy_unshared.h"
 
 #define WARN_PAUSE_NS (10 * SEC_NS)
 
@@ -79,10 +80,18 @@ load_side(struct topic_side *side, const struct policy *section, enum policy_dir
     uint32_t count = section == NULL ? 0 : policy_rule_count(section, direction);
     struct topic_rule *rules = count == 0 ? NULL : arena_take(arena, count * sizeof(*rules));
     bool whole = count == 0 || rules != NULL;
+    bool has_unshare = false;
     side->accepts = side->keeps = side->passes_through = false;
     for (uint32_t i = 0; whole && i < count; i++) {
         struct topic_rule *rule = &rules[i];
         rule->id = arena_copy(arena, policy_rule_id(section, direction, i));
+        rule->use = former_use(side, i, rule->id);
+        has_unshare = has_unshare || span_starts_with(rule->id, SPAN(POLICY_UNSHARED_PREFIX));
+        /* A suspended rule has no subscription and no backlog, like one that rejects. */
+        if (has_unshare && rule->id.data != NULL &&
+            policy_rule_is_suspended(section, direction, i, arena->mem)) {
+            continue;
+        }
         whole = rule->id.data != NULL &&
                 policy_rule_topics(
                     section, direction, i, POLICY_TOPICS_MATCHED, arena, &rule->matched) &&
@@ -90,7 +99,6 @@ load_side(struct topic_side *side, const struct policy *section, enum policy_dir
                     section, direction, i, POLICY_TOPICS_RESULTING, arena, &rule->resulting);
         rule->wanted = rule->matched;
         rule->keep = policy_rule_keep(section, direction, i);
-        rule->use = former_use(side, i, rule->id);
         rule->passes_through = direction == POLICY_EXPORT && policy_rule_passes_through(section, i);
         rule->renames = policy_rule_renames(section, direction, i);
         side->accepts = side->accepts || rule->matched.count > 0;
