@@ -193,13 +193,13 @@ class FilesTest(HostsCase):
     def test_a_missing_variable_is_named_if_the_edit_needs_it(self):
         config = self.folder / "bridge.yaml"
         text = re.sub(r"(?m)^ *(#.*)?\n", "", config.read_text()) + "links:\n"
-        needed = {"bridge", "name", "federation", "admin", "token_file", "links", "peers_dir"}
+        needed = {"bridge", "name", "federation", "admin", "token_file", "links", "peers_dir", "state_dir"}
         for key in re.finditer(r"(?m)^(?=(( *)(\w+):).*\n(?:\2 .*\n)*((?s:.*)))", text):
             with self.subTest(key[3]):
                 self.file.write_text(HEAD + WILD)
                 config.write_text(f"{text[:key.end(1)]} ${{NOPE}}\n{key[4]}")
                 said = self.us.shell("mpregctl unshare eu --export orders.get --yes; echo $?")
-                self.assertRegex(said, r"(?s)NOPE.*\n1\n$" if key[3] in needed else r"(?s)(NOPE.*\n1|Changed.*\n2)\n$")
+                self.assertRegex(said, r"(?s)(NOPE|state_dir has an undefined).*\n1\n$" if key[3] in needed else r"(?s)(NOPE.*\n1|Changed.*\n2)\n$")
 
     def test_share_works_inside_a_wide_unshare(self):
         plain = f"export:\n  rules:\n    - {{id: a, match: {{function: a.b}}, action: accept}}\n    - {STOCK}\n"
@@ -221,6 +221,20 @@ class FilesTest(HostsCase):
         text = WILD.replace("    # O", f"    - {STOCK}\n    - {{id: internal, match: {{tags: {{any: internal}}}}, action: reject}}\n    # O")
         self.edit(self.edit(text, "unshare eu --export '**'"), "share eu --export 'orders.*'")
         self.assertEqual([self.action(name) for name in ("orders.get", "orders.get tags=internal", "stock.count")], ["accept", "reject", "reject"])
+
+    def test_an_exception_does_not_overtake_a_rule_that_rejects_by_reference(self):
+        for names in ("${HELD:-none}", "@held"):
+            rules = f"    - {STOCK}\n    - {{id: held, match: {{function: '{names}'}}, action: reject}}\n    # O"
+            text = self.edit("define: {held: [none]}\n" + WILD.replace("    # O", rules), "unshare eu --export '**'")
+            self.refuse(text, "share eu --export 'orders.*'", "'held'.* rejects by a variable or a definition")
+
+    def test_an_exception_does_not_revive_an_expired_rule(self):
+        text = self.edit(WILD.replace("accept", "accept, valid: {until: 2020-01-01}"), "unshare eu --export '**'")
+        self.refuse(text, "share eu --export 'orders.*'", "rejects it")
+
+    def test_an_exception_does_not_double_the_limit_of_a_rule_in_use(self):
+        text = self.edit(WILD.replace("accept", "accept, limits: {rate: 5/s}"), "unshare eu --export 'orders.g*'")
+        self.refuse(text, "share eu --export orders.get", "cannot be split")
 
     def test_share_undoes_the_unshare_of_an_expired_rule(self):
         text = WILD.replace("accept", "accept, valid: {until: 2020-01-01}")

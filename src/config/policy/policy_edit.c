@@ -343,6 +343,32 @@ has_variable(const struct yaml_node *node)
     return has;
 }
 
+static bool
+has_definition(const struct yaml_node *node)
+{
+    bool has = node->text[0] == '@' && node->text[1] != '@';
+    for (const struct yaml_node *item = node->first; !has && item != NULL; item = item->next) {
+        has = has_definition(item);
+    }
+    return has;
+}
+
+/* Whether the rule's conditions, as written, depend on a variable or a definition. */
+static bool
+has_reference(const struct editing *editing, uint32_t rule)
+{
+    const struct yaml_node *node = node_at(editing, rule);
+    struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    struct yaml_doc *written = yaml_load_text("", yaml_doc_text(node->doc), NULL, &errors);
+    const struct yaml_node *match =
+        written == NULL ? NULL : yaml_find(find_twin(written, node), "match");
+    bool has = written == NULL || (match != NULL && (has_variable(match) || has_definition(match)));
+    yaml_doc_free(written);
+    yaml_errors_destroy(&errors);
+    return has;
+}
+
 /*
  * Insert a copy of a rule at `place`: for the scope and with `prefix`, or whole if that
  * is NULL. Variables and definitions stay as written, so that the copy follows their changes.
@@ -443,15 +469,21 @@ has_terms(const struct editing *editing, uint32_t rule)
 /*
  * Insert a copy of a wider rule at `place`, for the scope alone and with the same conditions.
  * A rule with `limits` is refused, since two rules would together admit twice as much,
- * unless an unshare between the two suspends it.
+ * unless the unshare at `place` suspends all of it.
  */
 static bool
 split_rule(struct editing *editing, uint32_t rule, uint32_t place)
 {
     const struct yaml_node *node = node_at(editing, rule);
     const struct policy_rule_source *source = rule_at(editing, rule);
+    const struct text_list stopped = rule_at(editing, place)->functions;
     struct reason prefix;
-    if (editing->scope.pattern == NULL || (place == rule && yaml_find(node, "limits") != NULL) ||
+    bool is_suspended =
+        place != rule && (source->functions.count > 0 || includes(editing, stopped, SPAN("**")));
+    for (uint32_t i = 0; is_suspended && i < source->functions.count; i++) {
+        is_suspended = includes(editing, stopped, source->functions.items[i]);
+    }
+    if (editing->scope.pattern == NULL || (!is_suspended && yaml_find(node, "limits") != NULL) ||
         source->set_function_id.size > 0 || !policy_draft_find_prefix(source, &prefix) ||
         !includes(editing, source->functions, span_from_text(editing->scope.pattern))) {
         return refuse_for_rule(editing, rule,
@@ -673,13 +705,20 @@ add_exception(struct editing *editing, uint32_t place, bool may_add)
                       !includes(editing, rule->functions, span_from_text(editing->scope.pattern))) {
             return true; /* explain_rest() names the unshare to undo */
         }
+        if (!decides[i] && rule->action == POLICY_REJECT && has_reference(editing, i)) {
+            return refuse_for_rule(editing, i,
+                "rejects by a variable or a definition, which an exception above it would get "
+                "around; undo the wider unshare, or edit the policy");
+        }
     }
     note_lifted(editing, place);
     /* The conditions of a rule for the whole scope hold for the exception too. */
+    const struct policy_scope own = local_scope(editing);
     may_add = may_add && local[end];
     for (uint32_t i = 0; may_add && i < end; i++) {
         const struct policy_rule_source *rule = rule_at(editing, i);
-        may_add = !local[i] || rule->action != POLICY_ACCEPT ||
+        may_add = rule->action != POLICY_ACCEPT ||
+                  !policy_scope_meets(&own, editing->edit->loaded, i, editing->edit->mem) ||
                   !includes(editing, rule->functions, span_from_text(editing->scope.pattern));
     }
     const uint32_t count = rule_count(editing);

@@ -26,6 +26,12 @@ ctl_in_use_at_start(const struct config_bridge *config, const json_t *links, str
     struct reason *waiting)
 {
     struct state_db db = { .directory = config->state_dir };
+    const struct yaml_node *written = yaml_find(yaml_doc_root(config->doc), "state_dir");
+    if (written != NULL && written->faulty) {
+        reason_set(why, "state_dir has an undefined variable, so a rollback on the stopped bridge "
+                        "cannot be ruled out; set that variable, or add --files-only");
+        return false;
+    }
     if (db.directory == NULL || !state_db_exists(&db)) {
         return true;
     }
