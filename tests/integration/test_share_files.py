@@ -188,7 +188,7 @@ class FilesTest(HostsCase):
             self.us.environment = {}
             self.assertEqual([self.action(f"orders.get function_id={name} version={major}.0.0") for name, major in ("a2", "b2", "a1")], ["accept", "reject", "reject"])
         for value in ("'orders.*'", "accept"):
-            self.refuse(WILD.replace(value, "'${V:-%s}'" % value.strip("'")), "share eu --export orders.get --cache 5s", "has a variable")
+            self.refuse(WILD.replace(value, "'${V:-" + value.strip("'") + "}'"), "share eu --export orders.get --cache 5s", "has a variable")
 
     def test_a_missing_variable_is_named_if_the_edit_needs_it(self):
         config = self.folder / "bridge.yaml"
