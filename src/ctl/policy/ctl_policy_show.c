@@ -105,7 +105,7 @@ show_one_bridge(struct ctl *ctl, void *owner)
 {
     (void)owner;
     json_t *answer = ctl_get(ctl, "/v1/policy", NULL);
-    if (answer == NULL || json_object_get(answer, "error") != NULL || !add_rules(ctl, answer) ||
+    if (answer == NULL || ctl_at(answer, "error") != NULL || !add_rules(ctl, answer) ||
         json_object_get(json_array_get(ctl_at(answer, "links"), 0), "error") != NULL) {
         json_decref(answer);
         return NULL;

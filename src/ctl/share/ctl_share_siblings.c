@@ -26,7 +26,7 @@ share_fetch_policy(struct sharing *sharing, const struct ctl *bridge, const char
     struct yaml_errors errors;
     json_t *answer = ctl_get(bridge, "/v1/policy/source", ctl_path("link=%s", link).text);
     const struct policy_yaml_sent sent =
-        policy_source_json_read(json_object_get(answer, "source"), link, parts);
+        policy_source_json_read(ctl_at(answer, "source"), link, parts);
     yaml_errors_init(&errors);
     struct policy_yaml *loaded =
         sent.text.size == 0 ? NULL
