@@ -176,7 +176,7 @@ class BackTo6Test(GoingBackCase):
     def test_a_list_in_purge_on_must_leave_the_files_and_the_applied_policy(self) -> None:
         text = APPLIED.replace("action: accept", "cache: {for: 1m, purge_on: [a.b]}, action: accept")
         self.start()
-        self.apply(text)
+        self.apply(text.replace("[a.b]", "[a.b, a.c]"))
         self.world.write(POLICY, text)
         self.assertIn("purge_on", self.refusal())
         self.world.write(POLICY, text.replace("[a.b]", "a.b"))
