@@ -267,6 +267,8 @@ is_forbidden_on_host(const struct tls_chain *chain)
     bool is_ready = context != NULL &&
                     SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1 &&
                     SSL_CTX_use_cert_and_key(context, chain->leaf, chain->key, NULL, 1) == 1;
+    /* The group is not in question, and a host may prefer one that is far slower. */
+    is_ready = is_ready && SSL_CTX_set1_groups(context, (int[]){ NID_X9_62_prime256v1 }, 1) == 1;
     SSL *client = is_ready ? SSL_new(context) : NULL;
     SSL *server = is_ready ? SSL_new(context) : NULL;
     bool is_forbidden = false;
