@@ -163,6 +163,13 @@ function(flags_ipo_quick_link target)
     endif()
 endfunction()
 
+# Code in which the sanitized tests spend little time. With sanitizers, -O1 compiles three times as long as -O0.
+function(flags_cold_code target)
+    if(MPREG_SANITIZE AND NOT MPREG_FUZZ_COMPARISONS)
+        target_compile_options(${target} PRIVATE -O0)
+    endif()
+endfunction()
+
 # The layers that touch the system, and the programs.
 function(flags_system_code target)
     target_compile_definitions(${target} PRIVATE _GNU_SOURCE)

@@ -1,6 +1,7 @@
 #!/bin/bash
 # check_tidy.sh [FILE…] - clang-tidy over the C files given, or over all that were added or changed since $since.
 # CHANGED_SINCE=COMMIT replaces that commit. A file is skipped if only its path, its includes or its include guard have changed.
+# TIDY_CHECKS is appended to the checks of .clang-tidy.
 #
 # A clean verdict is cached in the user's cache folder, for any clone, by the preprocessed source, the flags, the
 # configuration and the version of clang-tidy. Exit 77: no files are given and the history is missing.
@@ -8,7 +9,7 @@ set -u -o pipefail
 cd "$(dirname "$0")/.." || exit 1
 since=fad1fe07 # the last release
 since=${CHANGED_SINCE:-$since}
-# The analyzer's default of 225,000 steps for each function takes six times as long, which CI cannot afford.
+# The analyzer's default of 225,000 steps for each function takes six times as long.
 flags=(-xc -std=c17 -D_GNU_SOURCE -Isrc -I. -Ibuild/tidy -Xclang -analyzer-config -Xclang max-nodes=30000)
 cache=${XDG_CACHE_HOME:-${HOME:-$PWD/build}/.cache}/mpreg-bridge/tidy
 
@@ -17,7 +18,7 @@ check_file() {
     # Comments and macro definitions stay in: checks read both.
     key=$({ echo "$TIDY_SETTINGS"; clang -E -C -dD "${flags[@]}" "$1" 2>/dev/null; } | sha256sum | cut -d' ' -f1) || key=
     if [ -z "$key" ] || [ ! -e "$cache/$key" ]; then
-        if ! output=$(clang-tidy --quiet "$1" -- "${flags[@]}" 2>/dev/null); then
+        if ! output=$(clang-tidy --quiet --checks="${TIDY_CHECKS:-}" "$1" -- "${flags[@]}" 2>/dev/null); then
             grep ': error: ' <<<"$output" || echo "$1: clang-tidy failed"
             return 1
         fi
@@ -53,7 +54,7 @@ fi
 mkdir -p "$cache" build/tidy/base
 sed 's/@[A-Za-z_]*@//g' cmake/build_info.h.in >build/tidy/base/build_info.h
 find "$cache" -type f -mtime +30 -delete
-TIDY_SETTINGS=$(clang-tidy --version | grep version && echo "${flags[*]}" &&
+TIDY_SETTINGS=$(clang-tidy --version | grep version && echo "${flags[*]} ${TIDY_CHECKS:-}" &&
     find .clang-tidy tests -maxdepth 1 -name .clang-tidy -exec grep -hv '^#' {} +) || exit 1
 export TIDY_SETTINGS
 
