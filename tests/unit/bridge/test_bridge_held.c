@@ -132,6 +132,17 @@ TEST(call_is_sent_when_its_node_is_up)
     ck_assert_uint_eq(link_stats().counters.calls_held, 1);
 }
 
+TEST(sent_call_is_left_alone_when_another_node_comes_up)
+{
+    open_waiting();
+    struct rig_peer *other = tell_of("ws://other:1", "other");
+    call_away(7);
+    rig_peer_arrive(&rig, absent);
+    rig_peer_arrive(&rig, other);
+    rig_pass(&rig, SEC_NS);
+    answer(absent, 7);
+}
+
 TEST(call_of_a_node_that_was_just_lost_waits_for_its_return)
 {
     open_waiting();

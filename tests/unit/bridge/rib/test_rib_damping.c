@@ -134,6 +134,16 @@ TEST(function_that_flaps_is_held_back_and_comes_again_by_itself)
     ck_assert_uint_eq(rib_counts(rig.rib)->offers_made, 1);
 }
 
+TEST(other_settings_release_a_damped_function_at_once)
+{
+    open_with(damping, 0);
+    flap(1, "f", 3);
+    ck_assert(is_damped(come(1, "f")));
+    rib_reconfigure(rig.rib, &damping, SEC_NS, 0);
+    pass(0);
+    ck_assert_int_eq(find(1)->state, RIB_IMPORT_CANDIDATE);
+}
+
 TEST(change_is_half_a_flap_and_does_not_reset_the_penalty)
 {
     open_with(damping, 0);
