@@ -6,7 +6,7 @@
 # humans are formatted in base/reason.c. base/sha256.c calls OpenSSL's digest, which does no I/O.
 set -eu
 cd "$(dirname "$0")/.."
-anyone='memcpy memmove memset memcmp memchr strlen check_failed __stack_chk_fail _GLOBAL_OFFSET_TABLE_'
+anyone='memcpy memmove memset memcmp memchr strlen check_failed __stack_chk_fail __cpu_model _GLOBAL_OFFSET_TABLE_'
 mem='malloc calloc realloc free'
 
 if [ $# -eq 0 ]; then

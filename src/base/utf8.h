@@ -56,14 +56,10 @@ utf8_size(struct span text)
     return text.size == 0 ? 0 : utf8_sequence_size(text, 0);
 }
 
-static inline bool
-utf8_valid(struct span text)
-{
-    for (size_t size = utf8_size(text); size > 0; size = utf8_size(text)) {
-        text = span_after(text, size);
-    }
-    return text.size == 0;
-}
+bool utf8_valid(struct span text);
+
+/* The same without AVX2. */
+bool utf8_valid_portable(struct span text);
 
 /* The code point of the well-formed character that `text` begins with. */
 static inline uint32_t

@@ -8,6 +8,7 @@ is of the transport.
 """
 import functools
 import json
+import os
 import random
 import re
 import socket
@@ -15,7 +16,10 @@ import sys
 import uuid
 from pathlib import Path
 
-RECORDS = Path(__file__).resolve().parents[2] / "build/bench/orders.json"
+FOLDER = Path(__file__).resolve().parents[2] / "build/bench"
+# The letters of each language, and what stands between its words. ASCII has orders, and the others have reviews, which are mostly text.
+LANGUAGES = {"ascii": ("etaoinshrdlucmfw", " "), "japanese": ("".join(map(chr, [*range(0x3042, 0x3094), *range(0x4e00, 0x4e50)])), ""),
+             "russian": ("".join(map(chr, range(0x430, 0x450))), " ")}
 WANT = re.compile(rb"want (\d+)")
 CALL_ID = re.compile(rb'"id":\s*("[^"]*"|\d+)')
 
@@ -32,19 +36,27 @@ def order(chance: random.Random, words: list[str]) -> str:
         "gift": number(10) == 0, "note": " ".join(chance.choices(words, k=number(9)))}, separators=(",", ":"))
 
 
+def review(chance: random.Random, words: list[str], space: str) -> str:
+    return json.dumps({"order_id": chance.randrange(10_000_000), "title": space.join(chance.choices(words, k=chance.randint(1, 5))),
+                       "text": space.join(chance.choices(words, k=chance.randint(5, 60)))}, separators=(",", ":"), ensure_ascii=False)
+
+
 @functools.cache
-def all_records() -> bytes:
-    if not RECORDS.exists():
+def all_records(language: str = "") -> bytes:
+    language = language or os.environ.get("BENCH_LANGUAGE", "ascii")
+    file, (letters, space) = FOLDER / f"records-{language}.json", LANGUAGES[language]
+    if not file.exists():
         chance = random.Random(1)
-        words = ["".join(chance.choices("etaoinshrdlucmfw", k=chance.randint(3, 9))) for _ in range(3000)]
-        RECORDS.write_text("".join("," + order(chance, words) for _ in range(40000)))
-    return RECORDS.read_bytes()
+        words = ["".join(chance.choices(letters, k=chance.randint(3, 9))) for _ in range(3000)]
+        file.write_text("".join("," + (order(chance, words) if language == "ascii" else review(chance, words, space)) for _ in range(40000)),
+                        encoding="utf-8")
+    return file.read_bytes()
 
 
-def records(size: int) -> bytes:
+def records(size: int, language: str = "") -> bytes:
     """A JSON array of about this size."""
-    text, boundary = all_records(), b',{"order_id"'
-    begin = text.index(boundary, random.randrange(len(text) - size - 2000))
+    text, boundary = all_records(language), b',{"order_id"'
+    begin = text.index(boundary, random.randrange(len(text) - size - 4000))
     return b"[%b]" % text[begin + 1:text.index(boundary, begin + size)]
 
 

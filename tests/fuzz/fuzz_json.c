@@ -13,7 +13,9 @@
 
 #include <jansson.h>
 
+#include "base/utf8.h"
 #include "core/json/json_scan.h"
+#include "core/json/json_text.h"
 #include "core/json/json_write.h"
 #include "tests/support/check_failed.h"
 
@@ -306,6 +308,17 @@ check_against_jansson(struct bench *bench, struct span text, const struct json_d
     json_decref(root);
 }
 
+static void
+check_vectors_against_portable_code(struct span text)
+{
+    CHECK(utf8_valid(text) == utf8_valid_portable(text));
+    for (size_t at = 0; at < text.size; at++) {
+        const uint8_t *stop = json_text_end(&text.data[at], &text.data[text.size]);
+        CHECK(stop == json_text_end_portable(&text.data[at], &text.data[text.size]));
+        at = (size_t)(stop - text.data);
+    }
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -332,6 +345,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_opaque(&bench, text, &doc, &error);
     check_salvage(&bench, text, result);
     check_cap(text, result);
+    check_vectors_against_portable_code(text);
     check_against_jansson(&bench, text, &doc, &error);
     for (uint32_t i = 0; i < doc.count; i++) {
         if (json_kind_of(&doc, i) == JSON_KIND_STRING) {

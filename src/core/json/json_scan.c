@@ -9,10 +9,10 @@
 #include "core/json/json_scan.h"
 
 #include "base/ascii.h"
-#include "base/utf8.h"
 #include "core/json/json_escape.h"
 #include "core/json/json_plain.h"
 #include "core/json/json_skip.h"
+#include "core/json/json_text.h"
 
 #define FAILED SIZE_MAX
 
@@ -155,7 +155,9 @@ scan_string(struct scan *scan, size_t at, bool *escaped)
         uint32_t character;
         bool escape = byte == '\\';
         size_t size =
-            escape ? json_escape_read(text, at, &character) : utf8_sequence_size(text, at);
+            escape
+                ? json_escape_read(text, at, &character)
+                : (size_t)(json_text_end(&text.data[at], &text.data[text.size]) - &text.data[at]);
         if (size == 0) {
             return fail(scan, escape ? JSON_BAD_ESCAPE : JSON_BAD_UTF8, at);
         }

@@ -6,10 +6,10 @@
  */
 #include "core/json/json_skip.h"
 
-#include "base/utf8.h"
 #include "core/json/json_escape.h"
 #include "core/json/json_plain.h"
 #include "core/json/json_scan.h"
+#include "core/json/json_text.h"
 
 #define NONE_OPEN UINT64_C(1)
 
@@ -50,15 +50,14 @@ skip_mark(const uint8_t **at, const uint8_t *end, uint8_t byte)
 __attribute__((noinline)) static const uint8_t *
 skip_string_rest(const uint8_t *at, const uint8_t *end)
 {
-    while (peek(at, end) >= 0x20 && *at != '"') {
-        struct span rest = span_from(at, (size_t)(end - at));
+    for (at = json_text_end(at, end); peek(at, end) == '\\';) {
         uint32_t character;
-        size_t size =
-            *at == '\\' ? json_escape_read(rest, 0, &character) : utf8_sequence_size(rest, 0);
+        size_t size = json_escape_read(span_from(at, (size_t)(end - at)), 0, &character);
         if (size == 0) {
             return NULL;
         }
-        at = json_plain_end(at + size, end);
+        at += size;
+        at = peek(at, end) == '\\' ? at : json_text_end(at, end);
     }
     return peek(at, end) == '"' ? at + 1 : NULL;
 }
@@ -72,8 +71,11 @@ skip_string(const uint8_t *at, const uint8_t *end)
         if (LIKELY(*at == '"')) {
             return at + 1;
         }
+        if (*at >= 0x80) {
+            return skip_string_rest(at, end);
+        }
     }
-    at = json_plain_long_end(at, end);
+    at = json_plain_end(at, end);
     return LIKELY(peek(at, end) == '"') ? at + 1 : skip_string_rest(at, end);
 }
 
@@ -161,9 +163,25 @@ closer_of(uint64_t open)
     return (open & 1) != 0 ? '}' : ']';
 }
 
+/*
+ * A short key in snake case is read byte by byte. Records repeat their keys, so the processor
+ * predicts where this one ends, and need not wait for the result of a vector comparison.
+ */
 static ALWAYS_INLINE const uint8_t *
 skip_key(const uint8_t *at, const uint8_t *end)
 {
+    if (LIKELY((size_t)(end - at) >= JSON_BLOCK_SIZE + 2 && *at == '"')) {
+#pragma GCC unroll 16
+        for (size_t i = 1; i <= JSON_BLOCK_SIZE; i++) {
+            if ((int8_t)at[i] >= '_') {
+                continue;
+            }
+            if (LIKELY(memcmp(&at[i], "\":", 2) == 0)) {
+                return at + i + 2;
+            }
+            break;
+        }
+    }
     at = skip_mark(&at, end, '"') ? skip_string(at, end) : NULL;
     return at != NULL && skip_mark(&at, end, ':') ? at : NULL;
 }

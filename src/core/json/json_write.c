@@ -8,8 +8,8 @@
 
 #include "base/ascii.h"
 #include "base/check.h"
-#include "base/utf8.h"
 #include "core/json/json_plain.h"
+#include "core/json/json_text.h"
 
 #define SECOND_NS    UINT64_C(1000000000)
 #define EIGHT_DIGITS 100000000u
@@ -69,12 +69,10 @@ json_end_array(struct json_writer *writer)
 static size_t
 plain_size(struct span text, size_t at)
 {
-    size_t end = at;
-    for (size_t size = 1; size > 0; end += size) {
-        end = (size_t)(json_plain_end(&text.data[end], &text.data[text.size]) - text.data);
-        size = end < text.size && text.data[end] >= 0x80 ? utf8_sequence_size(text, end) : 0;
-    }
-    return end - at;
+    const uint8_t *end = &text.data[text.size];
+    const uint8_t *stop = json_plain_end(&text.data[at], end);
+    return (
+        size_t)((stop < end && *stop >= 0x80 ? json_text_end(stop, end) : stop) - &text.data[at]);
 }
 
 /* One byte that may not stand as it is. */
