@@ -117,6 +117,7 @@ struct caller {
         by_id; /* number 0: not indexed. A further caller from the cluster has its ticket here */
     struct identity *exported_as; /* the function as the far side knows it; held, or NULL */
     struct call_limit *limit;     /* of the export rule; held, or NULL */
+    struct call_limit *overrun;   /* replaces `limit` if the session ends while a server runs it */
     uint64_t rule_timeout_ns;     /* not 0: the deadline is that rule's */
     bool is_gone; /* it gets no answer. It stays as the only caller of a function that still runs */
     bool sampled; /* it asks for a trace */

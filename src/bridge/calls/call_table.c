@@ -119,6 +119,9 @@ release_caller(struct call_table *table, struct caller *caller)
     }
     identity_release(caller->exported_as);
     call_limit_release(caller->limit);
+    if (caller->overrun != NULL) {
+        call_limit_end_overrun(caller->overrun);
+    }
     if (caller != &caller->call->first) {
         discharge(table, caller->account);
         mem_give(table->mem, caller, sizeof(*caller));

@@ -343,6 +343,30 @@ inbound_from_link(struct bridge *bridge, struct session *session, const struct l
     dispatch_call(bridge, call);
 }
 
+static bool
+is_at_server(const struct call *call)
+{
+    return call->state == CALL_AT_NODE && call->out.runs_on;
+}
+
+void *
+inbound_overrun_begins(void *owner, uint64_t ticket)
+{
+    struct bridge *bridge = owner;
+    const struct call *call = call_table_find(&bridge->calls, ticket);
+    if (call == NULL || !is_at_server(call)) {
+        return NULL;
+    }
+    const struct caller *caller = call_caller(call);
+    return call_limit_begin_overrun(caller->limit != NULL ? caller->limit : caller->overrun);
+}
+
+void
+inbound_overrun_ends(void *context)
+{
+    call_limit_end_overrun(context);
+}
+
 /* The call goes on for its other callers, or for nobody if it `outlives` the last one; else it ends by `code`. */
 static void
 lose_caller(struct bridge *bridge, struct caller *caller, bool outlives, enum call_code code)
@@ -363,8 +387,7 @@ inbound_cancel(struct bridge *bridge, struct session *session, uint64_t call_id)
     if (caller != NULL) {
         const struct call *call = caller->call;
         session->counters.calls_cancelled++;
-        lose_caller(
-            bridge, caller, call->state == CALL_AT_NODE && call->out.runs_on, CALL_TIMED_OUT);
+        lose_caller(bridge, caller, is_at_server(call), CALL_TIMED_OUT);
     }
 }
 
@@ -392,6 +415,9 @@ inbound_callers_lost(struct bridge *bridge, struct call *call, const struct sess
     LIST_EACH (struct caller, caller, &call->callers, in_call) {
         if (caller->session == session->id) {
             bool is_last = call_has_one_caller(call);
+            if (caller->limit != NULL && is_at_server(call)) {
+                caller->overrun = call_limit_begin_overrun(caller->limit);
+            }
             call_limit_release(caller->limit);
             caller->limit = NULL;
             caller->rule_timeout_ns = 0;

@@ -10,6 +10,10 @@ void inbound_from_cluster(
     void *owner, const struct member_incoming *incoming, struct member_back *back);
 void inbound_cancelled(void *owner, uint64_t ticket);
 
+/* For member_events: a call keeps its slot of the export rule while its server still runs it. */
+void *inbound_overrun_begins(void *owner, uint64_t ticket);
+void inbound_overrun_ends(void *context);
+
 /* A CALL frame. The export rule admits it, or the far side hears why not. */
 void inbound_from_link(
     struct bridge *bridge, struct session *session, const struct link_call *message);

@@ -48,6 +48,14 @@ add(struct call_limits *limits, const struct call_rule *rule)
 }
 
 static void
+free_if_unused(struct call_limit *limit)
+{
+    if (limit->forgotten && limit->in_flight == 0 && limit->overruns == 0) {
+        mem_give(limit->mem, limit, sizeof(*limit) + limit->rule_id.size);
+    }
+}
+
+static void
 forget(struct call_limits *limits, struct call_limit *limit)
 {
     const struct call_rule rule = { .direction = limit->direction, .id = limit->rule_id };
@@ -55,9 +63,7 @@ forget(struct call_limits *limits, struct call_limit *limit)
     CHECK(removed == limit);
     list_remove(&limit->in_list);
     limit->forgotten = true;
-    if (limit->in_flight == 0) {
-        mem_give(limit->mem, limit, sizeof(*limit) + limit->rule_id.size);
-    }
+    free_if_unused(limit);
 }
 
 /* All that no policy from `generation` on has. */
@@ -193,9 +199,25 @@ call_limit_release(struct call_limit *limit)
     }
     CHECK(limit->in_flight > 0);
     limit->in_flight--;
-    if (limit->forgotten && limit->in_flight == 0) {
-        mem_give(limit->mem, limit, sizeof(*limit) + limit->rule_id.size);
+    free_if_unused(limit);
+}
+
+struct call_limit *
+call_limit_begin_overrun(struct call_limit *limit)
+{
+    if (limit == NULL || limit->limits.in_flight == 0) {
+        return NULL;
     }
+    limit->overruns++;
+    return limit;
+}
+
+void
+call_limit_end_overrun(struct call_limit *limit)
+{
+    CHECK(limit->overruns > 0);
+    limit->overruns--;
+    free_if_unused(limit);
 }
 
 struct instant
@@ -313,6 +335,9 @@ call_limit_explain(struct buf *out, const struct call_limit *limit, enum call_li
             out, allowed->in_flight == 1
                      ? " call at once, and it is under way; try again when it has ended"
                      : " calls at once, and they are under way; try again when one has ended");
+        if (limit->overruns > 0) {
+            buf_add_text(out, ". Calls that have timed out count until their server answers");
+        }
         break;
     case CALL_LIMIT_ARGS:
         write_sizes(out, "the arguments have ", amount, allowed->args_size);

@@ -44,6 +44,7 @@ struct call_limit {
     struct span rule_id; /* behind the struct */
     struct policy_call_limits limits;
     uint64_t in_flight;
+    uint64_t overruns;                        /* calls without a caller that a server still runs */
     uint64_t counts[CALL_LIMIT_RESULT_COUNT]; /* [CALL_LIMIT_OK]: admitted */
     uint32_t generation;                      /* of the newest policy that has the rule */
     bool forgotten;                           /* nobody finds it any more; it waits for its calls */
@@ -105,7 +106,7 @@ static inline bool
 call_limit_is_full(const struct call_limit *limit)
 {
     return limit != NULL && limit->limits.in_flight > 0 &&
-           limit->in_flight >= limit->limits.in_flight;
+           limit->in_flight + limit->overruns >= limit->limits.in_flight;
 }
 
 /* Hold the state for a call that needs no room in it. Returns `limit`, which may be NULL. */
@@ -120,6 +121,13 @@ call_limit_hold(struct call_limit *limit)
 
 /* The end of a call that was admitted, whatever it is. NULL is allowed. */
 void call_limit_release(struct call_limit *limit);
+
+/*
+ * Occupy a slot of `in_flight` until call_limit_end_overrun(), which may come after
+ * call_limits_destroy(). Returns `limit`; or NULL, if that is NULL or has no such limit.
+ */
+MUST_CHECK struct call_limit *call_limit_begin_overrun(struct call_limit *limit);
+void call_limit_end_overrun(struct call_limit *limit);
 
 /* While the call is under way; with NULL nothing is limited. */
 

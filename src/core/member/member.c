@@ -67,6 +67,7 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
     member->ids = prng_split(prng);
     member->jitter = prng_split(prng);
     calls_init(&member->calls, mem, hash_key, &member->ids);
+    overruns_init(&member->overruns, mem);
     pool_init(&member->backs, mem, sizeof(struct member_back) + BACK_TEXTS_USUAL);
     json_tape_init(&member->tape, mem);
     buf_init(&member->out, mem, MEMBER_COMPOSE_MAX);
@@ -102,6 +103,7 @@ member_free(struct member *member)
     member_free_deferred(member);
     pool_destroy(&member->backs);
     arena_destroy(&member->unavailable_memory);
+    overruns_expire(member, INSTANT_NEVER);
     calls_destroy(&member->calls);
     identified_dial_free_all(member);
     seeds_set(&member->seeds, mem, &(struct text_list){ 0 }, SPAN_NONE, member->started_at);
@@ -184,6 +186,7 @@ statuses_due(struct member *member)
     member->status_changed = false;
     identified_dial_sweep(member);
     server_pool_sweep(member);
+    overruns_expire(member, member->now->mono);
     feeds_sweep(member);
     member_watch_silence(member);
     member_sync_roster(member);

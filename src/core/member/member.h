@@ -156,6 +156,13 @@ struct member_events {
     void (*cancelled)(void *owner, uint64_t ticket);
     /* The called node has moved the deadline of a member_call. If left empty, deadlines never move. */
     void (*extended)(void *owner, uint64_t ticket, struct instant deadline);
+    /*
+     * A member_call that was sent times out or is abandoned. Unless the result is NULL, it is passed
+     * to `overrun_ends` once: at the late answer, at the loss of the connection, after 5 minutes,
+     * or in member_free(). Neither may call the member. Both may be left empty.
+     */
+    void *(*overrun_begins)(void *owner, uint64_t ticket);
+    void (*overrun_ends)(void *context);
     /* A connection that had asked is gone. */
     void (*client_gone)(void *owner, struct conn_id conn);
     /* A node can be called since now, or since now it cannot: member_connected(). May be left empty. */

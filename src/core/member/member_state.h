@@ -7,6 +7,7 @@
 
 #include "core/limits.h"
 #include "core/member/calls/calls.h"
+#include "core/member/calls/overruns.h"
 #include "core/member/calls/server_pool.h"
 #include "core/member/gossip/foreign_clusters.h"
 #include "core/member/gossip/member_offers.h"
@@ -71,6 +72,7 @@ struct member {
     struct foreign_clusters foreign_clusters;
     struct pool backs; /* of struct member_back */
     struct calls calls;
+    struct overruns overruns;
     struct seen *seen;
     struct skipped skipped;
     struct json_tape tape;

@@ -482,6 +482,32 @@ TEST_LOOP(call_in_is_under_way_until_it_ends_and_no_longer, 0, COUNT_OF(far_end_
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.from_link.in_flight, 0);
 }
 
+enum { LATE_ANSWER, SERVER_LOST, NO_ANSWER, BRIDGE_FREED, OVERRUN_END_COUNT };
+
+TEST_LOOP(call_without_a_caller_keeps_its_slot_while_its_server_runs_it, 0, 2 * OVERRUN_END_COUNT)
+{
+    uint32_t far = open_with_limits(one_at_once);
+    far_calls(far, &plain_call);
+    const struct fabric_request call = *rig_peer_called(&rig, node);
+    if (_i % 2 == 0) {
+        rig_disconnect(&rig, far, SPAN("reset"));
+    }
+    rig_pass(&rig, 5 * SEC_NS);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.from_link.in_flight, 0);
+    ck_assert(call_limit_is_full(out_limit()));
+    if (_i / 2 == LATE_ANSWER) {
+        rig_peer_answer(&rig, node, &call, true, SPAN("1"));
+    } else if (_i / 2 == SERVER_LOST) {
+        far_ends_with_the_node(far);
+    }
+    for (uint32_t second = 0; _i / 2 == NO_ANSWER && second < 310; second += 5) {
+        ck_assert(second > 290 || call_limit_is_full(out_limit()));
+        rig_peer_status(&rig, node);
+        rig_pass(&rig, 5 * SEC_NS);
+    }
+    ck_assert(call_limit_is_full(out_limit()) == (_i / 2 == BRIDGE_FREED));
+}
+
 static const struct never_case {
     const char *name;
     const char *args;

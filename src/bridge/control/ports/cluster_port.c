@@ -439,6 +439,8 @@ cluster_port_events(struct bridge *bridge)
         .answered = answered,
         .cancelled = inbound_cancelled,
         .extended = retry_take_extension,
+        .overrun_begins = inbound_overrun_begins,
+        .overrun_ends = inbound_overrun_ends,
         .client_gone = client_gone,
         .reached = reached,
         .workers_changed = reconsider_functions,

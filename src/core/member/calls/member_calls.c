@@ -332,6 +332,7 @@ member_abandon(struct member *member, uint64_t ticket)
         };
         member_send_notice(member, call->conn, SPAN(FABRIC_TOPIC_CANCEL), &notice);
     }
+    overruns_add(member, call);
     forget_call(member, call, member->now->mono);
 }
 
@@ -422,6 +423,7 @@ member_take_response(
     if (call == NULL) {
         uint64_t ticket;
         if (calls_read_ticket(&member->calls, response->request_id, &ticket)) {
+            overruns_note_answer(member, ticket);
             admission_note_late_answer(
                 &member->admission, ticket, response->success, member->now->mono);
         }
@@ -456,6 +458,7 @@ member_calls_due(struct member *member)
             server_pool_report_full(member, call->queued);
             end_call(member, call, MEMBER_FAILED, SPAN(MEMBER_ERROR_POOL_FULL));
         } else {
+            overruns_add(member, call);
             end_call(member, call, MEMBER_TIMED_OUT, SPAN_NONE);
         }
     }
@@ -478,6 +481,7 @@ member_calls_lost(struct member *member, struct conn_id conn)
 {
     struct list gathered;
     list_init(&gathered);
+    overruns_note_closed(member, conn);
     calls_gather(&member->calls, conn, &gathered);
     while (!list_empty(&gathered)) {
         struct waiting_call *call = CONTAINER_OF(gathered.next, struct waiting_call, gathered);
