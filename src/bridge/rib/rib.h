@@ -115,7 +115,7 @@ struct rib_import {
     uint8_t
         retries;  /* CANDIDATE: how often a call may go again although it may have been executed */
     bool asked;   /* its rules, or their default */
-    bool blocked; /* REJECTED without asking a rule: more came than import.limits allows */
+    bool blocked; /* REJECTED, since the rules accept more than import.limits allows */
     uint8_t counter;         /* private; REJECTED: of those like it */
     bool is_missed;          /* private; REJECTED: see rib_report_missed() */
     struct span rule_reason; /* REJECTED by a rule: its text for people, or empty */

@@ -143,6 +143,20 @@ judge(struct rib *rib, uint32_t session, const struct link_route *route,
     return reason;
 }
 
+/* Only functions that the rules accept count for a blocking limit, so the others displace none. */
+static bool
+needs_slot(struct rib *rib, uint32_t session, const struct advertisement *in)
+{
+    uint32_t link = session_id_link(session);
+    enum prune_reason reason;
+    struct policy_verdict verdict;
+    if (is_refused_anyway(rib, link, in, &reason) || is_too_long(rib, link, in)) {
+        return false;
+    }
+    (void)rib_judge(rib, link, POLICY_IMPORT, in, &verdict);
+    return verdict.action == POLICY_ACCEPT;
+}
+
 static void
 note_verdict(const struct rib *rib, struct rib_import *import, const struct policy_verdict *verdict)
 {
@@ -336,7 +350,7 @@ settle_import(struct rib *rib, struct rib_import *import, const struct policy_ve
     rib_note_lifetime(rib, import);
 }
 
-/* It is one too many: no rule is asked. */
+/* It is one too many, and waits for a slot. */
 static void
 block(struct rib *rib, struct rib_import *import, enum policy_limit_kind kind)
 {
@@ -466,7 +480,8 @@ learn(struct rib *rib, uint32_t session, const struct link_route *route, struct 
     struct policy_verdict verdict = { .rule = POLICY_NO_RULE };
     enum prune_reason reason = PRUNE_LIMIT_EXCEEDED;
     enum policy_limit_kind kind;
-    bool fits = rib_limit_has_room(rib, session, route, known, &kind);
+    bool fits = rib_limit_has_room(rib, session, route, known, &kind) ||
+                !needs_slot(rib, session, &route->advertisement);
     if (fits) {
         reason = judge(rib, session, route, &verdict);
     }
@@ -581,7 +596,7 @@ block_twins(
     RIB_EACH_SESSION (rib, session_id_link(session), other) {
         struct rib_import *twin =
             rib_limit_twin(rib, other, route->route_id, &route->advertisement);
-        if (other->id != session && twin != NULL && !twin->blocked) {
+        if (other->id != session && twin != NULL && twin->state == RIB_IMPORT_CANDIDATE) {
             block_known(rib, twin, kind);
         }
     }
@@ -594,9 +609,15 @@ rib_rejudge_import(struct rib *rib, struct rib_import *import)
     const struct link_route route = route_of(import);
     struct policy_verdict verdict;
     enum policy_limit_kind kind;
-    if (import->blocked ? !rib_limit_has_room(rib, session, &route, NULL, &kind)
-                        : rib_limit_is_exceeded(rib, session_id_link(session), &kind)) {
-        if (!import->blocked) {
+    bool has_slot = import->state == RIB_IMPORT_CANDIDATE;
+    bool is_full = has_slot ? rib_limit_is_exceeded(rib, session_id_link(session), &kind)
+                            : !rib_limit_has_room(rib, session, &route, NULL, &kind);
+    /* A slot may become free, or the oldest blocked import may leave the queue. */
+    rib_session_at(rib, session)->hearing.admits_blocked |=
+        (has_slot || is_full) &&
+        rib_link_of(rib, session)->counts.table_blocked[POLICY_LIMIT_FUNCTIONS] > 0;
+    if (is_full && needs_slot(rib, session, &route.advertisement)) {
+        if (has_slot) {
             block_twins(rib, session, &route, kind);
         }
         block_known(rib, import, kind);

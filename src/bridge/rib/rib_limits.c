@@ -38,7 +38,7 @@ rib_limit_twin(const struct rib *rib, const struct rib_session *other, uint64_t 
 /* A function's twins are its imports in the other sessions of the link. */
 struct twins {
     uint32_t brought;  /* the size of the largest one; 0: there is none */
-    uint32_t admitted; /* likewise, among those that are not blocked */
+    uint32_t admitted; /* likewise, among the accepted ones */
     bool is_accepted;  /* at least one of them is */
     bool is_rejected;
     bool is_damped;
@@ -57,7 +57,7 @@ find_twins(
         }
         bool is_rejected = twin->state == RIB_IMPORT_REJECTED;
         twins.brought = (uint32_t)max_u64(twins.brought, twin->in_size);
-        twins.admitted = (uint32_t)max_u64(twins.admitted, twin->blocked ? 0 : twin->in_size);
+        twins.admitted = (uint32_t)max_u64(twins.admitted, is_rejected ? 0 : twin->in_size);
         twins.is_accepted = twins.is_accepted || !is_rejected;
         twins.is_rejected = twins.is_rejected || is_rejected;
         twins.is_damped = twins.is_damped || (is_rejected && twin->reason == PRUNE_DAMPED);
@@ -100,7 +100,6 @@ rib_limit_note_table(struct rib *rib, const struct rib_import *import, bool ente
     count(rib_session_at(rib, import->session)->counts.table, import->in_size, 0, enters);
     count(link->counts.table, import->in_size, 0, enters);
     count(link->brought, import->in_size, twins.brought, enters);
-    count(link->admitted, import->in_size, twins.admitted, enters);
 }
 
 void
@@ -110,7 +109,6 @@ rib_limit_note_blocked(struct rib *rib, const struct rib_import *import)
     struct rib_session *session = rib_session_at(rib, import->session);
     count(session->counts.table_blocked, import->in_size, 0, import->blocked);
     count(link->counts.table_blocked, import->in_size, 0, import->blocked);
-    count(link->admitted, import->in_size, twins_of(rib, import).admitted, !import->blocked);
 }
 
 /* `step` is 1 or -1, modulo 2^64. */
@@ -133,7 +131,11 @@ rib_limit_note_state(struct rib *rib, const struct rib_import *import, bool ente
     const struct twins twins = twins_of(rib, import);
     uint64_t step = enters ? 1 : UINT64_MAX;
     count_state(&rib_session_at(rib, import->session)->counts, import, &none, step);
-    count_state(&rib_link_of(rib, import->session)->counts, import, &twins, step);
+    struct rib_link *link = rib_link_of(rib, import->session);
+    count_state(&link->counts, import, &twins, step);
+    if (import->state == RIB_IMPORT_CANDIDATE) {
+        count(link->admitted, import->in_size, twins.admitted, enters);
+    }
 }
 
 /* How much may come before the link's policy blocks; UINT64_MAX: it does not. */
@@ -155,7 +157,7 @@ rib_limit_has_room(const struct rib *rib, uint32_t session, const struct link_ro
     for (uint32_t i = 0; i < POLICY_LIMIT_KIND_COUNT; i++) {
         *kind = (enum policy_limit_kind)i;
         uint64_t admitted = link->admitted[*kind];
-        if (known != NULL && !known->blocked) {
+        if (known != NULL && known->state == RIB_IMPORT_CANDIDATE) {
             admitted -= cost_beyond(known->in_size, twins_of(rib, known).admitted, *kind);
         }
         if (admitted + cost_beyond(size, twin_size, *kind) > blocks_above(link, *kind)) {

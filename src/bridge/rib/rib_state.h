@@ -202,7 +202,7 @@ struct rib_link {
     struct rib_walk judging;
     struct rib_walk comparing;
     struct list waiting; /* slots whose exported name is taken */
-    /* The cost of the imports, with each function once: of all, and of those not blocked. */
+    /* The cost of the imports, with each function once: of all, and of the accepted ones. */
     uint64_t brought[POLICY_LIMIT_KIND_COUNT];
     uint64_t admitted[POLICY_LIMIT_KIND_COUNT];
     struct map exports;   /* by rib_export_key */

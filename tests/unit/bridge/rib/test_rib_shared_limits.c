@@ -187,3 +187,38 @@ TEST(any_history_offers_as_many_functions_as_the_limit_allows)
     }
     ck_assert(rib_rig_close(&rig));
 }
+
+/* A limit of one function, and a rule that accepts these two. */
+static void
+accept_only(uint32_t first, uint32_t second)
+{
+    const struct span accepted[] = { span_from_text(names[first]), span_from_text(names[second]) };
+    const struct policy_rule_source rule = {
+        .id = T("two"), .functions = { accepted, 2 }, .action = POLICY_ACCEPT
+    };
+    struct policy_source source = { .name = SPAN("test") };
+    source.rules[POLICY_IMPORT] = &rule;
+    source.rule_count[POLICY_IMPORT] = 1;
+    source.import_limits.table[POLICY_LIMIT_FUNCTIONS] =
+        (struct policy_table_limit){ 1, POLICY_LIMIT_BLOCK };
+    rib_rig_replace(&rig, 0, rib_rig_policy_with(&rig.mem, &source));
+    rib_rig_work(&rig);
+}
+
+TEST(rejected_functions_displace_no_accepted_one)
+{
+    begin(1);
+    accept_only(FUNCTIONS - 1, FUNCTIONS - 1);
+    for (uint32_t i = 0; i < BRIDGES * FUNCTIONS; i++) {
+        ck_assert(is_let_in(i % BRIDGES, i / BRIDGES) == (i / BRIDGES == FUNCTIONS - 1));
+    }
+    ck_assert(rib_over_limit(rig.rib, 0, POLICY_LIMIT_FUNCTIONS));
+    for (uint32_t i = 0; i < FUNCTIONS * FUNCTIONS; i++) {
+        accept_only(i % FUNCTIONS, i / FUNCTIONS);
+        ck_assert_uint_eq(offers(), 1);
+        for (uint32_t bridge = 0; bridge < BRIDGES; bridge++) {
+            ck_assert(is_let_in(bridge, i % FUNCTIONS) || is_let_in(bridge, i / FUNCTIONS));
+        }
+    }
+    ck_assert(rib_rig_close(&rig));
+}
