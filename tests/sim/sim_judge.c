@@ -178,7 +178,7 @@ use_table(const struct sim_host *host, uint32_t link, enum policy_limit_kind kin
     while ((import = rib_each_import(bridge_rib(host->bridge), link, &cursor)) != NULL) {
         uint64_t size = kind == POLICY_LIMIT_BYTES ? import->in_size : 1;
         use.total += size;
-        use.admitted += import->blocked ? 0 : size;
+        use.admitted += import->state == RIB_IMPORT_CANDIDATE ? size : 0;
         use.largest_blocked =
             import->blocked && size > use.largest_blocked ? size : use.largest_blocked;
     }
@@ -203,7 +203,7 @@ static bool
 blocks_rightly(const struct table_use *use, const struct policy_table_limit *limit)
 {
     bool full = use->admitted + use->largest_blocked > limit->max;
-    return use->admitted == use->total || (use->admitted <= limit->max && full);
+    return use->largest_blocked == 0 || (use->admitted <= limit->max && full);
 }
 
 static void
