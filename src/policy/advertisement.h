@@ -17,15 +17,17 @@
 
 /* The consent of all rules on a route so far to sharing its calls and storing its answers. The smallest times apply. */
 struct cache_terms {
-    uint32_t for_ms;   /* the greatest age of an answer */
-    uint32_t stale_ms; /* the same while the function cannot be reached */
-    bool is_allowed;   /* false: some rule has no `cache`, and the times are 0 */
+    uint32_t for_ms;        /* the greatest age of an answer */
+    uint32_t stale_ms;      /* the same while the function cannot be reached */
+    bool is_allowed;        /* false: some rule has no `cache`, and the times are 0 */
+    uint32_t until_seconds; /* since 1970: the consent ends by a rule's `valid`; 0: it does not */
 };
 
 static inline bool
 cache_terms_equal(const struct cache_terms *a, const struct cache_terms *b)
 {
-    return a->is_allowed == b->is_allowed && a->for_ms == b->for_ms && a->stale_ms == b->stale_ms;
+    return a->is_allowed == b->is_allowed && a->for_ms == b->for_ms && a->stale_ms == b->stale_ms &&
+           a->until_seconds == b->until_seconds;
 }
 
 struct advertisement {

@@ -192,6 +192,7 @@ narrow_cache(const struct judge *judge)
         .for_ms = (uint32_t)min_u64(own->for_ms, before->for_ms),
         .stale_ms = (uint32_t)min_u64(own->stale_ms, before->stale_ms),
         .is_allowed = true,
+        .until_seconds = before->until_seconds,
     };
 }
 
@@ -258,6 +259,38 @@ accept(struct judge *judge, struct policy_verdict *verdict)
     return POLICY_EVALUATED;
 }
 
+static bool
+allows_cache(const struct policy_rules *rules, const struct judge *judge, struct wall at)
+{
+    struct policy_search search;
+    policy_index_begin(&search, rules, judge->in);
+    for (uint32_t index; (index = policy_index_next(&search)) != POLICY_NO_RULE;) {
+        const struct policy_rule *rule = rules->items[index];
+        if (rule_matches(rule, judge->direction, judge->in, at)) {
+            return rule->action == POLICY_ACCEPT && rule->actions->cache.terms.is_allowed;
+        }
+    }
+    return false;
+}
+
+/*
+ * End the consent when the periods of the rules end it. The partner has to know that time in
+ * advance, since no withdrawal reaches it during an outage.
+ */
+static void
+limit_cache_period(const struct policy *policy, const struct judge *judge, struct wall at,
+    struct cache_terms *terms)
+{
+    do {
+        at = policy_next_change(policy, judge->direction, judge->in, at);
+    } while (at.ns != POLICY_VALID_FOR_EVER.ns &&
+             allows_cache(&policy->rules[judge->direction], judge, at));
+    uint64_t seconds = max_u64((uint64_t)at.ns / SEC_NS, 1);
+    if (seconds < (terms->until_seconds == 0 ? UINT32_MAX : terms->until_seconds)) {
+        terms->until_seconds = (uint32_t)seconds;
+    }
+}
+
 enum policy_evaluation
 policy_evaluate(const struct policy *policy, enum policy_direction direction,
     const struct advertisement *advertisement, struct wall at, struct arena *arena,
@@ -306,7 +339,11 @@ policy_evaluate(const struct policy *policy, enum policy_direction direction,
         .rule = rule,
         .in = advertisement,
         .arena = arena };
-    return accept(&judge, verdict);
+    enum policy_evaluation evaluation = accept(&judge, verdict);
+    if (verdict->out.cache.is_allowed) {
+        limit_cache_period(policy, &judge, at, &verdict->out.cache);
+    }
+    return evaluation;
 }
 
 static struct advertisement

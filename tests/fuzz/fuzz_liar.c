@@ -263,7 +263,7 @@ draw_route(void)
     if (route.route_id % 2 == 1) {
         /* The times are as wrong as the numbers that were drawn above. */
         advertisement->cache =
-            (struct cache_terms){ (uint32_t)advertisement->ttl_ns, advertisement->cost, true };
+            (struct cache_terms){ (uint32_t)advertisement->ttl_ns, advertisement->cost, true, 0 };
     }
     return route;
 }

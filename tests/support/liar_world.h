@@ -159,7 +159,7 @@ world_make_liar_policy(struct mem *mem, bool is_limited)
     const struct policy_rule_source imports[] = {
         SECRET_RULE,
         ACCEPT("own", .functions = LIST(T("zz.**")), .retries = 1, .limits = limits,
-            .cache = { .terms = { 1000, 60000, true }, .size = UINT64_C(1) << 16 }),
+            .cache = { .terms = { 1000, 60000, true, 0 }, .size = UINT64_C(1) << 16 }),
         ACCEPT("shared", .functions = LIST(T("shared.f"))),
     };
     limits.in_flight = limits.timeout_ns = 0;

@@ -127,11 +127,18 @@ cache_is_in_policy(const struct policy *policy, enum policy_direction direction)
     return false;
 }
 
+static bool
+has_consent(const struct cache_terms *terms, struct wall now)
+{
+    return terms->is_allowed &&
+           (terms->until_seconds == 0 || now.ns < (int64_t)(terms->until_seconds * SEC_NS));
+}
+
 bool
 cache_covers(const struct bridge *bridge, const struct rib_import *import)
 {
     return import != NULL && import->state == RIB_IMPORT_CANDIDATE &&
-           cache_terms_of(import)->is_allowed &&
+           has_consent(cache_terms_of(import), bridge->now.wall) &&
            import->policy_number == rib_policy_number(bridge->rib, rib_import_link(import));
 }
 

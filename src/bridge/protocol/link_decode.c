@@ -6,7 +6,7 @@
 #include "bridge/protocol/link_field_reader.h"
 #include "core/wire/function_spec.h"
 
-static_assert(LINK_TAG_ROUTE_CACHE < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
+static_assert(LINK_TAG_ROUTE_CACHE_UNTIL < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
 static_assert(LINK_TAG_HELLO_STALE < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
 static_assert(PATH_COUNT_MAX <= UINT8_MAX, "CALL counts its path in one byte");
 static_assert(NAME_SIZE_MAX <= UINT16_MAX, "CALL and REPLY give texts two bytes of size");
@@ -47,7 +47,7 @@ static enum link_result
 decode_route(struct span payload, struct arena *arena, struct link_route *route)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_ROUTE_CACHE),
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_ROUTE_CACHE_UNTIL),
         TAG_BIT(LINK_TAG_ROUTE_TAG) | TAG_BIT(LINK_TAG_ROUTE_RESOURCE) |
             TAG_BIT(LINK_TAG_ROUTE_PATH));
     struct advertisement *advertisement = &route->advertisement;
@@ -80,8 +80,9 @@ decode_route(struct span payload, struct arena *arena, struct link_route *route)
     advertisement->unreachable = doubt == LINK_DOUBT_UNREACHABLE;
     advertisement->uncompressed = has(&fields, LINK_TAG_ROUTE_UNCOMPRESSED);
     uint64_t cache_times = optional_u64(&fields, LINK_TAG_ROUTE_CACHE);
-    advertisement->cache = (struct cache_terms){ (uint32_t)(cache_times >> 32),
-        (uint32_t)cache_times, has(&fields, LINK_TAG_ROUTE_CACHE) };
+    advertisement->cache =
+        (struct cache_terms){ (uint32_t)(cache_times >> 32), (uint32_t)cache_times,
+            has(&fields, LINK_TAG_ROUTE_CACHE), optional_u32(&fields, LINK_TAG_ROUTE_CACHE_UNTIL) };
     advertisement->spec_digest =
         optional_text(&fields, LINK_TAG_ROUTE_SPEC_DIGEST, LINK_TEXT_NOT_EMPTY);
     advertisement->spec = fields.value[LINK_TAG_ROUTE_SPEC];

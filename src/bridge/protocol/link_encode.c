@@ -156,6 +156,9 @@ add_route(struct buf *out, const struct link_route *route)
         add_u64(out, LINK_TAG_ROUTE_CACHE,
             (uint64_t)advertisement->cache.for_ms << 32 | advertisement->cache.stale_ms);
     }
+    if (advertisement->cache.until_seconds > 0) {
+        add_u32(out, LINK_TAG_ROUTE_CACHE_UNTIL, advertisement->cache.until_seconds);
+    }
     add_optional_text(out, LINK_TAG_ROUTE_SPEC_DIGEST, advertisement->spec_digest);
     add_optional_text(out, LINK_TAG_ROUTE_SPEC, advertisement->spec);
     if (out->overflowed) {

@@ -12,7 +12,7 @@
 #define LINK_TAG_CRITICAL 0x80u
 
 /* All tags of this version are below; a bit mask of them fits in 32 bits. */
-#define LINK_TAG_LIMIT 19u
+#define LINK_TAG_LIMIT 20u
 
 /* The value of LINK_TAG_ROUTE_DOUBTED for a route that is unreachable. */
 #define LINK_DOUBT_UNREACHABLE 2u
@@ -63,6 +63,7 @@ enum link_tag_route {
     LINK_TAG_ROUTE_TIMEOUT,
     LINK_TAG_ROUTE_UNCOMPRESSED,
     LINK_TAG_ROUTE_CACHE, /* two u32: for and stale, in milliseconds */
+    LINK_TAG_ROUTE_CACHE_UNTIL,
 };
 
 enum link_tag_purge {

@@ -31,7 +31,8 @@ hash_attributes(const struct kept_table *table, const struct advertisement *of)
     const uint64_t numbers[] = { of->hops_left, of->cost, of->preference,
         (uint64_t)(of->doubted | of->unreachable << 1 | of->uncompressed << 2 |
                    of->cache.is_allowed << 3),
-        of->ttl_ns, of->timeout_ms, (uint64_t)of->cache.for_ms << 32 | of->cache.stale_ms };
+        of->ttl_ns, of->timeout_ms, (uint64_t)of->cache.for_ms << 32 | of->cache.stale_ms,
+        of->cache.until_seconds };
     uint64_t hash = hash_bytes(secret, span_from(numbers, sizeof(numbers)));
     hash = hash_fold(secret, hash, of->scope);
     hash = hash_fold(secret, hash, of->origin);

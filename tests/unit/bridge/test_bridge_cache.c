@@ -90,7 +90,7 @@ TEST_LOOP(a_result_that_is_too_large_or_too_old_is_counted, 0, 2)
 {
     enum cache_refusal refusal = _i == 0 ? CACHE_REFUSAL_TOO_LARGE : CACHE_REFUSAL_TOO_SLOW;
     open_caching(caching);
-    announce((struct rib_route){ .route_id = 2, .name = "g", .cache = { 500, 0, true } });
+    announce((struct rib_route){ .route_id = 2, .name = "g", .cache = { 500, 0, true, 0 } });
     (void)rig_peer_call(&rig, node, "g", "[1]");
     pass((uint64_t)_i);
     far_replies(far, far_called(far)->call_id, LINK_REPLY_OK, 0, long_json('[', ']', 300000));
@@ -174,7 +174,7 @@ TEST_LOOP(a_decision_ends_stored_answers_and_an_older_call_stores_nothing, 0, 4)
         rig_far_withdraw(&rig, far, next_sequence(), 2);
         announce((struct rib_route){ .route_id = 2, .name = "g", .cache = TERMS });
     } else if (_i == 2) {
-        announce((struct rib_route){ .route_id = 2, .name = "g", .cache = { 9000, 0, true } });
+        announce((struct rib_route){ .route_id = 2, .name = "g", .cache = { 9000, 0, true, 0 } });
     } else {
         struct policy_rule_source limited = caching[0];
         limited.limits.result_size = 100;
@@ -209,7 +209,7 @@ TEST(stale_answers_are_served_until_their_time_and_a_miss_fails_unexecuted)
 TEST_LOOP(a_partner_that_refuses_the_link_during_an_outage_ends_stale_answers, 0, 2)
 {
     static const struct policy_rule_source without_stale[] = { { .id = T("all"),
-        .cache = { .terms = { 10000, 0, true }, .size = 1 << 20 },
+        .cache = { .terms = { 10000, 0, true, 0 }, .size = 1 << 20 },
         .action = POLICY_ACCEPT } };
     open_caching(_i == 0 ? caching : without_stale);
     fetch("g", "[1]", "1");
@@ -657,10 +657,10 @@ TEST_LOOP(a_caller_that_leaves_harms_no_other, 0, 2)
 TEST(a_call_that_has_used_half_of_its_time_is_not_joined_and_overwrites_nothing)
 {
     const struct policy_rule_source longer[] = { { .id = T("all"),
-        .cache = { .terms = { 60000, 0, true }, .size = 1 << 20 },
+        .cache = { .terms = { 60000, 0, true, 0 }, .size = 1 << 20 },
         .action = POLICY_ACCEPT } };
     open_caching(longer);
-    announce((struct rib_route){ .route_id = 2, .name = "g", .cache = { 60000, 0, true } });
+    announce((struct rib_route){ .route_id = 2, .name = "g", .cache = { 60000, 0, true, 0 } });
     const struct span slow = rig_peer_call(&rig, node, "g", "[1]");
     uint64_t slow_id = far_called(far)->call_id;
     pass(11);

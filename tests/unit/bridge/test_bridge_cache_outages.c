@@ -353,7 +353,7 @@ enum { STALE_ENDS, IS_PROVIDED_AGAIN, RETURNS_WITHOUT_IT, CONSENT_ENDS, END_COUN
 TEST_LOOP(an_export_outlives_its_provider_as_unreachable, 0, END_COUNT)
 {
     static const struct policy_rule_source rules[] = {
-        { .id = T("all"), .cache = { .terms = { 1000, 40000, true } }, .action = POLICY_ACCEPT }
+        { .id = T("all"), .cache = { .terms = { 1000, 40000, true, 0 } }, .action = POLICY_ACCEPT }
     };
     open_owner(rules);
     const struct rig_peer *provider = rig_peer_join(&rig, US, "ws://us-other:1");
