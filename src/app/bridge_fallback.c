@@ -19,18 +19,25 @@
 
 /* ---- Selecting the files ---- */
 
-static bool
-policies_pass_tests(const struct config_bridge *config)
+/* Mark the links whose policy a reload would refuse. An unsafe policy is removed from its links. */
+static void
+prove_policies(struct bridge_fallback *fallback, struct policy_set *set)
 {
     static struct yaml_errors errors;
     yaml_errors_init(&errors);
-    for (size_t i = 0; i < config->policy_set.file_count; i++) {
-        policy_file_prove(config->policy_set.files[i], log_sink_now().wall, &errors);
+    for (size_t i = 0; i < set->file_count; i++) {
+        enum policy_file_verdict verdict =
+            policy_file_prove(set->files[i], log_sink_now().wall, &errors);
+        for (size_t link = 0; link < set->bridge->link_count; link++) {
+            if (set->of_link[link] == set->files[i]) {
+                fallback->is_refused[link] = verdict != POLICY_FILE_PASSES;
+                set->of_link[link] = verdict == POLICY_FILE_UNSAFE ? NULL : set->files[i];
+            }
+        }
     }
-    bool pass = errors.error_count == 0;
+    fallback->has_refused_policy = errors.error_count > 0;
     yaml_errors_print(&errors, stderr);
     yaml_errors_destroy(&errors);
-    return pass;
 }
 
 /* NULL: there is none, or it is reported as unusable. */
@@ -56,12 +63,15 @@ bridge_fallback_select(struct bridge_fallback *fallback, const char *path, bool 
     struct config_bridge **config)
 {
     const char *folder = getenv("MPREG_FALLBACK_DIR");
+    if (is_valid) {
+        prove_policies(fallback, &(*config)->policy_set);
+    }
     if (folder == NULL || folder[0] == '\0') {
         return BRIDGE_FALLBACK_FILES;
     }
     (void)mkdir(folder, 0700); /* the first save reports a failure */
     (void)snprintf(fallback->file, sizeof(fallback->file), "%s/" SNAPSHOT_NAME, folder);
-    bool is_refused = !is_valid || !policies_pass_tests(*config);
+    bool is_refused = !is_valid || fallback->has_refused_policy;
     if (!is_refused && !(*config)->peers.is_missing) {
         return BRIDGE_FALLBACK_FILES;
     }
@@ -80,9 +90,6 @@ bridge_fallback_select(struct bridge_fallback *fallback, const char *path, bool 
 enum policy_deferral
 bridge_fallback_deferral(const struct bridge_fallback *fallback)
 {
-    if (fallback->file[0] == '\0') {
-        return POLICY_DEFER_NONE;
-    }
     return fallback->uses_snapshot ? POLICY_DEFER_ALL : POLICY_DEFER_GUARDED;
 }
 
@@ -117,6 +124,9 @@ static void
 save_snapshot(struct bridge_fallback *fallback, const struct config_bridge *config,
     const struct policy_set *policies)
 {
+    if (fallback->file[0] == '\0') {
+        return;
+    }
     mem_init(&fallback->mem, SIZE_MAX);
     buf_init(&fallback->encoded, &fallback->mem, SIZE_MAX / 2);
     config_snapshot_encode(config, policies, &fallback->encoded);
@@ -206,19 +216,34 @@ evaluate_deferred(struct bridge_fallback *fallback)
 
 /* ---- Running ---- */
 
+static void
+log_closed_links(const struct bridge_fallback *fallback)
+{
+    const struct policy_set *used = &policy_store_in_use(fallback->admin->policies)->set;
+    for (size_t i = 0; i < used->bridge->link_count; i++) {
+        if (fallback->is_refused[i] && used->of_link[i] == NULL) {
+            LOG_ERROR(fallback->admin->admin.log, "policy.refused",
+                LOG_TEXT("link", used->bridge->links[i].name),
+                LOG_TEXT("advice", "no earlier policy can be used, so nothing passes on the link; "
+                                   "correct the errors that mpregctl reload lists"));
+        }
+    }
+}
+
 void
 bridge_fallback_start(struct bridge_fallback *fallback, struct admin_bridge *admin,
     struct runtime *runtime, const struct config_bridge *config)
 {
-    if (fallback->file[0] == '\0') {
-        return;
-    }
     fallback->admin = admin;
     fallback->runtime = runtime;
     if (fallback->uses_snapshot) {
         LOG_ERROR(admin->admin.log, "config.fallback", LOG_TEXT("file", fallback->file),
             LOG_TEXT("advice", "the files have errors, so the last good ones are in use; "
                                "mpregctl reload --dry-run lists the errors"));
+    } else {
+        log_closed_links(fallback);
+    }
+    if (fallback->uses_snapshot || fallback->has_refused_policy) {
         fallback->is_evaluated = true;
         reloader_notify(admin->admin.reloader, "start");
     } else {

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * bridge_fallback.h - with MPREG_FALLBACK_DIR, a start evaluates the files as a reload does
+ * bridge_fallback.h - a start evaluates the files as a reload does
  * (docs/adr/0050-a-start-can-fall-back.md).
  *
  *     the files have errors         start from the snapshot of the last good files, and reload at once, which reports the errors
+ *     a test or assert fails        start with the stored policy, or with none if an assert forbids something; reload at once
  *     a guarded policy has changed  start with the stored policy, and reload when the guard has tables to count
  *
- * Without the variable, all of these functions do nothing.
+ * The snapshot needs MPREG_FALLBACK_DIR, and then also serves the second case.
  */
 #ifndef APP_BRIDGE_FALLBACK_H
 #define APP_BRIDGE_FALLBACK_H
@@ -20,6 +21,8 @@
 struct bridge_fallback {
     char file[PATH_MAX]; /* the snapshot; empty: the option is off */
     bool uses_snapshot;  /* a reload would refuse the files that the start found */
+    bool has_refused_policy;
+    bool is_refused[RIB_LINKS_MAX]; /* by link: its policy file fails a test or assert */
     struct admin_bridge *admin;
     struct runtime *runtime;
     /* Deferred policies. */
@@ -34,7 +37,7 @@ struct bridge_fallback {
 };
 
 enum bridge_fallback_choice {
-    BRIDGE_FALLBACK_FILES = 0, /* *config is unchanged */
+    BRIDGE_FALLBACK_FILES = 0, /* *config stays, but without its unsafe policies */
     BRIDGE_FALLBACK_SNAPSHOT,  /* *config was freed, and replaced by the last good configuration */
     BRIDGE_FALLBACK_NOTHING,   /* the files are refused and there is no snapshot: do not start */
 };

@@ -259,6 +259,7 @@ open_and_run(struct daemon *daemon, const struct config_bridge *config, const ch
         .federation = span_from_text(config->bridge.federation),
         .tls = tls,
         .deferral = bridge_fallback_deferral(fallback),
+        .refused_policies = fallback->is_refused,
         .siblings.channel = { .admin = &admin.admin,
             .url = config->cluster.advertise.text,
             .serve = admin_bridge_serve,
@@ -356,12 +357,13 @@ main(int argc, char **argv)
     } else if (options.check) {
         config_bridge_print(config, stdout);
         code = daemon_check_bridge_certificates(PROGRAM, config, tls);
-        /* A start runs no tests or asserts, so their failures leave the exit code alone. */
+        /* A bridge starts despite failing tests and asserts, so they leave the exit code alone. */
         yaml_errors_destroy(&errors);
         for (size_t i = 0; i < config->policy_set.file_count; i++) {
             policy_file_prove(config->policy_set.files[i], log_sink_now().wall, &errors);
         }
-        (void)fputs(errors.count > 0 ? "warning: a reload refuses these policies:\n" : "", stderr);
+        (void)fputs(
+            errors.error_count > 0 ? "warning: a reload refuses these policies:\n" : "", stderr);
         yaml_errors_print(&errors, stderr);
     } else {
         code = serve(config, options.config, tls, &fallback);

@@ -99,7 +99,7 @@ void policy_store_free(struct policy_store *store);
 /* Which policies that changed while the bridge was stopped wait for a reload. Until then their links keep the stored policy. */
 enum policy_deferral {
     POLICY_DEFER_NONE = 0,
-    POLICY_DEFER_GUARDED, /* those whose old or new text has a guard */
+    POLICY_DEFER_GUARDED, /* those with an old or new guard, or a failing test or assert */
     POLICY_DEFER_ALL,
 };
 

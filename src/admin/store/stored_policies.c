@@ -290,6 +290,29 @@ find_previous_file(struct restoring *restoring, size_t link)
     return file != NULL ? file : restoring->stored.versions[0].set.of_link[link];
 }
 
+/* Versions up to 0.7.0 started with, and stored, a policy that breaks its asserts. */
+static bool
+is_unsafe(struct policy_file *file, struct wall now)
+{
+    struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    bool found = file != NULL && policy_file_prove(file, now, &errors) == POLICY_FILE_UNSAFE;
+    yaml_errors_destroy(&errors);
+    return found;
+}
+
+/* Whether a link whose files have changed keeps its stored policy until a reload accepts them. */
+static bool
+needs_reload(const struct restoring *restoring, size_t link, enum policy_deferral deferral)
+{
+    const struct admin_bridge *admin = restoring->state->admin;
+    struct policy_file *used = restoring->stored.versions[0].set.of_link[link];
+    bool is_guarded =
+        used != NULL && (has_guard(used) || has_guard(restoring->configured->of_link[link]));
+    return (deferral == POLICY_DEFER_ALL || is_guarded || admin->refused_policies[link]) &&
+           !is_unsafe(used, admin_now(admin).wall);
+}
+
 static void
 defer_changed_files(struct restoring *restoring, enum policy_deferral deferral)
 {
@@ -300,10 +323,8 @@ defer_changed_files(struct restoring *restoring, enum policy_deferral deferral)
         return;
     }
     for (size_t i = 0; i < configured->bridge->link_count; i++) {
-        bool is_guarded =
-            has_guard(configured->of_link[i]) || has_guard(stored->versions[0].set.of_link[i]);
         if (!stored->files_changed[i] || find_entry(restoring, restoring->links, i) == NULL ||
-            (!is_guarded && deferral == POLICY_DEFER_GUARDED)) {
+            !needs_reload(restoring, i, deferral)) {
             continue;
         }
         policy_set_assign(&stored->previous_files, i, find_previous_file(restoring, i));

@@ -261,8 +261,14 @@ test_file(const struct policy_yaml *loaded, struct wall now, struct arena *arena
     for (uint32_t i = 0; i < loaded->test_count; i++) {
         const struct policy_test *test = &loaded->tests[i];
         struct policy_test_outcome outcome;
+        bool is_outdated = policy_test_is_outdated(loaded->policy, test, now, arena);
         if (!policy_test_run(loaded->policy, test, now, arena, &outcome)) {
             yaml_errors_add(errors, YAML_ERROR, test->place, "no memory for this test");
+        } else if (outcome.mismatch_count > 0 && is_outdated) {
+            yaml_errors_add(errors, YAML_WARNING, test->place,
+                "test '%.*s' is outdated: it passed until the valid of a rule changed the decision",
+                SPAN_ARGS(test->name));
+            yaml_errors_hint(errors, "correct that period, or add at: to the test");
         } else if (outcome.mismatch_count > 0) {
             report_test(test, &outcome, errors);
         }
@@ -291,46 +297,55 @@ report_proof(const struct policy_assertion *assertion, const struct policy_proof
     buf_destroy(&example);
 }
 
-void
+enum policy_file_verdict
 policy_file_prove_asserts(const struct policy_yaml *loaded, struct wall now, struct arena *arena,
     struct yaml_errors *errors)
 {
     const struct policy_proof *proofs = policy_assert_prove(loaded, now, arena);
     if (proofs == NULL) {
         YAML_FAIL(errors, yaml_doc_root(loaded->doc), "no memory to prove the asserts");
+        return POLICY_FILE_UNSAFE;
     }
-    for (uint32_t i = 0; proofs != NULL && i < loaded->assert_count; i++) {
+    enum policy_file_verdict verdict = POLICY_FILE_PASSES;
+    for (uint32_t i = 0; i < loaded->assert_count; i++) {
         if (proofs[i].result != PROVE_HOLDS) {
             report_proof(&loaded->asserts[i], &proofs[i], now, errors);
+            bool is_unsafe =
+                verdict == POLICY_FILE_UNSAFE || loaded->asserts[i].assert.claim != POLICY_ALWAYS;
+            verdict = is_unsafe ? POLICY_FILE_UNSAFE : POLICY_FILE_FAILS;
         }
     }
+    return verdict;
 }
 
-void
+enum policy_file_verdict
 policy_file_prove(struct policy_file *file, struct wall now, struct yaml_errors *errors)
 {
     struct mem mem;
     size_t error_count = errors->error_count;
     if (file->loaded->test_count + file->loaded->assert_count == 0 ||
         (file->proved.from.ns <= now.ns && now.ns < file->proved.until.ns)) {
-        return;
+        return POLICY_FILE_PASSES;
     }
     struct policy_yaml *whole = policy_file_open(file, &mem);
     if (whole == NULL) {
         yaml_errors_add(errors, YAML_ERROR,
             (struct yaml_place){ .file = yaml_doc_name(file->loaded->doc) },
             "no memory to test it");
-        return;
+        return POLICY_FILE_UNSAFE;
     }
     struct mem scratch;
     struct arena arena;
     mem_init(&scratch, YAML_MEMORY_MAX);
     arena_init(&arena, &scratch);
     test_file(whole, now, &arena, errors);
-    policy_file_prove_asserts(whole, now, &arena, errors);
+    enum policy_file_verdict verdict = policy_file_prove_asserts(whole, now, &arena, errors);
     arena_destroy(&arena);
     if (errors->error_count == error_count) {
         file->proved = policy_period(whole->policy, now);
+    } else if (verdict == POLICY_FILE_PASSES) {
+        verdict = POLICY_FILE_FAILS;
     }
     policy_file_close(file, whole);
+    return verdict;
 }

@@ -24,6 +24,12 @@ struct policy_file_unshare {
     char name[PATTERN_SIZE_MAX + 1];
 };
 
+enum policy_file_verdict {
+    POLICY_FILE_PASSES = 0,
+    POLICY_FILE_FAILS,  /* a test or an `always` assert fails */
+    POLICY_FILE_UNSAFE, /* it may accept something that an assert forbids */
+};
+
 struct policy_file {
     struct policy_yaml *loaded; /* see policy_file_compact() */
     struct mem mem; /* of its policy: its own, so that it can be loaded beside the loop */
@@ -65,10 +71,14 @@ void policy_file_compact(struct policy_file *file, size_t size_max);
 MUST_CHECK struct policy_yaml *policy_file_open(const struct policy_file *file, struct mem *mem);
 void policy_file_close(const struct policy_file *file, struct policy_yaml *whole);
 
-/* Run its tests and prove its asserts, unless they are known to hold. Failures are errors. This may take seconds. */
-void policy_file_prove(struct policy_file *file, struct wall now, struct yaml_errors *errors);
+/*
+ * Run its tests and prove its asserts, unless they are known to hold. Failures are errors, but an
+ * outdated test is a warning (policy_test_is_outdated()). This may take seconds.
+ */
+enum policy_file_verdict policy_file_prove(
+    struct policy_file *file, struct wall now, struct yaml_errors *errors);
 /* The same for the asserts alone, of a file that is not compacted. */
-void policy_file_prove_asserts(const struct policy_yaml *loaded, struct wall now,
-    struct arena *arena, struct yaml_errors *errors);
+enum policy_file_verdict policy_file_prove_asserts(const struct policy_yaml *loaded,
+    struct wall now, struct arena *arena, struct yaml_errors *errors);
 
 #endif

@@ -208,3 +208,45 @@ policy_test_run(const struct policy *policy, const struct policy_test *test, str
     }
     return !comparison.out_of_memory;
 }
+
+/* The results of a test without `at` over the periods of its rules. */
+struct test_history {
+    bool has_passed;
+    bool has_passed_accepted;
+    bool has_failed;
+};
+
+static struct test_history
+run_until(const struct policy *policy, const struct policy_test *test, struct wall end,
+    struct arena *arena)
+{
+    const struct policy *section = policy_section(policy, test->subject);
+    struct test_history history = { .has_passed = false };
+    for (struct wall at = { 0 }; !test->has_at && at.ns < end.ns;
+         at = policy_next_change(section, test->direction, &test->in, at)) {
+        struct policy_test_outcome outcome;
+        if (policy_test_run(policy, test, at, arena, &outcome)) {
+            bool passes = outcome.mismatch_count == 0;
+            history.has_passed |= passes;
+            history.has_passed_accepted |= passes && outcome.action == POLICY_ACCEPT;
+            history.has_failed |= !passes;
+        }
+        arena_reset(arena);
+    }
+    return history;
+}
+
+bool
+policy_test_is_outdated(const struct policy *policy, const struct policy_test *test,
+    struct wall now, struct arena *arena)
+{
+    return run_until(policy, test, now, arena).has_passed_accepted;
+}
+
+bool
+policy_test_depends_on_time(
+    const struct policy *policy, const struct policy_test *test, struct arena *arena)
+{
+    const struct test_history history = run_until(policy, test, POLICY_VALID_FOR_EVER, arena);
+    return history.has_passed && history.has_failed;
+}

@@ -87,4 +87,15 @@ MUST_CHECK bool policy_test_complete_path(struct advertisement *advertisement, s
 MUST_CHECK bool policy_test_run(const struct policy *policy, const struct policy_test *test,
     struct wall now, struct arena *arena, struct policy_test_outcome *outcome);
 
+/*
+ * For a test that fails now: whether it has no `at`, and passed in an earlier period of the rules, in
+ * which its name was accepted. Resets the arena.
+ */
+bool policy_test_is_outdated(const struct policy *policy, const struct policy_test *test,
+    struct wall now, struct arena *arena);
+
+/* Whether a test without `at` passes in some periods of the rules only. Resets the arena. */
+bool policy_test_depends_on_time(
+    const struct policy *policy, const struct policy_test *test, struct arena *arena);
+
 #endif

@@ -105,6 +105,9 @@ void doctor_look_at_policies(struct doctor *doctor);
 
 /* Functions that the running bridge exports although its operator hardly meant it to; once for each policy file. */
 void doctor_look_at_exports(struct doctor *doctor);
+
+/* Keys of the policies that cannot have their effect in this installation. */
+void doctor_look_at_keys(struct doctor *doctor);
 void doctor_look_at_state(struct doctor *doctor);
 void doctor_look_at_siblings(struct doctor *doctor);
 void doctor_look_at_topics(struct doctor *doctor);

@@ -13,6 +13,7 @@
 #include "ctl/common/ctl_problems.h"
 #include "ctl/doctor/ctl_doctor.h"
 #include "ctl/init/ctl_init.h"
+#include "host/loop/log_sink.h"
 #include "host/system/whole_file.h"
 
 static void
@@ -91,12 +92,18 @@ doctor_look_at_files(struct doctor *doctor)
     yaml_errors_init(&errors);
     doctor->config =
         config_bridge_load(doctor->path, CONFIG_LOAD_ALL, &yaml_process_environment, &errors);
+    for (size_t i = 0; doctor->config != NULL && i < doctor->config->policy_set.file_count; i++) {
+        policy_file_prove(doctor->config->policy_set.files[i], log_sink_now().wall, &errors);
+    }
     find_errors(doctor, &errors);
+    bool is_usable = errors.error_count == 0;
     yaml_errors_destroy(&errors);
     if (doctor->config == NULL) {
         return false;
     }
-    doctor_find(doctor, DOCTOR_OK, NULL, "%s and its policies can be used", doctor->path);
+    if (is_usable) {
+        doctor_find(doctor, DOCTOR_OK, NULL, "%s and its policies can be used", doctor->path);
+    }
     look_at_certificate_files(doctor);
     return true;
 }
