@@ -444,3 +444,31 @@ TEST_LOOP(an_answer_that_was_not_written_is_no_success, 0, 2)
     ck_assert_uint_eq(counted(CACHE_MISS) + counted(CACHE_SHARED) + counted(CACHE_HIT), 100);
     ck_assert_uint_eq(call_table_count(&rig.bridges[US].bridge->calls), 0);
 }
+
+/* The first rule ends at `end`. The second one, which ends a minute later, may continue the consent. */
+TEST_LOOP(the_consent_ends_with_the_last_rule_that_gives_it_or_as_the_origin_says, 0, 4)
+{
+    const uint32_t end = 4000000000u;
+    const bool continues = _i % 2 == 1;
+    const uint32_t of_origin = _i < 2 ? 0 : end + 30;
+    struct policy_rule_source rules[] = { { .id = T("first"), .cache.terms = TERMS },
+        { .id = T("second"), .cache.terms.is_allowed = continues } };
+    for (uint32_t i = 0; i < COUNT_OF(rules); i++) {
+        rules[i].action = POLICY_ACCEPT;
+        rules[i].transit = rules[i].has_valid_until = true;
+        rules[i].valid_until.ns = (int64_t)((end + 60 * i) * SEC_NS);
+    }
+    const struct advertisement in = { .identity = { .name = T("g"), .function_id = T("g") },
+        .path = LIST(T("ap"), T("us")),
+        .cache = { 1000, 1000, true, of_origin } };
+    struct policy_verdict verdict;
+    struct arena arena;
+    arena_init(&arena, &rig.wire.mem);
+    ck_assert_int_eq(policy_evaluate(rig_policy(&rig, rules, 2, all, 1), POLICY_EXPORT, &in,
+                         (struct wall){ 0 }, &arena, &verdict),
+        POLICY_EVALUATED);
+    ck_assert_uint_eq(verdict.out.cache.until_seconds, !continues      ? end
+                                                       : of_origin > 0 ? of_origin
+                                                                       : end + 60);
+    arena_destroy(&arena);
+}
