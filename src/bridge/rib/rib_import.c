@@ -405,20 +405,14 @@ route_of(const struct rib_import *import)
 
 /* The function has room now, so its copies in the link's other sessions cost nothing, wherever they are in their queues. */
 static void
-admit_with_twins(struct rib *rib, struct rib_import *import)
+admit_twins(struct rib *rib, const struct rib_import *import)
 {
-    struct rib_import *twins[LINK_SESSIONS_MAX];
     const struct link_route route = route_of(import);
-    size_t count = 0;
     RIB_EACH_SESSION (rib, rib_import_link(import), other) {
         struct rib_import *twin = rib_limit_twin(rib, other, route.route_id, &route.advertisement);
-        if (other->id != import->session && twin != NULL && twin->blocked) {
-            twins[count++] = twin;
+        if (twin != NULL && twin->blocked) {
+            rib_rejudge_import(rib, twin);
         }
-    }
-    rib_rejudge_import(rib, import);
-    for (size_t i = 0; i < count; i++) {
-        rib_rejudge_import(rib, twins[i]);
     }
 }
 
@@ -433,7 +427,7 @@ rib_admit_blocked(struct rib *rib, uint32_t link)
         const struct link_route route = route_of(oldest);
         enum policy_limit_kind kind;
         if (rib_limit_has_room(rib, session->id, &route, NULL, &kind)) {
-            admit_with_twins(rib, oldest);
+            rib_rejudge_import(rib, oldest);
             return true;
         }
     }
@@ -660,6 +654,9 @@ rib_rejudge_import(struct rib *rib, struct rib_import *import)
         reject(rib, import, PRUNE_LIMIT_EXCEEDED);
     }
     rib_mark_judged(rib, again);
+    if (!has_slot && again->state == RIB_IMPORT_CANDIDATE) {
+        admit_twins(rib, again);
+    }
 }
 
 void
