@@ -108,7 +108,7 @@ class Server:
 
     def descriptor(self):
         """The URLs for clients are listed as internal endpoints too."""
-        descriptor = mpreg.describe_node(self.url, self.cluster_id)
+        descriptor = {**mpreg.describe_node(self.url, self.cluster_id), "resources": self.config.get("resources", [])}
         for url in self.config["advertised_urls"]:
             descriptor["transport_endpoints"].append({**mpreg.describe_node(url, "")["transport_endpoints"][0], "protocol": url.split(":")[0]})
         return descriptor
@@ -132,7 +132,7 @@ class Server:
         return len(self.nodes) + 1
 
     def own(self):
-        return [{**mpreg.endpoint(function["name"], self.url, self.cluster_id, (), function["version"]), "resources": function["resources"]}
+        return [{**mpreg.endpoint(function["name"], self.url, self.cluster_id, function.get("tags", ()), function["version"]), "resources": function["resources"]}
                 for function in self.config["functions"]]
 
     def endpoints(self):

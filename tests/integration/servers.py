@@ -22,18 +22,20 @@ def reference_script(name):
 
 class Server(Process):
     def __init__(self, world, name, cluster_id, functions, seeds=(), route_seconds=ROUTE_SECONDS, advertised_urls=(), holds_snapshots=False,
-                 says_goodbye=False):
-        """functions: "name[@version] resource…" each. route_seconds: only a stand-in can cache routes for another time.
+                 says_goodbye=False, own_resources=()):
+        """functions: "name[@version] resource… #tag…" each. own_resources: those of its settings.
+        route_seconds: only a stand-in can cache routes for another time.
         holds_snapshots: a stand-in applies a snapshot on a connection that it dialed only after a call of stand_in_release.
         says_goodbye: TERM makes it leave in order."""
         port = free_port()
         self.url = f"ws://127.0.0.1:{port}"
         self.executed_file = world.write(f"{name}.executed", "")
         super().__init__(world, name, "server", json.dumps({
-            "name": name, "cluster_id": cluster_id, "port": port, "seeds": seeds, "executed": self.executed_file,
+            "name": name, "cluster_id": cluster_id, "port": port, "seeds": seeds, "executed": self.executed_file, "resources": own_resources,
             "route_seconds": route_seconds, "advertised_urls": advertised_urls, "holds_snapshots": holds_snapshots, "says_goodbye": says_goodbye,
-            "functions": [{"name": name.partition("@")[0], "version": name.partition("@")[2] or "1.0.0", "resources": resources}
-                          for name, *resources in map(str.split, functions)]}))
+            "functions": [{"name": name.partition("@")[0], "version": name.partition("@")[2] or "1.0.0",
+                           "resources": [word for word in words if word[0] != "#"], "tags": [word[1:] for word in words if word[0] == "#"]}
+                          for name, *words in map(str.split, functions)]}))
         world.processes.append(self)
 
     def start(self):

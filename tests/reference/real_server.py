@@ -30,6 +30,7 @@ def implement(name):
 
 federation = {"federation_config": create_explicit_bridging_config(config["cluster_id"], {config["trusts"]})} if config.get("trusts") else {}
 server = MPREGServer(MPREGSettings(host=config.get("host", "127.0.0.1"), port=config["port"], cluster_id=config["cluster_id"], peers=config["seeds"],
+                                   resources=set(config.get("resources", ())) or None,
                                    advertised_urls=config["advertised_urls"], monitoring_enabled=False, log_level="ERROR", **federation))
 
 
@@ -64,7 +65,8 @@ async def main():
         if function["name"] == "job.enqueue":
             await offer_queue()
         else:
-            server.register_command(function["name"], implement(function["name"]), function["resources"], version=function["version"])
+            server.register_command(function["name"], implement(function["name"]), function["resources"], version=function["version"],
+                                    tags=function.get("tags"))
     await server.server()
 
 
