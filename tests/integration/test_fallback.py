@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""MPREG_FALLBACK_DIR: a start evaluates the files as a reload does, and falls back to the last good ones."""
+"""A start evaluates the files as a reload does. With MPREG_FALLBACK_DIR it falls back to the last good ones."""
 import hashlib
 import os
 import pathlib
@@ -277,9 +277,79 @@ class GuardTest(FallbackCase):
         self.assertIsNotNone(self.status()["config_digest"])
         self.await_exports("math.square")
 
-    def test_without_the_option_a_start_does_not_ask_the_guard(self):
+    def test_without_the_option_a_start_asks_the_guard_too(self):
         self.run_once()
         self.world.write("us.yaml", BLOCK.replace("math.add", "'math.*'") + GUARD)
         self.start(MPREG_FALLBACK_DIR="")
-        await_that("the other exports are there", lambda: self.exports() == {"fail.now", "gate.pass"})
-        self.assertEqual(self.firing().keys() & {"reload-refused"}, set())
+        self.await_refusal()
+        self.await_whole()
+
+
+class DefaultStartTest(FallbackCase):
+    """Without MPREG_FALLBACK_DIR."""
+
+    def setUp(self):
+        super().setUp()
+        self.folder = ""
+
+    def await_closed(self):
+        self.bridge.await_fact("policy.refused", link="eu")
+        self.await_refusal()
+        self.bridge.await_link("eu")
+        await_that("the function is denied", lambda: "math.add" in self.bridge.get("/v1/functions?link=eu&side=denied"))
+        self.assertEqual(self.exports(), set())
+
+    def test_the_last_policy_and_the_alert_outlast_restarts(self):
+        self.world.write("us.yaml", BLOCK)
+        self.start()
+        for failing in (FAILING_ASSERT, FAILING_TEST):
+            self.world.write("us.yaml", POLICY + failing)
+            self.ctl("reload", code=1)
+            for _ in range(2):
+                self.assertEqual(self.bridge.stop(), 0)
+                self.start()
+                self.await_refusal()
+                self.await_exports("math.square")
+            self.world.eu_node.await_knows("us.math.square")
+            self.assertEqual(self.world.eu_node.call("us.math.square", 3), 9)
+            self.world.eu_node.await_forgets("us.math.add")
+            self.assertRegex(self.world.ctl("doctor", self.bridge.config_file).stdout, "assert 'closed' does not hold|test 'wrong' fails")
+        self.world.write("us.yaml", POLICY)
+        self.ctl("reload")
+        self.await_files_in_use()
+        self.await_whole()
+
+    def test_without_a_stored_policy_a_broken_assert_closes_the_link(self):
+        for state in ("state_dir", "# state_dir"):
+            self.world.write("us-1.yaml", self.world.config.replace("state_dir", state))
+            self.world.write("us.yaml", POLICY + FAILING_ASSERT)
+            self.start()
+            self.await_closed()
+            self.crash()
+            self.await_closed()
+            self.world.write("us.yaml", POLICY)
+            self.ctl("reload")
+            self.await_whole()
+            self.bridge.kill()
+
+    def test_a_stored_policy_that_breaks_its_assert_is_not_used(self):
+        self.world.write("us.yaml", POLICY + FAILING_ASSERT.replace("function:", "tags: {any: '${TAG}'}, function:"))
+        self.start(TAG="internal")
+        self.await_whole()
+        self.assertEqual(self.bridge.stop(), 0)
+        self.start(TAG="public")
+        self.await_closed()
+
+    def test_without_a_stored_policy_a_failure_that_forbids_nothing_only_alerts(self):
+        self.world.write("us.yaml", POLICY + FAILING_TEST + FAILING_ASSERT.replace("never", "always"))
+        self.start()
+        self.await_refusal()
+        self.await_whole()
+
+    def test_an_outdated_test_stops_no_start_and_no_reload(self):
+        self.world.write("us.yaml", POLICY.replace("import:", "    - {id: trial, match: {function: a}, valid: {until: 2020-01-01}, action: accept}\nimport:")
+                         + "tests: [{name: trial, export: {function: a}, expect: {action: accept}}]\n")
+        self.start(MPREG_FALLBACK_DIR=self.world.path("disk/fallback"))
+        self.await_whole()
+        self.assertIn("test 'trial' is outdated", self.bridge.text())
+        self.ctl("reload")
