@@ -2034,7 +2034,7 @@ components:
               type: array
               items:
                 type: object
-                required: [url, is_bridge, cluster_id, state, silent, dialed, inbound, status_at, lost_at, clock_offset_seconds]
+                required: [url, is_bridge, cluster_id, state, silent, dialed, inbound, status_at, lost_at, clock_offset_seconds, resources]
                 properties:
                   url: {type: string, description: the member's URL}
                   is_bridge: {type: boolean, description: whether it is a bridge}
@@ -2045,6 +2045,7 @@ components:
                       a connected node or bridge leaves calls unanswered, or has sent no STATUS for 15 s. A silent MPREG server is
                       the finding `member-silent`
                     type: boolean
+                  resources: {type: array, items: {type: string}, description: the resources that it advertises for itself}
                   dialed: {type: boolean, description: whether our connection to it is up}
                   inbound: {type: boolean, description: whether its connection to us is up}
                   status_at: {type: [string, "null"], format: date-time, description: the time of its last STATUS}
