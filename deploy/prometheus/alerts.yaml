@@ -201,6 +201,13 @@ groups:
           summary: A restart of {{ $labels.instance }} would undo its latest changes
           action: mpregctl status says what is wrong with state_dir
           runbook: docs/runbook/symptoms.md#state-is-not-stored
+      - alert: MpregClustersMerged
+        expr: mpreg_findings{id="clusters-merged", explained_by!="silence"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: The cluster of {{ $labels.instance }} has merged with that of {{ $labels.subject }}, so policy is bypassed
+          action: remove the wrong seed, and restart one side with another cluster_id
+          runbook: docs/runbook/symptoms.md#two-clusters-have-merged
       - alert: MpregBridgeFault
         expr: >-
           label_replace(

@@ -2952,6 +2952,7 @@ components:
             properties:
               address: {type: string, description: a sibling's host and port}
               proven: {type: boolean, description: whether its certificate has proven it to be a sibling}
+              partner: {type: string, description: "its federation, if it is a partner's bridge in our cluster"}
               error: {type: string, description: why it cannot be asked}
         differences:
           description: where the siblings treat a partner differently

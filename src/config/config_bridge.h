@@ -21,6 +21,9 @@
 /* In NodeDescriptor.capabilities: the cluster port of this bridge answers siblings. */
 #define CONFIG_CAPABILITY_SIBLINGS "mpreg-siblings"
 
+/* Followed by its federation, so that a partner notices it among the members of its own cluster. */
+#define CONFIG_CAPABILITY_FEDERATION "mpreg-federation:"
+
 /* From connection to the far side's HELLO. */
 #define CONFIG_BRIDGE_GREETING_NS (5 * SEC_NS)
 

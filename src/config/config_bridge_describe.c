@@ -112,15 +112,25 @@ config_bridge_link_port(const struct config_bridge *config, struct runtime_link_
     return done;
 }
 
+/* false: no memory. */
+static bool
+describe_capabilities(const struct config_bridge *config, struct text_list *list)
+{
+    size_t size = sizeof(CONFIG_CAPABILITY_FEDERATION) + strlen(config->bridge.federation);
+    char *federation = yaml_doc_take(config->doc, size);
+    const char *const texts[] = { "rpc", BRIDGE_CAPABILITY, CONFIG_CAPABILITY_SIBLINGS,
+        federation };
+    if (federation == NULL) {
+        return false;
+    }
+    (void)snprintf(federation, size, CONFIG_CAPABILITY_FEDERATION "%s", config->bridge.federation);
+    return yaml_doc_texts(config->doc, texts, COUNT_OF(texts), list);
+}
+
 bool
 config_bridge_engine(
     const struct config_bridge *config, uint64_t boot, struct bridge_config *engine)
 {
-    static const struct span capabilities[] = {
-        { (const uint8_t *)"rpc", 3 },
-        { (const uint8_t *)BRIDGE_CAPABILITY, sizeof(BRIDGE_CAPABILITY) - 1 },
-        { (const uint8_t *)CONFIG_CAPABILITY_SIBLINGS, sizeof(CONFIG_CAPABILITY_SIBLINGS) - 1 },
-    };
     struct bridge_link_config *links =
         yaml_doc_take(config->doc, (config->policy_bridge.link_count + 1) * sizeof(*links));
     *engine = (struct bridge_config){
@@ -135,11 +145,11 @@ config_bridge_engine(
     engine->live.function_damping = config_damping_describe(&config->damping.functions);
     engine->live.breaker = (struct breakers_config){ .failures = (uint32_t)config->breaker.failures,
         .open_ns = config->breaker.open_ns };
-    if (links == NULL || !config_cluster_member(&config->cluster, config->doc, &engine->member)) {
+    if (links == NULL || !config_cluster_member(&config->cluster, config->doc, &engine->member) ||
+        !describe_capabilities(config, &engine->member.capabilities)) {
         return false;
     }
     engine->call_timeout_ns = engine->member.call_timeout_ns;
-    engine->member.capabilities = (struct text_list){ capabilities, COUNT_OF(capabilities) };
     /* Federations meet on the link, never in the cluster (core/member/peers/isolation.h). */
     engine->member.isolation = (struct isolation_rules){ .mode = ISOLATION_STRICT,
         .cluster_id = engine->member.cluster_id };

@@ -29,6 +29,13 @@ is_proven(const json_t *entry)
     return json_is_true(json_object_get(entry, "proven"));
 }
 
+/* Whether it is no sibling, but a partner's bridge that has got into our cluster. */
+static bool
+is_of_partner(const json_t *entry)
+{
+    return json_object_get(entry, "partner") != NULL;
+}
+
 static bool
 has_answered(const json_t *entry)
 {
@@ -178,8 +185,10 @@ admin_siblings_list(const struct admin_siblings *siblings)
     }
     SIBLINGS_EACH (i, siblings) {
         const json_t *entry = siblings->slots[i].entry;
-        (void)json_object_set(list, admin_get_text(entry, "url"),
-            is_proven(entry) ? json_object_get(entry, "bridge") : json_null());
+        if (!is_of_partner(entry)) {
+            (void)json_object_set(list, admin_get_text(entry, "url"),
+                is_proven(entry) ? json_object_get(entry, "bridge") : json_null());
+        }
     }
     return list;
 }
@@ -189,6 +198,7 @@ set_proven(json_t *entry, json_t *name)
 {
     (void)json_object_set(entry, "bridge", name);
     (void)json_object_set_new(entry, "proven", json_true());
+    (void)json_object_del(entry, "partner");
 }
 
 void
@@ -218,6 +228,50 @@ admin_siblings_end(struct admin_siblings *siblings)
     json_decref(siblings->differences);
     json_decref(siblings->former_urls);
     json_decref(siblings->expected);
+}
+
+/* ---- Bridges of partners ---- */
+
+/*
+ * The partner's federation that the bridge at `url` claims; empty: none. Before 0.8.0 only its
+ * certificate names one, which `error` of our request then quotes.
+ */
+static struct span
+find_partner(const struct admin_bridge *admin, struct span url, const char *error)
+{
+    const struct catalog_node *node =
+        catalog_find_node(member_catalog(bridge_member(admin->bridge)), url);
+    for (uint32_t i = 0; node != NULL && admin_bridge_seek_link(admin, &i); i++) {
+        const struct span federation = bridge_link_stats(admin->bridge, i).federation;
+        struct reason capability;
+        struct reason quote;
+        reason_set(&capability, CONFIG_CAPABILITY_FEDERATION "%.*s", SPAN_ARGS(federation));
+        reason_set(&quote, TLS_NAMES_FEDERATION, SPAN_ARGS(federation));
+        if (text_list_has(&node->descriptor.capabilities, span_from_text(capability.text)) ||
+            strstr(error, quote.text) != NULL) {
+            return federation;
+        }
+    }
+    return SPAN_NONE;
+}
+
+static void
+note_partner(const struct admin_bridge *admin, json_t *entry)
+{
+    const struct span federation =
+        find_partner(admin, admin_get_span(entry, "url"), admin_get_text(entry, "error"));
+    if (federation.size > 0) {
+        (void)json_object_set_new(entry, "partner", admin_text(federation));
+    }
+}
+
+/* Whether a partner's bridge is cut off from us, but other members still relay its descriptor. */
+static bool
+is_relayed_partner(const struct admin_bridge *admin, const struct member_node *node)
+{
+    return node->lost_at.ns != 0 &&
+           advertised_at(admin, node->url).ns > wall_after(node->lost_at, ROUND_NS).ns &&
+           find_partner(admin, node->url, "").size > 0;
 }
 
 /* ---- Rounds ---- */
@@ -263,7 +317,7 @@ discover(struct admin_bridge *admin, struct instant now)
         /* The descriptor of a lost or moved bridge lingers, and must not bring back one that was forgotten. */
         bool is_lost = (node.lost_at.ns != 0 || is_former_url(admin, node.url)) &&
                        !node.dialed_up && !node.inbound_up;
-        if (is_lost || !member_is_bridge(member, node.url) ||
+        if (!member_is_bridge(member, node.url) || (is_lost && !is_relayed_partner(admin, &node)) ||
             !span_equal(node.cluster_id, member_config_of(member)->cluster_id)) {
             continue;
         }
@@ -289,6 +343,7 @@ begin_round(struct admin_bridge *admin, struct instant now)
     SIBLINGS_EACH (i, siblings) {
         struct admin_sibling *sibling = &siblings->slots[i];
         if (strcmp(admin_get_text(sibling->entry, "url"), siblings->channel.url) == 0 ||
+            (is_of_partner(sibling->entry) && sibling->seen_at.ns != now.ns) ||
             instant_between(sibling->seen_at, now) >
                 (is_proven(sibling->entry) ? PROVEN_NS : UNPROVEN_NS)) {
             forget(sibling);
@@ -392,6 +447,8 @@ end_round(struct admin_bridge *admin, struct instant now)
         } else if (has_moved(admin, entry)) {
             add_former_url(siblings, admin_get_text(entry, "url"), json_false(), now);
             forget(&siblings->slots[i]);
+        } else if (!is_proven(entry)) {
+            note_partner(admin, siblings->slots[i].entry);
         }
     }
     json_decref(own);

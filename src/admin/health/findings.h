@@ -32,7 +32,8 @@ struct bridge_link_stats;
 
 /* In the order in which they are shown: causes, their symptoms, and then what harms no traffic. */
 enum finding_kind {
-    FINDING_CLOCK_DIFFERS = 0,
+    FINDING_CLUSTERS_MERGED = 0,
+    FINDING_CLOCK_DIFFERS,
     FINDING_SEED_NOT_JOINED,
     FINDING_MEMBER_DISCONNECTED,
     FINDING_MEMBER_SILENT,

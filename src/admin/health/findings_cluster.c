@@ -367,7 +367,7 @@ check_sibling(struct admin_bridge *admin, const json_t *entry)
     if (json_object_size(json_object_get(entry, "carries")) > 0) {
         check_carriers(admin, entry);
     }
-    if (error[0] == '\0') {
+    if (error[0] == '\0' || admin_get_span(entry, "partner").size > 0) {
         return;
     }
     if (link_remedy_is_invalid_certificate(error)) {

@@ -170,11 +170,37 @@ check_foreign_cluster(struct admin_bridge *admin, const struct foreign_cluster *
             span_from_text(id.text), .cause = cause.text, .link = link });
 }
 
+/* One finding for each partner that has a bridge among our members. */
+static void
+check_merged(struct admin_bridge *admin)
+{
+    SIBLINGS_EACH (i, &admin->siblings) {
+        const json_t *entry = admin->siblings.slots[i].entry;
+        const struct span partner = admin_get_span(entry, "partner");
+        struct reason key;
+        struct reason cause;
+        reason_set(&key, "merged with %.*s", SPAN_ARGS(partner));
+        if (partner.size == 0 || findings_has_key(&admin->alerts.findings, key.text)) {
+            continue;
+        }
+        findings_add_key(&admin->alerts.findings, key.text);
+        reason_set(&cause,
+            "A bridge of the partner %.*s (%s) is a member of our cluster, so policy is bypassed",
+            SPAN_ARGS(partner), reason_escape(admin_get_span(entry, "url")).text);
+        struct reason message = cause;
+        reason_add(
+            &message, ". Remove the wrong seed, and restart one side with another cluster_id");
+        findings_report(admin, &(struct finding){ FINDING_CLUSTERS_MERGED, partner,
+                                   .cause = cause.text, .alert_message = message.text });
+    }
+}
+
 void
 findings_check_entry(struct admin_bridge *admin)
 {
     const struct foreign_clusters *clusters = member_foreign_clusters(bridge_member(admin->bridge));
     const struct foreign_cluster *foreign;
+    check_merged(admin);
     check_seeds(admin);
     for (size_t cursor = 0; (foreign = foreign_clusters_next(
                                  clusters, &cursor, admin->alerts.findings.now.mono)) != NULL;) {

@@ -21,6 +21,9 @@
 
 /* clang-format off */
 static const struct finding_row rows[FINDING_KIND_COUNT] = {
+    [FINDING_CLUSTERS_MERGED] = { "clusters-merged", "ports", FINDING_TRAFFIC_FAILS, "two-clusters-have-merged", PARTY_CLUSTER, HARM_NONE,
+        REMEDY("remove the seed that leads to the other side; then give one side another cluster_id, and restart all its servers, nodes and bridges"),
+        ALERT("cluster", "critical", 0) },
     [FINDING_CLOCK_DIFFERS] = { "clock-differs", "clocks", FINDING_WARNING, "clocks-differ", PARTY_CLUSTER, HARM_NONE,
         REMEDY("enable NTP on both hosts: timedatectl set-ntp true") },
     [FINDING_SEED_NOT_JOINED] = { "seed-not-joined", "ports", FINDING_WARNING, NOT_READY, PARTY_CLUSTER, HARM_NONE,

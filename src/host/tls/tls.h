@@ -30,6 +30,9 @@
 #define TLS_ALPN         "mpreg-link/1"
 #define TLS_ALPN_SIBLING "mpreg-sibling/1"
 
+/* In the error of a sibling handshake: the federation that the refused certificate names. */
+#define TLS_NAMES_FEDERATION "; it names the federation '%.*s'"
+
 struct ssl_st; /* OpenSSL's SSL */
 struct tls_context;
 

@@ -28,8 +28,9 @@ struct session {
     bool is_verified;
     bool is_sibling;
     bool lacks_link;
-    struct reason_escaped sibling_issuer; /* of the certificate that a sibling has presented */
-    struct tls_identity claim;            /* of the peer; empty texts: it has made none */
+    struct reason_escaped sibling_issuer;     /* of the certificate that a sibling has presented */
+    struct reason_escaped sibling_federation; /* that it names, unverified; empty: ours, or none */
+    struct tls_identity claim;                /* of the peer; empty texts: it has made none */
     char own_claim[2 * (TLS_IDENTITY_NAME_MAX + 1)];
     struct tls_expiries expiries;
 };
@@ -279,6 +280,20 @@ has_protocol(const SSL *ssl, const char *name)
     return span_is(span_from(protocol, size), name);
 }
 
+/* Keep what explains the refusal of a sibling's certificate. */
+static void
+note_sibling(struct session *session, const X509 *certificate)
+{
+    const struct tls_settings *own = &session->context->settings;
+    struct tls_identity named;
+    struct reason ignored;
+    session->sibling_issuer = tls_list_name(X509_get_issuer_name(certificate));
+    if (tls_identify(own->identity, certificate, SPAN_NONE, &named, &ignored) == TLS_IDENTITY_OK &&
+        !span_is(span_from_text(own->federation), named.federation)) {
+        session->sibling_federation = reason_escape(span_from_text(named.federation));
+    }
+}
+
 static int
 verify_peer(X509_STORE_CTX *check, void *unused)
 {
@@ -293,7 +308,7 @@ verify_peer(X509_STORE_CTX *check, void *unused)
         verdict = session->link != NULL ? verify_for_link(session, session->link, &peer)
                                         : find_and_verify(session, &peer);
     } else if (has_protocol(ssl, TLS_ALPN_SIBLING)) {
-        session->sibling_issuer = tls_list_name(X509_get_issuer_name(peer.certificate));
+        note_sibling(session, peer.certificate);
         verdict = tls_sibling_verify(session->context, check, &session->claim);
     }
     session->is_verified = verdict == X509_V_OK;
@@ -647,7 +662,7 @@ explain_alert(const struct session *session, int alert, struct reason *reason)
         advice == NULL ? name : advice);
 }
 
-/* Name the issuer of a refused sibling, if it differs from ours. */
+/* Name the federation and the issuer of a refused sibling, if they differ from ours. */
 static void
 explain_issuers(const SSL *ssl, struct reason *reason)
 {
@@ -655,6 +670,10 @@ explain_issuers(const SSL *ssl, struct reason *reason)
     const X509 *own = SSL_get_certificate(ssl);
     if (session == NULL || own == NULL || session->sibling_issuer.text[0] == '\0') {
         return;
+    }
+    const struct span federation = span_from_text(session->sibling_federation.text);
+    if (federation.size > 0) {
+        reason_add(reason, TLS_NAMES_FEDERATION, SPAN_ARGS(federation));
     }
     const struct reason_escaped issuer = tls_list_name(X509_get_issuer_name(own));
     if (strcmp(issuer.text, session->sibling_issuer.text) != 0) {
