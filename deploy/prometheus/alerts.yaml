@@ -316,6 +316,21 @@ groups:
           summary: More than 5% of the requests to {{ $labels.instance }} fail
           action: log.level debug names the failures (request.failed)
           runbook: docs/runbook/symptoms.md#calls-fail
+      - alert: MpregWorkerDown
+        expr: sum without (state) (mpreg_worker_processes{state=~"down|silent"}) > 0
+        for: 2m
+        labels: {severity: error}
+        annotations:
+          summary: Worker {{ $labels.worker }} of {{ $labels.instance }} has a process that does not answer
+          action: mpregctl doctor with the node's file says why
+          runbook: docs/runbook/symptoms.md#calls-fail
+      - alert: MpregWorkerHangs
+        expr: increase(mpreg_worker_hangs_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Worker {{ $labels.worker }} of {{ $labels.instance }} hung, and was replaced
+          action: find out what it waited for; if it was only slow, raise hang_time
+          runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregWorkersRestart
         expr: increase(mpreg_worker_restarts_total[10m]) > 3
         labels: {severity: warning}

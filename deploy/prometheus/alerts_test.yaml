@@ -37,6 +37,10 @@ tests:
       - {series: 'mpreg_ready{instance="us-node"}', values: "0x20"}
       - {series: 'mpreg_requests_total{instance="us-node"}', values: "0+100x20"}
       - {series: 'mpreg_requests_failed_total{instance="us-node"}', values: "0+10x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="clusters-merged"}', values: "1x20"}
+      - {series: 'mpreg_worker_processes{instance="us-node", worker="f.py", state="down"}', values: "1x20"}
+      - {series: 'mpreg_worker_processes{instance="us-node", worker="g.py", state="draining"}', values: "1x20"}
+      - {series: 'mpreg_worker_hangs_total{instance="us-node", worker="f.py"}', values: "0+1x20"}
       - {series: 'mpreg_worker_restarts_total{instance="us-node"}', values: "0+1x20"}
       - {series: 'mpreg_isolation_rejects_total{instance="us-node", reason="foreign_cluster"}', values: "0+1x20"}
       - {series: 'mpreg_peer_clock_offset_seconds{instance="us-node", node="ws://10.0.0.2:9101"}', values: "7x20"}
@@ -75,6 +79,9 @@ tests:
           - {labels: '{alertname="MpregAlertsNotSent"}', value: 1}
           - {labels: '{alertname="MpregNotReady"}', value: 1}
           - {labels: '{alertname="MpregRequestsFail"}', value: 1}
+          - {labels: '{alertname="MpregClustersMerged"}', value: 1}
+          - {labels: '{alertname="MpregWorkerDown"}', value: 1}
+          - {labels: '{alertname="MpregWorkerHangs"}', value: 1}
           - {labels: '{alertname="MpregWorkersRestart"}', value: 1}
           - {labels: '{alertname="MpregStrangersInCluster"}', value: 1}
           - {labels: '{alertname="MpregPeerClockDiffers"}', value: 1}

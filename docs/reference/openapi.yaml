@@ -906,7 +906,8 @@ paths:
                 allOf: [{$ref: "#/components/schemas/MonitorPage"}]
                 required: [federation_health]
                 properties:
-                  findings: {type: array, items: {$ref: "#/components/schemas/MonitorAlert"}, description: a bridge's warnings and failures}
+                  findings: {type: array, items: {$ref: "#/components/schemas/MonitorAlert"}, description: warnings and failures}
+                  workers: {type: array, items: {$ref: "#/components/schemas/WorkerProcess"}, description: the processes of a node's workers}
                   federation_health:
                     description: the health of all clusters together
                     type: object
@@ -2149,6 +2150,19 @@ components:
                 written: {type: integer, description: lines written}
                 dropped: {type: integer, description: lines dropped}
 
+    WorkerProcess:
+      description: A process of a worker.
+      type: object
+      required: [name, state, pid, open_calls, restarts, hangs, last_error]
+      properties:
+        name: {type: string, description: the worker's name}
+        state: {type: string, enum: [starting, up, silent, down, draining], description: what it does now}
+        pid: {type: [integer, "null"], description: its process id}
+        open_calls: {type: integer, description: calls that wait for its answer}
+        restarts: {type: integer, description: since the worker was deployed}
+        hangs: {type: integer, description: how often it was ended because it hung}
+        last_error: {type: [string, "null"], description: why it last ended}
+
     NodeStatus:
       description: The status of a node.
       type: object
@@ -2157,6 +2171,7 @@ components:
       properties:
         functions_local: {type: integer, description: functions that it runs}
         worker_restarts: {type: integer, description: restarts of its workers}
+        workers: {type: array, items: {$ref: "#/components/schemas/WorkerProcess"}, description: the processes of a node's workers}
         requests:
           description: requests of clients
           type: object
@@ -2408,6 +2423,7 @@ components:
       allOf: [{$ref: "#/components/schemas/Author"}]
       properties:
         force: {type: boolean, description: apply policies that their guard would refuse}
+        workers: {type: boolean, description: replace all workers of a node}
 
     ReloadBegun:
       description: A reload that has begun.

@@ -139,8 +139,11 @@ static void
 prepare(void *self, void *next, const struct reloader_request *request)
 {
     struct bridge_settings *settings = self;
+    const struct config_bridge *config = next;
     settings->next = next;
     settings->request = *request;
+    daemon_warn_of_removed_seeds(settings->daemon, bridge_member(settings->admin->bridge),
+        &config->cluster, config->doc, request->dry_run);
     if (is_ready(settings)) {
         begin_policies(settings);
     }

@@ -11,6 +11,7 @@
 #include "base/build_info.h"
 #include "base/reason.h"
 #include "config/options.h"
+#include "core/member/peers/removed_seeds.h"
 #include "host/loop/log_sink.h"
 #include "host/loop/signals.h"
 #include "host/system/descriptors.h"
@@ -145,8 +146,6 @@ daemon_init(struct daemon *daemon, const char *program, const struct daemon_conf
             .log = &daemon->sink.log,
             .log_writer = &daemon->writer,
             .mem = &daemon->mem,
-            .workers = config->workers,
-            .worker_count = config->worker_count,
         },
         &reason);
     if (daemon->runtime == NULL) {
@@ -284,6 +283,37 @@ daemon_describe_reload(const struct admin *admin, struct reason *line)
 }
 
 /* ---- While it runs ---- */
+
+void
+daemon_warn_of_removed_seeds(struct daemon *daemon, const struct member *member,
+    const struct config_cluster *next, struct yaml_doc *doc, bool is_dry_run)
+{
+    static const char advice[] = "if they are not of this cluster, see "
+                                 "docs/runbook/symptoms.md#two-clusters-have-merged";
+    struct yaml_errors *errors = reloader_errors(daemon->admin->reloader);
+    const struct text_list *seeds = &member_config_of(member)->seeds;
+    struct text_list kept;
+    if (!config_url_list(doc, next->seeds, next->seed_count, &kept)) {
+        return;
+    }
+    for (uint32_t i = 0; i < seeds->count; i++) {
+        if (text_list_has(&kept, seeds->items[i])) {
+            continue;
+        }
+        const struct reason names = removed_seeds_list_members(member, seeds->items[i], &kept);
+        if (names.text[0] == '\0') {
+            continue;
+        }
+        YAML_WARN(errors, next->yaml,
+            "removing the seed %.*s closes no connection; still connected: %s",
+            SPAN_ARGS(seeds->items[i]), names.text);
+        yaml_errors_hint(errors, "%s", advice);
+        if (!is_dry_run) {
+            LOG_WARN(&daemon->sink.log, "seed.removed", LOG_SPAN("seed", seeds->items[i]),
+                LOG_TEXT("still_connected", names.text), LOG_TEXT("advice", advice));
+        }
+    }
+}
 
 static bool
 run_beside(void *owner, void *self, void (*work)(void *self), void (*done)(void *self))

@@ -41,8 +41,6 @@ struct daemon_config {
     const struct config_monitoring *monitoring;
     uint64_t memory_max; /* of the transports */
     uint64_t leave_time_ns;
-    const struct runtime_worker *workers; /* at the start */
-    uint32_t worker_count;
 };
 
 /* Everything that a daemon has besides its engine. */
@@ -89,6 +87,10 @@ MUST_CHECK bool daemon_set_engine(struct daemon *daemon, const struct runtime_en
 
 /* Add to that line how the last reload has failed, if it has. */
 void daemon_describe_reload(const struct admin *admin, struct reason *line);
+
+/* While a reload is prepared: warn of members that stay connected although their seed goes. */
+void daemon_warn_of_removed_seeds(struct daemon *daemon, const struct member *member,
+    const struct config_cluster *next, struct yaml_doc *doc, bool is_dry_run);
 
 /* For whoever reads files while the daemon runs. */
 struct beside daemon_beside(struct daemon *daemon);

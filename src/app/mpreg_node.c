@@ -5,14 +5,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "admin/node/admin_node.h"
 #include "app/daemon.h"
 #include "app/daemon_certificates.h"
+#include "app/node_deployment.h"
 #include "config/config_node.h"
 #include "config/config_write.h"
-#include "host/loop/program.h"
 
 #define PROGRAM "mpreg-node"
 
@@ -23,12 +22,10 @@ struct service {
     struct daemon *daemon;
     struct admin_node admin;    /* has the engine */
     struct config_node *loaded; /* in use; NULL: it is still `started` */
-    const struct runtime_worker *workers[RUNTIME_WORKERS_MAX]; /* by the runtime's index; or NULL */
+    struct node_deployment deployment;
 };
 
-/* ---- Reloads: only an error in the file refuses a configuration ---- */
-
-static_assert(RUNTIME_WORKERS_MAX <= NODE_WORKERS_MAX, "the engine tracks each worker");
+/* ---- Reloads ---- */
 
 static const struct config_node *
 current(const struct service *service)
@@ -36,11 +33,21 @@ current(const struct service *service)
     return service->loaded == NULL ? service->started : service->loaded;
 }
 
+static struct config_node *
+load_file(const char *path, struct yaml_errors *errors)
+{
+    struct config_node *config = config_node_load_file(path, &yaml_process_environment, errors);
+    if (config != NULL) {
+        config_node_check_programs(config, errors);
+    }
+    return config;
+}
+
 static void *
 load(void *self, struct yaml_errors *errors)
 {
     const struct service *service = self;
-    return config_node_load_file(service->path, &yaml_process_environment, errors);
+    return load_file(service->path, errors);
 }
 
 /* What needs a restart is compared with what the node was started with. */
@@ -53,89 +60,21 @@ compare(void *self, const void *next, struct config_changes *changes)
 }
 
 static void
+prepare(void *self, void *next, const struct reloader_request *request)
+{
+    struct service *service = self;
+    const struct config_node *config = next;
+    daemon_warn_of_removed_seeds(service->daemon, node_member(service->admin.node), &config->node,
+        config->doc, request->dry_run);
+    node_deployment_prepare(&service->deployment, next, request);
+}
+
+static void
 release(void *self, void *next)
 {
-    (void)self;
+    struct service *service = self;
+    node_deployment_cancel(&service->deployment);
     config_node_free(next);
-}
-
-/* ---- Workers ---- */
-
-static bool
-same_worker(const struct runtime_worker *a, const struct runtime_worker *b)
-{
-    size_t i = 0;
-    while (a->arguments[i] != NULL && b->arguments[i] != NULL &&
-           strcmp(a->arguments[i], b->arguments[i]) == 0) {
-        i++;
-    }
-    return a->arguments[i] == b->arguments[i] && strcmp(a->directory, b->directory) == 0;
-}
-
-/* RUNTIME_WORKERS_MAX: it does not run. */
-static uint32_t
-find_worker(const struct service *service, const struct runtime_worker *worker)
-{
-    uint32_t index = 0;
-    while (index < RUNTIME_WORKERS_MAX &&
-           (service->workers[index] == NULL || !same_worker(service->workers[index], worker))) {
-        index++;
-    }
-    return index;
-}
-
-/* Those in `from` that `other` does not have get no call any more. */
-static void
-retire_workers(struct runtime *runtime, const struct runtime_worker *const *from,
-    const struct runtime_worker *const *other)
-{
-    for (uint32_t i = 0; i < RUNTIME_WORKERS_MAX; i++) {
-        if (from[i] != NULL && other[i] == NULL) {
-            runtime_retire_worker(runtime, i);
-        }
-    }
-}
-
-/* Workers that run already stay; `workers` is then as service.workers. false: no memory for one that does not. */
-static bool
-place_workers(
-    const struct service *service, struct config_node *next, const struct runtime_worker **workers)
-{
-    uint32_t indexes[CONFIG_NODE_WORKERS_MAX] = { 0 };
-    for (uint32_t i = 0; i < next->worker_count; i++) {
-        const struct runtime_worker *worker = &next->workers[i];
-        indexes[i] = find_worker(service, worker);
-        if (indexes[i] == RUNTIME_WORKERS_MAX &&
-            !runtime_add_worker(service->daemon->runtime, worker, &indexes[i])) {
-            return false;
-        }
-        workers[indexes[i]] = worker;
-    }
-    for (size_t i = 0; i < next->function_count; i++) {
-        next->function_workers[i] = indexes[next->function_workers[i]];
-    }
-    return true;
-}
-
-static bool
-change_engine(struct service *service, struct config_node *next)
-{
-    struct runtime *runtime = service->daemon->runtime;
-    const struct runtime_worker *workers[RUNTIME_WORKERS_MAX] = { NULL };
-    struct node_config engine;
-    if (!place_workers(service, next, workers) || !config_node_engine(next, &engine) ||
-        !node_reconfigure(service->admin.node, &engine)) {
-        retire_workers(runtime, workers, service->workers);
-        return false;
-    }
-    for (uint32_t i = 0; i < RUNTIME_WORKERS_MAX; i++) {
-        if (service->workers[i] != NULL && workers[i] == NULL) {
-            node_retire_worker(service->admin.node, i);
-        }
-    }
-    retire_workers(runtime, service->workers, workers);
-    memcpy(service->workers, workers, sizeof(service->workers));
-    return true;
 }
 
 /* ---- Files that change ---- */
@@ -162,9 +101,7 @@ daemon_config_of(const struct config_node *config)
         .admin = &config->admin,
         .monitoring = &config->monitoring,
         .memory_max = config->live.memory_max,
-        .leave_time_ns = config->live.leave_time_ns,
-        .workers = config->workers,
-        .worker_count = config->worker_count };
+        .leave_time_ns = config->live.leave_time_ns };
 }
 
 static bool
@@ -172,7 +109,8 @@ apply(void *self, void *next)
 {
     struct service *service = self;
     struct config_node *before = service->loaded;
-    if (!change_engine(service, next)) {
+    if (!node_deployment_apply(
+            &service->deployment, service->admin.node, admin_now(&service->admin).mono)) {
         return false;
     }
     service->loaded = next;
@@ -190,6 +128,7 @@ step(void *self, const struct event *event, struct now now)
 {
     struct service *service = self;
     json_memory_begin_task();
+    node_deployment_poll(&service->deployment, service->admin.node, now.mono);
     const struct actions *actions = node_step(service->admin.node, event, now);
     admin_node_note_history(&service->admin, now.mono);
     admin_monitor_notice(&service->admin.monitor, &service->admin.admin, now);
@@ -200,7 +139,8 @@ static struct instant
 deadline(void *self, struct now now)
 {
     const struct service *service = self;
-    return instant_earlier(node_deadline(service->admin.node, now), service->admin.history.due);
+    return instant_earlier(node_deadline(service->admin.node, now),
+        instant_earlier(service->admin.history.due, service->deployment.overlap_until));
 }
 
 static size_t
@@ -247,21 +187,24 @@ create_service(struct service *service)
 {
     struct daemon *daemon = service->daemon;
     struct node_config engine;
-    const struct reloader_program program = {
-        .self = service, .load = load, .compare = compare, .apply = apply, .release = release
-    };
-    for (uint32_t i = 0; i < service->started->worker_count; i++) {
-        service->workers[i] = &service->started->workers[i];
-    }
-    if (config_node_engine(service->started, &engine)) {
+    const struct reloader_program program = { .self = service,
+        .load = load,
+        .compare = compare,
+        .prepare = prepare,
+        .apply = apply,
+        .release = release };
+    service->admin.workers = service->deployment.workers = runtime_workers(daemon->runtime);
+    if (config_node_engine(service->started, NULL, &engine)) {
         engine.member.instance_id = span_from_text(daemon->instance_id);
         service->admin.node =
             node_create(&engine, daemon_hash_key(), runtime_entropy(), &daemon->sink.log);
     }
-    if (service->admin.node == NULL || daemon_create_reloader(daemon, program) == NULL) {
+    if (service->admin.node == NULL || daemon_create_reloader(daemon, program) == NULL ||
+        !node_deployment_start(&service->deployment, service->started)) {
         daemon_complain(PROGRAM, "no memory for the node");
         return false;
     }
+    service->deployment.reloader = daemon->admin->reloader;
     admin_node_begin_monitor(&service->admin);
     return true;
 }
@@ -292,20 +235,6 @@ serve(const struct config_node *config, const char *path)
     return code;
 }
 
-/* Functions whose program cannot be started: the node runs without them, and tries again for ever. */
-static void
-warn_of_programs(const struct config_node *config, struct yaml_errors *errors)
-{
-    for (uint32_t i = 0; i < config->worker_count; i++) {
-        struct program_fault fault;
-        const struct runtime_worker *worker = &config->workers[i];
-        if (!program_check(worker->arguments, worker->directory, &fault)) {
-            YAML_WARN(errors, yaml_find(config->worker_places[i], "exec"), "%s", fault.what.text);
-            yaml_errors_hint(errors, "%s", fault.advice.text);
-        }
-    }
-}
-
 int
 main(int argc, char **argv)
 {
@@ -317,11 +246,7 @@ main(int argc, char **argv)
         return code;
     }
     yaml_errors_init(&errors);
-    struct config_node *config =
-        config_node_load_file(options.config, &yaml_process_environment, &errors);
-    if (config != NULL) {
-        warn_of_programs(config, &errors);
-    }
+    struct config_node *config = load_file(options.config, &errors);
     yaml_errors_print(&errors, stderr);
     if (config == NULL) {
         code = APP_DIFFERENT;

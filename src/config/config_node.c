@@ -12,6 +12,7 @@
 #include "config/config_write.h"
 #include "core/limits.h"
 #include "core/wire/function_type.h"
+#include "host/loop/program.h"
 
 /* ---- Keys ---- */
 
@@ -103,6 +104,8 @@ static const struct yaml_key function_keys[] = {
     YAML_TEXTS(struct config_function, exec, exec_count, "exec", .required = true, .or_one = true,
         .min = 1, .max = 256),
     YAML_TEXT(struct config_function, directory, "directory"),
+    YAML_NUMBER(struct config_function, processes, "processes", .fallback = "1", .min = 1,
+        .max = WORKER_PROCESSES_MAX),
     YAML_TEXTS(struct config_function, resources, resource_count, "resources", .names_item = true,
         .or_one = true, .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label),
     YAML_TEXTS(struct config_function, tags, tag_count, "tags", .or_one = true,
@@ -118,6 +121,8 @@ static const struct yaml_key worker_keys[] = {
     YAML_TEXTS(struct config_worker, exec, exec_count, "exec", .names_item = true, .required = true,
         .or_one = true, .min = 1, .max = 256),
     YAML_TEXT(struct config_worker, directory, "directory", .names_item = true),
+    YAML_NUMBER(struct config_worker, processes, "processes", .fallback = "1", .min = 1,
+        .max = WORKER_PROCESSES_MAX),
 };
 static const struct yaml_shape worker_shape =
     YAML_SHAPE(struct config_worker, worker_keys, "this worker", .on_reload = YAML_LIVE);
@@ -137,6 +142,8 @@ static const struct yaml_key file_keys[] = {
         .fallback = CONFIG_MEMORY_DEFAULT_TEXT, .min = CONFIG_MEMORY_MIN),
     YAML_DURATION(struct config_node, live.leave_time_ns, "leave_time", .fallback = "0s",
         .max = 600 * SEC_NS),
+    YAML_DURATION(
+        struct config_node, hang_time_ns, "hang_time", .fallback = "1m", .max = 86400 * SEC_NS),
     YAML_BOOLEAN(struct config_node, watch_files, "watch_files"),
 };
 static const struct yaml_stray file_strays[] = {
@@ -363,7 +370,7 @@ check_functions(struct config_node *config, const char *folder, struct yaml_erro
 /* ---- Workers ---- */
 
 static bool
-runs(const struct runtime_worker *worker, const struct config_worker *program)
+runs(const struct worker_program *worker, const struct config_worker *program)
 {
     size_t same = 0;
     while (same < program->exec_count && worker->arguments[same] != NULL &&
@@ -372,6 +379,35 @@ runs(const struct runtime_worker *worker, const struct config_worker *program)
     }
     return same == program->exec_count && worker->arguments[same] == NULL &&
            strcmp(worker->directory, program->directory) == 0;
+}
+
+/* The file name of its script or program, with a number if an earlier worker has that name. */
+static void
+name_worker(struct worker_program *workers, uint32_t index)
+{
+    char *name = workers[index].name;
+    const char *script = program_script(workers[index].arguments);
+    const char *path = script == NULL ? workers[index].arguments[0] : script;
+    const char *slash = strrchr(path, '/');
+    const struct reason_escaped file =
+        reason_escape(span_from_text(slash == NULL ? path : slash + 1));
+    uint32_t number = 1;
+    (void)snprintf(name, WORKER_NAME_SIZE, "%.80s", file.text);
+    for (uint32_t i = 0; i < index;) {
+        if (strcmp(workers[i++].name, name) == 0) {
+            (void)snprintf(name, WORKER_NAME_SIZE, "%.80s#%u", file.text, ++number);
+            i = 0;
+        }
+    }
+}
+
+/* Of the entries that share a worker, the one with the most processes decides. */
+static void
+grow_pool(struct worker_program *worker, const struct config_worker *program)
+{
+    if (program->processes > worker->process_count) {
+        worker->process_count = program->processes;
+    }
 }
 
 /* Its worker, which may be that of others. false: reported. */
@@ -384,6 +420,7 @@ find_worker(struct config_node *config, const struct config_worker *program,
         (*index)++;
     }
     if (*index < config->worker_count) {
+        grow_pool(&config->workers[*index], program);
         return true;
     }
     if (config->worker_count == CONFIG_NODE_WORKERS_MAX) {
@@ -399,8 +436,11 @@ find_worker(struct config_node *config, const struct config_worker *program,
         return false;
     }
     memcpy(arguments, program->exec, program->exec_count * sizeof(*arguments));
-    config->workers[config->worker_count] =
-        (struct runtime_worker){ .arguments = arguments, .directory = program->directory };
+    config->workers[config->worker_count] = (struct worker_program){ .arguments = arguments,
+        .directory = program->directory,
+        .process_count = program->processes,
+        .stamp = program_stamp(arguments, program->directory) };
+    name_worker(config->workers, config->worker_count);
     config->worker_places[config->worker_count++] = program->yaml;
     return true;
 }
@@ -412,7 +452,7 @@ find_workers(struct config_node *config, struct yaml_errors *errors)
     uint32_t index;
     config->function_workers = yaml_doc_take(config->doc, (count + 1) * sizeof(uint32_t));
     config->workers =
-        yaml_doc_take(config->doc, CONFIG_NODE_WORKERS_MAX * sizeof(struct runtime_worker));
+        yaml_doc_take(config->doc, CONFIG_NODE_WORKERS_MAX * sizeof(struct worker_program));
     config->worker_places =
         yaml_doc_take(config->doc, CONFIG_NODE_WORKERS_MAX * sizeof(*config->worker_places));
     if (config->function_workers == NULL || config->workers == NULL ||
@@ -423,7 +463,7 @@ find_workers(struct config_node *config, struct yaml_errors *errors)
     for (size_t i = 0; i < count; i++) {
         const struct config_function *function = &config->functions[i];
         const struct config_worker program = { function->yaml, function->exec, function->exec_count,
-            function->directory };
+            function->directory, function->processes };
         if (!find_worker(config, &program, errors, &config->function_workers[i])) {
             return;
         }
@@ -431,6 +471,19 @@ find_workers(struct config_node *config, struct yaml_errors *errors)
     for (size_t i = 0; i < config->program_count; i++) {
         if (!find_worker(config, &config->programs[i], errors, &index)) {
             return;
+        }
+    }
+}
+
+void
+config_node_check_programs(const struct config_node *config, struct yaml_errors *errors)
+{
+    for (uint32_t i = 0; i < config->worker_count; i++) {
+        struct program_fault fault;
+        const struct worker_program *worker = &config->workers[i];
+        if (!program_check(worker->arguments, worker->directory, &fault)) {
+            YAML_WARN(errors, yaml_find(config->worker_places[i], "exec"), "%s", fault.what.text);
+            yaml_errors_hint(errors, "%s", fault.advice.text);
         }
     }
 }
@@ -544,7 +597,8 @@ describe_function(const struct config_node *config, size_t index, struct node_fu
 }
 
 bool
-config_node_engine(const struct config_node *config, struct node_config *engine)
+config_node_engine(
+    const struct config_node *config, const uint32_t *pools, struct node_config *engine)
 {
     static const struct span capabilities[] = { { (const uint8_t *)"rpc", 3 } };
     struct node_function *functions =
@@ -565,6 +619,9 @@ config_node_engine(const struct config_node *config, struct node_config *engine)
     for (size_t i = 0; i < config->function_count; i++) {
         if (!describe_function(config, i, &functions[i])) {
             return false;
+        }
+        if (pools != NULL) {
+            functions[i].worker = pools[functions[i].worker];
         }
     }
     return true;

@@ -12,11 +12,11 @@
 #include "config/config_discovery.h"
 #include "config/yaml/yaml.h"
 #include "config/yaml/yaml_errors.h"
-#include "host/loop/runtime.h"
+#include "host/loop/worker_program.h"
 #include "node/node.h"
 
 #define CONFIG_NODE_FUNCTIONS_MAX 10000u
-/* Processes; functions with the same `exec` and `directory` share one. */
+/* Functions with the same `exec` and `directory` share one. */
 #define CONFIG_NODE_WORKERS_MAX 64u
 
 struct config_foreign_bridge {
@@ -71,6 +71,7 @@ struct config_function {
     const char *const *exec;
     size_t exec_count;
     const char *directory; /* where its worker runs: the file's folder, unless it says otherwise */
+    uint32_t processes;
     const char *const *resources;
     size_t resource_count;
     const char *const *tags;
@@ -86,6 +87,7 @@ struct config_worker {
     const char *const *exec;
     size_t exec_count;
     const char *directory; /* as of a function */
+    uint32_t processes;
 };
 
 struct config_node {
@@ -101,10 +103,11 @@ struct config_node {
     struct config_monitoring monitoring;
     struct config_log log;
     struct node_live_config live;
+    uint64_t hang_time_ns;
     bool watch_files; /* when any file changes, everything is read again */
     /* Made by the loader. */
     struct yaml_doc *doc; /* what everything borrows from */
-    struct runtime_worker *workers;
+    struct worker_program *workers;
     const struct yaml_node **worker_places; /* of each worker: who names it first */
     uint32_t worker_count;
     uint32_t *function_workers; /* of each function: its worker */
@@ -117,6 +120,9 @@ struct config_node {
  */
 MUST_CHECK struct config_node *config_node_load_file(
     const char *path, const struct yaml_environment *environment, struct yaml_errors *errors);
+
+/* Add a warning for each worker whose program cannot be started. */
+void config_node_check_programs(const struct config_node *config, struct yaml_errors *errors);
 
 /* NULL is allowed. */
 void config_node_free(struct config_node *config);
@@ -135,7 +141,8 @@ extern const struct yaml_shape config_node_shape;
 extern const char *const config_node_may_be_empty[];
 
 /* Everything of the engine's configuration but the member's instance_id. Lives as long as `config`.
- * false: no memory. */
-MUST_CHECK bool config_node_engine(const struct config_node *config, struct node_config *engine);
+ * `pools`: the index that each worker has for the engine; NULL: as in `config`. false: no memory. */
+MUST_CHECK bool config_node_engine(
+    const struct config_node *config, const uint32_t *pools, struct node_config *engine);
 
 #endif

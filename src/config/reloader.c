@@ -173,6 +173,14 @@ reloader_prepared(struct reloader *reloader, const char *reason)
     }
 }
 
+void
+reloader_add_change(
+    struct reloader *reloader, const char *key, const char *before, const char *after)
+{
+    CHECK(reloader->status.state == RELOADER_PREPARING);
+    config_changes_add(&reloader->changes, key, before, after, YAML_LIVE);
+}
+
 /* ---- Loading ---- */
 
 /* Beside the loop. */

@@ -41,9 +41,10 @@ enum reloader_outcome {
 #define RELOADER_OUTCOMES (RELOADER_REFUSED + 1)
 
 struct reloader_request {
-    struct span author; /* cut to RELOADER_AUTHOR_MAX; empty: not said */
-    bool force;         /* whatever the guard of a policy says */
-    bool dry_run;       /* only find errors and differences */
+    struct span author;    /* cut to RELOADER_AUTHOR_MAX; empty: not said */
+    bool force;            /* whatever the guard of a policy says */
+    bool dry_run;          /* only find errors and differences */
+    bool replaces_workers; /* on a node: all of them, also those that seem unchanged */
 };
 
 /* What the program does. `next` is its own configuration, which it takes back in `apply` or `release`. */
@@ -85,6 +86,10 @@ void reloader_notify(struct reloader *reloader, const char *author); /* a litera
  * `prepare` has added it to reloader_errors().
  */
 void reloader_prepared(struct reloader *reloader, const char *reason);
+
+/* From `prepare`: list a change that no key shows. */
+void reloader_add_change(
+    struct reloader *reloader, const char *key, const char *before, const char *after);
 
 /* ---- Looking at it ---- */
 

@@ -227,6 +227,7 @@ static const struct command_option explain_options[] = {
 };
 
 static const struct command_option reload_options[] = {
+    { 0, "workers", NULL, COMMAND_TEXT, NULL, "replace all workers of a node, to load new code" },
     { 'n', "dry-run", NULL, COMMAND_TEXT, NULL, "only find errors, and show what would change" },
     { 'f', "force", NULL, COMMAND_TEXT, NULL,
         "ignore the guard of the policies (guard.withdraw_max)" },
@@ -619,11 +620,11 @@ static const struct command verbs[] = {
     { .name = "doctor",
         .heading = "Find a fault",
         .usage = "[FILE [FUNCTION [ARGUMENT]...]]",
-        .summary = "diagnose a bridge and suggest fixes",
+        .summary = "diagnose a bridge or node and suggest fixes",
         .text = "Checks for common problems, in this order: files, ports, host names, clocks, "
                 "certificates of both ends, both policies, a call. It works both before the bridge "
                 "starts and while it runs.\n"
-                "FILE\tthe configuration of the bridge (as --config)\n"
+                "FILE\tthe configuration of the bridge or node (as --config)\n"
                 "FUNCTION\ta function of the partner, to be called through the local cluster\n"
                 "Exit codes: 0 nothing is wrong, 2 only warnings, 1 something does not work.",
         .examples = "mpregctl doctor\n"

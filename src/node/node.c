@@ -228,6 +228,16 @@ node_free(struct node *node)
 }
 
 void
+node_adopt_worker(struct node *node, uint32_t worker, struct span lines)
+{
+    for (size_t end = span_find(lines, '\n'); end < lines.size; end = span_find(lines, '\n')) {
+        worker_said(node, worker, span_part(lines, 0, end));
+        lines = span_after(lines, end + 1);
+    }
+    node->reconfigured = true;
+}
+
+void
 node_retire_worker(struct node *node, uint32_t worker)
 {
     worker_said_end(node, worker, true);

@@ -62,6 +62,8 @@ struct node_config {
     struct discovery_config discovery;
     const struct node_function *functions;
     uint32_t function_count;
+    /* For node_reconfigure(), by index, or NULL: workers whose functions wait for successors. */
+    const bool *replaced_workers;
     uint64_t request_timeout_ns; /* NODE_REQUEST_TIMEOUT_NS but in tests */
     struct node_live_config live;
 };
@@ -79,6 +81,15 @@ void node_free(struct node *node);
  * at. false: no memory, and nothing has changed.
  */
 MUST_CHECK bool node_reconfigure(struct node *node, const struct node_config *config);
+
+/* Between two steps: the lines that a new worker has written about its functions so far. */
+void node_adopt_worker(struct node *node, uint32_t worker, struct span lines);
+
+/*
+ * Between two steps, after the successors were adopted: withdraw a replaced worker's functions,
+ * except those that now have a higher version. false: none is left.
+ */
+bool node_supersede_worker(struct node *node, uint32_t worker);
 
 /* Between two steps: a worker that no function has any more gets no calls, and what it registered is withdrawn. */
 void node_retire_worker(struct node *node, uint32_t worker);

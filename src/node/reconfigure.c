@@ -59,14 +59,18 @@ choose_services(struct node *node, const struct node_config *config, uint32_t co
 
 /* First what goes: a name or an id may be wanted by what comes. */
 static void
-withdraw_others(struct node *node)
+withdraw_others(struct node *node, const bool *replaced)
 {
+    LIST_EACH (struct told_function, told, &node->told_functions, link) {
+        told->is_released |= replaced != NULL && replaced[told->function.worker];
+    }
     for (uint32_t i = 0; i < node->service_count; i++) {
         struct service *service = node->services[i];
         if (service->stays) {
             service->stays = false;
             node->services[i] = NULL;
-        } else {
+        } else if (replaced == NULL || !replaced[service->function->worker] ||
+                   !worker_said_keep(node, service->function)) {
             services_withdraw(node, service);
         }
     }
@@ -106,7 +110,7 @@ node_reconfigure(struct node *node, const struct node_config *config)
     if (services == NULL) {
         return false;
     }
-    withdraw_others(node);
+    withdraw_others(node, config->replaced_workers);
     services_free(node, node->services, node->service_count);
     node->services = services;
     node->service_count = count;

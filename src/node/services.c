@@ -160,12 +160,12 @@ services_offer_or_report(struct node *node, struct service *service)
     }
 }
 
-void
+bool
 services_offer_again(struct node *node, struct service *service)
 {
     struct arena scratch;
     if (node->life != NODE_SERVING) {
-        return;
+        return false;
     }
     arena_init(&scratch, &node->mem);
     const struct member_offer offer = offer_of(node, service, &scratch);
@@ -175,7 +175,9 @@ services_offer_again(struct node *node, struct service *service)
         LOG_ERROR(node->log, "function.not_offered",
             LOG_SPAN("function", service->function->identity.name),
             LOG_TEXT("reason", catalog_result_name(result)));
+        return false;
     }
+    return true;
 }
 
 void

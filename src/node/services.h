@@ -23,7 +23,7 @@ const char *services_offer(struct node *node, struct service *service);
 void services_withdraw(struct node *node, const struct service *service);
 
 /* What one of them says has changed: tell the cluster. Not while the node stops. */
-void services_offer_again(struct node *node, struct service *service);
+bool services_offer_again(struct node *node, struct service *service);
 
 /* By the configuration, or else by its worker. NULL: nobody says what it takes. */
 const struct function_spec *services_spec_of(

@@ -85,6 +85,7 @@ work_execute(struct node *node, struct work *work, const struct node_function *f
     action->kwargs = call->arguments.kwargs;
     action->traceparent = call->traceparent;
     action->execution = execution;
+    action->timeout_ns = instant_between(node->now.mono, call->deadline);
     *execution = (struct execution){
         .version = function->identity.version_text,
         .resources = function->resources.items,

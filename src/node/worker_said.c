@@ -127,22 +127,44 @@ is_same(const struct node_function *a, const struct node_function *b)
            text_list_same(&a->resources, &b->resources);
 }
 
-/* The one of this worker with the same key in the cluster. */
+/* The one of this worker, or a released one, with the same key in the cluster. */
 static struct told_function *
 find_function(const struct node *node, const struct node_function *function)
 {
     LIST_EACH (struct told_function, told, &node->told_functions, link) {
-        if (told->function.worker == function->worker && is_same(&told->function, function)) {
+        if ((told->function.worker == function->worker || told->is_released) &&
+            is_same(&told->function, function)) {
             return told;
         }
     }
     return NULL;
 }
 
+static void
+withdraw_function(struct node *node, struct told_function *told)
+{
+    services_withdraw(node, &told->service);
+    free_function(node, told);
+}
+
+/* Withdraw released functions that would block this one: a name has one id, and an id one name. */
+static void
+withdraw_conflicts(struct node *node, const struct function_identity *identity)
+{
+    LIST_EACH (struct told_function, told, &node->told_functions, link) {
+        const struct function_identity *other = &told->function.identity;
+        if (told->is_released && span_equal(other->name, identity->name) !=
+                                     span_equal(other->function_id, identity->function_id)) {
+            withdraw_function(node, told);
+        }
+    }
+}
+
 /* NULL: it is offered, or offered with what is new of it. */
 static const char *
 register_function(struct node *node, const struct node_function *function)
 {
+    withdraw_conflicts(node, &function->identity);
     struct told_function *before = find_function(node, function);
     if (before == NULL && node->told_function_count >= SERVICES_TOLD_MAX) {
         return "workers have registered as many functions as a node takes";
@@ -163,16 +185,10 @@ register_function(struct node *node, const struct node_function *function)
     return reason;
 }
 
-static void
-withdraw_function(struct node *node, struct told_function *told)
-{
-    services_withdraw(node, &told->service);
-    free_function(node, told);
-}
-
 void
 worker_said_make_room(struct node *node, const struct node_function *function)
 {
+    withdraw_conflicts(node, &function->identity);
     LIST_EACH (struct told_function, told, &node->told_functions, link) {
         if (is_same(&told->function, function)) {
             withdraw_function(node, told);
@@ -366,6 +382,51 @@ worker_said(struct node *node, uint32_t worker, struct span line)
 }
 
 /* ---- Its end ---- */
+
+bool
+worker_said_keep(struct node *node, const struct node_function *function)
+{
+    bool is_built_in = commands_find(function->identity.name) != NULL;
+    struct told_function *told = is_built_in ? NULL : copy_function(node, function);
+    if (told == NULL) {
+        return false;
+    }
+    told->is_released = true;
+    if (!services_offer_again(node, &told->service)) {
+        free_function(node, told);
+        return false;
+    }
+    return true;
+}
+
+static bool
+has_higher_version(const struct node *node, const struct node_function *function)
+{
+    const struct catalog *catalog = member_catalog(node->member);
+    const struct catalog_entry *entry = NULL;
+    while ((entry = catalog_next_named(catalog, function->identity.name, entry)) != NULL) {
+        const struct function_key key = catalog_endpoint(entry).key;
+        if (span_equal(key.node_id, node->config.member.url) &&
+            version_compare(key.identity.version, function->identity.version) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+node_supersede_worker(struct node *node, uint32_t worker)
+{
+    bool has_functions = false;
+    LIST_EACH (struct told_function, told, &node->told_functions, link) {
+        if (told->function.worker == worker && has_higher_version(node, &told->function)) {
+            has_functions = true;
+        } else if (told->function.worker == worker) {
+            withdraw_function(node, told);
+        }
+    }
+    return has_functions;
+}
 
 void
 worker_said_end(struct node *node, uint32_t worker, bool for_ever)

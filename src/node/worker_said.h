@@ -41,7 +41,8 @@ struct told_function {
     struct node_function function; /* its texts are behind this struct, but for the spec's */
     struct function_spec *spec;    /* or NULL */
     size_t spec_size;
-    size_t size; /* of this block */
+    size_t size;      /* of this block */
+    bool is_released; /* its worker is replaced, so another may take it over */
 };
 
 /* One line, a JSON object. */
@@ -58,5 +59,8 @@ const struct service *worker_said_next(const struct node *node, const struct ser
 
 void worker_said_init(struct node *node);
 void worker_said_free(struct node *node);
+
+/* Keep a configured function on offer as a released one. false: it was not kept. */
+MUST_CHECK bool worker_said_keep(struct node *node, const struct node_function *function);
 
 #endif

@@ -106,6 +106,13 @@ class PageTest(SharedTest):
         self.browser.press(ENTER)
         self.browser.await_text("A bridge is down or not ready", "article h2")
 
+    def test_a_node_lists_its_workers(self):
+        node = self.world.us_node_1
+        pid = node.call("worker.pid")
+        self.show("cluster", node)
+        self.browser.await_text("Open calls")
+        self.assertRegex(self.browser.text("main"), rf"worker.py\s+{pid}\s+up\s+0\s+0")
+
     def test_the_header_and_the_tab_show_a_dead_bridge(self):
         bridge = self.start_another_bridge("us-4", [], ["{name: ap, federation: ap, accept: true}"])
         self.show("events", bridge)

@@ -67,8 +67,6 @@ class WorkerTest(unittest.TestCase):
         node.await_fact("node.ready")
         pid = node.call("own.pid")
         node.kill()
-        self.assertTrue(is_alive(pid))
-        self.doCleanups()
         await_that("the worker has ended", lambda: not is_alive(pid))
 
     def test_a_program_that_is_missing_stops_only_its_functions(self) -> None:

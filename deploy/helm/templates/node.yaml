@@ -78,7 +78,7 @@ spec:
       {{- $selector | nindent 6 }}
   template:
     metadata:
-      {{- /* What a reload does not apply: a worker does not read its program again. */}}
+      {{- /* What a reload does not apply: a worker does not read its modules again. */}}
       {{- $restart := list $cluster.cluster_id .Values.cluster .Values.node.files (omit $config "functions" "workers" "log") | toJson | sha256sum }}
       {{- include "mpreg.podMetadata" (list . "mpreg.labels" "mpreg-node" (dict "checksum/restart" $restart)) | nindent 6 }}
     spec:

@@ -52,15 +52,19 @@ admin_reload_change(void *self, const struct admin_call *call)
     json_t *body = call->request->body.size == 0 ? json_object() : admin_parse(call->request->body);
     const json_t *force = json_object_get(body, "force");
     const json_t *author = json_object_get(body, "author");
+    const json_t *workers = json_object_get(body, "workers");
     const struct reloader_request request = {
         .author = admin_get_span(body, "author"),
         .force = json_is_true(force),
         .dry_run = dry_run == 1,
+        .replaces_workers = json_is_true(workers),
     };
     if (!json_is_object(body) || (force != NULL && !json_is_boolean(force)) ||
         (author != NULL && !json_is_string(author))) {
         admin_reply_error(call->response, 400,
             "the body must be a JSON object; author is a text, force is true or false");
+    } else if (workers != NULL && !json_is_boolean(workers)) {
+        admin_reply_error(call->response, 400, "workers must be true or false");
     } else if (reloader_begin(admin->reloader, &request)) {
         call->response->status = 202;
         admin_reply_json(

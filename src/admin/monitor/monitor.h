@@ -122,7 +122,7 @@ struct monitor_view {
     struct monitor_number memory_percent; /* of memory_max */
     uint64_t caller_count;                /* who make them: clients, or links */
     struct monitor_configuration configuration;
-    struct monitor_alerts findings; /* of a bridge: "critical" for a failure, else "warning" */
+    struct monitor_alerts findings; /* "critical" for a failure, else "warning" */
 };
 
 struct json_writer;
@@ -156,6 +156,8 @@ struct monitor_source {
     bool (*acknowledge)(void *owner, struct span alert_id);
     /* Called with each new view. NULL: the program has alert rules of its own. */
     void (*update_alerts)(void *owner, const struct monitor_view *view, struct arena *arena);
+    /* A JSON array of the processes of its workers. NULL: this program has none. */
+    void (*write_workers)(void *owner, struct json_writer *json);
     /* Parts of discovery, as members of an object. NULL: this program has none. */
     void (*write_namespaces)(void *owner, struct json_writer *json);
     void (*write_summary_export)(void *owner, struct json_writer *json);

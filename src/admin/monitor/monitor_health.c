@@ -51,6 +51,10 @@ monitor_write_health(struct monitor_page *page)
     json_end_object(json);
     monitor_put_time(json, "last_updated", page->view->now.wall);
     json_end_object(json);
+    if (page->monitor->source.write_workers != NULL) {
+        json_write_key(json, "workers");
+        page->monitor->source.write_workers(page->monitor->source.owner, json);
+    }
     if (page->view->findings.count > 0) {
         monitor_put_alerts(json, "findings", &page->view->findings);
     }

@@ -6,6 +6,7 @@
 
 #include "admin/common/admin_metrics.h"
 #include "admin/common/admin_stream.h"
+#include "admin/node/admin_workers.h"
 
 static const uint32_t request_bounds_us[] = NODE_REQUEST_BUCKETS;
 static_assert(COUNT_OF(request_bounds_us) == NODE_REQUEST_BUCKET_COUNT, "one bound a bucket");
@@ -45,6 +46,7 @@ serve_status(void *self, const struct admin_call *call)
             admin_u64(stats.calls_remote), "repeated", admin_u64(stats.calls_repeated), "held",
             admin_u64(stats.calls_held), "served", admin_u64(stats.calls_served)));
     (void)json_object_set_new(status, "worker_restarts", admin_u64(runtime.worker_restarts));
+    (void)json_object_set_new(status, "workers", admin_workers_list(admin->workers));
     (void)json_object_set_new(status, "memory", admin_memory(stats.memory_used, stats.memory_peak));
     admin_reply_json(call->response, status);
 }
@@ -158,6 +160,7 @@ admin_node_serve_metrics(void *self, const struct admin_call *call)
     add_calls(&metrics, &stats);
     admin_metrics_one(&metrics, "mpreg_worker_restarts_total", "Restarts of exec workers.",
         runtime.worker_restarts);
+    admin_workers_add_metrics(&metrics, admin->workers);
 }
 
 /* ---- /v1/functions: what the cluster serves, and where. ?side=local|remote&search=TEXT&limit=N ---- */

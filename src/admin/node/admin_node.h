@@ -13,6 +13,7 @@
 struct admin_node {
     struct admin admin;
     struct node *node;
+    const struct workers *workers; /* NULL: it has none */
     struct admin_history history;
     struct admin_monitor monitor;
 };

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "admin/node/admin_node.h"
+#include "admin/node/admin_workers.h"
 #include "policy/advertisement.h"
 
 /* Functions that are looked at for one answer, so that it keeps nobody waiting. */
@@ -31,7 +32,8 @@ fill(void *owner, struct arena *arena, struct monitor_view *view)
     view->calls.deliveries = stats.topics.notified + stats.topics.sent;
     view->calls.deliveries_dropped = admin_sum(stats.topics.drops, TOPICS_DROP_COUNT);
     return admin_monitor_fill(
-        &admin->monitor, &admin->admin, node_member(admin->node), 0, arena, view);
+               &admin->monitor, &admin->admin, node_member(admin->node), 0, arena, view) &&
+           admin_workers_fill_findings(admin->workers, arena, view);
 }
 
 /* ---- Other clusters ---- */
@@ -123,6 +125,24 @@ list_routes(
 #define ALERT_AFTER_NS (60 * SEC_NS)
 
 static void
+report_workers(struct alert_book *alerts, const struct monitor_view *view)
+{
+    for (size_t i = 0; i < view->findings.count; i++) {
+        const struct monitor_alert *finding = &view->findings.list[i];
+        struct reason message;
+        reason_set(&message, "%.*s", SPAN_ARGS(finding->message));
+        const struct alert_fault fault = { .rule = finding->metric,
+            .subject = finding->id,
+            .condition = "worker_down",
+            .severity = "error",
+            .for_ns = ALERT_AFTER_NS,
+            .value_billionths = finding->value.billionths,
+            .message = message.text };
+        alert_book_tell(alerts, &fault, view->now);
+    }
+}
+
+static void
 update_alerts(void *owner, const struct monitor_view *view, struct arena *arena)
 {
     struct admin_monitor *monitor = &((struct admin_node *)owner)->monitor;
@@ -152,6 +172,7 @@ update_alerts(void *owner, const struct monitor_view *view, struct arena *arena)
         };
         alert_book_tell(&monitor->node_alerts, &fault, view->now);
     }
+    report_workers(&monitor->node_alerts, view);
     alert_book_end_round(&monitor->node_alerts, view->now);
 }
 
@@ -170,6 +191,19 @@ acknowledge(void *owner, struct span alert_id)
     struct admin_node *admin = owner;
     return alert_book_acknowledge(&admin->monitor.node_alerts, alert_id, admin_now(owner).wall) !=
            NULL;
+}
+
+static void
+write_workers(void *owner, struct json_writer *json)
+{
+    const struct admin_node *admin = owner;
+    struct mem mem;
+    struct buf text;
+    mem_init(&mem, MONITOR_MEMORY_MAX);
+    buf_init(&text, &mem, MONITOR_MEMORY_MAX);
+    bool is_whole = admin_dump(&text, admin_workers_list(admin->workers));
+    json_write_raw(json, is_whole ? buf_span(&text) : SPAN("null"));
+    buf_destroy(&text);
 }
 
 static void
@@ -213,6 +247,7 @@ admin_node_begin_monitor(struct admin_node *admin)
         .list_alerts = list_alerts,
         .acknowledge = acknowledge,
         .update_alerts = update_alerts,
+        .write_workers = write_workers,
         .write_namespaces = write_namespaces,
         .write_summary_export = write_summary_export,
         .write_summary_cache = write_summary_cache,

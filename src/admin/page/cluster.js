@@ -18,7 +18,7 @@ async function federations() {
 /** @param {string[]} _ @param {any} status */
 export async function load(_, status) {
   const [past, paths] = await Promise.all([history(""), status.bridge === undefined ? null : federations()]);
-  return { past, paths, cluster: status.cluster, confinement: status.confinement };
+  return { past, paths, cluster: status.cluster, confinement: status.confinement, workers: status.workers ?? [] };
 }
 
 /** Columns by distance from us. @param {{ federation: string, paths: string[][] }} ways */
@@ -85,8 +85,15 @@ function describeConfinement({ enabled, seccomp, landlock, reason }) {
     : `This bridge is ${seccomp || landlock ? "partly" : "not"} confined (${enabled ? reason : "the key confine is false"}).`;
 }
 
+/** @param {any[]} workers */
+function workerTable(workers) {
+  const rows = workers.map((worker, index) => row(String(index), [worker.name, String(worker.pid ?? "–"), badge(worker.state),
+    count(worker.open_calls), count(worker.restarts), worker.last_error ?? "–"]));
+  return table("Workers", ["Worker", "Process", "State", "Open calls", "Restarts", "Last error"], rows, "");
+}
+
 /** @param {any} data */
-export function draw({ past, paths, cluster, confinement }) {
+export function draw({ past, paths, cluster, confinement, workers }) {
   const nodes = cluster.nodes.map((/** @type {any} */ node) => row(node.url, [node.url, badge(node.silent ? "silent" : node.state),
     time(node.status_at), node.clock_offset_seconds === null ? "–" : duration(Math.abs(node.clock_offset_seconds))]));
   const missing = cluster.missing_seeds.map((/** @type {any} */ seed) => row(seed.url, [seed.url, badge("missing", "bad"), "never",
@@ -94,6 +101,7 @@ export function draw({ past, paths, cluster, confinement }) {
   return [
     h("h2", {}, `Cluster ${cluster.cluster_id}`),
     table("Nodes", ["Node", "State", "Last status (UTC)", "Clock differs by"], [...nodes, ...missing], "No other node is known."),
+    workers.length > 0 && [h("h3", {}, "Workers"), workerTable(workers)],
     charts(past),
     paths !== null && [h("h3", {}, "Federations"), paths.paths.length > 0 ? map(paths)
       : h("p", { class: "empty" }, "No link is configured.")],

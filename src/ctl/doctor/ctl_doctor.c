@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "config/config_node.h"
 #include "ctl/common/ctl_local.h"
 #include "ctl/show/ctl_verdict.h"
 
@@ -29,6 +30,7 @@ print_summary(const struct doctor *doctor, int code)
     }
     if (code == APP_OK) {
         (void)puts(doctor->status != NULL ? "nothing is wrong"
+                   : doctor->node != NULL ? "the node was not reached; nothing else is wrong"
                                           : "the bridge does not run; nothing else is wrong");
     } else {
         (void)printf("Next steps by symptom: docs/runbook/symptoms.md\n");
@@ -86,6 +88,8 @@ examine(struct doctor *doctor)
         !doctor->ctl->json && ctl_screen_of(stdout).is_terminal && !doctor->shows_passed;
     if (is_remote(doctor)) {
         examine_remote(doctor);
+    } else if (doctor_is_node_file(doctor->path)) {
+        doctor_check_node(doctor);
     } else if (doctor_look_at_files(doctor)) {
         doctor_look_at_access(doctor);
         doctor_find_running(doctor);
@@ -114,6 +118,7 @@ examine(struct doctor *doctor)
     json_decref(doctor->siblings);
     json_decref(doctor->status);
     tls_context_unref(doctor->tls);
+    config_node_free(doctor->node);
     config_bridge_free(doctor->config);
     return code;
 }

@@ -32,6 +32,7 @@ struct doctor {
     size_t call_size;
     const char
         *user; /* as whom the bridge runs; NULL: the packaged service's, if these are its files */
+    struct config_node *node; /* in place of `config`, for a node's file */
     struct config_bridge *config;
     const struct config_bridge
         *broken_config;      /* what could be read, if `config` is NULL; or NULL */
@@ -60,6 +61,9 @@ void doctor_begin(struct doctor *doctor, const char *group);
 /* One finding. `help` says what to do; NULL: nothing. */
 void doctor_find(struct doctor *doctor, enum doctor_state state, const char *help,
     const char *format, ...) PRINTF(4);
+
+/* A finding for each error and warning. */
+void doctor_find_errors(struct doctor *doctor, struct yaml_errors *errors);
 
 /*
  * A page of the running bridge, from where the configuration says unless --admin says otherwise; for json_decref(). NULL:
@@ -113,6 +117,13 @@ void doctor_look_at_siblings(struct doctor *doctor);
 void doctor_look_at_topics(struct doctor *doctor);
 void doctor_look_at_paths(struct doctor *doctor);
 void doctor_look_at_calls(struct doctor *doctor);
+
+/* Call doctor->call at the first of these members that accepts a connection. */
+void doctor_call(struct doctor *doctor, const struct value_url *urls, size_t url_count);
+
+/* All checks of a node. */
+bool doctor_is_node_file(const char *path);
+void doctor_check_node(struct doctor *doctor);
 
 /* For programs before 0.5.0. `sibling` is an item of /v1/siblings. */
 void doctor_look_at_older_bridge(struct doctor *doctor);

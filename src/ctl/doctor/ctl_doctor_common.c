@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "config/config_node.h"
 #include "ctl/common/ctl_local.h"
 
 /* For an answer of the running bridge. */
@@ -75,6 +76,18 @@ doctor_find(
                               state_name(state), "text", what, "help", help));
 }
 
+void
+doctor_find_errors(struct doctor *doctor, struct yaml_errors *errors)
+{
+    yaml_errors_sort(errors);
+    for (size_t i = 0; i < errors->count; i++) {
+        const struct yaml_error *error = &errors->list[i];
+        doctor_find(doctor, error->severity == YAML_ERROR ? DOCTOR_FAULT : DOCTOR_WARNING,
+            error->hint[0] == '\0' ? NULL : error->hint, "%s:%u:%u: %s", error->place.file,
+            error->place.line, error->place.column, error->message);
+    }
+}
+
 /* ---- The running bridge ---- */
 
 json_t *
@@ -84,7 +97,8 @@ doctor_ask(const struct doctor *doctor, const char *page)
     static const struct config_admin none = { .token = NULL };
     const struct config_bridge *config =
         doctor->config != NULL ? doctor->config : doctor->broken_config;
-    if (!ctl_local_init(&local, doctor->ctl, config == NULL ? &none : &config->admin)) {
+    const struct config_admin *admin = config == NULL ? &none : &config->admin;
+    if (!ctl_local_init(&local, doctor->ctl, doctor->node == NULL ? admin : &doctor->node->admin)) {
         return NULL;
     }
     local.ctl.quiet = true;
@@ -96,7 +110,8 @@ void
 doctor_prepare_ask(const struct doctor *doctor, struct ctl_ask *ask, const struct value_url *node,
     const char *function)
 {
-    const struct config_cluster *cluster = &doctor->config->cluster;
+    const struct config_cluster *cluster =
+        doctor->node == NULL ? &doctor->config->cluster : &doctor->node->node;
     ctl_ask_init(ask);
     ask->function = function;
     ask->url = *node;

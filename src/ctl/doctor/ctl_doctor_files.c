@@ -16,18 +16,6 @@
 #include "host/loop/log_sink.h"
 #include "host/system/whole_file.h"
 
-static void
-find_errors(struct doctor *doctor, struct yaml_errors *errors)
-{
-    yaml_errors_sort(errors);
-    for (size_t i = 0; i < errors->count; i++) {
-        const struct yaml_error *error = &errors->list[i];
-        doctor_find(doctor, error->severity == YAML_ERROR ? DOCTOR_FAULT : DOCTOR_WARNING,
-            error->hint[0] == '\0' ? NULL : error->hint, "%s:%u:%u: %s", error->place.file,
-            error->place.line, error->place.column, error->message);
-    }
-}
-
 static bool
 is_placeholder(const char *path)
 {
@@ -95,7 +83,7 @@ doctor_look_at_files(struct doctor *doctor)
     for (size_t i = 0; doctor->config != NULL && i < doctor->config->policy_set.file_count; i++) {
         policy_file_prove(doctor->config->policy_set.files[i], log_sink_now().wall, &errors);
     }
-    find_errors(doctor, &errors);
+    doctor_find_errors(doctor, &errors);
     bool is_usable = errors.error_count == 0;
     yaml_errors_destroy(&errors);
     if (doctor->config == NULL) {

@@ -220,20 +220,18 @@ report_call(struct doctor *doctor, const struct ctl_ask *ask, enum ctl_ask_resul
     }
 }
 
-/* As a client of the first seed that accepts a connection. */
-static void
-call(struct doctor *doctor)
+void
+doctor_call(struct doctor *doctor, const struct value_url *urls, size_t url_count)
 {
     struct ctl_ask ask;
-    const struct config_cluster *cluster = &doctor->config->cluster;
-    if (cluster->seed_count == 0) {
+    if (url_count == 0) {
         doctor_find(doctor, DOCTOR_SKIPPED, "mpregctl call --url URL",
             "%s was not called: cluster.seeds names no node to ask", doctor->call[0]);
         return;
     }
-    doctor_prepare_ask(doctor, &ask, &cluster->seeds[0], doctor->call[0]);
-    ask.spare_urls = cluster->seeds + 1;
-    ask.spare_count = cluster->seed_count - 1;
+    doctor_prepare_ask(doctor, &ask, &urls[0], doctor->call[0]);
+    ask.spare_urls = urls + 1;
+    ask.spare_count = url_count - 1;
     ask.timeout_ns = CALL_TIMEOUT_NS;
     struct json_writer args = json_write_into(&ask.args);
     json_begin_array(&args);
@@ -258,7 +256,7 @@ doctor_look_at_calls(struct doctor *doctor)
         doctor_find(doctor, DOCTOR_SKIPPED, "start it, then run this again",
             "nothing can be called before the bridge runs");
     } else if (doctor->call_size > 0) {
-        call(doctor);
+        doctor_call(doctor, doctor->config->cluster.seeds, doctor->config->cluster.seed_count);
     } else {
         doctor_find(doctor, DOCTOR_SKIPPED,
             "name a function of the partner after the file: mpregctl doctor bridge.yaml FUNCTION",

@@ -57,6 +57,7 @@ struct ctl_reload_request {
     const char *author;
     bool force; /* ignore guard.withdraw_max */
     bool dry_run;
+    bool replaces_workers;
 };
 
 /* Reload, and wait for the end. The answer of /v1/reload; NULL: reported. */

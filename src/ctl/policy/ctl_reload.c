@@ -38,6 +38,9 @@ ctl_reload_run(const struct ctl *ctl, const struct ctl_reload_request *request)
 {
     json_t *body = json_pack("{s:s,s:b}", "author", request->author, "force", request->force);
     const char *page = request->dry_run ? "/v1/reload?dry_run=1" : "/v1/reload";
+    if (request->replaces_workers) {
+        (void)json_object_set_new(body, "workers", json_true());
+    }
     return ctl_send(ctl, page, body) ? await_end(ctl) : NULL;
 }
 
@@ -166,10 +169,12 @@ tell(const struct ctl *ctl, const json_t *answer, const json_t *differences, con
         return end.good ? good_code : APP_FAILED;
     }
     ctl_policy_change_print_faults(ctl_at(answer, "faults.errors"), "");
+    if (end.good || ctl_is(answer, "program", "mpreg-node")) {
+        ctl_policy_change_print_faults(ctl_at(answer, "faults.warnings"), "warning: ");
+    }
     if (!end.good) {
         return ctl_fail(ctl, "%s", text.text);
     }
-    ctl_policy_change_print_faults(ctl_at(answer, "faults.warnings"), "warning: ");
     print_changes(ctl_at(answer, "changes"));
     if (differences != NULL && ctl_policy_differences_any(differences)) {
         ctl_policy_differences_print(differences, stdout);
@@ -178,11 +183,31 @@ tell(const struct ctl *ctl, const json_t *answer, const json_t *differences, con
     return good_code;
 }
 
+/* A bridge or an older node would ignore --workers, and report success. false: reported. */
+static bool
+check_has_workers(const struct ctl *ctl)
+{
+    json_t *status = ctl_get(ctl, "/v1/status", NULL);
+    bool has_workers = ctl_at(status, "workers") != NULL;
+    if (status != NULL && !has_workers) {
+        (void)ctl_fail(ctl, "nothing was changed: %s",
+            ctl_is(status, "program", "mpreg-node")
+                ? "--workers needs a node of 0.8.0 or later; restart this one instead"
+                : "a bridge has no workers; name the node's file with --config");
+    }
+    json_decref(status);
+    return has_workers;
+}
+
 static int
 reload(const struct ctl *ctl, const struct ctl_policy_change *change)
 {
-    json_t *answer = ctl_reload_run(
-        ctl, &(struct ctl_reload_request){ change->author, change->force, change->dry_run });
+    bool workers = ctl_option(ctl, "workers") != NULL;
+    if (workers && !check_has_workers(ctl)) {
+        return APP_FAILED;
+    }
+    json_t *answer = ctl_reload_run(ctl,
+        &(struct ctl_reload_request){ change->author, change->force, change->dry_run, workers });
     json_t *differences = NULL;
     int code = APP_FAILED;
     bool compares =

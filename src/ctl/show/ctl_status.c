@@ -152,6 +152,23 @@ print_nodes(const json_t *status)
 }
 
 static void
+print_workers(const json_t *status)
+{
+    static const uint8_t ranks[] = { 0, 2, 0, 0, 0, 1 };
+    struct ctl_table table;
+    CTL_TABLE(&table, "WORKER", "PID", "STATE", "OPEN CALLS", "RESTARTS", "LAST ERROR");
+    table.ranks = ranks;
+    table.state_column = 3;
+    CTL_EACH (worker, ctl_at(status, "workers")) {
+        const struct ctl_cell pid = ctl_cell("%lld", (long long)ctl_integer(worker, "pid"));
+        CTL_ROW(&table, ctl_text(worker, "name"), ctl_integer(worker, "pid") > 0 ? pid.text : "",
+            ctl_text(worker, "state"), ctl_count(worker, "open_calls").text,
+            ctl_count(worker, "restarts").text, ctl_text(worker, "last_error"));
+    }
+    ctl_table_show_below(&table);
+}
+
+static void
 print_status(const json_t *status)
 {
     print_identity(status);
@@ -182,6 +199,7 @@ print_status(const json_t *status)
     print_state(ctl_at(status, "state"));
     print_confinement(ctl_at(status, "confinement"));
     print_nodes(status);
+    print_workers(status);
 }
 
 static void

@@ -5,6 +5,7 @@
 #include "host/loop/child.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,30 @@
 #include <spawn.h>
 
 #include "host/system/descriptors.h"
+
+/* ---- The lifeline ---- */
+
+/*
+ * Make the kernel kill the child's group when we end. We hold both ends of a pipe, and closing
+ * either raises the I/O signal of the other. PR_SET_PDEATHSIG would miss the programs that a
+ * wrapper script starts, and posix_spawn() cannot set it.
+ */
+static void
+arm_lifeline(const struct child *child)
+{
+    for (size_t i = 0; i < COUNT_OF(child->lifeline); i++) {
+        (void)fcntl(child->lifeline[i], F_SETOWN, -child->pid);
+        (void)fcntl(child->lifeline[i], F_SETSIG, SIGKILL);
+        (void)fcntl(child->lifeline[i], F_SETFL, O_ASYNC);
+    }
+}
+
+static void
+close_lifeline(const struct child *child)
+{
+    (void)close(child->lifeline[0]);
+    (void)close(child->lifeline[1]);
+}
 
 /* ---- The end ---- */
 
@@ -44,6 +69,7 @@ end_child(struct child *child, const siginfo_t *info)
 {
     bool exited = info->si_code == CLD_EXITED;
     (void)kill(-child->pid, SIGKILL);
+    close_lifeline(child);
     (void)waitpid(child->pid, NULL, 0);
     list_remove(&child->link);
     child->on_exit(child, exited ? info->si_status : 0, exited ? 0 : info->si_status);
@@ -199,8 +225,15 @@ start(uv_work_t *request)
     CHECK(posix_spawn_file_actions_init(&actions) == 0);
     CHECK(posix_spawnattr_init(&attributes) == 0);
     child->error = describe(program, &actions, &attributes);
-    if (child->error == 0) {
+    if (child->error == 0 && pipe2(child->lifeline, O_CLOEXEC) != 0) {
+        child->error = errno;
+    } else if (child->error == 0) {
         child->error = spawn(program, &actions, &attributes, &child->pid);
+        if (child->error == 0) {
+            arm_lifeline(child);
+        } else {
+            close_lifeline(child);
+        }
     }
     (void)posix_spawn_file_actions_destroy(&actions);
     (void)posix_spawnattr_destroy(&attributes);

@@ -5,6 +5,8 @@
  * A program runs in a session and a process group of its own, so Ctrl-C on a terminal does not reach it, and what it has
  * started itself ends with it: when it has ended, the rest of its group is killed. Who is to live on calls setsid().
  *
+ * The kernel kills the group when this process ends, also by SIGKILL.
+ *
  * It is started in a thread of libuv, because its file may be on a disk that is slow or does not answer.
  *
  * As process 1 of a container we inherit every process whose parent has ended; likewise what was a child of a shell
@@ -41,8 +43,9 @@ struct child {
     struct children *children;
     struct child_program program;
     uv_work_t start;
-    pid_t pid; /* 0: it does not run yet */
-    int error; /* errno of its start */
+    pid_t pid;       /* 0: it does not run yet */
+    int lifeline[2]; /* a pipe whose closing kills its process group */
+    int error;       /* errno of its start */
     struct program_fault fault;
     /* From the loop, once. NULL: it runs, and on_exit follows. Otherwise the child may be used again. */
     void (*on_start)(struct child *child, const struct program_fault *fault);

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/hash.h"
 #include "base/shell_quote.h"
 
 /* Of a script; the system reads as much of its first line. */
@@ -191,4 +192,47 @@ program_check(const char *const *arguments, const char *directory, struct progra
         return false;
     }
     return check_script(&path, fault) && check_argument(arguments, directory, fault);
+}
+
+/* ---- Its code ---- */
+
+const char *
+program_script(const char *const *arguments)
+{
+    static const char *const interpreters[] = { "perl", "ruby", "node", "php", "java" };
+    /* After any other option, the next argument may be its value, or code. */
+    static const char *const options[] = { "-u", "-B", "-O", "-jar" };
+    const char *slash = strrchr(arguments[0], '/');
+    const char *name = slash == NULL ? arguments[0] : slash + 1;
+    size_t at = 1;
+    if (!is_shell(name) && strncmp(name, "python", 6) != 0 &&
+        !span_is_one_of(span_from_text(name), interpreters, COUNT_OF(interpreters))) {
+        return NULL;
+    }
+    while (arguments[at] != NULL &&
+           span_is_one_of(span_from_text(arguments[at]), options, COUNT_OF(options))) {
+        at++;
+    }
+    return arguments[at] == NULL || arguments[at][0] == '-' ? NULL : arguments[at];
+}
+
+static uint64_t
+stamp_file(const struct program_path *path)
+{
+    struct stat status;
+    if (stat(path->text, &status) != 0) {
+        return 0;
+    }
+    const uint64_t parts[] = { status.st_ino, (uint64_t)status.st_size,
+        (uint64_t)status.st_mtim.tv_sec, (uint64_t)status.st_mtim.tv_nsec };
+    return hash_bytes(&(struct hash_key){ 0 }, span_from(parts, sizeof(parts)));
+}
+
+uint64_t
+program_stamp(const char *const *arguments, const char *directory)
+{
+    struct program_path path;
+    const char *script = program_script(arguments);
+    uint64_t stamp = program_find(arguments[0], directory, &path) ? stamp_file(&path) : 0;
+    return script != NULL && join(directory, script, &path) ? stamp ^ stamp_file(&path) : stamp;
 }

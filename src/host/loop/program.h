@@ -30,4 +30,10 @@ struct program_fault {
 MUST_CHECK bool program_check(
     const char *const *arguments, const char *directory, struct program_fault *fault);
 
+/* The script that a well-known interpreter gets, as in `python3 -u f.py`. NULL: there is none. */
+const char *program_script(const char *const *arguments);
+
+/* A number that changes when the program's file or its script is written or replaced. */
+uint64_t program_stamp(const char *const *arguments, const char *directory);
+
 #endif

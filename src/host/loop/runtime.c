@@ -112,11 +112,7 @@ runtime_shut_down(struct runtime *runtime)
     if (runtime->links != NULL) {
         link_host_stop(runtime->links);
     }
-    for (uint32_t i = 0; i < runtime->config.worker_count; i++) {
-        if (runtime->workers[i] != NULL) {
-            worker_stop(runtime->workers[i]);
-        }
-    }
+    workers_stop(&runtime->workers);
     if (!runtime->config.is_forked) {
         children_close(&runtime->children);
     }
@@ -169,7 +165,7 @@ on_prepare(uv_prepare_t *prepare)
         }
     }
     tell_refused(runtime);
-    runtime_end_retired(runtime);
+    workers_poll(&runtime->workers);
     struct now now = now_for_engine(runtime);
     struct instant at = engine->deadline(engine->self, now);
     bool due = instant_reached(at, now.mono);
@@ -320,6 +316,7 @@ runtime_create(const struct runtime_config *config, struct reason *reason)
     list_init(&runtime->refused);
     runtime->conns.mem = config->mem;
     init_handles(runtime);
+    runtime_init_workers(runtime);
     struct ws_host_config ws = {
         .loop = &runtime->loop,
         .mem = config->mem,
@@ -327,7 +324,7 @@ runtime_create(const struct runtime_config *config, struct reason *reason)
         .on_turned_away = runtime_ws_turned_away,
     };
     runtime->ws = ws_host_create(&ws, reason);
-    if (runtime->ws == NULL || !runtime_start_workers(runtime, reason)) {
+    if (runtime->ws == NULL) {
         runtime_free(runtime);
         return NULL;
     }
@@ -457,7 +454,6 @@ runtime_free(struct runtime *runtime)
     free_dials(runtime, &runtime->dials);
     free_dials(runtime, &runtime->refused);
     runtime_conns_destroy(&runtime->conns);
-    runtime_free_places(runtime);
     int closed = uv_loop_close(&runtime->loop);
     CHECK(closed == 0);
     mem_give(mem, runtime, sizeof(*runtime));
@@ -483,10 +479,7 @@ runtime_stats(const struct runtime *runtime)
         memcpy(stats.link_handshakes, link_host_handshakes(runtime->links),
             sizeof(stats.link_handshakes));
     }
-    for (uint32_t i = 0; i < runtime->config.worker_count; i++) {
-        stats.worker_restarts +=
-            runtime->workers[i] == NULL ? 0 : worker_restarts(runtime->workers[i]);
-    }
+    stats.worker_restarts = workers_restarts(&runtime->workers);
     if (runtime->config.log_writer != NULL) {
         stats.log_lines_dropped = log_writer_dropped(runtime->config.log_writer);
     }

@@ -42,23 +42,13 @@ struct handover;
 struct log_writer;
 struct tls_context;
 struct runtime;
-
-/* One exec worker: a program that speaks JSON lines (docs/node/exec-workers.md). NULL-terminated arguments. */
-struct runtime_worker {
-    const char *const *arguments;
-    const char *directory; /* where it runs; NULL: ours */
-};
-
-/* Those that run, and those that still have calls to end. */
-#define RUNTIME_WORKERS_MAX 128u
+struct workers;
 
 struct runtime_config {
     struct runtime_engine engine;
     struct log *log;
     struct log_writer *log_writer; /* for runtime_stats(); NULL: none */
     struct mem *mem;               /* of transports and queues; not the engine's */
-    const struct runtime_worker *workers;
-    uint32_t worker_count; /* <= RUNTIME_WORKERS_MAX */
     bool
         is_forked; /* the process has closed the descriptors for signals: it takes none, and starts no worker */
 };
@@ -82,12 +72,8 @@ void runtime_free(struct runtime *runtime);
 MUST_CHECK bool runtime_work(
     struct runtime *runtime, void *self, void (*work)(void *self), void (*done)(void *self));
 
-/* Another worker, for ACTION_EXECUTE with this index. Its texts are copied. false: no memory, or there are too many. */
-MUST_CHECK bool runtime_add_worker(
-    struct runtime *runtime, const struct runtime_worker *worker, uint32_t *index);
-
-/* It gets no call any more. When those that it has are answered it ends, and its index is free. */
-void runtime_retire_worker(struct runtime *runtime, uint32_t index);
+/* The exec workers (workers.h). Their indexes are those of ACTION_EXECUTE. */
+struct workers *runtime_workers(struct runtime *runtime);
 
 /* Sets of watched files, each with its own callback. */
 enum runtime_watch_set {

@@ -195,8 +195,9 @@ execute(struct runtime *runtime, const struct action *action)
         .args = action->args,
         .kwargs = action->kwargs,
         .execution = action->execution,
+        .timeout_ns = action->timeout_ns,
         .traceparent = action->traceparent };
-    worker_call(runtime->workers[action->worker], &question);
+    workers_call(&runtime->workers, action->worker, &question);
 }
 
 void
@@ -221,8 +222,6 @@ runtime_perform(struct runtime *runtime, const struct actions *actions)
             perform_dial(runtime, action);
             break;
         case ACTION_EXECUTE:
-            CHECK(action->worker < runtime->config.worker_count);
-            CHECK(runtime->workers[action->worker] != NULL);
             execute(runtime, action);
             break;
         case ACTION_HAND_OVER:
@@ -238,8 +237,6 @@ runtime_perform(struct runtime *runtime, const struct actions *actions)
     }
     for (const struct cancellation *c = actions->cancellations; c != NULL && !runtime->finished;
          c = c->next) {
-        if (runtime->workers[c->worker] != NULL) {
-            worker_cancel(runtime->workers[c->worker], c->ticket);
-        }
+        workers_cancel(&runtime->workers, c->worker, c->ticket);
     }
 }

@@ -24,7 +24,7 @@
 #include "host/loop/memory_trim.h"
 #include "host/loop/runtime.h"
 #include "host/loop/signals.h"
-#include "host/loop/worker.h"
+#include "host/loop/workers.h"
 #include "host/system/handover.h"
 
 /* One open connection; its transport's user pointer points here. */
@@ -66,13 +66,6 @@ struct runtime_dial {
     uint64_t ticket;
     enum port_kind port;
     const char *refusal; /* why the transport did not take it */
-};
-
-/* Of a worker that came while the runtime ran. */
-struct runtime_place {
-    void *texts; /* what its arguments and directory are; or NULL */
-    size_t texts_size;
-    bool retires;
 };
 
 enum notifier_state {
@@ -124,9 +117,7 @@ struct runtime {
     struct mem dial_mem; /* without a cap, since the engine waits for the answer to each dial */
     struct list dials;
     struct list refused; /* dials that failed before the transport had them */
-    struct worker *workers[RUNTIME_WORKERS_MAX]; /* NULL: a free place */
-    struct runtime_place places[RUNTIME_WORKERS_MAX];
-    uint32_t last_place;
+    struct workers workers;
     struct now clocks;  /* when both were last read for the engine */
     uint64_t ticked_ns; /* of yield_may_begin() */
     uint64_t leave_time_ns;
@@ -147,9 +138,7 @@ void runtime_run_event(struct runtime *runtime, const struct event *event);
 void runtime_shut_down(struct runtime *runtime);
 
 /* runtime_workers.c */
-MUST_CHECK bool runtime_start_workers(struct runtime *runtime, struct reason *reason);
-void runtime_end_retired(struct runtime *runtime);
-void runtime_free_places(struct runtime *runtime);
+void runtime_init_workers(struct runtime *runtime);
 
 /* runtime_handover.c */
 void runtime_hand_over(struct runtime *runtime, const struct action *action);

@@ -12,23 +12,28 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "base/buf.h"
 #include "base/list.h"
-#include "base/reason.h"
 #include "base/tickets.h"
-#include "core/json/json_put.h"
-#include "core/json/json_scan.h"
 #include "host/loop/child.h"
 #include "host/loop/worker_input.h"
+#include "host/loop/worker_message.h"
+#include "host/loop/worker_silence.h"
 
 #define READ_SIZE ((size_t)64 * 1024)
+
+/* Between two checks of a process that starts or has work. */
+#define WATCH_MS 250u
 
 struct open_call {
     struct list link;     /* in worker->open or worker->failed */
     struct ticket ticket; /* in worker->by_ticket while it is open */
     struct worker_line line;
+    uint64_t number;        /* among the calls of this worker; 0: nobody waits for it */
+    uint64_t deadline_ns;   /* by the loop's clock */
     const char *error_type; /* in worker->failed */
     char message[160];
 };
@@ -40,9 +45,12 @@ struct worker {
     uv_pipe_t out;             /* its stdout */
     uv_timer_t timer;          /* restart, or the kill after a stop */
     uv_timer_t later;          /* deliver failures */
+    uv_timer_t watch;          /* runs while it starts or has work */
     unsigned handles;          /* not closed yet; the process is one */
     bool process_alive;        /* or being started */
     bool leaving;              /* it was told to end, and serves no calls */
+    bool has_started;          /* see WORKER_START_MIN_NS */
+    bool is_hung;              /* that is why it leaves */
     bool pipes_open;
     bool stopping;
     struct list open;
@@ -50,28 +58,42 @@ struct worker {
     struct tickets by_ticket;
     bool wants_cancellations;
     bool warned_no_result;  /* once for each process */
+    bool warned_echo;       /* likewise */
     uint64_t cancelled_max; /* an answer up to this id may have crossed its cancellation */
     struct buf line;
-    struct json_tape tape;
-    struct arena arena;
+    struct worker_reader reader;
     uint8_t chunk[READ_SIZE];
     uint64_t pause_ns;
     uint64_t outage_ns;
     uint64_t started_ns;
+    uint64_t answered_ns;        /* by the loop's clock */
+    uint64_t cancelled_until_ns; /* the latest deadline of a cancelled call */
     uint64_t restarts;
+    uint64_t hangs;
+    struct worker_call_counts calls;
+    struct worker_silence silence;
+    char last_error[160];
+    size_t size;             /* of this allocation */
+    const char *arguments[]; /* followed by their texts, and the directory */
 };
 
-/* The three timers. */
-#define HANDLES_OF_ITS_LIFE 3
+/* The four timers. */
+#define HANDLES_OF_ITS_LIFE 4
 
 static void start(struct worker *worker);
 static void spawn_again(uv_timer_t *timer);
+
+static uint64_t
+loop_now_ns(const struct worker *worker)
+{
+    return uv_now(worker->config.host->loop) * MS_NS;
+}
 
 /* The loop's clock stands still during a turn, and before the first one: starting many workers takes a while. */
 static void
 arm(struct worker *worker, uv_timer_cb callback, uint64_t delay_ns)
 {
-    uv_update_time(worker->config.loop);
+    uv_update_time(worker->config.host->loop);
     uv_timer_start(&worker->timer, callback, delay_ns / MS_NS, 0);
 }
 
@@ -82,11 +104,11 @@ end_handle(struct worker *worker)
     if (--worker->handles > 0 || !worker->stopping) {
         return;
     }
-    struct mem *mem = worker->config.mem;
+    struct mem *mem = worker->config.host->mem;
     buf_destroy(&worker->line);
-    json_tape_destroy(&worker->tape);
-    arena_destroy(&worker->arena);
-    mem_give(mem, worker, sizeof(*worker));
+    json_tape_destroy(&worker->reader.tape);
+    arena_destroy(&worker->reader.arena);
+    mem_give(mem, worker, worker->size);
 }
 
 static void
@@ -108,12 +130,20 @@ static void
 free_call(struct worker *worker, struct open_call *call)
 {
     list_remove(&call->link);
-    mem_give(worker->config.mem, call, sizeof(*call));
+    mem_give(worker->config.host->mem, call, sizeof(*call));
+}
+
+static void
+stop_awaiting(struct worker *worker, struct open_call *call)
+{
+    worker->calls.awaited -= call->number != 0;
+    call->number = 0;
 }
 
 static void
 end_call(struct worker *worker, struct open_call *call)
 {
+    stop_awaiting(worker, call);
     tickets_remove(&worker->by_ticket, &call->ticket);
     free_call(worker, call);
 }
@@ -133,7 +163,7 @@ deliver_failures(uv_timer_t *timer)
         };
         list_remove(&call->link);
         worker->config.on_result(worker->config.owner, &result);
-        mem_give(worker->config.mem, call, sizeof(*call));
+        mem_give(worker->config.host->mem, call, sizeof(*call));
     }
 }
 
@@ -143,6 +173,7 @@ fail_call(
 {
     list_remove(&call->link);
     tickets_remove(&worker->by_ticket, &call->ticket);
+    stop_awaiting(worker, call);
     call->error_type = error_type;
     snprintf(call->message, sizeof(call->message), "%s", message);
     list_push(&worker->failed, &call->link);
@@ -166,150 +197,65 @@ find_call(struct worker *worker, uint64_t ticket)
     return found == NULL ? NULL : CONTAINER_OF(found, struct open_call, ticket);
 }
 
-static struct span
-text_member(struct worker *worker, const struct json_doc *doc, uint32_t index, const char *absent)
-{
-    bool text = index != 0 && json_kind_of(doc, index) == JSON_KIND_STRING;
-    struct span value = text ? json_read_text(doc, index, &worker->arena) : SPAN_NONE;
-    return value.data == NULL ? span_from_text(absent) : value;
-}
-
-static bool
-read_error(
-    struct worker *worker, const struct json_doc *doc, uint32_t error, struct worker_result *result)
-{
-    uint32_t type = 0;
-    uint32_t message = 0;
-    const struct json_want wants[] = {
-        { SPAN("type"), &type },
-        { SPAN("message"), &message },
-    };
-    if (json_pick(doc, error, wants, COUNT_OF(wants), NULL) != JSON_PICK_OK) {
-        return false;
-    }
-    result->error_type = text_member(worker, doc, type, "Error");
-    result->message = text_member(worker, doc, message, "the worker gave no message");
-    return true;
-}
-
-/*
- * false: not even whose answer it is can be read. Python writes NaN and halves of characters into its JSON: the call has
- * to end at once all the same.
- */
-static bool
-scan_answer(struct worker *worker, struct span line, struct json_doc *doc, enum json_result *fault)
-{
-    static const struct span opaque[] = { { (const uint8_t *)"result", 6 } };
-    static const struct span unread[] = {
-        { (const uint8_t *)"result", 6 },
-        { (const uint8_t *)"error", 5 },
-    };
-    *fault = json_scan(line, opaque, COUNT_OF(opaque), &worker->tape, doc, NULL);
-    return *fault == JSON_OK ||
-           json_salvage(line, unread, COUNT_OF(unread), &worker->tape, doc) == JSON_OK;
-}
-
-/* What it answered cannot be sent to anybody. */
+/* The log omits the line, which has a caller's arguments. */
 static void
-spoil_answer(struct worker *worker, enum json_result fault, struct worker_result *result)
+warn_of_echo(struct worker *worker)
 {
-    struct reason reason;
-    reason_set(&reason, "the worker's answer is not JSON: %s", json_result_name(fault));
-    result->success = false;
-    result->error_type = SPAN("ValueError");
-    result->message = arena_copy(&worker->arena, span_from_text(reason.text));
+    if (!worker->warned_echo) {
+        worker->warned_echo = true;
+        LOG_WARN(worker->config.host->log, "worker.echo",
+            LOG_TEXT("worker", worker->config.arguments[0]),
+            LOG_TEXT("advice", "a line that repeats a request is skipped; log to stderr"));
+    }
 }
 
-static bool
-read_answer(struct worker *worker, struct span line, struct worker_result *result)
+static void
+note_answer(struct worker *worker)
 {
-    struct json_doc doc;
-    enum json_result fault;
-    uint32_t id = 0;
-    uint32_t value = 0;
-    uint32_t error = 0;
-    const struct json_want wants[] = {
-        { SPAN("id"), &id },
-        { SPAN("result"), &value },
-        { SPAN("error"), &error },
-    };
-    int64_t number;
-    if (!scan_answer(worker, line, &doc, &fault) ||
-        json_pick(&doc, 0, wants, COUNT_OF(wants), NULL) != JSON_PICK_OK || id == 0 ||
-        !json_read_integer(&doc, id, &number) || number < 0) {
-        return false;
-    }
-    if (error != 0 && json_kind_of(&doc, error) == JSON_KIND_NULL) {
-        error = 0; /* as JSON-RPC 1.0 says that there is none */
-    }
-    result->ticket = (uint64_t)number;
-    if (fault != JSON_OK) {
-        spoil_answer(worker, fault, result);
-        return true;
-    }
-    if (value == 0 && error == 0 && !worker->warned_no_result) {
-        worker->warned_no_result = true;
-        LOG_WARN(worker->config.log, "worker.no_result",
-            LOG_TEXT("worker", worker->config.arguments[0]), LOG_U64("id", result->ticket),
-            LOG_TEXT("advice", "the answer has neither result nor error, so the caller gets null"));
-    }
-    result->success = error == 0;
-    result->result = value == 0 ? SPAN("null") : json_raw(&doc, value);
-    return error == 0 || read_error(worker, &doc, error, result);
-}
-
-/* Not an answer, but a word about its functions or its options. */
-static bool
-read_said(struct worker *worker, struct span line)
-{
-    struct json_doc doc;
-    uint32_t id = 0;
-    uint32_t described = 0;
-    uint32_t registered = 0;
-    uint32_t withdrawn = 0;
-    uint32_t cancellations = 0;
-    const struct json_want wants[] = {
-        { SPAN("id"), &id },
-        { SPAN("describe"), &described },
-        { SPAN("register"), &registered },
-        { SPAN("withdraw"), &withdrawn },
-        { SPAN("cancellations"), &cancellations },
-    };
-    if (json_scan(line, NULL, 0, &worker->tape, &doc, NULL) != JSON_OK ||
-        json_pick(&doc, 0, wants, COUNT_OF(wants), NULL) != JSON_PICK_OK || id != 0) {
-        return false;
-    }
-    if (cancellations != 0) {
-        worker->wants_cancellations = span_is(json_raw(&doc, cancellations), "true");
-    }
-    return described + registered + withdrawn + cancellations > 0;
+    worker->has_started = true;
+    worker->answered_ns = loop_now_ns(worker);
+    worker->silence = (struct worker_silence){ 0 };
 }
 
 static void
 take_line(struct worker *worker, struct span line)
 {
-    if (line.size == 0) {
+    if (line.size == 0 || worker->stopping) {
         return;
     }
     struct worker_result result = { .success = false };
-    arena_reset(&worker->arena);
+    arena_reset(&worker->reader.arena);
     struct open_call *call = NULL;
-    if (read_answer(worker, line, &result)) {
+    enum worker_message_kind kind = worker_message_read_answer(&worker->reader, line, &result);
+    if (kind == WORKER_MESSAGE_ECHO) {
+        warn_of_echo(worker);
+        return;
+    }
+    if (kind == WORKER_MESSAGE_EMPTY_ANSWER && !worker->warned_no_result) {
+        worker->warned_no_result = true;
+        LOG_WARN(worker->config.host->log, "worker.no_result",
+            LOG_TEXT("worker", worker->config.arguments[0]), LOG_U64("id", result.ticket),
+            LOG_TEXT("advice", "the answer has neither result nor error, so the caller gets null"));
+    }
+    if (kind != WORKER_MESSAGE_OTHER) {
         call = find_call(worker, result.ticket);
         if (call == NULL && result.ticket > 0 && result.ticket <= worker->cancelled_max) {
+            note_answer(worker);
             return;
         }
     }
-    if (call == NULL && read_said(worker, line)) {
-        worker->config.on_said(worker->config.owner, worker, line);
+    if (call == NULL &&
+        worker_message_read_said(&worker->reader, line, &worker->wants_cancellations)) {
+        worker->config.on_said(worker->config.owner, line);
         return;
     }
     if (call == NULL) {
-        LOG_WARN(worker->config.log, "worker.bad_line",
+        LOG_WARN(worker->config.host->log, "worker.bad_line",
             LOG_TEXT("worker", worker->config.arguments[0]), LOG_SPAN("line", line),
             LOG_TEXT("advice", "print one JSON object with the call's id a line; log to stderr"));
         return;
     }
+    note_answer(worker);
     worker_input_done(&worker->input, &call->line, true);
     end_call(worker, call);
     worker->config.on_result(worker->config.owner, &result);
@@ -356,6 +302,7 @@ static void
 dismiss(struct worker *worker, int signal_number)
 {
     uv_read_stop((uv_stream_t *)&worker->out);
+    uv_timer_stop(&worker->watch);
     worker->leaving = true;
     child_signal(&worker->child, signal_number);
     arm(worker, kill_now, WORKER_STOP_NS);
@@ -371,7 +318,7 @@ on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
     }
     buf_add(&worker->line, span_from(buffer->base, (size_t)size));
     if (worker->line.overflowed) {
-        LOG_ERROR(worker->config.log, "worker.line_too_long",
+        LOG_ERROR(worker->config.host->log, "worker.line_too_long",
             LOG_TEXT("worker", worker->config.arguments[0]),
             LOG_U64("limit_bytes", WORKER_LINE_MAX));
         dismiss(worker, SIGKILL);
@@ -380,19 +327,64 @@ on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
     take_lines(worker, worker->line.size - (size_t)size);
 }
 
+/* Supervision. */
+
+static bool
+has_work(const struct worker *worker)
+{
+    if (worker->calls.awaited > 0 || worker->silence.last_call == 0) {
+        return worker->calls.awaited > 0;
+    }
+    /* It may skip cancelled calls without an answer, but then it reads on. */
+    return list_empty(&worker->open) ? !worker_input_is_empty(&worker->input)
+                                     : !worker_input_is_awaited(&worker->input, worker->child.pid);
+}
+
+static void
+on_watch(uv_timer_t *timer)
+{
+    struct worker *worker = timer->data;
+    const struct worker_host *host = worker->config.host;
+    uint64_t lived_ns = uv_hrtime() - worker->started_ns;
+    if (!worker->has_started && lived_ns >= WORKER_START_MIN_NS) {
+        worker->has_started = lived_ns >= WORKER_START_MAX_NS ||
+                              worker_input_is_awaited(&worker->input, worker->child.pid);
+    }
+    if (worker_silence_is_hang(&worker->silence, host->hang_time_ns, loop_now_ns(worker))) {
+        LOG_ERROR(host->log, "worker.hung", LOG_TEXT("worker", worker->config.arguments[0]),
+            LOG_U64("pid", (uint64_t)worker->child.pid),
+            LOG_MS("silent_ms", worker->silence.owed_ns),
+            LOG_TEXT("advice", "it is replaced; if it was only slow, raise hang_time"));
+        worker->is_hung = true;
+        worker->hangs++;
+        dismiss(worker, SIGTERM);
+    } else if (has_work(worker)) {
+        /* Counted in checks, so that a pause of the node or its host does not count. */
+        worker->silence.owed_ns += WATCH_MS * MS_NS;
+    } else {
+        worker_silence_note_idle(&worker->silence);
+        if (worker->has_started) {
+            uv_timer_stop(timer);
+        }
+    }
+}
+
 /* Its life. */
 
 static void
 retry_later(struct worker *worker)
 {
     uint64_t lived_ns = uv_hrtime() - worker->started_ns;
-    bool stable = lived_ns > WORKER_RETRY_MAX_NS;
+    bool stable = worker->is_hung ? worker->answered_ns > worker->started_ns + WORKER_RETRY_MAX_NS
+                                  : lived_ns > WORKER_RETRY_MAX_NS;
     worker->pause_ns = stable || worker->pause_ns == 0 ? WORKER_RETRY_MIN_NS : worker->pause_ns * 2;
     if (worker->pause_ns > WORKER_RETRY_MAX_NS) {
         worker->pause_ns = WORKER_RETRY_MAX_NS;
     }
     /* A program that crashes again and again will probably take as long the next time. */
-    worker->outage_ns = worker->pause_ns + (worker->pause_ns > WORKER_RETRY_MIN_NS ? lived_ns : 0);
+    bool crashes = !worker->is_hung && worker->pause_ns > WORKER_RETRY_MIN_NS;
+    worker->outage_ns = worker->pause_ns + (crashes ? lived_ns : 0);
+    worker->is_hung = false;
     arm(worker, spawn_again, worker->pause_ns);
 }
 
@@ -416,6 +408,10 @@ forget_process(struct worker *worker)
     worker->leaving = false;
     worker->wants_cancellations = false;
     worker->warned_no_result = false;
+    worker->warned_echo = false;
+    worker->has_started = false;
+    worker_silence_note_end(&worker->silence, worker->is_hung);
+    uv_timer_stop(&worker->watch);
     /* What it printed before it ended is still in the pipe's buffer; it is lost with it. */
     drop_pipes(worker);
     if (!goes_on) {
@@ -429,30 +425,35 @@ static void
 on_exit(struct child *child, int status, int signal_number)
 {
     struct worker *worker = CONTAINER_OF(child, struct worker, child);
-    char message[160];
+    char *message = worker->last_error;
+    const size_t size = sizeof(worker->last_error);
     if (!forget_process(worker)) {
         return;
     }
-    if (signal_number != 0) {
-        snprintf(message, sizeof(message), "the worker was killed by signal %d", signal_number);
+    if (worker->is_hung) {
+        snprintf(message, size, "the worker answered nothing while its calls timed out");
+    } else if (signal_number != 0) {
+        snprintf(message, size, "the worker was killed by signal %d", signal_number);
     } else {
-        snprintf(message, sizeof(message), "the worker exited with status %d", status);
+        snprintf(message, size, "the worker exited with status %d", status);
     }
-    LOG_ERROR(worker->config.log, "worker.ended", LOG_TEXT("worker", worker->config.arguments[0]),
-        LOG_TEXT("reason", message), LOG_U64("open_calls", worker->by_ticket.count));
+    retry_later(worker);
+    LOG_ERROR(worker->config.host->log, "worker.ended",
+        LOG_TEXT("worker", worker->config.arguments[0]), LOG_TEXT("reason", message),
+        LOG_U64("open_calls", worker->by_ticket.count), LOG_MS("pause_ms", worker->pause_ns));
     fail_open_calls(worker, message);
     buf_reset(&worker->line);
-    retry_later(worker);
     worker->config.on_ended(worker->config.owner, worker);
 }
 
 static void
 start_failed(struct worker *worker, const char *reason, const char *advice)
 {
-    LOG_ERROR(worker->config.log, "worker.cannot_start",
+    LOG_ERROR(worker->config.host->log, "worker.cannot_start",
         LOG_TEXT("worker", worker->config.arguments[0]), LOG_TEXT("reason", reason),
         LOG_TEXT("advice", advice));
-    fail_open_calls(worker, "the worker cannot be started");
+    snprintf(worker->last_error, sizeof(worker->last_error), "the worker cannot be started");
+    fail_open_calls(worker, worker->last_error);
     retry_later(worker);
 }
 
@@ -468,8 +469,11 @@ on_start(struct child *child, const struct program_fault *fault)
     } else if (worker->stopping) {
         arm(worker, kill_now, WORKER_STOP_NS); /* its stdin has ended already */
     } else {
-        LOG_INFO(worker->config.log, "worker.started",
+        LOG_INFO(worker->config.host->log, "worker.started",
             LOG_TEXT("worker", worker->config.arguments[0]), LOG_U64("pid", (uint64_t)child->pid));
+        if (!worker->leaving) {
+            uv_timer_start(&worker->watch, on_watch, WATCH_MS, WATCH_MS);
+        }
     }
 }
 
@@ -482,7 +486,7 @@ open_pipe(struct worker *worker, uv_pipe_t *ours, bool we_write)
     if (pipe2(ends, O_CLOEXEC) != 0) {
         return uv_translate_sys_error(errno);
     }
-    CHECK(uv_pipe_init(worker->config.loop, ours, 0) == 0);
+    CHECK(uv_pipe_init(worker->config.host->loop, ours, 0) == 0);
     ours->data = worker;
     worker->handles++;
     CHECK(uv_pipe_open(ours, ends[we_write]) == 0);
@@ -527,7 +531,7 @@ start(struct worker *worker)
     uv_read_start((uv_stream_t *)&worker->out, offer_chunk, on_read);
     worker->child.on_start = on_start;
     worker->child.on_exit = on_exit;
-    child_start(worker->config.children, &worker->child, &program);
+    child_start(worker->config.host->children, &worker->child, &program);
 }
 
 static void
@@ -543,26 +547,53 @@ spawn_again(uv_timer_t *timer)
     start(worker);
 }
 
+/* A worker with its own copy of the configuration, which a reload may free. NULL: no memory. */
+static struct worker *
+alloc_worker(const struct worker_config *config)
+{
+    size_t count = 0;
+    size_t size = sizeof(struct worker) + sizeof(char *) + strlen(config->directory) + 1;
+    while (config->arguments[count] != NULL) {
+        size += sizeof(char *) + strlen(config->arguments[count++]) + 1;
+    }
+    struct worker *worker = mem_take(config->host->mem, size);
+    if (worker == NULL) {
+        return NULL;
+    }
+    char *text = (char *)&worker->arguments[count + 1];
+    for (size_t i = 0; i < count; i++) {
+        size_t length = strlen(config->arguments[i]) + 1;
+        worker->arguments[i] = memcpy(text, config->arguments[i], length);
+        text += length;
+    }
+    worker->size = size;
+    worker->config = *config;
+    worker->config.arguments = worker->arguments;
+    worker->config.directory = memcpy(text, config->directory, strlen(config->directory) + 1);
+    return worker;
+}
+
 struct worker *
 worker_create(const struct worker_config *config)
 {
     CHECK(config->arguments[0] != NULL);
-    struct worker *worker = mem_take(config->mem, sizeof(*worker));
+    struct worker *worker = alloc_worker(config);
     if (worker == NULL) {
         return NULL;
     }
-    worker->config = *config;
     list_init(&worker->open);
     list_init(&worker->failed);
-    buf_init(&worker->line, config->mem, WORKER_LINE_MAX);
-    json_tape_init(&worker->tape, config->mem);
-    arena_init(&worker->arena, config->mem);
-    uv_timer_init(config->loop, &worker->timer);
-    uv_timer_init(config->loop, &worker->later);
-    uv_timer_init(config->loop, &worker->input.timer);
-    tickets_init(&worker->by_ticket, config->mem);
+    buf_init(&worker->line, config->host->mem, WORKER_LINE_MAX);
+    json_tape_init(&worker->reader.tape, config->host->mem);
+    arena_init(&worker->reader.arena, config->host->mem);
+    uv_timer_init(config->host->loop, &worker->timer);
+    uv_timer_init(config->host->loop, &worker->later);
+    uv_timer_init(config->host->loop, &worker->input.timer);
+    uv_timer_init(config->host->loop, &worker->watch);
+    tickets_init(&worker->by_ticket, config->host->mem);
     worker->timer.data = worker;
     worker->later.data = worker;
+    worker->watch.data = worker;
     worker->handles = HANDLES_OF_ITS_LIFE;
     start(worker);
     return worker;
@@ -570,51 +601,12 @@ worker_create(const struct worker_config *config)
 
 /* What it is asked. */
 
-/* White space may be a line's end in JSON; between us it ends a call. */
-static void
-add_on_one_line(struct buf *buf, struct span json)
-{
-    size_t from = buf->size + span_find(span_part(json, 0, span_find(json, '\n')), '\r');
-    buf_add(buf, json);
-    for (size_t at = from; at < buf->size; at++) {
-        if (buf->data[at] == '\n' || buf->data[at] == '\r') {
-            buf->data[at] = ' ';
-        }
-    }
-}
-
-static void
-write_execution(struct json_writer *writer, const struct execution *execution)
-{
-    json_put_nonempty(writer, "tracestate", execution->tracestate);
-    json_put_nonempty(writer, "version", execution->version);
-    json_put_array(writer, "resources");
-    for (uint32_t i = 0; i < execution->resource_count; i++) {
-        json_write_string(writer, execution->resources[i]);
-    }
-    json_end_array(writer);
-    json_put_nonempty(writer, "federation", execution->federation);
-    json_put_seconds(writer, "deadline", execution->deadline.ns);
-}
-
 static bool
 send_line(struct worker *worker, struct open_call *call, const struct worker_question *question)
 {
     struct buf *bytes = &call->line.bytes;
-    buf_init(bytes, worker->config.mem, WORKER_LINE_MAX);
-    struct json_writer writer = json_write_into(bytes);
-    json_begin_object(&writer);
-    json_put_u64(&writer, "id", question->ticket);
-    json_put_string(&writer, "function", question->function);
-    buf_add_text(bytes, ",\"args\":");
-    add_on_one_line(bytes, question->args);
-    buf_add_text(bytes, ",\"kwargs\":");
-    add_on_one_line(bytes, question->kwargs);
-    json_put_nonempty(&writer, "traceparent", question->traceparent);
-    if (question->execution != NULL) {
-        write_execution(&writer, question->execution);
-    }
-    buf_add_text(bytes, "}\n");
+    buf_init(bytes, worker->config.host->mem, WORKER_LINE_MAX);
+    worker_message_write_call(bytes, question);
     if (bytes->overflowed || worker->input.size + bytes->size > WORKER_QUEUE_MAX) {
         buf_destroy(bytes);
         return false;
@@ -626,9 +618,9 @@ send_line(struct worker *worker, struct open_call *call, const struct worker_que
 void
 worker_call(struct worker *worker, const struct worker_question *question)
 {
-    struct open_call *call = mem_take(worker->config.mem, sizeof(*call));
+    struct open_call *call = mem_take(worker->config.host->mem, sizeof(*call));
     if (call == NULL) {
-        LOG_ERROR(worker->config.log, "worker.no_memory",
+        LOG_ERROR(worker->config.host->log, "worker.no_memory",
             LOG_TEXT("worker", worker->config.arguments[0]));
         return; /* The engine's own deadline ends the call. */
     }
@@ -641,6 +633,13 @@ worker_call(struct worker *worker, const struct worker_question *question)
     } else if (worker->by_ticket.count > WORKER_CALLS_MAX || !send_line(worker, call, question)) {
         fail_call(worker, call, "WorkerOverloaded",
             "the worker does not keep up; too many calls wait for it");
+    } else {
+        call->number = ++worker->calls.total;
+        call->deadline_ns = loop_now_ns(worker) + question->timeout_ns;
+        worker->calls.awaited++;
+        if (worker->has_started && uv_is_active((uv_handle_t *)&worker->watch) == 0) {
+            uv_timer_start(&worker->watch, on_watch, WATCH_MS, WATCH_MS);
+        }
     }
 }
 
@@ -648,14 +647,19 @@ void
 worker_cancel(struct worker *worker, uint64_t ticket)
 {
     struct open_call *call = find_call(worker, ticket);
-    if (call == NULL) {
+    if (call == NULL || call->number == 0) {
         return;
+    }
+    worker_silence_note_cancel(&worker->silence, worker->calls, call->number, call->deadline_ns);
+    stop_awaiting(worker, call);
+    if (call->deadline_ns > worker->cancelled_until_ns) {
+        worker->cancelled_until_ns = call->deadline_ns;
     }
     if (worker_input_recall(&worker->input, &call->line)) {
         end_call(worker, call);
     } else if (worker->wants_cancellations) {
         struct buf line;
-        buf_init(&line, worker->config.mem, WORKER_LINE_MAX);
+        buf_init(&line, worker->config.host->mem, WORKER_LINE_MAX);
         buf_add_text(&line, "{\"cancel\":");
         buf_add_decimal(&line, ticket);
         buf_add_text(&line, "}\n");
@@ -678,6 +682,7 @@ worker_stop(struct worker *worker)
         free_call(worker, CONTAINER_OF(worker->failed.next, struct open_call, link));
     }
     close_handle(worker, (uv_handle_t *)&worker->later);
+    close_handle(worker, (uv_handle_t *)&worker->watch);
     close_handle(worker, (uv_handle_t *)&worker->input.timer);
     if (worker->process_alive) {
         arm(worker, kill_now, WORKER_STOP_NS);
@@ -686,16 +691,50 @@ worker_stop(struct worker *worker)
     }
 }
 
-uint64_t
-worker_restarts(const struct worker *worker)
+static enum worker_state
+state_of(const struct worker *worker)
 {
-    return worker->restarts;
+    if (!worker->process_alive || worker->leaving) {
+        return WORKER_DOWN;
+    }
+    if (!worker->has_started) {
+        return worker->restarts == 0 ? WORKER_STARTING : WORKER_DOWN;
+    }
+    return worker_silence_has_timed_out(&worker->silence, loop_now_ns(worker)) ? WORKER_SILENT
+                                                                               : WORKER_UP;
+}
+
+struct worker_status
+worker_status(const struct worker *worker)
+{
+    /* Until the child is listed, the thread that starts it owns its pid. */
+    bool runs = worker->process_alive && !list_empty(&worker->child.link);
+    return (struct worker_status){ .state = state_of(worker),
+        .pid = runs ? (uint64_t)worker->child.pid : 0,
+        .open_calls = worker->calls.awaited,
+        .restarts = worker->restarts,
+        .hangs = worker->hangs,
+        .last_error = worker->last_error };
+}
+
+uint64_t
+worker_load(const struct worker *worker)
+{
+    if (!worker->process_alive || worker->leaving) {
+        return 4 * WORKER_CALLS_MAX;
+    }
+    enum worker_state state = state_of(worker);
+    /* After a cancellation, the process may still be running that call. */
+    return worker->calls.awaited + (worker->silence.last_call != 0) +
+           (state == WORKER_SILENT || state == WORKER_DOWN ? 2 * WORKER_CALLS_MAX : 0);
 }
 
 bool
 worker_is_idle(const struct worker *worker)
 {
-    return list_empty(&worker->open) && list_empty(&worker->failed);
+    bool has_dropped_all = worker->calls.awaited == 0 && worker->silence.last_call == 0 &&
+                           loop_now_ns(worker) >= worker->cancelled_until_ns;
+    return list_empty(&worker->failed) && (list_empty(&worker->open) || has_dropped_all);
 }
 
 uint64_t

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * worker.h - exec workers: programs that run functions, spoken to in JSON lines (docs/node/exec-workers.md).
+ * worker.h - one process of an exec worker, spoken to in JSON lines (docs/node/exec-workers.md).
  *
  *   to stdin:     {"id":7,"function":"math.add","args":[2,3],"kwargs":{}}
  *   from stdout:  {"id":7,"result":5}   or   {"id":7,"error":{"type":"ValueError","message":"..."}}
  *                 {"describe":[...]}, {"register":[...]}, {"withdraw":[...]}: of its functions, at any time
  *
- * Many calls may be open at once and are answered in any order. A worker that ends is started again with
+ * Many calls may be open at once and are answered in any order. A worker that ends or hangs is started again with
  * back-off, for ever; its open calls fail with WorkerDied. stderr is ours. A worker ends by itself when
  * its stdin ends; after WORKER_STOP_NS it is killed.
  */
@@ -31,6 +31,10 @@
 #define WORKER_RETRY_MAX_NS (30 * SEC_NS)
 #define WORKER_STOP_NS      (2 * SEC_NS)
 
+/* A process has started once it answers, or waits for input after MIN, or has run for MAX. */
+#define WORKER_START_MIN_NS SEC_NS
+#define WORKER_START_MAX_NS (10 * SEC_NS)
+
 struct children;
 struct worker;
 
@@ -43,18 +47,24 @@ struct worker_result {
     struct span message;
 };
 
-struct worker_config {
+/* What all processes of a node share. It outlives them. */
+struct worker_host {
     uv_loop_t *loop;
     struct children *children; /* of the loop */
     struct mem *mem;
     struct log *log;
-    const char *const *arguments; /* NULL-terminated; lives as long as the worker */
-    const char *directory;        /* NULL: ours */
+    uint64_t hang_time_ns; /* the limit of worker_silence.h */
+};
+
+struct worker_config {
+    const struct worker_host *host;
+    const char *const *arguments; /* NULL-terminated; copied */
+    const char *directory;        /* copied */
     void *owner;
     /* Once for each worker_call, from the loop, never from inside a function of this header. */
     void (*on_result)(void *owner, const struct worker_result *result);
     /* It said something of its functions: a JSON object that dies with the call. From the loop, too. */
-    void (*on_said)(void *owner, const struct worker *worker, struct span line);
+    void (*on_said)(void *owner, struct span line);
     /* Its program ended or did not start, and is started again. From the loop, too. */
     void (*on_ended)(void *owner, const struct worker *worker);
 };
@@ -70,6 +80,7 @@ struct worker_question {
     struct span kwargs;                /* a JSON object */
     struct span traceparent;           /* or empty */
     const struct execution *execution; /* or NULL */
+    uint64_t timeout_ns;
 };
 void worker_call(struct worker *worker, const struct worker_question *question);
 
@@ -82,9 +93,29 @@ uint64_t worker_outage_ns(const struct worker *worker);
 /* End the program, forget open calls; the memory goes when the loop has closed the handles. */
 void worker_stop(struct worker *worker);
 
-uint64_t worker_restarts(const struct worker *worker);
+enum worker_state {
+    WORKER_STARTING = 0, /* for the first time */
+    WORKER_UP,
+    WORKER_SILENT,   /* calls have timed out since its last answer */
+    WORKER_DOWN,     /* it has ended, and has not started again yet */
+    WORKER_DRAINING, /* its pool is retired; worker_status() does not know that */
+};
+#define WORKER_STATE_COUNT (WORKER_DRAINING + 1)
 
-/* No call is open, and the end of each was told. */
+struct worker_status {
+    enum worker_state state;
+    uint64_t pid;        /* 0: none */
+    uint64_t open_calls; /* whose callers wait */
+    uint64_t restarts;
+    uint64_t hangs;
+    const char *last_error; /* why it last ended; empty: it has not. Borrowed */
+};
+struct worker_status worker_status(const struct worker *worker);
+
+/* Lower is better for a new call: its open calls, and more if it is silent or down. */
+uint64_t worker_load(const struct worker *worker);
+
+/* Each call has ended and was reported, or has expired and was dropped by the process. */
 bool worker_is_idle(const struct worker *worker);
 
 #endif

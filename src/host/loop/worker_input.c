@@ -7,6 +7,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "host/loop/child_reading.h"
+
 #define PERIOD_MS   10u
 #define POLL_MAX_MS 16u
 
@@ -209,4 +211,19 @@ worker_input_done(struct worker_input *input, struct worker_line *line, bool ans
         (void)feed(input);
     }
     poll_in(input, 1);
+}
+
+bool
+worker_input_is_empty(const struct worker_input *input)
+{
+    return unread_size(input) == 0;
+}
+
+bool
+worker_input_is_awaited(const struct worker_input *input, pid_t pid)
+{
+    /* An event loop makes its input non-blocking, and our copy of that end shares the flag. */
+    int flags = fcntl(input->read_end, F_GETFL);
+    return flags >= 0 && worker_input_is_empty(input) &&
+           ((flags & O_NONBLOCK) != 0 || child_is_reading(pid, input->read_end));
 }

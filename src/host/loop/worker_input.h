@@ -51,4 +51,10 @@ bool worker_input_recall(struct worker_input *input, struct worker_line *line);
 /* The call was answered, or will not be. */
 void worker_input_done(struct worker_input *input, struct worker_line *line, bool answered);
 
+/* Whether the process has read all that was written. */
+bool worker_input_is_empty(const struct worker_input *input);
+
+/* Whether it also waits for more, in a read or in an event loop. */
+bool worker_input_is_awaited(const struct worker_input *input, pid_t pid);
+
 #endif

@@ -253,6 +253,7 @@ static const char first_node[] =
     "  - {name: add, exec: adder, scope: region, spec: {parameters: [a], returns: int}}\n"
     "  - {name: sub, exec: adder}\n"
     "  - {name: sub, exec: adder, version: 2.0.0}\n"
+    "workers: [{exec: pool}]\n"
     "admin: {listen: '127.0.0.1:9180', token_file: a.token, tokens: [{name: a, role: read, "
     "token_file: c.token}]}\n";
 
@@ -275,10 +276,11 @@ static const char other_node[] =
     "functions:\n"
     "  - {name: sub, exec: adder, version: 2.0.0}\n"
     "  - {name: add, function_id: plus, exec: [adder, -v], directory: /tmp, tags: idempotent,\n"
+    "     processes: 2,\n"
     "     spec: {doc: d, parameters: [{name: a, kind: positional_only, type: int, default: 1, doc: "
     "d},\n"
     "            {name: b, default: 2}], returns: {type: float, doc: d}, check_types: false}}\n"
-    "workers: [{exec: more}]\nleave_time: 1s\n"
+    "workers: [{exec: more}, {exec: pool, processes: 2}]\nleave_time: 1s\nhang_time: 1s\n"
     "monitoring: {listen: '127.0.0.1:9190'}\n"
     "admin: {listen: '127.0.0.1:9181', token_file: b.token, allowed_hosts: b.example,\n"
     "  require_token: true, tls: {cert_file: b.pem, key_file: b.pem, ca_file: b.pem},\n"

@@ -25,7 +25,8 @@ static const struct file {
             "access_log", "error_messages", "forwarded_for_from", "log", NULL } },
     { &config_node_shape, offsetof(struct config_node, live), sizeof(struct node_live_config),
         (const char *const[]){ /* app/mpreg_node.c, and its callees. */
-            "node", "functions", "workers", "watch_files", "admin", "alerts", "log", NULL } },
+            "node", "functions", "workers", "hang_time", "watch_files", "admin", "alerts", "log",
+            NULL } },
 };
 
 static bool

@@ -132,7 +132,7 @@ TEST(every_key_reaches_the_engine)
 {
     struct config_node *config = loaded_clean(whole);
     struct node_config engine;
-    ck_assert(config_node_engine(config, &engine));
+    ck_assert(config_node_engine(config, NULL, &engine));
     const struct member_config *member = &engine.member;
     ck_assert(span_is(member->cluster_id, "us"));
     ck_assert(span_is(member->url, "wss://us-node-1:9101"));
@@ -182,7 +182,7 @@ TEST(schemes_have_any_case_and_reach_the_cluster_in_lower_case)
     struct config_node *config = loaded_clean(
         "node: {cluster_id: us, listen: 'WS://127.0.0.1:1', seeds: [Ws://Node-a:2, 'ws://b:3']}");
     struct node_config engine;
-    ck_assert(config_node_engine(config, &engine));
+    ck_assert(config_node_engine(config, NULL, &engine));
     ck_assert(span_is(engine.member.url, "ws://127.0.0.1:1"));
     ck_assert(span_is(engine.member.seeds.items[0], "ws://Node-a:2"));
     ck_assert(span_is(engine.member.seeds.items[1], "ws://b:3"));
@@ -193,7 +193,7 @@ TEST(functions_with_the_same_exec_and_directory_share_a_worker)
 {
     struct config_node *config = loaded_clean(whole);
     struct node_config engine;
-    ck_assert(config_node_engine(config, &engine));
+    ck_assert(config_node_engine(config, NULL, &engine));
     ck_assert_uint_eq(engine.function_count, 4);
     const struct node_function *functions = engine.functions;
     ck_assert(span_is(functions[0].identity.name, "math.add"));
@@ -238,7 +238,7 @@ TEST(little_is_needed)
     struct node_config engine;
     struct ws_tls listen;
     struct ws_tls dial;
-    ck_assert(config_node_engine(config, &engine));
+    ck_assert(config_node_engine(config, NULL, &engine));
     ck_assert(span_is(engine.member.url, "ws://127.0.0.1:1"));
     ck_assert_uint_eq(engine.function_count, 0);
     ck_assert_int_eq(engine.member.isolation.mode, ISOLATION_STRICT);
@@ -280,7 +280,7 @@ TEST(a_spec_reaches_the_engine)
 {
     struct config_node *config = loaded_clean(typed);
     struct node_config engine;
-    ck_assert(config_node_engine(config, &engine));
+    ck_assert(config_node_engine(config, NULL, &engine));
     ck_assert(span_is(engine.functions[0].scope, "global"));
     const struct function_spec *spec = engine.functions[0].spec;
     ck_assert(span_is(spec->doc, "Charge an account.\nIt \"costs\" $5.\n"));
@@ -371,10 +371,10 @@ static const struct wrong {
         "n.yaml:2:1: unknown key 'fuctions' in this file; did you mean 'functions'? (allowed: "
         "node, "
         "federation, discovery, functions, workers, admin, monitoring, log, memory_max, "
-        "leave_time, watch_files)\n"
+        "leave_time, hang_time, watch_files)\n"
         "n.yaml:3:1: unknown key 'note' in this file; did you mean 'node'? (allowed: node, "
         "federation, discovery, functions, workers, admin, monitoring, log, memory_max, "
-        "leave_time, watch_files)\n" },
+        "leave_time, hang_time, watch_files)\n" },
     { "missing keys", "node: {region: x}",
         "n.yaml:1:7: key 'cluster_id' is missing in node; give it a text\n"
         "n.yaml:1:7: key 'listen' is missing in node; give it a URL such as "
@@ -459,7 +459,7 @@ static const struct wrong {
     { "a plugin", NODE "functions: [{name: img.thumb, plugin: ./thumb.so}]",
         "n.yaml:2:13: key 'exec' is missing in this function; give it a list\n"
         "n.yaml:2:31: unknown key 'plugin' in this function (allowed: name, function_id, version, "
-        "exec, directory, resources, tags, scope, spec)\n" },
+        "exec, directory, processes, resources, tags, scope, spec)\n" },
     { "a version that is none", NODE "functions: [{name: x, exec: x, version: 1.0-beta}]",
         "n.yaml:2:41: functions[0].version: '1.0-beta' is not a version; write 1.2.3\n" },
     { "nothing to run", NODE "functions: [{name: x, exec: []}]",

@@ -84,3 +84,32 @@ TEST(without_memory_everything_stays)
     ck_assert_ptr_nonnull(find(&before[1]));
     ck_assert_ptr_null(find(&after[0]));
 }
+
+TEST(only_a_function_with_a_higher_successor_stays_until_its_worker_retires)
+{
+    static const struct node_function raised = {
+        .identity = { TEXT("add"), TEXT("add"), TEXT("2.0.0"), { 2, 0, 0 }, NULL }, .worker = 1
+    };
+    static const bool replaced[NODE_WORKERS_MAX] = { true };
+    config.functions = &raised;
+    config.function_count = 1;
+    config.replaced_workers = replaced;
+    ck_assert(node_reconfigure(rig.node, &config));
+    ck_assert(node_supersede_worker(rig.node, 0));
+    ck_assert_ptr_nonnull(find(&before[0]));
+    ck_assert_ptr_null(find(&before[1]));
+    node_retire_worker(rig.node, 0);
+    ck_assert_ptr_null(find(&before[0]));
+    ck_assert_ptr_nonnull(find(&raised));
+}
+
+TEST(a_replaced_worker_does_not_block_the_ids_of_its_successor)
+{
+    static const bool replaced[NODE_WORKERS_MAX] = { true };
+    config.functions = after;
+    config.replaced_workers = replaced;
+    ck_assert(node_reconfigure(rig.node, &config));
+    ck_assert(!node_supersede_worker(rig.node, 0));
+    ck_assert_ptr_null(find(&before[1]));
+    ck_assert_ptr_nonnull(find(&after[0]));
+}

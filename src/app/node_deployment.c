@@ -1,0 +1,297 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* node_deployment.c - see node_deployment.h. */
+#include "app/node_deployment.h"
+
+#include <string.h>
+
+static_assert(WORKERS_MAX <= NODE_WORKERS_MAX, "the engine tracks each worker");
+
+#define NO_WORKER UINT32_MAX
+
+/* Bridges call an exact version, so an old one stays on offer until partners know its successor. */
+#define OVERLAP_NS (3 * SEC_NS)
+
+bool
+node_deployment_start(struct node_deployment *deployment, const struct config_node *config)
+{
+    deployment->current.config = config;
+    deployment->overlap_until = INSTANT_NEVER;
+    deployment->workers->host.hang_time_ns = config->hang_time_ns;
+    for (uint32_t i = 0; i < config->worker_count; i++) {
+        if (!workers_add(deployment->workers, &config->workers[i], &deployment->current.pools[i])) {
+            return false;
+        }
+        CHECK(deployment->current.pools[i] == i);
+        workers_use(deployment->workers, i, config->workers[i].name);
+    }
+    return true;
+}
+
+/* ---- Which workers are new ---- */
+
+static bool
+has_same_command(const struct worker_program *a, const struct worker_program *b)
+{
+    size_t i = 0;
+    while (a->arguments[i] != NULL && b->arguments[i] != NULL &&
+           strcmp(a->arguments[i], b->arguments[i]) == 0) {
+        i++;
+    }
+    return a->arguments[i] == b->arguments[i] && strcmp(a->directory, b->directory) == 0;
+}
+
+/* The worker of `config` with this command, or NO_WORKER. */
+static uint32_t
+find_worker(const struct config_node *config, const struct worker_program *program)
+{
+    for (uint32_t i = 0; i < config->worker_count; i++) {
+        if (has_same_command(&config->workers[i], program)) {
+            return i;
+        }
+    }
+    return NO_WORKER;
+}
+
+/* Whether `config` has the function's name, but its worker `former` does not run this version. */
+static bool
+is_changed(const struct config_node *config, uint32_t former,
+    const struct config_function *function, size_t *cursor)
+{
+    bool has_name = false;
+    for (size_t i = 0; i < config->function_count; i++) {
+        /* Functions mostly keep their order, so the search continues from the last match. */
+        size_t at = (*cursor + i) % config->function_count;
+        if (strcmp(config->functions[at].name, function->name) != 0) {
+            continue;
+        }
+        has_name = true;
+        if (config->function_workers[at] == former &&
+            strcmp(config->functions[at].version, function->version) == 0) {
+            *cursor = at;
+            return false;
+        }
+    }
+    return has_name;
+}
+
+static bool
+has_changed_function(const struct node_deployment *deployment, uint32_t worker, uint32_t former)
+{
+    const struct config_node *next = deployment->next.config;
+    size_t cursor = 0;
+    for (size_t i = 0; i < next->function_count; i++) {
+        if (next->function_workers[i] == worker &&
+            is_changed(deployment->current.config, former, &next->functions[i], &cursor)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether the worker `former`, which has the same command, stays. If not, the reload lists why. */
+static bool
+keep_or_list(const struct node_deployment *deployment, uint32_t worker, uint32_t former,
+    const struct reloader_request *request)
+{
+    const struct worker_program *before = &deployment->current.config->workers[former];
+    const struct worker_program *after = &deployment->next.config->workers[worker];
+    const char *change = NULL;
+    struct reason key;
+    if (before->stamp != after->stamp) {
+        change = "replaced: its file has changed";
+    } else if (before->process_count != after->process_count) {
+        change = "replaced: another number of processes";
+    } else if (has_changed_function(deployment, worker, former)) {
+        change = "replaced: a function has changed";
+    } else if (request->replaces_workers) {
+        change = "replaced on request";
+    } else {
+        return true;
+    }
+    reason_set(&key, "worker %s", after->name);
+    reloader_add_change(deployment->reloader, key.text, "in use", change);
+    return false;
+}
+
+/* ---- The trial ---- */
+
+/* Why the pool has failed, or NULL. Sets *is_starting if that is still open. */
+static const char *
+find_error(const struct worker_pool *pool, bool *is_starting)
+{
+    bool is_up = true;
+    if (pool->phase != POOL_TRIAL) {
+        return NULL;
+    }
+    for (uint32_t i = 0; i < pool->process_count; i++) {
+        const struct worker_status status = worker_status(pool->processes[i]);
+        if (status.last_error[0] != '\0') {
+            return status.last_error;
+        }
+        is_up &= status.state == WORKER_UP;
+    }
+    *is_starting |= !is_up;
+    return pool->said.overflowed ? "no memory for the functions that it has announced" : NULL;
+}
+
+/* Whether a new worker may be the successor of one that serves calls now. */
+static bool
+is_successor(const struct node_deployment *deployment, uint32_t worker)
+{
+    const struct node_generation *current = &deployment->current;
+    uint32_t former = find_worker(current->config, &deployment->next.config->workers[worker]);
+    if (has_changed_function(deployment, worker, former)) {
+        return true;
+    }
+    for (uint32_t i = 0; i < current->config->worker_count; i++) {
+        /* The file does not say who takes over the registered functions of a removed worker. */
+        bool is_removed =
+            find_worker(deployment->next.config, &current->config->workers[i]) == NO_WORKER;
+        if ((i == former || is_removed) &&
+            worker_pool_is_serving(deployment->workers->pools[current->pools[i]])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+poll_trial(void *observer)
+{
+    struct node_deployment *deployment = observer;
+    const struct config_node *next = deployment->next.config;
+    const char *errors[CONFIG_NODE_WORKERS_MAX] = { NULL };
+    bool is_starting = false;
+    for (uint32_t i = 0; i < next->worker_count; i++) {
+        errors[i] = find_error(deployment->workers->pools[deployment->next.pools[i]], &is_starting);
+    }
+    if (is_starting) {
+        return;
+    }
+    deployment->workers->on_poll = NULL;
+    for (uint32_t i = 0; i < next->worker_count; i++) {
+        struct reason reason;
+        if (errors[i] == NULL) {
+            continue;
+        }
+        reason_set(&reason, "the new worker %s did not start (%s; see the node's log)",
+            next->workers[i].name, errors[i]);
+        if (is_successor(deployment, i)) {
+            reason_add(&reason, ", so the old workers stay");
+            reloader_prepared(deployment->reloader, reason.text);
+            return;
+        }
+        YAML_WARN(reloader_errors(deployment->reloader), next->worker_places[i], "%s", reason.text);
+    }
+    reloader_prepared(deployment->reloader, NULL);
+}
+
+void
+node_deployment_prepare(struct node_deployment *deployment, const struct config_node *next,
+    const struct reloader_request *request)
+{
+    struct workers *workers = deployment->workers;
+    if (workers->is_stopped) {
+        reloader_prepared(deployment->reloader, "the node is stopping");
+        return;
+    }
+    deployment->next.config = next;
+    for (uint32_t i = 0; i < next->worker_count; i++) {
+        uint32_t former = find_worker(deployment->current.config, &next->workers[i]);
+        if (former != NO_WORKER && keep_or_list(deployment, i, former, request)) {
+            deployment->next.pools[i] = deployment->current.pools[former];
+        } else if (!request->dry_run &&
+                   !workers_add(workers, &next->workers[i], &deployment->next.pools[i])) {
+            reloader_prepared(deployment->reloader,
+                "there is no memory for the new workers, or too many old ones still have calls");
+            return;
+        }
+    }
+    if (request->dry_run) {
+        reloader_prepared(deployment->reloader, NULL);
+        return;
+    }
+    workers->observer = deployment;
+    workers->on_poll = poll_trial;
+    poll_trial(deployment);
+}
+
+void
+node_deployment_cancel(struct node_deployment *deployment)
+{
+    struct workers *workers = deployment->workers;
+    workers->on_poll = NULL;
+    for (uint32_t i = 0; i < WORKERS_MAX; i++) {
+        if (workers->pools[i] != NULL && workers->pools[i]->phase == POOL_TRIAL) {
+            workers_retire(workers, i);
+        }
+    }
+}
+
+/* ---- The changeover ---- */
+
+static bool
+has_pool(const struct node_generation *generation, uint32_t pool)
+{
+    for (uint32_t i = 0; i < generation->config->worker_count; i++) {
+        if (generation->pools[i] == pool) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+node_deployment_apply(struct node_deployment *deployment, struct node *node, struct instant now)
+{
+    struct workers *workers = deployment->workers;
+    const struct node_generation *next = &deployment->next;
+    bool replaced[NODE_WORKERS_MAX] = { false };
+    struct node_config engine;
+    if (!config_node_engine(next->config, next->pools, &engine)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < deployment->current.config->worker_count; i++) {
+        replaced[deployment->current.pools[i]] = !has_pool(next, deployment->current.pools[i]);
+    }
+    engine.replaced_workers = replaced;
+    if (!node_reconfigure(node, &engine)) {
+        return false;
+    }
+    /* Adopt before retiring, so that a function that both workers register stays on offer. */
+    for (uint32_t i = 0; i < next->config->worker_count; i++) {
+        node_adopt_worker(node, next->pools[i], buf_span(&workers->pools[next->pools[i]]->said));
+        workers_use(workers, next->pools[i], next->config->workers[i].name);
+    }
+    for (uint32_t i = 0; i < WORKERS_MAX; i++) {
+        if (!replaced[i]) {
+            continue;
+        }
+        workers_retire(workers, i);
+        if (node_supersede_worker(node, i)) {
+            workers->pools[i]->is_held = true;
+            deployment->overlap_until = instant_after(now, OVERLAP_NS);
+        } else {
+            node_retire_worker(node, i);
+        }
+    }
+    workers->host.hang_time_ns = next->config->hang_time_ns;
+    deployment->current = *next;
+    return true;
+}
+
+void
+node_deployment_poll(struct node_deployment *deployment, struct node *node, struct instant now)
+{
+    if (!instant_reached(deployment->overlap_until, now)) {
+        return;
+    }
+    deployment->overlap_until = INSTANT_NEVER;
+    for (uint32_t i = 0; i < WORKERS_MAX; i++) {
+        struct worker_pool *pool = deployment->workers->pools[i];
+        if (pool != NULL && pool->is_held) {
+            pool->is_held = false;
+            node_retire_worker(node, i);
+        }
+    }
+}

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_doctor_node.c - `mpregctl doctor` for a node: its file, cluster and workers, and a call. */
+#include "config/config_node.h"
+#include "ctl/doctor/ctl_doctor.h"
+
+bool
+doctor_is_node_file(const char *path)
+{
+    static struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    struct yaml_doc *doc = yaml_load_file(path, &yaml_process_environment, &errors);
+    yaml_errors_destroy(&errors);
+    if (doc == NULL) {
+        return false;
+    }
+    const struct yaml_node *root = yaml_doc_root(doc);
+    bool is_node = yaml_find(root, "node") != NULL && yaml_find(root, "bridge") == NULL;
+    yaml_doc_free(doc);
+    return is_node;
+}
+
+static void
+check_file(struct doctor *doctor)
+{
+    static struct yaml_errors errors;
+    doctor_begin(doctor, "files");
+    yaml_errors_init(&errors);
+    doctor->node = config_node_load_file(doctor->path, &yaml_process_environment, &errors);
+    if (doctor->node != NULL) {
+        config_node_check_programs(doctor->node, &errors);
+        doctor_find(doctor, DOCTOR_OK, NULL, "%s can be used", doctor->path);
+    }
+    doctor_find_errors(doctor, &errors);
+    yaml_errors_destroy(&errors);
+}
+
+static void
+check_cluster(struct doctor *doctor)
+{
+    const json_t *status = doctor->status;
+    if (ctl_flag(status, "ready")) {
+        doctor_find(doctor, DOCTOR_OK, NULL, "the node runs, and is ready");
+    }
+    CTL_EACH (reason, ctl_at(status, "reasons")) {
+        doctor_find(doctor, DOCTOR_FAULT, "mpregctl status lists the members",
+            "the node is not ready: %s", json_is_string(reason) ? json_string_value(reason) : "");
+    }
+    CTL_EACH (seed, ctl_at(status, "cluster.missing_seeds")) {
+        doctor_find(doctor, DOCTOR_WARNING, "start that server or node, or correct node.seeds",
+            "the node has not joined the seed %s: %s", ctl_text(seed, "url"),
+            ctl_text(seed, "reason"));
+    }
+    if (ctl_text(status, "reload_refused")[0] != '\0') {
+        doctor_find(doctor, DOCTOR_WARNING, "correct that, and reload again",
+            "the last reload was refused: %s", ctl_text(status, "reload_refused"));
+    }
+    if (ctl_integer(status, "restart_needed_keys") > 0) {
+        doctor_find(doctor, DOCTOR_WARNING, "mpregctl reload --dry-run lists them",
+            "some changed keys need a restart");
+    }
+}
+
+static void
+check_process(struct doctor *doctor, const json_t *process)
+{
+    const char *name = ctl_text(process, "name");
+    const char *error = ctl_text(process, "last_error");
+    if (ctl_is(process, "state", "down")) {
+        doctor_find(doctor, DOCTOR_FAULT, "the node's log has the program's own messages",
+            "a process of %s is down: %s", name, error[0] == '\0' ? "it is ending" : error);
+    } else if (ctl_is(process, "state", "silent")) {
+        doctor_find(doctor, DOCTOR_FAULT,
+            "find out what it waits for; the node replaces it after hang_time",
+            "process %lld of %s answers nothing, and its calls time out",
+            (long long)ctl_integer(process, "pid"), name);
+    } else if (error[0] != '\0') {
+        doctor_find(doctor, DOCTOR_NOTE, NULL, "a process of %s is %s after restart %s: %s", name,
+            ctl_text(process, "state"), ctl_count(process, "restarts").text, error);
+    } else {
+        doctor_find(
+            doctor, DOCTOR_OK, NULL, "a process of %s is %s", name, ctl_text(process, "state"));
+    }
+}
+
+static void
+check_running(struct doctor *doctor)
+{
+    doctor_begin(doctor, "ports");
+    doctor->status = doctor_ask(doctor, "/v1/status");
+    if (doctor->status == NULL) {
+        doctor_find(doctor, DOCTOR_SKIPPED, "start the node with admin.listen, then run this again",
+            "the node's admin interface does not answer, so its workers are not checked");
+        return;
+    }
+    if (!ctl_is(doctor->status, "program", "mpreg-node") ||
+        !ctl_is(doctor->status, "cluster.url", doctor->node->node.advertise.text)) {
+        doctor_find(doctor, DOCTOR_FAULT,
+            "give each program its own admin.listen, or restart a node whose address has changed",
+            "%s of %s answers at admin.listen", ctl_text(doctor->status, "program"),
+            ctl_text(doctor->status, "cluster.url"));
+        return;
+    }
+    check_cluster(doctor);
+    doctor_begin(doctor, "workers");
+    if (ctl_at(doctor->status, "workers") == NULL) {
+        doctor_find(doctor, DOCTOR_SKIPPED, NULL, "a node before 0.8.0 does not list its workers");
+    }
+    CTL_EACH (process, ctl_at(doctor->status, "workers")) {
+        check_process(doctor, process);
+    }
+}
+
+void
+doctor_check_node(struct doctor *doctor)
+{
+    check_file(doctor);
+    if (doctor->node == NULL) {
+        return;
+    }
+    check_running(doctor);
+    if (doctor->call_size > 0) {
+        doctor->hides_passed = false;
+        doctor_begin(doctor, "calls");
+        doctor_call(doctor, &doctor->node->node.advertise, 1);
+    }
+}

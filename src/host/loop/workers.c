@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* workers.c - see workers.h. */
+#include "host/loop/workers.h"
+
+#include <stdio.h>
+
+/* ---- Events of processes ---- */
+
+static void
+on_result(void *owner, const struct worker_result *result)
+{
+    const struct worker_pool *pool = owner;
+    const struct event event = {
+        .kind = EVENT_RESULT,
+        .ticket = result->ticket,
+        .success = result->success,
+        .bytes = result->result,
+        .error_type = result->error_type,
+        .reason = result->message,
+    };
+    pool->workers->on_event(pool->workers->owner, &event);
+}
+
+static void
+on_said(void *owner, struct span line)
+{
+    struct worker_pool *pool = owner;
+    const struct event event = { .kind = EVENT_WORKER_SAID, .worker = pool->index, .bytes = line };
+    if (pool->phase == POOL_IN_USE) {
+        pool->workers->on_event(pool->workers->owner, &event);
+    } else if (pool->phase == POOL_TRIAL) {
+        buf_add(&pool->said, line);
+        buf_add_text(&pool->said, "\n");
+    }
+}
+
+static void
+on_ended(void *owner, const struct worker *worker)
+{
+    struct worker_pool *pool = owner;
+    const struct event event = { .kind = EVENT_WORKER_ENDED,
+        .worker = pool->index,
+        .retry_after_ns = worker_outage_ns(worker) };
+    if (worker_pool_is_serving(pool)) {
+        return;
+    }
+    buf_reset(&pool->said);
+    if (pool->phase == POOL_IN_USE) {
+        pool->workers->on_event(pool->workers->owner, &event);
+    }
+}
+
+bool
+worker_pool_is_serving(const struct worker_pool *pool)
+{
+    for (uint32_t i = 0; i < pool->process_count; i++) {
+        if (worker_status(pool->processes[i]).state != WORKER_DOWN) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- Pools ---- */
+
+/* Stop its idle processes, or all. The pool is freed with the last one. */
+static void
+stop_processes(struct workers *workers, struct worker_pool *pool, bool stops_all)
+{
+    for (uint32_t i = pool->process_count; i-- > 0;) {
+        if (stops_all || worker_is_idle(pool->processes[i])) {
+            workers->former_restarts += worker_status(pool->processes[i]).restarts;
+            worker_stop(pool->processes[i]);
+            pool->processes[i] = pool->processes[--pool->process_count];
+        }
+    }
+    if (pool->process_count == 0) {
+        workers->retired_count -= pool->phase == POOL_RETIRED;
+        workers->pools[pool->index] = NULL;
+        buf_destroy(&pool->said);
+        mem_give(workers->host.mem, pool, sizeof(*pool));
+    }
+}
+
+/* Indexes are reused late, since the engine keeps its measurements of a queue by index. */
+static bool
+find_free_index(struct workers *workers, uint32_t *index)
+{
+    for (uint32_t i = 0; i < WORKERS_MAX; i++) {
+        *index = (workers->last_index + i) % WORKERS_MAX;
+        if (workers->pools[*index] == NULL) {
+            workers->last_index = *index;
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+workers_add(struct workers *workers, const struct worker_program *program, uint32_t *index)
+{
+    CHECK(program->process_count > 0 && program->process_count <= WORKER_PROCESSES_MAX);
+    bool has_index = !workers->is_stopped && find_free_index(workers, index);
+    struct worker_pool *pool = has_index ? mem_take(workers->host.mem, sizeof(*pool)) : NULL;
+    if (pool == NULL) {
+        return false;
+    }
+    const struct worker_config config = { .host = &workers->host,
+        .arguments = program->arguments,
+        .directory = program->directory,
+        .owner = pool,
+        .on_result = on_result,
+        .on_said = on_said,
+        .on_ended = on_ended };
+    *pool = (struct worker_pool){ .workers = workers, .index = *index };
+    (void)snprintf(pool->name, sizeof(pool->name), "%s", program->name);
+    buf_init(&pool->said, workers->host.mem, WORKER_QUEUE_MAX);
+    workers->pools[*index] = pool;
+    for (; pool->process_count < program->process_count; pool->process_count++) {
+        pool->processes[pool->process_count] = worker_create(&config);
+        if (pool->processes[pool->process_count] == NULL) {
+            stop_processes(workers, pool, true);
+            return false;
+        }
+    }
+    return true;
+}
+
+void
+workers_use(struct workers *workers, uint32_t index, const char *name)
+{
+    struct worker_pool *pool = workers->pools[index];
+    CHECK(pool->phase != POOL_RETIRED);
+    pool->phase = POOL_IN_USE;
+    buf_destroy(&pool->said);
+    (void)snprintf(pool->name, sizeof(pool->name), "%s", name);
+}
+
+void
+workers_retire(struct workers *workers, uint32_t index)
+{
+    CHECK(workers->pools[index]->phase != POOL_RETIRED);
+    workers->pools[index]->phase = POOL_RETIRED;
+    workers->retired_count++;
+}
+
+void
+workers_poll(struct workers *workers)
+{
+    if (workers->on_poll != NULL && !workers->is_stopped) {
+        workers->on_poll(workers->observer);
+    }
+    for (uint32_t i = 0; workers->retired_count > 0 && i < WORKERS_MAX; i++) {
+        if (workers->pools[i] != NULL && workers->pools[i]->phase == POOL_RETIRED &&
+            !workers->pools[i]->is_held) {
+            stop_processes(workers, workers->pools[i], false);
+        }
+    }
+}
+
+void
+workers_stop(struct workers *workers)
+{
+    workers->is_stopped = true;
+    for (uint32_t i = 0; i < WORKERS_MAX; i++) {
+        if (workers->pools[i] != NULL) {
+            stop_processes(workers, workers->pools[i], true);
+        }
+    }
+}
+
+uint64_t
+workers_restarts(const struct workers *workers)
+{
+    uint64_t count = workers->former_restarts;
+    for (uint32_t i = 0; i < WORKERS_MAX; i++) {
+        const struct worker_pool *pool = workers->pools[i];
+        for (uint32_t j = 0; pool != NULL && j < pool->process_count; j++) {
+            count += worker_status(pool->processes[j]).restarts;
+        }
+    }
+    return count;
+}
+
+/* ---- Calls ---- */
+
+void
+workers_call(struct workers *workers, uint32_t index, const struct worker_question *question)
+{
+    CHECK(index < WORKERS_MAX && workers->pools[index] != NULL);
+    struct worker_pool *pool = workers->pools[index];
+    uint64_t least = UINT64_MAX;
+    /* The search begins after the last choice, so equally busy processes alternate. */
+    uint32_t first = pool->last_chosen + 1;
+    for (uint32_t i = 0; i < pool->process_count && least > 0; i++) {
+        uint32_t at = (first + i) % pool->process_count;
+        uint64_t load = worker_load(pool->processes[at]);
+        if (load < least) {
+            least = load;
+            pool->last_chosen = at;
+        }
+    }
+    worker_call(pool->processes[pool->last_chosen], question);
+}
+
+void
+workers_cancel(struct workers *workers, uint32_t index, uint64_t ticket)
+{
+    const struct worker_pool *pool = workers->pools[index];
+    for (uint32_t i = 0; pool != NULL && i < pool->process_count; i++) {
+        worker_cancel(pool->processes[i], ticket);
+    }
+}
