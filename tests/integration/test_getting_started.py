@@ -20,6 +20,6 @@ class GettingStartedTest(TutorialTest):
     def test_every_command_and_file(self):
         first_call, heading, rest = self.page.partition("## Functions of your own")
         self.follow(first_call)
-        self.assertEqual(self.commands, 8)
+        self.assertEqual(self.commands, 10)
         self.follow(heading + rest)
         self.follow_task_pages("--cluster local", retired={"eu": "us.example.hello", "us": "example.hello"})

@@ -122,6 +122,8 @@ class Host:
             file.write(text.replace("127.0.0.1", self.address).replace("/var/lib", self.folder).replace("/mpreg-bridge/", "/"))
 
     def systemctl(self, verb, *arguments):
+        if verb == "restart" and len(arguments) > 1:
+            self.systemctl(verb, *arguments[:-1])
         unit = arguments[-1]
         self.has_crashed |= verb == "kill"
         if verb != "start":

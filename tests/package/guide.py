@@ -65,6 +65,8 @@ class Host:
         return self.tree.run("sh", "-c", f"cd {FOLDER} && {command}{expected}")
 
     def systemctl(self, verb: str, *arguments: str) -> None:
+        if verb == "restart" and len(arguments) > 1:
+            self.systemctl(verb, *arguments[:-1])
         unit = arguments[-1]
         if unit in self.services:
             self.services[unit].send_signal({"reload": signal.SIGHUP, "kill": signal.SIGKILL}.get(verb, signal.SIGTERM))
