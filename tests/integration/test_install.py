@@ -72,3 +72,5 @@ class InstallTest(unittest.TestCase):
         for unit in self.units():
             with self.subTest(os.path.basename(unit)):
                 run("systemd-analyze", "security", "--offline=true", f"--threshold={EXPOSURE_MAX}", unit)
+                with open(unit, encoding="utf-8") as file:
+                    self.assertNotIn("\nPrivateUsers=", file.read(), "a hardened host has no user namespaces")
