@@ -45,6 +45,7 @@ License: %(tail -n +2 '%{mpreg_root}/usr/share/licenses/mpreg/libraries.tsv' | c
 AutoReqProv: no
 Requires: glibc >= 2.28
 Recommends: ca-certificates
+Provides: %(awk -F '\t' 'NR > 1 { sub(/^libcurl/, "curl", $2); sub(/^libsqlite/, "sqlite", $2); sub(/^libzlib/, "zlib", $2); print "bundled(" $2 ") = " $3 }' '%{mpreg_root}/usr/share/licenses/mpreg/libraries.tsv' | sort -u | paste -sd ,)
 
 %description -n mpreg-libs
 OpenSSL, curl, SQLite and the other libraries that
@@ -59,13 +60,15 @@ cp -a '%{mpreg_root}/.' '%{buildroot}'
     echo "warning: the MPREG services in /usr/local hide those of these packages; run the tarball's 'install --uninstall', and enable them again" >&2
 
 %pre
-getent passwd mpreg-bridge >/dev/null || useradd --system --user-group --home-dir /var/lib/mpreg-bridge --shell /sbin/nologin mpreg-bridge || exit
+getent group mpreg-bridge >/dev/null || groupadd --system mpreg-bridge || exit
+getent passwd mpreg-bridge >/dev/null || useradd --system --gid mpreg-bridge --home-dir /var/lib/mpreg-bridge --shell /sbin/nologin mpreg-bridge || exit
 # Version 0.7.0 owns this rule, so its removal would take the rule along. logrotate ignores the copy's name.
 rule=/etc/logrotate.d/mpreg-bridge
 [ "$1" -eq 1 ] || [ ! -f $rule ] || cp -p $rule $rule.upgrade~
 
 %pre -n mpreg-node
-getent passwd mpreg >/dev/null || useradd --system --user-group --home-dir /var/lib/mpreg --shell /sbin/nologin mpreg
+getent group mpreg >/dev/null || groupadd --system mpreg || exit
+getent passwd mpreg >/dev/null || useradd --system --gid mpreg --home-dir /var/lib/mpreg --shell /sbin/nologin mpreg
 
 # At the end of the transaction, the libraries and the programs are of one version.
 %posttrans
