@@ -176,7 +176,7 @@ skip_key(const uint8_t *at, const uint8_t *end)
             if ((int8_t)at[i] >= '_') {
                 continue;
             }
-            if (LIKELY(memcmp(&at[i], "\":", 2) == 0)) {
+            if (LIKELY(at[i] == '"' && at[i + 1] == ':')) {
                 return at + i + 2;
             }
             break;
