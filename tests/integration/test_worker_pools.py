@@ -149,6 +149,15 @@ class DeploymentTest(PoolCase):
         self.assertIn("a process of false is down", self.ctl(1, "doctor"))
         self.assertEqual(self.node.get_json("/health")["federation_health"]["overall_status"], "critical")
 
+    def test_workers_that_do_not_block_in_a_read_start_too(self):
+        self.start()
+        self.write_code("new", "import select; os.set_blocking(0, sys.argv[1:] == []); select.select([0], [], [])")
+        self.configure(workers=[{"exec": [*COMMAND, "non-blocking"]}])
+        self.ctl(0, "reload")
+        self.assertEqual(self.node.call("f", "code"), "new")
+        self.await_states("up", "up")
+        self.assertEqual(self.workers("name"), ["f.py", "f.py#2"])
+
     def test_a_node_stops_during_a_deployment(self):
         self.start()
         self.node.call("f", "pid")
@@ -254,6 +263,11 @@ class HangTest(PoolCase):
         self.assertEqual([fact["pause_ms"] for fact in self.node.facts("worker.ended")], [100, 200])
         self.await_states("up")
         self.assertEqual((self.node.call("f", "code"), self.node.metric("mpreg_worker_hangs_total")), ("old", 2))
+
+    def test_a_worker_that_reads_on_but_answers_nothing_is_replaced(self):
+        self.start(hang_time="1s")
+        self.await_states("up")
+        await_that("it is ended", lambda: self.time_out("skip") or self.node.facts("worker.hung"))
 
     def test_a_silent_process_is_shown_and_avoided_until_its_late_answer(self):
         self.start({"processes": 2}, hang_time="0s")
