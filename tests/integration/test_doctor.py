@@ -146,7 +146,9 @@ class DoctorTest(SharedTest):
 
     def test_the_file_of_a_node(self):
         path = self.world.us_node_1.config_file
-        self.assertEqual(self.doctor(path), (1, [("files", "failed", f"{path}:1:1: this is a node's file; use mpreg-node --check")]))
+        self.world.us_node_1.call("worker.pid")
+        self.assertEqual(self.doctor(path), (0, [("files", "ok", f"{path} can be used"), ("ports", "ok", "the node runs, and is ready"),
+                                                 ("workers", "ok", "a process of worker.py is up")]))
 
     def test_as_a_text(self):
         done = self.world.ctl("doctor", self.world.us_bridge.config_file)
