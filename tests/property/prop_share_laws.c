@@ -88,7 +88,7 @@ is_in_transit(const struct scene *scene, unsigned sample)
 
 /* A pattern promises nothing for names in transit. */
 static bool
-is_wished(const struct scene *scene, unsigned pattern, unsigned sample)
+is_requested(const struct scene *scene, unsigned pattern, unsigned sample)
 {
     return covers(pattern, sample) && (pattern == TRANSIT || !is_in_transit(scene, sample));
 }
@@ -334,7 +334,8 @@ check_option(struct scene *scene)
             wanted.seconds = is_off ? 0 : 7200;
             wanted.replies = terms.replies;
         }
-        holds = is_equal(is, wanted) || (!is_wished(scene, pattern, sample) && is_equal(is, was));
+        holds =
+            is_equal(is, wanted) || (!is_requested(scene, pattern, sample) && is_equal(is, was));
     }
     return holds;
 }
@@ -405,11 +406,11 @@ check_share(struct scene *scene)
         if (was.crosses || !covers(pattern, sample)) {
             holds = is_equal(is, was);
         } else if (!is.crosses) {
-            holds = !is_wished(scene, pattern, sample) || has_remark(scene, "rule");
+            holds = !is_requested(scene, pattern, sample) || has_remark(scene, "rule");
         } else if (predict(&original, sample).crosses) {
             holds = is_equal(is, predict(&original, sample));
         } else {
-            holds = is_wished(scene, pattern, sample) &&
+            holds = is_requested(scene, pattern, sample) &&
                     (!has_rule_for(scene, sample) || scene->edit.bypassed.text[0] != '\0');
         }
     }

@@ -787,7 +787,7 @@ share(struct editing *editing)
     /* An unshare of 0.7.0 has deleted the accepting rules, so there may be none to return to. */
     bool widens = !keeps_reach && !(undoes && state.has_rules);
     editing->may_rename = !state.crosses;
-    editing->edit->wished = widens ? local_scope(editing) : editing->scope;
+    editing->edit->requested = widens ? local_scope(editing) : editing->scope;
     if (undoes) {
         note_lifted(editing, find_own_unshare(editing));
     }
@@ -796,7 +796,7 @@ share(struct editing *editing)
         !apply_terms_to_all(editing)) {
         return false;
     }
-    return explain_rest(editing, editing->edit->wished) || undoes;
+    return explain_rest(editing, editing->edit->requested) || undoes;
 }
 
 static bool

@@ -33,11 +33,11 @@ struct policy_edit {
     struct reason bypassed;
     /* The same for an unshare that it has lifted with an option, or in spite of a `reason`. */
     struct reason lifted;
-    struct reason copied;       /* the same for the rules that it has copied */
-    struct policy_scope wished; /* what the remark of a successful share is about */
+    struct reason copied;          /* the same for the rules that it has copied */
+    struct policy_scope requested; /* the subject of the remark of a successful share */
 };
 
-/* What a policy does with a scope. All is false for a pattern that is not valid. */
+/* A policy's treatment of a scope. All is false for a pattern that is not valid. */
 struct policy_edit_state {
     bool crosses;     /* a rule accepts a part of it, now or later */
     bool is_unshared; /* policy_edit_unshare() has written a rule for exactly this scope */

@@ -51,7 +51,7 @@ code_of(struct span character)
     return character.size == 1 ? character.data[0] : utf8_decode(character);
 }
 
-/* What YAML takes for a line break, or does not allow unescaped. */
+/* Whether YAML reads the character as a line break, or does not allow it unescaped. */
 static bool
 needs_escape(uint32_t character)
 {

@@ -80,7 +80,7 @@ check_terms(const struct sharing *sharing)
     return fault == NULL ? APP_OK : options_fault(&ctl->line, "%s", fault);
 }
 
-/* Warn of what the last policy_edit_share() has done besides the wish. */
+/* Warn of what the last policy_edit_share() has done besides the request. */
 static void
 warn_of_side_effects(struct sharing *sharing, const char *option)
 {
@@ -112,13 +112,13 @@ edit(struct sharing *sharing)
                 share_option(&item->scope).text, remark);
         }
         warn_of_side_effects(sharing, share_option(&item->scope).text);
-        item->wished = sharing->edit.wished;
+        item->requested = sharing->edit.requested;
     }
     /* A later item can complete an earlier one, so the remarks are made after all edits. */
     for (size_t i = 0; sharing->shares && i < sharing->item_count; i++) {
         struct share_item *item = &sharing->items[i];
         share_warn_of_transit(sharing, item);
-        (void)policy_edit_explain(&sharing->edit, item->wished);
+        (void)policy_edit_explain(&sharing->edit, item->requested);
         item->is_partial = remark[0] != '\0';
         if (item->is_partial) {
             share_warn(sharing, "%s: %s", share_option(&item->scope).text, remark);

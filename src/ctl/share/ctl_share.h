@@ -12,15 +12,15 @@ struct share_item {
     struct policy_edit_terms terms;
     struct reason prefix; /* the text of terms.prefix */
     struct policy_edit_state before;
-    struct policy_scope wished; /* see struct policy_edit */
-    bool lacks_transit;         /* the names look imported, but no rule passes them on */
-    bool is_partial;            /* the wish holds only for a part of the scope */
+    struct policy_scope requested; /* see struct policy_edit */
+    bool lacks_transit;            /* the names look imported, but no rule passes them on */
+    bool is_partial;               /* the wish holds only for a part of the scope */
 };
 
-/* What a command remembers when it starts again, after the operator has answered its question. */
+/* The state that a command keeps when it starts again after the operator's answer. */
 struct share_dialog {
     bool has_consent;
-    struct reason bypassed; /* what the consent was for */
+    struct reason bypassed; /* the rules that the consent covers */
     json_t *warnings;       /* {text: whether it was printed} */
 };
 
