@@ -156,10 +156,21 @@ class ShareTest(HostsCase):
         self.assertEqual(listed(eu, "us", "exported"), {"orders.*"})
         self.assertEqual({name for name in eu.files() if name.startswith(POLICY)}, {POLICY, POLICY + ".~1~", POLICY + ".~2~"})
 
-    def test_an_option_asks_before_it_lifts_an_unshare(self):
+    def test_an_option_lifts_no_unshare(self):
+        _, eu = self.link()
+        eu.ctl("unshare us --export 'orders.*' --export-topic 'orders.*' --yes")
+        before = eu.read(POLICY)
+        for options in ("--export 'orders.*' --cache 5s", "--export orders.get --cache 5s", "--export '**' --cache 5s",
+                        "--export-topic 'orders.*' --keep 1h", "--export-topic orders.new --replies"):
+            self.assertIn("until you share orders.*", eu.ctl(f"share us {options} --yes", 1))
+        self.assertEqual((eu.read(POLICY), listed(eu, "us", "exported")), (before, set()))
+
+    def test_share_asks_before_it_lifts_an_unshare_with_a_reason(self):
         _, eu = self.link()
         eu.ctl("unshare us --export orders.delete --yes")
-        self.assertEqual(self.answer(b"\n", verb="share", options=("--cache", "5s")), 1)
+        self.world.write(f"eu-1/{POLICY}", eu.read(POLICY).replace("id: unshared-orders-delete", "id: unshared-orders-delete, reason: audit"))
+        eu.ctl("reload")
+        self.assertEqual(self.answer(b"\n", verb="share"), 1)
         self.assertIn(b"stopped by rule 'unshared-orders-delete'", self.asked)
         self.assertNotIn("orders.delete", listed(eu, "us", "exported"))
 

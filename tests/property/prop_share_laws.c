@@ -319,8 +319,9 @@ check_option(struct scene *scene)
                                                   scene->side.direction == POLICY_EXPORT &&
                                                   below(scene, 2) == 0 };
     *(is_topic ? &terms.keep : &terms.cache) = is_off ? POLICY_EDIT_OFF : "2h";
+    bool was_shared = predicts_any(scene, pattern);
     bool holds = below(scene, 3) > 0 || unshare(scene, draw_pattern(scene));
-    if (scene->side.subject == POLICY_SERVICES || (!is_off && !predicts_any(scene, pattern))) {
+    if (scene->side.subject == POLICY_SERVICES || (!is_off && !was_shared)) {
         return holds;
     }
     if (!policy_edit_share(&scene->edit, scope_of(scene, pattern), terms)) {

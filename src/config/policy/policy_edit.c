@@ -667,15 +667,13 @@ is_wider_unshare(struct editing *editing, uint32_t rule)
            includes(editing, names, span_from_text(editing->scope.pattern));
 }
 
-/* An operator who sets an option, or has not seen the rule's reason, may not mean to lift it. */
+/* An operator who has not seen the rule's reason may not mean to lift it. */
 static void
 note_lifted(struct editing *editing, uint32_t unshare)
 {
     const struct span reason = rule_at(editing, unshare)->reason;
-    if (has_any_option(&editing->terms) || reason.size > 0) {
-        list_rule(editing, unshare, &editing->edit->lifted);
-    }
     if (reason.size > 0) {
+        list_rule(editing, unshare, &editing->edit->lifted);
         reason_add(&editing->edit->lifted, ": %.*s", SPAN_ARGS(reason));
     }
 }
@@ -686,7 +684,7 @@ note_lifted(struct editing *editing, uint32_t unshare)
  * narrowed to the scope, so these cases are refused.
  */
 static bool
-add_exception(struct editing *editing, uint32_t place, bool may_add)
+add_exception(struct editing *editing, uint32_t place)
 {
     const bool *local = find_deciders(editing, before_unshares(local_scope(editing)));
     const bool *decides =
@@ -714,7 +712,7 @@ add_exception(struct editing *editing, uint32_t place, bool may_add)
     note_lifted(editing, place);
     /* The conditions of a rule for the whole scope hold for the exception too. */
     const struct policy_scope own = local_scope(editing);
-    may_add = may_add && local[end];
+    bool may_add = local[end];
     for (uint32_t i = 0; may_add && i < end; i++) {
         const struct policy_rule_source *rule = rule_at(editing, i);
         may_add = rule->action != POLICY_ACCEPT ||
@@ -734,9 +732,9 @@ add_exception(struct editing *editing, uint32_t place, bool may_add)
     return !may_add || add_rule(editing, place + added);
 }
 
-/* Accept more of a scope that was not unshared. Without `may_add`, only existing rules count. */
+/* Accept more of a scope that was not unshared. An option lifts no wider unshare. */
 static bool
-widen(struct editing *editing, bool may_add)
+widen(struct editing *editing)
 {
     const bool *decides = find_deciders(editing, local_scope(editing));
     uint32_t end = find_default(editing);
@@ -745,10 +743,10 @@ widen(struct editing *editing, bool may_add)
     }
     for (uint32_t i = 0; i < end; i++) {
         if (decides[i] && is_wider_unshare(editing, i)) {
-            return add_exception(editing, i, may_add);
+            return has_any_option(&editing->terms) || add_exception(editing, i);
         }
     }
-    return !decides[end] || !may_add || add_rule(editing, end);
+    return !decides[end] || add_rule(editing, end);
 }
 
 /* A wider rule that accepts only transit is left alone if the pattern has local rules. */
@@ -782,7 +780,9 @@ share(struct editing *editing)
     const struct policy_edit_state state = policy_edit_find_state(editing->edit, editing->scope);
     bool has_option = has_any_option(terms);
     bool turns_on = is_on(terms->cache) || is_on(terms->keep) || terms->replies;
-    bool keeps_reach = terms->keeps_reach || (has_option && (state.crosses || !turns_on));
+    bool keeps_reach =
+        terms->keeps_reach ||
+        (has_option && (state.crosses || state.has_rules || state.is_unshared || !turns_on));
     bool undoes = !keeps_reach && state.is_unshared;
     /* An unshare of 0.7.0 has deleted the accepting rules, so there may be none to return to. */
     bool widens = !keeps_reach && !(undoes && state.has_rules);
@@ -792,11 +792,14 @@ share(struct editing *editing)
         note_lifted(editing, find_own_unshare(editing));
     }
     if ((undoes && !step(editing, find_own_unshare(editing), "", NULL)) ||
-        (widens && !widen(editing, !has_option || !state.has_rules)) ||
-        !apply_terms_to_all(editing)) {
+        (widens && !widen(editing)) || !apply_terms_to_all(editing)) {
         return false;
     }
-    return explain_rest(editing, editing->edit->requested) || undoes;
+    bool crosses = explain_rest(editing, editing->edit->requested);
+    if (!crosses && turns_on) {
+        reason_add(&editing->edit->remark, "; --cache, --keep and --replies do not change that");
+    }
+    return crosses || undoes;
 }
 
 static bool

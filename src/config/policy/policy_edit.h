@@ -31,7 +31,7 @@ struct policy_edit {
     struct reason remark;
     /* After a successful share: the rules whose conditions its new rule gets around, or nothing. */
     struct reason bypassed;
-    /* The same for an unshare that it has lifted with an option, or in spite of a `reason`. */
+    /* The same for an unshare that it has lifted in spite of a `reason`. */
     struct reason lifted;
     struct reason copied;          /* the same for the rules that it has copied */
     struct policy_scope requested; /* the subject of the remark of a successful share */
@@ -49,7 +49,7 @@ struct policy_edit_state policy_edit_find_state(
 /*
  * Do the first of these that applies, and give the terms to what is then accepted:
  *
- * - With cache, keep or replies for a scope of which a part crosses, accept nothing more.
+ * - With cache, keep or replies for a scope that has a rule or is unshared, accept nothing more.
  * - Undo the last policy_edit_unshare() of this scope.
  * - Inside a wider unshared pattern, accept what was accepted before that unshare.
  * - Accept what no rule decides.

@@ -133,8 +133,8 @@ add_item(struct sharing *sharing, const struct policy_scope *scope)
 }
 
 /*
- * Add the sections of a transit that exists: with an option those that cross, and else those that
- * were unshared. Other sections must not begin to cross with them. Returns whether it exists.
+ * Add the sections of a transit that exists: with an option those that it is for, and else those
+ * that were unshared. Other sections must not begin to cross with them. Returns whether it exists.
  */
 static bool
 add_existing_transit(struct sharing *sharing, struct policy_scope scope)
@@ -151,7 +151,8 @@ add_existing_transit(struct sharing *sharing, struct policy_scope scope)
         crosses = crosses || states[scope.subject].crosses;
         is_unshared = is_unshared || states[scope.subject].is_unshared;
     }
-    bool keeps_reach = crosses && (has_option[POLICY_FUNCTIONS] || has_option[POLICY_TOPICS]);
+    bool keeps_reach =
+        (crosses || is_unshared) && (has_option[POLICY_FUNCTIONS] || has_option[POLICY_TOPICS]);
     for (scope.subject = 0; scope.subject < POLICY_SUBJECT_COUNT; scope.subject++) {
         if (keeps_reach ? has_option[scope.subject] : states[scope.subject].is_unshared) {
             add_item(sharing, &scope);
