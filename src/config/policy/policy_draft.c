@@ -2,8 +2,6 @@
 /* policy_draft.c - the text of new rules, and renames by a prefix. */
 #include "config/policy/policy_draft.h"
 
-#include "config/yaml/yaml_scalar.h"
-
 struct policy_renaming
 policy_draft_renaming(const char *pattern, const char *prefix)
 {
@@ -73,9 +71,8 @@ policy_draft_write_text(const char *text, struct buf *out)
     yaml_write_styled(text, YAML_STYLE_RULE, out);
 }
 
-/* Copy a node in flow style, behind its key if it has one. */
-static void
-add_node(struct buf *out, const struct yaml_node *node)
+void
+policy_draft_write_node(const struct yaml_node *node, enum yaml_style style, struct buf *out)
 {
     if (node->key != NULL) {
         yaml_write_styled(node->key->text, YAML_STYLE_CANONICAL, out);
@@ -89,7 +86,7 @@ add_node(struct buf *out, const struct yaml_node *node)
             (is_number || strcmp(node->text, "true") == 0 || strcmp(node->text, "false") == 0)) {
             buf_add_text(out, node->text);
         } else if (node->text[0] == '@' || strchr(node->text, '$') != NULL) {
-            yaml_write_styled(node->text, YAML_STYLE_CANONICAL, out);
+            yaml_write_styled(node->text, style, out);
         } else {
             policy_draft_write_text(node->text, out);
         }
@@ -98,7 +95,7 @@ add_node(struct buf *out, const struct yaml_node *node)
     buf_add_u8(out, node->kind == YAML_MAPPING ? '{' : '[');
     for (const struct yaml_node *child = node->first; child != NULL; child = child->next) {
         buf_add_text(out, child == node->first ? "" : ", ");
-        add_node(out, child);
+        policy_draft_write_node(child, style, out);
     }
     buf_add_u8(out, node->kind == YAML_MAPPING ? '}' : ']');
 }
@@ -121,7 +118,7 @@ add_other_keys(
          value = value->next) {
         if (!span_is_one_of(span_from_text(value->key->text), omitted, count)) {
             buf_add_text(out, ", ");
-            add_node(out, value);
+            policy_draft_write_node(value, YAML_STYLE_CANONICAL, out);
         }
     }
 }
@@ -152,7 +149,7 @@ policy_draft_write(const struct policy_draft *draft, struct buf *out)
         buf_add_u8(out, '}');
     } else if (set != NULL) {
         buf_add_text(out, ", ");
-        add_node(out, set);
+        policy_draft_write_node(set, YAML_STYLE_CANONICAL, out);
     }
     add_other_keys(out, draft->model, own_keys, COUNT_OF(own_keys));
     buf_add_text(out, draft->replies ? ", replies: true" : "");

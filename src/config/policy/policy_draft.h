@@ -5,6 +5,7 @@
 
 #include "base/reason.h"
 #include "config/policy/policy_yaml.h"
+#include "config/yaml/yaml_scalar.h"
 
 /* Without `pattern` and `origin`, all of `model` is copied. Texts but the id may be NULL. */
 struct policy_draft {
@@ -22,6 +23,12 @@ struct policy_draft {
 
 /* Append the rule. */
 void policy_draft_write(const struct policy_draft *draft, struct buf *out);
+
+/*
+ * Append any part of a policy in flow style, behind its key if it has one. `style` is for texts
+ * with $ or a leading @: with YAML_STYLE_CANONICAL they remain variables and definitions.
+ */
+void policy_draft_write_node(const struct yaml_node *node, enum yaml_style style, struct buf *out);
 
 /* Append a value of a rule. A leading @ is doubled, since it would name a definition. */
 void policy_draft_write_text(const char *text, struct buf *out);

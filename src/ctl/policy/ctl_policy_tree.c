@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_policy_tree.c - each top-level value is written on one line, and yaml_edit() lays it out. */
+/* ctl_policy_tree.c - policy_draft writes each top-level value, and yaml_edit() lays it out. */
 #include "ctl/policy/ctl_policy_tree.h"
 
-#include <strings.h>
-
+#include "config/policy/policy_draft.h"
 #include "config/policy/policy_yaml_keys.h"
 #include "config/yaml/yaml_edit.h"
 
@@ -62,57 +61,46 @@ ctl_policy_tree_read(const struct policy_yaml *loaded)
 
 /* ---- Writing ---- */
 
-struct writer {
-    struct buf *out;
-    bool has_definitions; /* in this section a leading @ names one */
-};
-
-/* The tree has numbers and flags as strings, so these get no quotes. */
-static void
-write_text(const struct writer *writer, const char *text, bool is_key)
-{
-    enum yaml_style style = is_key                    ? YAML_STYLE_CANONICAL
-                            : writer->has_definitions ? YAML_STYLE_RULE
-                                                      : YAML_STYLE_FILE;
-    if (yaml_has_special_characters(text, style) || strcasecmp(text, "null") == 0) {
-        yaml_write_styled(text, style, writer->out);
-    } else {
-        buf_add_text(writer->out, text);
-    }
-}
-
 static bool
 is_absent(const json_t *json)
 {
     return json_is_null(json) || (json_is_array(json) && json_array_size(json) == 0);
 }
 
-static void
-write_flow(const struct writer *writer, json_t *json)
+static struct yaml_node *
+new_node(struct arena *arena, enum yaml_kind kind, const char *text)
 {
-    const char *separator = "";
+    struct yaml_node *node = arena_take(arena, sizeof(*node));
+    CHECK(node != NULL);
+    *node = (struct yaml_node){ .kind = kind, .text = text };
+    return node;
+}
+
+/* The inverse of read_node(), without absent values. The texts are borrowed. */
+static struct yaml_node *
+make_node(struct arena *arena, json_t *json)
+{
+    if (json_is_string(json)) {
+        return new_node(arena, YAML_SCALAR, json_string_value(json));
+    }
+    struct yaml_node *node =
+        new_node(arena, json_is_array(json) ? YAML_SEQUENCE : YAML_MAPPING, "");
+    struct yaml_node **end = &node->first;
     const char *key = NULL;
     json_t *value = NULL;
-    if (json_is_string(json)) {
-        write_text(writer, json_string_value(json), false);
-        return;
-    }
-    buf_add_text(writer->out, json_is_array(json) ? "[" : "{");
     for (size_t i = 0; i < json_array_size(json); i++) {
-        buf_add_text(writer->out, i == 0 ? "" : ", ");
-        write_flow(writer, json_array_get(json, i));
+        *end = make_node(arena, json_array_get(json, i));
+        end = &(*end)->next;
     }
     json_object_foreach(json, key, value)
     {
         if (!is_absent(value)) {
-            buf_add_text(writer->out, separator);
-            write_text(writer, key, true);
-            buf_add_text(writer->out, ": ");
-            write_flow(writer, value);
-            separator = ", ";
+            *end = make_node(arena, value);
+            (*end)->key = new_node(arena, YAML_SCALAR, key);
+            end = &(*end)->next;
         }
     }
-    buf_add_text(writer->out, json_is_array(json) ? "]" : "}");
+    return node;
 }
 
 void
@@ -121,6 +109,10 @@ ctl_policy_tree_write(struct buf *out, json_t *tree)
     struct buf line = ctl_buf(out->size_max);
     const char *key = NULL;
     json_t *value = NULL;
+    struct mem mem;
+    struct arena arena;
+    mem_init(&mem, SIZE_MAX);
+    arena_init(&arena, &mem);
     buf_add_text(out, "policy:\n");
     json_object_foreach(tree, key, value)
     {
@@ -128,14 +120,15 @@ ctl_policy_tree_write(struct buf *out, json_t *tree)
             continue;
         }
         buf_reset(&line);
-        write_flow(
-            &(struct writer){ &line, policy_yaml_holds_rules(key) || strcmp(key, "assert") == 0 },
-            value);
+        bool has_definitions = policy_yaml_holds_rules(key) || strcmp(key, "assert") == 0;
+        policy_draft_write_node(
+            make_node(&arena, value), has_definitions ? YAML_STYLE_RULE : YAML_STYLE_FILE, &line);
         buf_add_u8(&line, '\0');
         if (line.overflowed || !yaml_edit_file(out, key, (const char *)line.data)) {
             out->overflowed = true;
             break;
         }
     }
+    arena_destroy(&arena);
     buf_destroy(&line);
 }
