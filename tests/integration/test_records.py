@@ -305,3 +305,13 @@ class UsageTest(StateTest):
             file = self.world.write("sent.yaml", suggestion["policy"])
             self.assertIn(f"{2 if odd == '**' else 3} passed, 0 failed", self.ctl("policy", "test", file))
         self.assertIn("import ** is left out: no pattern matches it alone", suggestion["incomplete"])
+
+    def test_a_suggestion_keeps_the_included_rules_for_topics_and_services(self):
+        section = "%ss: {export: {rules: [{id: %s, match: {%s: '%s'}, action: %s}]}}\n"
+        kinds = ("topic", "service")
+        self.world.write("never.yaml", "".join(section % (kind, "secret", kind, "a.secret", "reject") for kind in kinds))
+        self.world.write("us.yaml", POLICY + "".join(section % (kind, "open", kind, "a.*", "accept") for kind in kinds))
+        self.make_calls()
+        self.ctl("reload")
+        text = self.ask("policy", "suggest", "--link", "eu")["policy"]
+        self.assertRegex(text, "(?s)topics:.*id: secret.*id: open.*services:.*id: secret.*id: open")

@@ -30,16 +30,6 @@ struct narrowing {
     json_t *ids; /* of both */
 };
 
-/* Created if it is absent. */
-static json_t *
-member_of(json_t *object, const char *key)
-{
-    if (!json_is_object(json_object_get(object, key))) {
-        (void)json_object_set_new(object, key, json_object());
-    }
-    return json_object_get(object, key);
-}
-
 /* Whether the set lacked this text, which is taken. */
 static bool
 add_new(json_t *set, json_t *text)
@@ -82,13 +72,14 @@ reopen(struct narrowing *narrowing, const json_t *row, const json_t *facts, uint
     json_t *match = json_pack("{s:s,s:s+,s:s*}", "function", name, "version",
         "==", ctl_text(facts, "version"), "origin", json_string_value(ctl_at(facts, "origin")));
     if (json_array_size(ctl_at(facts, "tags")) > 0) {
-        (void)json_object_set(member_of(match, "tags"), "all", ctl_at(facts, "tags"));
+        (void)json_object_set(ctl_policy_tree_member(match, "tags"), "all", ctl_at(facts, "tags"));
     }
     const char *before = rejected_by == POLICY_NO_RULE
                              ? "default"
                              : ctl_text(json_array_get(narrowing->old_rules, rejected_by), "id");
     json_t *id = new_id(narrowing, "reopened");
-    (void)json_object_set_new(member_of(narrowing->inserted, before), json_string_value(id),
+    (void)json_object_set_new(ctl_policy_tree_member(narrowing->inserted, before),
+        json_string_value(id),
         json_pack("{s:O,s:o,s:s*,s:o*,s:s}", "id", id, "match", match, "transit",
             is_transit ? "true" : NULL, "set",
             strcmp(name, called) == 0 ? NULL : json_pack("{s:s}", "function", called), "action",
@@ -122,9 +113,9 @@ note_function(struct narrowing *narrowing, const json_t *row, json_t *facts, boo
                     "%s %s was called as %s, and keeps its present name", direction, name, called));
         }
         called = ctl_text(use, "function");
-        CHECK(
-            json_object_set_new(member_of(json_array_get(narrowing->old_rules, verdict.rule), USED),
-                name, use) == 0);
+        CHECK(json_object_set_new(
+                  ctl_policy_tree_member(json_array_get(narrowing->old_rules, verdict.rule), USED),
+                  name, use) == 0);
     } else if (is_carried) {
         json_decref(title);
         return;
@@ -176,11 +167,12 @@ split_rule(struct narrowing *narrowing, const json_t *rule, json_t *used)
         if (json_object_size(used) > 1) {
             (void)json_object_set_new(copy, "id", new_id(narrowing, ctl_text(rule, "id")));
         }
-        (void)json_object_set_new(member_of(copy, "match"), "function", json_string(name));
+        (void)json_object_set_new(
+            ctl_policy_tree_member(copy, "match"), "function", json_string(name));
         for (size_t i = 0; i < COUNT_OF(templates); i++) {
             if (uses_captures(rule, templates[i])) {
-                (void)json_object_set(
-                    member_of(copy, "set"), templates[i], json_object_get(use, templates[i]));
+                (void)json_object_set(ctl_policy_tree_member(copy, "set"), templates[i],
+                    json_object_get(use, templates[i]));
             }
         }
         (void)json_array_append_new(narrowing->rules, copy);
@@ -216,7 +208,7 @@ narrow_rule(struct narrowing *narrowing, json_t *rule, json_t *used)
         (void)json_array_append_new(names, json_string(needs_pattern ? ctl_text(use, "id") : name));
     }
     (void)json_object_set_new(
-        member_of(rule, "match"), needs_pattern ? "function_id" : "function", names);
+        ctl_policy_tree_member(rule, "match"), needs_pattern ? "function_id" : "function", names);
 }
 
 static void

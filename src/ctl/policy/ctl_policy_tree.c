@@ -25,19 +25,41 @@ read_node(const struct yaml_node *node)
     return json;
 }
 
-/* The list `key` of all files, in a section or, with NULL, at their top. */
+/* The list `key` of all files, below `section` and then `side`. Each of these may be NULL. */
 static json_t *
-join_lists(const struct policy_yaml *loaded, const char *section, const char *key)
+join_lists(const struct policy_yaml *loaded, const char *section, const char *side, const char *key)
 {
     json_t *all = json_array();
     for (size_t i = 0; i <= loaded->included_count; i++) {
         const struct yaml_node *root =
             yaml_doc_root(i < loaded->included_count ? loaded->included[i] : loaded->doc);
-        json_t *list = read_node(yaml_find(section == NULL ? root : yaml_find(root, section), key));
+        root = section == NULL ? root : yaml_find(root, section);
+        json_t *list = read_node(yaml_find(side == NULL ? root : yaml_find(root, side), key));
         (void)(json_is_object(list) ? json_array_append(all, list) : json_array_extend(all, list));
         json_decref(list);
     }
     return all;
+}
+
+json_t *
+ctl_policy_tree_member(json_t *object, const char *key)
+{
+    if (!json_is_object(json_object_get(object, key))) {
+        (void)json_object_set_new(object, key, json_object());
+    }
+    return json_object_get(object, key);
+}
+
+/* `section` is NULL for functions, whose sides are added even without rules. */
+static void
+join_rules(const struct policy_yaml *loaded, const char *section, const char *side, json_t *tree)
+{
+    json_t *rules = join_lists(loaded, section, side, "rules");
+    if (section == NULL || json_array_size(rules) > 0) {
+        json_t *parent = section == NULL ? tree : ctl_policy_tree_member(tree, section);
+        (void)json_object_set(ctl_policy_tree_member(parent, side), "rules", rules);
+    }
+    json_decref(rules);
 }
 
 json_t *
@@ -47,15 +69,12 @@ ctl_policy_tree_read(const struct policy_yaml *loaded)
     (void)json_object_del(tree, "include");
     (void)json_object_del(tree, "define");
     (void)json_object_del(tree, "tests");
-    for (enum policy_direction direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
-        const char *name = policy_side_name(POLICY_FUNCTIONS, direction);
-        if (!json_is_object(json_object_get(tree, name))) {
-            (void)json_object_set_new(tree, name, json_object());
-        }
-        (void)json_object_set_new(
-            json_object_get(tree, name), "rules", join_lists(loaded, name, "rules"));
+    for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        const char *section = subject == POLICY_FUNCTIONS ? NULL : policy_subject_name(subject);
+        join_rules(loaded, section, "export", tree);
+        join_rules(loaded, section, "import", tree);
     }
-    (void)json_object_set_new(tree, "assert", join_lists(loaded, NULL, "assert"));
+    (void)json_object_set_new(tree, "assert", join_lists(loaded, NULL, NULL, "assert"));
     return tree;
 }
 

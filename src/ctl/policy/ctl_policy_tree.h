@@ -8,6 +8,9 @@
 /* Variables and definitions are replaced, and the rules and asserts of included files are in their place. Without tests. */
 json_t *ctl_policy_tree_read(const struct policy_yaml *loaded);
 
+/* The mapping under `key`, which is created if it is absent. Borrowed. */
+json_t *ctl_policy_tree_member(json_t *object, const char *key);
+
 /* Every text reads back as itself, whoever chose it. Null and empty lists are left out. */
 void ctl_policy_tree_write(struct buf *out, json_t *tree);
 
