@@ -28,14 +28,14 @@ class SiblingsCase(HostsCase):
         self.sshd = Sshd(self)
         self.us.environment = {"MPREG_SSH": self.sshd.command}
 
-    def add_siblings(self, *names, programs=None):
+    def add_siblings(self, *names, programs=None, partners=("eu-1",)):
         hosts = [self.new_host(name) for name in names]
         for host in hosts:
             host.programs = programs
         self.sshd.admit(*hosts)
         for host in hosts:
             self.us.ctl(f"sync {host.name} --address {host.address} --force")
-            host.start().await_far("eu-1")
+            host.start().await_far(*partners)
         await_that("the siblings work", lambda: {"us-1", *names} == {
             one["bridge"] for one in self.us.get_json("/v1/siblings?fresh=1")["bridges"] if one.get("partners", {}).get("eu", {}).get("working")})
         return hosts
@@ -129,7 +129,7 @@ class EmergencyTest(SiblingsCase):
             host.stop()
             host.append("bridge.yaml", f"alerts: {{webhook: {{url: 'http://127.0.0.1:{free_port()}/${{HOOK}}'}}}}\n")
             host.environment = {"HOOK": "secret"}
-            host.start().await_far("eu-1")
+            host.start().await_far(*partners)
             host.environment = {"MPREG_SSH": self.sshd.command}
         self.sshd.admit(us, second)
         for host in (us, second):
