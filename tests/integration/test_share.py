@@ -168,7 +168,7 @@ class ShareTest(HostsCase):
     def test_share_asks_before_it_lifts_an_unshare_with_a_reason(self):
         _, eu = self.link()
         eu.ctl("unshare us --export orders.delete --yes")
-        self.world.write(f"eu-1/{POLICY}", eu.read(POLICY).replace("id: unshared-orders-delete", "id: unshared-orders-delete, reason: audit"))
+        self.world.write(f"eu-1/{POLICY}", eu.read(POLICY).replace("id: unshared-orders-delete", "id: unshared-orders-delete\n      reason: audit"))
         eu.ctl("reload")
         self.assertEqual(self.answer(b"\n", verb="share"), 1)
         self.assertIn(b"stopped by rule 'unshared-orders-delete'", self.asked)

@@ -184,7 +184,7 @@ class FilesTest(HostsCase):
         text = "define: {ids: [a, b]}\n" + WILD.replace("'}", "', function_id: '@ids', version: '${V:->=2.0.0}'}")
         for before in (text, self.edit(text, "unshare eu --export '**'")):
             self.us.environment = {"V": ">=1.0.0"}
-            self.file.write_text(HEAD + self.edit(before, "share eu --export orders.get --cache 5s").replace("[a, b]", "[a]", 1))
+            self.file.write_text(HEAD + self.edit(before, "share eu --export orders.get" + " --cache 5s" * ("unshared" not in before)).replace("[a, b]", "[a]", 1))
             self.us.environment = {}
             self.assertEqual([self.action(f"orders.get function_id={name} version={major}.0.0") for name, major in ("a2", "b2", "a1")], ["accept", "reject", "reject"])
         for value in ("'orders.*'", "accept"):
