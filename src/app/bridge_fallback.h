@@ -4,7 +4,7 @@
  * (docs/adr/0050-a-start-can-fall-back.md).
  *
  *     the files have errors         start from the snapshot of the last good files, and reload at once, which reports the errors
- *     a test or assert fails        start with the stored policy, or with none if an assert forbids something; reload at once
+ *     a test or assert fails        start with the stored policy if any, and reload at once
  *     a guarded policy has changed  start with the stored policy, and reload when the guard has tables to count
  *
  * The snapshot needs MPREG_FALLBACK_DIR, and then also serves the second case.

@@ -9,7 +9,7 @@ from world import await_that
 
 
 def rule(keys=""):
-    return "rules: [{id: jobs, match: {function: 'job.*'}, action: accept, %s}]" % keys
+    return "rules: [{id: jobs, match: {function: 'job.*'}, action: accept, " + keys + "}]"
 
 
 class KeysTest(PolicyWorldCase, PolicyCase):
@@ -39,7 +39,7 @@ class KeysTest(PolicyWorldCase, PolicyCase):
     def test_stored_answers_end_with_the_owners_period_during_an_outage(self):
         cache = "cache: {for: 1h, stale: 1h}"
         eu = self.link(rule(cache), rule(cache), {"us": ["job.get"]}, "resume_window: 0s\nrestart_grace: 0s\nwatch_files: true\n")
-        until = datetime.datetime.fromtimestamp(int(time.time()) + 12, datetime.timezone.utc)
+        until = datetime.datetime.fromtimestamp(int(time.time()) + 12, datetime.UTC)
         limited = rule(f"{cache}, set: {{function: job.limited}}, merge: true, valid: {{until: '{until.isoformat()}'}}")
         self.write(f"policy: us\nlinks: eu\nexport: {{{limited}}}\n", "us.yaml")
         self.assert_reaches("eu", "job.limited", "us")
@@ -59,6 +59,6 @@ class KeysTest(PolicyWorldCase, PolicyCase):
         self.assertNotRegex(said, "gpu|balance|set.ttl|set.scope")
 
     def test_check_names_a_test_that_time_will_break(self):
-        text = "policy: p\nlinks: eu\nexport: {%s}\ntests: [{name: out, export: {function: job.a%%s}, expect: {action: accept}}]\n" % rule("valid: {until: 2200-01-01}")
+        text = "policy: p\nlinks: eu\nexport: {" + rule("valid: {until: 2200-01-01}") + "}\ntests: [{name: out, export: {function: job.a%s}, expect: {action: accept}}]\n"
         self.assertIn("the result of test 'out' changes", self.ctl(2, "check", self.write(text % "")).stdout)
         self.ctl(0, "check", self.write(text % ", at: 2100-01-01"))

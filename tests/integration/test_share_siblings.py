@@ -129,7 +129,7 @@ class EmergencyTest(SiblingsCase):
             host.stop()
             host.append("bridge.yaml", f"alerts: {{webhook: {{url: 'http://127.0.0.1:{free_port()}/${{HOOK}}'}}}}\n")
             host.environment = {"HOOK": "secret"}
-            host.start().await_far(*partners)
+            host.start().await_far("eu-1")
             host.environment = {"MPREG_SSH": self.sshd.command}
         self.sshd.admit(us, second)
         for host in (us, second):

@@ -88,8 +88,8 @@ MUST_CHECK bool policy_test_run(const struct policy *policy, const struct policy
     struct wall now, struct arena *arena, struct policy_test_outcome *outcome);
 
 /*
- * For a test that fails now: whether it has no `at`, and passed in an earlier period of the rules, in
- * which its name was accepted. Resets the arena.
+ * For a test that fails now: whether it has no `at`, and passed in an earlier period of the rules,
+ * in which its name was accepted. Resets the arena.
  */
 bool policy_test_is_outdated(const struct policy *policy, const struct policy_test *test,
     struct wall now, struct arena *arena);

@@ -200,7 +200,8 @@ static struct policy_cache
 describe_cache(const struct policy_yaml_cache *cache)
 {
     const struct policy_cache given = {
-        .terms = { (uint32_t)(cache->for_ns / MS_NS), (uint32_t)(cache->stale_ns / MS_NS), true, 0 },
+        .terms = { (uint32_t)(cache->for_ns / MS_NS), (uint32_t)(cache->stale_ns / MS_NS), true,
+            0 },
         .size = cache->size,
     };
     return cache->yaml == NULL ? (struct policy_cache){ .size = 0 } : given;

@@ -157,7 +157,7 @@ struct member_events {
     /* The called node has moved the deadline of a member_call. If left empty, deadlines never move. */
     void (*extended)(void *owner, uint64_t ticket, struct instant deadline);
     /*
-     * A member_call that was sent times out or is abandoned. Unless the result is NULL, it is passed
+     * A sent member_call times out or is abandoned. Unless the result is NULL, it is passed
      * to `overrun_ends` once: at the late answer, at the loss of the connection, after 5 minutes,
      * or in member_free(). Neither may call the member. Both may be left empty.
      */

@@ -445,7 +445,7 @@ TEST_LOOP(an_answer_that_was_not_written_is_no_success, 0, 2)
     ck_assert_uint_eq(call_table_count(&rig.bridges[US].bridge->calls), 0);
 }
 
-/* The first rule ends at `end`. The second one, which ends a minute later, may continue the consent. */
+/* The first rule ends at `end`. The second one may continue the consent for a minute. */
 TEST_LOOP(the_consent_ends_with_the_last_rule_that_gives_it_or_as_the_origin_says, 0, 4)
 {
     const uint32_t end = 4000000000u;
