@@ -44,10 +44,12 @@ struct advertisement {
     bool doubted;          /* a link that it passed before ours is damped, or its probes fail */
     bool unreachable;      /* such a link does not work; implies `doubted` */
     bool uncompressed;     /* a rule on its way turns compression off */
+    bool has_classes;      /* each bridge of its path honours the classes that a call names */
     struct cache_terms cache;
-    uint64_t ttl_ns;         /* remaining, never an absolute time (clocks differ) */
-    struct span spec_digest; /* of its spec, as its own cluster says; or empty */
-    struct span spec;        /* what it takes (function_share.h); empty: nobody said */
+    uint64_t ttl_ns;           /* remaining, never an absolute time (clocks differ) */
+    struct span spec_digest;   /* of its spec, as its own cluster says; or empty */
+    struct span spec;          /* what it takes (function_share.h); empty: nobody said */
+    struct span other_classes; /* of providers that differ from the above (provider_class.h) */
 };
 
 /* How far a hub may depart from the route that it has announced, for one call. The values are those of the link protocol. */
@@ -57,6 +59,7 @@ enum route_freedom {
     ROUTE_ANY_ORIGIN,
 };
 
+#define ADVERTISEMENT_SCOPE_DEFAULT      SPAN("zone")
 #define ADVERTISEMENT_HOPS_DEFAULT       5u
 #define ADVERTISEMENT_PREFERENCE_DEFAULT 100u
 #define ADVERTISEMENT_TIMEOUT_DEFAULT_MS 30000u

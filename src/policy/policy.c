@@ -344,6 +344,7 @@ compile_rule(
     *made = rule;
     rule->action = source->action;
     rule->transit = source->transit;
+    rule->has_weight = source->has_weight;
     rule->weight = source->has_weight ? source->weight : POLICY_WEIGHT_DEFAULT;
     return check_id(compiler, source->id) &&
            compile_patterns(compiler, &source->functions, &rule->functions) &&
@@ -398,6 +399,17 @@ compile_changes(
     return true;
 }
 
+static bool
+tests_classes(const struct policy_source *source, enum policy_direction direction)
+{
+    for (uint32_t i = 0; i < source->rule_count[direction]; i++) {
+        if (policy_rule_tests_classes(&source->rules[direction][i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct policy_settings
 settings_of(const struct policy_source *source, enum route_freedom route_freedom)
 {
@@ -406,6 +418,8 @@ settings_of(const struct policy_source *source, enum route_freedom route_freedom
         .overlap = source->overlap,
         .report = source->report,
         .withdraw_max_percent = source->has_withdraw_max ? source->withdraw_max_percent : 100,
+        .tests_classes = { tests_classes(source, POLICY_EXPORT),
+            tests_classes(source, POLICY_IMPORT) },
         .route_freedom = route_freedom,
     };
     for (uint32_t i = 0; i < source->rule_count[POLICY_EXPORT]; i++) {

@@ -97,7 +97,7 @@ enum policy_overlap {
     POLICY_OVERLAP_BALANCE,  /* always offered, beside them */
 };
 
-/* An import's share of the calls among equally good links. 0: none while another of them has a weight. */
+/* An import's share of the calls among those of its health and preference. 0: none while another of them has a weight. */
 #define POLICY_WEIGHT_DEFAULT 100u
 #define POLICY_WEIGHT_MAX     1000u
 
@@ -258,7 +258,8 @@ struct policy_settings {
     enum policy_report report;
     uint32_t withdraw_max_percent; /* of functions that an unforced reload may remove */
     bool has_purge_topics;         /* some rule has cache.purge_on */
-    bool passes_through; /* some rule of its export accepts what other federations serve */
+    bool tests_classes[2]; /* by direction: some rule matches on tags, scope or spec_digest */
+    bool passes_through;   /* some rule of its export accepts what other federations serve */
     enum route_freedom
         route_freedom; /* the parts of a route, path and origin, that no rule matches on */
 };
@@ -297,6 +298,7 @@ struct policy_verdict {
     bool merge; /* POLICY_ACCEPT: others may have the name it makes (policy_rule_source.merge) */
     struct advertisement out; /* POLICY_ACCEPT: rewritten; borrows from the input and the arena */
     uint32_t weight;          /* POLICY_ACCEPT: of the rule */
+    bool has_weight;          /* POLICY_ACCEPT: the rule writes it */
     bool uncompressed;        /* POLICY_ACCEPT: of the rule */
     bool replies;             /* POLICY_ACCEPT: of the rule */
 };

@@ -67,6 +67,14 @@ policy_attribute_is_route(const struct policy_attribute_row *attribute)
     return attribute->route_freedom != ROUTE_ANY_ORIGIN;
 }
 
+/* Whether the providers behind one route can differ in the attribute. */
+static inline bool
+policy_attribute_is_class(const struct policy_attribute_row *attribute)
+{
+    return attribute->id == POLICY_ATTRIBUTE_TAGS || attribute->id == POLICY_ATTRIBUTE_SCOPE ||
+           attribute->id == POLICY_ATTRIBUTE_SPEC_DIGEST;
+}
+
 /* A single text gives a list of one, even if it is empty. The result borrows from the advertisement. */
 static inline struct text_list
 policy_attribute_get(

@@ -71,3 +71,17 @@ policy_condition_set(const struct policy_condition_row *row, struct policy_rule_
         break;
     }
 }
+
+bool
+policy_rule_tests_classes(const struct policy_rule_source *rule)
+{
+    for (size_t i = 0; i < POLICY_CONDITION_ROW_COUNT; i++) {
+        const struct policy_condition_row *row = &policy_condition_rows[i];
+        union policy_operand operand;
+        if (policy_attribute_is_class(row->attribute) &&
+            policy_condition_get(row, rule, &operand)) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -129,6 +129,9 @@ policy_condition_get(const struct policy_condition_row *row, const struct policy
     return false;
 }
 
+/* Whether the rule can tell the providers of one route apart (provider_class.h). */
+bool policy_rule_tests_classes(const struct policy_rule_source *rule);
+
 /* Give the rule this condition. The rule borrows the operand's texts. */
 void policy_condition_set(const struct policy_condition_row *row, struct policy_rule_source *rule,
     const union policy_operand *operand);

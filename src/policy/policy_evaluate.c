@@ -6,6 +6,7 @@
 #include "core/limits.h"
 #include "policy/pattern.h"
 #include "policy/policy.h"
+#include "policy/policy_class_rule.h"
 #include "policy/policy_index.h"
 #include "policy/policy_rules.h"
 
@@ -253,6 +254,7 @@ accept(struct judge *judge, struct policy_verdict *verdict)
     verdict->merge = judge->rule->actions->merge;
     verdict->retries = judge->rule->actions->retries;
     verdict->weight = judge->rule->weight;
+    verdict->has_weight = judge->rule->has_weight;
     verdict->uncompressed = judge->rule->actions->uncompressed;
     verdict->replies = judge->rule->actions->replies;
     verdict->out = out;
@@ -420,4 +422,44 @@ policy_next_change(const struct policy *policy, enum policy_direction direction,
         }
     }
     return next;
+}
+
+/* Whether the rule matches but for its conditions on classes. *tests_classes: it has such. */
+static bool
+matches_route(const struct policy_rule *rule, enum policy_direction direction,
+    const struct advertisement *route, struct wall at, bool *tests_classes)
+{
+    const struct policy_terms *terms = policy_rule_terms(rule);
+    bool matches = name_matches(&rule->functions, route->identity.name) &&
+                   name_matches(&rule->function_ids, route->identity.function_id) &&
+                   transit_matches(rule, direction, route) &&
+                   (rule->more == NULL ||
+                       (at.ns >= rule->more->valid_from.ns && at.ns < rule->more->valid_until.ns));
+    *tests_classes = false;
+    for (uint32_t i = 0; matches && i < terms->count; i++) {
+        if (policy_attribute_is_class(terms->items[i].row->attribute)) {
+            *tests_classes = true;
+        } else {
+            matches = policy_terms_match(
+                &(struct policy_terms){ .items = &terms->items[i], .count = 1 }, route);
+        }
+    }
+    return matches;
+}
+
+struct span
+policy_find_unenforced_rule(const struct policy *policy, enum policy_direction direction,
+    const struct advertisement *route, struct wall at)
+{
+    if (policy == NULL || route->has_classes || !policy->settings.tests_classes[direction]) {
+        return SPAN_NONE;
+    }
+    const struct policy_rules *rules = &policy->rules[direction];
+    for (uint32_t i = 0; i < rules->count; i++) {
+        bool tests_classes;
+        if (matches_route(rules->items[i], direction, route, at, &tests_classes)) {
+            return tests_classes ? rules->items[i]->id : SPAN_NONE;
+        }
+    }
+    return SPAN_NONE;
 }

@@ -58,6 +58,7 @@ struct policy_rule {
     enum policy_action action;
     bool transit;
     uint32_t weight;
+    bool has_weight;
 };
 
 static inline const struct policy_terms *

@@ -70,7 +70,7 @@ class RoutingDiffTest(SharedTest):
     def test_diff_sees_each_of_them(self):
         world = self.world
         used = world.near.get_json("/v1/policy/source?link=eu")["source"]["text"].split("import:")[0]
-        for keys, code in (("set: {weight: 100}", 0), ("set: {weight: 5}", 2), ("compression: off", 2), ("set: {resources: {add: eu}}", 2)):
+        for keys, code in (("set: {preference: 100}", 0), ("set: {weight: 100}", 2), ("set: {weight: 5}", 2), ("compression: off", 2), ("set: {resources: {add: eu}}", 2)):
             with self.subTest(keys):
                 path = world.write("new.yaml", used + f"import: {{rules: [{{id: r, match: {{function: model}}, {keys}, action: accept}}]}}\n")
                 done = world.ctl("--admin", world.near.admin_url, "--token-file", world.token_file, "policy", "diff", path)

@@ -20,7 +20,8 @@
 
 struct usage_route {
     uint64_t route_id;
-    uint64_t way;     /* link and direction */
+    uint64_t way; /* link and direction */
+    struct rib_rule export_rule;
     uint64_t changes; /* rib_changes() when the row was found */
     struct usage_row *row;
 };
@@ -30,7 +31,9 @@ is_same_route(const void *item, const void *key)
 {
     const struct usage_route *a = item;
     const struct usage_route *b = key;
-    return a->route_id == b->route_id && a->way == b->way;
+    return a->route_id == b->route_id && a->way == b->way &&
+           a->export_rule.index == b->export_rule.index &&
+           a->export_rule.policy_number == b->export_rule.policy_number;
 }
 
 static int64_t
@@ -243,8 +246,9 @@ look_up_row(struct usage *usage, const struct call_record *call, struct usage_ro
 static struct usage_route *
 route_of(struct usage *usage, const struct usage_route *wanted)
 {
-    uint64_t hash = hash_number(
-        &usage->hash_key, hash_number(&usage->hash_key, wanted->route_id) + wanted->way);
+    uint64_t hash =
+        hash_number(&usage->hash_key, hash_number(&usage->hash_key, wanted->route_id) +
+                                          wanted->way + wanted->export_rule.policy_number);
     struct usage_route *route = map_find(&usage->routes, hash, wanted);
     if (route != NULL) {
         return route;
@@ -267,7 +271,8 @@ find_row(struct usage *usage, const struct call_record *call)
         return look_up_row(usage, call, NULL);
     }
     struct usage_route wanted = { .route_id = call->route_id,
-        .way = (uint64_t)call->session * 2 + call->direction };
+        .way = (uint64_t)call->session * 2 + call->direction,
+        .export_rule = call->export_rule };
     if (usage->last_route == NULL || !is_same_route(usage->last_route, &wanted)) {
         usage->last_route = route_of(usage, &wanted);
     }

@@ -9,6 +9,7 @@
 #include "core/json/json_put.h"
 #include "core/wire/message.h"
 #include "host/link/link.h"
+#include "policy/provider_class.h"
 
 /* Of an export that merges several functions. */
 #define FACTS_MAX 16u
@@ -21,7 +22,8 @@ struct route {
 };
 
 static struct route
-find_route(const struct rib *rib, const struct call_record *call, struct advertisement *facts)
+find_route(const struct rib *rib, const struct call_record *call, struct advertisement *facts,
+    struct provider_classes *classes)
 {
     const struct rib_export *exported = call->direction == POLICY_EXPORT
                                             ? rib_find_export(rib, call->session, call->route_id)
@@ -31,11 +33,18 @@ find_route(const struct rib *rib, const struct call_record *call, struct adverti
                                           : NULL;
     if (exported != NULL) {
         return (struct route){ rib_export_source_name(exported),
-            rib_export_out(exported).identity.name, rib_export_rule_id(rib, exported),
+            rib_export_out(exported).identity.name,
+            rib_charged_rule_id(rib, exported, call->export_rule),
             rib_export_facts(exported, facts, FACTS_MAX) };
     }
     if (import != NULL && import->state == RIB_IMPORT_CANDIDATE) {
-        facts[0] = rib_import_in(import);
+        /* The oldest class that the import's rule accepts stands for the others. */
+        const struct advertisement in = rib_import_in(import);
+        provider_classes_begin(classes, &in);
+        for (uint64_t rest = import->classes; (rest & 1) == 0; rest >>= 1) {
+            (void)provider_classes_next(classes);
+        }
+        facts[0] = classes->one;
         return (struct route){ rib_import_out(import).identity.name, facts[0].identity.name,
             rib_import_rule_id(rib, import), 1 };
     }
@@ -70,6 +79,7 @@ usage_key_write(struct buf *out, const struct admin_bridge *admin, const struct 
     bool is_named)
 {
     struct advertisement facts[FACTS_MAX];
+    struct provider_classes classes;
     struct route route = { .function = is_named ? call->function : SPAN_NONE };
     struct bridge_link_stats link = { .name = SPAN_NONE };
     struct json_writer json = json_write_into(out);
@@ -78,7 +88,7 @@ usage_key_write(struct buf *out, const struct admin_bridge *admin, const struct 
         link = bridge_session_stats(admin->bridge, bridge_has_session(admin->bridge, call->session)
                                                        ? call->session
                                                        : session_id_link(call->session));
-        route = is_named ? find_route(bridge_rib(admin->bridge), call, facts) : route;
+        route = is_named ? find_route(bridge_rib(admin->bridge), call, facts, &classes) : route;
     }
     buf_reset(out);
     json_begin_object(&json);

@@ -55,7 +55,7 @@ forget_route(struct bridge *bridge, struct session *session, struct consented_ro
     mem_give(&bridge->mem, route, sizeof(*route));
 }
 
-/* A hash of the export's rule and of the functions behind it. 0: it has no consent by the present policy. */
+/* A hash of the export's rule, functions and classes. 0: it has no consent by the present policy. */
 static uint64_t
 digest_export(struct bridge *bridge, uint32_t link, uint64_t route_id)
 {
@@ -68,7 +68,7 @@ digest_export(struct bridge *bridge, uint32_t link, uint64_t route_id)
     const struct text_list sources = exported->merge ? rib_export_sources(exported, &bridge->arena)
                                                      : (struct text_list){ &name, 1 };
     return cache_digest_rule(bridge, link, POLICY_EXPORT, exported->rule) +
-           text_list_hash_set(&bridge->hash_key, &sources);
+           text_list_hash_set(&bridge->hash_key, &sources) + exported->restrictions;
 }
 
 /* false: no memory. */
@@ -364,6 +364,9 @@ is_purged_by(const struct bridge *bridge, const struct rib_export *exported, str
         exported->policy_number != rib_policy_number(bridge->rib, exported->link)) {
         return exported != NULL;
     }
+    if (exported->has_several_rules) {
+        return true; /* a stored answer can be that of any of them */
+    }
     const struct text_list own =
         topics_of_rule(rib_policy(bridge->rib, exported->link), exported->rule);
     return topic.size == 0 ? own.count > 0 : text_list_has(&own, topic);
@@ -427,14 +430,15 @@ static void
 pass_on(struct bridge *bridge, const struct rib_import *import, enum purge_kind kind)
 {
     BRIDGE_EACH_SESSION (bridge, session) {
-        const struct rib_export *exported =
-            session->purges.routes.count == 0
-                ? NULL
-                : rib_transit_export(bridge->rib, import, session->link->index);
-        struct consented_route *route =
-            exported == NULL ? NULL : find_route(bridge, session, exported->route_id);
-        if (route != NULL) {
-            mark_due(bridge, session, route, kind);
+        const struct list *cursor = NULL;
+        const struct rib_export *exported;
+        while (session->purges.routes.count > 0 &&
+               (exported = rib_next_transit_export(
+                    bridge->rib, import, session->link->index, &cursor)) != NULL) {
+            struct consented_route *route = find_route(bridge, session, exported->route_id);
+            if (route != NULL) {
+                mark_due(bridge, session, route, kind);
+            }
         }
     }
 }
@@ -450,6 +454,21 @@ purges_note_import(void *owner, const struct rib_import *import, enum rib_import
     }
 }
 
+/* The sessions of a link share their answers, and each part of an import has its own. */
+static void
+purge_route(struct bridge *bridge, struct link *link, uint64_t route_id, enum purge_kind kind)
+{
+    void (*purge)(struct bridge *, struct link *, uint64_t) =
+        kind == PURGE_SOFT ? cache_expire_route : cache_end_route;
+    purge(bridge, link, route_id);
+    LINK_EACH_SESSION (link, session) {
+        const struct rib_import *part = rib_find_import(bridge->rib, session->id, route_id);
+        while (part != NULL && (part = part->next_part) != NULL) {
+            purge(bridge, link, part->route_id);
+        }
+    }
+}
+
 void
 purges_receive(struct bridge *bridge, struct session *session, const struct link_purge *purge)
 {
@@ -457,14 +476,13 @@ purges_receive(struct bridge *bridge, struct session *session, const struct link
     for (uint32_t i = 0; i < purge->route_count; i++) {
         const struct rib_import *import =
             rib_find_import(bridge->rib, session->id, purge->route_ids[i]);
-        if (purge->is_soft) {
-            cache_expire_route(bridge, session->link, purge->route_ids[i]);
-        } else {
-            cache_end_route(bridge, session->link, purge->route_ids[i]);
-        }
-        if (import != NULL && import->state == RIB_IMPORT_CANDIDATE &&
-            cache_terms_of(import)->is_allowed) {
-            pass_on(bridge, import, purge->is_soft ? PURGE_SOFT : PURGE_HARD);
+        enum purge_kind kind = purge->is_soft ? PURGE_SOFT : PURGE_HARD;
+        purge_route(bridge, session->link, purge->route_ids[i], kind);
+        for (; import != NULL && import->state == RIB_IMPORT_CANDIDATE;
+             import = import->next_part) {
+            if (cache_terms_of(import)->is_allowed) {
+                pass_on(bridge, import, kind);
+            }
         }
     }
 }

@@ -16,6 +16,7 @@ attempts_describe(
         call_route_is_unreachable(rib_find_import(bridge->rib, out->session, out->route_id));
     return (struct attempt){
         .route_id = out->route_id,
+        .classes = out->classes,
         .left_at = bridge->now.mono,
         .session = out->hop == CALL_AT_LINK ? out->session : SESSION_NONE,
         .generation = out->generation,
@@ -101,6 +102,21 @@ attempts_find_open(const struct bridge *bridge, const struct call *call, uint32_
         }
     }
     return NULL;
+}
+
+bool
+attempts_were_refused(const struct bridge *bridge, const struct call *call,
+    const struct rib_import *import, uint64_t classes)
+{
+    for (uint32_t i = 0; i < attempts_count(call); i++) {
+        const struct attempt *attempt = &call->copy->attempts[i];
+        if (attempt->outcome == ATTEMPT_REFUSED && attempt->session == import->session &&
+            attempt->route_id == import->route_id && attempt->classes == classes &&
+            attempt->generation == session_generation(bridge_session(bridge, import->session))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 struct instant

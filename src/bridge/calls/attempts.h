@@ -52,6 +52,10 @@ struct attempt *attempts_find(
 struct attempt *attempts_find_open(const struct bridge *bridge, const struct call *call,
     uint32_t session, const struct rib_import **import);
 
+/* Whether the partner has refused this import with these classes (call_outbound.classes). */
+bool attempts_were_refused(const struct bridge *bridge, const struct call *call,
+    const struct rib_import *import, uint64_t classes);
+
 /* From when a waiting call may try the session of this attempt again; or INSTANT_NEVER. */
 struct instant attempt_lapses_at(const struct attempt *attempt);
 

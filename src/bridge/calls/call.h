@@ -54,6 +54,7 @@ enum attempt_outcome {
 /* An entry of the log of attempts (attempts.h). */
 struct attempt {
     uint64_t route_id;
+    uint64_t classes; /* as in struct call_outbound */
     struct instant left_at;
     uint32_t session; /* SESSION_NONE: it went to a node or a sibling */
     uint32_t
@@ -62,7 +63,8 @@ struct attempt {
     uint8_t repeats; /* these three as in struct call_outbound */
     bool had_other_way;
     bool was_recalled;
-    bool is_free; /* leaving it has used none of the call's repeats */
+    bool is_free;         /* leaving it has used none of the call's repeats */
+    bool lacked_provider; /* it was refused for that, so other routes of the session may work */
 };
 
 /* Everything that sending the call takes. */
@@ -138,6 +140,7 @@ struct call_outbound {
     uint32_t session;    /* that has the call or is awaited for it; or SESSION_NONE */
     uint32_t generation; /* as in struct attempt */
     uint64_t route_id;
+    uint64_t classes;           /* a digest of the classes that it has named, or 0 */
     struct identity *served_as; /* the function as the next hop knows it; held, or NULL */
     struct call_limit *limit;   /* of the import rule; held, or NULL */
     uint64_t rule_timeout_ns;   /* not 0: the deadline is that rule's */
@@ -172,12 +175,14 @@ struct call {
     struct shared_call *shared;     /* CLUSTER: equal calls may join it (cache/cache.h); or NULL */
     struct waiting_answer *waiting; /* ANSWERED */
     struct cache_note cached;
-    uint32_t hits; /* link_call.hits */
+    uint32_t hits;               /* link_call.hits */
+    struct rib_rule export_rule; /* LINK: of its provider; zeroed: that of the export */
     struct call_outbound out;
     struct call_round round;
     bool idempotent;     /* the caller was told so, and may have made the call before */
     bool has_retry_rule; /* it has taken an import whose rule has `retry` */
     bool has_failed;     /* ANSWERED: the answer is an error of the function */
+    bool awaits_rule; /* LINK: its export had several rules, so none has admitted it on arrival */
     bool uncompressed;
     bool checked;        /* its arguments are JSON */
     bool from_sibling;   /* CLUSTER */

@@ -62,6 +62,19 @@ call_table_add(
     return call;
 }
 
+void
+call_table_renumber(struct call_table *table, struct call *call)
+{
+    tickets_remove(&table->by_ticket, &call->ticket);
+    tickets_add(&table->by_ticket, &call->ticket, ++table->last_ticket);
+    if (call->repeat != NULL) {
+        call->repeat->ticket = call->ticket.number;
+    }
+    if (call->origin == CALL_FROM_CLUSTER && call_caller(call) == &call->first) {
+        member_track(call->first.back, call->ticket.number);
+    }
+}
+
 static void
 unindex(struct call_table *table, struct ticket *by_id)
 {
@@ -192,8 +205,8 @@ call_table_copy(struct call_table *table, struct call *call)
     struct call_request request = *call->request;
     struct link_call *message = &request.message;
     struct span *texts[] = { &message->id, &message->trace, &message->tracestate, &message->target,
-        &message->args, &message->kwargs, &request.function_id, &request.version_constraint,
-        &request.request_id, &request.reply_to };
+        &message->classes, &message->args, &message->kwargs, &request.function_id,
+        &request.version_constraint, &request.request_id, &request.reply_to };
     struct text_list *lists[] = { &message->path, &message->via, &message->avoid,
         &request.resources };
     size_t size = sizeof(struct call_copy);

@@ -91,4 +91,7 @@ call_table_count(const struct call_table *table)
     return table->by_ticket.count;
 }
 
+/* Give the call a new ticket. No answer may be under way for the old one. */
+void call_table_renumber(struct call_table *table, struct call *call);
+
 #endif

@@ -25,4 +25,15 @@ struct bridge;
 /* A struct call_trace for each recent call of our cluster that asked to be traced. */
 const struct fifo *bridge_traces(const struct bridge *bridge);
 
+struct rib_import;
+
+/* What an import gets now of the calls that ask for no version and no resources. */
+struct bridge_call_share {
+    double part; /* from 0 to 1, over all bridges of its link */
+    bool is_weighted;
+    const char *lost_by; /* the step of rib_choice.h that leaves it none; or NULL */
+};
+void bridge_call_share(
+    const struct bridge *bridge, const struct rib_import *import, struct bridge_call_share *share);
+
 #endif

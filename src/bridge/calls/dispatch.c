@@ -4,6 +4,7 @@
 
 #include "bridge/calls/attempts.h"
 #include "bridge/calls/cached_calls.h"
+#include "bridge/calls/call_classes.h"
 #include "bridge/calls/finish.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/outbound.h"
@@ -80,6 +81,9 @@ end(struct bridge *bridge, struct call *call, const struct call_event *event,
         hop->session != SESSION_NONE) {
         call->out.session = hop->session;
         call->out.route_id = hop->import == NULL ? call->out.route_id : hop->import->route_id;
+    }
+    if (hop->exported != NULL && call->request->message.classes.size > 0) {
+        call_classes_update_caller(bridge, call, hop->exported);
     }
     finish_with_error(bridge, call, &decision->error);
 }
@@ -166,7 +170,10 @@ void
 dispatch_event(struct bridge *bridge, struct call *call, const struct call_event *event)
 {
     if (event->kind == CALL_EVENT_ENDED) {
-        const struct attempt ended = attempts_describe(bridge, call, event->outcome);
+        struct attempt ended = attempts_describe(bridge, call, event->outcome);
+        ended.lacked_provider =
+            event->outcome == ATTEMPT_REFUSED &&
+            (event->error->code == CALL_NOT_FOUND || event->error->code == CALL_REMOTE_FAILED);
         outbound_leave(bridge, call, false);
         attempts_add(call, &ended);
     }

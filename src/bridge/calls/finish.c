@@ -108,6 +108,7 @@ record_inbound(struct bridge *bridge, const struct caller *caller, uint32_t resu
     record.session = caller->session;
     record.direction = POLICY_EXPORT;
     record.route_id = caller->route_id;
+    record.export_rule = call->export_rule;
     record.function = function == NULL ? SPAN_NONE : identity_name(function);
     record.error = caller->is_gone ? NULL : error;
     if (error != NULL && error->distance == 0 && error->rule.size > 0) {
@@ -155,7 +156,9 @@ hops_for_reply(struct bridge *bridge, const struct caller *caller, struct span f
     const struct rib_export *exported =
         rib_find_export(bridge->rib, caller->session, caller->route_id);
     compose_hops(bridge, caller,
-        exported == NULL ? SPAN_NONE : rib_export_rule_id(bridge->rib, exported), further);
+        exported == NULL ? SPAN_NONE
+                         : rib_charged_rule_id(bridge->rib, exported, caller->call->export_rule),
+        further);
     return arena_copy(&bridge->arena, bridge_composed(bridge));
 }
 
@@ -261,8 +264,7 @@ answer_error(struct bridge *bridge, const struct caller *caller, const struct ca
         reply_error(bridge, caller, error);
         break;
     case CALL_FROM_PROBE:
-        probes_end(bridge, bridge_session(bridge, caller->session), caller->probe,
-            probes_result_of(error), error->text);
+        probes_fail(bridge, bridge_session(bridge, caller->session), caller->probe, error);
         break;
     }
 }

@@ -10,6 +10,7 @@
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/path_limits.h"
 #include "bridge/calls/store_queries.h"
+#include "bridge/rib/rib_classes.h"
 
 /* From the cluster. */
 
@@ -199,11 +200,13 @@ admit(struct bridge *bridge, struct session *session, const struct call_request 
 {
     const struct rib_export *exported = request->exported;
     const struct link_call *message = &request->message;
-    const struct call_rule rule = {
-        .direction = POLICY_EXPORT,
-        .id = rib_export_rule_id(bridge->rib, exported),
-        .generation = exported->policy_number,
-    };
+    struct call_rule rule = { .direction = POLICY_EXPORT, .generation = exported->policy_number };
+    /* With several rules the next hop decides (call_classes.h), and a copy follows its call. */
+    if (!exported->has_several_rules) {
+        rule.id = rib_export_rule_id(bridge->rib, exported);
+    } else if (running != NULL) {
+        rule.id = rib_charged_rule_id(bridge->rib, exported, running->export_rule);
+    }
     size_t size = message->args.size + message->kwargs.size;
     struct call_limit *limit;
     enum call_limit_result result =
@@ -331,12 +334,15 @@ inbound_from_link(struct bridge *bridge, struct session *session, const struct l
     }
     struct call *call = caller->call;
     call_take_request(call, &request);
+    call->awaits_rule = request.exported->has_several_rules;
     if (purges_cover_export(request.exported)) {
         call->hits = message->hits;
     }
     call_set_deadline(call, caller->deadline, bridge->config.call_timeout_ns);
     if (key.size > 0) {
-        call->idempotent = is_exported_idempotent(request.exported);
+        call->idempotent = message->classes.size > 0
+                               ? rib_classes_are_idempotent(request.exported, message->classes)
+                               : is_exported_idempotent(request.exported);
         call->repeat =
             repeats_begin(&bridge->repeats, session->link->index, key, call->ticket.number);
     }

@@ -4,8 +4,11 @@
 
 #include "bridge/cache/cache.h"
 #include "bridge/calls/attempts.h"
+#include "bridge/calls/call_classes.h"
+#include "bridge/calls/calls_view.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/path_limits.h"
+#include "bridge/rib/rib_choice.h"
 #include "bridge/siblings/sibling_offers.h"
 
 /* Calls of one read follow each other within this time. */
@@ -23,6 +26,7 @@ struct search {
     bool includes_hidden;              /* imports that a local function hides */
     bool leaves_run;                   /* the present attempt counts as an open one of the log */
     bool may_have_run;                 /* by that, or by the log */
+    bool needs_admission;              /* only providers whose export rule would admit the call */
     enum hop_rank rank;                /* of nodes: only those as good as this */
 };
 
@@ -77,6 +81,47 @@ rank_outage(const struct bridge *bridge, const struct session *session)
     return expected && !bridge->stopping && !protocol->stopping ? HOP_EXPECTED : HOP_CLOSED;
 }
 
+static bool
+fits_classes(const struct search *search, const struct rib_import *import, uint64_t *digest)
+{
+    struct call_classes classes;
+    call_classes_choose(
+        search->bridge, search->call, search->exported, import, search->may_have_run, &classes);
+    *digest = classes.count > 0 ? classes.digest : 0;
+    return classes.count > 0 && (classes.is_admitted || !search->needs_admission);
+}
+
+/* Whether the import has a provider for the call. *classes is as in struct call_outbound. */
+static inline bool
+fits_providers(const struct search *search, const struct rib_import *import, uint64_t *classes)
+{
+    const struct bridge *bridge = search->bridge;
+    const struct call *call = search->call;
+    if (call_classes_apply(bridge, call, search->exported, import)) {
+        return fits_classes(search, import, classes);
+    }
+    /* Federations may use one name for a function that may run twice and for one that may not. */
+    if ((call->idempotent && !call_route_is_idempotent(import)) ||
+        (search->may_have_run && call_route_repeats(import) == 0)) {
+        return false;
+    }
+    return search->exported == NULL ||
+           rib_export_accepts(bridge->rib, search->exported, import, &call->request->message);
+}
+
+/*
+ * Whether a session that lacked a provider may get the call for another version or class. That
+ * needs a new call id, so no answer to the present one may be under way.
+ */
+static bool
+may_ask_again(const struct search *search, const struct attempt *tried,
+    const struct rib_import *import, uint64_t classes)
+{
+    const struct call *call = search->call;
+    return tried->lacked_provider && !search->may_have_run && !call->copy->awaits_store &&
+           !attempts_were_refused(search->bridge, call, import, classes);
+}
+
 static uint32_t
 rank_import(void *owner, const struct rib_import *import)
 {
@@ -88,14 +133,11 @@ rank_import(void *owner, const struct rib_import *import)
         attempts_count(call) == 0 ? NULL : attempts_find(bridge, call, import->session);
     bool is_open = (tried != NULL && tried->outcome == ATTEMPT_OPEN) ||
                    (search->leaves_run && import->session == call->out.session);
-    /* Several federations may use one name for a function that may run twice and for one that may not. */
+    uint64_t classes = 0;
     if (import == search->except ||
         (search->only_session != NULL && session->id != *search->only_session) || is_open ||
-        (call->idempotent && !call_route_is_idempotent(import)) ||
-        (search->may_have_run && call_route_repeats(import) == 0) ||
         !path_limits_allow_import(bridge, &call->request->message, import) ||
-        (search->exported != NULL &&
-            !rib_export_accepts(bridge->rib, search->exported, import, &call->request->message))) {
+        !fits_providers(search, import, &classes)) {
         return RIB_ROUTE_EXCLUDED;
     }
     if (call->shared != NULL && !call_has_one_caller(call) && !cache_terms_of(import)->is_allowed) {
@@ -104,7 +146,8 @@ rank_import(void *owner, const struct rib_import *import)
     if (!session_carries(session) || rib_import_is_stale(bridge->rib, import) || bridge->stopping) {
         return rank_outage(bridge, session);
     }
-    bool has_refused = tried != NULL && !has_lapsed(search, tried);
+    bool has_refused = tried != NULL && !has_lapsed(search, tried) &&
+                       !may_ask_again(search, tried, import, classes);
     if ((has_refused || link_session_is_moving(&session->protocol)) &&
         session_awaits_restart(session, bridge->now.mono)) {
         return HOP_EXPECTED; /* the next process has connected before the last one's end was heard */
@@ -142,32 +185,40 @@ use_round_robin(const struct bridge *bridge, const struct rib_offer *offer)
     return in_burst ? ROUND_ROBIN_SAME : ROUND_ROBIN_NEXT;
 }
 
-/* Replace *best if the offer has an import of a better rank, or of the same rank and a newer version. */
-static void
-search_offer(struct search *search, const struct rib_offer *offer, struct hop *best)
+static inline struct rib_route_query
+route_query_of(struct search *search, const struct hop *best)
 {
-    const struct bridge *bridge = search->bridge;
-    if (rib_has_choice(offer) && search->except == NULL) {
-        best->round_robin = use_round_robin(bridge, offer);
-    }
-    const struct rib_route_query query = {
-        .turn = bridge->round_robin.counter - (best->round_robin == ROUND_ROBIN_SAME),
+    return (struct rib_route_query){
+        .turn = search->bridge->round_robin.counter - (best->round_robin == ROUND_ROBIN_SAME),
         .origin = search->call->request->message.target,
         .includes_hidden = search->includes_hidden,
         .owner = search,
         .rank = rank_import,
     };
-    uint32_t rank;
-    const struct rib_import *import = rib_route(bridge->rib, offer, &query, &rank);
-    if (import != NULL &&
-        (best->import == NULL || rank < best->rank ||
-            (rank == best->rank && version_compare(rib_offer_identity(offer).version,
-                                       rib_offer_identity(best->import->offer).version) > 0))) {
+}
+
+/* NULL changes nothing. */
+static inline void
+set_route(struct hop *best, const struct rib_import *import, uint32_t rank)
+{
+    if (import != NULL) {
         best->rank = (enum hop_rank)rank;
         best->kind = CALL_AT_LINK;
         best->import = import;
         best->session = import->session;
     }
+}
+
+static void
+search_offer(struct search *search, const struct rib_offer *offer, struct hop *best)
+{
+    if (rib_has_choice(offer) && search->except == NULL) {
+        best->round_robin = use_round_robin(search->bridge, offer);
+    }
+    const struct rib_route_query query = route_query_of(search, best);
+    uint32_t rank;
+    const struct rib_import *import = rib_route(search->bridge->rib, offer, &query, &rank);
+    set_route(best, import, rank);
 }
 
 static struct catalog_query
@@ -183,28 +234,53 @@ query_of(const struct call *call)
     return query;
 }
 
+/* Choose among all versions and resources that fit the call. `named` may be NULL. */
 static void
-search_fitting_offers(struct search *search, const struct rib_offer *except, struct hop *best)
+search_fitting_offers(struct search *search, const struct rib_offer *named, struct hop *best)
 {
-    const struct catalog_query query = query_of(search->call);
-    const struct rib_offer *offer = NULL;
-    while ((offer = rib_next_fitting_offer(
-                search->bridge->rib, &query, search->includes_hidden, offer)) != NULL) {
-        /* The cluster never saw an offer that could not be made, so only a call with a target may take one. */
-        bool is_refused = rib_offer_state_is_waiting(offer->state);
-        if (offer != except && (!is_refused || search->call->request->message.target.size > 0)) {
-            search_offer(search, offer, best);
-        }
+    const struct bridge *bridge = search->bridge;
+    const struct catalog_query wanted = query_of(search->call);
+    struct rib_route_query query = route_query_of(search, best);
+    struct rib_choice choice;
+    rib_choose_in_name(&choice, bridge->rib, &query, &wanted, named);
+    if (choice.count > 1 && search->except == NULL) {
+        best->round_robin = use_round_robin(bridge, choice.imports[0]->offer);
+        query = route_query_of(search, best);
+    }
+    set_route(best, rib_choice_pick(&choice), choice.rank);
+}
+
+static void
+search_export(struct search *search, struct hop *best)
+{
+    const struct rib_offer *offer = rib_export_import(search->exported)->offer;
+    const struct list *cursor = NULL;
+    do {
+        search_offer(search, offer, best);
+    } while (
+        best->import == NULL && (offer = rib_next_merged_offer(search->exported, &cursor)) != NULL);
+}
+
+/* If each export rule refuses, the call takes a route all the same, and gets that refusal. */
+static void
+search_transit(struct search *search, struct hop *best)
+{
+    search->needs_admission = search->exported->has_several_rules;
+    search_export(search, best);
+    if (best->import == NULL && search->needs_admission) {
+        search->needs_admission = false;
+        search_export(search, best);
     }
 }
 
-/* The offer that the call names comes first. Other versions and resources that fit it count if they have a better way. */
+/* Most calls need only the offer that they name. */
 static void
 search_links(struct search *search, struct hop *best)
 {
     const struct call *call = search->call;
+    best->may_have_run = search->may_have_run;
     if (search->exported != NULL) {
-        search_offer(search, rib_export_import(search->exported)->offer, best);
+        search_transit(search, best);
         return;
     }
     const struct rib_offer *first = call->request->offer;
@@ -212,7 +288,9 @@ search_links(struct search *search, struct hop *best)
     if (first != NULL) {
         search_offer(search, first, best);
     }
-    if (best->rank != HOP_HEALTHY) {
+    if (first == NULL || best->rank != HOP_HEALTHY ||
+        (first->in_name.next != first->in_name.prev &&
+            rib_choice_has_rival(search->bridge->rib, best->import))) {
         search_fitting_offers(search, first, best);
     }
     /* A server's cached route still leads here after a local provider has returned, and the server tries no other. */
@@ -319,14 +397,26 @@ rank_node(const struct search *search, const struct catalog_node *node)
 }
 
 static bool
+fits_rule(const struct search *search, const struct catalog_entry *entry, struct span classes)
+{
+    struct rib_rule rule;
+    return rib_find_provider_rule(
+               search->bridge->rib, search->exported->link, entry, classes, &rule) &&
+           (!search->needs_admission ||
+               call_classes_would_admit(search->bridge, search->call, rule));
+}
+
+static bool
 is_allowed_node(void *owner, const struct catalog_entry *entry)
 {
     const struct search *search = owner;
     struct rib *rib = search->bridge->rib;
+    const struct span classes = search->call->request->message.classes;
     return !has_tried_node(search->call, entry->node) &&
            rib_export_leads_to(rib, search->exported, entry) && fits_repeats(search, entry) &&
            rank_node(search, entry->node) <= search->rank &&
-           !rib_has_denied_twin(rib, search->exported->link, entry);
+           ((classes.size == 0 && !search->needs_admission) || fits_rule(search, entry, classes)) &&
+           !rib_has_denied_twin(rib, search->exported->link, entry, classes);
 }
 
 static void
@@ -348,6 +438,12 @@ search_nodes(struct search *search, struct hop *best)
         .filter_owner = search,
         .filter = is_allowed_node,
     };
+    if (exported->has_several_rules) {
+        search->needs_admission = true;
+        best->rank = search->rank = HOP_HEALTHY;
+        best->entry = member_select(bridge->member, &query);
+        search->needs_admission = false;
+    }
     for (size_t i = 0; i < COUNT_OF(ranks) && best->entry == NULL; i++) {
         best->rank = search->rank = ranks[i];
         best->entry = member_select(bridge->member, &query);
@@ -721,7 +817,7 @@ next_hop_over_session(const struct bridge *bridge, const struct call *call, uint
     search.only_session = &session;
     struct hop hop = { .rank = HOP_CLOSED, .session = SESSION_NONE, .until = INSTANT_NEVER };
     if (call->origin == CALL_FROM_LINK) {
-        search.exported =
+        hop.exported = search.exported =
             rib_find_export(bridge->rib, call_caller(call)->session, call_caller(call)->route_id);
     }
     if (call->origin != CALL_FROM_LINK ||
@@ -730,4 +826,34 @@ next_hop_over_session(const struct bridge *bridge, const struct call *call, uint
     }
     hop.step = hop.rank == HOP_UNREACHABLE ? HOP_STEP_BROKEN_ROUTE : step_of_rank(hop.rank);
     return hop;
+}
+
+void
+bridge_call_share(
+    const struct bridge *bridge, const struct rib_import *import, struct bridge_call_share *share)
+{
+    const struct call_request request = { .offer = NULL };
+    struct call call = { .function = identity_name(import->out.identity), .request = &request };
+    call_init(&call, CALL_FROM_CLUSTER, bridge->now.mono);
+    call_set_deadline(&call, INSTANT_NEVER, bridge->config.call_timeout_ns);
+    const struct catalog_query wanted = query_of(&call);
+    const struct rib_offer *named = member_find_offer(bridge->member, &wanted);
+    call.idempotent = named != NULL && named->made != NULL && call_route_is_idempotent(named->made);
+    struct search search = begin_search(bridge, &call, false, NULL);
+    const struct rib_route_query query = { .owner = &search, .rank = rank_import };
+    struct rib_choice choice;
+    uint64_t classes;
+    rib_choose_in_name(&choice, bridge->rib, &query, &wanted, named);
+    *share = (struct bridge_call_share){ .is_weighted = choice.is_weighted };
+    LIST_EACH (const struct rib_import, same, &import->offer->candidates, in_offer) {
+        if (rib_import_link(same) == rib_import_link(import) && same->rule == import->rule &&
+            same->announced_id == import->announced_id) {
+            share->part += rib_choice_share(&choice, same);
+        }
+    }
+    if (share->part <= 0) {
+        share->lost_by = fits_providers(&search, import, &classes)
+                             ? rib_choice_lost_by(&choice, import)
+                             : "idempotent";
+    }
 }

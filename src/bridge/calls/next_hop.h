@@ -2,7 +2,7 @@
 /*
  * next_hop.h - the best next hop of a call, by steps 2 to 5, 8 and 9 of decision.h. The search changes nothing.
  *
- * Among routes of one rank the RIB decides (rib_decide.h), among nodes the member (member_select()). A partner's call for our own
+ * Among routes of one rank the RIB decides (rib_choice.h), among nodes the member (member_select()). A partner's call for our own
  * cluster has only nodes to choose from, and a probe only its own session, so steps 3, 5 and 9 do not apply to them.
  */
 #ifndef BRIDGE_CALLS_NEXT_HOP_H
@@ -45,6 +45,7 @@ struct hop {
     const struct rib_export *exported; /* of a call from a link */
     uint32_t session;                  /* that is charged and counted; or SESSION_NONE */
     struct instant until;              /* HOP_STEP_HOLD: when to choose again */
+    bool may_have_run;                 /* AT_LINK: it was chosen for a call that may have run */
     bool has_other_way;                /* AT_LINK: a hub should refuse the call, not hold it */
     bool wants_sibling; /* a sibling would be better, and no decision of ours excludes one */
     enum round_robin_use {

@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "base/sha256.h"
 #include "bridge/calls/attempts.h"
+#include "bridge/calls/call_classes.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/path_limits.h"
 
@@ -328,9 +329,59 @@ static bool
 may_need_copy(const struct bridge *bridge, const struct call *call, const struct rib_import *import)
 {
     return call->origin != CALL_FROM_PROBE &&
-           (call->out.repeats > 0 || bridge->siblings.offers > 0 ||
+           (call->out.repeats > 0 || call->out.classes != 0 || bridge->siblings.offers > 0 ||
                rib_name_has_choice(import->offer) || call->request->message.target.size > 0 ||
                kept_attributes(&import->in)->path.count > 1);
+}
+
+/* The providers that an attempt over a link may reach. */
+struct reach {
+    uint64_t classes; /* as in struct call_outbound */
+    bool is_idempotent;
+};
+
+/* Name the attempt's classes in `message`, and charge their export rule. */
+static bool
+name_classes(struct bridge *bridge, struct call *call, const struct hop *hop,
+    struct link_call *message, struct reach *reach, struct call_error *error)
+{
+    struct call_classes classes;
+    call_classes_choose(bridge, call, hop->exported, hop->import, hop->may_have_run, &classes);
+    message->classes =
+        arena_copy(&bridge->arena, span_from(classes.ids, classes.count * PROVIDER_CLASS_ID_SIZE));
+    /* The search has found a class, so only memory can be lacking. */
+    if (classes.count == 0 || message->classes.size == 0) {
+        return refuse(bridge, CALL_OVERLOADED, "the bridge is out of memory", error);
+    }
+    if (!kept_attributes(&hop->import->in)->has_classes) {
+        message->classes = SPAN_NONE;
+    }
+    *reach = (struct reach){ classes.digest, classes.is_idempotent };
+    return hop->exported == NULL || call_classes_charge(bridge, call, classes.rule, error);
+}
+
+static inline bool
+choose_reach(struct bridge *bridge, struct call *call, const struct hop *hop,
+    struct link_call *message, struct reach *reach, struct call_error *error)
+{
+    const struct rib_export *exported = hop->exported;
+    if (call_classes_apply(bridge, call, exported, hop->import)) {
+        return name_classes(bridge, call, hop, message, reach, error);
+    }
+    *reach = (struct reach){ .is_idempotent = call_route_is_idempotent(hop->import) };
+    return exported == NULL || !call->awaits_rule ||
+           call_classes_charge(
+               bridge, call, (struct rib_rule){ exported->rule, exported->policy_number }, error);
+}
+
+/* A session must not see the id of a call again that it has refused. */
+static void
+renew_call_id(struct bridge *bridge, struct call *call)
+{
+    const struct attempt *tried = attempts_find(bridge, call, call->out.session);
+    if (tried != NULL && tried->lacked_provider) {
+        call_table_renumber(&bridge->calls, call);
+    }
 }
 
 static bool
@@ -342,25 +393,31 @@ send_over_link(
     struct link_call message = call->request->message;
     /* The first rule sets the deadline. A later one must not replace it for an attempt that comes to nothing. */
     bool is_first = call->out.hop == CALL_IDLE;
+    struct reach reach = { .classes = 0 };
     if (!address_onward(bridge, call, import, &message, error) ||
         (hop->rank >= HOP_FULL && !link_calls_accepts(bridge, session, call->args_size, error)) ||
+        !choose_reach(bridge, call, hop, &message, &reach, error) ||
         (is_first && !reserve(bridge, call, hop, error)) ||
         !link_calls_in_time(bridge, session, call->args_size, call->deadline, error) ||
         (!is_first && !reserve(bridge, call, hop, error))) {
         return false;
     }
-    call->out.repeats = (uint8_t)call_route_repeats(import);
+    call->out.classes = reach.classes;
+    call->out.repeats = import->retries > 0 ? import->retries : reach.is_idempotent;
     call->has_retry_rule = call->has_retry_rule || import->retries > 0;
-    call->out.may_leave_freely = !call->has_retry_rule && call_route_is_idempotent(import);
+    call->out.may_leave_freely = !call->has_retry_rule && reach.is_idempotent;
     if (call->origin != CALL_FROM_PROBE && call->out.hop == CALL_IDLE) {
         retry_budget_note_call(&session->link->retry_budget);
     }
     enter_link(bridge, call, import);
+    if (!is_first) {
+        renew_call_id(bridge, call);
+    }
     call->uncompressed = call->uncompressed || kept_attributes(&import->out)->uncompressed;
     /* Without memory for a copy, the call has only this attempt. */
     bool copied = may_need_copy(bridge, call, import) && call_table_copy(&bridge->calls, call);
     message.call_id = call->ticket.number;
-    message.route_id = import->route_id;
+    message.route_id = import->announced_id;
     message.uncompressed = call->uncompressed;
     message.has_other_way = call->out.has_other_way = copied && hop->has_other_way;
     path_limits_write(bridge, call, import, &message);
@@ -460,6 +517,22 @@ arguments_are_json(struct bridge *bridge, const struct link_call *message)
            args == JSON_KIND_ARRAY && kwargs == JSON_KIND_OBJECT;
 }
 
+/* The search prefers providers whose rule admits the call, so a refusal ends the round. */
+static bool
+charge_provider(
+    struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error)
+{
+    struct rib_rule rule;
+    bool is_exported =
+        rib_find_provider_rule(bridge->rib, hop->exported->link, hop->entry, SPAN_NONE, &rule);
+    CHECK(is_exported);
+    if (!call_classes_charge(bridge, call, rule, error)) {
+        call->round.count = CALL_NODES_MAX;
+        return false;
+    }
+    return true;
+}
+
 static bool
 send_to_node(
     struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error)
@@ -471,6 +544,10 @@ send_to_node(
         call->round.count = CALL_NODES_MAX; /* no other node gets them either */
         return refuse(
             bridge, CALL_INVALID, "args must be a JSON array and kwargs a JSON object", error);
+    }
+    if ((call->awaits_rule || hop->exported->has_several_rules) &&
+        !charge_provider(bridge, call, hop, error)) {
+        return false;
     }
     struct member_call out = {
         .function = key.identity.name,

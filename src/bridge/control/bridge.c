@@ -21,6 +21,7 @@
 #include "bridge/control/reactions.h"
 #include "bridge/control/reconfigure.h"
 #include "bridge/control/session/session_step.h"
+#include "bridge/control/session/table_sender.h"
 #include "bridge/control/stopping.h"
 #include "bridge/services/services.h"
 #include "bridge/siblings/sibling_offers.h"
@@ -154,6 +155,7 @@ bridge_create(
     services_init_bridge(bridge);
     fifo_init(&bridge->traces, &bridge->mem);
     repeats_init(&bridge->repeats, &bridge->mem, hash_key);
+    bridge->flush_table = table_sender_flush_early;
     cache_init(bridge);
     purges_init(bridge);
     lost_providers_init(bridge);

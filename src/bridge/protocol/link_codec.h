@@ -234,6 +234,7 @@ struct link_call {
     struct text_list
         via; /* the path that the sender accepted, origin first; `freedom` says how much of it binds */
     struct text_list avoid; /* federations that the call must not enter */
+    struct span classes;    /* ids of the classes that may run it (provider_class.h); empty: any */
     struct span args;       /* JSON array */
     struct span kwargs;     /* JSON object */
     uint32_t

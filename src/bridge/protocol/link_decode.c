@@ -5,8 +5,9 @@
 #include "base/minmax.h"
 #include "bridge/protocol/link_field_reader.h"
 #include "core/wire/function_spec.h"
+#include "policy/provider_class.h"
 
-static_assert(LINK_TAG_ROUTE_CACHE_UNTIL < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
+static_assert(LINK_TAG_ROUTE_CLASSES < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
 static_assert(LINK_TAG_HELLO_STALE < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
 static_assert(PATH_COUNT_MAX <= UINT8_MAX, "CALL counts its path in one byte");
 static_assert(NAME_SIZE_MAX <= UINT16_MAX, "CALL and REPLY give texts two bytes of size");
@@ -43,11 +44,27 @@ decode_hello(struct span payload, struct link_hello *hello)
     return fields.result;
 }
 
+static void
+decode_classes(struct fields *fields, struct advertisement *route)
+{
+    struct provider_classes classes;
+    route->has_classes = true;
+    route->other_classes = take_bytes(fields, LINK_TAG_ROUTE_CLASSES, PROVIDER_CLASSES_SIZE_MAX);
+    provider_classes_begin(&classes, route);
+    while (fields->result == LINK_OK && provider_classes_next(&classes)) {
+        fault(fields, link_check_text(classes.one.scope, LINK_TEXT_NOT_EMPTY));
+        fault(fields, link_check_advertisement(&classes.one));
+    }
+    if (classes.cursor.failed) {
+        fault(fields, LINK_BAD_FIELD);
+    }
+}
+
 static enum link_result
 decode_route(struct span payload, struct arena *arena, struct link_route *route)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_ROUTE_CACHE_UNTIL),
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_ROUTE_CLASSES),
         TAG_BIT(LINK_TAG_ROUTE_TAG) | TAG_BIT(LINK_TAG_ROUTE_RESOURCE) |
             TAG_BIT(LINK_TAG_ROUTE_PATH));
     struct advertisement *advertisement = &route->advertisement;
@@ -88,6 +105,9 @@ decode_route(struct span payload, struct arena *arena, struct link_route *route)
     advertisement->spec = fields.value[LINK_TAG_ROUTE_SPEC];
     if (advertisement->spec.size > FUNCTION_SPEC_SIZE_MAX) {
         fault(&fields, LINK_TOO_LARGE);
+    }
+    if (has(&fields, LINK_TAG_ROUTE_CLASSES)) {
+        decode_classes(&fields, advertisement);
     }
     if (fields.result == LINK_OK && !version_parse(identity->version_text, &identity->version)) {
         fault(&fields, LINK_BAD_FIELD);
@@ -363,7 +383,7 @@ static enum link_result
 decode_call_fields(struct span payload, struct arena *arena, struct link_call *call)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_CALL_HITS),
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_CALL_CLASSES),
         TAG_BIT(LINK_TAG_CALL_VIA) | TAG_BIT(LINK_TAG_CALL_AVOID));
     if (has(&fields, LINK_TAG_CALL_ID)) {
         call->id = fields.value[LINK_TAG_CALL_ID];
@@ -382,6 +402,13 @@ decode_call_fields(struct span payload, struct arena *arena, struct link_call *c
     uint32_t freedom = optional_u32(
         &fields, call->avoid.count > 0 ? LINK_TAG_CALL_AVOID_FREEDOM : LINK_TAG_CALL_FREEDOM);
     call->freedom = freedom <= ROUTE_ANY_ORIGIN ? (uint8_t)freedom : ROUTE_AS_ANNOUNCED;
+    if (has(&fields, LINK_TAG_CALL_CLASSES)) {
+        call->classes = take_bytes(
+            &fields, LINK_TAG_CALL_CLASSES, PROVIDER_CLASSES_MAX * PROVIDER_CLASS_ID_SIZE);
+        if (call->classes.size == 0 || call->classes.size % PROVIDER_CLASS_ID_SIZE != 0) {
+            fault(&fields, LINK_BAD_FIELD);
+        }
+    }
     call->hits = optional_u32(&fields, LINK_TAG_CALL_HITS);
     call->has_other_way = has(&fields, LINK_TAG_CALL_OTHER_WAY);
     call->uncompressed = has(&fields, LINK_TAG_CALL_UNCOMPRESSED);

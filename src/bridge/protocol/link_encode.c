@@ -161,6 +161,9 @@ add_route(struct buf *out, const struct link_route *route)
     }
     add_optional_text(out, LINK_TAG_ROUTE_SPEC_DIGEST, advertisement->spec_digest);
     add_optional_text(out, LINK_TAG_ROUTE_SPEC, advertisement->spec);
+    if (advertisement->has_classes) {
+        add_text(out, LINK_TAG_ROUTE_CLASSES, advertisement->other_classes);
+    }
     if (out->overflowed) {
         return 0;
     }
@@ -392,6 +395,7 @@ add_call_fields(
     }
     add_list(out, LINK_TAG_CALL_VIA, &call->via);
     add_list(out, LINK_TAG_CALL_AVOID, &call->avoid);
+    add_optional_text(out, LINK_TAG_CALL_CLASSES, call->classes);
     if (call->hits > 0) {
         add_u32(out, LINK_TAG_CALL_HITS, call->hits);
     }
@@ -409,7 +413,8 @@ link_encode_call_head(struct buf *out, const struct link_call *call)
         trace.size > 0 ? text_or_none(shorten_tracestate(call->tracestate)) : SPAN_NONE;
     size_t fields_size =
         field_size(call->id) + field_size(trace) + field_size(tracestate) +
-        field_size(call->target) + list_size(&call->via) + list_size(&call->avoid) +
+        field_size(call->target) + field_size(call->classes) + list_size(&call->via) +
+        list_size(&call->avoid) +
         (call->freedom > 0 ? LINK_FIELD_HEADER_SIZE + sizeof(uint32_t) : 0) +
         (call->hits > 0 ? LINK_FIELD_HEADER_SIZE + sizeof(uint32_t) : 0) +
         ((size_t)call->uncompressed + call->has_other_way) * LINK_FIELD_HEADER_SIZE;

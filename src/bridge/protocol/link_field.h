@@ -12,7 +12,7 @@
 #define LINK_TAG_CRITICAL 0x80u
 
 /* All tags of this version are below; a bit mask of them fits in 32 bits. */
-#define LINK_TAG_LIMIT 20u
+#define LINK_TAG_LIMIT 21u
 
 /* The value of LINK_TAG_ROUTE_DOUBTED for a route that is unreachable. */
 #define LINK_DOUBT_UNREACHABLE 2u
@@ -64,6 +64,7 @@ enum link_tag_route {
     LINK_TAG_ROUTE_UNCOMPRESSED,
     LINK_TAG_ROUTE_CACHE, /* two u32: for and stale, in milliseconds */
     LINK_TAG_ROUTE_CACHE_UNTIL,
+    LINK_TAG_ROUTE_CLASSES, /* advertisement.other_classes; it may be empty */
 };
 
 enum link_tag_purge {
@@ -90,6 +91,7 @@ enum link_tag_call {
     LINK_TAG_CALL_AVOID, /* repeated */
     LINK_TAG_CALL_AVOID_FREEDOM, /* replaces FREEDOM beside AVOID; a hub that knows neither reads freedom 0 */
     LINK_TAG_CALL_HITS,
+    LINK_TAG_CALL_CLASSES,
 };
 
 enum link_tag_cancel {
@@ -218,7 +220,7 @@ enum link_tag_error {
 };
 
 /* What a route without a scope has, as in the clusters (function.h). */
-#define LINK_SCOPE_DEFAULT SPAN("zone")
+#define LINK_SCOPE_DEFAULT ADVERTISEMENT_SCOPE_DEFAULT
 
 enum link_text_rule {
     LINK_TEXT_ANY = 0,

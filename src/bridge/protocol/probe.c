@@ -20,9 +20,8 @@ probe_begin(struct probe *probe, const struct probe_config *config, struct insta
     probe->next_at = instant_after(now, config->every_ns);
 }
 
-enum probe_change
-probe_end(struct probe *probe, const struct probe_config *config, enum probe_result result,
-    struct instant now)
+static void
+note_result(struct probe *probe, enum probe_result result, struct instant now)
 {
     CHECK(probe->under_way);
     probe->under_way = false;
@@ -30,6 +29,13 @@ probe_end(struct probe *probe, const struct probe_config *config, enum probe_res
     probe->last = result;
     probe->last_ns = instant_between(probe->begun_at, now);
     probe->results[result]++;
+}
+
+enum probe_change
+probe_end(struct probe *probe, const struct probe_config *config, enum probe_result result,
+    struct instant now)
+{
+    note_result(probe, result, now);
     bool agrees = (result != PROBE_OK) == probe->failing;
     probe->in_a_row = agrees ? 0 : probe->in_a_row + 1;
     if (probe->in_a_row < (probe->failing ? config->ok_after : config->fail_after)) {
@@ -38,6 +44,12 @@ probe_end(struct probe *probe, const struct probe_config *config, enum probe_res
     probe->in_a_row = 0;
     probe->failing = !probe->failing;
     return probe->failing ? PROBE_FAILS : PROBE_RECOVERS;
+}
+
+void
+probe_end_unsent(struct probe *probe, struct instant now)
+{
+    note_result(probe, PROBE_FAILED, now);
 }
 
 void

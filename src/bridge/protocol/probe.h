@@ -70,6 +70,9 @@ void probe_begin(struct probe *probe, const struct probe_config *config, struct 
 MUST_CHECK enum probe_change probe_end(struct probe *probe, const struct probe_config *config,
     enum probe_result result, struct instant now);
 
+/* The call has failed before it was sent, which says nothing of the link: `failing` stays. */
+void probe_end_unsent(struct probe *probe, struct instant now);
+
 /* It is fine again, and the next call is due one interval from now. The counts of results stay. */
 void probe_clear_failures(
     struct probe *probe, const struct probe_config *config, struct instant now);

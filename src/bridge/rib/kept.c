@@ -21,7 +21,8 @@ attributes_same(const void *item, const void *key)
            span_equal(a->scope, b->scope) && span_equal(a->origin, b->origin) &&
            text_list_equal(&a->tags, &b->tags) && text_list_equal(&a->resources, &b->resources) &&
            text_list_equal(&a->path, &b->path) && span_equal(a->spec_digest, b->spec_digest) &&
-           span_equal(a->spec, b->spec);
+           span_equal(a->spec, b->spec) && a->has_classes == b->has_classes &&
+           span_equal(a->other_classes, b->other_classes);
 }
 
 static uint64_t
@@ -40,6 +41,7 @@ hash_attributes(const struct kept_table *table, const struct advertisement *of)
     hash = text_list_fold(secret, hash, &of->resources);
     hash = hash_fold(secret, hash, of->spec_digest);
     hash = hash_fold(secret, hash, of->spec);
+    hash = hash_fold(secret, hash, of->other_classes);
     return text_list_fold(secret, hash, &of->path);
 }
 
@@ -61,7 +63,8 @@ static size_t
 attributes_text_size(const struct advertisement *of)
 {
     return text_list_size(&of->tags) + text_list_size(&of->resources) + text_list_size(&of->path) +
-           of->scope.size + of->origin.size + of->spec_digest.size + of->spec.size;
+           of->scope.size + of->origin.size + of->spec_digest.size + of->spec.size +
+           of->other_classes.size;
 }
 
 size_t
@@ -94,6 +97,7 @@ attributes_create(struct kept_table *table, const struct advertisement *from, ui
     of->origin = pack_text(&packer, from->origin);
     of->spec_digest = pack_text(&packer, from->spec_digest);
     of->spec = pack_text(&packer, from->spec);
+    of->other_classes = pack_text(&packer, from->other_classes);
     pack_done(&packer);
     attributes->hash = hash;
     attributes->size = sizeof(*attributes) + text_size;

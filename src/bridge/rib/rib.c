@@ -62,6 +62,7 @@ create_session(struct rib *rib, uint32_t id)
     }
     session->id = id;
     map_init_by_number(&session->imports, mem, offsetof(struct rib_import, route_id));
+    map_init_by_number(&session->parts, mem, offsetof(struct rib_import, route_id));
     list_init(&session->announcing.changes);
     list_init(&session->announcing.withdrawals);
     heap_init(&session->announcing.paced, mem);
@@ -122,6 +123,7 @@ destroy_link(struct rib *rib, uint32_t index)
         heap_destroy(&session->announcing.paced);
         map_destroy(&session->flaps);
         map_destroy(&session->imports);
+        map_destroy(&session->parts);
         mem_give(rib->config.mem, session, sizeof(*session));
     }
     rib_slots_destroy(rib, index);

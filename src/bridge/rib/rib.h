@@ -7,7 +7,8 @@
  *
  * A service is one function of the cluster as policy sees it (name, id, version, resources, tags,
  * scope), however many nodes provide it; it is exported while it has a provider. Services that differ
- * only in tags or scope may become one export. A name that is exported stands for one function and has
+ * only in tags, scope or digest become one export, which lists their classes (rib_classes.h).
+ * A name that is exported stands for one function and has
  * one id: whatever else policy would put under it is denied until the name is free. An offer is one name in our cluster; several imports
  * may be candidates for it and rib_decide chooses one.
  *
@@ -15,7 +16,7 @@
  * inverted, and path and hops survive (docs/adr/0018-transit-is-inside-one-bridge.md).
  *
  * What came over one link leaves over another where that one's policy has a rule that says `transit`: the import that
- * was chosen for an offer is then a service too, with the path and the hops of where it came from. While no import works,
+ * was chosen for an offer then has a service for each class, with the path and the hops of where it came from. While no import works,
  * rib_transit.c keeps the path that was announced.
  *
  * Never exported: what carries an origin tag of ours, that is what this or another bridge of our
@@ -61,6 +62,12 @@ struct rib;
     "withheld: its node could run a denied function of the same name instead; give that one "      \
     "another name or node, or use mpreg-node 0.3.0 or later"
 
+/* An export rule of a link. */
+struct rib_rule {
+    uint32_t index;
+    uint32_t policy_number; /* rib_policy_number(), so never 0 */
+};
+
 /* Private: the state of one export in one session. */
 struct rib_announcement {
     struct rib_announcement *next; /* of the same export, in another session */
@@ -83,8 +90,10 @@ struct rib_export {
     uint32_t policy_number;  /* of the policy that `rule` belongs to: rib_policy_number() */
     struct instant since;    /* it may be announced */
     uint16_t link;
-    bool merge;        /* it may stand for other functions too: rib_export_sources() */
-    struct list slots; /* of the services behind it */
+    bool merge;             /* it may stand for other functions too: rib_export_sources() */
+    bool has_several_rules; /* `rule` is only that of its first service */
+    uint32_t restrictions;  /* how often a policy has removed or rewritten one of its classes */
+    struct list slots;      /* of the services behind it */
     struct list in_link;
     /* Most links have one session, so the first record needs no allocation. */
     struct rib_announcement announcement;
@@ -95,9 +104,17 @@ enum rib_import_state {
     RIB_IMPORT_CANDIDATE,    /* for its offer */
 };
 
-/* One advertisement that came in over one session. Open for reading. */
+/*
+ * One advertisement that came in over one session. Open for reading.
+ *
+ * If rules treat its classes differently, each further rule has a part: an import with the same
+ * `in`, which is a candidate of its own. Tables, counts and limits know only the first part.
+ */
 struct rib_import {
-    uint64_t route_id;
+    uint64_t route_id;     /* a further part has an id that only this bridge knows */
+    uint64_t announced_id; /* the route's id on the link */
+    uint64_t classes;      /* CANDIDATE: a bit for each class of `in` that `out` has */
+    struct rib_import *next_part;
     struct kept in;       /* as it came: rib_import_in() */
     struct kept out;      /* CANDIDATE: as policy made it: rib_import_out() */
     uint64_t digest;      /* link_route.digest */
@@ -111,7 +128,9 @@ struct rib_import {
     uint32_t compared;        /* private */
     uint32_t in_size; /* POLICY_LIMIT_BYTES: of this and of `in`, as if nothing of it were shared */
     uint16_t session;
-    uint16_t weight; /* CANDIDATE: its share of calls among equally good links */
+    uint16_t weight;    /* CANDIDATE: its share of the calls (rib_choice.h) */
+    bool has_weight;    /* CANDIDATE: its rule writes one */
+    bool names_classes; /* CANDIDATE: its calls may run only on `classes` */
     uint8_t
         retries;  /* CANDIDATE: how often a call may go again although it may have been executed */
     bool asked;   /* its rules, or their default */
@@ -162,11 +181,11 @@ struct rib_offer {
     bool fallback;       /* `made` is offered as a fallback: rib_offer_is_fallback() */
     bool lost_to_outage; /* its last import went with last_session, or with a link behind it */
     uint16_t last_session;
-    uint8_t standing;            /* enum rib_standing */
-    uint8_t made_standing;       /* private */
-    uint32_t decided;            /* private; rib.decision of then */
-    struct rib_service *transit; /* private; what of it other links may get, or NULL */
-    struct list transit_change;  /* private */
+    uint8_t standing;           /* enum rib_standing */
+    uint8_t made_standing;      /* private */
+    uint32_t decided;           /* private; rib.decision of then */
+    struct list transit;        /* private; the services that other links may get, the best first */
+    struct list transit_change; /* private */
     struct rib_name *name;
     struct list in_name;
     struct list candidates;
@@ -183,7 +202,11 @@ struct text_list rib_offer_resources(const struct rib_offer *offer);
 
 /* The rule that let it out, or in, or rejected it; empty: no rule was asked, or its policy is gone. */
 struct span rib_export_rule_id(const struct rib *rib, const struct rib_export *exported);
+struct span rib_rule_id(const struct rib *rib, uint32_t link, struct rib_rule rule);
 struct span rib_import_rule_id(const struct rib *rib, const struct rib_import *import);
+/* The id of `charged`; if that is zeroed, of the export's rule. */
+struct span rib_charged_rule_id(
+    const struct rib *rib, const struct rib_export *exported, struct rib_rule charged);
 
 /* A change of an import whose answers may be stored. */
 enum rib_import_change {
@@ -425,8 +448,12 @@ rib_facts_lack_provider(const struct advertisement *facts)
     return facts->unreachable && facts->path.count == 1;
 }
 
-/* Whether the entry's node could answer a call for it with an entry that is not exported to the link. */
-bool rib_has_denied_twin(const struct rib *rib, uint32_t link, const struct catalog_entry *entry);
+/*
+ * Whether the entry's node could answer a call for it with an entry that is not exported to the
+ * link, or that is not among the call's `classes`.
+ */
+bool rib_has_denied_twin(
+    const struct rib *rib, uint32_t link, const struct catalog_entry *entry, struct span classes);
 
 /* A hint that the route is about to be learnt. */
 void rib_prefetch(const struct rib *rib, uint32_t session, uint64_t route_id);
@@ -524,6 +551,7 @@ bool rib_export_is_omitted(
     const struct rib *rib, uint32_t session, const struct rib_export *exported);
 /* A change was lost for lack of memory, so the session must end. */
 bool rib_announcing_has_failed(const struct rib *rib, uint32_t session);
+void rib_fail_announcing(struct rib *rib, uint32_t session);
 /* When an export that was announced a moment ago may be announced again. */
 struct instant rib_announcing_deadline(const struct rib *rib, uint32_t session);
 bool rib_export_withdrawn(const struct rib_export *exported);
@@ -601,11 +629,14 @@ const struct rib_export *rib_find_export(
 /* The same whether or not a session has announced it. */
 const struct rib_export *rib_link_export(const struct rib *rib, uint32_t link, uint64_t route_id);
 
-/* The link's export that passes on this candidate, or one with the same path; or NULL. Call rib_pass_on() first. */
-const struct rib_export *rib_transit_export(
-    const struct rib *rib, const struct rib_import *import, uint32_t link);
+/*
+ * The link's exports that pass on this candidate, or one with the same path. *cursor starts as
+ * NULL, and NULL ends. An export may come several times. Call rib_pass_on() first.
+ */
+const struct rib_export *rib_next_transit_export(const struct rib *rib,
+    const struct rib_import *import, uint32_t link, const struct list **cursor);
 
-/* Whether two accepted imports differ only in the lifetime and the health of their routes. */
+/* Whether two accepted imports differ only in lifetime, health and their further classes. */
 bool rib_imports_match(const struct rib_import *a, const struct rib_import *b);
 
 /* NULL: the session has not announced it, or it is gone. */

@@ -136,6 +136,12 @@ rib_announce_change(struct rib *rib, struct rib_export *exported)
     }
 }
 
+void
+rib_fail_announcing(struct rib *rib, uint32_t session)
+{
+    announcing_of(rib, session)->has_failed = true;
+}
+
 bool
 rib_announce_at_once(struct rib *rib, uint32_t session, const struct rib_export *exported)
 {

@@ -119,6 +119,9 @@ rib_note_change(struct rib *rib, const struct rib_import *known, const struct ad
     before.ttl_ns = next->ttl_ns;
     before.doubted = next->doubted;
     before.unreachable = next->unreachable;
+    /* Classes come and go in each rolling deployment. */
+    before.has_classes = next->has_classes;
+    before.other_classes = next->other_classes;
     bool changed = damping_is_on(&rib->config.damping) && is_wanted(known) &&
                    !rib_advertisement_equal(&before, next);
     struct rib_flaps *flaps = changed ? ensure_flaps(rib, known->session, known->route_id) : NULL;

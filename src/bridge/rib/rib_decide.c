@@ -20,7 +20,8 @@ rib_rank_of(const struct rib *rib, const struct rib_import *import)
         .bridge = span_from(session->bridge, session->bridge_size),
         .link = rib->config.link_names[rib_import_link(import)],
         .session_number = session_id_number(import->session),
-        .route_id = import->route_id,
+        /* Of two parts of a route, that with the older class comes first on each sibling. */
+        .route_id = import->announced_id + (uint64_t)__builtin_ctzll(import->classes),
     };
 }
 
@@ -36,9 +37,7 @@ decide_step(uint32_t step, const struct rib_rank *a, const struct rib_rank *b)
 {
     switch (step) {
     case 1:
-        return (a->freshness == RIB_STALE) == (b->freshness == RIB_STALE)
-                   ? compare(b->preference, a->preference)
-                   : 0;
+        return a->freshness == b->freshness ? compare(b->preference, a->preference) : 0;
     case 2:
         return compare(a->freshness, b->freshness);
     case 3:

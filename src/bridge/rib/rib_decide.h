@@ -2,7 +2,7 @@
 /*
  * rib_decide.h - which of several imports serves a name: a flat, numbered, total order.
  *
- *   1  preference   the higher one, unless only one of the two is stale
+ *   1  preference   the higher one, if both have the same freshness
  *   2  freshness    what is fresh before what came over a damped or doubted link somewhere on its way, and that before what is stale
  *   3  hops         the shorter path
  *   4  cost         the lower one

@@ -45,11 +45,17 @@ is_refused(const struct rib_export *holder, const struct policy_verdict *verdict
 }
 
 static void
-note_rule(const struct rib *rib, struct rib_export *exported, const struct policy_verdict *verdict)
+note_rules(struct rib_export *exported)
 {
-    exported->merge = verdict->merge;
-    exported->rule = verdict->rule;
-    exported->policy_number = rib_policy_number(rib, exported->link);
+    const struct rib_slot *first = rib_first_slot(exported);
+    exported->merge = first->merge;
+    exported->rule = first->rule.index;
+    exported->policy_number = first->rule.policy_number;
+    exported->has_several_rules = false;
+    LIST_EACH (const struct rib_slot, slot, &exported->slots, in_export) {
+        exported->has_several_rules |=
+            !span_equal(slot->rule_id, first->rule_id) && rib_slot_is_reachable(slot);
+    }
 }
 
 /* Keep what is announced. The descriptions in its spec get the exported name. */
@@ -67,9 +73,32 @@ keep_renamed(struct rib *rib, struct kept *kept, const struct advertisement *out
     return kept_set(&rib->kept, kept, &renamed);
 }
 
+/* Store an accepting verdict in the slot. false: no memory, and nothing has changed. */
+static bool
+note_verdict(
+    struct rib *rib, struct rib_slot *slot, uint32_t link, const struct policy_verdict *verdict)
+{
+    if (slot->out.identity == NULL || !rib_kept_equal(&slot->out, &verdict->out)) {
+        struct kept out = { .identity = NULL };
+        if (!keep_renamed(rib, &out, &verdict->out, slot->service)) {
+            return false;
+        }
+        if (slot->exported != NULL) {
+            slot->exported->restrictions +=
+                provider_class_id(kept_attributes(&slot->out)) != provider_class_id(&verdict->out);
+        }
+        kept_drop(&rib->kept, &slot->out);
+        slot->out = out;
+    }
+    slot->merge = verdict->merge;
+    slot->rule = (struct rib_rule){ verdict->rule, rib_policy_number(rib, link) };
+    slot->rule_id = verdict->rule_id;
+    return true;
+}
+
 static struct rib_export *
-export_create(struct rib *rib, uint32_t link, uint64_t route_id,
-    const struct policy_verdict *verdict, const struct rib_service *service)
+export_create(struct rib *rib, uint32_t link, uint64_t route_id, const struct advertisement *out,
+    const struct rib_service *service)
 {
     struct rib_export *exported = mem_take(rib->config.mem, sizeof(*exported));
     if (exported == NULL) {
@@ -77,14 +106,13 @@ export_create(struct rib *rib, uint32_t link, uint64_t route_id,
     }
     const struct function_identity source = identity_view(service->facts.identity);
     exported->source = identity_hold(rib->config.mem, &source);
-    if (exported->source == NULL || !keep_renamed(rib, &exported->out, &verdict->out, service)) {
+    if (exported->source == NULL || !kept_set(&rib->kept, &exported->out, out)) {
         rib_export_destroy(rib, exported);
         return NULL;
     }
     exported->link = (uint16_t)link;
     exported->route_id = route_id;
     exported->since = rib->mono;
-    note_rule(rib, exported, verdict);
     list_init(&exported->slots);
     rib_announce_init(exported);
     list_init(&exported->in_link);
@@ -180,15 +208,16 @@ choose_route_id(const struct rib *rib, uint32_t link, const struct advertisement
 }
 
 static struct rib_export *
-export_add(struct rib *rib, uint32_t link, const struct policy_verdict *verdict,
-    const struct rib_service *service, uint64_t number)
+export_add(struct rib *rib, uint32_t link, const struct rib_slot *slot, uint64_t number)
 {
+    const struct advertisement out = kept_view(&slot->out);
     struct rib_export *gone;
-    uint64_t route_id = choose_route_id(rib, link, &verdict->out, number, &gone);
-    struct rib_export *exported = export_create(rib, link, route_id, verdict, service);
+    uint64_t route_id = choose_route_id(rib, link, &out, number, &gone);
+    struct rib_export *exported = export_create(rib, link, route_id, &out, slot->service);
     if (exported == NULL) {
         return NULL;
     }
+    exported->restrictions = gone == NULL ? 0 : gone->restrictions;
     if (!export_index(rib, exported, gone)) {
         rib_export_destroy(rib, exported);
         return NULL;
@@ -196,28 +225,31 @@ export_add(struct rib *rib, uint32_t link, const struct policy_verdict *verdict,
     return exported;
 }
 
-/*
- * The export's first slot says what is announced, and this is its verdict. A route keeps its number over that, so
- * the far side sees one change.
- */
+/* Announce what the export's slots say now, by the same number. `old` may be freed. */
 static void
-export_rewrite(struct rib *rib, struct rib_export *old, const struct policy_verdict *verdict)
+export_rewrite(struct rib *rib, struct rib_export *old)
 {
-    struct rib_slot *first = CONTAINER_OF(old->slots.next, struct rib_slot, in_export);
-    note_rule(rib, old, verdict);
-    if (rib_kept_equal(&old->out, &verdict->out) &&
-        span_equal(identity_name(old->source), identity_name(first->service->facts.identity))) {
-        return;
+    const struct rib_service *first = rib_first_slot(old)->service;
+    struct rib_export *exported = NULL;
+    struct advertisement out;
+    struct arena scratch;
+    note_rules(old);
+    arena_init(&scratch, rib->config.mem);
+    if (rib_list_classes(old, &scratch, &out) &&
+        !(rib_kept_equal(&old->out, &out) &&
+            span_equal(identity_name(old->source), identity_name(first->facts.identity)))) {
+        exported = export_create(rib, old->link, old->route_id, &out, first);
     }
-    struct rib_export *exported =
-        export_create(rib, old->link, old->route_id, verdict, first->service);
+    arena_destroy(&scratch);
     if (exported == NULL) {
-        return; /* What was said before stays on show until there is memory again. */
+        return; /* Nothing has changed; or there is no memory, and the last announcement stays. */
     }
     LIST_EACH (struct rib_slot, slot, &old->slots, in_export) {
         slot->exported = exported;
         list_move(&exported->slots, &slot->in_export);
     }
+    exported->restrictions = old->restrictions;
+    note_rules(exported);
     /* The partner stores answers by the old terms until it hears of the change, so that cannot wait. */
     bool is_urgent = kept_attributes(&old->out)->cache.is_allowed;
     export_replace(rib, old, exported);
@@ -287,8 +319,7 @@ leads_before(const struct rib_service *service, const struct rib_service *other)
 }
 
 static void
-join_export(struct rib *rib, struct rib_export *exported, struct rib_slot *slot,
-    const struct policy_verdict *verdict)
+join_export(struct rib *rib, struct rib_export *exported, struct rib_slot *slot)
 {
     struct list *before = &exported->slots;
     while (before->prev != &exported->slots &&
@@ -296,12 +327,9 @@ join_export(struct rib *rib, struct rib_export *exported, struct rib_slot *slot,
                slot->service, CONTAINER_OF(before->prev, struct rib_slot, in_export)->service)) {
         before = before->prev;
     }
-    bool leads = before->prev == &exported->slots;
     slot->exported = exported;
     list_push(before, &slot->in_export);
-    if (leads) {
-        export_rewrite(rib, exported, verdict);
-    }
+    export_rewrite(rib, exported);
 }
 
 /* Policy accepts the slot's service: join its export, or set slot->reason. */
@@ -332,8 +360,10 @@ settle_slot(
     const struct rib_export_key key = { .out = &verdict->out };
     struct rib_export *exported =
         holder == NULL ? NULL : map_find(&rib->links[link].exports, hash, &key);
-    if (exported == NULL) {
-        exported = export_add(rib, link, verdict, slot->service, number);
+    if (!note_verdict(rib, slot, link, verdict)) {
+        exported = NULL;
+    } else if (exported == NULL) {
+        exported = export_add(rib, link, slot, number);
     }
     if (exported == NULL) {
         slot->reason = PRUNE_LIMIT_EXCEEDED;
@@ -342,7 +372,7 @@ settle_slot(
     if (list_empty(&exported->slots)) {
         rib_announce_change(rib, exported);
     }
-    join_export(rib, exported, slot, verdict);
+    join_export(rib, exported, slot);
 }
 
 /* What came over a link is for links that pass such things on, and did not come from there. */
@@ -350,17 +380,27 @@ static bool
 is_outside(const struct rib *rib, const struct rib_service *service, uint32_t link)
 {
     const struct advertisement *facts = kept_attributes(&service->facts);
+    if (service->route > 0 && !rib_policy_selects_transit(rib->links[link].policy)) {
+        return true;
+    }
     return facts->path.count > 1 && (!policy_settings(rib->links[link].policy)->passes_through ||
                                         !rib_path_may_enter(&facts->path, facts->hops_left,
                                             rib->config.link_federations[link]));
 }
 
-/* A stand-in concerns only the links whose partners may have stored its answers. */
+/*
+ * A stand-in concerns only the links whose partners may have stored its answers. A next-best route
+ * concerns only those that accept it and no better one.
+ */
 static bool
-is_needless(const struct rib_service *service, const struct policy_verdict *verdict)
+is_needless(struct rib *rib, const struct rib_service *service, uint32_t link,
+    const struct policy_verdict *verdict)
 {
-    return rib_is_stand_in(service) &&
-           (verdict->action != POLICY_ACCEPT || !verdict->out.cache.is_allowed);
+    if (verdict->action != POLICY_ACCEPT) {
+        return rib_is_stand_in(service) || service->route > 0;
+    }
+    return rib_is_stand_in(service) ? !verdict->out.cache.is_allowed
+                                    : rib_is_outranked(rib, service, link, &verdict->out);
 }
 
 /* A reject of one service, which holds for all links with that policy. */
@@ -385,7 +425,7 @@ place_service(
         shared->reason = rib_judge(rib, link, POLICY_EXPORT, &facts, &shared->verdict);
         shared->policy = verdict->action == POLICY_ACCEPT ? NULL : port->policy;
     }
-    if (is_needless(service, verdict)) {
+    if (is_needless(rib, service, link, verdict)) {
         return;
     }
     rib_count_export_verdict(rib, link, &facts, verdict);
@@ -429,13 +469,14 @@ place_all_again(struct rib *rib, uint32_t link, struct list *slots)
 
 /* What the verdict makes of a service is still this export, if perhaps with other tags or costs. */
 static bool
-keeps_export(const struct rib *rib, const struct rib_export *exported,
+keeps_export(struct rib *rib, const struct rib_export *exported,
     const struct policy_verdict *verdict, const struct rib_service *service)
 {
     return verdict->action == POLICY_ACCEPT && fits_link(verdict) &&
            rib_kept_is_one(&exported->out, &verdict->out) &&
            is_one_service(exported, verdict, service) &&
-           !rib_twins_withhold(rib, exported->link, service) && !is_needless(service, verdict);
+           !rib_twins_withhold(rib, exported->link, service) &&
+           !is_needless(rib, service, exported->link, verdict);
 }
 
 /* Those who were denied this name are judged again, in the order they came. */
@@ -508,10 +549,10 @@ hand_over(struct rib *rib, struct rib_export *exported, struct list *lost)
         struct policy_verdict verdict;
         const struct advertisement facts = kept_view(&heir->service->facts);
         (void)rib_judge(rib, link, POLICY_EXPORT, &facts, &verdict);
-        if (keeps_export(rib, exported, &verdict, heir->service)) {
+        if (keeps_export(rib, exported, &verdict, heir->service) &&
+            note_verdict(rib, heir, link, &verdict)) {
             rib_count_export_verdict(rib, link, &facts, &verdict);
-            heir->rule_id = verdict.rule_id;
-            export_rewrite(rib, exported, &verdict);
+            export_rewrite(rib, exported);
             rib_service_judged(rib, link, heir->service);
             return true;
         }
@@ -535,7 +576,13 @@ remove_service(struct rib *rib, const struct rib_service *service, uint32_t link
     struct list lost;
     list_init(&lost);
     rib_slot_free(rib, link, slot);
-    if (was_first && !hand_over(rib, exported, &lost)) {
+    if (exported == NULL) {
+        return;
+    }
+    exported->restrictions += reason == PRUNE_POLICY_REJECTED;
+    if (!was_first) {
+        export_rewrite(rib, exported);
+    } else if (!hand_over(rib, exported, &lost)) {
         withdraw(rib, exported, reason, renamed_to);
     }
     place_all_again(rib, link, &lost);
@@ -590,6 +637,24 @@ share_reject(struct rib *rib, const struct rib_service *service, uint32_t link,
     return next - link - 1;
 }
 
+static bool
+is_placed(const struct rib *rib, const struct rib_service *service, uint32_t link)
+{
+    return rib_flag_get(&rib->links[link], RIB_DENIED, service) ||
+           rib_slot_find(rib, link, service) != NULL;
+}
+
+/* Place the next-best routes before a service in transit leaves, so that its export stays up. */
+static void
+place_successors(struct rib *rib, const struct rib_service *service, uint32_t link)
+{
+    LIST_EACH (struct rib_service, other, &service->offer->transit, in_offer) {
+        if (!is_placed(rib, other, link)) {
+            place_again(rib, other, link);
+        }
+    }
+}
+
 uint32_t
 rib_rejudge_service(struct rib *rib, struct rib_service *service, uint32_t link)
 {
@@ -598,21 +663,23 @@ rib_rejudge_service(struct rib *rib, struct rib_service *service, uint32_t link)
     struct policy_verdict verdict;
     const struct advertisement facts = kept_view(&service->facts);
     enum prune_reason reason = rib_judge(rib, link, POLICY_EXPORT, &facts, &verdict);
-    bool stays = slot == NULL ? stays_denied(rib, service, link, &verdict, reason)
-                              : exported != NULL && keeps_export(rib, exported, &verdict, service);
+    bool stays = slot == NULL
+                     ? stays_denied(rib, service, link, &verdict, reason)
+                     : exported != NULL && keeps_export(rib, exported, &verdict, service) &&
+                           note_verdict(rib, slot, link, &verdict);
     if (!stays) {
         uint8_t room[NAME_SIZE_MAX];
-        remove_service(
-            rib, service, link, PRUNE_POLICY_REJECTED, new_name(exported, &verdict, room));
+        const struct span renamed_to = new_name(exported, &verdict, room);
+        if (exported != NULL && service->offer != NULL) {
+            place_successors(rib, service, link);
+        }
+        remove_service(rib, service, link, PRUNE_POLICY_REJECTED, renamed_to);
         place_again(rib, service, link);
         return 1;
     }
     rib_count_export_verdict(rib, link, &facts, &verdict);
     if (exported != NULL) {
-        slot->rule_id = verdict.rule_id;
-        if (exported->slots.next == &slot->in_export) {
-            export_rewrite(rib, exported, &verdict);
-        }
+        export_rewrite(rib, exported);
     }
     uint32_t shared = exported == NULL ? share_reject(rib, service, link, &verdict) : 0;
     rib_service_judged(rib, link, service);
@@ -653,35 +720,71 @@ service_create(struct rib *rib, const struct advertisement *from, uint64_t hash)
         service_free(rib, service);
         return NULL;
     }
+    list_init(&service->in_offer);
     rib->counts.services++;
     return service;
 }
 
 struct rib_service *
-rib_service_hold(
-    struct rib *rib, const struct advertisement *facts, const struct rib_import *import)
+rib_service_ensure(struct rib *rib, const struct advertisement *facts)
 {
     uint64_t hash = rib_hash_service(rib, facts);
     map_prefetch(&rib->names, rib_hash_name(rib, facts->identity.name));
     struct rib_service *service = map_find(&rib->services, hash, facts);
-    bool is_new = service == NULL;
-    if (is_new) {
-        service = service_create(rib, facts, hash);
-    }
+    service = service != NULL ? service : service_create(rib, facts, hash);
     if (service == NULL) {
         rib_note_dropped(rib, RIB_LINKS_MAX, facts->identity.name);
-        return NULL;
     }
-    service->import = import;
-    service->providers++;
-    if (is_new && import == NULL && !rib_is_stand_in(service)) {
+    return service;
+}
+
+struct rib_service *
+rib_service_hold(struct rib *rib, const struct advertisement *facts)
+{
+    struct rib_service *service = rib_service_ensure(rib, facts);
+    if (service == NULL || service->providers++ > 0) {
+        return service;
+    }
+    if (!rib_is_stand_in(service)) {
         rib_twins_add(service);
     }
     struct shared_verdict shared = { .policy = NULL };
-    for (uint32_t link = 0; is_new && link < rib->config.link_count; link++) {
+    for (uint32_t link = 0; link < rib->config.link_count; link++) {
         place_service(rib, service, link, &shared);
     }
     return service;
+}
+
+void
+rib_service_review(struct rib *rib, struct rib_service *service)
+{
+    const struct advertisement facts = kept_view(&service->facts);
+    struct shared_verdict shared = { .policy = NULL };
+    for (uint32_t link = 0; link < rib->config.link_count; link++) {
+        struct policy_verdict verdict;
+        if (!is_placed(rib, service, link)) {
+            place_service(rib, service, link, &shared);
+            rib_service_judged(rib, link, service);
+        } else if (rib->selects_transit) {
+            (void)rib_judge(rib, link, POLICY_EXPORT, &facts, &verdict);
+            if (is_needless(rib, service, link, &verdict)) {
+                remove_service(rib, service, link, PRUNE_WITHDRAWN, SPAN_NONE);
+            }
+        }
+    }
+}
+
+void
+rib_service_lead(struct rib *rib, const struct rib_service *service)
+{
+    for (uint32_t link = 0; link < rib->config.link_count; link++) {
+        struct rib_slot *slot = rib_slot_find(rib, link, service);
+        if (slot != NULL && slot->exported != NULL && slot != rib_first_slot(slot->exported) &&
+            rib_first_slot(slot->exported)->service->offer == service->offer) {
+            list_move(slot->exported->slots.next, &slot->in_export);
+            export_rewrite(rib, slot->exported);
+        }
+    }
 }
 
 void
@@ -721,54 +824,6 @@ rib_link_export(const struct rib *rib, uint32_t link, uint64_t route_id)
 {
     const struct rib_export *exported = find_route(rib, link, route_id);
     return exported == NULL || rib_export_withdrawn(exported) ? NULL : exported;
-}
-
-bool
-rib_export_includes(const struct rib *rib, const struct rib_export *exported,
-    const struct function_endpoint *endpoint)
-{
-    const struct rib_service *service = rib_service_of(rib, endpoint);
-    return service != NULL && rib_service_export(rib, exported->link, service) == exported;
-}
-
-static const struct rib_export *
-exported_as(
-    const struct rib *rib, uint32_t link, const struct rib_service *service, struct span name)
-{
-    const struct rib_export *exported =
-        service == NULL ? NULL : rib_service_export(rib, link, service);
-    return exported != NULL && span_equal(identity_name(exported->out.identity), name) ? exported
-                                                                                       : NULL;
-}
-
-const struct rib_export *
-rib_export_named(const struct rib *rib, uint32_t link, struct span source, struct span name)
-{
-    const struct rib_name *known = rib_name_find(rib, source);
-    const struct rib_export *found = NULL;
-    if (known == NULL) {
-        return NULL;
-    }
-    for (const struct rib_service *service = known->services; service != NULL && found == NULL;
-         service = service->next_of_name) {
-        found = exported_as(rib, link, service, name);
-    }
-    LIST_EACH (struct rib_offer, offer, &known->offers, in_name) {
-        found = found != NULL ? found : exported_as(rib, link, offer->transit, name);
-    }
-    return found;
-}
-
-bool
-rib_is_exported(const struct rib *rib, const struct function_endpoint *endpoint)
-{
-    const struct rib_service *service = rib_service_of(rib, endpoint);
-    for (uint32_t link = 0; service != NULL && link < rib->config.link_count; link++) {
-        if (rib_service_export(rib, link, service) != NULL) {
-            return true;
-        }
-    }
-    return false;
 }
 
 void

@@ -3,7 +3,6 @@
 #include "bridge/rib/rib_path.h"
 #include "bridge/rib/rib_state.h"
 #include "core/limits.h"
-#include "core/wire/built_in.h"
 
 /* It is in the table of its session. */
 static void
@@ -35,33 +34,10 @@ import_leave(struct rib *rib, struct rib_import *import)
 static void
 import_destroy(struct rib *rib, struct rib_import *import)
 {
+    rib_parts_destroy(rib, import);
     kept_drop(&rib->kept, &import->in);
     kept_drop(&rib->kept, &import->out);
     mem_give(rib->config.mem, import, sizeof(*import));
-}
-
-/* Whether everybody in the cluster can read its tags when ours is among them. */
-static bool
-has_room_for_origin(const struct advertisement *out)
-{
-    size_t tag_size = SPAN(ADVERTISEMENT_TAG_ORIGIN).size + out->origin.size;
-    return out->tags.count < LIST_COUNT_MAX && tag_size <= NAME_SIZE_MAX;
-}
-
-/* What policy lets in must be of use in the cluster; otherwise it becomes a reject, and this its reason. */
-static enum prune_reason
-judge_accepted(struct policy_verdict *verdict)
-{
-    if (built_in_is(verdict->out.identity.name)) {
-        verdict->action = POLICY_REJECT;
-        verdict->reason = SPAN("every node answers this command by itself");
-        return PRUNE_FUNCTION_ID_CONFLICT;
-    }
-    if (!has_room_for_origin(&verdict->out)) {
-        verdict->action = POLICY_REJECT;
-        verdict->reason = SPAN("with the tag of its origin it is too large for a cluster");
-    }
-    return PRUNE_LIMIT_EXCEEDED;
 }
 
 static bool
@@ -91,53 +67,38 @@ is_refused_anyway(
     return !rib_path_ends_with(path, far) || !span_equal(path->items[0], in->origin);
 }
 
-/* Longer names, ids or tags came than the link's policy takes. */
-static bool
-is_too_long(const struct rib *rib, uint32_t link, const struct advertisement *in)
-{
-    uint64_t max = policy_settings(rib->links[link].policy)->import_limits.name_size;
-    bool fits = max == 0 || (in->identity.name.size <= max && in->identity.function_id.size <= max);
-    for (uint32_t i = 0; fits && i < in->tags.count; i++) {
-        fits = max == 0 || in->tags.items[i].size <= max;
-    }
-    return !fits;
-}
-
 bool
 rib_import_is_for_rules(const struct rib *rib, const struct rib_import *import)
 {
     enum prune_reason reason;
     const struct advertisement in = rib_import_in(import);
     return !import->blocked && !is_refused_anyway(rib, rib_import_link(import), &in, &reason) &&
-           !is_too_long(rib, rib_import_link(import), &in);
+           !rib_is_too_long(rib, rib_import_link(import), &in);
 }
 
 static enum prune_reason
-judge(struct rib *rib, uint32_t session, const struct link_route *route,
-    struct policy_verdict *verdict)
+judge(
+    struct rib *rib, uint32_t session, const struct link_route *route, struct rib_verdict *verdict)
 {
     const struct advertisement *in = &route->advertisement;
     uint32_t link = session_id_link(session);
     enum prune_reason reason;
-    *verdict = (struct policy_verdict){ .rule = POLICY_NO_RULE };
+    *verdict = (struct rib_verdict){ .of.rule = POLICY_NO_RULE };
     if (is_refused_anyway(rib, link, in, &reason)) {
-        verdict->reason =
+        verdict->of.reason =
             reason == PRUNE_OPERATOR ? SPAN("its path has a blocked partner") : SPAN_NONE;
         return reason;
     }
-    if (is_too_long(rib, link, in)) {
-        verdict->reason =
+    if (rib_is_too_long(rib, link, in)) {
+        verdict->of.reason =
             SPAN("its name, its id or a tag is longer than import.limits.name allows");
         return PRUNE_LIMIT_EXCEEDED;
     }
-    reason = rib_judge(rib, link, POLICY_IMPORT, in, verdict);
-    rib_count_import_verdict(rib, session, route, verdict);
-    if (verdict->action == POLICY_ACCEPT) {
-        reason = judge_accepted(verdict);
-    }
-    if (verdict->action == POLICY_ACCEPT &&
-        rib_holds_back(rib, session, route->route_id, &verdict->reason)) {
-        verdict->action = POLICY_REJECT;
+    reason = rib_judge_route(rib, link, in, verdict);
+    rib_count_import_verdict(rib, session, route, &verdict->of);
+    if (verdict->of.action == POLICY_ACCEPT &&
+        rib_holds_back(rib, session, route->route_id, &verdict->of.reason)) {
+        verdict->of.action = POLICY_REJECT;
         return PRUNE_DAMPED;
     }
     return reason;
@@ -149,37 +110,26 @@ needs_slot(struct rib *rib, uint32_t session, const struct advertisement *in)
 {
     uint32_t link = session_id_link(session);
     enum prune_reason reason;
-    struct policy_verdict verdict;
-    if (is_refused_anyway(rib, link, in, &reason) || is_too_long(rib, link, in)) {
+    struct rib_verdict verdict;
+    if (is_refused_anyway(rib, link, in, &reason) || rib_is_too_long(rib, link, in)) {
         return false;
     }
-    (void)rib_judge(rib, link, POLICY_IMPORT, in, &verdict);
-    return verdict.action == POLICY_ACCEPT;
-}
-
-static void
-note_verdict(const struct rib *rib, struct rib_import *import, const struct policy_verdict *verdict)
-{
-    import->rule = verdict->rule;
-    import->retries = verdict->action == POLICY_ACCEPT ? (uint8_t)verdict->retries : 0;
-    import->weight = (uint16_t)verdict->weight;
-    import->asked = verdict->rule_id.size > 0;
-    import->rule_reason = verdict->reason;
-    import->policy_number = rib_policy_number(rib, rib_import_link(import));
+    (void)rib_judge_route(rib, link, in, &verdict);
+    return verdict.of.action == POLICY_ACCEPT;
 }
 
 /* In no table yet. */
 static struct rib_import *
 import_create(struct rib *rib, uint32_t session, const struct link_route *route,
-    const struct policy_verdict *verdict)
+    const struct rib_verdict *verdict)
 {
     struct rib_import *import = mem_take(rib->config.mem, sizeof(*import));
     if (import == NULL) {
         return NULL;
     }
     bool kept = kept_set(&rib->kept, &import->in, &route->advertisement);
-    if (kept && verdict->action == POLICY_ACCEPT) {
-        kept = kept_set(&rib->kept, &import->out, &verdict->out);
+    if (kept && verdict->of.action == POLICY_ACCEPT) {
+        kept = kept_set(&rib->kept, &import->out, &verdict->of.out);
     }
     if (!kept) {
         import_destroy(rib, import);
@@ -187,13 +137,17 @@ import_create(struct rib *rib, uint32_t session, const struct link_route *route,
     }
     import->in_size = rib_limit_size(&route->advertisement);
     import->session = (uint16_t)session;
-    import->route_id = route->route_id;
+    import->route_id = import->announced_id = route->route_id;
     import->digest = route->digest;
     import->epoch = rib_session_at(rib, session)->hearing.epoch;
     import->since = rib->mono;
-    note_verdict(rib, import, verdict);
     list_init(&import->in_offer);
     list_init(&import->in_session);
+    if (verdict->of.action == POLICY_ACCEPT && !rib_parts_create(rib, import, verdict)) {
+        import_destroy(rib, import);
+        return NULL;
+    }
+    rib_parts_note(rib, import, verdict);
     return import;
 }
 
@@ -223,6 +177,7 @@ become_candidate(struct rib *rib, struct rib_import *import)
     struct rib_offer *offer = rib_offer_ensure(rib, &out);
     if (offer == NULL) {
         rib_note_dropped(rib, rib_import_link(import), out.identity.name);
+        rib_parts_destroy(rib, import);
         reject(rib, import, PRUNE_LIMIT_EXCEEDED);
         return;
     }
@@ -231,6 +186,7 @@ become_candidate(struct rib *rib, struct rib_import *import)
     rib_limit_note_state(rib, import, true);
     rib_session_at(rib, import->session)->reporting.changes++;
     rib_offer_add(rib, offer, import);
+    rib_parts_offer(rib, import);
 }
 
 static void
@@ -256,22 +212,12 @@ retire(struct rib *rib, struct rib_import *import)
     case RIB_IMPORT_CANDIDATE:
         break;
     }
-    struct rib_offer *offer = import->offer;
-    offer->last_session = import->session;
     rib_session_at(rib, import->session)->reporting.changes++;
-    list_remove(&import->in_offer);
-    if (offer->made == import) {
-        /* The cluster still sees it; only the port can change that. */
-        offer->made = NULL;
-    }
-    if (offer->chosen == import) {
-        rib_offer_decide(rib, offer);
-    } else {
-        rib_offer_show(rib, offer);
-    }
+    rib_parts_retire(rib, import);
+    rib_offer_remove(rib, import);
 }
 
-/* Whether only the lifetime and the health of the route differ. */
+/* Whether only the lifetime, the health and the further classes of the route differ. */
 static bool
 is_same_function(const struct kept *before, const struct kept *after)
 {
@@ -279,6 +225,8 @@ is_same_function(const struct kept *before, const struct kept *after)
     view.ttl_ns = kept_attributes(after)->ttl_ns;
     view.doubted = kept_attributes(after)->doubted;
     view.unreachable = kept_attributes(after)->unreachable;
+    view.has_classes = kept_attributes(after)->has_classes;
+    view.other_classes = kept_attributes(after)->other_classes;
     view.spec = kept_view(after).spec; /* it may follow its digest */
     return rib_kept_equal(after, &view);
 }
@@ -304,7 +252,25 @@ notify_cache(const struct rib *rib, const struct rib_import *import, enum rib_im
     }
 }
 
-/* Tell the owner of stored answers that `next` takes the place of `known`. */
+static void
+notify_parts(const struct rib *rib, const struct rib_import *import, enum rib_import_change change)
+{
+    for (const struct rib_import *part = import; part != NULL; part = part->next_part) {
+        notify_cache(rib, part, change);
+    }
+}
+
+/* Whether a policy, and no new announcement, has changed the classes of a part. */
+static bool
+is_reclassified(const struct rib_import *known, const struct rib_import *next)
+{
+    return kept_attributes(&known->in) == kept_attributes(&next->in) &&
+           (known->classes != next->classes ||
+               !span_equal(kept_attributes(&known->out)->other_classes,
+                   kept_attributes(&next->out)->other_classes));
+}
+
+/* Tell the owner of stored answers that the parts of `next` take the place of the part `known`. */
 static void
 notify_replacement(
     const struct rib *rib, const struct rib_import *known, const struct rib_import *next)
@@ -312,8 +278,11 @@ notify_replacement(
     if (!is_cached(rib, known)) {
         return;
     }
-    if (next->out.identity == NULL || known->state != RIB_IMPORT_CANDIDATE ||
-        !rib_imports_match(known, next)) {
+    while (next != NULL && next->route_id != known->route_id) {
+        next = next->next_part;
+    }
+    if (next == NULL || next->out.identity == NULL || known->state != RIB_IMPORT_CANDIDATE ||
+        !rib_imports_match(known, next) || is_reclassified(known, next)) {
         notify_cache(rib, known, RIB_IMPORT_ENDS);
         return;
     }
@@ -328,7 +297,7 @@ static void
 forget_import(struct rib *rib, struct rib_import *import, enum rib_import_change change)
 {
     uint64_t hash = rib_hash_number(rib, import->route_id);
-    notify_cache(rib, import, change);
+    notify_parts(rib, import, change);
     retire(rib, import);
     rib_mark_judged(rib, import);
     map_remove(&rib_session_at(rib, import->session)->imports, hash, &import->route_id);
@@ -339,10 +308,10 @@ forget_import(struct rib *rib, struct rib_import *import, enum rib_import_change
 
 /* Where its verdict puts it. */
 static void
-settle_import(struct rib *rib, struct rib_import *import, const struct policy_verdict *verdict,
+settle_import(struct rib *rib, struct rib_import *import, const struct rib_verdict *verdict,
     enum prune_reason reason)
 {
-    if (verdict->action == POLICY_ACCEPT) {
+    if (verdict->of.action == POLICY_ACCEPT) {
         become_candidate(rib, import);
     } else {
         reject(rib, import, reason);
@@ -365,7 +334,9 @@ block(struct rib *rib, struct rib_import *import, enum policy_limit_kind kind)
 static void
 replace_import(struct rib *rib, struct rib_import *known, struct rib_import *import)
 {
-    notify_replacement(rib, known, import);
+    for (const struct rib_import *part = known; part != NULL; part = part->next_part) {
+        notify_replacement(rib, part, import);
+    }
     import->judged = known->judged;
     import->compared = known->compared;
     if (known->state == RIB_IMPORT_CANDIDATE) {
@@ -447,11 +418,21 @@ serve_blocked(struct rib *rib, uint32_t session)
 void
 rib_choose_again(struct rib *rib, struct rib_import *import)
 {
-    if (import->state == RIB_IMPORT_CANDIDATE && rib_has_choice(import->offer)) {
-        rib_offer_decide(rib, import->offer);
-    } else if (import->state == RIB_IMPORT_CANDIDATE) {
-        rib_offer_show(rib, import->offer);
+    for (; import != NULL && import->state == RIB_IMPORT_CANDIDATE; import = import->next_part) {
+        (rib_has_choice(import->offer) ? rib_offer_decide : rib_offer_show)(rib, import->offer);
     }
+}
+
+/* Note the end of the import's name, unless some class keeps it. */
+static void
+note_renamed(struct rib *rib, const struct rib_import *import, const struct rib_verdict *verdict)
+{
+    while (import->out.identity != NULL && verdict->of.action == POLICY_ACCEPT &&
+           verdict->next != NULL &&
+           !span_equal(verdict->of.out.identity.name, identity_name(import->out.identity))) {
+        verdict = verdict->next;
+    }
+    rib_note_renamed(rib, import, &verdict->of);
 }
 
 /* It was announced again as it is known. */
@@ -460,7 +441,9 @@ confirm(struct rib *rib, struct rib_import *import)
 {
     struct rib_hearing *hearing = &rib_session_at(rib, import->session)->hearing;
     if (import->epoch != hearing->epoch) {
-        import->epoch = hearing->epoch;
+        for (struct rib_import *part = import; part != NULL; part = part->next_part) {
+            part->epoch = hearing->epoch;
+        }
         hearing->confirmed++;
         /* It was stale when it was chosen or not, also if it is none now because a sweep is on its way to it. */
         rib_choose_again(rib, import);
@@ -471,7 +454,7 @@ confirm(struct rib *rib, struct rib_import *import)
 static const struct rib_import *
 learn(struct rib *rib, uint32_t session, const struct link_route *route, struct rib_import *known)
 {
-    struct policy_verdict verdict = { .rule = POLICY_NO_RULE };
+    struct rib_verdict verdict = { .of.rule = POLICY_NO_RULE };
     enum prune_reason reason = PRUNE_LIMIT_EXCEEDED;
     enum policy_limit_kind kind;
     bool fits = rib_limit_has_room(rib, session, route, known, &kind) ||
@@ -483,11 +466,11 @@ learn(struct rib *rib, uint32_t session, const struct link_route *route, struct 
     bool has_memory = (known != NULL && size <= known->in_size) ||
                       rib_limit_has_memory(rib, session_id_link(session), size);
     struct rib_import *import = has_memory ? import_create(rib, session, route, &verdict) : NULL;
-    if (known != NULL && (import == NULL || verdict.action != POLICY_ACCEPT)) {
+    if (known != NULL && (import == NULL || verdict.of.action != POLICY_ACCEPT)) {
         rib_note_pruned(rib, known, import == NULL ? PRUNE_LIMIT_EXCEEDED : reason);
     }
     if (import != NULL && known != NULL) {
-        rib_note_renamed(rib, known, &verdict);
+        note_renamed(rib, known, &verdict);
         replace_import(rib, known, import);
     } else if (import != NULL) {
         import->judged = rib_link_of(rib, session)->stamp;
@@ -561,14 +544,15 @@ rib_learn(struct rib *rib, uint32_t session, const struct link_route *route)
 /* Its verdict is what it was: accepted with the same outcome, or rejected for the same reason. */
 static bool
 verdict_stays(const struct rib *rib, const struct rib_import *import,
-    const struct policy_verdict *verdict, enum prune_reason reason)
+    const struct rib_verdict *verdict, enum prune_reason reason)
 {
     switch (import->state) {
     case RIB_IMPORT_REJECTED:
-        return verdict->action != POLICY_ACCEPT && !import->blocked && import->reason == reason &&
-               span_equal(rib_import_rule_id(rib, import), verdict->rule_id);
+        return verdict->of.action != POLICY_ACCEPT && !import->blocked &&
+               import->reason == reason &&
+               span_equal(rib_import_rule_id(rib, import), verdict->of.rule_id);
     case RIB_IMPORT_CANDIDATE:
-        return verdict->action == POLICY_ACCEPT && rib_kept_equal(&import->out, &verdict->out);
+        return verdict->of.action == POLICY_ACCEPT && rib_parts_stay(rib, import, verdict);
     }
     return false;
 }
@@ -577,8 +561,9 @@ static void
 block_known(struct rib *rib, struct rib_import *import, enum policy_limit_kind kind)
 {
     rib_note_pruned(rib, import, PRUNE_LIMIT_EXCEEDED);
+    notify_parts(rib, import->next_part, RIB_IMPORT_ENDS);
     retire(rib, import);
-    note_verdict(rib, import, &(struct policy_verdict){ .rule = POLICY_NO_RULE });
+    rib_parts_note(rib, import, &(struct rib_verdict){ .of.rule = POLICY_NO_RULE });
     block(rib, import, kind);
 }
 
@@ -596,12 +581,24 @@ block_twins(
     }
 }
 
+/* The import keeps its verdict, but the new policy may see overlap or transit in another way. */
+static void
+follow_policy(struct rib *rib, const struct rib_import *import)
+{
+    for (; import != NULL && import->state == RIB_IMPORT_CANDIDATE; import = import->next_part) {
+        notify_cache(rib, import, RIB_IMPORT_REJUDGED);
+        if (import->offer->decided != rib->decision) {
+            rib_offer_decide(rib, import->offer); /* once, however many candidates it has */
+        }
+    }
+}
+
 void
 rib_rejudge_import(struct rib *rib, struct rib_import *import)
 {
     uint32_t session = import->session;
     const struct link_route route = route_of(import);
-    struct policy_verdict verdict;
+    struct rib_verdict verdict;
     enum policy_limit_kind kind;
     bool has_slot = import->state == RIB_IMPORT_CANDIDATE;
     bool is_full = has_slot ? rib_limit_is_exceeded(rib, session_id_link(session), &kind)
@@ -620,37 +617,30 @@ rib_rejudge_import(struct rib *rib, struct rib_import *import)
     }
     enum prune_reason reason = judge(rib, session, &route, &verdict);
     if (verdict_stays(rib, import, &verdict, reason)) {
-        note_verdict(rib, import, &verdict);
+        rib_parts_note(rib, import, &verdict);
         rib_mark_judged(rib, import);
-        if (import->state == RIB_IMPORT_CANDIDATE) {
-            notify_cache(rib, import, RIB_IMPORT_REJUDGED);
-        }
-        bool undecided =
-            import->state == RIB_IMPORT_CANDIDATE && import->offer->decided != rib->decision;
-        if (undecided) {
-            /* The policy may see overlap or transit in another way. Once an offer, however many candidates it has. */
-            rib_offer_decide(rib, import->offer);
-        }
+        follow_policy(rib, import);
         return;
     }
-    if (verdict.action != POLICY_ACCEPT) {
+    if (verdict.of.action != POLICY_ACCEPT) {
         rib_note_pruned(rib, import, reason);
     }
     struct rib_import *again = import_create(rib, session, &route, &verdict);
     if (again != NULL) {
         again->epoch = import->epoch; /* nobody has announced it */
-        rib_note_renamed(rib, import, &verdict);
+        note_renamed(rib, import, &verdict);
         replace_import(rib, import, again);
         settle_import(rib, again, &verdict, reason);
     } else {
         again = import;
         rib_note_dropped(rib, session_id_link(session), identity_name(import->in.identity));
-        if (verdict.action == POLICY_ACCEPT) {
+        if (verdict.of.action == POLICY_ACCEPT) {
             rib_note_pruned(rib, import, PRUNE_LIMIT_EXCEEDED);
         }
+        notify_parts(rib, import->next_part, RIB_IMPORT_ENDS);
         retire(rib, import);
-        verdict = (struct policy_verdict){ .rule = POLICY_NO_RULE };
-        note_verdict(rib, import, &verdict);
+        verdict = (struct rib_verdict){ .of.rule = POLICY_NO_RULE };
+        rib_parts_note(rib, import, &verdict);
         reject(rib, import, PRUNE_LIMIT_EXCEEDED);
     }
     rib_mark_judged(rib, again);
@@ -663,8 +653,12 @@ void
 rib_drop_import(struct rib *rib, struct rib_import *import, enum prune_reason reason)
 {
     rib_note_pruned(rib, import, reason);
-    if (import->state == RIB_IMPORT_CANDIDATE && !rib_has_choice(import->offer)) {
-        import->offer->lost_to_outage =
+    /* The mark counts only once the offer has no candidate left, so the last one decides. */
+    for (const struct rib_import *part = import;
+         part != NULL && part->state == RIB_IMPORT_CANDIDATE &&
+         (import->next_part != NULL || !rib_has_choice(import->offer));
+         part = part->next_part) {
+        part->offer->lost_to_outage =
             reason == PRUNE_LINK_DOWN || reason == PRUNE_STALE_TIMEOUT ||
             reason == PRUNE_OPERATOR ||
             (reason == PRUNE_WITHDRAWN && kept_attributes(&import->in)->path.count > 1);

@@ -23,7 +23,9 @@ cost_of(size_t in_size, enum policy_limit_kind kind)
 uint32_t
 rib_limit_size(const struct advertisement *in)
 {
-    return (uint32_t)(sizeof(struct rib_import) + advertisement_size(in));
+    /* Each class can become a part of the import, and a service in transit. */
+    return (
+        uint32_t)(provider_classes_count(in) * sizeof(struct rib_import) + advertisement_size(in));
 }
 
 /* All bridges give a function the same route id, but a faulty one may give that id to another function. */

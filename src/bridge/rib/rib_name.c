@@ -94,7 +94,8 @@ rib_advertisement_equal(const struct advertisement *a, const struct advertisemen
            a->doubted == b->doubted && a->unreachable == b->unreachable &&
            a->uncompressed == b->uncompressed && a->ttl_ns == b->ttl_ns &&
            a->timeout_ms == b->timeout_ms && span_equal(a->spec_digest, b->spec_digest) &&
-           (a->spec.size > 0) == (b->spec.size > 0) && cache_terms_equal(&a->cache, &b->cache);
+           (a->spec.size > 0) == (b->spec.size > 0) && cache_terms_equal(&a->cache, &b->cache) &&
+           a->has_classes == b->has_classes && span_equal(a->other_classes, b->other_classes);
 }
 
 bool
@@ -124,6 +125,7 @@ rib_facts_of_provider(const struct rib *rib, const struct function_endpoint *end
         .path = { .items = &rib->config.federation, .count = 1 },
         .hops_left = ADVERTISEMENT_HOPS_DEFAULT,
         .preference = ADVERTISEMENT_PREFERENCE_DEFAULT,
+        .has_classes = true,
         .ttl_ns = endpoint->ttl_ns,
         .spec_digest =
             function_share_is_digest(endpoint->spec_digest) ? endpoint->spec_digest : SPAN_NONE,

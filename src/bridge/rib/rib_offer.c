@@ -36,6 +36,7 @@ rib_offer_ensure(struct rib *rib, const struct advertisement *out)
     }
     list_init(&offer->candidates);
     list_init(&offer->change);
+    list_init(&offer->transit);
     list_init(&offer->transit_change);
     offer->name = name;
     list_push(&name->offers, &offer->in_name);
@@ -133,6 +134,23 @@ rib_offer_add(struct rib *rib, struct rib_offer *offer, struct rib_import *impor
         offer->chosen = import;
     }
     rib_offer_show(rib, offer);
+}
+
+void
+rib_offer_remove(struct rib *rib, struct rib_import *import)
+{
+    struct rib_offer *offer = import->offer;
+    offer->last_session = import->session;
+    list_remove(&import->in_offer);
+    if (offer->made == import) {
+        /* The cluster still sees it; only the port can change that. */
+        offer->made = NULL;
+    }
+    if (offer->chosen == import) {
+        rib_offer_decide(rib, offer);
+    } else {
+        rib_offer_show(rib, offer);
+    }
 }
 
 void

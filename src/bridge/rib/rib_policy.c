@@ -41,14 +41,28 @@ begin_period(struct rib *rib, struct rib_link *port)
     port->period_at = rib->now;
 }
 
-static bool
-passes_through(const struct rib *rib)
+bool
+rib_policy_selects_transit(const struct policy *policy)
 {
-    bool found = false;
+    const struct policy_settings *settings = policy_settings(policy);
+    return settings->passes_through &&
+           (settings->route_freedom != ROUTE_ANY_ORIGIN || settings->tests_classes[POLICY_EXPORT]);
+}
+
+/* Find which imports the policies need as services. true: that has changed. */
+static bool
+update_transit(struct rib *rib)
+{
+    bool passes = false;
+    bool selects = false;
     for (uint32_t i = 0; i < rib->config.link_count; i++) {
-        found = found || policy_settings(rib->links[i].policy)->passes_through;
+        passes = passes || policy_settings(rib->links[i].policy)->passes_through;
+        selects = selects || rib_policy_selects_transit(rib->links[i].policy);
     }
-    return found;
+    bool has_changed = passes != rib->passes_through || selects != rib->selects_transit;
+    rib->passes_through = passes;
+    rib->selects_transit = selects;
+    return has_changed;
 }
 
 void
@@ -72,7 +86,7 @@ rib_policies_init(struct rib *rib)
         port->policy = policy_ref(policy);
         begin_period(rib, port);
     }
-    rib->passes_through = passes_through(rib);
+    (void)update_transit(rib);
     return true;
 }
 
@@ -142,11 +156,10 @@ rib_replace_policy(struct rib *rib, uint32_t link, struct policy *policy)
     port->policy = policy_ref(policy);
     port->policy_number++;
     port->since = rib->now;
-    bool passed_through = rib->passes_through;
-    rib->passes_through = passes_through(rib);
+    bool changes_transit = update_transit(rib);
     for (uint32_t i = 0; i < rib->config.link_count; i++) {
         /* What comes over the others is passed on only while somebody wants it. A link that is gone gets nothing. */
-        bool others = passed_through != rib->passes_through && !rib->links[i].retired;
+        bool others = changes_transit && !rib->links[i].retired;
         if (i == link || others) {
             rib_judge_again(rib, i);
         }
@@ -293,7 +306,8 @@ differ(const struct policy_verdict *today, const struct policy_verdict *then,
     }
     if (!accepted ||
         (rib_advertisement_equal(&today->out, &then->out) && today->weight == then->weight &&
-            today->uncompressed == then->uncompressed && today->replies == then->replies)) {
+            today->has_weight == then->has_weight && today->uncompressed == then->uncompressed &&
+            today->replies == then->replies)) {
         return false;
     }
     bool same_name = span_equal(today->out.identity.name, then->out.identity.name);
@@ -396,7 +410,11 @@ rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *se
             !is_comparing(&port->candidate) || !rib_flag_get(port, RIB_UNCOMPARED, service)) {
             break;
         }
-        rib_count_difference(&port->candidate.counted, &port->candidate.arena, &today, found);
+        /* A next-best route counts only for a link that has it, or that may get it. */
+        if (service->route == 0 || rib_slot_find(rib, next, service) != NULL ||
+            (found.function.size > 0 && found.kind == RIB_APPEARS)) {
+            rib_count_difference(&port->candidate.counted, &port->candidate.arena, &today, found);
+        }
         rib_service_compared(rib, next, service);
     }
     return next - link;
@@ -406,9 +424,17 @@ enum prune_reason
 rib_judge(struct rib *rib, uint32_t link, enum policy_direction direction,
     const struct advertisement *facts, struct policy_verdict *verdict)
 {
+    arena_reset(&rib->scratch);
+    return rib_judge_further(rib, link, direction, facts, verdict);
+}
+
+enum prune_reason
+rib_judge_further(struct rib *rib, uint32_t link, enum policy_direction direction,
+    const struct advertisement *facts, struct policy_verdict *verdict)
+{
     uint64_t denied = rib->config.mem->denied;
     enum prune_reason reason =
-        evaluate_now(rib, rib->links[link].policy, direction, facts, verdict);
+        evaluate(rib->now, rib->links[link].policy, direction, facts, &rib->scratch, verdict);
     if (reason == PRUNE_LIMIT_EXCEEDED && rib->config.mem->denied != denied) {
         rib_note_dropped(rib, link, facts->identity.name);
     }
@@ -465,17 +491,42 @@ find_duplicate(const struct rib *rib, uint32_t session, uint64_t route_id, uint6
     return found;
 }
 
+static void
+count_class(struct rib *rib, struct rib_link *link, struct duplicate duplicate,
+    const struct advertisement *one, const struct policy_verdict *verdict)
+{
+    if (!duplicate.is_evaluated) {
+        count_hit(rib, link, POLICY_IMPORT, verdict->rule);
+    }
+    if (!duplicate.is_compared) {
+        compare_verdict(rib, link, POLICY_IMPORT, one, verdict);
+    }
+}
+
+static void
+count_classes(struct rib *rib, struct rib_link *link, struct duplicate duplicate,
+    const struct advertisement *in)
+{
+    struct provider_classes classes;
+    provider_classes_begin(&classes, in);
+    do {
+        struct policy_verdict verdict;
+        (void)evaluate(
+            rib->now, link->policy, POLICY_IMPORT, &classes.one, &rib->scratch, &verdict);
+        count_class(rib, link, duplicate, &classes.one, &verdict);
+    } while (provider_classes_next(&classes));
+}
+
 void
 rib_count_import_verdict(struct rib *rib, uint32_t session, const struct link_route *route,
     const struct policy_verdict *verdict)
 {
     struct rib_link *link = rib_link_of(rib, session);
     const struct duplicate duplicate = find_duplicate(rib, session, route->route_id, route->digest);
-    if (!duplicate.is_evaluated) {
-        count_hit(rib, link, POLICY_IMPORT, verdict->rule);
-    }
-    if (!duplicate.is_compared) {
-        compare_verdict(rib, link, POLICY_IMPORT, &route->advertisement, verdict);
+    if (route->advertisement.other_classes.size == 0 && verdict->action == POLICY_ACCEPT) {
+        count_class(rib, link, duplicate, &route->advertisement, verdict);
+    } else {
+        count_classes(rib, link, duplicate, &route->advertisement);
     }
 }
 
@@ -487,9 +538,8 @@ rib_compare_import(struct rib *rib, const struct rib_import *import)
     }
     struct rib_link *link = rib_link_of(rib, import->session);
     const struct advertisement in = rib_import_in(import);
-    struct policy_verdict today;
-    (void)evaluate_now(rib, link->policy, POLICY_IMPORT, &in, &today);
-    compare_verdict(rib, link, POLICY_IMPORT, &in, &today);
+    arena_reset(&rib->scratch);
+    count_classes(rib, link, (struct duplicate){ .is_evaluated = true }, &in);
 }
 
 void

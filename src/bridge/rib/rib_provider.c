@@ -43,7 +43,7 @@ rib_add_provider(struct rib *rib, const struct function_endpoint *endpoint)
         return;
     }
     struct advertisement facts = rib_facts_of_provider(rib, endpoint);
-    struct rib_service *service = rib_service_hold(rib, &facts, NULL);
+    struct rib_service *service = rib_service_hold(rib, &facts);
     if (service != NULL) {
         service->name->providers++;
         review_twins(rib, service->name);
@@ -100,7 +100,7 @@ rib_add_stand_in(struct rib *rib, const struct function_endpoint *endpoint)
     struct advertisement facts = kept_view(&service->facts);
     facts.unreachable = facts.doubted = true;
     rib->changes++;
-    struct rib_service *stand_in = rib_service_hold(rib, &facts, NULL);
+    struct rib_service *stand_in = rib_service_hold(rib, &facts);
     if (stand_in != NULL) {
         stand_in->name->pins++;
     }

@@ -53,6 +53,21 @@ rib_export_rule_id(const struct rib *rib, const struct rib_export *exported)
 }
 
 struct span
+rib_rule_id(const struct rib *rib, uint32_t link, struct rib_rule rule)
+{
+    return rule_id_of(&rib->links[link], POLICY_EXPORT, rule.index, rule.policy_number);
+}
+
+struct span
+rib_charged_rule_id(
+    const struct rib *rib, const struct rib_export *exported, struct rib_rule charged)
+{
+    const struct span id =
+        charged.policy_number == 0 ? SPAN_NONE : rib_rule_id(rib, exported->link, charged);
+    return id.size > 0 ? id : rib_export_rule_id(rib, exported); /* also if its policy is gone */
+}
+
+struct span
 rib_import_rule_id(const struct rib *rib, const struct rib_import *import)
 {
     return import->asked ? rule_id_of(rib_link_of(rib, import->session), POLICY_IMPORT,
@@ -94,8 +109,11 @@ rib_session_counts(const struct rib *rib, uint32_t session)
 struct rib_import *
 rib_find_import(const struct rib *rib, uint32_t session, uint64_t route_id)
 {
-    return map_find(
-        &rib_session_at(rib, session)->imports, rib_hash_number(rib, route_id), &route_id);
+    const struct rib_session *tables = rib_session_at(rib, session);
+    uint64_t hash = rib_hash_number(rib, route_id);
+    struct rib_import *import = map_find(&tables->imports, hash, &route_id);
+    return import != NULL || tables->parts.count == 0 ? import
+                                                      : map_find(&tables->parts, hash, &route_id);
 }
 
 const struct rib_import *
@@ -199,4 +217,53 @@ rib_export_facts(const struct rib_export *exported, struct advertisement *facts,
         count++;
     }
     return count;
+}
+
+bool
+rib_export_includes(const struct rib *rib, const struct rib_export *exported,
+    const struct function_endpoint *endpoint)
+{
+    const struct rib_service *service = rib_service_of(rib, endpoint);
+    return service != NULL && rib_service_export(rib, exported->link, service) == exported;
+}
+
+static const struct rib_export *
+exported_as(
+    const struct rib *rib, uint32_t link, const struct rib_service *service, struct span name)
+{
+    const struct rib_export *exported = rib_service_export(rib, link, service);
+    return exported != NULL && span_equal(identity_name(exported->out.identity), name) ? exported
+                                                                                       : NULL;
+}
+
+const struct rib_export *
+rib_export_named(const struct rib *rib, uint32_t link, struct span source, struct span name)
+{
+    const struct rib_name *known = rib_name_find(rib, source);
+    const struct rib_export *found = NULL;
+    if (known == NULL) {
+        return NULL;
+    }
+    for (const struct rib_service *service = known->services; service != NULL && found == NULL;
+         service = service->next_of_name) {
+        found = exported_as(rib, link, service, name);
+    }
+    LIST_EACH (struct rib_offer, offer, &known->offers, in_name) {
+        LIST_EACH (const struct rib_service, service, &offer->transit, in_offer) {
+            found = found != NULL ? found : exported_as(rib, link, service, name);
+        }
+    }
+    return found;
+}
+
+bool
+rib_is_exported(const struct rib *rib, const struct function_endpoint *endpoint)
+{
+    const struct rib_service *service = rib_service_of(rib, endpoint);
+    for (uint32_t link = 0; service != NULL && link < rib->config.link_count; link++) {
+        if (rib_service_export(rib, link, service) != NULL) {
+            return true;
+        }
+    }
+    return false;
 }

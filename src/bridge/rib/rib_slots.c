@@ -93,6 +93,7 @@ rib_slots_destroy(struct rib *rib, uint32_t link)
     struct rib_link *port = &rib->links[link];
     size_t cursor = 0;
     for (struct rib_slot *slot; (slot = map_next(&port->slots, &cursor)) != NULL;) {
+        kept_drop(&rib->kept, &slot->out);
         mem_give(rib->config.mem, slot, sizeof(*slot));
     }
     map_destroy(&port->slots);
@@ -171,6 +172,7 @@ void
 rib_slot_free(struct rib *rib, uint32_t link, struct rib_slot *slot)
 {
     list_remove(&slot->in_export);
+    kept_drop(&rib->kept, &slot->out);
     map_remove(&rib->links[link].slots, hash_slot(rib, slot->service), slot->service);
     mem_give(rib->config.mem, slot, sizeof(*slot));
 }

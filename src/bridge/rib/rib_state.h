@@ -7,9 +7,11 @@
  *   rib.c          birth and death
  *   rib_provider.c nodes of the cluster that come and go      rib_work.c    sweeping, judging and comparing, in pieces
  *   rib_import.c   from the links to the cluster: candidates  rib_offer.c   the choice among them, for the cluster
+ *   rib_parts.c    one import for each rule of a route        rib_classes.c the classes of a call
  *   rib_transit.c  from one link to the others                rib_route.c   over which link a call goes
  *   rib_overlap.c  imports beside local functions             rib_decide.c  which of two is better
- *   rib_export.c   from the cluster to the links
+ *   rib_export.c   from the cluster to the links              rib_choice.c  the order of imports
+ *   rib_listing.c  which services an export announces
  *   rib_announce.c what sessions are told                     rib_pace.c    not too often
  *   rib_damping.c  imports that come and go                   rib_limits.c  how much a link may bring
  *   rib_report.c   why imports are rejected, in numbers       rib_policy.c  who judges, and the candidate policy
@@ -25,6 +27,7 @@
 #include "base/fifo.h"
 #include "base/heap.h"
 #include "bridge/rib/rib.h"
+#include "policy/provider_class.h"
 
 /* A function name in our cluster: who serves it here, and what links offer under it. */
 struct rib_name {
@@ -44,7 +47,10 @@ struct rib_slot {
     struct list in_export;       /* or, denied because its name is taken, in rib_link.waiting */
     uint64_t wanted;             /* hash of that name */
     enum prune_reason reason;    /* why denied */
+    bool merge;
     struct span rule_id;
+    struct rib_rule rule; /* these two only with `exported` */
+    struct kept out;      /* the service as its rule has rewritten it */
 };
 
 struct rib_service {
@@ -52,10 +58,13 @@ struct rib_service {
     const struct rib_import *import; /* it passes on; NULL: nodes of our cluster provide it */
     struct rib_name *name;
     struct rib_service *next_of_name;
+    struct rib_offer *offer; /* of `import` */
+    struct list in_offer;
     uint32_t providers;
     uint32_t number; /* its bit in each rib_bits; used again when it is gone */
     uint32_t twins;  /* other services that a call for this one also matches (rib_twins.c) */
     bool had_twins;  /* when its slots were last reviewed */
+    uint8_t route;   /* the rank of its route among those of `offer`; 0: the best */
 };
 
 static inline bool
@@ -169,6 +178,7 @@ struct rib_reporting {
 struct rib_session {
     uint32_t id;
     struct map imports; /* by route_id */
+    struct map parts;   /* their further parts, likewise */
     struct rib_hearing hearing;
     struct rib_announcing announcing;
     uint32_t own_distance; /* as described */
@@ -226,7 +236,7 @@ struct rib_link {
 struct rib_way_out {
     const struct rib_offer *offer;
     uint64_t changes;
-    uint32_t count; /* 0: there is none, or more than fit */
+    uint32_t count; /* 0: there is none, more than fit, or they have weights */
     const struct rib_import *best[RIB_WAY_IMPORTS];
 };
 
@@ -258,8 +268,9 @@ struct rib {
     struct list offer_changes;
     struct list offers_waiting; /* in conflict, or without room */
     struct list transit_changes;
-    bool passes_through; /* some link's policy has transit */
-    bool is_leaving;     /* rib_mark_leaving() */
+    bool passes_through;  /* some link's policy has transit */
+    bool selects_transit; /* and can tell two imports of one offer apart */
+    bool is_leaving;      /* rib_mark_leaving() */
     uint32_t
         decision; /* counts changes of policies and periods, after which offers are decided again */
     struct fifo events[RIB_EVENT_KIND_COUNT]; /* struct rib_event, each with its texts behind it */
@@ -328,6 +339,11 @@ void rib_policies_destroy(struct rib *rib);
 /* Judge `facts` by the policy in use. The verdict lives until the next one. Returns why, of a reject. */
 enum prune_reason rib_judge(struct rib *rib, uint32_t link, enum policy_direction direction,
     const struct advertisement *facts, struct policy_verdict *verdict);
+/* The same, but earlier verdicts stay valid. */
+enum prune_reason rib_judge_further(struct rib *rib, uint32_t link, enum policy_direction direction,
+    const struct advertisement *facts, struct policy_verdict *verdict);
+/* Whether the policy has transit, and can tell two imports of one offer apart. */
+bool rib_policy_selects_transit(const struct policy *policy);
 /* This verdict on a service stands: count who decided, and compare with what the candidate says. */
 void rib_count_export_verdict(struct rib *rib, uint32_t link, const struct advertisement *facts,
     const struct policy_verdict *verdict);
@@ -343,6 +359,47 @@ void rib_mark_judged(struct rib *rib, struct rib_import *import);
 void rib_service_judged(struct rib *rib, uint32_t link, const struct rib_service *service);
 /* Compare a service for this link, and for the following ones that have the same policy and candidate. Returns for how many. */
 uint32_t rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *service);
+
+/* rib_parts.c. The verdict of the import policy on some classes of a route. */
+struct rib_verdict {
+    struct policy_verdict of; /* its `out` lists those classes */
+    uint64_t classes;         /* as in struct rib_import */
+    struct rib_verdict *next; /* on other accepted classes, or NULL */
+};
+/* rib_judge() for each class. If none is accepted, the verdict is that on the first one. */
+enum prune_reason rib_judge_route(
+    struct rib *rib, uint32_t link, const struct advertisement *in, struct rib_verdict *verdict);
+/* Whether a name, id or tag is longer than the link's policy takes. */
+bool rib_is_too_long(const struct rib *rib, uint32_t link, const struct advertisement *in);
+/* Give the import a part for each further verdict. false: no memory, and it may have some. */
+bool rib_parts_create(
+    struct rib *rib, struct rib_import *import, const struct rib_verdict *verdict);
+/* Free the further parts, which are no candidates. */
+void rib_parts_destroy(struct rib *rib, struct rib_import *import);
+/* Store the rules of the verdicts in the import and its parts. */
+void rib_parts_note(
+    const struct rib *rib, struct rib_import *import, const struct rib_verdict *verdict);
+/* Whether the verdicts would give this candidate the parts that it has. */
+bool rib_parts_stay(
+    const struct rib *rib, const struct rib_import *import, const struct rib_verdict *verdict);
+/* Make the further parts candidates; or end that, and free them. */
+void rib_parts_offer(struct rib *rib, struct rib_import *import);
+void rib_parts_retire(struct rib *rib, struct rib_import *import);
+
+/* rib_listing.c */
+static inline struct rib_slot *
+rib_first_slot(const struct rib_export *exported)
+{
+    return CONTAINER_OF(exported->slots.next, struct rib_slot, in_export);
+}
+/* Whether calls of its export can reach the slot's service, which the first one may hide. */
+bool rib_slot_is_reachable(const struct rib_slot *slot);
+/* What the export announces for its slots. false: no memory in `arena`. */
+bool rib_list_classes(
+    const struct rib_export *exported, struct arena *arena, struct advertisement *out);
+/* Whether the link gets the function `out` by a better route than that of this service. */
+bool rib_is_outranked(struct rib *rib, const struct rib_service *service, uint32_t link,
+    const struct advertisement *out);
 
 /* rib_events.c */
 /* Count, keep and log it; its number and time are set here. */
@@ -477,6 +534,8 @@ void rib_note_lifetime(struct rib *rib, const struct rib_import *import);
 struct rib_offer *rib_offer_ensure(struct rib *rib, const struct advertisement *out);
 /* One more candidate. */
 void rib_offer_add(struct rib *rib, struct rib_offer *offer, struct rib_import *import);
+/* One candidate less. The offer may be freed. */
+void rib_offer_remove(struct rib *rib, struct rib_import *import);
 /* Choose among all candidates. The offer may be freed. */
 void rib_offer_decide(struct rib *rib, struct rib_offer *offer);
 /* Queue the offer when what the cluster sees has to change. It may be freed. */
@@ -488,9 +547,14 @@ void rib_free_offers(struct rib *rib);
 /* rib_import.c */
 void rib_free_imports(struct rib *rib);
 
-/* rib_export.c. NULL: no memory. One more, or one less, provides it: a node of our cluster, or this import. */
-struct rib_service *rib_service_hold(
-    struct rib *rib, const struct advertisement *facts, const struct rib_import *import);
+/* rib_export.c. Find the service, or make one without providers and slots. NULL: no memory. */
+struct rib_service *rib_service_ensure(struct rib *rib, const struct advertisement *facts);
+/* A service in transit is new, or the order of its offer's services has changed. */
+void rib_service_review(struct rib *rib, struct rib_service *service);
+/* Let a service in transit lead its exports, where another class of its route does. */
+void rib_service_lead(struct rib *rib, const struct rib_service *service);
+/* One more, or one less, provides it. NULL: no memory. */
+struct rib_service *rib_service_hold(struct rib *rib, const struct advertisement *facts);
 void rib_service_release(struct rib *rib, struct rib_service *service);
 /* The export is pruned. `renamed_to` is the name under which its function goes on, or empty. */
 void rib_note_export_pruned(struct rib *rib, const struct rib_export *exported,
@@ -507,5 +571,11 @@ const struct rib_import *rib_route_uncached(
 /* rib_transit.c: its choice may have changed; or it goes. */
 void rib_transit_follow(struct rib *rib, struct rib_offer *offer);
 void rib_transit_end(struct rib *rib, struct rib_offer *offer);
+/* The import as export policy sees it. `scratch` is reset. NULL in .path.items: no memory. */
+struct advertisement rib_transit_facts(
+    const struct rib *rib, const struct rib_import *import, struct arena *scratch);
+/* Whether the call is free to take the path of `import` in place of that of `announced`. */
+bool rib_transit_may_divert(const struct rib_import *import, const struct rib_import *announced,
+    const struct link_call *call);
 
 #endif

@@ -51,7 +51,8 @@ rib_twins_remove(struct rib_service *service)
 }
 
 static bool
-is_rejected(const struct rib *rib, uint32_t link, const struct function_endpoint *endpoint)
+is_rejected(const struct rib *rib, uint32_t link, const struct function_endpoint *endpoint,
+    struct span classes)
 {
     const struct policy *policy = rib->links[link].policy;
     const struct advertisement facts = rib_facts_of_provider(rib, endpoint);
@@ -61,22 +62,27 @@ is_rejected(const struct rib *rib, uint32_t link, const struct function_endpoint
     bool accepted = policy != NULL && rib_is_own(endpoint) &&
                     policy_evaluate(policy, POLICY_EXPORT, &facts, rib->now, &scratch, &verdict) ==
                         POLICY_EVALUATED &&
-                    verdict.action == POLICY_ACCEPT;
+                    verdict.action == POLICY_ACCEPT &&
+                    provider_class_is_named(&verdict.out, classes);
     arena_destroy(&scratch);
     return !accepted;
 }
 
 static bool
-is_unexported(const struct rib *rib, uint32_t link, const struct function_endpoint *endpoint)
+is_unexported(const struct rib *rib, uint32_t link, const struct function_endpoint *endpoint,
+    struct span classes)
 {
     const struct rib_service *service = rib_service_of(rib, endpoint);
-    return service == NULL || rib_service_export(rib, link, service) == NULL;
+    const struct rib_slot *slot = service == NULL ? NULL : rib_slot_find(rib, link, service);
+    return slot == NULL || slot->exported == NULL ||
+           !provider_class_is_named(kept_attributes(&slot->out), classes);
 }
 
 static bool
 has_twin(const struct rib *rib, uint32_t link, const struct catalog_entry *entry,
-    bool (*is_denied)(
-        const struct rib *rib, uint32_t link, const struct function_endpoint *endpoint))
+    struct span classes,
+    bool (*is_denied)(const struct rib *rib, uint32_t link,
+        const struct function_endpoint *endpoint, struct span classes))
 {
     if (entry->in_name.next == entry->in_name.prev ||
         rib->config.is_exact(rib->config.owner, entry->node->descriptor.key.node_id)) {
@@ -92,7 +98,7 @@ has_twin(const struct rib *rib, uint32_t link, const struct catalog_entry *entry
         }
         const struct function_endpoint twin = catalog_endpoint(other);
         if (matches(&asked, twin.key.identity.version, &twin.key.resources) &&
-            is_denied(rib, link, &twin)) {
+            is_denied(rib, link, &twin, classes)) {
             return true;
         }
     }
@@ -100,9 +106,10 @@ has_twin(const struct rib *rib, uint32_t link, const struct catalog_entry *entry
 }
 
 bool
-rib_has_denied_twin(const struct rib *rib, uint32_t link, const struct catalog_entry *entry)
+rib_has_denied_twin(
+    const struct rib *rib, uint32_t link, const struct catalog_entry *entry, struct span classes)
 {
-    return has_twin(rib, link, entry, is_unexported);
+    return has_twin(rib, link, entry, classes, is_unexported);
 }
 
 bool
@@ -117,7 +124,7 @@ rib_twins_withhold(const struct rib *rib, uint32_t link, const struct rib_servic
                 rib->catalog, identity_name(service->facts.identity), entry)) != NULL) {
         const struct function_endpoint endpoint = catalog_endpoint(entry);
         if (rib_service_of(rib, &endpoint) == service) {
-            if (!has_twin(rib, link, entry, is_rejected)) {
+            if (!has_twin(rib, link, entry, SPAN_NONE, is_rejected)) {
                 return false;
             }
             provided = true;

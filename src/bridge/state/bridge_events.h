@@ -10,6 +10,7 @@
 
 #include "base/fifo.h"
 #include "base/instant.h"
+#include "bridge/rib/rib.h"
 #include "bridge/state/cache_use.h"
 #include "bridge/state/call_error.h"
 #include "core/session_id.h"
@@ -112,6 +113,7 @@ struct call_record {
     enum call_fault fault;          /* an export has only CALL_FAULT_OWN_RULE */
     struct span fault_at;           /* the federation of that party, or empty */
     uint64_t route_id;
+    struct rib_rule export_rule; /* of its provider; zeroed: that of the export */
     bool is_probe;
     bool
         is_transit; /* an import that a partner has called, so the call has a record as an export too */

@@ -107,6 +107,8 @@ struct bridge {
     struct repeats repeats;
     struct bridge_cache cache;
     struct call_observer observer;
+    /* table_sender_flush_early(), for the calls, which stand below the sessions. */
+    void (*flush_table)(struct bridge *bridge, struct session *session);
     struct fifo traces; /* of struct call_trace */
     struct round_robin round_robin;
     struct reload reload;

@@ -170,6 +170,16 @@ judge(struct call_limit *limit, size_t args_size, struct instant now)
     return CALL_LIMIT_OK;
 }
 
+bool
+call_limit_would_admit(const struct call_limit *limit, size_t args_size, struct instant now)
+{
+    if (limit == NULL) {
+        return true;
+    }
+    struct call_limit trial = *limit;
+    return judge(&trial, args_size, now) == CALL_LIMIT_OK;
+}
+
 enum call_limit_result
 call_limits_admit(struct call_limits *limits, const struct call_rule *rule, size_t args_size,
     struct instant now, struct call_limit **limit)

@@ -109,6 +109,9 @@ call_limit_is_full(const struct call_limit *limit)
            limit->in_flight + limit->overruns >= limit->limits.in_flight;
 }
 
+/* Whether call_limits_admit() would admit the call. It counts nothing. NULL is allowed. */
+bool call_limit_would_admit(const struct call_limit *limit, size_t args_size, struct instant now);
+
 /* Hold the state for a call that needs no room in it. Returns `limit`, which may be NULL. */
 static inline struct call_limit *
 call_limit_hold(struct call_limit *limit)

@@ -101,12 +101,20 @@ update_state(struct bridge *bridge, const struct session *session)
     rib_doubt_session(bridge->rib, session->id, failing);
 }
 
+/* false: a reload has replaced the probe since its call began. */
+static bool
+find_index(const struct session *session, uint32_t number, uint32_t *index)
+{
+    *index = (number - 1) % PROBES_MAX;
+    return number == number_of(session, *index) && *index < session->link->config.probe_count;
+}
+
 void
 probes_end(struct bridge *bridge, struct session *session, uint32_t number,
     enum probe_result result, struct span text)
 {
-    uint32_t index = (number - 1) % PROBES_MAX;
-    if (number != number_of(session, index) || index >= session->link->config.probe_count) {
+    uint32_t index;
+    if (!find_index(session, number, &index)) {
         return;
     }
     const struct probe_config *config = &session->link->config.probes[index];
@@ -152,8 +160,8 @@ probes_swap_failures(struct bridge *bridge, struct session *a, struct session *b
     update_state(bridge, b);
 }
 
-enum probe_result
-probes_result_of(const struct call_error *error)
+static enum probe_result
+result_of(const struct call_error *error)
 {
     switch (error->code) {
     case CALL_LINK_DOWN:
@@ -177,4 +185,19 @@ probes_result_of(const struct call_error *error)
         return PROBE_FAILED;
     }
     return PROBE_FAILED;
+}
+
+void
+probes_fail(
+    struct bridge *bridge, struct session *session, uint32_t number, const struct call_error *error)
+{
+    bool is_throttled = error->side == CALL_NEAR && error->rule.size > 0 &&
+                        (error->code == CALL_RATE_LIMITED || error->code == CALL_OVERLOADED);
+    uint32_t index;
+    if (!is_throttled) {
+        probes_end(bridge, session, number, result_of(error), error->text);
+    } else if (find_index(session, number, &index)) {
+        probe_end_unsent(&session->probes.list[index], bridge->now.mono);
+        work_scheduler_mark(bridge, session);
+    }
 }

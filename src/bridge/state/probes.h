@@ -42,7 +42,9 @@ void probes_note_polled(struct session *session);
 /* `text` explains a failure. The result of a probe that is no longer configured has no effect. */
 void probes_end(struct bridge *bridge, struct session *session, uint32_t number,
     enum probe_result result, struct span text);
-enum probe_result probes_result_of(const struct call_error *error);
+/* The same for an error. A refusal by our own `rate` or `in_flight` does not degrade the link. */
+void probes_fail(struct bridge *bridge, struct session *session, uint32_t number,
+    const struct call_error *error);
 
 /* For a change of the remote bridge (penalties.h). The counts of results stay with their sessions, which are of one link. */
 void probes_clear_failures(struct bridge *bridge, struct session *session);

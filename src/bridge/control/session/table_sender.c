@@ -213,6 +213,16 @@ table_sender_flush(struct bridge *bridge, struct session *session)
 }
 
 void
+table_sender_flush_early(struct bridge *bridge, struct session *session)
+{
+    if (!table_sender_flush(bridge, session)) {
+        rib_fail_announcing(bridge->rib, session->id);
+    }
+    session->protocol.table = rib_announced_table(bridge->rib, session->id);
+    work_scheduler_mark_by(bridge, session, bridge->now.mono);
+}
+
+void
 table_sender_begin(struct bridge *bridge, struct session *session, const struct link_hello *hello)
 {
     rib_begin_announcing(bridge->rib, session->id);

@@ -46,4 +46,7 @@ void table_sender_tick(struct bridge *bridge, struct session *session);
 /* The present, if a flush has work. */
 struct instant table_sender_deadline(const struct bridge *bridge, const struct session *session);
 
+/* Flush within a step, ahead of a reply. After an error, the next flush fails. */
+void table_sender_flush_early(struct bridge *bridge, struct session *session);
+
 #endif

@@ -18,18 +18,20 @@ static const struct decide_case {
     struct rib_rank b;
     uint32_t step;
 } decide_cases[] = {
-    { "higher preference beats all that works",
-        { 101, RIB_DOUBTED, 9, 9, 9, TEXT("z"), TEXT("9"), 0, 9 },
+    { "higher preference beats all of its freshness",
+        { 101, RIB_FRESH, 9, 9, 9, TEXT("z"), TEXT("9"), 0, 9 },
         { 100, RIB_FRESH, 1, 1, 1, TEXT("a"), TEXT("1"), 0, 1 }, 1 },
     { "higher preference among stale ones", { 101, RIB_STALE, 9, 9, 9, TEXT("z"), TEXT("9"), 0, 9 },
         { 100, RIB_STALE, 1, 1, 1, TEXT("a"), TEXT("1"), 0, 1 }, 1 },
     { "a route that works beats a preferred one that is stale",
         { 1, RIB_DOUBTED, 9, 9, 9, TEXT("z"), TEXT("9"), 0, 9 },
         { 100, RIB_STALE, 1, 1, 1, TEXT("a"), TEXT("1"), 0, 1 }, 2 },
-    { "no preference is the lowest", { 1, RIB_DOUBTED, 9, 9, 9, TEXT("z"), TEXT("9"), 0, 9 },
+    { "no preference is the lowest", { 1, RIB_FRESH, 9, 9, 9, TEXT("z"), TEXT("9"), 0, 9 },
         { 0, RIB_FRESH, 1, 1, 1, TEXT("a"), TEXT("1"), 0, 1 }, 1 },
     { "fresh beats stale and near", { 100, RIB_FRESH, 9, 9, 9, TEXT("z"), TEXT("9"), 0, 9 },
         { 100, RIB_STALE, 1, 1, 1, TEXT("a"), TEXT("1"), 0, 1 }, 2 },
+    { "fresh beats preferred and damped", { 1, RIB_FRESH, 9, 9, 9, TEXT("z"), TEXT("9"), 0, 9 },
+        { 100, RIB_DOUBTED, 1, 1, 1, TEXT("a"), TEXT("1"), 0, 1 }, 2 },
     { "fresh beats damped", { 100, RIB_FRESH, 9, 9, 9, TEXT("z"), TEXT("9"), 0, 9 },
         { 100, RIB_DOUBTED, 1, 1, 1, TEXT("a"), TEXT("1"), 0, 1 }, 2 },
     { "damped, and there, beats stale", { 100, RIB_DOUBTED, 9, 9, 9, TEXT("z"), TEXT("9"), 0, 9 },

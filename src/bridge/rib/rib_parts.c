@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * rib_parts.c - the import policy evaluates each class of a route, and the classes that it treats
+ * alike form one part of the import (struct rib_import). The first part has the highest preference,
+ * and then the earliest rule.
+ */
+#include "bridge/rib/rib_state.h"
+#include "core/wire/built_in.h"
+
+/* Verdicts. */
+
+/* Whether everybody in the cluster can read its tags when ours is among them. */
+static bool
+has_room_for_origin(const struct advertisement *out)
+{
+    size_t tag_size = SPAN(ADVERTISEMENT_TAG_ORIGIN).size + out->origin.size;
+    return out->tags.count < LIST_COUNT_MAX && tag_size <= NAME_SIZE_MAX;
+}
+
+/* What policy lets in must be of use in the cluster; otherwise it becomes a reject, and this its reason. */
+static enum prune_reason
+judge_accepted(struct policy_verdict *verdict)
+{
+    if (built_in_is(verdict->out.identity.name)) {
+        verdict->action = POLICY_REJECT;
+        verdict->reason = SPAN("every node answers this command by itself");
+        return PRUNE_FUNCTION_ID_CONFLICT;
+    }
+    if (!has_room_for_origin(&verdict->out)) {
+        verdict->action = POLICY_REJECT;
+        verdict->reason = SPAN("with the tag of its origin it is too large for a cluster");
+    }
+    return PRUNE_LIMIT_EXCEEDED;
+}
+
+bool
+rib_is_too_long(const struct rib *rib, uint32_t link, const struct advertisement *in)
+{
+    uint64_t max = policy_settings(rib->links[link].policy)->import_limits.name_size;
+    bool fits = max == 0 || (in->identity.name.size <= max && in->identity.function_id.size <= max);
+    for (uint32_t i = 0; fits && i < in->tags.count; i++) {
+        fits = max == 0 || in->tags.items[i].size <= max;
+    }
+    return !fits;
+}
+
+static enum prune_reason
+evaluate_class(
+    struct rib *rib, uint32_t link, const struct advertisement *one, struct policy_verdict *verdict)
+{
+    enum prune_reason reason = rib_judge_further(rib, link, POLICY_IMPORT, one, verdict);
+    return verdict->action == POLICY_ACCEPT ? judge_accepted(verdict) : reason;
+}
+
+/* Whether the rule counts or stores calls, and so must know which ones are its own. */
+static bool
+has_own_calls(const struct policy *policy, const struct policy_verdict *verdict)
+{
+    return verdict->has_weight || verdict->out.cache.is_allowed ||
+           policy_rule_limits(policy, POLICY_IMPORT, verdict->rule) != NULL;
+}
+
+/* Rules with the same effect share a part, so that the owner still spreads their calls by load. */
+static bool
+is_treated_alike(
+    const struct policy *policy, const struct policy_verdict *a, const struct policy_verdict *b)
+{
+    struct advertisement rest = b->out;
+    rest.tags = a->out.tags;
+    rest.scope = a->out.scope;
+    rest.spec_digest = a->out.spec_digest;
+    rest.spec = a->out.spec;
+    return a->rule == b->rule ||
+           (!has_own_calls(policy, a) && !has_own_calls(policy, b) && a->retries == b->retries &&
+               rib_advertisement_equal(&a->out, &rest));
+}
+
+/* Move the classes that are treated like the first of `verdicts` into it. false: no memory. */
+static bool
+gather_part(struct rib *rib, uint32_t link, struct rib_verdict *verdicts, uint32_t count)
+{
+    const struct advertisement *others[PROVIDER_CLASSES_MAX];
+    uint32_t other_count = 0;
+    for (uint32_t i = 1; i < count; i++) {
+        if (verdicts[i].classes != 0 &&
+            is_treated_alike(rib->links[link].policy, &verdicts->of, &verdicts[i].of)) {
+            others[other_count++] = &verdicts[i].of.out;
+            verdicts->classes |= verdicts[i].classes;
+            verdicts[i].classes = 0;
+        }
+    }
+    return provider_classes_encode(
+        others, other_count, &rib->scratch, &verdicts->of.out.other_classes);
+}
+
+static bool
+precedes(const struct policy_verdict *a, const struct policy_verdict *b)
+{
+    return a->out.preference == b->out.preference ? a->rule < b->rule
+                                                  : a->out.preference > b->out.preference;
+}
+
+/* *verdict is that on the first class, and becomes the first part. false: no memory. */
+static bool
+evaluate_others(
+    struct rib *rib, uint32_t link, const struct advertisement *in, struct rib_verdict *verdict)
+{
+    uint32_t count = provider_classes_count(in);
+    struct rib_verdict *verdicts = arena_take(&rib->scratch, count * sizeof(*verdicts));
+    if (verdicts == NULL) {
+        return false;
+    }
+    struct provider_classes classes;
+    verdicts[0] = *verdict;
+    provider_classes_begin(&classes, in);
+    while (provider_classes_next(&classes)) {
+        struct rib_verdict *its = &verdicts[classes.index];
+        (void)evaluate_class(rib, link, &classes.one, &its->of);
+        if (its->of.action == POLICY_ACCEPT && !rib_is_too_long(rib, link, &classes.one)) {
+            its->classes = UINT64_C(1) << classes.index;
+        }
+    }
+    struct rib_verdict *first = NULL;
+    for (uint32_t i = 0; i < count; i++) {
+        if (verdicts[i].classes == 0) {
+            continue;
+        }
+        if (!gather_part(rib, link, &verdicts[i], count - i)) {
+            return false;
+        }
+        struct rib_verdict **at = &first;
+        while (*at != NULL && precedes(&(*at)->of, &verdicts[i].of)) {
+            at = &(*at)->next;
+        }
+        verdicts[i].next = *at;
+        *at = &verdicts[i];
+    }
+    *verdict = first != NULL ? *first : *verdict;
+    return true;
+}
+
+enum prune_reason
+rib_judge_route(
+    struct rib *rib, uint32_t link, const struct advertisement *in, struct rib_verdict *verdict)
+{
+    struct advertisement first = *in;
+    first.other_classes = SPAN_NONE;
+    arena_reset(&rib->scratch);
+    enum prune_reason reason = evaluate_class(rib, link, &first, &verdict->of);
+    verdict->classes = verdict->of.action == POLICY_ACCEPT;
+    verdict->next = NULL;
+    if (in->other_classes.size > 0 && !evaluate_others(rib, link, in, verdict)) {
+        rib_note_dropped(rib, link, in->identity.name);
+        *verdict = (struct rib_verdict){ .of.rule = POLICY_NO_RULE };
+        return PRUNE_LIMIT_EXCEEDED;
+    }
+    return reason;
+}
+
+/* Parts. */
+
+/* The hash has a secret, so a partner cannot name a part in an ANNOUNCE or WITHDRAW. */
+static uint64_t
+part_id(const struct rib *rib, const struct rib_import *import, const struct rib_verdict *verdict)
+{
+    return hash_fold(&rib->config.hash_key, import->announced_id, verdict->of.rule_id);
+}
+
+bool
+rib_parts_create(struct rib *rib, struct rib_import *import, const struct rib_verdict *verdict)
+{
+    for (struct rib_import *last = import; (verdict = verdict->next) != NULL;
+         last = last->next_part) {
+        const struct advertisement in = rib_import_in(import);
+        struct rib_import *part = last->next_part = mem_take(rib->config.mem, sizeof(*part));
+        if (part == NULL || !kept_set(&rib->kept, &part->in, &in) ||
+            !kept_set(&rib->kept, &part->out, &verdict->of.out)) {
+            return false;
+        }
+        part->route_id = part_id(rib, import, verdict);
+        part->announced_id = import->announced_id;
+        part->session = import->session;
+        list_init(&part->in_offer);
+        list_init(&part->in_session);
+    }
+    return true;
+}
+
+void
+rib_parts_destroy(struct rib *rib, struct rib_import *import)
+{
+    for (struct rib_import *part; (part = import->next_part) != NULL;) {
+        import->next_part = part->next_part;
+        kept_drop(&rib->kept, &part->in);
+        kept_drop(&rib->kept, &part->out);
+        mem_give(rib->config.mem, part, sizeof(*part));
+    }
+}
+
+void
+rib_parts_note(const struct rib *rib, struct rib_import *import, const struct rib_verdict *verdict)
+{
+    const struct rib_link *link = rib_link_of(rib, import->session);
+    const struct advertisement *in = kept_attributes(&import->in);
+    /* Calls name their classes even if all are accepted, since a new one may be on its way. */
+    bool names_classes =
+        in->has_classes &&
+        (policy_settings(link->policy)->tests_classes[POLICY_IMPORT] ||
+            (uint32_t)__builtin_popcountll(verdict->classes) < provider_classes_count(in));
+    for (; import != NULL && verdict != NULL; import = import->next_part, verdict = verdict->next) {
+        import->rule = verdict->of.rule;
+        import->retries = verdict->of.action == POLICY_ACCEPT ? (uint8_t)verdict->of.retries : 0;
+        import->weight = (uint16_t)verdict->of.weight;
+        import->has_weight = verdict->of.has_weight;
+        import->classes = verdict->classes;
+        import->names_classes = names_classes;
+        import->asked = verdict->of.rule_id.size > 0;
+        import->rule_reason = verdict->of.reason;
+        import->policy_number = link->policy_number;
+    }
+}
+
+bool
+rib_parts_stay(
+    const struct rib *rib, const struct rib_import *import, const struct rib_verdict *verdict)
+{
+    const struct rib_import *part = import;
+    while (part != NULL && verdict != NULL && part->classes == verdict->classes &&
+           rib_kept_equal(&part->out, &verdict->of.out) &&
+           (part == import || part->route_id == part_id(rib, import, verdict))) {
+        part = part->next_part;
+        verdict = verdict->next;
+    }
+    return part == NULL && verdict == NULL;
+}
+
+void
+rib_parts_offer(struct rib *rib, struct rib_import *import)
+{
+    struct map *parts = &rib_session_at(rib, import->session)->parts;
+    for (struct rib_import *last = import, *part; (part = last->next_part) != NULL; last = part) {
+        const struct advertisement out = rib_import_out(part);
+        uint64_t hash = rib_hash_number(rib, part->route_id);
+        part->offer = map_insert(parts, hash, part) ? rib_offer_ensure(rib, &out) : NULL;
+        if (part->offer == NULL) {
+            map_remove(parts, hash, &part->route_id);
+            rib_note_dropped(rib, rib_import_link(import), out.identity.name);
+            rib_parts_destroy(rib, last);
+            return;
+        }
+        part->state = RIB_IMPORT_CANDIDATE;
+        part->epoch = import->epoch;
+        part->since = import->since;
+        rib_offer_add(rib, part->offer, part);
+    }
+}
+
+void
+rib_parts_retire(struct rib *rib, struct rib_import *import)
+{
+    struct map *parts = &rib_session_at(rib, import->session)->parts;
+    for (struct rib_import *part = import->next_part; part != NULL; part = part->next_part) {
+        map_remove(parts, rib_hash_number(rib, part->route_id), &part->route_id);
+        rib_offer_remove(rib, part);
+    }
+    rib_parts_destroy(rib, import);
+}

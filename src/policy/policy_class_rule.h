@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* policy_class_rule.h - finds a rule whose effect depends on the classes of a route. */
+#ifndef POLICY_POLICY_CLASS_RULE_H
+#define POLICY_POLICY_CLASS_RULE_H
+
+#include "policy/policy.h"
+
+/*
+ * The id of the first rule that could match only some providers of a route which does not list its
+ * classes (provider_class.h). Empty: there is none, or the route lists them. `policy` may be NULL.
+ */
+struct span policy_find_unenforced_rule(const struct policy *policy,
+    enum policy_direction direction, const struct advertisement *route, struct wall at);
+
+#endif

@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_rib_classes.c - the list of classes in a route: its bounds, its bytes, and lack of memory. */
+#include <stdio.h>
+
+#include "bridge/rib/rib_classes.h"
+#include "policy/policy_class_rule.h"
+#include "tests/support/check_failed.h"
+#include "tests/support/rib_rig.h"
+#include "tests/support/test.h"
+
+static const struct policy_rule_source rules[] = {
+    { .id = T("early"), .functions = LIST(T("g")), .action = POLICY_ACCEPT },
+    { .id = T("trial"),
+        .version = T("<2.0.0"),
+        .tags.any = LIST(T("t")),
+        .set_function = T("trial"),
+        .action = POLICY_ACCEPT },
+    { .id = T("all"), .transit = true, .action = POLICY_ACCEPT },
+};
+
+/* The scope zone, no digest, and the tag t. */
+#define CLASS_T "\0\4zone\0\0\1\0\1t"
+
+static struct rib_rig rig;
+static struct arena arena;
+static struct buf out;
+
+static void
+set_up(void)
+{
+    rig = (struct rib_rig){ .rib = NULL };
+    mem_init(&rig.mem, SIZE_MAX);
+    arena_init(&arena, &rig.mem);
+    buf_init(&out, &rig.mem, (size_t)1024 * 1024);
+    for (uint32_t link = 0; link < 2; link++) {
+        rig.owned[link] = rib_rig_policy(&rig.mem, &rules[2], 1, rules, COUNT_OF(rules));
+    }
+    rib_rig_open(&rig, 2);
+}
+
+static void
+tear_down(void)
+{
+    buf_destroy(&out);
+    arena_destroy(&arena);
+    ck_assert(rib_rig_close(&rig));
+}
+
+TEST_FIXTURE(set_up, tear_down)
+
+static struct link_route
+route_with(struct span classes)
+{
+    struct link_route route =
+        rib_rig_route(&rig, 0, (struct rib_route){ .route_id = 1, .name = "f" });
+    route.advertisement.has_classes = true;
+    route.advertisement.other_classes = classes;
+    return route;
+}
+
+static enum link_result
+transmit(const struct link_route *route, struct link_frame *frame)
+{
+    buf_reset(&out);
+    link_encode_announce(
+        &out, &(struct link_announce){ .sequence = 1, .routes = route, .route_count = 1 }, NULL);
+    return link_decode(buf_span(&out), &arena, frame);
+}
+
+static const struct {
+    const char *name;
+    int tag_size;
+    uint32_t listed;
+} bounds[] = {
+    { "by their number", 3, PROVIDER_CLASSES_MAX },
+    { "by their size", 512, 63 },
+};
+
+TEST_LOOP(a_route_lists_the_oldest_classes_up_to_its_limit, 0, COUNT_OF(bounds))
+{
+    char text[NAME_SIZE_MAX + 1] = "";
+    const struct span tag = span_from(text, (size_t)bounds[_i].tag_size);
+    for (uint32_t i = 0; i < 70; i++) {
+        snprintf(text, sizeof(text), "%0*u", bounds[_i].tag_size, i);
+        rib_rig_add(&rig, (struct rib_facts){ .name = "f", .tags = { &tag, 1 } });
+    }
+    uint64_t cursor = 0;
+    const struct link_route route = { .route_id = 1,
+        .advertisement = rib_export_out(rib_each_export(rig.rib, 0, &cursor)) };
+    struct link_frame frame;
+    struct provider_classes classes;
+    ck_assert_int_eq(transmit(&route, &frame), LINK_OK);
+    provider_classes_begin(&classes, &frame.announce.routes->advertisement);
+    do {
+        snprintf(text, sizeof(text), "%0*u", bounds[_i].tag_size, classes.index);
+        ck_assert(span_equal(classes.one.tags.items[0], tag));
+    } while (provider_classes_next(&classes));
+    ck_assert_msg(classes.index + 1 == bounds[_i].listed, "%s", bounds[_i].name);
+}
+
+#define FOUR(text_) text_ text_ text_ text_
+
+static const struct {
+    const char *name;
+    struct span list;
+    enum link_result result;
+} lists[] = {
+    { "no further class", T(""), LINK_OK },
+    { "one", T(CLASS_T), LINK_OK },
+    { "cut short", T(CLASS_T "\0"), LINK_BAD_FIELD },
+    { "no scope", T("\0\0\0\0\0"), LINK_BAD_FIELD },
+    { "a control character", T("\0\4zone\0\0\1\0\1\n"), LINK_BAD_FIELD },
+    { "65 tags", T("\0\4zone\0\0\101\0\0" FOUR(FOUR(FOUR("\0\0")))), LINK_BAD_FIELD },
+    { "65 classes", T(FOUR(FOUR(FOUR(CLASS_T)))), LINK_BAD_FIELD },
+};
+
+TEST_LOOP(the_decoder_checks_the_list, 0, COUNT_OF(lists))
+{
+    const struct link_route route = route_with(lists[_i].list);
+    struct link_frame frame;
+    ck_assert_msg(transmit(&route, &frame) == lists[_i].result, "%s", lists[_i].name);
+}
+
+TEST(the_decoder_takes_only_whole_ids_in_a_call)
+{
+    static const uint8_t ids[(PROVIDER_CLASSES_MAX + 1) * PROVIDER_CLASS_ID_SIZE];
+    for (size_t size = 1; size <= sizeof(ids); size++) {
+        struct link_frame frame;
+        buf_reset(&out);
+        link_encode_call_head(
+            &out, &(struct link_call){ .path = LIST(T("eu")), .classes = span_from(ids, size) });
+        ck_assert_int_eq(link_decode(buf_span(&out), &arena, &frame) == LINK_OK,
+            size % 8 == 0 && size < sizeof(ids));
+    }
+}
+
+TEST(the_id_of_a_class_is_that_of_the_link_protocol)
+{
+    const struct advertisement one = { .scope = T("zone"), .tags = LIST(T("a"), T("b")) };
+    const struct advertisement same = { .tags = LIST(T("b"), T("a")) };
+    ck_assert_uint_eq(provider_class_id(&one), UINT64_C(0x4515ab179477c701));
+    ck_assert_uint_eq(provider_class_id(&same), provider_class_id(&one));
+}
+
+TEST(a_rule_is_unenforced_if_it_could_decide_on_a_route_without_a_list)
+{
+    struct advertisement route = route_with(SPAN_NONE).advertisement;
+    ck_assert_uint_eq(policy_find_unenforced_rule(rig.owned[0], POLICY_IMPORT, &route, AT).size, 0);
+    route.has_classes = false;
+    ck_assert(
+        span_is(policy_find_unenforced_rule(rig.owned[0], POLICY_IMPORT, &route, AT), "trial"));
+    route.identity = rib_rig_identity("f", NULL, "2.0.0");
+    ck_assert_uint_eq(policy_find_unenforced_rule(rig.owned[0], POLICY_IMPORT, &route, AT).size, 0);
+    route.identity = rib_rig_identity("g", NULL, NULL);
+    ck_assert_uint_eq(policy_find_unenforced_rule(rig.owned[0], POLICY_IMPORT, &route, AT).size, 0);
+}
+
+TEST_LOOP(the_partner_of_the_best_route_gets_another_only_if_its_rules_reject_the_best, 0, 2)
+{
+    const struct span rejected = _i == 0 ? SPAN("af") : SPAN("eu");
+    const struct policy_rule_source exports[] = { { .id = T("no"), .origins = { &rejected, 1 } },
+        rules[2] };
+    rib_rig_replace(&rig, 0, rib_rig_policy(&rig.mem, exports, 2, &rules[2], 1));
+    for (uint32_t link = 0; link < 2; link++) {
+        struct link_route route =
+            rib_rig_route(&rig, link, (struct rib_route){ .route_id = 1, .name = "f" });
+        route.advertisement.cost = link;
+        ck_assert_ptr_nonnull(rib_learn(rig.rib, session_id(link, 0), &route));
+    }
+    rib_pass_on(rig.rib);
+    ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->exports, (uint64_t)_i);
+}
+
+TEST(a_class_that_finds_no_memory_is_counted_and_leaks_nothing)
+{
+    bool is_whole = false;
+    for (size_t spare = 0; !is_whole; spare += 64) {
+        const struct link_route route = route_with(SPAN(CLASS_T));
+        rig.mem.cap = rig.mem.used + spare;
+        (void)rib_learn(rig.rib, 0, &route);
+        rib_pass_on(rig.rib);
+        is_whole = rib_link_counts(rig.rib, 1)->exports == 2;
+        ck_assert(is_whole || rib_counts(rig.rib)->dropped > 0);
+        (void)rib_unlearn(rig.rib, 0, 1, PRUNE_WITHDRAWN);
+        tear_down();
+        set_up();
+    }
+}

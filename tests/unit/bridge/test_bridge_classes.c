@@ -1,0 +1,514 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_bridge_classes.c - providers of one function that differ, and the choice among offers. */
+#include "bridge/cache/cache_view.h"
+#include "bridge/cache/purges.h"
+#include "bridge/calls/calls_view.h"
+#include "config/policy/policy_yaml.h"
+#include "tests/support/check_failed.h"
+#include "tests/support/class_world.h"
+#include "tests/support/test.h"
+
+#define ACCEPT(id_, keys_) "{id: " id_ ", " keys_ ", action: accept}, "
+#define REJECT(match_)     "{id: unwanted, match: {" match_ "}, action: reject}, "
+#define STAGING            "tags: {any: staging}"
+#define IS_STAGING         "match: {" STAGING "}"
+#define CACHE              "cache: {for: 1h}"
+#define TRANSIT            "transit: true"
+
+static const struct provider plain = { .facts.name = "f" };
+static const struct provider staging = { .facts = { .name = "f", .tags = LIST(T("staging")) } };
+static const struct provider changed = { .facts.name = "f", .digest = DIGEST("1") };
+static const struct provider newer = { .facts = { .name = "f", .version = "1.0.1" } };
+
+static const enum border borders_of_eu[] = { EU_EXPORT, HUB_IMPORT, HUB_EXPORT, SHOP_IMPORT };
+
+static bool has_cache;
+static uint32_t served[SERVER_COUNT + 1];
+
+static void
+set_up(void)
+{
+    rig_open(&rig);
+    has_cache = false;
+}
+
+static void
+tear_down(void)
+{
+    ck_assert(rig_close(&rig));
+}
+
+TEST_FIXTURE(set_up, tear_down)
+
+/* These rules, and then one that accepts the rest. */
+static void
+set_rules(enum border border, const char *rules)
+{
+    static const struct yaml_environment no_variables = { .lookup = NULL };
+    char text[1024];
+    snprintf(text, sizeof(text),
+        "policy: p\nlinks: far\n%s: {rules: [%s{id: rest, %s%saction: accept}]}\n",
+        border == HUB_IMPORT || border == SHOP_IMPORT ? "import" : "export", rules,
+        border == HUB_EXPORT ? TRANSIT ", " : "", has_cache ? CACHE ", " : "");
+    struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    struct policy_yaml *loaded =
+        policy_yaml_load_text("p", span_from_text(text), &no_variables, &rig.wire.mem, &errors);
+    ck_assert_msg(loaded != NULL, "%s", text);
+    world_set_policy(border, loaded->policy);
+    policy_yaml_free(loaded);
+    yaml_errors_destroy(&errors);
+}
+
+/* The shop reaches eu through the hub, and ap over `from_ap`. */
+static void
+open_world(enum border from_ap, bool has_sibling)
+{
+    world_open(has_sibling);
+    set_rules(from_ap, "");
+    for (size_t i = 0; i < COUNT_OF(borders_of_eu); i++) {
+        set_rules(borders_of_eu[i], "");
+    }
+}
+
+/* eu has staging on its older server 0, and production on server 1. */
+static void
+open_with_staging(enum border border, const char *rules)
+{
+    open_world(AP_EXPORT, false);
+    set_rules(border, rules);
+    world_provide(0, staging, true);
+    world_provide(1, plain, true);
+    world_pass(2500);
+}
+
+/* Fill `served`. */
+static void
+call_often(uint32_t count)
+{
+    memset(served, 0, sizeof(served));
+    for (uint32_t i = 0; i < count; i++) {
+        served[world_call("f")]++;
+    }
+}
+
+static uint64_t
+count_prunes(void)
+{
+    uint64_t count = 0;
+    for (uint32_t site = 0; site < world.site_count; site++) {
+        for (const struct rib_event *event =
+                 rib_newest_event(bridge_at(site)->rib, RIB_EVENT_PRUNED);
+             event != NULL; event = rib_older_event(event)) {
+            count += event->reason != PRUNE_SUPERSEDED;
+        }
+    }
+    return count;
+}
+
+static const struct rib_import *
+import_of_shop(uint32_t link)
+{
+    return rib_route_over(bridge_at(SHOP)->rib, SPAN("f"), session_id(link, 0));
+}
+
+static struct provider
+on_host(uint32_t number)
+{
+    struct provider provider = plain;
+    provider.facts.tags =
+        text_list_append(&rig.wire.arena, &plain.facts.tags, numbered("host", number));
+    return provider;
+}
+
+/* Classes. */
+
+TEST_LOOP(each_policy_keeps_calls_from_the_class_that_it_rejects, 0, COUNT_OF(borders_of_eu))
+{
+    open_with_staging(borders_of_eu[_i], REJECT(STAGING));
+    call_often(10);
+    ck_assert_uint_eq(served[1], 10);
+    world_provide(0, staging, false);
+    world_provide(0, staging, true);
+    call_often(10);
+    ck_assert_uint_eq(served[1], 10);
+}
+
+TEST(a_class_that_is_not_announced_yet_gets_no_call)
+{
+    rig.advertisement_interval_ns = SEC_NS;
+    open_world(AP_EXPORT, false);
+    set_rules(SHOP_IMPORT, REJECT(STAGING));
+    world_provide(1, plain, true);
+    world_provide(0, staging, true);
+    call_often(10);
+    ck_assert_uint_eq(served[1], 10);
+}
+
+TEST(a_server_that_could_run_a_rejected_class_instead_gets_no_call)
+{
+    struct provider twin = staging;
+    twin.facts.resources = (struct text_list)LIST(T("gpu"));
+    open_with_staging(SHOP_IMPORT, REJECT(STAGING));
+    world_provide(2, plain, true);
+    world_provide(2, twin, true);
+    call_often(10);
+    ck_assert_uint_eq(served[1], 10);
+}
+
+TEST(an_export_rule_that_removes_a_tag_does_not_disclose_its_class)
+{
+    open_with_staging(
+        HUB_EXPORT, ACCEPT("hide", IS_STAGING ", set: {tags: {remove: staging}}, " TRANSIT));
+    const struct advertisement in = rib_import_in(import_of_shop(0));
+    ck_assert_uint_eq(in.tags.count + in.other_classes.size, 0);
+    call_often(10);
+    ck_assert_uint_eq(served[0], 5);
+}
+
+static const struct {
+    enum border border;
+    const char *rules;
+} deployments[] = {
+    { SHOP_IMPORT, "" },
+    { SHOP_IMPORT, REJECT(STAGING) },
+    { SHOP_IMPORT, ACCEPT("reviewed", "match: {spec_digest: " DIGEST("1") "}") },
+    { HUB_EXPORT, ACCEPT("reviewed", "match: {spec_digest: " DIGEST("1") "}, " TRANSIT) },
+};
+
+TEST_LOOP(a_rolling_deployment_fails_no_call_prunes_nothing_and_keeps_the_load_even, 0,
+    COUNT_OF(deployments))
+{
+    rig.hold_down_ns = 60 * SEC_NS;
+    open_world(AP_EXPORT, false);
+    set_rules(deployments[_i].border, deployments[_i].rules);
+    for (uint32_t server = 0; server < EU_SERVERS; server++) {
+        world_provide(server, plain, true);
+    }
+    for (uint32_t server = 0; server < EU_SERVERS; server++) {
+        world_provide(server, plain, false);
+        ck_assert_uint_ne(world_call("f"), FAILED);
+        world_provide(server, changed, true);
+        call_often(2 * EU_SERVERS);
+        for (uint32_t i = 0; i < EU_SERVERS; i++) {
+            ck_assert_uint_eq(served[i], 2);
+        }
+    }
+    ck_assert_uint_eq(count_prunes(), 0);
+    ck_assert_uint_eq(rib_limit_total(bridge_at(SHOP)->rib, 0, POLICY_LIMIT_FUNCTIONS), 1);
+}
+
+TEST(classes_that_come_and_go_neither_damp_the_function_nor_empty_its_cache)
+{
+    rig.function_damping = (struct damping_config){ 60 * SEC_NS, 600 * SEC_NS, 2000, 750 };
+    has_cache = true;
+    open_world(AP_EXPORT, false);
+    set_rules(SHOP_IMPORT, REJECT(STAGING));
+    world_provide(0, plain, true);
+    for (uint32_t i = 0; i < 20; i++) {
+        ck_assert_uint_eq(world_call("f"), 0);
+        world_provide(1, on_host(i / 2), i % 2 == 0);
+    }
+    ck_assert_uint_eq(world.runs, 1);
+}
+
+TEST_LOOP(a_reload_that_rejects_a_class_ends_its_stored_answers, 0, COUNT_OF(borders_of_eu))
+{
+    has_cache = true;
+    open_world(AP_EXPORT, false);
+    world_provide(1, plain, true);
+    world_provide(0, staging, true);
+    ck_assert_uint_eq(world_call("f"), 0);
+    ck_assert_uint_eq(world_call("f"), 0);
+    set_rules(borders_of_eu[_i], REJECT(STAGING));
+    ck_assert_uint_eq(world_call("f"), 1);
+}
+
+TEST(a_provider_whose_export_rule_lacks_cache_ends_the_caching_of_its_function)
+{
+    has_cache = true;
+    open_world(AP_EXPORT, false);
+    set_rules(EU_EXPORT, ACCEPT("live", IS_STAGING));
+    world_provide(1, plain, true);
+    world_provide(0, staging, true);
+    call_often(4);
+    ck_assert_uint_eq(world.runs, 4);
+}
+
+TEST(the_purge_topic_of_a_later_provider_s_rule_ends_the_answers)
+{
+    has_cache = true;
+    open_with_staging(EU_EXPORT,
+        ACCEPT("live", "match: {tags: {none: staging}}, cache: {for: 1h, purge_on: changed}"));
+    call_often(2);
+    ck_assert(purges_note_publication(bridge_at(EU), SPAN("changed")));
+    world_pass(250);
+    call_often(2);
+    ck_assert_uint_eq(world.runs, 2);
+}
+
+TEST(a_purge_ends_the_answers_of_each_rule_of_a_route)
+{
+    has_cache = true;
+    open_with_staging(SHOP_IMPORT,
+        ACCEPT("apart", "match: {function: f, " STAGING "}, set: {function: trial}, " CACHE));
+    for (uint32_t i = 0; i < 4; i++) {
+        ck_assert_uint_eq(world_call("trial"), 0);
+        ck_assert_uint_eq(world_call("f"), 1);
+        ck_assert_uint_eq(world.runs, i < 2 ? 2 : 4);
+        if (i == 1) {
+            (void)bridge_purge_link(bridge_at(EU), 0);
+            world_pass(250);
+        }
+    }
+}
+
+TEST(a_call_that_names_a_vanished_class_learns_the_new_one_from_its_refusal)
+{
+    rig.advertisement_interval_ns = 10 * SEC_NS;
+    open_world(AP_EXPORT, false);
+    set_rules(SHOP_IMPORT, REJECT(STAGING));
+    world_provide(0, plain, true);
+    world_provide(1, changed, true);
+    world_provide(0, plain, false);
+    call_often(20);
+    ck_assert_uint_eq(served[1], 20);
+}
+
+static const struct {
+    enum border border;
+    const struct provider *spare;
+    const char *rules;
+} spares[] = {
+    { SHOP_IMPORT, &staging, ACCEPT("spare", IS_STAGING ", set: {preference: 1}") },
+    { HUB_IMPORT, &staging, ACCEPT("spare", IS_STAGING ", set: {preference: 1}") },
+    { SHOP_IMPORT, &newer, ACCEPT("spare", "match: {version: '>1.0.0'}, set: {preference: 1}") },
+};
+
+TEST_LOOP(
+    a_call_takes_the_next_preference_with_a_new_id_when_the_first_has_stopped, 0, COUNT_OF(spares))
+{
+    open_world(AP_EXPORT, false);
+    set_rules(spares[_i].border, spares[_i].rules);
+    world_provide(0, *spares[_i].spare, true);
+    world_provide(1, plain, true);
+    ck_assert_uint_eq(world_call("f"), 1);
+    rig_disconnect(&rig, world_join(EU, 1)->conn, SPAN("stopped"));
+    const struct call_table *calls =
+        &bridge_at(spares[_i].border == HUB_IMPORT ? HUB : SHOP)->calls;
+    uint64_t last_id = calls->last_ticket;
+    ck_assert_uint_eq(world_call("f"), 0);
+    ck_assert_uint_eq(calls->last_ticket, last_id + 2);
+    ck_assert_uint_eq(world.runs, 2);
+}
+
+TEST(a_call_that_may_be_repeated_names_only_idempotent_classes)
+{
+    const struct provider idempotent = { .facts = { .name = "f", .tags = LIST(T("idempotent")) } };
+    open_world(AP_EXPORT, false);
+    set_rules(SHOP_IMPORT, REJECT(STAGING));
+    world_provide(0, staging, true);
+    world_provide(1, idempotent, true);
+    world_provide(2, plain, true);
+    call_often(10);
+    ck_assert_uint_eq(served[1], 10);
+}
+
+/* The rule of a provider. */
+
+#define SMALL IS_STAGING ", limits: {rate: 5/h, burst: 5, timeout: 1s}"
+
+static const struct {
+    enum border border;
+    const char *rules;
+} limited[] = {
+    { EU_EXPORT, ACCEPT("small", SMALL) },
+    { HUB_EXPORT, ACCEPT("small", SMALL ", " TRANSIT) },
+};
+
+TEST_LOOP(
+    a_provider_whose_export_rule_is_used_up_leaves_its_calls_to_the_others, 0, COUNT_OF(limited))
+{
+    open_with_staging(limited[_i].border, limited[_i].rules);
+    call_often(100);
+    ck_assert_uint_eq(served[0], 5);
+    ck_assert_uint_eq(served[1], 95);
+    world_provide(1, plain, false);
+    ck_assert_uint_eq(world_call("f"), FAILED);
+}
+
+static void
+note_rule(void *owner, const struct call_record *call, struct now now)
+{
+    const struct rib *rib = owner;
+    (void)now;
+    if (call->direction == POLICY_EXPORT) {
+        served[0] =
+            span_is(rib_charged_rule_id(rib, rib_find_export(rib, call->session, call->route_id),
+                        call->export_rule),
+                "small");
+    }
+}
+
+TEST_LOOP(
+    the_timeout_and_the_record_of_a_call_are_those_of_its_provider_s_rule, 0, COUNT_OF(limited))
+{
+    open_world(AP_EXPORT, false);
+    set_rules(limited[_i].border, limited[_i].rules);
+    set_rules(SHOP_IMPORT, REJECT("tags: {none: staging}"));
+    world_provide(1, plain, true);
+    world_provide(0, staging, true);
+    struct bridge *bridge = bridge_at(limited[_i].border == EU_EXPORT ? EU : HUB);
+    bridge_observe_calls(
+        bridge, (struct call_observer){ .owner = bridge->rib, .ended = note_rule });
+    world.is_hanging = true;
+    call_often(1);
+    world_pass(750);
+    ck_assert_uint_eq(world.answer.request_id.size, 0);
+    world_pass(500);
+    ck_assert_uint_gt(world.answer.error.size, 0);
+    ck_assert_uint_eq(served[0], 1);
+}
+
+/* Hubs. */
+
+TEST(a_hub_s_reload_that_rejects_the_best_import_moves_the_route_to_the_next)
+{
+    open_world(AP_EXPORT, false);
+    set_rules(HUB_IMPORT, ACCEPT("first", "match: {origin: ap}, set: {preference: 200}"));
+    world_provide(0, plain, true);
+    world_provide(AT_AP, plain, true);
+    for (uint32_t i = 0; i < 2; i++) {
+        ck_assert_uint_eq(world_call("f"), AT_AP);
+        set_rules(HUB_EXPORT, REJECT("origin: ap"));
+        ck_assert_uint_eq(world_call("f"), 0);
+        set_rules(HUB_EXPORT, REJECT("origin: af"));
+    }
+    ck_assert_ptr_null(rib_newest_event(bridge_at(SHOP)->rib, RIB_EVENT_PRUNED));
+}
+
+TEST(a_purge_crosses_a_hub_for_a_next_best_import)
+{
+    has_cache = true;
+    open_world(AP_EXPORT, false);
+    set_rules(HUB_IMPORT, ACCEPT("first", "match: {origin: ap}, set: {preference: 200}"));
+    set_rules(HUB_EXPORT, REJECT("origin: ap"));
+    world_provide(AT_AP, plain, true);
+    world_provide(0, plain, true);
+    call_often(2);
+    ck_assert_uint_eq(world.runs, 1);
+    (void)bridge_purge_link(bridge_at(EU), 0);
+    world_pass(250);
+    ck_assert_uint_eq(world_call("f"), 0);
+    ck_assert_uint_eq(world.runs, 2);
+}
+
+/* The choice among offers. ap is nearer than eu, which has the plain function. */
+
+#define FOR(origin_, keys_) ACCEPT("steered", "match: {origin: " origin_ "}, set: {" keys_ "}")
+
+static const struct {
+    const char *name;
+    const struct provider *at_ap;
+    const char *rules;
+    uint32_t percent; /* of ap */
+    const char *lost_by;
+} choices[] = {
+    { "without keys the nearer one", &plain, "", 100, "hops" },
+    { "without keys the newer one", &newer, "", 100, "version" },
+    { "preference before version", &newer, FOR("eu", "preference: 200"), 0, "preference" },
+    { "preference across resources", &plain, FOR("eu", "preference: 200, resources: {add: eu}"), 0,
+        "preference" },
+    { "cost across resources", &plain,
+        FOR("ap", "cost: 9") ACCEPT("marked", "match: {origin: eu}, set: {resources: {add: eu}}"),
+        0, "cost" },
+    { "weight across versions", &newer, FOR("ap", "weight: 25"), 20, NULL },
+    { "weight across distances", &plain, FOR("ap", "weight: 25"), 20, NULL },
+    { "the default weight, if it is written", &newer, FOR("eu", "weight: 100"), 50, NULL },
+    { "no weight", &newer, FOR("ap", "weight: 0"), 0, "weight" },
+    { "cost before weight", &plain, FOR("ap", "weight: 500, cost: 9"), 0, "cost" },
+};
+
+TEST_LOOP(one_order_chooses_among_all_offers_and_the_shares_say_so, 0, COUNT_OF(choices))
+{
+    struct bridge_call_share share;
+    open_world(AP_TO_SHOP, false);
+    set_rules(SHOP_IMPORT, choices[_i].rules);
+    world_provide(0, plain, true);
+    world_provide(AT_AP, *choices[_i].at_ap, true);
+    call_often(100);
+    ck_assert_uint_eq(served[FAILED], 0);
+    ck_assert_msg(
+        abs((int)served[AT_AP] - (int)choices[_i].percent) <= (choices[_i].lost_by == NULL),
+        "%s: %u", choices[_i].name, served[AT_AP]);
+    bridge_call_share(bridge_at(SHOP), import_of_shop(1), &share);
+    ck_assert_uint_eq((uint32_t)(100 * share.part + 0.5), choices[_i].percent);
+    bridge_call_share(bridge_at(SHOP), import_of_shop(choices[_i].percent < 100), &share);
+    ck_assert_pstr_eq(share.lost_by, choices[_i].lost_by);
+}
+
+TEST(the_bridges_of_a_partner_divide_its_weight)
+{
+    open_world(AP_EXPORT, true);
+    set_rules(HUB_IMPORT, FOR("eu", "weight: 25"));
+    world_provide(0, plain, true);
+    world_provide(AT_AP, plain, true);
+    world.caller = world_join(HUB, FAILED);
+    call_often(100);
+    ck_assert_int_le(abs((int)served[0] - 20), 2);
+    ck_assert_uint_eq(served[FAILED], 0);
+}
+
+TEST(a_weight_splits_calls_between_classes)
+{
+    open_with_staging(SHOP_IMPORT, ACCEPT("canary", IS_STAGING ", set: {weight: 25}"));
+    call_often(100);
+    ck_assert_int_le(abs((int)served[0] - 20), 1);
+    ck_assert_uint_eq(served[FAILED], 0);
+}
+
+TEST(a_detour_without_a_written_weight_stays_a_backup)
+{
+    struct bridge_call_share share;
+    open_world(AP_TO_SHOP, false);
+    set_rules(AP_EXPORT, "");
+    set_rules(SHOP_IMPORT, ACCEPT("direct", "match: {path: {excludes: hub}}, set: {weight: 25}"));
+    world_provide(AT_AP, plain, true);
+    bridge_call_share(bridge_at(SHOP), import_of_shop(0), &share);
+    ck_assert_pstr_eq(share.lost_by, "hops");
+}
+
+static void
+open_with_probe(const char *rules, const struct provider *at_ap)
+{
+    static const struct probe_config probe = { T("f.ping"), T("[]"), SEC_NS, SEC_NS / 2, 2, 1 };
+    rig.probes = &probe;
+    rig.probe_count = 1;
+    open_world(AP_TO_SHOP, false);
+    set_rules(SHOP_IMPORT, rules);
+    world_provide(0, (struct provider){ .facts.name = "f.ping" }, true);
+    world_provide(0, newer, true);
+    world_provide(AT_AP, *at_ap, true);
+    world_pass(1500);
+    ck_assert_uint_eq(world_call("f"), 0);
+}
+
+static const struct provider *const backups[] = { &plain, &newer };
+
+TEST_LOOP(a_failed_probe_counts_before_preference, 0, COUNT_OF(backups))
+{
+    open_with_probe(FOR("eu", "preference: 200"), backups[_i]);
+    world_provide(0, (struct provider){ .facts.name = "f.ping" }, false);
+    world_pass(3000);
+    ck_assert_uint_eq(world_call("f"), AT_AP);
+}
+
+TEST(a_probe_that_the_own_rate_refuses_is_no_failure)
+{
+    open_with_probe(ACCEPT("rare", "match: {function: f.ping}, limits: {rate: 1/h}")
+                        FOR("eu", "preference: 200"),
+        &newer);
+    world_pass(5000);
+    ck_assert_uint_eq(world_charged(SHOP_IMPORT, SPAN("rare")), 1);
+    ck_assert_uint_eq(world_call("f"), 0);
+}
