@@ -3026,6 +3026,16 @@ components:
         caveat:
           description: "exported, imported: why it is not offered, or [what it loses](../concepts/mpreg-servers.md#what-a-bridge-skips)"
           type: [string, "null"]
+        unenforced_rule: {type: string, description: "exported, imported: a rule that [an older bridge](providers.md#older-bridges) keeps from its effect, if any"}
+        other_rules:
+          description: "imported: if further rules treat [some of its providers](providers.md) differently"
+          type: array
+          items:
+            type: object
+            required: [rule, name]
+            properties:
+              rule: {type: string, description: the rule's id}
+              name: {type: string, description: the name that it gives them}
         source_scope: {type: string, description: "exported: its scope in our cluster"}
         announced: {type: boolean, description: "exported: whether the partner was told"}
         link_closed: {$ref: "#/components/schemas/LinkClosed", description: "exported: why the link is closed"}
@@ -3867,6 +3877,19 @@ components:
         state_reason: {type: [string, "null"], description: "function: why it does not pass"}
         state_text: {type: [string, "null"], description: "function: that reason in words"}
         in: {$ref: "#/components/schemas/Attributes", description: "function: before policy"}
+        spec_digest: {type: [string, "null"], description: "function: the digest of this class of providers"}
+        share:
+          description: "imported: its [share](providers.md#which-import-gets-a-call) of the calls that ask for no version and no resources"
+          type: object
+          required: [part, weighted, lost_by, classes]
+          properties:
+            part: {type: number, description: "from 0 to 1, over all bridges of the link"}
+            weighted: {type: boolean, description: whether weights split the calls}
+            lost_by:
+              description: the step that leaves it none
+              type: [string, "null"]
+              enum: [overlap, idempotent, health, preference, weight, version, resources, hops, cost, round_trip, bridge, link, route, null]
+            classes: {type: integer, description: how many classes of providers get that part together}
         origin: {type: string, description: "topic, service: its origin"}
         path: {type: array, items: {type: string}, description: "topic, service: its path"}
 
@@ -3881,7 +3904,16 @@ components:
         link: {type: string, description: the link's name}
         direction: {type: string, enum: [export, import], description: the direction}
         link_closed: {$ref: "#/components/schemas/LinkClosed", description: why the link is closed}
-        explanations: {type: array, items: {$ref: "#/components/schemas/Explanation"}, description: one for each advertisement of that name}
+        explanations: {type: array, items: {$ref: "#/components/schemas/Explanation"}, description: one for each class of providers of each advertisement of that name}
+        notes:
+          description: the [limits](providers.md#limits) that apply to the function
+          type: array
+          items:
+            type: object
+            required: [id, text]
+            properties:
+              id: {type: string, enum: [one_origin, own_function, many_classes, older_bridge], description: which limit}
+              text: {type: string, description: the limit in words}
 
     File:
       description: A file of a policy.

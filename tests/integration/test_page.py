@@ -393,6 +393,7 @@ class PageTest(SharedTest):
         self.assertRegex(self.browser.text(".rules"), r"(?s)public-functions.*tags.any: public.*accept.*us.\{name}.*not-public.*reject.*vault.open.*default")
         self.assertIn(NASTY, self.browser.text(".rules"))
         for kind, name, verdict in (("function", "math.add", "Accepted by rule public-functions as us.math.add"),
+                                    ("function", "eu.text.upper", "It gets 100 % of the calls."),
                                     ("function", "eu.not.yet", "Accepted by rule names-of-eu as eu.not.yet"), ("topic", "news", "Rejected by rule default")):
             self.browser.run("const form = document.querySelector('main form'); [form.elements.kind.value, form.elements.name.value] = arguments;"
                              "form.requestSubmit()", kind, name)

@@ -10,6 +10,7 @@ import pubsub
 import test_blocks
 import test_cache
 import test_keep
+import test_providers
 from hub_world import HubWorld, without_probes
 from peering import PeerCase
 from topic_world import StoringWorld, topics
@@ -74,6 +75,24 @@ class HubsTest(unittest.TestCase):
                 self.assertEqual(without_probes(subscriber), list(range(COUNT)))
             pubsub.register_service(world.members[origin], origin, "shop")
             await_that("the record passes both hubs", lambda origin=origin, target=target: pubsub.list_services(world.members[target], name=origin))
+
+
+class ProvidersTest(unittest.TestCase):
+    def test_calls_pass_a_released_bridge_and_doctor_warns_of_a_rule_on_tags(self):
+        if not released_is_before(0, 8):
+            self.skipTest("0.8.0 lists the classes of providers")
+        for released, border in (("eu-1", 2), ("eu-1", 3), ("hub-1", 3), ("shop-1", 3)):
+            with self.subTest(released=released, border=border):
+                self.check(released, test_providers.BORDERS[border])
+
+    def check(self, released, border):
+        world = self.world = with_released(test_providers.Supply, released)({"eu0": [{"name": "f"}], "eu1": [{"name": "f", "tags": ["new"]}]})
+        self.addCleanup(world.close)
+        self.assertNotIn("cannot be enforced", world.say(border[0], "doctor"))
+        world.set_policy(border, [test_providers.NO_STAGING, test_providers.ALL])
+        await_that("both providers serve", lambda: world.tally("f", 10) == {"eu0": 5, "eu1": 5})
+        self.assertIn("cannot be enforced", world.say(border[0], "doctor"))
+        self.assertEqual("older than 0.8.0" in world.say(border[0], "explain", "f"), released != "shop-1")
 
 
 class CallsInTransitTest(test_blocks.TwoRoutesCase):

@@ -14,10 +14,20 @@ function verdictOf(one) {
     one.state_reason && one.state !== "absent" && one.action === "accept" && `; withheld: ${one.state_reason.replaceAll("_", " ")}`);
 }
 
+/** @param {any} share */
+function shareOf(share) {
+  if (share.lost_by) return `It gets no calls that ask only for the name, because it loses by ${share.lost_by.replaceAll("_", " ")}.`;
+  const who = share.classes > 1 ? `${share.classes} classes of providers together get` : "It gets";
+  return `${who} ${Number((100 * share.part).toPrecision(3))} % of the calls${share.weighted ? ", by weight" : ""}.`;
+}
+
 /** @param {any} answer */
 export const explanation = (answer) => answer.explanations.map((/** @type {any} */ one) => h("div", { class: "explanation" },
   verdictOf(one),
   one.in && h("p", {}, one.state === "absent" ? "Nobody offers this function now. It was judged with version " : "Version ",
-    `${one.in.version}, tags ${one.in.tags.join(", ") || "none"}, path ${one.in.path.join(" → ") || "none"}`),
+    `${one.in.version}, tags ${one.in.tags.join(", ") || "none"}, path ${one.in.path.join(" → ") || "none"}`,
+    answer.explanations.length > 1 && `, scope ${one.in.scope}, digest ${one.spec_digest?.slice(0, 12) ?? "none"}`),
+  one.share && h("p", {}, shareOf(one.share)),
   answer.link_closed && h("p", {}, `Nothing passes, because the link is ${answer.link_closed}.`),
-  table("Rules in the order in which they were tried", ["Rule", "Where", "Result", "Failed on"], one.trace.map(ruleRow), "No rule was tried.")));
+  table("Rules in the order in which they were tried", ["Rule", "Where", "Result", "Failed on"], one.trace.map(ruleRow), "No rule was tried.")))
+  .concat((answer.notes ?? []).map((/** @type {any} */ note) => h("p", {}, note.text)));

@@ -12,6 +12,7 @@
 #include "admin/views/admin_bridge.h"
 #include "bridge/rib/rib_decide.h"
 #include "core/wire/function_share.h"
+#include "policy/policy_class_rule.h"
 
 enum side {
     SIDE_EXPORTED = 0, /* announced to the link, or about to be */
@@ -120,6 +121,19 @@ describe_caveat(json_t *json, const char *text)
     (void)json_object_set_new(json, "caveat", text == NULL ? json_null() : json_string(text));
 }
 
+/* Set "unenforced_rule", if an older bridge on the route keeps a rule from its effect. */
+static void
+describe_unenforced(const struct question *question, uint32_t link, enum policy_direction direction,
+    const struct advertisement *route, json_t *json)
+{
+    const struct policy *policy = rib_policy(bridge_rib(question->admin->bridge), link);
+    const struct span rule =
+        policy_find_unenforced_rule(policy, direction, route, question->stream.now.wall);
+    if (rule.size > 0) {
+        (void)json_object_set_new(json, "unenforced_rule", admin_text(rule));
+    }
+}
+
 static void
 list_exports(struct question *question, uint32_t link)
 {
@@ -140,6 +154,7 @@ list_exports(struct question *question, uint32_t link)
         (void)json_object_set_new(json, "doubted", json_boolean(out.doubted));
         struct advertisement source = out;
         (void)rib_export_facts(exported, &source, 1);
+        describe_unenforced(question, link, POLICY_EXPORT, &source, json);
         (void)json_object_set_new(json, "source_scope", admin_text(source.scope));
         (void)json_object_set_new(
             json, "source_name", admin_text(rib_export_source_name(exported)));
@@ -243,6 +258,22 @@ import_caveat(const struct bridge *bridge, const struct rib_import *import)
     return function_share_loss(out.spec, identity_name(import->in.identity), out.identity.name);
 }
 
+/* Set "other_rules", if rules treat the route's classes differently. */
+static void
+describe_parts(const struct rib *rib, const struct rib_import *import, json_t *json)
+{
+    if (import->next_part == NULL) {
+        return;
+    }
+    json_t *parts = json_array();
+    while ((import = import->next_part) != NULL) {
+        (void)json_array_append_new(
+            parts, json_pack("{s:o,s:o}", "rule", admin_text(rib_import_rule_id(rib, import)),
+                       "name", admin_text(identity_name(import->out.identity))));
+    }
+    (void)json_object_set_new(json, "other_rules", parts);
+}
+
 static void
 list_import(struct question *question, const struct rib_import *import)
 {
@@ -266,6 +297,9 @@ list_import(struct question *question, const struct rib_import *import)
         (void)json_object_set_new(
             json, "source_name", admin_text(identity_name(import->in.identity)));
         (void)json_object_set_new(json, "rule", admin_text(rib_import_rule_id(rib, import)));
+        const struct advertisement in = rib_import_in(import);
+        describe_unenforced(question, rib_import_link(import), POLICY_IMPORT, &in, json);
+        describe_parts(rib, import, json);
         admin_bridge_describe_choice(question->admin, import, json);
         describe_caveat(json, import_caveat(question->admin->bridge, import));
     }

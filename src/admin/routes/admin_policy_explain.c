@@ -2,9 +2,13 @@
 /* admin_policy_explain.c - why a function, topic or service of the running bridge passes, or does not: rule by rule. */
 #include "admin/common/policy_json.h"
 #include "admin/views/admin_bridge.h"
+#include "base/reason.h"
 #include "bridge/cache/cache_view.h"
+#include "bridge/calls/calls_view.h"
+#include "bridge/rib/rib_classes.h"
 #include "core/limits.h"
 #include "policy/pattern.h"
+#include "policy/policy_class_rule.h"
 
 struct question {
     const struct admin_bridge *admin;
@@ -20,9 +24,10 @@ struct question {
     struct mem mem;
     struct arena arena;
     json_t *list;
+    json_t *notes;
 };
 
-/* One function as it came to the policy, and where it stands. */
+/* One class of a function as it came to the policy, and where it stands. */
 struct subject {
     const struct advertisement *in;
     const char *state;
@@ -59,6 +64,85 @@ describe_caching(const struct question *question, const struct subject *subject,
 }
 
 static void
+add_note(struct question *question, const char *id, const struct reason *text)
+{
+    json_t *note = json_pack("{s:s,s:o}", "id", id, "text", admin_text(span_from_text(text->text)));
+    for (size_t i = 0; i < json_array_size(question->notes); i++) {
+        if (json_equal(note, json_array_get(question->notes, i))) {
+            json_decref(note);
+            return;
+        }
+    }
+    (void)json_array_append_new(question->notes, note);
+}
+
+static void
+note_older_bridge(struct question *question, const struct advertisement *route)
+{
+    const struct policy *policy =
+        rib_policy(bridge_rib(question->admin->bridge), session_id_link(question->link));
+    const struct span rule =
+        policy_find_unenforced_rule(policy, question->direction, route, question->now.wall);
+    if (rule.size > 0) {
+        struct reason text;
+        reason_set(&text,
+            "Rule '%.*s' sees only one provider in %.*s, and calls can reach all of them: a bridge "
+            "on the path is older than 0.8.0.",
+            SPAN_ARGS(rule), SPAN_ARGS(route->origin));
+        add_note(question, "older_bridge", &text);
+    }
+}
+
+static void
+note_full_list(struct question *question, const struct advertisement *route)
+{
+    if (provider_classes_count(route) == PROVIDER_CLASSES_MAX) {
+        struct reason text;
+        reason_set(&text,
+            "The route lists %u classes, which is its limit. Further ones get no calls under a "
+            "policy that tests classes.",
+            PROVIDER_CLASSES_MAX);
+        add_note(question, "many_classes", &text);
+    }
+}
+
+/* Note the imports of this name that the link's rules accept, but that it does not get. */
+static void
+note_hidden_imports(struct question *question, struct span name)
+{
+    const struct rib *rib = bridge_rib(question->admin->bridge);
+    const struct catalog_query query = { .function = name };
+    for (const struct rib_offer *offer = NULL;
+         (offer = rib_next_fitting_offer(rib, &query, true, offer)) != NULL;) {
+        LIST_EACH (const struct rib_import, import, &offer->candidates, in_offer) {
+            enum rib_hiding hiding =
+                rib_find_hiding(rib, import, session_id_link(question->link), &question->arena);
+            const struct advertisement hidden = rib_import_out(import);
+            bool is_own = hiding == RIB_HIDDEN_BY_OWN;
+            struct reason text;
+            if (hiding != RIB_NOT_HIDDEN) {
+                reason_set(&text,
+                    "Version %.*s of %.*s is not announced, because %s. To pass it on too, import "
+                    "it with a prefix.",
+                    SPAN_ARGS(hidden.identity.version_text), SPAN_ARGS(hidden.origin),
+                    is_own ? "this cluster has the function itself"
+                           : "a hub announces one origin of a function");
+                add_note(question, is_own ? "own_function" : "one_origin", &text);
+            }
+        }
+    }
+}
+
+static json_t *
+describe_share(const struct question *question, const struct rib_import *import)
+{
+    struct bridge_call_share share;
+    bridge_call_share(question->admin->bridge, import, &share);
+    return json_pack("{s:f,s:b,s:s?,s:i}", "part", share.part, "weighted", share.is_weighted,
+        "lost_by", share.lost_by, "classes", __builtin_popcountll(import->classes));
+}
+
+static void
 explain(struct question *question, const struct subject *subject)
 {
     const struct policy_json_question asked = { question->loaded, question->about,
@@ -75,6 +159,8 @@ explain(struct question *question, const struct subject *subject)
             json, "state_reason", admin_string_or_null(subject->state_reason));
         (void)json_object_set_new(json, "state_text", admin_text_or_null(subject->state_text));
         (void)json_object_set_new(json, "in", policy_json_advertisement(subject->in));
+        (void)json_object_set_new(
+            json, "spec_digest", admin_text_or_null(subject->in->spec_digest));
         json_t *caching =
             describe_caching(question, subject, json_object_get(json, "cache") != NULL);
         if (caching != NULL) {
@@ -86,6 +172,7 @@ explain(struct question *question, const struct subject *subject)
     }
     if (subject->import != NULL) {
         admin_bridge_describe_choice(question->admin, subject->import, json);
+        (void)json_object_set_new(json, "share", describe_share(question, subject->import));
     }
     (void)json_array_append_new(question->list, json);
     arena_reset(&question->arena);
@@ -111,7 +198,55 @@ explain_exports(struct question *question)
         };
         if (named) {
             explain(question, &subject);
+            note_older_bridge(question, &view.facts);
+            note_hidden_imports(question, view.facts.identity.name);
         }
+        if (named && view.exported != NULL) {
+            note_full_list(question, kept_attributes(&view.exported->out));
+        }
+    }
+}
+
+static bool
+has_name(const struct rib_import *import, struct span name)
+{
+    bool found = span_equal(identity_name(import->in.identity), name);
+    for (; import != NULL && import->state == RIB_IMPORT_CANDIDATE; import = import->next_part) {
+        found = found || span_equal(identity_name(import->out.identity), name);
+    }
+    return found;
+}
+
+static void
+explain_classes(struct question *question, const struct rib_import *import)
+{
+    const struct advertisement in = rib_import_in(import);
+    bool is_accepted = import->state == RIB_IMPORT_CANDIDATE;
+    enum prune_reason reason = is_accepted ? PRUNE_POLICY_REJECTED : import->reason;
+    struct provider_classes classes;
+    provider_classes_begin(&classes, &in);
+    do {
+        const struct rib_import *part = is_accepted ? import : NULL;
+        while (part != NULL && (part->classes >> classes.index & 1) == 0) {
+            part = part->next_part;
+        }
+        const struct subject subject = {
+            .in = &classes.one,
+            .state = part != NULL ? "imported" : "rejected",
+            .state_reason = part != NULL ? NULL : prune_reason_name(reason),
+            .import = part,
+        };
+        explain(question, &subject);
+    } while (provider_classes_next(&classes));
+    note_older_bridge(question, &in);
+    note_full_list(question, &in);
+    if (!is_accepted && reason == PRUNE_POLICY_REJECTED && in.path.count > 1) {
+        struct reason text;
+        reason_set(&text,
+            "A hub announces one origin of a function, here %.*s. mpregctl explain on the hub "
+            "shows whether it has others.",
+            SPAN_ARGS(in.origin));
+        add_note(question, "one_origin", &text);
     }
 }
 
@@ -122,19 +257,8 @@ explain_imports(struct question *question)
     const struct rib_import *import;
     uint64_t cursor = 0;
     while ((import = rib_each_import(rib, question->link, &cursor)) != NULL) {
-        bool accepted = import->state == RIB_IMPORT_CANDIDATE;
-        const struct advertisement in = rib_import_in(import);
-        bool named =
-            span_equal(in.identity.name, question->function) ||
-            (accepted && span_equal(identity_name(import->out.identity), question->function));
-        const struct subject subject = {
-            .in = &in,
-            .state = accepted ? "imported" : "rejected",
-            .state_reason = accepted ? NULL : prune_reason_name(import->reason),
-            .import = accepted ? import : NULL,
-        };
-        if (named) {
-            explain(question, &subject);
+        if (has_name(import, question->function)) {
+            explain_classes(question, import);
         }
     }
 }
@@ -239,6 +363,7 @@ admin_policy_serve_explain(void *self, const struct admin_call *call)
     }
     question.loaded = whole;
     question.list = json_array();
+    question.notes = json_array();
     mem_init(&question.mem, YAML_MEMORY_MAX);
     arena_init(&question.arena, &question.mem);
     if (question.about == POLICY_FUNCTIONS) {
@@ -257,6 +382,7 @@ admin_policy_serve_explain(void *self, const struct admin_call *call)
     arena_destroy(&question.arena);
     if (json_array_size(question.list) == 0) {
         json_decref(question.list);
+        json_decref(question.notes);
         admin_reply_error(call->response, 404,
             question.direction == POLICY_EXPORT
                 ? "the cluster has no function of this name; for one that does not exist see "
@@ -267,8 +393,9 @@ admin_policy_serve_explain(void *self, const struct admin_call *call)
     }
     const struct bridge_link_stats session = bridge_session_stats(admin->bridge, question.link);
     admin_reply_json(call->response,
-        json_pack("{s:o,s:o,s:o,s:s,s:o}", policy_subject_noun(question.about),
+        json_pack("{s:o,s:o,s:o,s:s,s:o,s:o}", policy_subject_noun(question.about),
             admin_text(question.function), "link", admin_bridge_session_name(admin, question.link),
             "link_closed", admin_bridge_describe_closed(&session), "direction",
-            admin_bridge_direction(question.direction), "explanations", question.list));
+            admin_bridge_direction(question.direction), "explanations", question.list, "notes",
+            question.notes));
 }

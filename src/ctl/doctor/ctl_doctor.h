@@ -71,6 +71,10 @@ void doctor_find_errors(struct doctor *doctor, struct yaml_errors *errors);
  */
 MUST_CHECK json_t *doctor_ask(const struct doctor *doctor, const char *page);
 
+/* Append all pages of one side of /v1/functions. false: the bridge did not answer. */
+bool doctor_list_functions(
+    const struct doctor *doctor, const char *link, const char *side, json_t *functions);
+
 /* ctl_ask_init() for a call at a node, with the TLS files of the cluster. */
 void doctor_prepare_ask(const struct doctor *doctor, struct ctl_ask *ask,
     const struct value_url *node, const char *function);
@@ -109,6 +113,9 @@ void doctor_look_at_policies(struct doctor *doctor);
 
 /* Functions that the running bridge exports although its operator hardly meant it to; once for each policy file. */
 void doctor_look_at_exports(struct doctor *doctor);
+
+/* Rules on tags, scopes or digests that an older bridge keeps from their effect. */
+void doctor_look_at_classes(struct doctor *doctor);
 
 /* Keys of the policies that cannot have their effect in this installation. */
 void doctor_look_at_keys(struct doctor *doctor);

@@ -158,3 +158,21 @@ doctor_session_label(const struct doctor *doctor, const json_t *session)
     }
     return label;
 }
+
+bool
+doctor_list_functions(
+    const struct doctor *doctor, const char *link, const char *side, json_t *functions)
+{
+    json_t *page = NULL;
+    do {
+        char path[512];
+        (void)snprintf(path, sizeof(path), "/v1/functions?link=%s&side=%s&limit=1000&after=%s",
+            link, side, ctl_text(page, "next"));
+        json_decref(page);
+        page = doctor_ask(doctor, path);
+    } while (json_array_extend(functions, ctl_at(page, "functions")) == 0 &&
+             ctl_text(page, "next")[0] != '\0');
+    bool answered = page != NULL;
+    json_decref(page);
+    return answered;
+}

@@ -2,7 +2,6 @@
 /* ctl_doctor_exports.c - compares the conditions of export rules with the functions that exist. */
 #include "ctl/doctor/ctl_doctor.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "config/yaml/yaml_name.h"
@@ -24,24 +23,6 @@ struct condition {
     struct span text;
     const struct pattern *pattern; /* NULL: the text is compared as it is */
 };
-
-/* false: the bridge did not answer. */
-static bool
-fetch(const struct survey *survey, const char *side, json_t *functions)
-{
-    json_t *page = NULL;
-    do {
-        char path[512];
-        (void)snprintf(path, sizeof(path), "/v1/functions?link=%s&side=%s&limit=1000&after=%s",
-            survey->link, side, ctl_text(page, "next"));
-        json_decref(page);
-        page = doctor_ask(survey->doctor, path);
-    } while (json_array_extend(functions, ctl_at(page, "functions")) == 0 &&
-             ctl_text(page, "next")[0] != '\0');
-    bool answered = page != NULL;
-    json_decref(page);
-    return answered;
-}
 
 static bool
 matches(const struct condition *condition, struct span text)
@@ -233,7 +214,8 @@ check_link(struct doctor *doctor, const char *link, const struct policy_yaml *po
         .denied = json_array() };
     mem_init(&mem, SIZE_MAX);
     arena_init(&survey.arena, &mem);
-    if (fetch(&survey, "exported", survey.exported) && fetch(&survey, "denied", survey.denied)) {
+    if (doctor_list_functions(doctor, link, "exported", survey.exported) &&
+        doctor_list_functions(doctor, link, "denied", survey.denied)) {
         check_rules(&survey);
         check_scopes(&survey);
     } else {

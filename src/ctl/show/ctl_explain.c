@@ -41,13 +41,52 @@ print_state(const json_t *answer, const json_t *explanation)
     }
 }
 
+/* "  providers    in eu with tags [staging], scope zone, digest e013a81c" */
+static void
+print_class(const json_t *explanation)
+{
+    const char *digest = ctl_text(explanation, "spec_digest");
+    struct reason tags = { "" };
+    CTL_EACH (tag, ctl_at(explanation, "in.tags")) {
+        reason_add(&tags, "%s%s", tag_at == 0 ? "" : ", ",
+            json_is_string(tag) ? json_string_value(tag) : "");
+    }
+    ctl_print_line("  providers    in %s with tags [%s], scope %s%s%.12s",
+        ctl_text(explanation, "in.origin"), tags.text, ctl_text(explanation, "in.scope"),
+        digest[0] == '\0' ? "" : ", digest ", digest);
+}
+
+/* "  calls        20 % by weight" */
+static void
+print_share(const json_t *share)
+{
+    json_int_t classes = ctl_integer(share, "classes");
+    struct reason text;
+    if (ctl_text(share, "lost_by")[0] != '\0') {
+        reason_set(&text, "none of those that ask only for the name; it loses by %s",
+            ctl_text(share, "lost_by"));
+    } else {
+        reason_set(&text, "%.3g %%%s", 100 * json_number_value(ctl_at(share, "part")),
+            ctl_flag(share, "weighted") ? " by weight" : "");
+        if (classes > 1) {
+            reason_add(
+                &text, ", for %" JSON_INTEGER_FORMAT " classes of providers together", classes);
+        }
+    }
+    ctl_print_line("  calls        %s", text.text);
+}
+
 /* "  choice       first of 2 by hops" */
 static void
 print_choice(const json_t *explanation)
 {
     char text[512];
     ctl_choice_write(explanation, 1, text, sizeof(text));
-    if (ctl_at(explanation, "offer") != NULL) {
+    const json_t *share = ctl_at(explanation, "share"); /* absent before 0.8.0 */
+    if (share != NULL) {
+        print_share(share);
+    }
+    if (ctl_at(explanation, "offer") != NULL && (share == NULL || text[0] != '\0')) {
         ctl_print_line("  choice       %s", text[0] == '\0' ? "the only one" : text);
     }
 }
@@ -92,12 +131,18 @@ print_explanations(const json_t *answer)
         (void)fputs(explanation_at == 0 ? "" : "\n", stdout);
         if (ctl_at(explanation, "in") != NULL) {
             print_state(answer, explanation);
+            if (json_array_size(ctl_at(answer, "explanations")) > 1) {
+                print_class(explanation);
+            }
         } else if (ctl_at(explanation, "path") != NULL) {
             print_route(answer, explanation);
         }
         ctl_explanation_print(explanation);
         print_origin_hint(explanation);
         print_choice(explanation);
+    }
+    CTL_EACH (note, ctl_at(answer, "notes")) {
+        ctl_print_line("%s", ctl_text(note, "text"));
     }
     if (ctl_text(answer, "link_closed")[0] != '\0') {
         ctl_print_line("Nothing is %sed, because link %s is %s.", ctl_text(answer, "direction"),

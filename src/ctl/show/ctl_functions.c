@@ -31,6 +31,11 @@ explain(const json_t *function, size_t bridge_count, char *text, size_t size)
         size_t used = strlen(text);
         (void)snprintf(
             &text[used], size - used, "%s%s", used > 0 && caveat[0] != '\0' ? "; " : "", caveat);
+        CTL_EACH (other, ctl_at(function, "other_rules")) {
+            used = strlen(text);
+            (void)snprintf(&text[used], size - used, "%sother providers as %s by rule %s",
+                used > 0 ? "; " : "", ctl_text(other, "name"), ctl_text(other, "rule"));
+        }
     }
 }
 
