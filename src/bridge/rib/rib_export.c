@@ -296,6 +296,13 @@ forget_denial(struct rib *rib, const struct rib_service *service, uint32_t link)
     rib->links[link].counts.denied -= rib_flag_set(&rib->links[link], RIB_DENIED, service, false);
 }
 
+/* The oldest class of the best route, which has the spec. */
+static bool
+is_first_of_offer(const struct rib_service *service)
+{
+    return service->offer->transit.next == &service->in_offer;
+}
+
 /*
  * Calls go to nodes of our own while an export has any, so those come before what passes through: what is announced
  * has to be the way that calls take. Of what passes through the better comes first, as in rib_decide.h, so that federations
@@ -314,6 +321,9 @@ leads_before(const struct rib_service *service, const struct rib_service *other)
     }
     if (a->unreachable != b->unreachable) {
         return b->unreachable;
+    }
+    if (a->doubted == b->doubted && a->path.count == b->path.count) {
+        return is_first_of_offer(service) && !is_first_of_offer(other);
     }
     return a->doubted == b->doubted ? a->path.count < b->path.count : b->doubted;
 }

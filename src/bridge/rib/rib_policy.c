@@ -491,29 +491,89 @@ find_duplicate(const struct rib *rib, uint32_t session, uint64_t route_id, uint6
     return found;
 }
 
-static void
-count_class(struct rib *rib, struct rib_link *link, struct duplicate duplicate,
-    const struct advertisement *one, const struct policy_verdict *verdict)
+/* What the policy in use and the candidate make of each class of a route. */
+struct class_outcomes {
+    struct rib_difference differences[PROVIDER_CLASSES_MAX];
+    struct span before[PROVIDER_CLASSES_MAX]; /* its name; empty: rejected */
+    struct span after[PROVIDER_CLASSES_MAX];
+    uint32_t count;
+};
+
+/* The first loss of a name, else the first difference. A name that another class keeps is altered. */
+static struct rib_difference
+summarize_classes(const struct class_outcomes *outcomes)
 {
-    if (!duplicate.is_evaluated) {
-        count_hit(rib, link, POLICY_IMPORT, verdict->rule);
+    const struct text_list before = { outcomes->before, outcomes->count };
+    const struct text_list after = { outcomes->after, outcomes->count };
+    struct rib_difference first = { .function = SPAN_NONE };
+    for (uint32_t i = 0; i < outcomes->count; i++) {
+        struct rib_difference found = outcomes->differences[i];
+        if (found.function.size == 0) {
+            continue;
+        }
+        if (found.kind == RIB_VANISHES && text_list_has(&after, found.before)) {
+            found.kind = RIB_ALTERED;
+            found.after = found.before;
+        } else if (found.kind == RIB_APPEARS && found.at.ns == 0 &&
+                   text_list_has(&before, found.after)) {
+            found.kind = RIB_ALTERED;
+            found.before = found.after;
+        }
+        if (found.kind == RIB_VANISHES || found.kind == RIB_RENAMED) {
+            return found;
+        }
+        first = first.function.size == 0 ? found : first;
     }
-    if (!duplicate.is_compared) {
-        compare_verdict(rib, link, POLICY_IMPORT, one, verdict);
-    }
+    return first;
 }
 
+/* A route counts once, so that the guard's share does not depend on the number of classes. */
 static void
-count_classes(struct rib *rib, struct rib_link *link, struct duplicate duplicate,
-    const struct advertisement *in)
+compare_route(struct rib *rib, struct rib_link *link, const struct advertisement *in)
 {
+    const struct rib_comparer comparer = { link->policy, link->candidate.policy, POLICY_IMPORT,
+        rib->now, &rib->candidate_scratch };
+    struct policy_verdict any = { .action = POLICY_REJECT };
+    struct class_outcomes outcomes;
+    struct provider_classes classes;
+    arena_reset(comparer.scratch);
+    provider_classes_begin(&classes, in);
+    do {
+        struct policy_verdict today;
+        (void)evaluate(
+            rib->now, link->policy, POLICY_IMPORT, &classes.one, comparer.scratch, &today);
+        const struct rib_difference found = rib_find_difference(&comparer, &classes.one, &today);
+        const struct span name =
+            today.action == POLICY_ACCEPT ? today.out.identity.name : SPAN_NONE;
+        any.action = name.size > 0 ? POLICY_ACCEPT : any.action;
+        outcomes.differences[classes.index] = found;
+        outcomes.before[classes.index] = name;
+        outcomes.after[classes.index] = found.function.size > 0 ? found.after : name;
+        outcomes.count = classes.index + 1;
+    } while (provider_classes_next(&classes));
+    rib_count_difference(
+        &link->candidate.counted, &link->candidate.arena, &any, summarize_classes(&outcomes));
+}
+
+/* One hit for each rule that decides on some class of the route. */
+static void
+count_class_hits(struct rib *rib, struct rib_link *link, const struct advertisement *in)
+{
+    uint32_t rules[PROVIDER_CLASSES_MAX];
     struct provider_classes classes;
     provider_classes_begin(&classes, in);
     do {
         struct policy_verdict verdict;
         (void)evaluate(
             rib->now, link->policy, POLICY_IMPORT, &classes.one, &rib->scratch, &verdict);
-        count_class(rib, link, duplicate, &classes.one, &verdict);
+        bool is_new = true;
+        for (uint32_t i = 0; i < classes.index; i++) {
+            is_new = is_new && rules[i] != verdict.rule;
+        }
+        rules[classes.index] = verdict.rule;
+        if (is_new) {
+            count_hit(rib, link, POLICY_IMPORT, verdict.rule);
+        }
     } while (provider_classes_next(&classes));
 }
 
@@ -523,10 +583,13 @@ rib_count_import_verdict(struct rib *rib, uint32_t session, const struct link_ro
 {
     struct rib_link *link = rib_link_of(rib, session);
     const struct duplicate duplicate = find_duplicate(rib, session, route->route_id, route->digest);
-    if (route->advertisement.other_classes.size == 0 && verdict->action == POLICY_ACCEPT) {
-        count_class(rib, link, duplicate, &route->advertisement, verdict);
-    } else {
-        count_classes(rib, link, duplicate, &route->advertisement);
+    if (!duplicate.is_evaluated && route->advertisement.other_classes.size > 0) {
+        count_class_hits(rib, link, &route->advertisement);
+    } else if (!duplicate.is_evaluated) {
+        count_hit(rib, link, POLICY_IMPORT, verdict->rule);
+    }
+    if (!duplicate.is_compared && is_comparing(&link->candidate)) {
+        compare_route(rib, link, &route->advertisement);
     }
 }
 
@@ -538,8 +601,7 @@ rib_compare_import(struct rib *rib, const struct rib_import *import)
     }
     struct rib_link *link = rib_link_of(rib, import->session);
     const struct advertisement in = rib_import_in(import);
-    arena_reset(&rib->scratch);
-    count_classes(rib, link, (struct duplicate){ .is_evaluated = true }, &in);
+    compare_route(rib, link, &in);
 }
 
 void

@@ -387,6 +387,13 @@ TEST(a_hub_s_reload_that_rejects_the_best_import_moves_the_route_to_the_next)
     ck_assert_ptr_null(rib_newest_event(bridge_at(SHOP)->rib, RIB_EVENT_PRUNED));
 }
 
+TEST(a_hub_announces_the_oldest_class_first_also_after_a_reload)
+{
+    open_with_staging(HUB_EXPORT, REJECT(STAGING));
+    set_rules(HUB_EXPORT, "");
+    ck_assert_uint_eq(rib_import_in(import_of_shop(0)).tags.count, 1);
+}
+
 TEST(a_purge_crosses_a_hub_for_a_next_best_import)
 {
     has_cache = true;

@@ -171,6 +171,22 @@ TEST_LOOP(the_partner_of_the_best_route_gets_another_only_if_its_rules_reject_th
     ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->exports, (uint64_t)_i);
 }
 
+TEST_LOOP(a_rejected_class_vanishes_in_a_comparison_only_if_its_name_does, 0, 2)
+{
+    const struct policy_rule_source wanted[] = { { .id = T("no"), .tags.any = LIST(T("t")) },
+        rules[2] };
+    struct policy *candidate = rib_rig_policy(&rig.mem, NULL, 0, wanted, 2);
+    struct link_route route = route_with(SPAN(CLASS_T));
+    route.advertisement.identity = rib_rig_identity(_i == 0 ? "f" : "g", NULL, NULL);
+    ck_assert_ptr_nonnull(rib_learn(rig.rib, 0, &route));
+    rib_compare_policy(rig.rib, 0, candidate);
+    policy_unref(candidate);
+    rib_rig_work(&rig);
+    const struct rib_comparison comparison = rib_comparison(rig.rib, 0);
+    ck_assert_uint_eq(comparison.accepted, 1);
+    ck_assert_uint_eq(comparison.counts[_i == 0 ? RIB_VANISHES : RIB_ALTERED], 1);
+}
+
 TEST(a_class_that_finds_no_memory_is_counted_and_leaks_nothing)
 {
     bool is_whole = false;
