@@ -131,7 +131,9 @@ print_explanations(const json_t *answer)
         (void)fputs(explanation_at == 0 ? "" : "\n", stdout);
         if (ctl_at(explanation, "in") != NULL) {
             print_state(answer, explanation);
-            if (json_array_size(ctl_at(answer, "explanations")) > 1) {
+            /* Bridges before 0.8.0 send no notes, and their entries are no classes. */
+            if (ctl_at(answer, "notes") != NULL &&
+                json_array_size(ctl_at(answer, "explanations")) > 1) {
                 print_class(explanation);
             }
         } else if (ctl_at(explanation, "path") != NULL) {
