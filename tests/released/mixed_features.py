@@ -15,7 +15,7 @@ from hub_world import HubWorld, without_probes
 from peering import PeerCase
 from topic_world import StoringWorld, topics
 from two_versions import MixedSiblings, released_is_before, use_released_programs
-from world import PATIENCE_SECONDS, await_that, program
+from world import PATIENCE_SECONDS, await_that, free_port, program
 
 COUNT = 50
 
@@ -78,9 +78,22 @@ class HubsTest(unittest.TestCase):
 
 
 class ProvidersTest(unittest.TestCase):
-    def test_calls_pass_a_released_bridge_and_doctor_warns_of_a_rule_on_tags(self):
+    def setUp(self):
         if not released_is_before(0, 8):
             self.skipTest("0.8.0 lists the classes of providers")
+
+    def test_doctor_warns_of_a_released_sibling(self):
+        world = self.world = test_providers.Supply({"eu0": [{"name": "f"}]})
+        self.addCleanup(world.close)
+        policy = world.set_policy(test_providers.BORDERS[3], [test_providers.NO_STAGING, test_providers.ALL])
+        world.make_certificate("shop", "shop-2")
+        sibling = world.bridge("shop-2", "shop", free_port(), [world.nodes["shop0"].url], ["{name: hub, federation: hub, accept: true}"],
+                               link_port=free_port(), policies=[policy], token_file=world.path("token"))
+        sibling.programs = os.environ["RELEASED_PROGRAMS"]
+        sibling.start()
+        await_that("doctor names the sibling", lambda: "cannot be enforced by shop-2" in world.say("shop", "doctor"))
+
+    def test_calls_pass_a_released_bridge_and_doctor_warns_of_a_rule_on_tags(self):
         for released, border in (("eu-1", 2), ("eu-1", 3), ("hub-1", 3), ("shop-1", 3)):
             with self.subTest(released=released, border=border):
                 self.check(released, test_providers.BORDERS[border])

@@ -121,10 +121,22 @@ rib_classes_are_idempotent(const struct rib_export *exported, struct span ids)
     return true;
 }
 
+static bool
+has_other_origin(const struct rib_export *exported, struct span origin)
+{
+    LIST_EACH (const struct rib_slot, slot, &exported->slots, in_export) {
+        if (!span_equal(kept_attributes(&slot->out)->origin, origin)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum rib_hiding
 hiding_of(const struct rib *rib, const struct rib_import *import, uint32_t link,
-    const struct advertisement *out)
+    const struct policy_verdict *verdict)
 {
+    const struct advertisement *out = &verdict->out;
     const struct rib_export *exported = map_find(&rib->links[link].exports,
         rib_hash_name(rib, out->identity.name), &(struct rib_export_key){ .out = out });
     const struct span origin =
@@ -132,7 +144,11 @@ hiding_of(const struct rib *rib, const struct rib_import *import, uint32_t link,
     if (!rib_may_offer(rib, import) || span_equal(origin, rib->config.federation)) {
         return RIB_HIDDEN_BY_OWN;
     }
-    return span_equal(origin, out->origin) ? RIB_NOT_HIDDEN : RIB_HIDDEN_BY_ORIGIN;
+    /* Where rules merge offers, this origin can lead the export although it has lost one of them. */
+    bool is_hidden =
+        !span_equal(origin, out->origin) ||
+        (exported != NULL && !announces(exported, verdict) && has_other_origin(exported, origin));
+    return is_hidden ? RIB_HIDDEN_BY_ORIGIN : RIB_NOT_HIDDEN;
 }
 
 enum rib_hiding
@@ -150,7 +166,7 @@ rib_find_hiding(
         if (policy_evaluate(rib->links[link].policy, POLICY_EXPORT, &classes.one, rib->now, scratch,
                 &verdict) == POLICY_EVALUATED &&
             verdict.action == POLICY_ACCEPT) {
-            hiding = hiding_of(rib, import, link, &verdict.out);
+            hiding = hiding_of(rib, import, link, &verdict);
         }
     }
     return hiding;

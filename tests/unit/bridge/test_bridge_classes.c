@@ -3,6 +3,7 @@
 #include "bridge/cache/cache_view.h"
 #include "bridge/cache/purges.h"
 #include "bridge/calls/calls_view.h"
+#include "bridge/rib/rib_classes.h"
 #include "config/policy/policy_yaml.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/class_world.h"
@@ -392,6 +393,27 @@ TEST(a_hub_announces_the_oldest_class_first_also_after_a_reload)
     open_with_staging(HUB_EXPORT, REJECT(STAGING));
     set_rules(HUB_EXPORT, "");
     ck_assert_uint_eq(rib_import_in(import_of_shop(0)).tags.count, 1);
+}
+
+TEST(a_hub_names_a_hidden_class_although_its_origin_leads_the_merged_export)
+{
+    struct provider on_gpu = staging;
+    on_gpu.facts.resources = (struct text_list)LIST(T("gpu"));
+    open_world(AP_EXPORT, false);
+    set_rules(HUB_IMPORT, ACCEPT("first", "match: {origin: ap}, set: {preference: 200}"));
+    set_rules(
+        HUB_EXPORT, ACCEPT("one", "match: {function: f}, set: {resources: {add: gpu}}, " TRANSIT));
+    world_provide(0, plain, true);
+    world_provide(1, on_gpu, true);
+    world_provide(AT_AP, plain, true);
+    const struct rib *rib = bridge_at(HUB)->rib;
+    struct arena scratch;
+    arena_init(&scratch, &rig.wire.mem);
+    ck_assert_uint_eq(world_call("f"), 1);
+    ck_assert_int_eq(
+        rib_find_hiding(rib, rib_route_over(rib, SPAN("f"), session_id(1, 0)), 0, &scratch),
+        RIB_HIDDEN_BY_ORIGIN);
+    arena_destroy(&scratch);
 }
 
 TEST(a_purge_crosses_a_hub_for_a_next_best_import)
