@@ -47,7 +47,13 @@ class Supply(Federations):
     def await_whole(self):
         for name, functions in self.servers.items():
             self.bridges[name[:-1]].await_connected([self.nodes[name]])
-            self.nodes["shop0"].await_knows(*(one["name"] for one in functions))
+            for one in functions:
+                self.await_offer(one["name"], True)
+
+    def await_offer(self, name, is_offered):
+        """Asks for the one name, since a whole rpc_list can have several pages."""
+        await_that(f"the shop sees {name}: {is_offered}", lambda: is_offered == any(
+            item["identity"]["name"] == name for item in self.nodes["shop0"].call("rpc_list", {"function_name": name})["items"]))
 
     def write_policy(self, border, rules, **more):
         site, links, direction = border
@@ -140,8 +146,7 @@ class ModelTest(unittest.TestCase):
         """Returns the calls that each rule should have been charged."""
         allowed = {node: journey[-1][1]["set"]["preference"] for node, journey in journeys.items() if journey[-1][1]["action"] == "accept"}
         best = {node for node, preference in allowed.items() if preference == max(allowed.values())}
-        shop = self.world.nodes["shop0"]
-        (shop.await_knows if best else shop.await_forgets)(name)
+        self.world.await_offer(name, bool(best))
         served = self.world.tally(name, 6) if best else {}
         self.assertLessEqual(set(served), best, journeys)
         shared = {one["rule"] for one in self.world.explain(BORDERS[3], name) if one.get("share", {}).get("part")}

@@ -70,7 +70,7 @@ call_classes_choose(const struct bridge *bridge, const struct call *call,
             all.classes[all.count++] = all.classes[i];
         }
     }
-    /* Each class is the first one equally often, so a rule's share follows its number of classes. */
+    /* Each class comes first equally often, so a rule's share follows its number of classes. */
     uint64_t start = hash_number(&bridge->hash_key, call->ticket.number) >> 32;
     for (uint32_t i = 0; i < all.count; i++) {
         gather(&all, (uint32_t)((start + i) % all.count), chosen);

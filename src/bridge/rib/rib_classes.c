@@ -144,7 +144,7 @@ hiding_of(const struct rib *rib, const struct rib_import *import, uint32_t link,
     if (!rib_may_offer(rib, import) || span_equal(origin, rib->config.federation)) {
         return RIB_HIDDEN_BY_OWN;
     }
-    /* Where rules merge offers, this origin can lead the export although it has lost one of them. */
+    /* Where rules merge offers, this origin can lead the export although it has lost one. */
     bool is_hidden =
         !span_equal(origin, out->origin) ||
         (exported != NULL && !announces(exported, verdict) && has_other_origin(exported, origin));

@@ -17,7 +17,7 @@ has_room_for_origin(const struct advertisement *out)
     return out->tags.count < LIST_COUNT_MAX && tag_size <= NAME_SIZE_MAX;
 }
 
-/* What policy lets in must be of use in the cluster; otherwise it becomes a reject, and this its reason. */
+/* Turn an accept that is of no use in the cluster into a reject. Returns the reason of that. */
 static enum prune_reason
 judge_accepted(struct policy_verdict *verdict)
 {
