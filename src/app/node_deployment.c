@@ -11,6 +11,9 @@ static_assert(WORKERS_MAX <= NODE_WORKERS_MAX, "the engine tracks each worker");
 /* Bridges call an exact version, so an old one stays on offer until partners know its successor. */
 #define OVERLAP_NS (3 * SEC_NS)
 
+/* How long a new worker may take to start if hang_time is off. */
+#define TRIAL_DEFAULT_NS (60 * SEC_NS)
+
 bool
 node_deployment_start(struct node_deployment *deployment, const struct config_node *config)
 {
@@ -115,11 +118,53 @@ keep_or_list(const struct node_deployment *deployment, uint32_t worker, uint32_t
 
 /* ---- The trial ---- */
 
-/* Why the pool has failed, or NULL. Sets *is_starting if that is still open. */
-static const char *
-find_error(const struct worker_pool *pool, bool *is_starting)
+static bool
+has_listed_function(const struct config_node *config, uint32_t worker)
 {
-    bool is_up = true;
+    for (size_t i = 0; i < config->function_count; i++) {
+        if (config->function_workers[i] == worker) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The serving pool whose place a new worker takes, or NULL. */
+static const struct worker_pool *
+find_predecessor(const struct node_deployment *deployment, uint32_t worker)
+{
+    const struct node_generation *current = &deployment->current;
+    const struct config_node *next = deployment->next.config;
+    uint32_t former = find_worker(current->config, &next->workers[worker]);
+    /* The file does not say who takes over the registered functions of a removed worker. */
+    bool may_inherit = former == NO_WORKER && !has_listed_function(next, worker);
+    for (uint32_t i = 0; i < current->config->worker_count; i++) {
+        const struct worker_pool *pool = deployment->workers->pools[current->pools[i]];
+        bool inherits = may_inherit && pool->has_registered &&
+                        find_worker(next, &current->config->workers[i]) == NO_WORKER;
+        if ((i == former || inherits) && worker_pool_is_serving(pool)) {
+            return pool;
+        }
+    }
+    return NULL;
+}
+
+/* Whether calls that are served now would depend on this new worker. */
+static bool
+is_successor(const struct node_deployment *deployment, uint32_t worker)
+{
+    uint32_t former =
+        find_worker(deployment->current.config, &deployment->next.config->workers[worker]);
+    return has_changed_function(deployment, worker, former) ||
+           find_predecessor(deployment, worker) != NULL;
+}
+
+/* Why a new worker has failed, or NULL. Sets *is_starting if that is still open. */
+static const char *
+find_error(const struct node_deployment *deployment, uint32_t worker, bool *is_starting)
+{
+    const struct worker_pool *pool = deployment->workers->pools[deployment->next.pools[worker]];
+    const char *missing = NULL;
     if (pool->phase != POOL_TRIAL) {
         return NULL;
     }
@@ -128,31 +173,18 @@ find_error(const struct worker_pool *pool, bool *is_starting)
         if (status.last_error[0] != '\0') {
             return status.last_error;
         }
-        is_up &= status.state == WORKER_UP;
+        missing = status.state == WORKER_UP ? missing : "it read no input within hang_time";
     }
-    *is_starting |= !is_up;
-    return pool->said.overflowed ? "no memory for the functions that it has announced" : NULL;
-}
-
-/* Whether a new worker may be the successor of one that serves calls now. */
-static bool
-is_successor(const struct node_deployment *deployment, uint32_t worker)
-{
-    const struct node_generation *current = &deployment->current;
-    uint32_t former = find_worker(current->config, &deployment->next.config->workers[worker]);
-    if (has_changed_function(deployment, worker, former)) {
-        return true;
+    if (missing == NULL && !pool->has_registered) {
+        const struct worker_pool *predecessor = find_predecessor(deployment, worker);
+        bool should = predecessor != NULL && predecessor->has_registered;
+        missing = should ? "it registered no function within hang_time" : NULL;
     }
-    for (uint32_t i = 0; i < current->config->worker_count; i++) {
-        /* The file does not say who takes over the registered functions of a removed worker. */
-        bool is_removed =
-            find_worker(deployment->next.config, &current->config->workers[i]) == NO_WORKER;
-        if ((i == former || is_removed) &&
-            worker_pool_is_serving(deployment->workers->pools[current->pools[i]])) {
-            return true;
-        }
+    if (missing != NULL && uv_hrtime() < deployment->trial_until_ns) {
+        *is_starting = true;
+        return NULL;
     }
-    return false;
+    return pool->said.overflowed ? "no memory for the functions that it has announced" : missing;
 }
 
 static void
@@ -163,7 +195,7 @@ poll_trial(void *observer)
     const char *errors[CONFIG_NODE_WORKERS_MAX] = { NULL };
     bool is_starting = false;
     for (uint32_t i = 0; i < next->worker_count; i++) {
-        errors[i] = find_error(deployment->workers->pools[deployment->next.pools[i]], &is_starting);
+        errors[i] = find_error(deployment, i, &is_starting);
     }
     if (is_starting) {
         return;
@@ -176,8 +208,8 @@ poll_trial(void *observer)
         }
         reason_set(&reason, "the new worker %s did not start (%s; see the node's log)",
             next->workers[i].name, errors[i]);
-        if (is_successor(deployment, i)) {
-            reason_add(&reason, ", so the old workers stay");
+        if (!deployment->is_forced && is_successor(deployment, i)) {
+            reason_add(&reason, ", so the old workers stay; reload --force replaces them anyway");
             reloader_prepared(deployment->reloader, reason.text);
             return;
         }
@@ -211,6 +243,10 @@ node_deployment_prepare(struct node_deployment *deployment, const struct config_
         reloader_prepared(deployment->reloader, NULL);
         return;
     }
+    uint64_t limit_ns = next->hang_time_ns == 0 ? TRIAL_DEFAULT_NS : next->hang_time_ns;
+    limit_ns = limit_ns < WORKER_START_MAX_NS ? WORKER_START_MAX_NS : limit_ns;
+    deployment->trial_until_ns = uv_hrtime() + limit_ns + SEC_NS;
+    deployment->is_forced = request->force;
     workers->observer = deployment;
     workers->on_poll = poll_trial;
     poll_trial(deployment);

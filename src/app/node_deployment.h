@@ -24,6 +24,8 @@ struct node_deployment {
     struct reloader *reloader;
     struct node_generation current;
     struct node_generation next;
+    uint64_t trial_until_ns;      /* by uv_hrtime() */
+    bool is_forced;               /* a failed trial refuses nothing */
     struct instant overlap_until; /* of old versions with their successors; or INSTANT_NEVER */
 };
 

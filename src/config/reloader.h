@@ -42,7 +42,7 @@ enum reloader_outcome {
 
 struct reloader_request {
     struct span author;    /* cut to RELOADER_AUTHOR_MAX; empty: not said */
-    bool force;            /* whatever the guard of a policy says */
+    bool force;            /* despite a policy's guard, or a worker that does not start */
     bool dry_run;          /* only find errors and differences */
     bool replaces_workers; /* on a node: all of them, also those that seem unchanged */
 };

@@ -230,7 +230,7 @@ static const struct command_option reload_options[] = {
     { 0, "workers", NULL, COMMAND_TEXT, NULL, "replace all workers of a node, to load new code" },
     { 'n', "dry-run", NULL, COMMAND_TEXT, NULL, "only find errors, and show what would change" },
     { 'f', "force", NULL, COMMAND_TEXT, NULL,
-        "ignore the guard of the policies (guard.withdraw_max)" },
+        "ignore guard.withdraw_max, and a new worker that does not start" },
     { 'A', "author", "NAME", COMMAND_TEXT, NULL,
         "shown by policy versions and in the log (user@host)" },
     END,

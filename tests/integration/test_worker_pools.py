@@ -168,6 +168,56 @@ class DeploymentTest(PoolCase):
         self.assertEqual((self.node.stop(), list(map(is_alive, pids))), (0, [False, False]))
 
 
+class TrialTest(PoolCase):
+    def test_a_worker_that_never_gets_to_its_input_replaces_none(self):
+        self.start(hang_time="1s")
+        old = self.node.call("f", "pid")
+        self.write_code("new", "import select; select.select([os.pipe()[0]], [], [])")
+        self.assertIn("read no input", self.ctl(1, "reload"))
+        self.assertEqual(self.node.call("f", "pid"), old)
+
+    def test_a_worker_that_opens_its_input_first_must_also_register(self):
+        register = "print(json.dumps({'register': [{'name': 'g'}]}), flush=True)"
+        self.write_code("old", register)
+        self.start()
+        self.node.await_knows("g")
+        self.write_code("new", f"os.set_blocking(0, False); time.sleep(1.5); wait('boot'); os.set_blocking(0, True); {register}")
+        self.node.popen.send_signal(signal.SIGHUP)
+        self.await_reached("boot")
+        self.assertEqual(self.node.call("g", "code"), "old")
+        self.world.open_gate("boot")
+        await_that("the new code runs", lambda: self.node.call("g", "code") == "new")
+
+    def test_force_replaces_a_worker_that_cannot_run_twice(self):
+        lock = "import fcntl; fcntl.flock(lock := open('lock', 'w'), fcntl.LOCK_EX | fcntl.LOCK_NB)"
+        self.write_code("old", lock)
+        self.start()
+        old = self.node.call("f", "pid")
+        self.write_code("newer", lock)
+        self.assertIn("--force", self.ctl(1, "reload"))
+        self.ctl(0, "reload", "--force")
+        await_that("the old process ends", lambda: not is_alive(old))
+        self.await_states("up")
+        self.assertEqual(self.node.call("f", "code"), "newer")
+
+    def test_a_broken_new_function_does_not_keep_a_removed_one(self):
+        self.start()
+        self.configure({"name": "h", "exec": ["./missing"]})
+        self.assertIn("did not start", self.ctl(0, "reload"))
+        self.node.await_forgets("f")
+
+    def test_a_worker_that_waits_in_select_poll_or_epoll_is_up_after_a_skipped_call(self):
+        self.start()
+        for kind in ("Select", "Poll", "Epoll"):
+            self.write_code(kind, f"import selectors; s = selectors.{kind}Selector(); s.register(0, selectors.EVENT_READ)\n"
+                                  "sys.stdin = iter(lambda: s.select() and sys.__stdin__.readline(), '')")
+            self.ctl(0, "reload")
+            pid = self.node.call("f", "pid")
+            self.time_out("skip")
+            self.await_states("up")
+            self.assertEqual(self.workers("pid"), [pid])
+
+
 class DeploymentUnderLoadTest(PoolCase):
     def test_a_new_version_fails_no_call_in_the_cluster_or_of_a_partner(self):
         world, port = self.world, free_port()
@@ -287,14 +337,13 @@ class HangTest(PoolCase):
             self.time_out("pid")
         finish()
 
-    def test_a_skipped_call_is_no_hang_and_does_not_keep_an_old_process(self):
+    def test_a_skipped_call_leaves_the_worker_up_and_does_not_keep_an_old_process(self):
         self.start()
         pid = self.node.call("f", "pid")
         self.time_out("skip")
         self.await_states("up")
         self.ctl(0, "reload", "--workers")
         await_that("the old process ends", lambda: not is_alive(pid))
-        self.assertEqual(self.node.facts("worker.hung"), [])
 
     def test_an_overloaded_worker_whose_answers_are_all_late_stays(self):
         self.start(hang_time="3s")

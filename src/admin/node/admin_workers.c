@@ -145,7 +145,8 @@ admin_workers_fill_findings(
         }
         view->findings.list[view->findings.count++] = (struct monitor_alert){
             .id = span_from_text(list[i].name),
-            .severity = failing == list[i].in_use ? SPAN("critical") : SPAN("warning"),
+            .severity =
+                list[i].states[WORKER_DOWN] == list[i].in_use ? SPAN("critical") : SPAN("warning"),
             .metric = SPAN("worker_down"),
             .value = monitor_count(failing),
             .limit = monitor_count(0),

@@ -3,13 +3,18 @@
 #ifndef HOST_LOOP_CHILD_READING_H
 #define HOST_LOOP_CHILD_READING_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
+enum child_reading {
+    CHILD_IS_BUSY = 0,
+    CHILD_IS_READING,
+    CHILD_IS_HIDDEN, /* /proc does not show all of its threads, as those of another user */
+};
+
 /*
- * Whether a thread of this process or of a descendant is blocked in a read of the pipe that we
- * have as `descriptor`. Also false where /proc does not show that.
+ * Whether a thread of this process or of a descendant waits for the pipe that we have as
+ * `descriptor`: in read, select, poll or epoll.
  */
-bool child_is_reading(pid_t pid, int descriptor);
+enum child_reading child_check_reading(pid_t pid, int descriptor);
 
 #endif

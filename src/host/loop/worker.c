@@ -19,6 +19,7 @@
 #include "base/list.h"
 #include "base/tickets.h"
 #include "host/loop/child.h"
+#include "host/loop/child_reading.h"
 #include "host/loop/worker_input.h"
 #include "host/loop/worker_message.h"
 #include "host/loop/worker_silence.h"
@@ -347,8 +348,11 @@ on_watch(uv_timer_t *timer)
     const struct worker_host *host = worker->config.host;
     uint64_t lived_ns = uv_hrtime() - worker->started_ns;
     if (!worker->has_started && lived_ns >= WORKER_START_MIN_NS) {
-        worker->has_started = lived_ns >= WORKER_START_MAX_NS ||
-                              worker_input_is_awaited(&worker->input, worker->child.pid);
+        bool is_assumed = lived_ns >= WORKER_START_MAX_NS &&
+                          (worker->restarts > 0 || child_check_reading(worker->child.pid,
+                                                       worker->input.read_end) == CHILD_IS_HIDDEN);
+        worker->has_started =
+            is_assumed || worker_input_is_awaited(&worker->input, worker->child.pid);
     }
     if (worker_silence_is_hang(&worker->silence, host->hang_time_ns, loop_now_ns(worker))) {
         LOG_ERROR(host->log, "worker.hung", LOG_TEXT("worker", worker->config.arguments[0]),

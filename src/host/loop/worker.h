@@ -31,7 +31,10 @@
 #define WORKER_RETRY_MAX_NS (30 * SEC_NS)
 #define WORKER_STOP_NS      (2 * SEC_NS)
 
-/* A process has started once it answers, or waits for input after MIN, or has run for MAX. */
+/*
+ * A process has started once it answers, or waits for input after MIN. After MAX, that is assumed
+ * of a restarted process, and of one that /proc does not show.
+ */
 #define WORKER_START_MIN_NS SEC_NS
 #define WORKER_START_MAX_NS (10 * SEC_NS)
 

@@ -225,5 +225,6 @@ worker_input_is_awaited(const struct worker_input *input, pid_t pid)
     /* An event loop makes its input non-blocking, and our copy of that end shares the flag. */
     int flags = fcntl(input->read_end, F_GETFL);
     return flags >= 0 && worker_input_is_empty(input) &&
-           ((flags & O_NONBLOCK) != 0 || child_is_reading(pid, input->read_end));
+           ((flags & O_NONBLOCK) != 0 ||
+               child_check_reading(pid, input->read_end) == CHILD_IS_READING);
 }

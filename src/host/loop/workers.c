@@ -3,6 +3,7 @@
 #include "host/loop/workers.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* ---- Events of processes ---- */
 
@@ -26,6 +27,8 @@ on_said(void *owner, struct span line)
 {
     struct worker_pool *pool = owner;
     const struct event event = { .kind = EVENT_WORKER_SAID, .worker = pool->index, .bytes = line };
+    const struct span key = SPAN("\"register\"");
+    pool->has_registered |= memmem(line.data, line.size, key.data, key.size) != NULL;
     if (pool->phase == POOL_IN_USE) {
         pool->workers->on_event(pool->workers->owner, &event);
     } else if (pool->phase == POOL_TRIAL) {

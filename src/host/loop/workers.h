@@ -28,7 +28,8 @@ struct worker_pool {
     struct workers *workers;
     uint32_t index;
     enum pool_phase phase;
-    bool is_held; /* set by the owner: although retired, it may still get calls, and stays */
+    bool is_held;        /* set by the owner: although retired, it may still get calls, and stays */
+    bool has_registered; /* a function, at any time */
     char name[WORKER_NAME_SIZE];
     struct buf said; /* on trial: its lines about functions, each with a line end */
     uint32_t last_chosen;
