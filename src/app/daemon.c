@@ -308,10 +308,11 @@ daemon_warn_of_removed_seeds(struct daemon *daemon, const struct member *member,
             "removing the seed %.*s closes no connection; still connected: %s",
             SPAN_ARGS(seeds->items[i]), names.text);
         yaml_errors_hint(errors, "%s", advice);
-        if (!is_dry_run) {
-            LOG_WARN(&daemon->sink.log, "seed.removed", LOG_SPAN("seed", seeds->items[i]),
-                LOG_TEXT("still_connected", names.text), LOG_TEXT("advice", advice));
+        if (is_dry_run) {
+            continue;
         }
+        LOG_WARN(&daemon->sink.log, "seed.removed", LOG_SPAN("seed", seeds->items[i]),
+            LOG_TEXT("still_connected", names.text), LOG_TEXT("advice", advice));
     }
 }
 

@@ -7,6 +7,7 @@
 #define TESTS_SUPPORT_PROVIDER_MODEL_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #define MODEL_RULES    3u

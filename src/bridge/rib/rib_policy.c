@@ -559,7 +559,7 @@ compare_route(struct rib *rib, struct rib_link *link, const struct advertisement
 static void
 count_class_hits(struct rib *rib, struct rib_link *link, const struct advertisement *in)
 {
-    uint32_t rules[PROVIDER_CLASSES_MAX];
+    uint32_t rules[PROVIDER_CLASSES_MAX] = { 0 };
     struct provider_classes classes;
     provider_classes_begin(&classes, in);
     do {

@@ -233,7 +233,7 @@ pass_on(struct rib *rib, struct rib_offer *offer)
     set_providers(&former, 0);
     for (uint32_t i = 0; i < count; i++) {
         uint8_t route = 0;
-        while (!is_same_route(imports[route], imports[i])) {
+        while (route < i && !is_same_route(imports[route], imports[i])) {
             route++;
         }
         has_changed |= add_services(rib, imports[i], route, &former);
