@@ -17,6 +17,9 @@
 /* Nothing marks the end of a cluster's advertisements, so they get this long after the first member has connected. */
 #define SETTLE_NS (5 * SEC_NS)
 
+/* A link can stay deferred for days, so not every step looks at the links. */
+#define POLL_NS (50 * MS_NS)
+
 /* ---- Selecting the files ---- */
 
 /* Mark the links whose policy a reload would refuse. An unsafe policy is removed from its links. */
@@ -30,7 +33,7 @@ prove_policies(struct bridge_fallback *fallback, struct policy_set *set)
             policy_file_prove(set->files[i], log_sink_now().wall, &errors);
         for (size_t link = 0; link < set->bridge->link_count; link++) {
             if (set->of_link[link] == set->files[i]) {
-                fallback->is_refused[link] = verdict != POLICY_FILE_PASSES;
+                fallback->refused[link] = verdict == POLICY_FILE_PASSES ? NULL : set->files[i];
                 set->of_link[link] = verdict == POLICY_FILE_UNSAFE ? NULL : set->files[i];
             }
         }
@@ -58,6 +61,22 @@ load_snapshot(const struct bridge_fallback *fallback, const char *path)
     return config;
 }
 
+/* Whether a start from the snapshot would undo an unshare in `files`. */
+static bool
+undoes_unshare(const struct bridge_fallback *fallback, const struct policy_set *snapshot,
+    const struct policy_set *files)
+{
+    for (size_t link = 0; link < files->bridge->link_count; link++) {
+        const struct policy_file *refused = fallback->refused[link];
+        struct policy_file *last = NULL;
+        if (policy_set_find(snapshot, files->bridge, link, &last) &&
+            policy_file_lacks_unshare(last, refused != NULL ? refused : files->of_link[link])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum bridge_fallback_choice
 bridge_fallback_select(struct bridge_fallback *fallback, const char *path, bool is_valid,
     struct config_bridge **config)
@@ -81,6 +100,11 @@ bridge_fallback_select(struct bridge_fallback *fallback, const char *path, bool 
         config_bridge_free(last);
         return is_refused ? BRIDGE_FALLBACK_NOTHING : BRIDGE_FALLBACK_FILES;
     }
+    if (is_valid && undoes_unshare(fallback, &last->policy_set, &(*config)->policy_set)) {
+        config_bridge_free(last);
+        return BRIDGE_FALLBACK_FILES;
+    }
+    memset(fallback->refused, 0, sizeof(fallback->refused)); /* they belong to *config */
     config_bridge_free(*config);
     *config = last;
     fallback->uses_snapshot = true;
@@ -151,30 +175,26 @@ has_table(const struct admin_bridge *admin, struct span name)
     return link.state == LINK_UP || link.disabled;
 }
 
-/* false: *missing names what the guard waits for. */
+/* Whether the guard of a deferred link has yet to be asked. */
 static bool
-has_all_tables(const struct admin_bridge *admin, struct reason *missing)
+awaits_guard(const struct bridge_fallback *fallback, size_t link)
 {
-    const struct policy_set_bridge *bridge = policy_store_files(admin->policies)->bridge;
-    if (!member_has_provider(bridge_member(admin->bridge))) {
-        reason_set(missing, "a node of the cluster");
-        return false;
-    }
-    for (size_t i = 0; i < bridge->link_count; i++) {
-        if (policy_store_status(admin->policies)->is_deferred[i] &&
-            !has_table(admin, span_from_text(bridge->links[i].name))) {
-            reason_set(missing, "link %s", bridge->links[i].name);
-            return false;
-        }
-    }
-    return true;
+    const struct policy_store_status *status = policy_store_status(fallback->admin->policies);
+    enum policy_store_outcome outcome = status->deferred_outcomes[link];
+    return status->is_deferred[link] && !fallback->uses_snapshot &&
+           fallback->refused[link] == NULL &&
+           (outcome == POLICY_STORE_NONE || outcome == POLICY_STORE_BLOCKED);
 }
 
 static bool
-awaits_tables(const struct bridge_fallback *fallback)
+awaits_any_guard(const struct bridge_fallback *fallback)
 {
-    return fallback->admin != NULL && !fallback->is_evaluated &&
-           policy_store_status(fallback->admin->policies)->deferred_count > 0;
+    for (size_t link = 0; link < RIB_LINKS_MAX; link++) {
+        if (awaits_guard(fallback, link)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool
@@ -186,31 +206,95 @@ is_starting(const struct admin_bridge *admin)
 bool
 bridge_fallback_delays_reload(const struct bridge_fallback *fallback)
 {
-    return awaits_tables(fallback) && is_starting(fallback->admin);
+    return fallback->admin != NULL && is_starting(fallback->admin) && awaits_any_guard(fallback);
 }
 
-static void
-evaluate_deferred(struct bridge_fallback *fallback)
+/* Why a link does not use its file. Empty: it does, or it is too early for an alert. */
+static struct reason
+explain_link(const struct bridge_fallback *fallback, size_t link)
 {
-    struct admin_bridge *admin = fallback->admin;
-    const struct instant now = admin_now(admin).mono;
-    struct reason missing;
-    struct reason refusal = { "" };
-    if (!has_all_tables(admin, &missing)) {
-        fallback->connected_at.ns = 0;
-        if (!is_starting(admin)) {
-            reason_set(&refusal,
-                "a changed policy is not in use, since its guard waits for %s; mpregctl reload "
-                "evaluates it now",
-                missing.text);
-            policy_store_set_refusal(admin->policies, &refusal);
+    const struct admin_bridge *admin = fallback->admin;
+    const struct policy_set *files = policy_store_files(admin->policies);
+    enum policy_store_outcome outcome =
+        policy_store_status(admin->policies)->deferred_outcomes[link];
+    struct reason why = { "" };
+    if (outcome == POLICY_STORE_INVALID ||
+        (fallback->refused[link] != NULL && fallback->refused[link] != files->of_link[link])) {
+        reason_set(&why, "a test or assert fails");
+    } else if (outcome == POLICY_STORE_GUARDED) {
+        reason_set(&why, "it exceeds guard.withdraw_max");
+    } else if (outcome == POLICY_STORE_NO_MEMORY) {
+        reason_set(&why, "no memory");
+    } else if (awaits_guard(fallback, link) && !is_starting(admin)) {
+        if (member_has_provider(bridge_member(admin->bridge))) {
+            reason_set(&why, "its guard waits for link %s", files->bridge->links[link].name);
+        } else {
+            reason_set(&why, "its guard waits for a node of the cluster");
         }
-    } else if (fallback->connected_at.ns == 0) {
-        fallback->connected_at = now;
-    } else if (instant_between(fallback->connected_at, now) >= SETTLE_NS) {
-        fallback->is_evaluated = true;
+    }
+    return why;
+}
+
+/* Name the links that do not use their files. The names come first, since a long text is cut. */
+static void
+update_refusal(struct bridge_fallback *fallback)
+{
+    const struct admin_bridge *admin = fallback->admin;
+    const struct policy_set_bridge *bridge = policy_store_files(admin->policies)->bridge;
+    struct reason refusal = { "" };
+    struct reason causes = { "" };
+    for (size_t link = 0; link < bridge->link_count; link++) {
+        const char *name = bridge->links[link].name;
+        const struct reason why = explain_link(fallback, link);
+        if (why.text[0] != '\0') {
+            reason_add(&refusal, "%s %s",
+                refusal.text[0] == '\0' ? "the policy file is not in use on link" : ",", name);
+            reason_add(&causes, "; %s: %s", name, why.text);
+        }
+    }
+    if (refusal.text[0] != '\0') {
+        const char *of_reload = reloader_status(admin->admin.reloader)->refusal.text;
+        reason_add(&refusal, "%s; %s", causes.text,
+            of_reload[0] != '\0' ? of_reload : "mpregctl reload evaluates the files now");
+    }
+    if (strcmp(refusal.text, fallback->refusal.text) != 0) {
+        fallback->refusal = refusal;
         policy_store_set_refusal(admin->policies, &refusal);
-        reloader_notify(admin->admin.reloader, "start");
+    }
+}
+
+/* A reload gives the status its digest of the refused files, and logs their errors. */
+static void
+report_refused_files(struct bridge_fallback *fallback)
+{
+    if (!fallback->is_reported) {
+        fallback->is_reported = true;
+        reloader_notify(fallback->admin->admin.reloader, "start");
+    }
+}
+
+/* Each link is a change of its own, so that one that is down or refused holds up no other. */
+static void
+evaluate_deferred(struct bridge_fallback *fallback, struct now now)
+{
+    const struct admin_bridge *admin = fallback->admin;
+    const struct policy_set_bridge *bridge = policy_store_files(admin->policies)->bridge;
+    for (size_t link = 0; link < bridge->link_count; link++) {
+        struct instant *since = &fallback->connected_at[link];
+        if (!awaits_guard(fallback, link) || !member_has_provider(bridge_member(admin->bridge)) ||
+            !has_table(admin, span_from_text(bridge->links[link].name))) {
+            since->ns = 0;
+        } else if (since->ns == 0) {
+            *since = now.mono;
+        } else if (instant_between(*since, now.mono) >= SETTLE_NS &&
+                   bridge_reload_is_possible(admin->bridge) &&
+                   policy_store_resume(admin->policies, link, now.wall) == POLICY_STORE_OK) {
+            fallback->polled_at.ns = 0; /* the next link follows at once */
+            return;
+        }
+    }
+    if (policy_store_status(admin->policies)->deferred_count > 0 && !awaits_any_guard(fallback)) {
+        report_refused_files(fallback);
     }
 }
 
@@ -221,7 +305,7 @@ log_closed_links(const struct bridge_fallback *fallback)
 {
     const struct policy_set *used = &policy_store_in_use(fallback->admin->policies)->set;
     for (size_t i = 0; i < used->bridge->link_count; i++) {
-        if (fallback->is_refused[i] && used->of_link[i] == NULL) {
+        if (fallback->refused[i] != NULL && used->of_link[i] == NULL) {
             LOG_ERROR(fallback->admin->admin.log, "policy.refused",
                 LOG_TEXT("link", used->bridge->links[i].name),
                 LOG_TEXT("advice", "no earlier policy can be used, so nothing passes on the link; "
@@ -244,8 +328,7 @@ bridge_fallback_start(struct bridge_fallback *fallback, struct admin_bridge *adm
         log_closed_links(fallback);
     }
     if (fallback->uses_snapshot || fallback->has_refused_policy) {
-        fallback->is_evaluated = true;
-        reloader_notify(admin->admin.reloader, "start");
+        report_refused_files(fallback);
     } else {
         save_snapshot(fallback, config, &config->policy_set);
     }
@@ -263,7 +346,15 @@ bridge_fallback_poll(struct bridge_fallback *fallback, const struct config_bridg
         fallback->saved_revision = revision;
         save_snapshot(fallback, config, policy_store_files(store));
     }
-    if (awaits_tables(fallback)) {
-        evaluate_deferred(fallback);
+    bool is_unsettled = policy_store_status(store)->deferred_count > 0 ||
+                        fallback->has_refused_policy || fallback->refusal.text[0] != '\0';
+    if (!is_unsettled || revision > 0 || fallback->uses_snapshot) {
+        return;
+    }
+    const struct now now = admin_now(fallback->admin);
+    if (instant_between(fallback->polled_at, now.mono) >= POLL_NS) {
+        fallback->polled_at = now.mono;
+        update_refusal(fallback);
+        evaluate_deferred(fallback, now);
     }
 }

@@ -5,7 +5,7 @@
  *
  *     the files have errors         start from the snapshot of the last good files, and reload at once, which reports the errors
  *     a test or assert fails        start with the stored policy if any, and reload at once
- *     a guarded policy has changed  start with the stored policy, and reload when the guard has tables to count
+ *     a guarded policy has changed  start with the stored policy, and ask each link's guard when it has tables
  *
  * The snapshot needs MPREG_FALLBACK_DIR, and then also serves the second case.
  */
@@ -22,12 +22,14 @@ struct bridge_fallback {
     char file[PATH_MAX]; /* the snapshot; empty: the option is off */
     bool uses_snapshot;  /* a reload would refuse the files that the start found */
     bool has_refused_policy;
-    bool is_refused[RIB_LINKS_MAX]; /* by link: its policy file fails a test or assert */
+    const struct policy_file *refused[RIB_LINKS_MAX]; /* by link: it fails a test or assert */
     struct admin_bridge *admin;
     struct runtime *runtime;
     /* Deferred policies. */
-    struct instant connected_at; /* since when their links and the cluster are up; or 0 */
-    bool is_evaluated;           /* the reload for them was requested */
+    struct instant connected_at[RIB_LINKS_MAX]; /* since when link and cluster are up; or 0 */
+    struct instant polled_at;
+    struct reason refusal; /* as last given to the store */
+    bool is_reported;      /* the reload that reports refused files was requested */
     /* Saving. */
     uint64_t saved_revision; /* policy_store_status.files_revision of the newest snapshot */
     bool is_saving;          /* the thread owns the next three */

@@ -259,7 +259,7 @@ open_and_run(struct daemon *daemon, const struct config_bridge *config, const ch
         .federation = span_from_text(config->bridge.federation),
         .tls = tls,
         .deferral = bridge_fallback_deferral(fallback),
-        .refused_policies = fallback->is_refused,
+        .refused_policies = fallback->refused,
         .siblings.channel = { .admin = &admin.admin,
             .url = config->cluster.advertise.text,
             .serve = admin_bridge_serve,

@@ -24,6 +24,8 @@ struct job {
     struct list files;
     struct wall now;
     bool is_compared;
+    bool resumes; /* it changes only `deferred_link` */
+    size_t deferred_link;
 };
 
 struct policy_store {
@@ -316,10 +318,15 @@ adopt_files(struct policy_store *store)
                     : "the files were read again; set state_dir to keep applied policies");
         }
     }
-    store->status.refusal = (struct reason){ "" };
-    store->status.files_revision++;
-    store->status.deferred_count = 0;
-    memset(store->status.is_deferred, 0, sizeof(store->status.is_deferred));
+    if (job->resumes) {
+        store->status.deferred_count--;
+        store->status.is_deferred[job->deferred_link] = false;
+    } else {
+        store->status.refusal = (struct reason){ "" };
+        store->status.files_revision++;
+        store->status.deferred_count = 0;
+        memset(store->status.is_deferred, 0, sizeof(store->status.is_deferred));
+    }
     policy_set_destroy(&store->configured);
     store->configured = job->read;
     job->read = (struct policy_set){ .bridge = NULL };
@@ -379,6 +386,9 @@ end(struct policy_store *store, enum policy_store_outcome outcome, struct wall n
     store->swept_at.ns = 0;
     store->status.outcome = outcome;
     store->status.counts[outcome]++;
+    if (job->resumes) {
+        store->status.deferred_outcomes[job->deferred_link] = outcome;
+    }
     if (job->change.mode == POLICY_STORE_APPLY) {
         report_job(store, outcome);
     }
@@ -620,13 +630,32 @@ load_files(struct policy_store *store)
     }
 }
 
+/* The file is proved again, since a period of its rules may have begun after the start. */
+static void
+load_deferred(struct policy_store *store)
+{
+    struct job *job = &store->job;
+    struct policy_file *file = store->at_start->of_link[job->deferred_link];
+    bool chosen[RIB_LINKS_MAX] = { false };
+    chosen[job->deferred_link] = true;
+    policy_set_inherit(&job->version.set, &store->versions[0].set);
+    replace_links(&job->version.set, store->at_start, chosen);
+    policy_set_copy(&job->read, &store->configured);
+    replace_links(&job->read, store->at_start, chosen);
+    if (file != NULL) {
+        policy_file_prove(file, job->now, &store->errors);
+    }
+}
+
 /* Beside the loop. */
 static void
 load(void *self)
 {
     struct policy_store *store = self;
     struct job *job = &store->job;
-    if (job->version.origin != POLICY_ORIGIN_ROLLBACK) {
+    if (job->resumes) {
+        load_deferred(store);
+    } else if (job->version.origin != POLICY_ORIGIN_ROLLBACK) {
         load_files(store);
     }
     job->is_compared =
@@ -669,6 +698,8 @@ begin(struct policy_store *store, const struct job *begun, const struct policy_c
     job->change = *change;
     job->sent = begun->sent;
     job->config = begun->config;
+    job->resumes = begun->resumes;
+    job->deferred_link = begun->deferred_link;
     job->now = now;
     job->version = (struct policy_version){ .origin = begun->version.origin };
     set_author(&job->version, change->author);
@@ -701,6 +732,18 @@ policy_store_follow(struct policy_store *store, const struct config_bridge *next
 {
     const struct job job = { .version = { .origin = POLICY_ORIGIN_FILE }, .config = next };
     return begin(store, &job, change, now);
+}
+
+enum policy_store_result
+policy_store_resume(struct policy_store *store, size_t link, struct wall now)
+{
+    CHECK(store->status.is_deferred[link]);
+    const struct policy_change change = { .mode = POLICY_STORE_APPLY, .author = SPAN("start") };
+    const struct job job = { .version = { .origin = POLICY_ORIGIN_START },
+        .config = store->config,
+        .resumes = true,
+        .deferred_link = link };
+    return begin(store, &job, &change, now);
 }
 
 bool

@@ -165,6 +165,7 @@ struct policy_store_status {
     uint64_t files_revision;         /* how often the files have come into use since the start */
     bool is_deferred[RIB_LINKS_MAX]; /* see enum policy_deferral; until the files come into use */
     uint32_t deferred_count;
+    enum policy_store_outcome deferred_outcomes[RIB_LINKS_MAX]; /* of policy_store_resume() */
 };
 
 const struct policy_store_status *policy_store_status(const struct policy_store *store);
@@ -186,6 +187,10 @@ enum policy_store_result policy_store_reload(
  */
 enum policy_store_result policy_store_follow(struct policy_store *store,
     const struct config_bridge *next, const struct policy_change *change, struct wall now);
+
+/* Give one deferred link the file that the start read, if its tests, asserts and guard allow it. */
+enum policy_store_result policy_store_resume(
+    struct policy_store *store, size_t link, struct wall now);
 
 /* Between changes: whether the store borrows from this configuration. */
 bool policy_store_needs(const struct policy_store *store, const struct config_bridge *config);

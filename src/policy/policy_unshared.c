@@ -39,3 +39,47 @@ policy_rule_is_suspended(
     }
     return is_suspended;
 }
+
+static bool
+has_same_names(const struct text_list *a, const struct text_list *b)
+{
+    bool is_same = a->count == b->count;
+    for (uint32_t i = 0; is_same && i < a->count; i++) {
+        is_same = text_list_has(b, a->items[i]);
+    }
+    return is_same;
+}
+
+/* A pattern can have several such rules, if a part of it was shared in between. */
+static uint32_t
+count_unshares(const struct policy_source *section, enum policy_direction side,
+    const struct policy_rule_source *wanted)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < section->rule_count[side]; i++) {
+        const struct policy_rule_source *rule = &section->rules[side][i];
+        count += policy_rule_is_unshared(rule) &&
+                 has_same_names(&rule->functions, &wanted->functions) &&
+                 has_same_names(&rule->origins, &wanted->origins);
+    }
+    return count;
+}
+
+bool
+policy_adds_unshare(const struct policy_source *before, const struct policy_source *after)
+{
+    for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        const struct policy_source *old = policy_source_section(before, subject);
+        const struct policy_source *next = policy_source_section(after, subject);
+        for (enum policy_direction side = POLICY_EXPORT; side <= POLICY_IMPORT; side++) {
+            for (uint32_t i = 0; i < next->rule_count[side]; i++) {
+                const struct policy_rule_source *rule = &next->rules[side][i];
+                if (policy_rule_is_unshared(rule) &&
+                    count_unshares(old, side, rule) < count_unshares(next, side, rule)) {
+                    return true;
+                }
+            }
+        }
+    }
+    return false;
+}

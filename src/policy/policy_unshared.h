@@ -19,4 +19,7 @@ policy_rule_is_unshared(const struct policy_rule_source *rule)
 bool policy_rule_is_suspended(
     const struct policy *section, enum policy_direction direction, uint32_t rule, struct mem *mem);
 
+/* Whether `after` has such a rule that `before` lacks, in any section and direction. */
+bool policy_adds_unshare(const struct policy_source *before, const struct policy_source *after);
+
 #endif

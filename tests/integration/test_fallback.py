@@ -3,6 +3,7 @@
 import hashlib
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import urllib.error
@@ -15,6 +16,7 @@ GUARD = "guard: {withdraw_max: 30%}\n"
 NO_EXPORTS = POLICY.replace("tags: {any: public}", "tags: {any: other}")
 FAILING_TEST = "tests: [{name: wrong, export: {function: a, tags: [public]}, expect: {action: reject}}]\n"
 FAILING_ASSERT = "assert: [{name: closed, never: {export: {function: 'math.**'}}}]\n"
+AP = "policy: ap\nlinks: [ap]\nexport: {rules: [{id: a, match: {function: %s}, action: accept}]}\n"
 PEER = "{name: %s, federation: %s, connect: ['127.0.0.1:1']}\n"
 
 
@@ -252,7 +254,8 @@ class GuardTest(FallbackCase):
         self.world.write("us.yaml", BLOCK + GUARD)
         self.world.write("us-1.yaml", self.world.config.replace("  seeds:", "  region: west\n  seeds:"))
         self.start()
-        self.bridge.await_fact("config.reload_ended", author="start", outcome="applied", need_restart="^0$")
+        self.bridge.await_fact("policy.change_ended", author="start", outcome="applied")
+        self.assertEqual(self.status()["restart_needed_keys"], 0)
         self.await_exports("math.square")
         self.await_files_in_use()
 
@@ -299,6 +302,80 @@ class DefaultStartTest(FallbackCase):
         await_that("the function is denied", lambda: "math.add" in self.bridge.get("/v1/functions?link=eu&side=denied"))
         self.assertEqual(self.exports(), set())
 
+    def restart_with(self, for_eu, for_ap):
+        """Both links had a guarded policy. The link to ap is down."""
+        self.world.write("us-1.yaml", re.sub(r"us\.yaml['\"]?", r"\g<0>, ap.yaml", self.world.config))
+        self.world.write("us.yaml", POLICY + GUARD)
+        self.world.write("ap.yaml", AP % "x" + GUARD)
+        self.run_once()
+        self.world.write("us.yaml", for_eu + GUARD)
+        self.world.write("ap.yaml", for_ap + GUARD)
+        self.start()
+
+    def await_unused(self, links):
+        await_that(f"the refusal names {links}", lambda: f"not in use on link {links};" in str(self.status()["reload_refused"]))
+
+    def test_a_link_that_is_down_holds_up_no_other_policy(self):
+        self.restart_with(BLOCK, AP % "y")
+        self.await_exports("math.square")
+        self.world.eu_node.await_forgets("us.math.add")
+        self.assertIsNone(self.status()["config_digest"])
+        self.assertEqual(self.bridge.stop(), 0)
+        self.start()
+        self.bridge.await_fact("policy.deferred", link="ap")
+        self.assertEqual(len(self.bridge.facts("policy.deferred")), 1)
+
+    def test_a_failing_test_holds_up_no_other_policy(self):
+        self.restart_with(BLOCK, AP % "a" + FAILING_TEST)
+        self.await_exports("math.square")
+        self.await_unused("ap")
+
+    def test_the_refusal_names_each_link_that_does_not_use_its_file(self):
+        self.restart_with(NO_EXPORTS, AP % "a" + FAILING_TEST)
+        self.await_unused("eu, ap")
+        self.await_whole()
+        self.world.write("ap.yaml", AP % "a")
+        self.ctl("reload", "--force")
+        self.await_files_in_use()
+
+    def unshare(self, option, pattern):
+        self.assertIn("when it is started", self.world.ctl("--config", self.bridge.config_file, "unshare", "eu", option, pattern, "--yes").stdout)
+
+    def unshare_while_stopped(self, pattern):
+        self.world.write("us.yaml", POLICY + GUARD)
+        self.run_once()
+        self.unshare("--export", pattern)
+
+    def test_an_unshare_holds_from_the_start_whatever_the_guard_says(self):
+        self.unshare_while_stopped("math.*")
+        self.start()
+        self.assertEqual(self.bridge.facts("policy.deferred"), [])
+        await_that("only the others cross", lambda: self.exports() == {"fail.now", "gate.pass"})
+        self.assertEqual(self.bridge.stop(), 0)
+        self.world.write("never.yaml", NEVER.replace("any: internal", "any: public"))
+        self.start()
+        self.bridge.await_fact("policy.deferred", link="eu")  # an old unshare lifts no guard
+
+    def test_so_does_an_unshare_of_an_import_or_of_a_name_that_was_shared_again(self):
+        self.unshare_while_stopped("math.*")
+        for option, pattern in (("--import", "text.upper"), ("--export", "math.*"), ("--export", "math.add")):
+            self.start()
+            self.ctl("--config", self.bridge.config_file, "share", "eu", "--export", "math.add", "--files-only")
+            self.ctl("reload", "--force")
+            self.assertEqual(self.bridge.stop(), 0)
+            self.unshare(option, pattern)
+            self.start()
+            self.assertEqual(self.bridge.facts("policy.deferred"), [], pattern)
+            self.assertEqual(self.bridge.stop(), 0)
+
+    def test_an_unshare_in_a_file_that_breaks_an_assert_closes_the_link(self):
+        self.folder = self.world.path("disk/fallback")  # the snapshot lacks the unshare too
+        self.unshare_while_stopped("math.add")
+        with open(self.world.path("us.yaml"), "a", encoding="utf-8") as file:
+            file.write(FAILING_ASSERT)
+        self.start()
+        self.await_closed()
+
     def test_the_last_policy_and_the_alert_outlast_restarts(self):
         self.world.write("us.yaml", BLOCK)
         self.start()
@@ -310,6 +387,8 @@ class DefaultStartTest(FallbackCase):
                 self.start()
                 self.await_refusal()
                 self.await_exports("math.square")
+            self.bridge.await_link("eu")
+            self.world.eu.await_link("us")
             self.world.eu_node.await_knows("us.math.square")
             self.assertEqual(self.world.eu_node.call("us.math.square", 3), 9)
             self.world.eu_node.await_forgets("us.math.add")

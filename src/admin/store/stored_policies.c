@@ -307,9 +307,11 @@ needs_reload(const struct restoring *restoring, size_t link, enum policy_deferra
 {
     const struct admin_bridge *admin = restoring->state->admin;
     struct policy_file *used = restoring->stored.versions[0].set.of_link[link];
-    bool is_guarded =
-        used != NULL && (has_guard(used) || has_guard(restoring->configured->of_link[link]));
-    return (deferral == POLICY_DEFER_ALL || is_guarded || admin->refused_policies[link]) &&
+    const struct policy_file *refused = admin->refused_policies[link];
+    const struct policy_file *file = restoring->configured->of_link[link];
+    bool is_guarded = used != NULL && (has_guard(used) || has_guard(file));
+    return (deferral == POLICY_DEFER_ALL || is_guarded || refused != NULL) &&
+           !policy_file_lacks_unshare(used, refused != NULL ? refused : file) &&
            !is_unsafe(used, admin_now(admin).wall);
 }
 

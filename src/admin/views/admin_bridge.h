@@ -30,7 +30,8 @@ struct admin_bridge {
     const struct config_bridge *config; /* in use; or NULL */
     struct policy_store *policies;
     enum policy_deferral deferral; /* for admin_state_start() */
-    const bool *refused_policies;  /* likewise, by link: its file fails a test or assert */
+    /* Likewise, by link: its file, if that fails a test or assert. */
+    const struct policy_file *const *refused_policies;
     char config_digest[SHA256_TEXT_SIZE + 1]; /* of the text of bridge.yaml that is in use */
     struct admin_history history;
     struct admin_monitor monitor;

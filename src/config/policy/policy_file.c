@@ -7,6 +7,7 @@
 
 #include "base/hash.h"
 #include "config/policy/policy_yaml_keys.h"
+#include "policy/policy_unshared.h"
 
 /* The size limit of the example that is reported for a broken policy assert. */
 #define EXAMPLE_SIZE_MAX ((size_t)64 * 1024)
@@ -238,6 +239,22 @@ policy_file_close(const struct policy_file *file, struct policy_yaml *whole)
     if (whole != NULL && whole != file->loaded) {
         policy_yaml_free(whole);
     }
+}
+
+bool
+policy_file_lacks_unshare(const struct policy_file *used, const struct policy_file *file)
+{
+    if (used == NULL || file == NULL) {
+        return false;
+    }
+    struct mem mems[2];
+    struct policy_yaml *before = policy_file_open(used, &mems[0]);
+    struct policy_yaml *after = policy_file_open(file, &mems[1]);
+    bool lacks =
+        before == NULL || after == NULL || policy_adds_unshare(&before->source, &after->source);
+    policy_file_close(used, before);
+    policy_file_close(file, after);
+    return lacks;
 }
 
 /* ---- Tests and asserts ---- */

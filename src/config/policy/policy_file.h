@@ -71,6 +71,9 @@ void policy_file_compact(struct policy_file *file, size_t size_max);
 MUST_CHECK struct policy_yaml *policy_file_open(const struct policy_file *file, struct mem *mem);
 void policy_file_close(const struct policy_file *file, struct policy_yaml *whole);
 
+/* Whether `used` may pass what `file` has unshared. Without memory to tell, it may. */
+bool policy_file_lacks_unshare(const struct policy_file *used, const struct policy_file *file);
+
 /*
  * Run its tests and prove its asserts, unless they are known to hold. Failures are errors, but an
  * outdated test is a warning (policy_test_is_outdated()). This may take seconds.
