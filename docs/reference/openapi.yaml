@@ -2035,10 +2035,12 @@ components:
               type: array
               items:
                 type: object
-                required: [url, is_bridge, cluster_id, state, silent, dialed, inbound, status_at, lost_at, clock_offset_seconds, resources]
+                required: [url, is_bridge, is_server, cluster_id, state, silent, dialed, inbound, status_at, lost_at, clock_offset_seconds,
+                  resources]
                 properties:
                   url: {type: string, description: the member's URL}
                   is_bridge: {type: boolean, description: whether it is a bridge}
+                  is_server: {type: boolean, description: whether it is known to be an MPREG server}
                   cluster_id: {type: string, description: its cluster}
                   state: {type: string, enum: [up, down], description: whether it is connected}
                   silent:

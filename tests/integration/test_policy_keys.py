@@ -1,10 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """A key of a policy has its effect on calls, or a tool says that it cannot. The servers are real if REFERENCE is set."""
-import datetime
-import time
-
 from case import PolicyCase
 from policy_world import PolicyWorldCase
+from state_world import POLICY, StateTest
 from world import await_that
 
 
@@ -13,9 +11,9 @@ def rule(keys=""):
 
 
 class KeysTest(PolicyWorldCase, PolicyCase):
-    def link(self, export, imports, servers, more=""):
+    def link(self, export, imports, servers):
         self.begin([self.write(f"policy: us\nfederation: us\nlinks: eu\nexport: {{{export}}}\n", "us.yaml"),
-                    self.write(f"policy: eu\nfederation: eu\nlinks: us\nimport: {{{imports}}}\n", "eu.yaml")], {"eu": [], **servers}, more)
+                    self.write(f"policy: eu\nfederation: eu\nlinks: us\nimport: {{{imports}}}\n", "eu.yaml")], {"eu": [], **servers})
         return self.servers["eu"]
 
     def doctor(self, federation):
@@ -30,24 +28,12 @@ class KeysTest(PolicyWorldCase, PolicyCase):
         self.assertEqual(len(self.world.executed(self.servers["us"])), 2)
         self.world.open_gate("gate")
         await_that("calls pass again", lambda: eu.call("job.gate", gate) == "us")
+        self.assertNotIn("does not count a timed-out call", self.doctor("us"))
 
     def test_rejected_functions_displace_no_import(self):
         self.link(rule(), "limits: {functions: {max: 1, action: block}}, " + rule().replace("job.*", "job.n20"),
                   {"us": [f"job.n{number}" for number in range(40)]})
         self.assert_reaches("eu", "job.n20", "us")
-
-    def test_stored_answers_end_with_the_owners_period_during_an_outage(self):
-        cache = "cache: {for: 1h, stale: 1h}"
-        eu = self.link(rule(cache), rule(cache), {"us": ["job.get"]}, "resume_window: 0s\nrestart_grace: 0s\nwatch_files: true\n")
-        until = datetime.datetime.fromtimestamp(int(time.time()) + 12, datetime.UTC)
-        limited = rule(f"{cache}, set: {{function: job.limited}}, merge: true, valid: {{until: '{until.isoformat()}'}}")
-        self.write(f"policy: us\nlinks: eu\nexport: {{{limited}}}\n", "us.yaml")
-        self.assert_reaches("eu", "job.limited", "us")
-        self.bridges["us"].kill()
-        await_that("the link is down", lambda: self.bridges["eu"].link("us")["state"] != "up")
-        self.assertEqual(eu.call("job.limited"), "us")
-        await_that("the period is over", lambda: time.time() > until.timestamp())
-        self.assertIn("error", eu.call("job.limited"))
 
     def test_doctor_names_the_keys_without_effect(self):
         self.link(rule().replace("'job.*'", "'job.*', resources: {none: [pii, gpu]}"), "overlap: balance, " + rule("set: {scope: local, ttl: 3s}"),
@@ -60,5 +46,19 @@ class KeysTest(PolicyWorldCase, PolicyCase):
 
     def test_check_names_a_test_that_time_will_break(self):
         text = "policy: p\nlinks: eu\nexport: {" + rule("valid: {until: 2200-01-01}") + "}\ntests: [{name: out, export: {function: job.a%s}, expect: {action: accept}}]\n"
-        self.assertIn("the result of test 'out' changes", self.ctl(2, "check", self.write(text % "")).stdout)
-        self.ctl(0, "check", self.write(text % ", at: 2100-01-01"))
+        self.assertIn("the result of test 'out' changes", self.ctl(0, "check", self.write(text % "")).stderr)
+        self.assertIn("test 'out' is outdated", self.ctl(2, "check", self.write(text.replace("2200", "2020") % "")).stdout)
+        self.assertNotIn("note:", self.ctl(0, "check", self.write(text % ", at: 2100-01-01")).stderr)
+
+
+class NodeKeysTest(StateTest):
+    def test_doctor_names_the_limits_of_in_flight_and_of_valid_with_cache(self):
+        self.start()
+        self.await_whole()
+        notes = ["in_flight of rule 'public' does not count a timed-out call", "cached answers of rule 'public' after valid.until"]
+        cache, valid = "cache: {for: 1h}", "valid: {until: 2200-01-01}"
+        for keys, expected in (("limits: {in_flight: 2}", notes[:1]), (f"{cache}, {valid}", notes[1:]), (cache, []), (valid, [])):
+            with self.subTest(keys):
+                self.world.write("us.yaml", POLICY.replace("id: public,", f"id: public, {keys},"))
+                said = self.world.ctl("doctor", self.bridge.config_file).stdout
+                self.assertEqual([note for note in notes if note in said], expected)

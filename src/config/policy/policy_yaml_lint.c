@@ -384,21 +384,6 @@ lint_side(struct linter *linter)
     return true;
 }
 
-static void
-lint_tests(struct linter *linter)
-{
-    const struct policy_yaml *loaded = linter->loaded;
-    for (uint32_t i = 0; i < loaded->test_count; i++) {
-        const struct policy_test *test = &loaded->tests[i];
-        if (policy_test_depends_on_time(loaded->policy, test, &linter->scratch)) {
-            yaml_errors_add(linter->errors, YAML_WARNING, test->place,
-                "the result of test '%.*s' changes with the valid of a rule",
-                SPAN_ARGS(test->name));
-            yaml_errors_hint(linter->errors, "add at: with the time that it is about");
-        }
-    }
-}
-
 void
 policy_yaml_lint(const struct policy_yaml *loaded, struct mem *mem, struct yaml_errors *errors)
 {
@@ -412,7 +397,6 @@ policy_yaml_lint(const struct policy_yaml *loaded, struct mem *mem, struct yaml_
             whole = whole && lint_side(&linter);
         }
     }
-    lint_tests(&linter);
     if (!whole) {
         YAML_WARN(errors, yaml_doc_root(loaded->doc),
             "not all rules were compared with each other: that needs too much memory");

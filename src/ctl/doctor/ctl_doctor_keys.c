@@ -34,6 +34,35 @@ check_resources(
     }
 }
 
+/* A node answers a cancelled call at once, so the bridge cannot tell when its worker ends. */
+static void
+check_in_flight(struct doctor *doctor, const struct policy_rule_source *rule)
+{
+    CTL_EACH (node, rule->limits.in_flight == 0 ? NULL : ctl_at(doctor->status, "cluster.nodes")) {
+        if (json_is_false(ctl_at(node, "is_server")) && !ctl_flag(node, "is_bridge") &&
+            ctl_flag(node, "dialed")) {
+            doctor_find(doctor, DOCTOR_NOTE, "let the workers stop a call that is cancelled",
+                "%s:%u: in_flight of rule '%.*s' does not count a timed-out call that a worker "
+                "still runs on an mpreg-node, such as %s",
+                rule->file, rule->line, SPAN_ARGS(rule->id), ctl_text(node, "url"));
+            return;
+        }
+    }
+}
+
+/* A link does not tell the version of the partner, nor of the bridges behind it. */
+static void
+check_cache_period(struct doctor *doctor, const struct policy_rule_source *rule)
+{
+    if (rule->has_valid_until && rule->cache.terms.is_allowed) {
+        doctor_find(doctor, DOCTOR_NOTE,
+            "ask the partners for their versions, or shorten cache.for and cache.stale",
+            "%s:%u: during an outage, a partner or hub older than 0.8.0 serves cached answers of "
+            "rule '%.*s' after valid.until",
+            rule->file, rule->line, SPAN_ARGS(rule->id));
+    }
+}
+
 static void
 check_rule(
     struct doctor *doctor, const struct policy_rule_source *rule, enum policy_direction direction)
@@ -51,6 +80,8 @@ check_rule(
     }
     if (direction == POLICY_EXPORT && rule->action == POLICY_ACCEPT) {
         check_resources(doctor, rule, &rule->resources.none);
+        check_in_flight(doctor, rule);
+        check_cache_period(doctor, rule);
     } else if (direction == POLICY_EXPORT) {
         check_resources(doctor, rule, &rule->resources.any);
         check_resources(doctor, rule, &rule->resources.all);

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "admin/common/policy_json.h"
+#include "base/reason.h"
 #include "host/loop/log_sink.h"
 
 int
@@ -100,6 +101,34 @@ report(const struct ctl *ctl, struct yaml_errors *errors, size_t file_count, uin
     return verdict(errors);
 }
 
+/* Name the tests that need `at`. Only an outdated one is a warning, which changes the exit code. */
+static void
+check_test_times(struct ctl_policy_files *files, const struct policy_yaml *loaded)
+{
+    const struct wall now = log_sink_now().wall;
+    struct arena arena;
+    arena_init(&arena, &files->mem);
+    for (uint32_t i = 0; i < loaded->test_count; i++) {
+        const struct policy_test *test = &loaded->tests[i];
+        struct policy_test_outcome outcome;
+        if (!policy_test_depends_on_time(loaded->policy, test, &arena)) {
+            continue;
+        }
+        if (policy_test_run(loaded->policy, test, now, &arena, &outcome) &&
+            outcome.mismatch_count > 0 &&
+            policy_test_is_outdated(loaded->policy, test, now, &arena)) {
+            yaml_errors_add(&files->errors, YAML_WARNING, test->place, "test '%.*s' is outdated",
+                SPAN_ARGS(test->name));
+            yaml_errors_hint(&files->errors, "correct the rule's valid, or add at: to the test");
+        } else {
+            (void)fprintf(stderr,
+                "%s:%u: note: the result of test '%s' changes with the valid of a rule; add at:\n",
+                test->place.file, test->place.line, reason_escape(test->name).text);
+        }
+    }
+    arena_destroy(&arena);
+}
+
 static int
 load_and_lint(void *owner, const struct options *line)
 {
@@ -107,6 +136,7 @@ load_and_lint(void *owner, const struct options *line)
     struct policy_yaml *loaded = ctl_policy_files_load(files, line->value);
     if (loaded != NULL) {
         policy_yaml_lint(loaded, &files->mem, &files->errors);
+        check_test_times(files, loaded);
     }
     return APP_OK;
 }

@@ -472,3 +472,32 @@ TEST_LOOP(the_consent_ends_with_the_last_rule_that_gives_it_or_as_the_origin_say
                                                                        : end + 60);
     arena_destroy(&arena);
 }
+
+/* Periods. */
+
+TEST(the_owner_announces_the_end_of_its_period)
+{
+    struct policy_rule_source limited = caching[0];
+    limited.has_valid_until = true;
+    limited.valid_until = wall_after(rig.now.wall, 60 * SEC_NS);
+    open_owner(&limited);
+    ck_assert_uint_eq(frame.announce.routes[0].advertisement.cache.until_seconds,
+        (uint64_t)limited.valid_until.ns / SEC_NS);
+}
+
+TEST_LOOP(stored_answers_end_with_the_owners_period_during_an_outage, 0, 2)
+{
+    bool has_period = _i == 1;
+    struct rib_route route = { .route_id = 2, .name = "g", .cache = TERMS };
+    rig.resume_window_ns = 0;
+    open_caching(caching);
+    route.cache.until_seconds =
+        has_period ? (uint32_t)((uint64_t)rig.now.wall.ns / SEC_NS) + 20 : 0;
+    announce(route);
+    fetch("g", "[1]", "1");
+    cut();
+    pass(19);
+    ck_assert(succeeds_at_once("[1]"));
+    pass(1);
+    ck_assert_int_eq(succeeds_at_once("[1]"), !has_period);
+}
