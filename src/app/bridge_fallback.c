@@ -305,12 +305,13 @@ log_closed_links(const struct bridge_fallback *fallback)
 {
     const struct policy_set *used = &policy_store_in_use(fallback->admin->policies)->set;
     for (size_t i = 0; i < used->bridge->link_count; i++) {
-        if (fallback->refused[i] != NULL && used->of_link[i] == NULL) {
-            LOG_ERROR(fallback->admin->admin.log, "policy.refused",
-                LOG_TEXT("link", used->bridge->links[i].name),
-                LOG_TEXT("advice", "no earlier policy can be used, so nothing passes on the link; "
-                                   "correct the errors that mpregctl reload lists"));
+        if (fallback->refused[i] == NULL || used->of_link[i] != NULL) {
+            continue;
         }
+        LOG_ERROR(fallback->admin->admin.log, "policy.refused",
+            LOG_TEXT("link", used->bridge->links[i].name),
+            LOG_TEXT("advice", "no earlier policy can be used, so nothing passes on the link; "
+                               "correct the errors that mpregctl reload lists"));
     }
 }
 

@@ -65,20 +65,28 @@ count_unshares(const struct policy_source *section, enum policy_direction side,
     return count;
 }
 
+static bool
+adds_unshare(
+    const struct policy_source *old, const struct policy_source *next, enum policy_direction side)
+{
+    for (uint32_t i = 0; i < next->rule_count[side]; i++) {
+        const struct policy_rule_source *rule = &next->rules[side][i];
+        if (policy_rule_is_unshared(rule) &&
+            count_unshares(old, side, rule) < count_unshares(next, side, rule)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool
 policy_adds_unshare(const struct policy_source *before, const struct policy_source *after)
 {
     for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
         const struct policy_source *old = policy_source_section(before, subject);
         const struct policy_source *next = policy_source_section(after, subject);
-        for (enum policy_direction side = POLICY_EXPORT; side <= POLICY_IMPORT; side++) {
-            for (uint32_t i = 0; i < next->rule_count[side]; i++) {
-                const struct policy_rule_source *rule = &next->rules[side][i];
-                if (policy_rule_is_unshared(rule) &&
-                    count_unshares(old, side, rule) < count_unshares(next, side, rule)) {
-                    return true;
-                }
-            }
+        if (adds_unshare(old, next, POLICY_EXPORT) || adds_unshare(old, next, POLICY_IMPORT)) {
+            return true;
         }
     }
     return false;
