@@ -9,7 +9,7 @@
 
 #define TERMS                                                                                      \
     {                                                                                              \
-        10000, 600000, true                                                                        \
+        10000, 600000, true, 0                                                                     \
     }
 
 static const struct policy_rule_source caching[] = {
