@@ -220,7 +220,8 @@ explain_link(const struct bridge_fallback *fallback, size_t link)
     struct reason why = { "" };
     if (outcome == POLICY_STORE_INVALID ||
         (fallback->refused[link] != NULL && fallback->refused[link] != files->of_link[link])) {
-        reason_set(&why, "a test or assert fails");
+        bool is_closed = policy_store_in_use(admin->policies)->set.of_link[link] == NULL;
+        reason_set(&why, "a test or assert fails%s", is_closed ? ", and nothing passes" : "");
     } else if (outcome == POLICY_STORE_GUARDED) {
         reason_set(&why, "it exceeds guard.withdraw_max");
     } else if (outcome == POLICY_STORE_NO_MEMORY) {

@@ -647,6 +647,20 @@ load_deferred(struct policy_store *store)
     }
 }
 
+/* A rollback ignores tests and the guard, but brings back nothing that an assert forbids. */
+static void
+prove_rollback(struct policy_store *store)
+{
+    const struct policy_set *set = &store->job.version.set;
+    for (size_t i = 0; i < set->file_count; i++) {
+        if (policy_file_prove(set->files[i], store->job.now, &store->errors) ==
+            POLICY_FILE_UNSAFE) {
+            return;
+        }
+        yaml_errors_destroy(&store->errors);
+    }
+}
+
 /* Beside the loop. */
 static void
 load(void *self)
@@ -655,7 +669,9 @@ load(void *self)
     struct job *job = &store->job;
     if (job->resumes) {
         load_deferred(store);
-    } else if (job->version.origin != POLICY_ORIGIN_ROLLBACK) {
+    } else if (job->version.origin == POLICY_ORIGIN_ROLLBACK) {
+        prove_rollback(store);
+    } else {
         load_files(store);
     }
     job->is_compared =

@@ -298,6 +298,7 @@ class DefaultStartTest(FallbackCase):
     def await_closed(self):
         self.bridge.await_fact("policy.refused", link="eu")
         self.await_refusal()
+        await_that("the alert says so", lambda: "nothing passes" in self.bridge.get("/v1/alerts"))
         self.bridge.await_link("eu")
         await_that("the function is denied", lambda: "math.add" in self.bridge.get("/v1/functions?link=eu&side=denied"))
         self.assertEqual(self.exports(), set())
@@ -417,6 +418,8 @@ class DefaultStartTest(FallbackCase):
         self.await_whole()
         self.assertEqual(self.bridge.stop(), 0)
         self.start(TAG="public")
+        self.await_closed()
+        self.ctl("policy", "rollback", code=1)
         self.await_closed()
 
     def test_without_a_stored_policy_a_failure_that_forbids_nothing_only_alerts(self):
