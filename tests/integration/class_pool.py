@@ -17,7 +17,7 @@ CORES = len(os.sched_getaffinity(0))
 # Without namespaces, each class gets a share of the ports. Only every second one is used, since a test may take some ports above its own.
 PORT_SHARES = 16
 SAMPLE_SECONDS = 0.5
-IDLE_SHARE_MIN = 0.3
+IDLE_SHARE_MIN = 0.25
 
 
 class IdleMeter:
