@@ -8,6 +8,7 @@
 
 # Other machines need an address that they can reach here, and each node a seed: the address of another node.
 node:
+  # Before other machines can connect, choose an id that no partner uses: clusters with equal ids can merge.
   cluster_id: local
   listen: ws://127.0.0.1:9101
 #  seeds: [ws://node-2.example:9101]

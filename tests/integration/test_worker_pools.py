@@ -24,6 +24,8 @@ for line in sys.stdin:
     what = call["args"][0]
     if what.startswith("wait "):
         wait(what[5:])
+    if what == "late":
+        time.sleep(0.5)
     if what != "skip":
         print(json.dumps({{"id": call["id"], "result": {{"code": {code!r}, "pid": os.getpid()}}.get(what, what)}}), flush=True)
 """
@@ -168,6 +170,40 @@ class DeploymentTest(PoolCase):
         self.assertEqual((self.node.stop(), list(map(is_alive, pids))), (0, [False, False]))
 
 
+class ChangedCodeTest(PoolCase):
+    def test_a_script_is_found_behind_wrappers_and_options(self):
+        python = sys.executable
+        commands = [["env", "A=1", *COMMAND], [python, "-W", "ignore", "f.py"], [python, "-B", "-m", "f"],
+                    [python, "-B", "-m", "app.jobs"], ["sh", "-c", f"{python} f.py; exit"]]
+        os.makedirs(self.world.path("app/jobs"))
+        os.symlink("../../f.py", self.world.path("app/jobs/__main__.py"))
+        functions = [{"name": f"f{i}", "exec": command} for i, command in enumerate(commands)]
+        self.start(functions=functions)
+        self.assertEqual([self.node.call(f["name"], "code") for f in functions], ["old"] * 5)
+        self.write_code("newer")
+        self.ctl(0, "reload")
+        self.assertEqual([self.node.call(f["name"], "code") for f in functions], ["newer"] * 5)
+
+    def test_a_link_to_another_release_is_a_change_although_the_script_is_shared(self):
+        for release in "ab":
+            os.mkdir(self.world.path(release))
+            os.link(self.world.path("f.py"), self.world.path(f"{release}/f.py"))
+        os.symlink("a", current := self.world.path("current"))
+        self.start({"directory": "current"})
+        self.node.call("f", "pid")
+        os.remove(current)
+        os.symlink("b", current)
+        self.ctl(0, "reload")
+        self.assertTrue(os.path.samefile(f"/proc/{self.node.call('f', 'pid')}/cwd", current))
+
+    def test_an_updated_interpreter_or_data_file_is_no_change(self):
+        os.chmod(self.world.write("python3", f'#!/bin/sh\nexec {sys.executable} "$@"\n'), 0o700)
+        self.start({"exec": ["./python3", "f.py", "data.db"]})
+        os.utime(self.world.path("python3"), (1, 1))
+        self.world.write("data.db", "rows")
+        self.assertIn("no differences", self.ctl(0, "reload", "--dry-run"))
+
+
 class TrialTest(PoolCase):
     def test_a_worker_that_never_gets_to_its_input_replaces_none(self):
         self.start(hang_time="1s")
@@ -187,6 +223,14 @@ class TrialTest(PoolCase):
         self.assertEqual(self.node.call("g", "code"), "old")
         self.world.open_gate("boot")
         await_that("the new code runs", lambda: self.node.call("g", "code") == "new")
+
+    def test_an_empty_registration_marks_the_end_of_a_setup(self):
+        self.write_code("old", "print(json.dumps({'register': []}), flush=True)")
+        self.start()
+        old = self.node.call("f", "pid")
+        self.write_code("new", "os.set_blocking(0, False); time.sleep(1.5); sys.exit(3)")
+        self.assertIn("the old workers stay", self.ctl(1, "reload"))
+        self.assertEqual((self.node.call("f", "pid"), self.node.facts("function.not_offered")), (old, []))
 
     def test_force_replaces_a_worker_that_cannot_run_twice(self):
         lock = "import fcntl; fcntl.flock(lock := open('lock', 'w'), fcntl.LOCK_EX | fcntl.LOCK_NB)"
@@ -268,6 +312,25 @@ class PoolTest(PoolCase):
         self.ctl(0, "reload")
         self.await_states("up")
 
+    def test_a_busy_process_is_preferred_to_one_whose_caller_has_given_up(self):
+        self.start({"processes": 2})
+        self.await_states("up", "up")
+        with self.node.client() as impatient:
+            impatient.begin_call("f", "wait never")
+            self.await_reached("never")
+        await_that("the call is cancelled", lambda: self.workers("open_calls") == [0, 0])
+        self.block("gate")
+        self.enterContext(self.node.client()).begin_call("f", "pid")
+        await_that("the call arrives", lambda: sum(self.workers("open_calls")) == 2)
+        self.assertEqual(self.workers("open_calls"), [0, 2])
+        self.world.open_gate("gate")
+        self.world.open_gate("never")
+
+    def test_the_log_names_a_worker_as_status_does(self):
+        self.start(workers=[{"exec": [*COMMAND, "second"]}])
+        await_that("both start", lambda: len(self.node.facts("worker.started")) == 2)
+        self.assertEqual({fact.get("name") for fact in self.node.facts("worker.started")}, {"f.py", "f.py#2"})
+
     def test_the_other_processes_serve_while_one_is_down(self):
         self.write_code("old", "print(json.dumps({'register': [{'name': 'g'}]}), flush=True)")
         self.start({"processes": 2})
@@ -330,6 +393,18 @@ class HangTest(PoolCase):
         self.await_states("up", "up")
         self.assertEqual(self.workers("restarts"), [0, 0])
 
+    def test_a_worker_that_reads_on_is_silent_while_its_next_call_waits(self):
+        self.start()
+        self.await_states("up")
+        self.time_out("skip")
+        self.await_states("up")
+        finish = self.block("gate")
+        self.assertEqual(self.workers("state"), ["silent"])
+        finish()
+        finish = self.block("next")
+        self.assertEqual(self.workers("state"), ["up"])
+        finish()
+
     def test_a_long_call_survives_the_calls_that_time_out_behind_it(self):
         self.start(hang_time="500ms")
         finish = self.block("gate")
@@ -348,7 +423,6 @@ class HangTest(PoolCase):
     def test_an_overloaded_worker_whose_answers_are_all_late_stays(self):
         self.start(hang_time="3s")
         pid = self.node.call("f", "pid")
-        for number in range(14):
-            self.time_out(f"wait {number}")
-            self.world.open_gate(str(number))
+        for _ in range(14):
+            self.time_out("late")
         self.assertEqual(self.node.call("f", "pid"), pid)

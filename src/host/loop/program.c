@@ -196,17 +196,45 @@ program_check(const char *const *arguments, const char *directory, struct progra
 
 /* ---- Its code ---- */
 
+static const char *
+file_name_of(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash == NULL ? path : slash + 1;
+}
+
+/* python, python3 or python3.11, but not a program such as python-worker. */
+static bool
+is_python(const char *name)
+{
+    return strncmp(name, "python", 6) == 0 && name[6 + strspn(&name[6], "0123456789.")] == '\0';
+}
+
+static bool
+is_interpreter(const char *path)
+{
+    static const char *const others[] = { "perl", "ruby", "node", "php", "java" };
+    const char *name = file_name_of(path);
+    return is_shell(name) || is_python(name) ||
+           span_is_one_of(span_from_text(name), others, COUNT_OF(others));
+}
+
+static bool
+has_script_suffix(const char *word)
+{
+    static const char *const suffixes[] = { ".py", ".pyz", ".js", ".mjs", ".cjs", ".ts", ".rb",
+        ".pl", ".php", ".lua", ".sh", ".jar" };
+    const char *dot = strrchr(word, '.');
+    return dot != NULL && span_is_one_of(span_from_text(dot), suffixes, COUNT_OF(suffixes));
+}
+
 const char *
 program_script(const char *const *arguments)
 {
-    static const char *const interpreters[] = { "perl", "ruby", "node", "php", "java" };
     /* After any other option, the next argument may be its value, or code. */
     static const char *const options[] = { "-u", "-B", "-O", "-jar" };
-    const char *slash = strrchr(arguments[0], '/');
-    const char *name = slash == NULL ? arguments[0] : slash + 1;
     size_t at = 1;
-    if (!is_shell(name) && strncmp(name, "python", 6) != 0 &&
-        !span_is_one_of(span_from_text(name), interpreters, COUNT_OF(interpreters))) {
+    if (!is_interpreter(arguments[0])) {
         return NULL;
     }
     while (arguments[at] != NULL &&
@@ -228,11 +256,63 @@ stamp_file(const struct program_path *path)
     return hash_bytes(&(struct hash_key){ 0 }, span_from(parts, sizeof(parts)));
 }
 
+static uint64_t
+stamp_name(const char *name, const char *directory)
+{
+    struct program_path path;
+    return join(directory, name, &path) ? stamp_file(&path) : 0;
+}
+
+/* Stamp the scripts that an argument names. It is split into words, as it may follow `sh -c`. */
+static uint64_t
+stamp_scripts(const char *argument, const char *directory)
+{
+    struct program_path words;
+    char *rest = words.text;
+    uint64_t stamp = has_script_suffix(argument) ? stamp_name(argument, directory) : 0;
+    (void)snprintf(words.text, sizeof(words.text), "%s", argument);
+    for (const char *word; (word = strsep(&rest, " \t\n;&|='\"")) != NULL;) {
+        stamp += has_script_suffix(word) ? stamp_name(word, directory) : 0;
+    }
+    return stamp;
+}
+
+/* Stamp the file that `python -m a.b` runs: a/b.py or a/b/__main__.py. */
+static uint64_t
+stamp_module(const char *module, const char *directory)
+{
+    char stem[NAME_MAX];
+    struct program_path file;
+    struct program_path package;
+    (void)snprintf(stem, sizeof(stem), "%s", module);
+    for (char *dot = stem; (dot = strchr(dot, '.')) != NULL;) {
+        *dot = '/';
+    }
+    (void)snprintf(file.text, sizeof(file.text), "%s.py", stem);
+    (void)snprintf(package.text, sizeof(package.text), "%s/__main__.py", stem);
+    return stamp_name(file.text, directory) + stamp_name(package.text, directory);
+}
+
 uint64_t
 program_stamp(const char *const *arguments, const char *directory)
 {
     struct program_path path;
+    struct stat folder;
     const char *script = program_script(arguments);
-    uint64_t stamp = program_find(arguments[0], directory, &path) ? stamp_file(&path) : 0;
-    return script != NULL && join(directory, script, &path) ? stamp ^ stamp_file(&path) : stamp;
+    /* The inode shows that a symbolic link leads to another release. */
+    uint64_t stamp = stat(directory, &folder) == 0 ? folder.st_ino : 0;
+    /* An update of an interpreter's package is no deployment. */
+    if (!is_interpreter(arguments[0]) && program_find(arguments[0], directory, &path)) {
+        stamp += stamp_file(&path);
+    }
+    for (size_t i = 1; arguments[i] != NULL; i++) {
+        if (arguments[i] == script) {
+            stamp += stamp_name(script, directory);
+        } else if (strcmp(arguments[i - 1], "-m") == 0) {
+            stamp += stamp_module(arguments[i], directory);
+        } else {
+            stamp += stamp_scripts(arguments[i], directory);
+        }
+    }
+    return stamp;
 }

@@ -33,7 +33,7 @@ MUST_CHECK bool program_check(
 /* The script that a well-known interpreter gets, as in `python3 -u f.py`. NULL: there is none. */
 const char *program_script(const char *const *arguments);
 
-/* A number that changes when the program's file or its script is written or replaced. */
+/* A number that changes with the program's file, the scripts that it names, or its directory. */
 uint64_t program_stamp(const char *const *arguments, const char *directory);
 
 #endif

@@ -29,6 +29,10 @@
 /* Between two checks of a process that starts or has work. */
 #define WATCH_MS 250u
 
+/* Two log fields: the program, which many workers share, and the name that status shows. */
+#define LOG_WORKER(worker)                                                                         \
+    LOG_TEXT("worker", (worker)->config.arguments[0]), LOG_TEXT("name", (worker)->config.name)
+
 struct open_call {
     struct list link;     /* in worker->open or worker->failed */
     struct ticket ticket; /* in worker->by_ticket while it is open */
@@ -204,8 +208,7 @@ warn_of_echo(struct worker *worker)
 {
     if (!worker->warned_echo) {
         worker->warned_echo = true;
-        LOG_WARN(worker->config.host->log, "worker.echo",
-            LOG_TEXT("worker", worker->config.arguments[0]),
+        LOG_WARN(worker->config.host->log, "worker.echo", LOG_WORKER(worker),
             LOG_TEXT("advice", "a line that repeats a request is skipped; log to stderr"));
     }
 }
@@ -234,8 +237,8 @@ take_line(struct worker *worker, struct span line)
     }
     if (kind == WORKER_MESSAGE_EMPTY_ANSWER && !worker->warned_no_result) {
         worker->warned_no_result = true;
-        LOG_WARN(worker->config.host->log, "worker.no_result",
-            LOG_TEXT("worker", worker->config.arguments[0]), LOG_U64("id", result.ticket),
+        LOG_WARN(worker->config.host->log, "worker.no_result", LOG_WORKER(worker),
+            LOG_U64("id", result.ticket),
             LOG_TEXT("advice", "the answer has neither result nor error, so the caller gets null"));
     }
     if (kind != WORKER_MESSAGE_OTHER) {
@@ -251,8 +254,8 @@ take_line(struct worker *worker, struct span line)
         return;
     }
     if (call == NULL) {
-        LOG_WARN(worker->config.host->log, "worker.bad_line",
-            LOG_TEXT("worker", worker->config.arguments[0]), LOG_SPAN("line", line),
+        LOG_WARN(worker->config.host->log, "worker.bad_line", LOG_WORKER(worker),
+            LOG_SPAN("line", line),
             LOG_TEXT("advice", "print one JSON object with the call's id a line; log to stderr"));
         return;
     }
@@ -319,8 +322,7 @@ on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
     }
     buf_add(&worker->line, span_from(buffer->base, (size_t)size));
     if (worker->line.overflowed) {
-        LOG_ERROR(worker->config.host->log, "worker.line_too_long",
-            LOG_TEXT("worker", worker->config.arguments[0]),
+        LOG_ERROR(worker->config.host->log, "worker.line_too_long", LOG_WORKER(worker),
             LOG_U64("limit_bytes", WORKER_LINE_MAX));
         dismiss(worker, SIGKILL);
         return;
@@ -355,7 +357,7 @@ on_watch(uv_timer_t *timer)
             is_assumed || worker_input_is_awaited(&worker->input, worker->child.pid);
     }
     if (worker_silence_is_hang(&worker->silence, host->hang_time_ns, loop_now_ns(worker))) {
-        LOG_ERROR(host->log, "worker.hung", LOG_TEXT("worker", worker->config.arguments[0]),
+        LOG_ERROR(host->log, "worker.hung", LOG_WORKER(worker),
             LOG_U64("pid", (uint64_t)worker->child.pid),
             LOG_MS("silent_ms", worker->silence.owed_ns),
             LOG_TEXT("advice", "it is replaced; if it was only slow, raise hang_time"));
@@ -366,6 +368,8 @@ on_watch(uv_timer_t *timer)
         /* Counted in checks, so that a pause of the node or its host does not count. */
         worker->silence.owed_ns += WATCH_MS * MS_NS;
     } else {
+        worker->silence.has_dropped_call |=
+            worker_silence_has_timed_out(&worker->silence, loop_now_ns(worker));
         worker_silence_note_idle(&worker->silence);
         if (worker->has_started) {
             uv_timer_stop(timer);
@@ -442,9 +446,9 @@ on_exit(struct child *child, int status, int signal_number)
         snprintf(message, size, "the worker exited with status %d", status);
     }
     retry_later(worker);
-    LOG_ERROR(worker->config.host->log, "worker.ended",
-        LOG_TEXT("worker", worker->config.arguments[0]), LOG_TEXT("reason", message),
-        LOG_U64("open_calls", worker->by_ticket.count), LOG_MS("pause_ms", worker->pause_ns));
+    LOG_ERROR(worker->config.host->log, "worker.ended", LOG_WORKER(worker),
+        LOG_TEXT("reason", message), LOG_U64("open_calls", worker->by_ticket.count),
+        LOG_MS("pause_ms", worker->pause_ns));
     fail_open_calls(worker, message);
     buf_reset(&worker->line);
     worker->config.on_ended(worker->config.owner, worker);
@@ -453,9 +457,8 @@ on_exit(struct child *child, int status, int signal_number)
 static void
 start_failed(struct worker *worker, const char *reason, const char *advice)
 {
-    LOG_ERROR(worker->config.host->log, "worker.cannot_start",
-        LOG_TEXT("worker", worker->config.arguments[0]), LOG_TEXT("reason", reason),
-        LOG_TEXT("advice", advice));
+    LOG_ERROR(worker->config.host->log, "worker.cannot_start", LOG_WORKER(worker),
+        LOG_TEXT("reason", reason), LOG_TEXT("advice", advice));
     snprintf(worker->last_error, sizeof(worker->last_error), "the worker cannot be started");
     fail_open_calls(worker, worker->last_error);
     retry_later(worker);
@@ -473,8 +476,8 @@ on_start(struct child *child, const struct program_fault *fault)
     } else if (worker->stopping) {
         arm(worker, kill_now, WORKER_STOP_NS); /* its stdin has ended already */
     } else {
-        LOG_INFO(worker->config.host->log, "worker.started",
-            LOG_TEXT("worker", worker->config.arguments[0]), LOG_U64("pid", (uint64_t)child->pid));
+        LOG_INFO(worker->config.host->log, "worker.started", LOG_WORKER(worker),
+            LOG_U64("pid", (uint64_t)child->pid));
         if (!worker->leaving) {
             uv_timer_start(&worker->watch, on_watch, WATCH_MS, WATCH_MS);
         }
@@ -624,8 +627,7 @@ worker_call(struct worker *worker, const struct worker_question *question)
 {
     struct open_call *call = mem_take(worker->config.host->mem, sizeof(*call));
     if (call == NULL) {
-        LOG_ERROR(worker->config.host->log, "worker.no_memory",
-            LOG_TEXT("worker", worker->config.arguments[0]));
+        LOG_ERROR(worker->config.host->log, "worker.no_memory", LOG_WORKER(worker));
         return; /* The engine's own deadline ends the call. */
     }
     tickets_add(&worker->by_ticket, &call->ticket, question->ticket);
@@ -678,6 +680,7 @@ void
 worker_stop(struct worker *worker)
 {
     worker->stopping = true;
+    worker->config.name = "";
     drop_pipes(worker);
     while (!list_empty(&worker->open)) {
         end_call(worker, CONTAINER_OF(worker->open.next, struct open_call, link));
@@ -704,8 +707,10 @@ state_of(const struct worker *worker)
     if (!worker->has_started) {
         return worker->restarts == 0 ? WORKER_STARTING : WORKER_DOWN;
     }
-    return worker_silence_has_timed_out(&worker->silence, loop_now_ns(worker)) ? WORKER_SILENT
-                                                                               : WORKER_UP;
+    /* Without open calls it is up again, or its pool would never give it one to answer. */
+    bool is_silent = (worker->silence.has_dropped_call && worker->calls.awaited > 0) ||
+                     worker_silence_has_timed_out(&worker->silence, loop_now_ns(worker));
+    return is_silent ? WORKER_SILENT : WORKER_UP;
 }
 
 struct worker_status
@@ -725,11 +730,11 @@ uint64_t
 worker_load(const struct worker *worker)
 {
     if (!worker->process_alive || worker->leaving) {
-        return 4 * WORKER_CALLS_MAX;
+        return 5 * WORKER_CALLS_MAX;
     }
     enum worker_state state = state_of(worker);
-    /* After a cancellation, the process may still be running that call. */
-    return worker->calls.awaited + (worker->silence.last_call != 0) +
+    /* After a cancellation, the process may be stuck in that call, so busy ones are better. */
+    return worker->calls.awaited + (worker->silence.last_call != 0 ? WORKER_CALLS_MAX : 0) +
            (state == WORKER_SILENT || state == WORKER_DOWN ? 2 * WORKER_CALLS_MAX : 0);
 }
 

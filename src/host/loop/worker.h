@@ -63,6 +63,7 @@ struct worker_config {
     const struct worker_host *host;
     const char *const *arguments; /* NULL-terminated; copied */
     const char *directory;        /* copied */
+    const char *name;             /* borrowed until worker_stop() */
     void *owner;
     /* Once for each worker_call, from the loop, never from inside a function of this header. */
     void (*on_result)(void *owner, const struct worker_result *result);

@@ -28,8 +28,9 @@ worker_silence_note_cancel(struct worker_silence *silence, struct worker_call_co
 void
 worker_silence_note_idle(struct worker_silence *silence)
 {
-    *silence =
-        (struct worker_silence){ .hang_count = silence->hang_count, .owed_ns = silence->owed_ns };
+    *silence = (struct worker_silence){ .hang_count = silence->hang_count,
+        .has_dropped_call = silence->has_dropped_call,
+        .owed_ns = silence->owed_ns };
 }
 
 void

@@ -14,6 +14,7 @@
 
 struct worker_silence {
     uint32_t hang_count;    /* in a row, without an answer; each doubles the limit */
+    bool has_dropped_call;  /* it has let a call time out, and has read on */
     uint64_t owed_ns;       /* how long it has had work since its last answer */
     uint64_t last_call;     /* the number of the newest call at the first cancellation; 0: none */
     uint64_t awaited_count; /* calls up to that one whose callers still wait */

@@ -111,6 +111,7 @@ workers_add(struct workers *workers, const struct worker_program *program, uint3
     const struct worker_config config = { .host = &workers->host,
         .arguments = program->arguments,
         .directory = program->directory,
+        .name = pool->name,
         .owner = pool,
         .on_result = on_result,
         .on_said = on_said,
