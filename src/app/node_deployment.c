@@ -277,6 +277,23 @@ has_pool(const struct node_generation *generation, uint32_t pool)
     return false;
 }
 
+/* Say that old code still answers, or a check right after the rollback would mislead. */
+static void
+warn_of_lowered(const struct node_deployment *deployment, const char *name)
+{
+    const struct config_node *next = deployment->next.config;
+    uint32_t at = 0;
+    while (at + 1 < next->worker_count && strcmp(next->workers[at].name, name) != 0) {
+        at++;
+    }
+    if (at < next->worker_count) {
+        YAML_WARN(reloader_errors(deployment->reloader), next->worker_places[at],
+            "a version was lowered; the old worker %s answers for %u s more, while partners learn "
+            "of it",
+            name, (unsigned)(OVERLAP_NS / SEC_NS));
+    }
+}
+
 bool
 node_deployment_apply(struct node_deployment *deployment, struct node *node, struct instant now)
 {
@@ -304,7 +321,11 @@ node_deployment_apply(struct node_deployment *deployment, struct node *node, str
             continue;
         }
         workers_retire(workers, i);
-        if (node_supersede_worker(node, i)) {
+        enum node_overlap overlap = node_supersede_worker(node, i);
+        if (overlap == NODE_OVERLAP_LOWERED) {
+            warn_of_lowered(deployment, workers->pools[i]->name);
+        }
+        if (overlap != NODE_OVERLAP_NONE) {
             workers->pools[i]->is_held = true;
             deployment->overlap_until = instant_after(now, OVERLAP_NS);
         } else {

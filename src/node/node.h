@@ -85,11 +85,18 @@ MUST_CHECK bool node_reconfigure(struct node *node, const struct node_config *co
 /* Between two steps: the lines that a new worker has written about its functions so far. */
 void node_adopt_worker(struct node *node, uint32_t worker, struct span lines);
 
+/* What a replaced worker still offers. */
+enum node_overlap {
+    NODE_OVERLAP_NONE = 0,
+    NODE_OVERLAP_RAISED,  /* only versions below the new ones */
+    NODE_OVERLAP_LOWERED, /* a version above the new one, which callers prefer */
+};
+
 /*
  * Between two steps, after the successors were adopted: withdraw a replaced worker's functions,
- * except those that now have a higher version. false: none is left.
+ * except those that now have another version.
  */
-bool node_supersede_worker(struct node *node, uint32_t worker);
+enum node_overlap node_supersede_worker(struct node *node, uint32_t worker);
 
 /* Between two steps: a worker that no function has any more gets no calls, and what it registered is withdrawn. */
 void node_retire_worker(struct node *node, uint32_t worker);

@@ -400,32 +400,51 @@ worker_said_keep(struct node *node, const struct node_function *function)
 }
 
 static bool
-has_higher_version(const struct node *node, const struct node_function *function)
+is_released(const struct node *node, const struct function_key *key)
+{
+    const struct node_function function = {
+        .identity = key->identity, .resources = key->resources, .worker = NODE_WORKERS_MAX
+    };
+    return find_function(node, &function) != NULL;
+}
+
+/* Compare a replaced function with the versions of its name that stay on this node. */
+static enum node_overlap
+find_overlap(const struct node *node, const struct node_function *function)
 {
     const struct catalog *catalog = member_catalog(node->member);
     const struct catalog_entry *entry = NULL;
+    enum node_overlap overlap = NODE_OVERLAP_NONE;
     while ((entry = catalog_next_named(catalog, function->identity.name, entry)) != NULL) {
         const struct function_key key = catalog_endpoint(entry).key;
-        if (span_equal(key.node_id, node->config.member.url) &&
-            version_compare(key.identity.version, function->identity.version) > 0) {
-            return true;
+        int order = version_compare(key.identity.version, function->identity.version);
+        if (order == 0 || !span_equal(key.node_id, node->config.member.url) ||
+            is_released(node, &key)) {
+            continue;
         }
+        if (order > 0) {
+            return NODE_OVERLAP_RAISED;
+        }
+        overlap = NODE_OVERLAP_LOWERED;
     }
-    return false;
+    return overlap;
 }
 
-bool
+enum node_overlap
 node_supersede_worker(struct node *node, uint32_t worker)
 {
-    bool has_functions = false;
+    enum node_overlap result = NODE_OVERLAP_NONE;
     LIST_EACH (struct told_function, told, &node->told_functions, link) {
-        if (told->function.worker == worker && has_higher_version(node, &told->function)) {
-            has_functions = true;
-        } else if (told->function.worker == worker) {
+        if (told->function.worker != worker) {
+            continue;
+        }
+        enum node_overlap overlap = find_overlap(node, &told->function);
+        if (overlap == NODE_OVERLAP_NONE) {
             withdraw_function(node, told);
         }
+        result = overlap > result ? overlap : result;
     }
-    return has_functions;
+    return result;
 }
 
 void

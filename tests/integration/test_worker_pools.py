@@ -280,6 +280,10 @@ class DeploymentUnderLoadTest(PoolCase):
         self.assertNotEqual(partner.call("f", "pid"), old)
         self.assertEqual([item["identity"]["version"] for item in self.node.call("rpc_list", function_name="f")["items"]], ["2.0.0"])
         await_that("the old process ends", lambda: not is_alive(old))
+        self.write_code("rolled back")
+        self.configure({"version": "1.5.0"})
+        self.assertIn("answers for 3 s more", self.reload_under_load([self.node, partner, partner, partner]))
+        self.assertEqual(partner.call("f", "code"), "rolled back")
 
     def test_one_command_replaces_a_pool_and_its_registered_functions_stay_on_offer(self):
         self.write_code("old", "for name in open('names').read().split(): print(json.dumps({'register': [{'name': name}]}), flush=True)")

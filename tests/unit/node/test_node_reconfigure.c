@@ -85,7 +85,7 @@ TEST(without_memory_everything_stays)
     ck_assert_ptr_null(find(&after[0]));
 }
 
-TEST(only_a_function_with_a_higher_successor_stays_until_its_worker_retires)
+TEST(only_a_function_with_a_successor_stays_until_its_worker_retires)
 {
     static const struct node_function raised = {
         .identity = { TEXT("add"), TEXT("add"), TEXT("2.0.0"), { 2, 0, 0 }, NULL }, .worker = 1
