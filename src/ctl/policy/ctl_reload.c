@@ -199,6 +199,27 @@ check_has_workers(const struct ctl *ctl)
     return has_workers;
 }
 
+/* Explain a node's reload that found no change, which may be taken for a good deployment. */
+static void
+warn_of_kept_workers(const struct ctl *ctl)
+{
+    struct ctl quiet = *ctl;
+    quiet.quiet = true;
+    json_t *status = ctl_get(&quiet, "/v1/status", NULL);
+    const json_t *workers = ctl_at(status, "workers");
+    CTL_EACH (worker, workers) {
+        if (ctl_is(worker, "state", "down")) {
+            ctl_warn(ctl, "a process of %s is down: %s", ctl_text(worker, "name"),
+                ctl_text(worker, "last_error"));
+        }
+    }
+    if (json_array_size(workers) > 0) {
+        ctl_warn(
+            ctl, "no change was found; for code that a worker imports or starts, use --workers");
+    }
+    json_decref(status);
+}
+
 static int
 reload(const struct ctl *ctl, const struct ctl_policy_change *change)
 {
@@ -224,6 +245,10 @@ reload(const struct ctl *ctl, const struct ctl_policy_change *change)
         ctl_carry_print_differing(ctl, ctl_local_config_file(ctl), siblings);
         json_decref(siblings);
         json_decref(status);
+    }
+    if (!ctl->json && !workers && ctl_is(answer, "program", "mpreg-node") &&
+        ctl_is(answer, "outcome", "applied") && json_array_size(ctl_at(answer, "changes")) == 0) {
+        warn_of_kept_workers(ctl);
     }
     json_decref(differences);
     json_decref(answer);
