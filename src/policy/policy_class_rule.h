@@ -12,4 +12,11 @@
 struct span policy_find_unenforced_rule(const struct policy *policy,
     enum policy_direction direction, const struct advertisement *route, struct wall at);
 
+/*
+ * Whether `after` may reject a class of the route that `before` accepts, also one that the route
+ * does not list now. false if `after` tests no class. Both may be NULL.
+ */
+bool policy_narrows_classes(const struct policy *before, const struct policy *after,
+    enum policy_direction direction, const struct advertisement *route, struct wall at);
+
 #endif

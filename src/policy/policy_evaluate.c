@@ -447,6 +447,29 @@ matches_route(const struct policy_rule *rule, enum policy_direction direction,
     return matches;
 }
 
+/* A walk over the rules that could decide on some class of a route. */
+struct class_walk {
+    const struct policy *policy;
+    uint32_t next;
+    const struct policy_rule *rule; /* NULL: the default */
+    bool tests_classes;             /* false: it decides on all classes that are left */
+};
+
+static void
+next_class_rule(struct class_walk *walk, enum policy_direction direction,
+    const struct advertisement *route, struct wall at)
+{
+    const struct policy_rules *rules = &walk->policy->rules[direction];
+    while (walk->next < rules->count) {
+        walk->rule = rules->items[walk->next++];
+        if (matches_route(walk->rule, direction, route, at, &walk->tests_classes)) {
+            return;
+        }
+    }
+    walk->rule = NULL;
+    walk->tests_classes = false;
+}
+
 struct span
 policy_find_unenforced_rule(const struct policy *policy, enum policy_direction direction,
     const struct advertisement *route, struct wall at)
@@ -454,12 +477,45 @@ policy_find_unenforced_rule(const struct policy *policy, enum policy_direction d
     if (policy == NULL || route->has_classes || !policy->settings.tests_classes[direction]) {
         return SPAN_NONE;
     }
-    const struct policy_rules *rules = &policy->rules[direction];
-    for (uint32_t i = 0; i < rules->count; i++) {
-        bool tests_classes;
-        if (matches_route(rules->items[i], direction, route, at, &tests_classes)) {
-            return tests_classes ? rules->items[i]->id : SPAN_NONE;
-        }
+    struct class_walk walk = { .policy = policy };
+    next_class_rule(&walk, direction, route, at);
+    return walk.tests_classes ? walk.rule->id : SPAN_NONE;
+}
+
+static bool
+is_accepting(const struct class_walk *walk)
+{
+    return walk->rule != NULL && walk->rule->action == POLICY_ACCEPT;
+}
+
+/* Whether the rule of `whole` takes the action of `part` for each class that `part` matches. */
+static bool
+covers(const struct class_walk *whole, const struct class_walk *part)
+{
+    return whole->tests_classes && part->tests_classes &&
+           is_accepting(whole) == is_accepting(part) &&
+           policy_terms_include(policy_rule_terms(whole->rule), policy_rule_terms(part->rule));
+}
+
+bool
+policy_narrows_classes(const struct policy *before, const struct policy *after,
+    enum policy_direction direction, const struct advertisement *route, struct wall at)
+{
+    if (before == NULL || after == NULL || before == after || !route->has_classes ||
+        !after->settings.tests_classes[direction]) {
+        return false;
     }
-    return SPAN_NONE;
+    struct class_walk old = { .policy = before };
+    struct class_walk new = { .policy = after };
+    next_class_rule(&old, direction, route, at);
+    do {
+        next_class_rule(&new, direction, route, at);
+        bool is_kept = is_accepting(&new) ? covers(&new, &old) : covers(&old, &new);
+        if (is_kept) {
+            next_class_rule(&old, direction, route, at);
+        } else if (!is_accepting(&new)) {
+            return old.tests_classes || is_accepting(&old);
+        }
+    } while (new.tests_classes);
+    return false;
 }

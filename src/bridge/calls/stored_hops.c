@@ -158,11 +158,15 @@ search_import(struct lookup *lookup, const struct rib_import *import)
     return lookup->found->is_fresh;
 }
 
+/* The parts of a route keep their answers apart, but in an outage each stands in for the others. */
 static bool
-search_other_link(void *owner, const struct rib_import *import)
+search_other_import(void *owner, const struct rib_import *import)
 {
     const struct lookup *lookup = owner;
-    return rib_import_link(import) != rib_import_link(lookup->chosen) &&
+    bool is_other_part = lookup->allows_stale &&
+                         import->announced_id == lookup->chosen->announced_id &&
+                         import->route_id != lookup->chosen->route_id;
+    return (is_other_part || rib_import_link(import) != rib_import_link(lookup->chosen)) &&
            search_import(owner, import);
 }
 
@@ -170,7 +174,7 @@ static void
 search(struct lookup *lookup)
 {
     if (!search_import(lookup, lookup->chosen) && rib_has_choice(lookup->chosen->offer)) {
-        (void)rib_has_route(lookup->chosen->offer, search_other_link, lookup);
+        (void)rib_has_route(lookup->chosen->offer, search_other_import, lookup);
     }
 }
 

@@ -9,6 +9,7 @@
 #include "bridge/rib/rib_path.h"
 #include "bridge/rib/rib_state.h"
 #include "core/wire/function_share.h"
+#include "policy/policy_class_rule.h"
 
 /* Exports. */
 
@@ -73,6 +74,19 @@ keep_renamed(struct rib *rib, struct kept *kept, const struct advertisement *out
     return kept_set(&rib->kept, kept, &renamed);
 }
 
+/* Partners may have stored answers of a class that has no provider now, and so gets no verdict. */
+static void
+note_narrowing(const struct rib *rib, const struct rib_slot *slot, const struct rib_link *port)
+{
+    struct rib_export *exported = slot->exported;
+    if (exported != NULL && slot->rule.policy_number != port->policy_number &&
+        kept_attributes(&exported->out)->cache.is_allowed) {
+        const struct advertisement facts = kept_view(&slot->service->facts);
+        exported->restrictions +=
+            policy_narrows_classes(port->old, port->policy, POLICY_EXPORT, &facts, rib->now);
+    }
+}
+
 /* Store an accepting verdict in the slot. false: no memory, and nothing has changed. */
 static bool
 note_verdict(
@@ -90,6 +104,7 @@ note_verdict(
         kept_drop(&rib->kept, &slot->out);
         slot->out = out;
     }
+    note_narrowing(rib, slot, &rib->links[link]);
     slot->merge = verdict->merge;
     slot->rule = (struct rib_rule){ verdict->rule, rib_policy_number(rib, link) };
     slot->rule_id = verdict->rule_id;

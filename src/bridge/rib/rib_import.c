@@ -3,6 +3,7 @@
 #include "bridge/rib/rib_path.h"
 #include "bridge/rib/rib_state.h"
 #include "core/limits.h"
+#include "policy/policy_class_rule.h"
 
 /* It is in the table of its session. */
 static void
@@ -260,6 +261,23 @@ notify_parts(const struct rib *rib, const struct rib_import *import, enum rib_im
     }
 }
 
+/* End the answers that may be those of a class which has gone, and which a new policy rejects. */
+static void
+notify_narrowing(const struct rib *rib, const struct rib_import *import)
+{
+    const struct rib_link *link = rib_link_of(rib, import->session);
+    bool has_answers = false;
+    for (const struct rib_import *part = import; part != NULL; part = part->next_part) {
+        has_answers = has_answers || is_cached(rib, part);
+    }
+    if (has_answers && import->policy_number != link->policy_number) {
+        const struct advertisement in = rib_import_in(import);
+        if (policy_narrows_classes(link->old, link->policy, POLICY_IMPORT, &in, rib->now)) {
+            notify_parts(rib, import, RIB_IMPORT_ENDS);
+        }
+    }
+}
+
 /* Whether a policy, and no new announcement, has changed the classes of a part. */
 static bool
 is_reclassified(const struct rib_import *known, const struct rib_import *next)
@@ -334,6 +352,7 @@ block(struct rib *rib, struct rib_import *import, enum policy_limit_kind kind)
 static void
 replace_import(struct rib *rib, struct rib_import *known, struct rib_import *import)
 {
+    notify_narrowing(rib, known);
     for (const struct rib_import *part = known; part != NULL; part = part->next_part) {
         notify_replacement(rib, part, import);
     }
@@ -617,6 +636,7 @@ rib_rejudge_import(struct rib *rib, struct rib_import *import)
     }
     enum prune_reason reason = judge(rib, session, &route, &verdict);
     if (verdict_stays(rib, import, &verdict, reason)) {
+        notify_narrowing(rib, import);
         rib_parts_note(rib, import, &verdict);
         rib_mark_judged(rib, import);
         follow_policy(rib, import);

@@ -52,12 +52,14 @@ evaluate_class(
     return verdict->action == POLICY_ACCEPT ? judge_accepted(verdict) : reason;
 }
 
-/* Whether the rule counts or stores calls, and so must know which ones are its own. */
+/* Whether two rules set the same bounds, and neither counts the calls that are its own. */
 static bool
-has_own_calls(const struct policy *policy, const struct policy_verdict *verdict)
+can_share_calls(const struct policy *policy, uint32_t rule, uint32_t other)
 {
-    return verdict->has_weight || verdict->out.cache.is_allowed ||
-           policy_rule_limits(policy, POLICY_IMPORT, verdict->rule) != NULL;
+    const struct policy_actions *a = policy_rule_actions(policy, POLICY_IMPORT, rule);
+    const struct policy_actions *b = policy_rule_actions(policy, POLICY_IMPORT, other);
+    return a->limits.rate == 0 && a->limits.in_flight == 0 && a->cache.size == b->cache.size &&
+           memcmp(&a->limits, &b->limits, sizeof(a->limits)) == 0;
 }
 
 /* Rules with the same effect share a part, so that the owner still spreads their calls by load. */
@@ -71,8 +73,8 @@ is_treated_alike(
     rest.spec_digest = a->out.spec_digest;
     rest.spec = a->out.spec;
     return a->rule == b->rule ||
-           (!has_own_calls(policy, a) && !has_own_calls(policy, b) && a->retries == b->retries &&
-               rib_advertisement_equal(&a->out, &rest));
+           (!a->has_weight && !b->has_weight && can_share_calls(policy, a->rule, b->rule) &&
+               a->retries == b->retries && rib_advertisement_equal(&a->out, &rest));
 }
 
 /* Move the classes that are treated like the first of `verdicts` into it. false: no memory. */

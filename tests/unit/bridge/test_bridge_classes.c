@@ -175,6 +175,8 @@ static const struct {
     { SHOP_IMPORT, REJECT(STAGING) },
     { SHOP_IMPORT, ACCEPT("reviewed", "match: {spec_digest: " DIGEST("1") "}") },
     { HUB_EXPORT, ACCEPT("reviewed", "match: {spec_digest: " DIGEST("1") "}, " TRANSIT) },
+    { SHOP_IMPORT, ACCEPT("new", "match: {spec_digest: " DIGEST("1") "}, limits: {timeout: 9s}")
+                       ACCEPT("old", "limits: {timeout: 9s}") },
 };
 
 TEST_LOOP(a_rolling_deployment_fails_no_call_prunes_nothing_and_keeps_the_load_even, 0,
@@ -223,6 +225,92 @@ TEST_LOOP(a_reload_that_rejects_a_class_ends_its_stored_answers, 0, COUNT_OF(bor
     ck_assert_uint_eq(world_call("f"), 0);
     set_rules(borders_of_eu[_i], REJECT(STAGING));
     ck_assert_uint_eq(world_call("f"), 1);
+}
+
+TEST_LOOP(a_reload_also_ends_the_answers_of_a_class_that_has_gone, 0, COUNT_OF(borders_of_eu))
+{
+    has_cache = true;
+    open_world(AP_EXPORT, false);
+    world_provide(1, plain, true);
+    world_provide(0, staging, true);
+    ck_assert_uint_eq(world_call("f"), 0);
+    world_provide(0, staging, false);
+    set_rules(borders_of_eu[_i], REJECT("function: g, " STAGING));
+    ck_assert_uint_eq(world_call("f"), 0);
+    for (uint32_t i = 0; i < 2; i++) {
+        set_rules(borders_of_eu[_i], REJECT(STAGING));
+        ck_assert_uint_eq(world_call("f"), 1);
+        ck_assert_uint_eq(world.runs, 2);
+    }
+}
+
+#define ONLY(tag_) ACCEPT(tag_, "match: {tags: {none: " tag_ "}}, " CACHE)
+#define NO_OTHER   REJECT("function: f")
+
+static const struct {
+    const char *before;
+    const char *after;
+    bool ends_answers;
+} edits[] = {
+    { REJECT(STAGING), "", false },
+    { REJECT("tags: {any: [a, b]}"), REJECT("tags: {any: a}"), false },
+    { REJECT("tags: {any: a}"), REJECT("tags: {any: [a, b]}"), true },
+    { ONLY("a") NO_OTHER, ONLY("a") ONLY("b") NO_OTHER, false },
+    { ONLY("a") ONLY("b") NO_OTHER, ONLY("a") NO_OTHER, true },
+    { ONLY("a"), ONLY("a") NO_OTHER, true },
+};
+
+TEST_LOOP(stored_answers_outlast_a_reload_that_accepts_more_classes, 0, COUNT_OF(edits))
+{
+    has_cache = true;
+    open_world(AP_EXPORT, false);
+    set_rules(SHOP_IMPORT, edits[_i].before);
+    world_provide(0, plain, true);
+    call_often(2);
+    set_rules(SHOP_IMPORT, edits[_i].after);
+    call_often(2);
+    ck_assert_uint_eq(world.runs, 1u + edits[_i].ends_answers);
+}
+
+TEST(a_reload_that_renames_a_class_ends_its_stored_answers)
+{
+    has_cache = true;
+    open_world(AP_EXPORT, false);
+    set_rules(EU_EXPORT, ACCEPT("apart", IS_STAGING ", " CACHE));
+    world_provide(1, plain, true);
+    world_provide(0, staging, true);
+    ck_assert_uint_eq(world_call("f"), 0);
+    set_rules(EU_EXPORT, ACCEPT("apart", "match: {function: f, " STAGING "}, set: {function: g}"));
+    ck_assert_uint_eq(world_call("f"), 1);
+}
+
+TEST(import_rules_with_the_same_cache_share_their_answers_during_a_deployment)
+{
+    has_cache = true;
+    open_world(AP_EXPORT, false);
+    set_rules(SHOP_IMPORT, ACCEPT("reviewed", "match: {spec_digest: " DIGEST("1") "}, " CACHE));
+    world_provide(0, plain, true);
+    call_often(2);
+    world_provide(1, changed, true);
+    call_often(4);
+    ck_assert_uint_eq(world.runs, 1);
+}
+
+TEST(an_outage_is_covered_by_the_stored_answer_of_any_rule_of_the_route)
+{
+    rig.stale_time_ns = 60 * SEC_NS;
+    has_cache = true;
+    open_with_staging(SHOP_IMPORT, ACCEPT("canary", IS_STAGING ", set: {weight: 100}, " CACHE));
+    uint32_t server = world_call("f");
+    rig.bridges[HUB].unreachable = true;
+    for (uint32_t conn = 0; conn < rig.conn_count; conn++) {
+        if (rig.conns[conn].port == PORT_LINK) {
+            rig_disconnect(&rig, conn, SPAN("cut"));
+        }
+    }
+    world.is_hanging = true;
+    call_often(10);
+    ck_assert_uint_eq(served[server], 10);
 }
 
 TEST(a_provider_whose_export_rule_lacks_cache_ends_the_caching_of_its_function)
