@@ -31,7 +31,13 @@ begin(struct rib_choice *choice, const struct rib *rib, const struct rib_route_q
     choice->rank = RIB_ROUTE_EXCLUDED;
     choice->freshness = RIB_STALE;
     choice->preference = choice->count = 0;
-    choice->is_weighted = false;
+    choice->is_weighted = choice->defers_doubt = false;
+}
+
+static enum rib_freshness
+freshness_of(const struct rib_choice *choice, const struct rib_rank *rank)
+{
+    return choice->defers_doubt && rank->freshness == RIB_DOUBTED ? RIB_FRESH : rank->freshness;
 }
 
 static uint32_t
@@ -56,11 +62,11 @@ add_import(struct rib_choice *choice, const struct rib_import *import)
     }
     const struct rib_rank its = rib_rank_of(choice->rib, import);
     int64_t lead = (int64_t)choice->rank - rank;
-    lead = lead != 0 ? lead : (int64_t)choice->freshness - its.freshness;
+    lead = lead != 0 ? lead : (int64_t)choice->freshness - freshness_of(choice, &its);
     lead = lead != 0 ? lead : (int64_t)its.preference - choice->preference;
     if (lead > 0) {
         choice->rank = rank;
-        choice->freshness = its.freshness;
+        choice->freshness = freshness_of(choice, &its);
         choice->preference = its.preference;
         choice->count = 0;
         choice->is_weighted = false;
@@ -152,7 +158,10 @@ choose_offer(const struct rib_choice *choice, const struct rib_offer *named)
     bool is_pinned = best->offer == named && choice->rank == 0;
     for (uint32_t i = 1; i < choice->count; i++) {
         int order = compare_versions(choice->imports[i]->offer, best->offer);
-        if (order == 0 ? costs_less(choice->imports[i], best) : order > 0 && !is_pinned) {
+        bool is_cheaper = costs_less(choice->imports[i], best) &&
+                          (rib_import_is_doubted(choice->rib, best) ||
+                              !rib_import_is_doubted(choice->rib, choice->imports[i]));
+        if (order == 0 ? is_cheaper : order > 0 && !is_pinned) {
             best = choice->imports[i];
         }
     }
@@ -230,6 +239,29 @@ rib_next_fitting_offer(const struct rib *rib, const struct catalog_query *query,
     return NULL;
 }
 
+/* Whether a weight, a preference or a failed probe sets some of the fitting imports apart. */
+static bool
+is_steered(const struct rib *rib, const struct catalog_query *wanted, bool includes_hidden)
+{
+    const struct advertisement *first = NULL;
+    const struct rib_offer *offer = NULL;
+    while ((offer = rib_next_fitting_offer(rib, wanted, includes_hidden, offer)) != NULL) {
+        uint32_t seen = 0;
+        LIST_EACH (const struct rib_import, import, &offer->candidates, in_offer) {
+            const struct advertisement *out = kept_attributes(&import->out);
+            first = first == NULL ? out : first;
+            if (import->has_weight || out->preference != first->preference ||
+                rib_session_at(rib, import->session)->doubted) {
+                return true;
+            }
+            if (++seen == RIB_CHOICE_MAX) {
+                break;
+            }
+        }
+    }
+    return false;
+}
+
 void
 rib_choose_in_name(struct rib_choice *choice, const struct rib *rib,
     const struct rib_route_query *query, const struct catalog_query *wanted,
@@ -237,6 +269,7 @@ rib_choose_in_name(struct rib_choice *choice, const struct rib *rib,
 {
     const struct rib_offer *offer = NULL;
     begin(choice, rib, query);
+    choice->defers_doubt = !is_steered(rib, wanted, query->includes_hidden);
     if (named != NULL) {
         add_offer(choice, named);
     }
@@ -250,24 +283,42 @@ rib_choose_in_name(struct rib_choice *choice, const struct rib *rib,
     finish(choice, named);
 }
 
-/* Equal shares rotate. Others follow the golden ratio sequence, which interleaves them evenly. */
+static uint32_t
+share_at(const struct rib_choice *choice, uint32_t index)
+{
+    return choice->is_weighted ? choice->shares[index] : 1;
+}
+
+/*
+ * All functions share one count of turns, so a caller that alternates between two can meet the same
+ * import of a rotation each time. That must not defeat a weight, or load one class with all calls.
+ */
+bool
+rib_choice_rotates(const struct rib_choice *choice)
+{
+    bool rotates = !choice->is_weighted;
+    for (uint32_t i = 0; rotates && choice->count > 1 && i < choice->count; i++) {
+        rotates = choice->imports[i]->route_id == choice->imports[i]->announced_id;
+    }
+    return rotates;
+}
+
+/* The golden ratio sequence interleaves shares evenly, also if only each nth turn comes here. */
 const struct rib_import *
 rib_choice_pick(const struct rib_choice *choice)
 {
     uint64_t turn = choice->query->turn;
-    uint64_t total = 0;
-    bool are_equal = true;
-    for (uint32_t i = 0; choice->is_weighted && i < choice->count; i++) {
-        total += choice->shares[i];
-        are_equal = are_equal && choice->shares[i] == choice->shares[0];
-    }
-    if (are_equal) {
+    if (rib_choice_rotates(choice)) {
         return choice->count == 0 ? NULL : choice->imports[turn % choice->count];
+    }
+    uint64_t total = 0;
+    for (uint32_t i = 0; i < choice->count; i++) {
+        total += share_at(choice, i);
     }
     uint64_t point = (turn * UINT64_C(0x9e3779b97f4a7c15) >> 32) * total >> 32;
     uint32_t chosen = 0;
-    while (chosen + 1 < choice->count && point >= choice->shares[chosen]) {
-        point -= choice->shares[chosen++];
+    while (chosen + 1 < choice->count && point >= share_at(choice, chosen)) {
+        point -= share_at(choice, chosen++);
     }
     return choice->imports[chosen];
 }
@@ -278,7 +329,7 @@ rib_choice_share(const struct rib_choice *choice, const struct rib_import *impor
     uint32_t own = 0;
     uint32_t total = 0;
     for (uint32_t i = 0; i < choice->count; i++) {
-        uint32_t share = choice->is_weighted ? choice->shares[i] : 1;
+        uint32_t share = share_at(choice, i);
         own += choice->imports[i] == import ? share : 0;
         total += share;
     }
@@ -293,7 +344,7 @@ rib_choice_lost_by(const struct rib_choice *choice, const struct rib_import *imp
         return "overlap";
     }
     if (choice->count == 0 || rank_of(choice, import) != choice->rank ||
-        its.freshness != choice->freshness) {
+        freshness_of(choice, &its) != choice->freshness) {
         return "health";
     }
     const struct rib_import *winner = choice->imports[0];
@@ -310,7 +361,8 @@ rib_choice_lost_by(const struct rib_choice *choice, const struct rib_import *imp
     }
     const struct rib_rank best = rib_rank_of(choice->rib, winner);
     bool wins;
-    return rib_decision_name(rib_decide(&best, &its, &wins));
+    return best.freshness != its.freshness ? "health"
+                                           : rib_decision_name(rib_decide(&best, &its, &wins));
 }
 
 bool

@@ -8,6 +8,9 @@
  *   4  version     else the newest one, and among offers that differ in resources the lowest cost
  *   5  within that offer: hops, cost and round trip, and then equal shares
  *
+ * Without a weight, a difference in preference or a failed probe, doubt counts only in step 5.
+ * A damped link or a stopping hub still carries calls, and is no reason to run another version.
+ *
  * A weight belongs to a link, a version and a rule, so the bridges of a partner divide it.
  */
 #ifndef BRIDGE_RIB_RIB_CHOICE_H
@@ -25,6 +28,7 @@ struct rib_choice {
     enum rib_freshness freshness;
     uint32_t preference;
     bool is_weighted;
+    bool defers_doubt; /* to step 5 */
     uint32_t count;
     const struct rib_import *imports[RIB_CHOICE_MAX];
     uint32_t shares[RIB_CHOICE_MAX]; /* only if it is weighted */
@@ -41,6 +45,8 @@ void rib_choose_in_name(struct rib_choice *choice, const struct rib *rib,
     const struct rib_route_query *query, const struct catalog_query *wanted,
     const struct rib_offer *named);
 
+/* Whether the imports take turns in a fixed order. */
+bool rib_choice_rotates(const struct rib_choice *choice);
 /* The import whose turn it is; NULL: there is none. */
 const struct rib_import *rib_choice_pick(const struct rib_choice *choice);
 /* The import's part of the calls, from 0 to 1. */

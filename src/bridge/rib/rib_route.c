@@ -49,7 +49,8 @@ way_out(struct rib *rib, const struct rib_offer *offer)
         rib_choose_in_offer(&choice, rib, &any, offer);
         way->offer = offer;
         way->changes = rib->changes;
-        way->count = choice.count <= RIB_WAY_IMPORTS && !choice.is_weighted ? choice.count : 0;
+        way->count =
+            choice.count <= RIB_WAY_IMPORTS && rib_choice_rotates(&choice) ? choice.count : 0;
         memcpy(way->best, choice.imports, way->count * sizeof(struct rib_import *));
     }
     return way;

@@ -236,7 +236,7 @@ struct rib_link {
 struct rib_way_out {
     const struct rib_offer *offer;
     uint64_t changes;
-    uint32_t count; /* 0: there is none, more than fit, or they have weights */
+    uint32_t count; /* 0: there is none, more than fit, or they do not rotate */
     const struct rib_import *best[RIB_WAY_IMPORTS];
 };
 

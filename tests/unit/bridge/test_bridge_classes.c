@@ -584,6 +584,52 @@ TEST(a_weight_splits_calls_between_classes)
     ck_assert_uint_eq(served[FAILED], 0);
 }
 
+static const char *const even_splits[] = {
+    ACCEPT("half", IS_STAGING ", set: {weight: 100}"),
+    ACCEPT("counted", IS_STAGING ", limits: {in_flight: 9}"),
+};
+
+TEST_LOOP(equal_shares_hold_while_a_caller_alternates_between_functions, 0, COUNT_OF(even_splits))
+{
+    int at_staging = 0;
+    open_with_staging(SHOP_IMPORT, even_splits[_i]);
+    for (uint32_t server = 0; server < 2; server++) {
+        struct provider other = server == 0 ? staging : plain;
+        other.facts.name = "f2";
+        world_provide(server, other, true);
+    }
+    for (uint32_t i = 0; i < 50; i++) {
+        at_staging += world_call("f") == 0;
+        ck_assert_uint_ne(world_call("f2"), FAILED);
+    }
+    ck_assert_int_le(abs(at_staging - 25), 2);
+}
+
+static const struct {
+    const struct provider *at_ap;
+    const char *rules;
+    uint32_t server;
+    const char *lost_by;
+} doubts[] = {
+    { &plain, "", 0, "version" },
+    { &newer, "", AT_AP, "health" },
+    { &plain, FOR("eu", "preference: 200"), AT_AP, "health" },
+    { &plain, FOR("eu", "weight: 200"), AT_AP, "health" },
+};
+
+TEST_LOOP(doubt_moves_calls_to_another_version_only_under_a_key, 0, COUNT_OF(doubts))
+{
+    struct bridge_call_share share;
+    open_world(AP_TO_SHOP, false);
+    set_rules(SHOP_IMPORT, doubts[_i].rules);
+    rib_mark_leaving(bridge_at(HUB)->rib); /* its routes are doubted, as behind a damped link */
+    world_provide(0, newer, true);
+    world_provide(AT_AP, *doubts[_i].at_ap, true);
+    ck_assert_uint_eq(world_call("f"), doubts[_i].server);
+    bridge_call_share(bridge_at(SHOP), import_of_shop(doubts[_i].server == 0), &share);
+    ck_assert_pstr_eq(share.lost_by, doubts[_i].lost_by);
+}
+
 TEST(a_detour_without_a_written_weight_stays_a_backup)
 {
     struct bridge_call_share share;
@@ -615,6 +661,14 @@ static const struct provider *const backups[] = { &plain, &newer };
 TEST_LOOP(a_failed_probe_counts_before_preference, 0, COUNT_OF(backups))
 {
     open_with_probe(FOR("eu", "preference: 200"), backups[_i]);
+    world_provide(0, (struct provider){ .facts.name = "f.ping" }, false);
+    world_pass(3000);
+    ck_assert_uint_eq(world_call("f"), AT_AP);
+}
+
+TEST(a_failed_probe_counts_before_the_version)
+{
+    open_with_probe("", &plain);
     world_provide(0, (struct provider){ .facts.name = "f.ping" }, false);
     world_pass(3000);
     ck_assert_uint_eq(world_call("f"), AT_AP);
