@@ -57,7 +57,10 @@ rib_import_classes(struct rib *rib, const struct rib_import *import,
     const struct advertisement accepted =
         exported == NULL ? *kept_attributes(&import->out)
                          : rib_transit_facts(rib, import, &rib->transit_scratch);
-    if (accepted.path.items == NULL ||
+    /* The caller was told that its classes are honoured, and an older bridge would ignore them. */
+    bool drops_classes = exported != NULL && call->classes.size > 0 && !accepted.has_classes &&
+                         kept_attributes(&exported->out)->has_classes;
+    if (accepted.path.items == NULL || drops_classes ||
         (passage.is_diverted && !rib_transit_may_divert(import, announced, call))) {
         return 0;
     }

@@ -171,6 +171,27 @@ TEST_LOOP(the_partner_of_the_best_route_gets_another_only_if_its_rules_reject_th
     ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->exports, (uint64_t)_i);
 }
 
+TEST(a_hub_that_announces_classes_keeps_calls_that_name_some_from_an_older_bridge)
+{
+    struct link_route route = route_with(SPAN_NONE);
+    struct rib_class found[PROVIDER_CLASSES_MAX];
+    uint8_t id[PROVIDER_CLASS_ID_SIZE];
+    provider_class_write_id(id, provider_class_id(&route.advertisement));
+    const struct link_call call = { .classes = span_from(id, sizeof(id)) };
+    ck_assert_ptr_nonnull(rib_learn(rig.rib, 0, &route));
+    route.route_id = 2;
+    route.advertisement.has_classes = false;
+    const struct rib_import *older = rib_learn(rig.rib, 0, &route);
+    for (uint32_t is_alone = 0; is_alone < 2; is_alone++) {
+        uint64_t cursor = 0;
+        rib_pass_on(rig.rib);
+        const struct rib_export *exported = rib_each_export(rig.rib, 1, &cursor);
+        ck_assert_uint_eq(rib_export_out(exported).has_classes, !is_alone);
+        ck_assert_uint_eq(rib_import_classes(rig.rib, older, exported, &call, found), is_alone);
+        (void)rib_unlearn(rig.rib, 0, 1, PRUNE_WITHDRAWN);
+    }
+}
+
 TEST_LOOP(a_rejected_class_vanishes_in_a_comparison_only_if_its_name_does, 0, 2)
 {
     const struct policy_rule_source wanted[] = { { .id = T("no"), .tags.any = LIST(T("t")) },
