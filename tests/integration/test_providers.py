@@ -219,3 +219,13 @@ class ExplainTest(unittest.TestCase):
         self.await_words("hub", "f", "1.0.0 of eu is not announced, because a hub announces one origin")
         self.await_words("hub", "g", "1.0.0 of eu is not announced, because this cluster has the function itself")
         self.await_words("shop", "f", "A hub announces one origin of a function, here ap")
+        world.set_policy(BORDERS[3], [{**ALL, "match": {"function": "g"}}])
+        self.assertNotIn("one origin", world.say("shop", "explain", "f"))
+
+    def test_it_says_what_the_weights_of_a_hub_decide(self):
+        world = self.open({"ap0": [{"name": "f", "version": "1.0.1"}, {"name": "g"}], "eu0": [{"name": "f"}, {"name": "g"}]})
+        world.set_policy(BORDERS[1], [{"id": "spare", "match": {"origin": "ap"}, "set": {"weight": 0}, "action": "accept"}, ALL])
+        self.await_words("hub", "g", "it loses by weight")
+        with self.subTest("one version"):
+            self.assertNotRegex(world.say("hub", "explain", "g"), "standby|first of|in transit")
+        self.await_words("hub", "f", "A call in transit keeps the version")

@@ -133,6 +133,21 @@ note_hidden_imports(struct question *question, struct span name)
     }
 }
 
+/* The shares compare all offers of a name, but a call in transit has chosen one already. */
+static void
+note_transit(struct question *question, const struct rib_offer *offer)
+{
+    const struct rib *rib = bridge_rib(question->admin->bridge);
+    if (rib_offer_is_passed_on(rib, offer) && offer->in_name.next != offer->in_name.prev) {
+        struct reason text;
+        reason_set(&text,
+            "These shares are for this cluster's own calls. A call in transit keeps the version "
+            "and resources that its caller chose: set preference or weight there, or reject or "
+            "rename a version here.");
+        add_note(question, "transit_version", &text);
+    }
+}
+
 static json_t *
 describe_share(const struct question *question, const struct rib_import *import)
 {
@@ -173,6 +188,7 @@ explain(struct question *question, const struct subject *subject)
     if (subject->import != NULL) {
         admin_bridge_describe_choice(question->admin, subject->import, json);
         (void)json_object_set_new(json, "share", describe_share(question, subject->import));
+        note_transit(question, subject->import->offer);
     }
     (void)json_array_append_new(question->list, json);
     arena_reset(&question->arena);
@@ -217,6 +233,15 @@ has_name(const struct rib_import *import, struct span name)
     return found;
 }
 
+/* Whether the policy could accept another origin of a function that it rejects. */
+static bool
+tells_origins_apart(const struct policy *policy)
+{
+    const struct policy_settings *settings = policy_settings(policy);
+    return policy != NULL &&
+           (settings->route_freedom != ROUTE_ANY_ORIGIN || settings->tests_classes[POLICY_IMPORT]);
+}
+
 static void
 explain_classes(struct question *question, const struct rib_import *import)
 {
@@ -240,7 +265,9 @@ explain_classes(struct question *question, const struct rib_import *import)
     } while (provider_classes_next(&classes));
     note_older_bridge(question, &in);
     note_full_list(question, &in);
-    if (!is_accepted && reason == PRUNE_POLICY_REJECTED && in.path.count > 1) {
+    if (!is_accepted && reason == PRUNE_POLICY_REJECTED && in.path.count > 1 &&
+        tells_origins_apart(
+            rib_policy(bridge_rib(question->admin->bridge), rib_import_link(import)))) {
         struct reason text;
         reason_set(&text,
             "A hub announces one origin of a function, here %.*s. mpregctl explain on the hub "

@@ -124,6 +124,19 @@ rib_classes_are_idempotent(const struct rib_export *exported, struct span ids)
     return true;
 }
 
+bool
+rib_offer_is_passed_on(const struct rib *rib, const struct rib_offer *offer)
+{
+    LIST_EACH (const struct rib_service, service, &offer->transit, in_offer) {
+        for (uint32_t link = 0; link < rib->config.link_count; link++) {
+            if (rib_service_export(rib, link, service) != NULL) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static bool
 has_other_origin(const struct rib_export *exported, struct span origin)
 {

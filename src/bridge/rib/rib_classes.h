@@ -34,6 +34,9 @@ bool rib_find_provider_rule(const struct rib *rib, uint32_t link, const struct c
 /* Whether each provider of the export that `ids` names has the tag `idempotent`. */
 bool rib_classes_are_idempotent(const struct rib_export *exported, struct span ids);
 
+/* Whether some link gets the offer in transit. */
+bool rib_offer_is_passed_on(const struct rib *rib, const struct rib_offer *offer);
+
 /* Why a link does not get an import although its export rules accept a class of it. */
 enum rib_hiding {
     RIB_NOT_HIDDEN = 0,

@@ -76,6 +76,16 @@ print_share(const json_t *share)
     ctl_print_line("  calls        %s", text.text);
 }
 
+/* Whether the rank among the imports of one version is not what decides on the calls. */
+static bool
+is_rank_overruled(const json_t *explanation, const json_t *share)
+{
+    bool is_first = strcmp(ctl_text(explanation, "offer"), "offered") == 0;
+    bool is_standby = strcmp(ctl_text(explanation, "offer"), "standby") == 0;
+    bool has_calls = ctl_text(share, "lost_by")[0] == '\0';
+    return (is_first || is_standby) && (ctl_flag(share, "weighted") || has_calls != is_first);
+}
+
 /* "  choice       first of 2 by hops" */
 static void
 print_choice(const json_t *explanation)
@@ -85,6 +95,11 @@ print_choice(const json_t *explanation)
     const json_t *share = ctl_at(explanation, "share"); /* absent before 0.8.0 */
     if (share != NULL) {
         print_share(share);
+        if (is_rank_overruled(explanation, share)) {
+            const char *doubt = ctl_flag(explanation, "doubted") ? "doubted" : "";
+            (void)snprintf(
+                text, sizeof(text), "%s", ctl_flag(explanation, "stale") ? "stale" : doubt);
+        }
     }
     if (ctl_at(explanation, "offer") != NULL && (share == NULL || text[0] != '\0')) {
         ctl_print_line("  choice       %s", text[0] == '\0' ? "the only one" : text);
