@@ -275,7 +275,11 @@ rib_import_lifetime_ns(const struct rib *rib, const struct rib_import *import)
     bool is_candidate = import->state == RIB_IMPORT_CANDIDATE;
     const struct advertisement *facts = kept_attributes(is_candidate ? &import->out : &import->in);
     /* Stale answers are of use only while the function is advertised. */
-    uint64_t cached_ns = is_candidate ? facts->cache.stale_ms * MS_NS : 0;
+    uint64_t cached_ns = 0;
+    for (const struct rib_import *part = import; is_candidate && part != NULL;
+         part = part->next_part) {
+        cached_ns = max_u64(cached_ns, kept_attributes(&part->out)->cache.stale_ms * MS_NS);
+    }
     return rib_session_at(rib, import->session)->hearing.is_overdue
                ? cached_ns
                : max_u64(facts->ttl_ns, cached_ns);

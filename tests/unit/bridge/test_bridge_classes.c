@@ -14,6 +14,7 @@
 #define STAGING            "tags: {any: staging}"
 #define IS_STAGING         "match: {" STAGING "}"
 #define CACHE              "cache: {for: 1h}"
+#define STALE              "cache: {for: 1s, stale: 1h}"
 #define TRANSIT            "transit: true"
 
 static const struct provider plain = { .facts.name = "f" };
@@ -296,18 +297,39 @@ TEST(import_rules_with_the_same_cache_share_their_answers_during_a_deployment)
     ck_assert_uint_eq(world.runs, 1);
 }
 
-TEST(an_outage_is_covered_by_the_stored_answer_of_any_rule_of_the_route)
+static void
+cut_off_hub(void)
 {
-    rig.stale_time_ns = 60 * SEC_NS;
-    has_cache = true;
-    open_with_staging(SHOP_IMPORT, ACCEPT("canary", IS_STAGING ", set: {weight: 100}, " CACHE));
-    uint32_t server = world_call("f");
     rig.bridges[HUB].unreachable = true;
     for (uint32_t conn = 0; conn < rig.conn_count; conn++) {
         if (rig.conns[conn].port == PORT_LINK) {
             rig_disconnect(&rig, conn, SPAN("cut"));
         }
     }
+}
+
+TEST(a_route_stays_for_the_stale_answers_of_a_later_rule)
+{
+    rig.stale_time_ns = SEC_NS;
+    open_with_staging(SHOP_IMPORT,
+        ACCEPT("apart", "match: {function: f, " STAGING "}, set: {function: trial}")
+            ACCEPT("lasting", STALE));
+    set_rules(EU_EXPORT, ACCEPT("lasting", STALE));
+    set_rules(HUB_IMPORT, ACCEPT("lasting", STALE));
+    set_rules(HUB_EXPORT, ACCEPT("lasting", STALE ", " TRANSIT));
+    ck_assert_uint_eq(world_call("f"), 1);
+    cut_off_hub();
+    world_pass(5000);
+    ck_assert_uint_eq(world_call("f"), 1);
+}
+
+TEST(an_outage_is_covered_by_the_stored_answer_of_any_rule_of_the_route)
+{
+    rig.stale_time_ns = 60 * SEC_NS;
+    has_cache = true;
+    open_with_staging(SHOP_IMPORT, ACCEPT("canary", IS_STAGING ", set: {weight: 100}, " CACHE));
+    uint32_t server = world_call("f");
+    cut_off_hub();
     world.is_hanging = true;
     call_often(10);
     ck_assert_uint_eq(served[server], 10);
@@ -574,6 +596,24 @@ TEST(the_bridges_of_a_partner_divide_its_weight)
     call_often(100);
     ck_assert_int_le(abs((int)served[0] - 20), 2);
     ck_assert_uint_eq(served[FAILED], 0);
+}
+
+TEST(a_hub_announces_the_origin_with_the_largest_weight)
+{
+    open_world(AP_EXPORT, false);
+    world_provide(0, plain, true);
+    world_provide(AT_AP, staging, true);
+    set_rules(HUB_IMPORT, FOR("ap", "weight: 0"));
+    ck_assert_uint_eq(world_call("f"), 0);
+    set_rules(HUB_IMPORT, FOR("eu", "weight: 10"));
+    ck_assert_uint_eq(world_call("f"), AT_AP);
+    set_rules(HUB_IMPORT, FOR("eu", "weight: 900"));
+    ck_assert_uint_eq(world_call("f"), 0);
+    world_provide(0, plain, false);
+    ck_assert_uint_eq(world_call("f"), AT_AP);
+    world_provide(0, plain, true);
+    ck_assert_uint_eq(world_call("f"), 0);
+    ck_assert_ptr_null(rib_newest_event(bridge_at(SHOP)->rib, RIB_EVENT_PRUNED));
 }
 
 TEST(a_weight_splits_calls_between_classes)
