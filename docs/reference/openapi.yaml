@@ -3914,7 +3914,7 @@ components:
             type: object
             required: [id, text]
             properties:
-              id: {type: string, enum: [one_origin, own_function, many_classes, older_bridge, transit_version], description: which limit}
+              id: {type: string, enum: [one_origin, own_function, many_classes, older_bridge, transit_version, transit_weight], description: which limit}
               text: {type: string, description: the limit in words}
 
     File:

@@ -226,6 +226,6 @@ class ExplainTest(unittest.TestCase):
         world = self.open({"ap0": [{"name": "f", "version": "1.0.1"}, {"name": "g"}], "eu0": [{"name": "f"}, {"name": "g"}]})
         world.set_policy(BORDERS[1], [{"id": "spare", "match": {"origin": "ap"}, "set": {"weight": 0}, "action": "accept"}, ALL])
         self.await_words("hub", "g", "it loses by weight")
-        with self.subTest("one version"):
-            self.assertNotRegex(world.say("hub", "explain", "g"), "standby|first of|in transit")
+        self.assertNotRegex(world.say("hub", "explain", "g"), "standby|first of|keeps the version")
+        self.await_words("hub", "g", "Weights split calls in transit only")
         self.await_words("hub", "f", "A call in transit keeps the version")

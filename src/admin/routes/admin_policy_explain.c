@@ -133,18 +133,41 @@ note_hidden_imports(struct question *question, struct span name)
     }
 }
 
-/* The shares compare all offers of a name, but a call in transit has chosen one already. */
-static void
-note_transit(struct question *question, const struct rib_offer *offer)
+static bool
+has_weighted_paths(const struct rib_import *import)
 {
-    const struct rib *rib = bridge_rib(question->admin->bridge);
-    if (rib_offer_is_passed_on(rib, offer) && offer->in_name.next != offer->in_name.prev) {
-        struct reason text;
+    bool has_weight = false;
+    bool has_other_path = false;
+    LIST_EACH (const struct rib_import, other, &import->offer->candidates, in_offer) {
+        has_weight |= other->has_weight;
+        has_other_path |= !text_list_equal(
+            &kept_attributes(&other->in)->path, &kept_attributes(&import->in)->path);
+    }
+    return has_weight && has_other_path;
+}
+
+/* The shares compare all imports of a name, but a call in transit can take only some of them. */
+static void
+note_transit(struct question *question, const struct rib_import *import)
+{
+    const struct rib_offer *offer = import->offer;
+    struct reason text;
+    if (!rib_offer_is_passed_on(bridge_rib(question->admin->bridge), offer)) {
+        return;
+    }
+    if (offer->in_name.next != offer->in_name.prev) {
         reason_set(&text,
             "These shares are for this cluster's own calls. A call in transit keeps the version "
             "and resources that its caller chose: set preference or weight there, or reject or "
             "rename a version here.");
         add_note(question, "transit_version", &text);
+    }
+    if (has_weighted_paths(import)) {
+        reason_set(&text,
+            "Weights split calls in transit only between providers with the same tags, scope and "
+            "digest, and only for callers without a rule on origin or path. Other calls all take "
+            "the announced origin.");
+        add_note(question, "transit_weight", &text);
     }
 }
 
@@ -188,7 +211,7 @@ explain(struct question *question, const struct subject *subject)
     if (subject->import != NULL) {
         admin_bridge_describe_choice(question->admin, subject->import, json);
         (void)json_object_set_new(json, "share", describe_share(question, subject->import));
-        note_transit(question, subject->import->offer);
+        note_transit(question, subject->import);
     }
     (void)json_array_append_new(question->list, json);
     arena_reset(&question->arena);

@@ -608,6 +608,8 @@ follow_policy(struct rib *rib, const struct rib_import *import)
         notify_cache(rib, import, RIB_IMPORT_REJUDGED);
         if (import->offer->decided != rib->decision) {
             rib_offer_decide(rib, import->offer); /* once, however many candidates it has */
+        } else {
+            rib_transit_follow(rib, import->offer); /* its weight may have changed */
         }
     }
 }

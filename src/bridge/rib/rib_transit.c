@@ -120,15 +120,49 @@ rank_on_path(void *owner, const struct rib_import *import)
     return (unreachable ? 2u : 0u) + (import != import->offer->chosen);
 }
 
+static bool
+is_better(const struct rib *rib, const struct rib_import *import, const struct rib_import *other)
+{
+    const struct rib_rank a = rib_rank_of(rib, import);
+    const struct rib_rank b = rib_rank_of(rib, other);
+    bool wins;
+    return rib_decide(&a, &b, &wins) != 0 && wins;
+}
+
 /*
- * The chosen import, if it works. Otherwise the announced path stays while it has an import: changing to another broken path
+ * Calls that cannot leave the announced path all take it, so that is the one of the largest weight.
+ * A longer path does not win by its weight: two hubs could each prefer the other's.
+ */
+static const struct rib_import *
+find_heaviest(const struct rib *rib, const struct rib_offer *offer)
+{
+    static const struct rib_route_query any = { .rank = NULL };
+    const struct rib_import *best = offer->chosen;
+    const uint32_t hops = kept_attributes(&best->in)->path.count;
+    struct rib_choice choice;
+    rib_choose_in_offer(&choice, rib, &any, offer);
+    for (uint32_t i = 0; choice.is_weighted && i < choice.count; i++) {
+        const struct rib_import *import = choice.imports[i];
+        bool may_lead = kept_attributes(&import->in)->path.count <= hops;
+        if (may_lead && (import->weight == best->weight ? is_better(rib, import, best)
+                                                        : import->weight > best->weight)) {
+            best = import;
+        }
+    }
+    return best;
+}
+
+/*
+ * The best import, if it works. Otherwise the announced path stays while it has an import: changing to another broken path
  * helps no call, and withdraws the function from the partners on that path, whose calls may be waiting here.
  */
 static const struct rib_import *
 import_to_pass_on(const struct rib *rib, const struct rib_offer *offer)
 {
-    if (offer->chosen == NULL || list_empty(&offer->transit) ||
-        !rib_import_is_lost(rib, offer->chosen)) {
+    if (offer->chosen != NULL && !rib_import_is_lost(rib, offer->chosen)) {
+        return rib_has_choice(offer) ? find_heaviest(rib, offer) : offer->chosen;
+    }
+    if (offer->chosen == NULL || list_empty(&offer->transit)) {
         return offer->chosen;
     }
     struct path_search search = { rib,
@@ -144,15 +178,6 @@ is_same_route(const struct rib_import *a, const struct rib_import *b)
 {
     return a->session == b->session &&
            text_list_equal(&kept_attributes(&a->in)->path, &kept_attributes(&b->in)->path);
-}
-
-static bool
-is_better(const struct rib *rib, const struct rib_import *import, const struct rib_import *other)
-{
-    const struct rib_rank a = rib_rank_of(rib, import);
-    const struct rib_rank b = rib_rank_of(rib, other);
-    bool wins;
-    return rib_decide(&a, &b, &wins) != 0 && wins;
 }
 
 /* The imports that become services, the best first. Returns their number. */
