@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* policy_class_rule.h - finds a rule whose effect depends on the classes of a route. */
+/* policy_class_rule.h - rules whose effect depends on the classes of a route. */
 #ifndef POLICY_POLICY_CLASS_RULE_H
 #define POLICY_POLICY_CLASS_RULE_H
 
@@ -18,5 +18,12 @@ struct span policy_find_unenforced_rule(const struct policy *policy,
  */
 bool policy_narrows_classes(const struct policy *before, const struct policy *after,
     enum policy_direction direction, const struct advertisement *route, struct wall at);
+
+/* Whether a call may run under either limits: they are equal, and count no calls. */
+static inline bool
+policy_limits_are_shareable(const struct policy_call_limits *a, const struct policy_call_limits *b)
+{
+    return a->rate == 0 && a->in_flight == 0 && memcmp(a, b, sizeof(*a)) == 0;
+}
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "base/minmax.h"
 #include "bridge/calls/attempts.h"
+#include "policy/policy_class_rule.h"
 
 static struct link *
 link_of(const struct bridge *bridge, const struct call *call)
@@ -38,6 +39,13 @@ struct candidates {
     uint32_t count;
 };
 
+static bool
+are_same_limits(const struct call_limit *a, const struct call_limit *b)
+{
+    return a == b ||
+           (a != NULL && b != NULL && policy_limits_are_shareable(&a->limits, &b->limits));
+}
+
 /* A hub does not learn which provider runs a call, so it names only classes of the same limits. */
 static void
 gather(const struct candidates *all, uint32_t first, struct call_classes *chosen)
@@ -46,7 +54,7 @@ gather(const struct candidates *all, uint32_t first, struct call_classes *chosen
     chosen->digest = chosen->count = 0;
     chosen->is_idempotent = true;
     for (uint32_t i = 0; i < all->count; i++) {
-        if (all->limits[i] == all->limits[first]) {
+        if (are_same_limits(all->limits[i], all->limits[first])) {
             provider_class_write_id(chosen->ids[chosen->count++], all->classes[i].id);
             chosen->digest += all->classes[i].id;
             chosen->is_idempotent &= all->classes[i].is_idempotent;

@@ -6,6 +6,7 @@
  */
 #include "bridge/rib/rib_state.h"
 #include "core/wire/built_in.h"
+#include "policy/policy_class_rule.h"
 
 /* Verdicts. */
 
@@ -58,8 +59,7 @@ can_share_calls(const struct policy *policy, uint32_t rule, uint32_t other)
 {
     const struct policy_actions *a = policy_rule_actions(policy, POLICY_IMPORT, rule);
     const struct policy_actions *b = policy_rule_actions(policy, POLICY_IMPORT, other);
-    return a->limits.rate == 0 && a->limits.in_flight == 0 && a->cache.size == b->cache.size &&
-           memcmp(&a->limits, &b->limits, sizeof(a->limits)) == 0;
+    return a->cache.size == b->cache.size && policy_limits_are_shareable(&a->limits, &b->limits);
 }
 
 /* Rules with the same effect share a part, so that the owner still spreads their calls by load. */

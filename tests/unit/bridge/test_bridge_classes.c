@@ -15,6 +15,7 @@
 #define IS_STAGING         "match: {" STAGING "}"
 #define CACHE              "cache: {for: 1h}"
 #define STALE              "cache: {for: 1s, stale: 1h}"
+#define TIMEOUT            "limits: {timeout: 9s}"
 #define TRANSIT            "transit: true"
 
 static const struct provider plain = { .facts.name = "f" };
@@ -176,8 +177,10 @@ static const struct {
     { SHOP_IMPORT, REJECT(STAGING) },
     { SHOP_IMPORT, ACCEPT("reviewed", "match: {spec_digest: " DIGEST("1") "}") },
     { HUB_EXPORT, ACCEPT("reviewed", "match: {spec_digest: " DIGEST("1") "}, " TRANSIT) },
-    { SHOP_IMPORT, ACCEPT("new", "match: {spec_digest: " DIGEST("1") "}, limits: {timeout: 9s}")
-                       ACCEPT("old", "limits: {timeout: 9s}") },
+    { SHOP_IMPORT,
+        ACCEPT("new", "match: {spec_digest: " DIGEST("1") "}, " TIMEOUT) ACCEPT("old", TIMEOUT) },
+    { HUB_EXPORT, ACCEPT("new", "match: {spec_digest: " DIGEST("1") "}, " TIMEOUT ", " TRANSIT)
+                      ACCEPT("old", TIMEOUT ", " TRANSIT) },
 };
 
 TEST_LOOP(a_rolling_deployment_fails_no_call_prunes_nothing_and_keeps_the_load_even, 0,
