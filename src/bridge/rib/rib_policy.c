@@ -514,8 +514,11 @@ summarize_classes(const struct class_outcomes *outcomes)
         if (found.kind == RIB_VANISHES && text_list_has(&after, found.before)) {
             found.kind = RIB_ALTERED;
             found.after = found.before;
-        } else if (found.kind == RIB_APPEARS && found.at.ns == 0 &&
-                   text_list_has(&before, found.after)) {
+        } else if (found.kind == RIB_RENAMED && text_list_has(&after, found.before)) {
+            found.kind = RIB_APPEARS;
+            found.before = SPAN_NONE;
+        }
+        if (found.kind == RIB_APPEARS && found.at.ns == 0 && text_list_has(&before, found.after)) {
             found.kind = RIB_ALTERED;
             found.before = found.after;
         }

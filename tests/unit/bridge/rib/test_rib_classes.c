@@ -208,6 +208,18 @@ TEST_LOOP(a_rejected_class_vanishes_in_a_comparison_only_if_its_name_does, 0, 2)
     ck_assert_uint_eq(comparison.counts[_i == 0 ? RIB_VANISHES : RIB_ALTERED], 1);
 }
 
+TEST(a_class_that_leaves_a_name_to_another_one_counts_as_a_new_name)
+{
+    struct policy *candidate = rib_rig_policy(&rig.mem, NULL, 0, &rules[1], 2);
+    struct link_route route = route_with(SPAN(CLASS_T));
+    route.advertisement.identity = rib_rig_identity("g", NULL, NULL);
+    ck_assert_ptr_nonnull(rib_learn(rig.rib, 0, &route));
+    rib_compare_policy(rig.rib, 0, candidate);
+    policy_unref(candidate);
+    rib_rig_work(&rig);
+    ck_assert_uint_eq(rib_comparison(rig.rib, 0).counts[RIB_APPEARS], 1);
+}
+
 TEST(a_class_that_finds_no_memory_is_counted_and_leaks_nothing)
 {
     bool is_whole = false;
