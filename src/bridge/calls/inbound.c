@@ -27,7 +27,7 @@ is_addressed_to_us(const struct bridge *bridge, const struct fabric_request *req
 static bool
 was_offered_idempotent(const struct rib_offer *offer, struct span target)
 {
-    return offer != NULL && offer->made != NULL && call_route_is_idempotent(offer->made) &&
+    return offer != NULL && offer->made != NULL && offer->is_idempotent &&
            (target.size == 0 || span_equal(target, kept_attributes(&offer->made->in)->origin));
 }
 

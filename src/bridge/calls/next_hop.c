@@ -838,7 +838,7 @@ bridge_call_share(
     call_set_deadline(&call, INSTANT_NEVER, bridge->config.call_timeout_ns);
     const struct catalog_query wanted = query_of(&call);
     const struct rib_offer *named = member_find_offer(bridge->member, &wanted);
-    call.idempotent = named != NULL && named->made != NULL && call_route_is_idempotent(named->made);
+    call.idempotent = named != NULL && named->made != NULL && named->is_idempotent;
     struct search search = begin_search(bridge, &call, false, NULL);
     const struct rib_route_query query = { .owner = &search, .rank = rank_import };
     struct rib_choice choice;

@@ -179,6 +179,7 @@ struct rib_offer {
     struct rib_import *made;   /* what is offered in the cluster now */
     enum rib_offer_state state;
     bool fallback;       /* `made` is offered as a fallback: rib_offer_is_fallback() */
+    bool is_idempotent;  /* `made` is offered with that tag: rib_offer_is_idempotent() */
     bool lost_to_outage; /* its last import went with last_session, or with a link behind it */
     uint16_t last_session;
     uint8_t standing;           /* enum rib_standing */
@@ -191,6 +192,12 @@ struct rib_offer {
     struct list candidates;
     struct list change;
 };
+
+/*
+ * Whether the cluster may see the tag `idempotent`. A call that the cluster may repeat takes only
+ * imports with the tag, so it is withheld if a preference or weight gives calls to one without it.
+ */
+bool rib_offer_is_idempotent(const struct rib_offer *offer);
 
 /* Views. Their texts live until the next change of the RIB. */
 struct advertisement rib_export_out(const struct rib_export *exported);

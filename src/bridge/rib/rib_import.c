@@ -609,7 +609,7 @@ follow_policy(struct rib *rib, const struct rib_import *import)
         if (import->offer->decided != rib->decision) {
             rib_offer_decide(rib, import->offer); /* once, however many candidates it has */
         } else {
-            rib_transit_follow(rib, import->offer); /* its weight may have changed */
+            rib_offer_show(rib, import->offer); /* its weight may have changed */
         }
     }
 }

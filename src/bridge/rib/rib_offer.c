@@ -3,7 +3,7 @@
  * rib_offer.c - what the cluster is offered: the candidates of each function, the one that is chosen, and what the cluster
  * port has to change.
  */
-#include "bridge/rib/rib_decide.h"
+#include "bridge/rib/rib_choice.h"
 #include "bridge/rib/rib_state.h"
 
 /* In no table any more. */
@@ -88,6 +88,56 @@ is_visible(const struct rib_offer *offer)
     return offer->state == RIB_OFFER_MADE;
 }
 
+static bool
+has_idempotent_tag(const struct rib_import *import)
+{
+    return text_list_has(&kept_attributes(&import->out)->tags, SPAN(FUNCTION_TAG_IDEMPOTENT));
+}
+
+/* Whether a preference or a weight gives `other` calls that `import` could serve. */
+static bool
+takes_calls_of(const struct rib_import *other, const struct rib_import *import)
+{
+    uint32_t its = kept_attributes(&other->out)->preference;
+    uint32_t own = kept_attributes(&import->out)->preference;
+    return its == own ? (other->has_weight || import->has_weight) && other->weight > 0 : its > own;
+}
+
+bool
+rib_offer_is_idempotent(const struct rib_offer *offer)
+{
+    uint32_t seen = 0;
+    if (offer->chosen == NULL || !has_idempotent_tag(offer->chosen)) {
+        return false;
+    }
+    LIST_EACH (const struct rib_offer, rival, &offer->name->offers, in_name) {
+        LIST_EACH (const struct rib_import, other, &rival->candidates, in_offer) {
+            if (++seen > RIB_CHOICE_MAX) {
+                return true;
+            }
+            if (takes_calls_of(other, offer->chosen) && !has_idempotent_tag(other)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+/* Queue the offers of the name that gain or lose the tag `idempotent`. */
+static void
+review_idempotence(struct rib *rib, struct rib_name *name)
+{
+    uint32_t seen = 0;
+    LIST_EACH (struct rib_offer, offer, &name->offers, in_name) {
+        if (++seen > RIB_CHOICE_MAX) {
+            break;
+        }
+        if (offer->made != NULL && offer->is_idempotent != rib_offer_is_idempotent(offer)) {
+            list_move(&rib->offer_changes, &offer->change);
+        }
+    }
+}
+
 /* Queue the offer when what the cluster sees has to change. It may be freed. */
 void
 rib_offer_show(struct rib *rib, struct rib_offer *offer)
@@ -106,8 +156,9 @@ rib_offer_show(struct rib *rib, struct rib_offer *offer)
                                     : offer->chosen != NULL && !waits;
     rib_transit_follow(rib, offer);
     list_remove(&offer->change);
+    review_idempotence(rib, offer->name);
     if (change) {
-        list_push(&rib->offer_changes, &offer->change);
+        list_move(&rib->offer_changes, &offer->change);
     } else if (!is_visible(offer) && list_empty(&offer->candidates)) {
         offer_free(rib, offer);
     } else if (waits) {
@@ -206,6 +257,7 @@ rib_offer_done(struct rib *rib, struct rib_offer *offer, enum rib_offer_state st
         /* It is a candidate still, or it would not have been `made` until now. */
         rib_note_pruned(rib, before, PRUNE_SUPERSEDED);
     }
+    offer->is_idempotent = is_visible(offer) && rib_offer_is_idempotent(offer);
     rib->counts.fallbacks -= offer->fallback;
     offer->fallback = is_visible(offer) && rib_offer_is_fallback(rib, offer);
     rib->counts.fallbacks += offer->fallback;

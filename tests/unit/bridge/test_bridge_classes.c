@@ -589,6 +589,45 @@ TEST_LOOP(one_order_chooses_among_all_offers_and_the_shares_say_so, 0, COUNT_OF(
     ck_assert_pstr_eq(share.lost_by, choices[_i].lost_by);
 }
 
+static bool
+shop_sees_idempotent(void)
+{
+    const struct catalog *catalog = member_catalog(bridge_at(SHOP)->member);
+    const struct catalog_entry *entry = NULL;
+    while ((entry = catalog_next_named(catalog, SPAN("f"), entry)) != NULL) {
+        if (text_list_has(&entry->facts->tags, SPAN("idempotent"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const struct {
+    const char *version;
+    const char *rules;
+} tagged_spares[] = {
+    { "1.0.1", FOR("eu", "preference: 200") },
+    { "1.0.1", FOR("ap", "weight: 0") },
+    { "1.0.0", FOR("ap", "weight: 0") },
+};
+
+TEST_LOOP(the_tag_idempotent_of_a_spare_overrides_no_key, 0, COUNT_OF(tagged_spares))
+{
+    struct provider spare = { .facts = { .name = "f", .tags = LIST(T("idempotent")) } };
+    spare.facts.version = tagged_spares[_i].version;
+    open_world(AP_TO_SHOP, false);
+    world_provide(AT_AP, spare, true);
+    world_provide(0, plain, true);
+    ck_assert(shop_sees_idempotent());
+    set_rules(SHOP_IMPORT, tagged_spares[_i].rules);
+    for (uint32_t i = 0; i < 3; i++) {
+        bool is_alone = i == 1;
+        ck_assert_uint_eq(world_call("f"), is_alone ? AT_AP : 0);
+        ck_assert_int_eq(shop_sees_idempotent(), is_alone);
+        world_provide(0, plain, is_alone);
+    }
+}
+
 TEST(the_bridges_of_a_partner_divide_its_weight)
 {
     open_world(AP_EXPORT, true);

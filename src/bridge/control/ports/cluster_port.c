@@ -204,8 +204,9 @@ cluster_port_poll_siblings(struct bridge *bridge)
 /* RIB to cluster. */
 
 static struct text_list
-offered_tags(struct bridge *bridge, const struct advertisement *out, bool fallback, bool stale)
+offered_tags(struct bridge *bridge, const struct rib_offer *offer, bool fallback, bool stale)
 {
+    const struct advertisement *out = kept_attributes(&offer->chosen->out);
     struct span *tags = arena_take(&bridge->arena, (out->tags.count + 3) * sizeof(*tags));
     struct span tag = ARENA_JOIN(&bridge->arena, SPAN(ADVERTISEMENT_TAG_ORIGIN), out->origin);
     if (tags == NULL || tag.data == NULL) {
@@ -214,7 +215,9 @@ offered_tags(struct bridge *bridge, const struct advertisement *out, bool fallba
     uint32_t count = 0;
     for (uint32_t i = 0; i < out->tags.count; i++) {
         /* What the far side sent under our prefix is not ours: it goes. */
-        if (!span_starts_with(out->tags.items[i], SPAN(ADVERTISEMENT_TAG_RESERVED))) {
+        if (!span_starts_with(out->tags.items[i], SPAN(ADVERTISEMENT_TAG_RESERVED)) &&
+            (!span_is(out->tags.items[i], FUNCTION_TAG_IDEMPOTENT) ||
+                rib_offer_is_idempotent(offer))) {
             tags[count++] = out->tags.items[i];
         }
     }
@@ -274,7 +277,7 @@ make_offer(struct bridge *bridge, struct rib_offer *offer)
     struct member_offer made = {
         .identity = rib_offer_identity(offer),
         .resources = rib_offer_resources(offer),
-        .tags = offered_tags(bridge, &out, rib_offer_is_fallback(bridge->rib, offer),
+        .tags = offered_tags(bridge, offer, rib_offer_is_fallback(bridge->rib, offer),
             offer->standing == RIB_OFFERED_STALE),
         .scope = out.scope,
         .context = offer,
