@@ -229,3 +229,12 @@ class ExplainTest(unittest.TestCase):
         self.assertNotRegex(world.say("hub", "explain", "g"), "standby|first of|keeps the version")
         self.await_words("hub", "g", "Weights split calls in transit only")
         self.await_words("hub", "f", "A call in transit keeps the version")
+
+    def test_it_gives_no_share_to_a_class_that_lacks_the_tag_idempotent(self):
+        world = self.open({"eu0": [{"name": "f", "tags": ["idempotent"]}], "eu1": [{"name": "f"}]})
+        world.nodes["eu1"].stop()
+        await_that("one class is left", lambda: len(world.explain(BORDERS[3], "f")) == 1)
+        world.nodes["eu1"].start()
+        self.await_words("shop", "f", "it loses by idempotent")
+        self.assertNotIn("together", world.say("shop", "explain", "f"))
+        self.assertEqual(world.tally("f", 4), {"eu0": 4})

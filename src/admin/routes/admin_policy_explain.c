@@ -30,6 +30,7 @@ struct question {
 /* One class of a function as it came to the policy, and where it stands. */
 struct subject {
     const struct advertisement *in;
+    uint32_t class_index; /* in the route of `import` */
     const char *state;
     const char *state_reason;        /* NULL: it passes */
     struct span state_text;          /* the reason in words; or empty */
@@ -172,12 +173,16 @@ note_transit(struct question *question, const struct rib_import *import)
 }
 
 static json_t *
-describe_share(const struct question *question, const struct rib_import *import)
+describe_share(const struct question *question, const struct subject *subject)
 {
     struct bridge_call_share share;
-    bridge_call_share(question->admin->bridge, import, &share);
+    bridge_call_share(question->admin->bridge, subject->import, &share);
+    if (share.lost_by == NULL && (share.classes >> subject->class_index & 1) == 0) {
+        share.part = 0;
+        share.lost_by = "idempotent";
+    }
     return json_pack("{s:f,s:b,s:s?,s:i}", "part", share.part, "weighted", share.is_weighted,
-        "lost_by", share.lost_by, "classes", __builtin_popcountll(import->classes));
+        "lost_by", share.lost_by, "classes", __builtin_popcountll(share.classes));
 }
 
 static void
@@ -210,7 +215,7 @@ explain(struct question *question, const struct subject *subject)
     }
     if (subject->import != NULL) {
         admin_bridge_describe_choice(question->admin, subject->import, json);
-        (void)json_object_set_new(json, "share", describe_share(question, subject->import));
+        (void)json_object_set_new(json, "share", describe_share(question, subject));
         note_transit(question, subject->import);
     }
     (void)json_array_append_new(question->list, json);
@@ -283,6 +288,7 @@ explain_classes(struct question *question, const struct rib_import *import)
             .state = part != NULL ? "imported" : "rejected",
             .state_reason = part != NULL ? NULL : prune_reason_name(reason),
             .import = part,
+            .class_index = classes.index,
         };
         explain(question, &subject);
     } while (provider_classes_next(&classes));

@@ -3,6 +3,7 @@
 #include "bridge/calls/call_classes.h"
 
 #include "base/minmax.h"
+#include "bridge/cache/cache.h"
 #include "bridge/calls/attempts.h"
 #include "policy/policy_class_rule.h"
 
@@ -87,6 +88,29 @@ call_classes_choose(const struct bridge *bridge, const struct call *call,
             break;
         }
     }
+}
+
+uint64_t
+call_classes_reached(const struct rib_import *import, bool is_call_idempotent)
+{
+    const struct span tag = SPAN(FUNCTION_TAG_IDEMPOTENT);
+    const struct advertisement *out = kept_attributes(&import->out);
+    /* Without a list the owner decides, by its oldest class and by whether the call has an id. */
+    bool needs_tag = import->names_classes
+                         ? is_call_idempotent
+                         : call_route_is_idempotent(import) &&
+                               !cache_terms_of(import)->is_allowed &&
+                               text_list_has(&kept_attributes(&import->in)->tags, tag);
+    struct provider_classes classes;
+    uint64_t reached = 0;
+    provider_classes_begin(&classes, out);
+    for (uint64_t rest = import->classes; rest != 0; rest &= rest - 1) {
+        if (!needs_tag || text_list_has(&classes.one.tags, tag)) {
+            reached |= UINT64_C(1) << __builtin_ctzll(rest);
+        }
+        (void)provider_classes_next(&classes);
+    }
+    return reached;
 }
 
 /* From its first attempt on a link the deadline of a call can only become earlier. */

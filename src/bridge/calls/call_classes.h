@@ -38,6 +38,9 @@ void call_classes_choose(const struct bridge *bridge, const struct call *call,
     const struct rib_export *exported, const struct rib_import *import, bool may_have_run,
     struct call_classes *chosen);
 
+/* Those of rib_import.classes that calls of the cluster reach. */
+uint64_t call_classes_reached(const struct rib_import *import, bool is_call_idempotent);
+
 /* For a call from a link: whether the export rule has admitted it, or would. */
 bool call_classes_would_admit(
     const struct bridge *bridge, const struct call *call, struct rib_rule rule);

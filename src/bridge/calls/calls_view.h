@@ -29,7 +29,8 @@ struct rib_import;
 
 /* What an import gets now of the calls that ask for no version and no resources. */
 struct bridge_call_share {
-    double part; /* from 0 to 1, over all bridges of its link */
+    double part;      /* from 0 to 1, over all bridges of its link */
+    uint64_t classes; /* those of rib_import.classes that get it */
     bool is_weighted;
     const char *lost_by; /* the step of rib_choice.h that leaves it none; or NULL */
 };

@@ -844,7 +844,8 @@ bridge_call_share(
     struct rib_choice choice;
     uint64_t classes;
     rib_choose_in_name(&choice, bridge->rib, &query, &wanted, named);
-    *share = (struct bridge_call_share){ .is_weighted = choice.is_weighted };
+    *share = (struct bridge_call_share){ .classes = call_classes_reached(import, call.idempotent),
+        .is_weighted = choice.is_weighted };
     LIST_EACH (const struct rib_import, same, &import->offer->candidates, in_offer) {
         if (rib_import_link(same) == rib_import_link(import) && same->rule == import->rule &&
             same->announced_id == import->announced_id) {
