@@ -669,13 +669,35 @@ is_placed(const struct rib *rib, const struct rib_service *service, uint32_t lin
            rib_slot_find(rib, link, service) != NULL;
 }
 
-/* Place the next-best routes before a service in transit leaves, so that its export stays up. */
+/* Evaluate a rejected service ahead of its turn, and place it if the new policy accepts it. */
 static void
-place_successors(struct rib *rib, const struct rib_service *service, uint32_t link)
+place_if_accepted(struct rib *rib, struct rib_service *service, uint32_t link)
 {
-    LIST_EACH (struct rib_service, other, &service->offer->transit, in_offer) {
-        if (!is_placed(rib, other, link)) {
-            place_again(rib, other, link);
+    if (rib_flag_get(&rib->links[link], RIB_UNJUDGED, service) &&
+        rib_slot_find(rib, link, service) == NULL) {
+        const struct advertisement facts = kept_view(&service->facts);
+        struct policy_verdict verdict;
+        (void)rib_judge(rib, link, POLICY_EXPORT, &facts, &verdict);
+        if (verdict.action == POLICY_ACCEPT) {
+            forget_denial(rib, service, link);
+            place_again(rib, service, link);
+        }
+    }
+}
+
+/* Place other classes and next-best routes before a service leaves, so that its export stays up. */
+static void
+place_successors(struct rib *rib, const struct rib_slot *slot, uint32_t link)
+{
+    const struct rib_service *service = slot->service;
+    if (service->offer != NULL) {
+        LIST_EACH (struct rib_service, other, &service->offer->transit, in_offer) {
+            (is_placed(rib, other, link) ? place_if_accepted : place_again)(rib, other, link);
+        }
+    } else if (slot == rib_first_slot(slot->exported)) {
+        for (struct rib_service *other = service->name->services; other != NULL;
+             other = other->next_of_name) {
+            place_if_accepted(rib, other, link);
         }
     }
 }
@@ -695,8 +717,8 @@ rib_rejudge_service(struct rib *rib, struct rib_service *service, uint32_t link)
     if (!stays) {
         uint8_t room[NAME_SIZE_MAX];
         const struct span renamed_to = new_name(exported, &verdict, room);
-        if (exported != NULL && service->offer != NULL) {
-            place_successors(rib, service, link);
+        if (exported != NULL) {
+            place_successors(rib, slot, link);
         }
         remove_service(rib, service, link, PRUNE_POLICY_REJECTED, renamed_to);
         place_again(rib, service, link);

@@ -205,6 +205,18 @@ TEST_LOOP(a_rolling_deployment_fails_no_call_prunes_nothing_and_keeps_the_load_e
     ck_assert_uint_eq(rib_limit_total(bridge_at(SHOP)->rib, 0, POLICY_LIMIT_FUNCTIONS), 1);
 }
 
+TEST_LOOP(a_reload_that_switches_between_classes_prunes_nothing, 0, COUNT_OF(borders_of_eu))
+{
+    rig.hold_down_ns = 60 * SEC_NS;
+    open_with_staging(borders_of_eu[_i], "");
+    for (uint32_t i = 0; i < 4; i++) {
+        set_rules(
+            borders_of_eu[_i], i % 2 == 0 ? REJECT("tags: {none: staging}") : REJECT(STAGING));
+        ck_assert_uint_eq(world_call("f"), i % 2);
+    }
+    ck_assert_uint_eq(count_prunes(), 0);
+}
+
 TEST(classes_that_come_and_go_neither_damp_the_function_nor_empty_its_cache)
 {
     rig.function_damping = (struct damping_config){ 60 * SEC_NS, 600 * SEC_NS, 2000, 750 };
@@ -626,6 +638,18 @@ TEST_LOOP(the_tag_idempotent_of_a_spare_overrides_no_key, 0, COUNT_OF(tagged_spa
         ck_assert_int_eq(shop_sees_idempotent(), is_alone);
         world_provide(0, plain, is_alone);
     }
+}
+
+TEST(an_idempotent_class_loses_its_calls_with_its_weight)
+{
+    open_world(AP_EXPORT, false);
+    set_rules(SHOP_IMPORT, REJECT("tags: {none: idempotent}"));
+    world_provide(
+        0, (struct provider){ .facts = { .name = "f", .tags = LIST(T("idempotent")) } }, true);
+    world_provide(1, plain, true);
+    set_rules(SHOP_IMPORT, ACCEPT("spare", "match: {tags: {any: idempotent}}, set: {weight: 0}"));
+    call_often(4);
+    ck_assert_uint_eq(served[1], 4);
 }
 
 TEST(the_bridges_of_a_partner_divide_its_weight)
