@@ -3890,7 +3890,7 @@ components:
             lost_by:
               description: the step that leaves it none
               type: [string, "null"]
-              enum: [overlap, idempotent, health, preference, weight, version, resources, hops, cost, round_trip, bridge, link, route, null]
+              enum: [overlap, function_id, catalog, idempotent, health, preference, weight, version, resources, hops, cost, round_trip, bridge, link, route, null]
             classes: {type: integer, description: how many classes of providers get that part together}
         origin: {type: string, description: "topic, service: its origin"}
         path: {type: array, items: {type: string}, description: "topic, service: its path"}

@@ -848,7 +848,7 @@ bridge_call_share(
         .is_weighted = choice.is_weighted };
     LIST_EACH (const struct rib_import, same, &import->offer->candidates, in_offer) {
         if (rib_import_link(same) == rib_import_link(import) && same->rule == import->rule &&
-            same->announced_id == import->announced_id) {
+            same->announced_id == import->announced_id && !import->offer->fallback) {
             share->part += rib_choice_share(&choice, same);
         }
     }

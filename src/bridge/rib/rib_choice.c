@@ -340,8 +340,11 @@ const char *
 rib_choice_lost_by(const struct rib_choice *choice, const struct rib_import *import)
 {
     const struct rib_rank its = rib_rank_of(choice->rib, import);
-    if (!rib_may_offer(choice->rib, import)) {
+    if (!rib_may_offer(choice->rib, import) || import->offer->fallback) {
         return "overlap";
+    }
+    if (rib_offer_state_is_waiting(import->offer->state)) {
+        return import->offer->state == RIB_OFFER_CONFLICT ? "function_id" : "catalog";
     }
     if (choice->count == 0 || rank_of(choice, import) != choice->rank ||
         freshness_of(choice, &its) != choice->freshness) {

@@ -652,6 +652,30 @@ TEST(an_idempotent_class_loses_its_calls_with_its_weight)
     ck_assert_uint_eq(served[1], 4);
 }
 
+TEST(the_share_of_an_import_with_a_conflicting_id_names_that_cause)
+{
+    struct bridge_call_share share;
+    open_world(AP_TO_SHOP, false);
+    set_rules(SHOP_IMPORT, FOR("ap", "preference: 200"));
+    world_provide(0, plain, true);
+    world_provide(AT_AP, (struct provider){ .facts = { .name = "f", .id = "other" } }, true);
+    uint64_t cursor = 0;
+    bridge_call_share(
+        bridge_at(SHOP), rib_each_import(bridge_at(SHOP)->rib, session_id(1, 0), &cursor), &share);
+    ck_assert_pstr_eq(share.lost_by, "function_id");
+}
+
+TEST(a_fallback_has_no_share_of_the_calls_by_name)
+{
+    struct bridge_call_share share;
+    open_world(AP_EXPORT, false);
+    world_provide(AT_HUB, plain, true);
+    world_provide(0, newer, true);
+    bridge_call_share(
+        bridge_at(HUB), rib_route_over(bridge_at(HUB)->rib, SPAN("f"), session_id(1, 0)), &share);
+    ck_assert_pstr_eq(share.lost_by, "overlap");
+}
+
 TEST(the_bridges_of_a_partner_divide_its_weight)
 {
     open_world(AP_EXPORT, true);
