@@ -170,7 +170,9 @@ rank_import(void *owner, const struct rib_import *import)
     const struct breaker_key provider = call_link_breaker(call, import->session, import->route_id);
     bool is_failing = session->protocol.state == LINK_SYNCING ||
                       breakers_is_open(bridge->breakers, provider, bridge->now.mono);
-    return is_failing ? HOP_FAILING : HOP_HEALTHY;
+    bool evades_rules = !kept_attributes(&import->in)->has_classes &&
+                        call_classes_need_other_bridge(bridge, call, search->exported, import);
+    return is_failing || evades_rules ? HOP_FAILING : HOP_HEALTHY;
 }
 
 /* Calls that arrive together go to the same bridge of a partner, which then wakes once for all of them. */
