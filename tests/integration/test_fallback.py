@@ -405,6 +405,7 @@ class DefaultStartTest(FallbackCase):
             self.world.write("us.yaml", POLICY + FAILING_ASSERT)
             self.start()
             self.await_closed()
+            self.assertNotIn("link eu: our policy lets", self.world.ctl("doctor", self.bridge.config_file).stdout)
             self.crash()
             self.await_closed()
             self.world.write("us.yaml", POLICY)

@@ -77,6 +77,9 @@ look_at_file(struct doctor *doctor, size_t index)
             "link %s has no policy, so nothing passes", name);
         return;
     }
+    if (file->loaded->assert_count + file->loaded->test_count > 0 && file->proved.until.ns == 0) {
+        return; /* the check of the files has reported it, and the link may not be using it */
+    }
     bool any = false;
     for (enum policy_subject subject = POLICY_SUBJECT_COUNT; subject-- > 0;) {
         bool out = accepts(file, subject, POLICY_EXPORT);
