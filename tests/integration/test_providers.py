@@ -42,6 +42,7 @@ class Supply(Federations):
                      else [f'{{name: hub, federation: hub, connect: ["127.0.0.1:{port}"]}}'])
             self.bridges[site] = self.bridge(
                 f"{site}-1", site, free_port(), [node.url for name, node in self.nodes.items() if name[:-1] == site], links, token_file=token,
+                more=f"state_dir: {site}-state\n",
                 link_port=port if site == "hub" else None, policies=[self.write_policy(border, [ALL]) for border in borders if border[0] == site])
 
     def await_whole(self):
@@ -211,6 +212,18 @@ class ExplainTest(unittest.TestCase):
         self.assertIn("other providers as f by rule all", world.say("shop", "functions"))
         world.nodes["shop0"].await_knows("trial")
         self.assertEqual([world.tally("f", 4), world.tally("trial", 4), world.tally("f", 4, version_constraint=">1.0.0")], [{"eu1": 4}, {"eu0": 4}, {"eu2": 4}])
+
+    def test_recorded_calls_are_tried_with_each_class_that_could_serve_them(self):
+        world = self.open({"eu0": [{"name": "f", "tags": ["red"]}], "eu1": [{"name": "f", "tags": ["blue"]}]})
+        rules = [{"id": tag, "match": {"tags": {"any": [tag]}}, "action": "accept"} for tag in TAGS]
+        world.set_policy(BORDERS[3], rules)
+        for tag in TAGS:
+            self.await_words("shop", "f", f"[{tag}]")
+        self.assertEqual(set(world.tally("f", 4)), {"eu0", "eu1"})
+        self.assertRegex(world.say("shop", "policy", "suggest", "--link", "hub"), "(?s)id: red.*id: blue")
+        for rule in rules:
+            path = world.write_policy(BORDERS[3], [rule])
+            self.assertIn("0 of 4 calls", world.say("shop", "policy", "diff", "--since", "1h", path))
 
     def test_it_names_the_two_limits_of_a_hub(self):
         world = self.open({"ap0": [{"name": "f"}], "eu0": [{"name": "f"}, {"name": "g"}], "hub0": [{"name": "g"}]})

@@ -19,11 +19,11 @@ struct route {
     struct span link_function;
     struct span rule;
     uint32_t fact_count;
+    uint64_t classes; /* a bit for each class of an advertisement that may have run the call */
 };
 
 static struct route
-find_route(const struct rib *rib, const struct call_record *call, struct advertisement *facts,
-    struct provider_classes *classes)
+find_route(const struct rib *rib, const struct call_record *call, struct advertisement *facts)
 {
     const struct rib_export *exported = call->direction == POLICY_EXPORT
                                             ? rib_find_export(rib, call->session, call->route_id)
@@ -35,18 +35,12 @@ find_route(const struct rib *rib, const struct call_record *call, struct adverti
         return (struct route){ rib_export_source_name(exported),
             rib_export_out(exported).identity.name,
             rib_charged_rule_id(rib, exported, call->export_rule),
-            rib_export_facts(exported, facts, FACTS_MAX) };
+            rib_export_facts(exported, facts, FACTS_MAX), 1 };
     }
     if (import != NULL && import->state == RIB_IMPORT_CANDIDATE) {
-        /* The oldest class that the import's rule accepts stands for the others. */
-        const struct advertisement in = rib_import_in(import);
-        provider_classes_begin(classes, &in);
-        for (uint64_t rest = import->classes; (rest & 1) == 0; rest >>= 1) {
-            (void)provider_classes_next(classes);
-        }
-        facts[0] = classes->one;
+        facts[0] = rib_import_in(import);
         return (struct route){ rib_import_out(import).identity.name, facts[0].identity.name,
-            rib_import_rule_id(rib, import), 1 };
+            rib_import_rule_id(rib, import), 1, import->classes };
     }
     return (struct route){ .function = call->function };
 }
@@ -74,12 +68,32 @@ write_facts(struct json_writer *json, const struct advertisement *facts)
     json_end_object(json);
 }
 
+/* The oldest classes stand for those that the key has no room for. */
+static void
+write_classes(struct json_writer *json, const struct advertisement *route, uint64_t wanted)
+{
+    struct provider_classes classes;
+    bool is_first = true;
+    provider_classes_begin(&classes, route);
+    do {
+        if ((wanted >> classes.index & 1) == 0) {
+            continue;
+        }
+        size_t size = json->buf->size;
+        write_facts(json, &classes.one);
+        if (!is_first && json->buf->size > USAGE_KEY_SIZE_MAX) {
+            json->buf->size = size;
+            return;
+        }
+        is_first = false;
+    } while (provider_classes_next(&classes));
+}
+
 struct usage_key
 usage_key_write(struct buf *out, const struct admin_bridge *admin, const struct call_record *call,
     bool is_named)
 {
     struct advertisement facts[FACTS_MAX];
-    struct provider_classes classes;
     struct route route = { .function = is_named ? call->function : SPAN_NONE };
     struct bridge_link_stats link = { .name = SPAN_NONE };
     struct json_writer json = json_write_into(out);
@@ -88,7 +102,7 @@ usage_key_write(struct buf *out, const struct admin_bridge *admin, const struct 
         link = bridge_session_stats(admin->bridge, bridge_has_session(admin->bridge, call->session)
                                                        ? call->session
                                                        : session_id_link(call->session));
-        route = is_named ? find_route(bridge_rib(admin->bridge), call, facts, &classes) : route;
+        route = is_named ? find_route(bridge_rib(admin->bridge), call, facts) : route;
     }
     buf_reset(out);
     json_begin_object(&json);
@@ -115,7 +129,7 @@ usage_key_write(struct buf *out, const struct admin_bridge *admin, const struct 
     for (uint32_t i = 0;
          route.fact_count <= FACTS_MAX && i < route.fact_count && out->size <= USAGE_KEY_SIZE_MAX;
          i++) {
-        write_facts(&json, &facts[i]);
+        write_classes(&json, &facts[i], route.classes);
     }
     if (out->size > USAGE_KEY_SIZE_MAX) {
         out->size = facts_at;
