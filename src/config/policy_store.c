@@ -652,9 +652,10 @@ static void
 prove_rollback(struct policy_store *store)
 {
     const struct policy_set *set = &store->job.version.set;
-    for (size_t i = 0; i < set->file_count; i++) {
-        if (policy_file_prove(set->files[i], store->job.now, &store->errors) ==
-            POLICY_FILE_UNSAFE) {
+    for (size_t i = 0; i < set->bridge->link_count; i++) {
+        if (set->of_link[i] != NULL && !policy_set_agrees(&store->versions[0].set, set, i) &&
+            policy_file_prove(set->of_link[i], store->job.now, &store->errors) ==
+                POLICY_FILE_UNSAFE) {
             return;
         }
         yaml_errors_destroy(&store->errors);
