@@ -414,6 +414,16 @@ class HangTest(PoolCase):
         self.assertEqual(self.workers("state"), ["up"])
         finish()
 
+    def test_a_worker_that_drops_a_cancelled_call_is_up_during_its_next_one(self):
+        self.write_code("old", """print('{"cancellations":true}', flush=True); sys.stdin = (it for it in sys.stdin if "args" in it)""")
+        self.start()
+        self.await_states("up")
+        self.time_out("skip")
+        self.await_states("up")
+        finish = self.block("gate")
+        self.assertEqual(self.workers("state"), ["up"])
+        finish()
+
     def test_a_long_call_survives_the_calls_that_time_out_behind_it(self):
         self.start(hang_time="500ms")
         finish = self.block("gate")

@@ -369,6 +369,7 @@ on_watch(uv_timer_t *timer)
         worker->silence.owed_ns += WATCH_MS * MS_NS;
     } else {
         worker->silence.has_dropped_call |=
+            !worker->wants_cancellations &&
             worker_silence_has_timed_out(&worker->silence, loop_now_ns(worker));
         worker_silence_note_idle(&worker->silence);
         if (worker->has_started) {
