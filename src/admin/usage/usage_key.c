@@ -73,7 +73,7 @@ static void
 write_classes(struct json_writer *json, const struct advertisement *route, uint64_t wanted)
 {
     struct provider_classes classes;
-    bool is_first = true;
+    const size_t start = json->buf->size;
     provider_classes_begin(&classes, route);
     do {
         if ((wanted >> classes.index & 1) == 0) {
@@ -81,11 +81,10 @@ write_classes(struct json_writer *json, const struct advertisement *route, uint6
         }
         size_t size = json->buf->size;
         write_facts(json, &classes.one);
-        if (!is_first && json->buf->size > USAGE_KEY_SIZE_MAX) {
+        if (size > start && json->buf->size - start > USAGE_KEY_SIZE_MAX / 2) {
             json->buf->size = size;
             return;
         }
-        is_first = false;
     } while (provider_classes_next(&classes));
 }
 
