@@ -100,7 +100,10 @@ takes_calls_of(const struct rib_import *other, const struct rib_import *import)
 {
     uint32_t its = kept_attributes(&other->out)->preference;
     uint32_t own = kept_attributes(&import->out)->preference;
-    return its == own ? (other->has_weight || import->has_weight) && other->weight > 0 : its > own;
+    bool is_backup = import->weight > 0 &&
+                     kept_attributes(&other->out)->cost > kept_attributes(&import->out)->cost;
+    return its == own ? (other->has_weight || import->has_weight) && other->weight > 0 && !is_backup
+                      : its > own;
 }
 
 bool

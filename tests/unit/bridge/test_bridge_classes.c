@@ -676,6 +676,17 @@ TEST(a_fallback_has_no_share_of_the_calls_by_name)
     ck_assert_pstr_eq(share.lost_by, "overlap");
 }
 
+TEST(a_dearer_backup_without_the_tag_idempotent_does_not_remove_it)
+{
+    open_world(AP_TO_SHOP, false);
+    world_provide(
+        AT_AP, (struct provider){ .facts = { .name = "f", .tags = LIST(T("idempotent")) } }, true);
+    world_provide(0, plain, true);
+    set_rules(SHOP_IMPORT, FOR("eu", "weight: 50, cost: 9"));
+    ck_assert(shop_sees_idempotent());
+    ck_assert_uint_eq(world_call("f"), AT_AP);
+}
+
 TEST(the_bridges_of_a_partner_divide_its_weight)
 {
     open_world(AP_EXPORT, true);
