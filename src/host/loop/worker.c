@@ -29,10 +29,6 @@
 /* Between two checks of a process that starts or has work. */
 #define WATCH_MS 250u
 
-/* Two log fields: the program, which many workers share, and the name that status shows. */
-#define LOG_WORKER(worker)                                                                         \
-    LOG_TEXT("worker", (worker)->config.arguments[0]), LOG_TEXT("name", (worker)->config.name)
-
 struct open_call {
     struct list link;     /* in worker->open or worker->failed */
     struct ticket ticket; /* in worker->by_ticket while it is open */
@@ -208,7 +204,8 @@ warn_of_echo(struct worker *worker)
 {
     if (!worker->warned_echo) {
         worker->warned_echo = true;
-        LOG_WARN(worker->config.host->log, "worker.echo", LOG_WORKER(worker),
+        LOG_WARN(worker->config.host->log, "worker.echo",
+            LOG_TEXT("worker", worker->config.arguments[0]), LOG_TEXT("name", worker->config.name),
             LOG_TEXT("advice", "a line that repeats a request is skipped; log to stderr"));
     }
 }
@@ -237,7 +234,8 @@ take_line(struct worker *worker, struct span line)
     }
     if (kind == WORKER_MESSAGE_EMPTY_ANSWER && !worker->warned_no_result) {
         worker->warned_no_result = true;
-        LOG_WARN(worker->config.host->log, "worker.no_result", LOG_WORKER(worker),
+        LOG_WARN(worker->config.host->log, "worker.no_result",
+            LOG_TEXT("worker", worker->config.arguments[0]), LOG_TEXT("name", worker->config.name),
             LOG_U64("id", result.ticket),
             LOG_TEXT("advice", "the answer has neither result nor error, so the caller gets null"));
     }
@@ -254,7 +252,8 @@ take_line(struct worker *worker, struct span line)
         return;
     }
     if (call == NULL) {
-        LOG_WARN(worker->config.host->log, "worker.bad_line", LOG_WORKER(worker),
+        LOG_WARN(worker->config.host->log, "worker.bad_line",
+            LOG_TEXT("worker", worker->config.arguments[0]), LOG_TEXT("name", worker->config.name),
             LOG_SPAN("line", line),
             LOG_TEXT("advice", "print one JSON object with the call's id a line; log to stderr"));
         return;
@@ -322,7 +321,8 @@ on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
     }
     buf_add(&worker->line, span_from(buffer->base, (size_t)size));
     if (worker->line.overflowed) {
-        LOG_ERROR(worker->config.host->log, "worker.line_too_long", LOG_WORKER(worker),
+        LOG_ERROR(worker->config.host->log, "worker.line_too_long",
+            LOG_TEXT("worker", worker->config.arguments[0]), LOG_TEXT("name", worker->config.name),
             LOG_U64("limit_bytes", WORKER_LINE_MAX));
         dismiss(worker, SIGKILL);
         return;
@@ -357,8 +357,8 @@ on_watch(uv_timer_t *timer)
             is_assumed || worker_input_is_awaited(&worker->input, worker->child.pid);
     }
     if (worker_silence_is_hang(&worker->silence, host->hang_time_ns, loop_now_ns(worker))) {
-        LOG_ERROR(host->log, "worker.hung", LOG_WORKER(worker),
-            LOG_U64("pid", (uint64_t)worker->child.pid),
+        LOG_ERROR(host->log, "worker.hung", LOG_TEXT("worker", worker->config.arguments[0]),
+            LOG_TEXT("name", worker->config.name), LOG_U64("pid", (uint64_t)worker->child.pid),
             LOG_MS("silent_ms", worker->silence.owed_ns),
             LOG_TEXT("advice", "it is replaced; if it was only slow, raise hang_time"));
         worker->is_hung = true;
@@ -447,7 +447,8 @@ on_exit(struct child *child, int status, int signal_number)
         snprintf(message, size, "the worker exited with status %d", status);
     }
     retry_later(worker);
-    LOG_ERROR(worker->config.host->log, "worker.ended", LOG_WORKER(worker),
+    LOG_ERROR(worker->config.host->log, "worker.ended",
+        LOG_TEXT("worker", worker->config.arguments[0]), LOG_TEXT("name", worker->config.name),
         LOG_TEXT("reason", message), LOG_U64("open_calls", worker->by_ticket.count),
         LOG_MS("pause_ms", worker->pause_ns));
     fail_open_calls(worker, message);
@@ -458,7 +459,8 @@ on_exit(struct child *child, int status, int signal_number)
 static void
 start_failed(struct worker *worker, const char *reason, const char *advice)
 {
-    LOG_ERROR(worker->config.host->log, "worker.cannot_start", LOG_WORKER(worker),
+    LOG_ERROR(worker->config.host->log, "worker.cannot_start",
+        LOG_TEXT("worker", worker->config.arguments[0]), LOG_TEXT("name", worker->config.name),
         LOG_TEXT("reason", reason), LOG_TEXT("advice", advice));
     snprintf(worker->last_error, sizeof(worker->last_error), "the worker cannot be started");
     fail_open_calls(worker, worker->last_error);
@@ -477,7 +479,8 @@ on_start(struct child *child, const struct program_fault *fault)
     } else if (worker->stopping) {
         arm(worker, kill_now, WORKER_STOP_NS); /* its stdin has ended already */
     } else {
-        LOG_INFO(worker->config.host->log, "worker.started", LOG_WORKER(worker),
+        LOG_INFO(worker->config.host->log, "worker.started",
+            LOG_TEXT("worker", worker->config.arguments[0]), LOG_TEXT("name", worker->config.name),
             LOG_U64("pid", (uint64_t)child->pid));
         if (!worker->leaving) {
             uv_timer_start(&worker->watch, on_watch, WATCH_MS, WATCH_MS);
@@ -628,7 +631,8 @@ worker_call(struct worker *worker, const struct worker_question *question)
 {
     struct open_call *call = mem_take(worker->config.host->mem, sizeof(*call));
     if (call == NULL) {
-        LOG_ERROR(worker->config.host->log, "worker.no_memory", LOG_WORKER(worker));
+        LOG_ERROR(worker->config.host->log, "worker.no_memory",
+            LOG_TEXT("worker", worker->config.arguments[0]), LOG_TEXT("name", worker->config.name));
         return; /* The engine's own deadline ends the call. */
     }
     tickets_add(&worker->by_ticket, &call->ticket, question->ticket);
