@@ -208,7 +208,7 @@ rib_parts_note(const struct rib *rib, struct rib_import *import, const struct ri
     bool names_classes =
         in->has_classes &&
         (policy_settings(link->policy)->tests_classes[POLICY_IMPORT] ||
-            (uint32_t)__builtin_popcountll(verdict->classes) < provider_classes_count(in));
+            verdict->classes != UINT64_MAX >> (PROVIDER_CLASSES_MAX - provider_classes_count(in)));
     for (; import != NULL && verdict != NULL; import = import->next_part, verdict = verdict->next) {
         import->rule = verdict->of.rule;
         import->retries = verdict->of.action == POLICY_ACCEPT ? (uint8_t)verdict->of.retries : 0;
