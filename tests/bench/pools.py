@@ -2,8 +2,10 @@
 """The calls that a pool of worker processes carries, as a ratio to those of one process."""
 from __future__ import annotations
 
+import multiprocessing
 import sys
 import time
+from functools import partial
 
 from rig import BUILD, ROOT, Rig, median, print_table, ratio
 
@@ -34,6 +36,20 @@ def measure(port: int, processes: int, work: str, seconds: float) -> dict[str, f
         return {"rate": answered / (time.monotonic() - began)}
 
 
+def compute(seconds: float) -> float:
+    began, count = time.monotonic(), 0
+    while time.monotonic() < began + seconds:
+        sum(n * n for n in range(400_000))
+        count += 1
+    return count / (time.monotonic() - began)
+
+
+def measure_machine(processes: int, seconds: float) -> dict[str, float]:
+    """The same computation without a node, since virtual cores may share a real one."""
+    with multiprocessing.Pool(processes) as pool:
+        return {"rate": sum(pool.map(compute, [seconds] * processes))}
+
+
 def show(rig: Rig) -> None:
     port, script = rig.ports(), rig.write("pool.py", WORKER)
     functions = [{"name": f"pool.of{count}", "exec": [sys.executable, str(script), str(count)], "processes": count} for count in (1, *POOLS.values())]
@@ -41,9 +57,13 @@ def show(rig: Rig) -> None:
     rig.start(None, BUILD / "mpreg-node", "--config", rig.write("node.yaml", config), listens=port)
     rows = []
     for work, count in POOLS.items():
-        subjects = {"one": 1, "pool": count}
-        for processes in subjects.values():
-            measure(port, processes, work, 0)  # waits for the processes to start
-        rounds = rig.alternate(subjects, lambda processes, work=work: measure(port, processes, work, rig.options.seconds))
-        rows.append([work, count, *(f"{median(rounds[name], 'rate'):.1f}" for name in subjects), f"{ratio(rounds['pool'], rounds['one']):.2f}"])
+        subjects = {("", n): partial(measure, port, n, work) for n in (1, count)}
+        for subject in subjects.values():
+            subject(0)  # waits for the processes to start
+        if work == "computes":
+            subjects |= {(", without a node", n): partial(measure_machine, n) for n in (1, count)}
+        rounds = rig.alternate(subjects, lambda subject: subject(rig.options.seconds))
+        for kind in dict.fromkeys(kind for kind, _ in subjects):
+            one, pool = rounds[kind, 1], rounds[kind, count]
+            rows.append([work + kind, count, f"{median(one, 'rate'):.1f}", f"{median(pool, 'rate'):.1f}", f"{ratio(pool, one):.2f}"])
     print_table("pools", ["the function", "processes", "one process: calls/s", "pool: calls/s", "ratio"], rows)
