@@ -85,7 +85,7 @@ MUST_CHECK bool node_reconfigure(struct node *node, const struct node_config *co
 /* Between two steps: the lines that a new worker has written about its functions so far. */
 void node_adopt_worker(struct node *node, uint32_t worker, struct span lines);
 
-/* What a replaced worker still offers. */
+/* The versions that a replaced worker still offers. */
 enum node_overlap {
     NODE_OVERLAP_NONE = 0,
     NODE_OVERLAP_RAISED,  /* only versions below the new ones */

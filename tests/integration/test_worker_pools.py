@@ -13,6 +13,7 @@ from test_workers import is_alive
 from world import World, await_that, free_port
 
 # Runs one call at a time. "wait NAME" blocks until that file exists, and "skip" gets no answer.
+# Some tests let it sleep for 1.5 s at its start, to outlast the second before which no process counts as started.
 WORKER = """import json, os, sys, time
 def wait(name):
     open(name + ".reached", "w").close()

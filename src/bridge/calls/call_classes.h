@@ -42,7 +42,7 @@ void call_classes_choose(const struct bridge *bridge, const struct call *call,
 bool call_classes_need_other_bridge(const struct bridge *bridge, const struct call *call,
     const struct rib_export *exported, const struct rib_import *import);
 
-/* Those of rib_import.classes that calls of the cluster reach. */
+/* The mask of the import's classes that calls of the cluster reach. */
 uint64_t call_classes_reached(const struct rib_import *import, bool is_call_idempotent);
 
 /* For a call from a link: whether the export rule has admitted it, or would. */

@@ -27,7 +27,7 @@ const struct fifo *bridge_traces(const struct bridge *bridge);
 
 struct rib_import;
 
-/* What an import gets now of the calls that ask for no version and no resources. */
+/* An import's current share of the calls that ask for no version and no resources. */
 struct bridge_call_share {
     double part;      /* from 0 to 1, over all bridges of its link */
     uint64_t classes; /* those of rib_import.classes that get it */

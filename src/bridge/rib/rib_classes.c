@@ -56,7 +56,7 @@ rib_import_classes(struct rib *rib, const struct rib_import *import,
             &kept_attributes(&import->in)->path, &kept_attributes(&announced->in)->path) };
     const struct advertisement accepted =
         exported == NULL ? *kept_attributes(&import->out)
-                         : rib_transit_facts(rib, import, &rib->transit_scratch);
+                         : rib_transit_attributes(rib, import, &rib->transit_scratch);
     /* The caller was told that its classes are honoured, and an older bridge would ignore them. */
     bool drops_classes = exported != NULL && call->classes.size > 0 && !accepted.has_classes &&
                          kept_attributes(&exported->out)->has_classes;
@@ -171,7 +171,7 @@ enum rib_hiding
 rib_find_hiding(
     const struct rib *rib, const struct rib_import *import, uint32_t link, struct arena *scratch)
 {
-    const struct advertisement facts = rib_transit_facts(rib, import, scratch);
+    const struct advertisement facts = rib_transit_attributes(rib, import, scratch);
     enum rib_hiding hiding = RIB_NOT_HIDDEN;
     struct provider_classes classes;
     bool more = facts.path.items != NULL && rib_path_may_enter(&facts.path, facts.hops_left,

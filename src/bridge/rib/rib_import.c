@@ -95,7 +95,7 @@ judge(
             SPAN("its name, its id or a tag is longer than import.limits.name allows");
         return PRUNE_LIMIT_EXCEEDED;
     }
-    reason = rib_judge_route(rib, link, in, verdict);
+    reason = rib_evaluate_route(rib, link, in, verdict);
     rib_count_import_verdict(rib, session, route, &verdict->of);
     if (verdict->of.action == POLICY_ACCEPT &&
         rib_holds_back(rib, session, route->route_id, &verdict->of.reason)) {
@@ -115,7 +115,7 @@ needs_slot(struct rib *rib, uint32_t session, const struct advertisement *in)
     if (is_refused_anyway(rib, link, in, &reason) || rib_is_too_long(rib, link, in)) {
         return false;
     }
-    (void)rib_judge_route(rib, link, in, &verdict);
+    (void)rib_evaluate_route(rib, link, in, &verdict);
     return verdict.of.action == POLICY_ACCEPT;
 }
 
@@ -337,7 +337,7 @@ settle_import(struct rib *rib, struct rib_import *import, const struct rib_verdi
     rib_note_lifetime(rib, import);
 }
 
-/* It is one too many, and waits for a slot. */
+/* The import exceeds a limit, and waits for a slot. */
 static void
 block(struct rib *rib, struct rib_import *import, enum policy_limit_kind kind)
 {

@@ -105,7 +105,7 @@ rib_is_outranked(struct rib *rib, const struct rib_service *service, uint32_t li
     LIST_EACH (const struct rib_service, better, &service->offer->transit, in_offer) {
         const struct advertisement facts = kept_view(&better->facts);
         struct policy_verdict verdict;
-        (void)rib_judge_further(rib, link, POLICY_EXPORT, &facts, &verdict);
+        (void)rib_evaluate_further(rib, link, POLICY_EXPORT, &facts, &verdict);
         if (verdict.action == POLICY_ACCEPT &&
             function_identity_equal(&verdict.out.identity, &out->identity) &&
             text_list_same(&verdict.out.resources, &out->resources)) {

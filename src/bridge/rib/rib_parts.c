@@ -49,7 +49,7 @@ static enum prune_reason
 evaluate_class(
     struct rib *rib, uint32_t link, const struct advertisement *one, struct policy_verdict *verdict)
 {
-    enum prune_reason reason = rib_judge_further(rib, link, POLICY_IMPORT, one, verdict);
+    enum prune_reason reason = rib_evaluate_further(rib, link, POLICY_IMPORT, one, verdict);
     return verdict->action == POLICY_ACCEPT ? judge_accepted(verdict) : reason;
 }
 
@@ -142,7 +142,7 @@ evaluate_others(
 }
 
 enum prune_reason
-rib_judge_route(
+rib_evaluate_route(
     struct rib *rib, uint32_t link, const struct advertisement *in, struct rib_verdict *verdict)
 {
     struct advertisement first = *in;

@@ -425,11 +425,11 @@ rib_judge(struct rib *rib, uint32_t link, enum policy_direction direction,
     const struct advertisement *facts, struct policy_verdict *verdict)
 {
     arena_reset(&rib->scratch);
-    return rib_judge_further(rib, link, direction, facts, verdict);
+    return rib_evaluate_further(rib, link, direction, facts, verdict);
 }
 
 enum prune_reason
-rib_judge_further(struct rib *rib, uint32_t link, enum policy_direction direction,
+rib_evaluate_further(struct rib *rib, uint32_t link, enum policy_direction direction,
     const struct advertisement *facts, struct policy_verdict *verdict)
 {
     uint64_t denied = rib->config.mem->denied;
@@ -491,7 +491,7 @@ find_duplicate(const struct rib *rib, uint32_t session, uint64_t route_id, uint6
     return found;
 }
 
-/* What the policy in use and the candidate make of each class of a route. */
+/* The decisions of the policy in use and of the candidate on each class of a route. */
 struct class_outcomes {
     struct rib_difference differences[PROVIDER_CLASSES_MAX];
     struct span before[PROVIDER_CLASSES_MAX]; /* its name; empty: rejected */

@@ -340,8 +340,9 @@ void rib_policies_destroy(struct rib *rib);
 enum prune_reason rib_judge(struct rib *rib, uint32_t link, enum policy_direction direction,
     const struct advertisement *facts, struct policy_verdict *verdict);
 /* The same, but earlier verdicts stay valid. */
-enum prune_reason rib_judge_further(struct rib *rib, uint32_t link, enum policy_direction direction,
-    const struct advertisement *facts, struct policy_verdict *verdict);
+enum prune_reason rib_evaluate_further(struct rib *rib, uint32_t link,
+    enum policy_direction direction, const struct advertisement *facts,
+    struct policy_verdict *verdict);
 /* Whether the policy has transit, and can tell two imports of one offer apart. */
 bool rib_policy_selects_transit(const struct policy *policy);
 /* This verdict on a service stands: count who decided, and compare with what the candidate says. */
@@ -367,7 +368,7 @@ struct rib_verdict {
     struct rib_verdict *next; /* on other accepted classes, or NULL */
 };
 /* rib_judge() for each class. If none is accepted, the verdict is that on the first one. */
-enum prune_reason rib_judge_route(
+enum prune_reason rib_evaluate_route(
     struct rib *rib, uint32_t link, const struct advertisement *in, struct rib_verdict *verdict);
 /* Whether a name, id or tag is longer than the link's policy takes. */
 bool rib_is_too_long(const struct rib *rib, uint32_t link, const struct advertisement *in);
@@ -394,7 +395,7 @@ rib_first_slot(const struct rib_export *exported)
 }
 /* Whether calls of its export can reach the slot's service, which the first one may hide. */
 bool rib_slot_is_reachable(const struct rib_slot *slot);
-/* What the export announces for its slots. false: no memory in `arena`. */
+/* Build the export's advertisement, with its classes. false: no memory in `arena`. */
 bool rib_list_classes(
     const struct rib_export *exported, struct arena *arena, struct advertisement *out);
 /* Whether the link gets the function `out` by a better route than that of this service. */
@@ -572,7 +573,7 @@ const struct rib_import *rib_route_uncached(
 void rib_transit_follow(struct rib *rib, struct rib_offer *offer);
 void rib_transit_end(struct rib *rib, struct rib_offer *offer);
 /* The import as export policy sees it. `scratch` is reset. NULL in .path.items: no memory. */
-struct advertisement rib_transit_facts(
+struct advertisement rib_transit_attributes(
     const struct rib *rib, const struct rib_import *import, struct arena *scratch);
 /* Whether the call is free to take the path of `import` in place of that of `announced`. */
 bool rib_transit_may_divert(const struct rib_import *import, const struct rib_import *announced,

@@ -41,7 +41,8 @@ rib_transit_end(struct rib *rib, struct rib_offer *offer)
 }
 
 struct advertisement
-rib_transit_facts(const struct rib *rib, const struct rib_import *import, struct arena *scratch)
+rib_transit_attributes(
+    const struct rib *rib, const struct rib_import *import, struct arena *scratch)
 {
     arena_reset(scratch);
     struct advertisement facts = rib_import_out(import);
@@ -216,7 +217,7 @@ static bool
 add_services(
     struct rib *rib, const struct rib_import *import, uint8_t route, const struct list *former)
 {
-    const struct advertisement facts = rib_transit_facts(rib, import, &rib->transit_scratch);
+    const struct advertisement facts = rib_transit_attributes(rib, import, &rib->transit_scratch);
     struct provider_classes classes;
     bool has_changed = false;
     if (facts.path.items == NULL) {
@@ -340,7 +341,7 @@ rib_export_accepts(struct rib *rib, const struct rib_export *exported,
         return false;
     }
     struct policy_verdict verdict;
-    const struct advertisement facts = rib_transit_facts(rib, import, &rib->transit_scratch);
+    const struct advertisement facts = rib_transit_attributes(rib, import, &rib->transit_scratch);
     if (facts.path.items == NULL ||
         exported->policy_number != rib_policy_number(rib, exported->link)) {
         return false;

@@ -50,7 +50,7 @@ struct worker_result {
     struct span message;
 };
 
-/* What all processes of a node share. It outlives them. */
+/* The context that all worker processes of a node share. It outlives them. */
 struct worker_host {
     uv_loop_t *loop;
     struct children *children; /* of the loop */

@@ -58,7 +58,7 @@ MUST_CHECK bool workers_add(
 /* End its trial, if it is on one, and set its name. */
 void workers_use(struct workers *workers, uint32_t index, const char *name);
 
-/* It gets no further call. Each process ends when it has finished its calls. */
+/* The pool gets no further call. Each process ends when it has finished its calls. */
 void workers_retire(struct workers *workers, uint32_t index);
 
 /* Send a call to the least busy process of a pool. */
