@@ -58,8 +58,8 @@ class FrontEndCase(PeerCase):
         config = f"daemon off; master_process off; pid nginx.pid; error_log stderr emerg; events {{}} http {{ access_log off; {folders} {server} }}"
         return self.serve("nginx", "-p", self.world.folder, "-e", "stderr", "-c", self.world.write("nginx.conf", config))
 
-    def haproxy(self, *changes):
-        return self.serve("haproxy", "-q", "-db", "-f", self.world.write("haproxy.conf", "global\n maxconn 50\n" + self.recipe("HAProxy", changes)))
+    def haproxy(self, *changes, title="HAProxy"):
+        return self.serve("haproxy", "-q", "-db", "-f", self.world.write("haproxy.conf", "global\n maxconn 50\n" + self.recipe(title, changes)))
 
     def traefik(self):
         return self.serve("traefik", f"--entryPoints.websecure.address=127.0.0.1:{self.front_port}", "--global.checkNewVersion=false",

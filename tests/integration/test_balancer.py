@@ -1,0 +1,108 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Several bridges of `us` behind one balanced address."""
+import socket
+
+from fault_proxy import Proxy
+from front_ends import FrontEndCase
+from world import PATIENCE_SECONDS, await_that, free_port
+
+
+class BalancerCase(FrontEndCase):
+    def node(self):
+        node = self.world.node(f"node-{len(self.world.processes)}", "us", free_port(), [])
+        node.start().await_fact("node.ready")
+        return node
+
+    @staticmethod
+    def member_of(node):
+        return {"cluster": {"cluster_id": "us", "listen": f"ws://127.0.0.1:{free_port()}", "seeds": node.url}, "keepalive": "300ms"}
+
+    def round_robin(self):
+        """The balancer has no health checks, so each silent handshake at a bridge is a dial."""
+        servers = "".join(f"server 127.0.0.1:{port} max_fails=0;" for port in (self.port, self.second_port))
+        self.nginx(("server {", f"upstream any {{ {servers} }} server {{"), locations="location = /any { proxy_pass http://any; }")
+
+    @staticmethod
+    def await_rounds(dialer):
+        """Wait for ten more chances to dial. The dialer counts those that it skips too."""
+        def count():
+            return dialer.get_json("/v1/links?view=partners")["links"][0]["session"]["dials"]
+        before = count()
+        await_that("ten rounds of dials", lambda: count() >= before + 10)
+
+    def await_end_of_search(self, dialer, *bridges):
+        def count():
+            return sum(bridge.metric("mpreg_link_handshakes_total", result="silent") for bridge in bridges)
+
+        def is_quiet():
+            before = count()
+            self.await_rounds(dialer)
+            return count() == before
+        await_that("the dialer stops dialing", is_quiet)
+
+
+class Search(BalancerCase):
+    def test_a_later_sibling_is_found_and_ends_the_search(self):
+        node = self.node()
+        first = self.listener(**self.member_of(node))
+        self.round_robin()
+        eu = self.dialer(connect=self.url("any"), max_bridges=4)
+        self.await_bridges(eu, "us-1")
+        self.await_end_of_search(eu, first)
+        second = self.second_listener(**self.member_of(node))
+        self.await_bridges(eu, "us-1", "us-2")
+        self.await_end_of_search(eu, first, second)
+        second.kill()
+        self.await_bridges(eu, "us-1")
+        second.start()
+        self.await_bridges(eu, "us-1", "us-2")
+
+    def test_a_partner_that_reports_no_count_is_searched_on(self):
+        self.listener()
+        self.round_robin()
+        eu = self.dialer(connect=self.url("any"), max_bridges=4)
+        self.await_bridges(eu, "us-1")
+        self.await_rounds(eu)
+        self.second_listener()
+        self.await_bridges(eu, "us-1", "us-2")
+
+
+class Readiness(BalancerCase):
+    def check(self):
+        with socket.create_connection(("127.0.0.1", self.port), PATIENCE_SECONDS) as peer:
+            peer.sendall(b"GET / HTTP/1.0\r\n\r\n")
+            return int(peer.recv(4096)[9:12])
+
+    def test_a_bridge_without_its_cluster_fails_the_check_and_another_is_dialed(self):
+        node = self.node()
+        first = self.listener(**self.member_of(node))
+        await_that("the check passes without any link", lambda: self.check() == 200)
+        self.assertFalse(first.is_ready())
+        self.haproxy(title="HAProxy with one address")
+        eu = self.dialer(connect=self.url("any"), max_bridges=4)
+        self.await_bridges(eu, "us-1")
+        self.await_rounds(eu)
+        self.second_listener(**self.member_of(self.node()))  # us-1 does not know of it
+        node.kill()
+        await_that("the check fails", lambda: self.check() == 503)
+        self.await_bridges(eu, "us-1", "us-2")
+        node.start()
+        await_that("the check passes again", lambda: self.check() == 200)
+
+
+class Cuts(BalancerCase):
+    def test_a_link_for_one_bridge_resumes_with_it_while_that_runs(self):
+        node, port = self.node(), free_port()
+        bridges = {"us-1": self.listener(**self.member_of(node)), "us-2": self.second_listener(**self.member_of(node))}
+        self.round_robin()
+        way = Proxy(port, self.front_port)
+        self.world.helpers.append(way)
+        eu = self.dialer(connect=self.url("any", port))
+        eu.await_link("us")
+        held = bridges.pop(eu.link("us")["far_bridge"])
+        for count in (2, 3, 4):
+            way.cut()
+            await_that("the next connection", lambda count=count: len(eu.facts("link.greeted")) == count)
+            self.assertEqual(eu.link("us")["session"]["count"], 1)
+        held.kill()
+        self.await_bridges(eu, *bridges)
