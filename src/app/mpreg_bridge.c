@@ -114,6 +114,20 @@ may_hold(void *owner, const char *session, const char *bridge)
     return bridge_may_keep_dial(admin->bridge, span_from_text(session), span_from_text(bridge));
 }
 
+static uint32_t
+count_sought(void *owner, const char *session)
+{
+    const struct admin_bridge *admin = owner;
+    return bridge_count_sought(admin->bridge, span_from_text(session));
+}
+
+static bool
+can_serve(void *owner)
+{
+    const struct admin_bridge *admin = owner;
+    return admin->bridge != NULL && bridge_can_serve(admin->bridge);
+}
+
 static bool
 open_links(struct daemon *daemon, const struct config_bridge *config, struct tls_context *tls,
     struct admin_bridge *admin)
@@ -128,7 +142,9 @@ open_links(struct daemon *daemon, const struct config_bridge *config, struct tls
         return false;
     }
     port.transport.may_hold = may_hold;
-    port.transport.may_hold_owner = admin;
+    port.transport.count_sought = count_sought;
+    port.transport.can_serve = can_serve;
+    port.transport.engine = admin;
     return daemon_check(daemon, runtime_open_links(daemon->runtime, tls, &port, &reason), &reason);
 }
 

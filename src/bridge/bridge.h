@@ -242,6 +242,15 @@ struct span bridge_session_name(
 
 /* Whether the session with this name may keep its dial to a bridge; link_sessions_may_keep_dial() has the rule. */
 bool bridge_may_keep_dial(const struct bridge *bridge, struct span session, struct span remote);
+
+/*
+ * For a dial of the session with this name: the least number of bridges that the partner has.
+ * 0: the link has found them all, so an address that has a connection need not be dialed.
+ */
+uint32_t bridge_count_sought(const struct bridge *bridge, struct span name);
+
+/* bridge_ready() without the links, which cannot come up before a balancer admits the bridge. */
+bool bridge_can_serve(const struct bridge *bridge);
 /* Circuit breakers that are open now. Those of our nodes count for a link's first session. */
 uint32_t bridge_open_breakers(const struct bridge *bridge, uint32_t session);
 

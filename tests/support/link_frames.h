@@ -377,6 +377,8 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
         return link_frames_same_reply(&a->reply, &b->reply);
     case LINK_FRAME_PING:
         return a->ping.number == b->ping.number && a->ping.has_table == b->ping.has_table &&
+               a->ping.site.bridge_count == b->ping.site.bridge_count &&
+               a->ping.site.is_unready == b->ping.site.is_unready &&
                a->ping.table.routes == b->ping.table.routes &&
                a->ping.table.digest == b->ping.table.digest;
     case LINK_FRAME_PONG:

@@ -14,6 +14,7 @@
 #include "bridge/cache/lost_providers.h"
 #include "bridge/cache/purges.h"
 #include "bridge/calls/hold.h"
+#include "bridge/control/link/link_search.h"
 #include "bridge/control/link/link_sessions.h"
 #include "bridge/control/ports/cluster_health.h"
 #include "bridge/control/ports/cluster_port.h"
@@ -394,6 +395,7 @@ poll_session(struct bridge *bridge, struct session *session)
     link_admin_poll(bridge, session);
     session_poll(bridge, session);
     link_sessions_poll(bridge, session->link);
+    link_search_poll(bridge, session->link);
 }
 
 /* However the session came to its state in this step. */

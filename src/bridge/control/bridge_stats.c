@@ -310,10 +310,15 @@ was_tried(const struct session *session)
 }
 
 bool
+bridge_can_serve(const struct bridge *bridge)
+{
+    return cluster_verdict(bridge->member) == CLUSTER_USABLE && bridge->stop.phase == STOP_NONE;
+}
+
+bool
 bridge_ready(const struct bridge *bridge)
 {
-    return cluster_verdict(bridge->member) == CLUSTER_USABLE && bridge->stop.phase == STOP_NONE &&
-           all_links(bridge, is_up);
+    return bridge_can_serve(bridge) && all_links(bridge, is_up);
 }
 
 bool

@@ -200,11 +200,18 @@ struct link_end_of_sync {
     uint64_t refresh; /* the number of the REFRESH that it answers; 0: of the session's beginning */
 };
 
+/* What a bridge reports of its site, so that a partner knows whether to dial for more bridges. */
+struct link_site {
+    uint64_t bridge_count; /* the bridge and its living siblings; 0: unknown */
+    bool is_unready;       /* the bridge cannot use its cluster */
+};
+
 struct link_ping {
     uint64_t number; /* the pinger's own, echoed */
     bool has_table;
     struct link_table table; /* what the pinger has announced so far */
     bool move; /* the pinger wants another connection; who has dialed this one may dial again */
+    struct link_site site;
 };
 
 struct link_pong {

@@ -77,6 +77,8 @@ enum link_tag_ping {
     LINK_TAG_PING_ROUTES,
     LINK_TAG_PING_DIGEST,
     LINK_TAG_PING_MOVE,
+    LINK_TAG_PING_BRIDGES,
+    LINK_TAG_PING_UNREADY,
 };
 
 enum link_tag_call {

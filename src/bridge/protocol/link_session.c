@@ -21,6 +21,25 @@ receive_opened(struct link_session *session, const struct link_turn *turn)
     link_session_admit(session, turn);
 }
 
+/* The dial has found no bridge for this session. It has probably reached another bridge. */
+static void
+receive_unneeded(struct link_session *session, struct instant now)
+{
+    if (!session->stopping) {
+        link_session_recall_end(session);
+    }
+    /* The path works again, and calls wait for this session. */
+    if (link_session_is_suspended(session)) {
+        session->suspension.balanced_dials_left -= session->suspension.balanced_dials_left > 0;
+        link_retry_init(&session->retry, &session->config.retry);
+    }
+    if (session->move_at.ns != INSTANT_NEVER.ns && link_session_dials_front_end(session)) {
+        uint64_t pause_ns = prng_below(&session->jitter, LINK_UPGRADE_PAUSE_NS);
+        session->move_at = instant_earlier(session->move_at, instant_after(now, pause_ns));
+    }
+    link_session_arm_retry(session, now);
+}
+
 static void
 receive_refused(struct link_session *session, const struct link_turn *turn)
 {
@@ -33,15 +52,11 @@ receive_refused(struct link_session *session, const struct link_turn *turn)
     session->retry_asked_ns = turn->event->retry_after_ns;
     session->found_no_bridge = turn->event->reason.size == 0;
     if (session->found_no_bridge) {
-        if (!session->stopping) {
-            link_session_recall_end(session);
-        }
-        /* The dial has probably reached another session's bridge, so the path works again. Calls wait for this session. */
-        if (link_session_is_suspended(session)) {
-            link_retry_init(&session->retry, &config->retry);
-        }
-        link_session_arm_retry(session, turn->now.mono);
+        receive_unneeded(session, turn->now.mono);
         return;
+    }
+    if (config->address_count > 1) {
+        session->suspension.balanced_dials_left = 0; /* each bridge may have its own address */
     }
     if (link_session_is_reconnecting(session) && !link_session_is_moving(session) &&
         session->state == LINK_DOWN && turn->event->retry_after_ns == 0) {

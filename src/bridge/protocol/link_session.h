@@ -190,6 +190,7 @@ struct link_session_stats {
     uint64_t rtt_ns; /* of the newest pong of this session; 0: none yet */
     struct link_health health;
     struct link_traffic traffic;
+    struct link_site far_site;   /* by the session's last PING */
     struct link_progress socket; /* of the current connection */
     struct instant up_since;     /* meaningful while SYNCING, UP or DRAINING */
     struct instant began_at;     /* the start of the session; a resumption keeps it */
@@ -232,6 +233,7 @@ struct link_suspension {
     uint64_t far_boot;
     bool far_synced;
     uint32_t dials_left; /* that may reach another bridge before one of those is taken instead */
+    uint32_t balanced_dials_left; /* likewise, through a front end that may pick any bridge */
     size_t bridge_size;
     char bridge[LINK_BRIDGE_NAME_MAX];
 };
@@ -367,6 +369,7 @@ struct link_session {
     uint64_t stale_routes; /* what HELLO says; set by session.c */
     bool has_table;        /* likewise, what PING says: */
     struct link_table table;
+    struct link_site site;
     struct link_hello far; /* bridge is copied into far_bridge, from the certificate on */
     char far_bridge[LINK_BRIDGE_NAME_MAX];
     struct span last_bridge; /* as far.bridge, but it stays when the connection ends */
@@ -405,6 +408,18 @@ bool link_session_pass_dial(
 /* If it merely waits for its next dial, and the far side has asked for no pause, it dials now: its last bridge's address, or else the finder's last one. */
 bool link_session_dial_early(
     struct link_session *session, const struct link_session *finder, struct instant now);
+
+/* Whether one of the addresses is an HTTPS front end, which may lead to any of several bridges. */
+bool link_session_dials_front_end(const struct link_session *session);
+
+/* Whether a dial that a front end has led to `bridge` is repeated, to reach the session's own. */
+bool link_session_redials_past(const struct link_session *session, struct span bridge);
+
+/*
+ * Bring the next dial of an idle session forward to within `pause_ns`, unless the partner has asked
+ * for a pause. Returns whether the time of that dial has changed.
+ */
+bool link_session_dial_within(struct link_session *session, uint64_t pause_ns, struct instant now);
 
 /* START, or after link_session_stop(): dial, or wait for the far side. */
 void link_session_start(struct link_session *session, struct now now, struct actions *actions);

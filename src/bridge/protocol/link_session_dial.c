@@ -74,8 +74,7 @@ static bool
 yields_turn(const struct link_session *session, const struct link_session *finder)
 {
     return session->found_no_bridge && session->yielded_dial == finder->stats.dials &&
-           session->config.address_count == 1 &&
-           span_starts_with(session->config.addresses[0], SPAN("wss://"));
+           session->config.address_count == 1 && link_session_dials_front_end(session);
 }
 
 bool
@@ -93,5 +92,41 @@ link_session_dial_early(
     session->retry_at = link_session_is_reconnecting(finder)
                             ? instant_earlier(session->retry_at, finder->suspension.cut_at)
                             : now;
+    return true;
+}
+
+bool
+link_session_dials_front_end(const struct link_session *session)
+{
+    for (uint32_t i = 0; i < session->config.address_count; i++) {
+        if (span_starts_with(session->config.addresses[i], SPAN("wss://"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+link_session_redials_past(const struct link_session *session, struct span bridge)
+{
+    if (!link_session_dials_front_end(session)) {
+        return false;
+    }
+    if (link_session_is_greeted(session)) {
+        return !span_equal(bridge, session->far.bridge);
+    }
+    return link_session_is_suspended(session) && session->suspension.balanced_dials_left > 0 &&
+           !link_session_is_suspended_with(session, bridge);
+}
+
+bool
+link_session_dial_within(struct link_session *session, uint64_t pause_ns, struct instant now)
+{
+    if (!waits_for_any_bridge(session, now) || !instant_reached(session->asked_until, now) ||
+        instant_between(now, session->retry_at) <= pause_ns) {
+        return false;
+    }
+    /* With equal pauses, two dialers could each keep the same slot of a round robin. */
+    session->retry_at = instant_after(now, prng_below(&session->jitter, pause_ns + 1));
     return true;
 }

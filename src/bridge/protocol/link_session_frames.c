@@ -143,6 +143,7 @@ begin_session(
     stats->began_at = session->sender.began_at = turn->now.mono;
     session->sender.features = session->config.fragment_size > 0 ? frame->hello.features : 0;
     session->has_table = false;
+    stats->far_site = (struct link_site){ .bridge_count = 0 };
     enter_greeted(session, turn, &frame->hello);
     link_health_note_session(&stats->health);
     stats->sessions++;
@@ -603,6 +604,7 @@ receive_greeted_frame(
         break;
     case LINK_FRAME_PING:
         link_session_send_pong(session, turn, frame->ping.number);
+        session->stats.far_site = frame->ping.site;
         if (frame->ping.move) {
             link_session_hear_move(session, turn->now.mono);
         }

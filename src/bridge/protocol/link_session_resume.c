@@ -11,6 +11,10 @@
 #include "base/minmax.h"
 #include "bridge/protocol/link_scheduler.h"
 #include "bridge/protocol/link_session_parts.h"
+#include "core/session_id.h"
+
+/* With so many dials for each bridge, a random balancer misses one of them once in 3,000 cuts. */
+#define DIALS_PER_BALANCED_BRIDGE 8u
 
 bool
 link_session_is_suspended_with(const struct link_session *session, struct span bridge)
@@ -60,6 +64,14 @@ reconnect_by(const struct link_session *session, struct instant now)
     return has_worked ? instant_after(now, min_u64(within_ns, LINK_MOVE_WITHIN_NS)) : INSTANT_NEVER;
 }
 
+/* A partner that reports no sibling may still have one. */
+static uint32_t
+count_balanced_dials(const struct link_session *session)
+{
+    uint64_t bridges = max_u64(session->stats.far_site.bridge_count, 2);
+    return DIALS_PER_BALANCED_BRIDGE * (uint32_t)min_u64(bridges, LINK_SESSIONS_MAX);
+}
+
 bool
 link_session_suspend(struct link_session *session, const struct link_turn *turn)
 {
@@ -83,6 +95,7 @@ link_session_suspend(struct link_session *session, const struct link_turn *turn)
         .far_boot = session->far.boot,
         .far_synced = session->far_synced,
         .dials_left = session->config.address_count - (session->config.address_count > 0),
+        .balanced_dials_left = count_balanced_dials(session),
         .bridge_size = session->far.bridge.size,
     };
     /* A dial that is under way beside a silent connection has that address already. */

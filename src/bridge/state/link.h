@@ -6,7 +6,7 @@
  *
  *   link_sessions.c  making sessions; which one gets a connection    link_policy.c   another policy
  *   link_admin.c     what the operator wants                         table_limits.c  a partner that announces too much
- *   link_commands.c  verbs that wait for the next step
+ *   link_commands.c  verbs that wait for the next step               link_search.c   bridges behind a balancer
  *
  * The link's policy and exports are in the RIB. A link without a connected bridge has one session, which dials or waits, and holds
  * the reason why the link is down.
@@ -42,6 +42,8 @@ struct link {
     struct instant bandwidth_paid_until; /* link_session.shared_paid_until */
     struct table_limits table_limits;
     struct instant dials_stall_at;       /* link_sessions.c; INSTANT_NEVER: no timer */
+    uint32_t bridges_missing;            /* link_search.c */
+    struct instant searches_fast_until;  /* likewise */
     struct instant covers_sibling_until; /* siblings_is_covering() */
     struct link_topics topics;
     struct link_cache cache;

@@ -184,7 +184,11 @@ struct link_config {
     size_t link_count;
     /* Whether a session may keep its dial to this bridge: no other session has that bridge. NULL: it may. */
     bool (*may_hold)(void *owner, const char *session, const char *bridge);
-    void *may_hold_owner;
+    /* The least number of the partner's bridges; 0: this session seeks none. NULL: always 1. */
+    uint32_t (*count_sought)(void *owner, const char *session);
+    /* Whether a front end's health check passes. NULL: it does. */
+    bool (*can_serve)(void *owner);
+    void *engine; /* the owner of these three */
 };
 
 /* Whom to dial. The texts are copied. */

@@ -6,15 +6,13 @@
  * others are connected to. Two addresses may still lead to one bridge, or that bridge may have dialed us. The handshake shows
  * it, and the second connection ends before READY: after that the far side would let it replace the first.
  *
- * An address that has led to several bridges is a balancer. Any session may dial it while one of those bridges is not connected.
+ * An address that has led to several bridges is a balancer. A wss:// address may be one.
+ * Any session may dial such an address while the engine seeks a further bridge.
  */
 
 #include <string.h>
 
 #include "host/link/link_conn.h"
-
-/* A link's only wss:// address may be a balancer, so it is dialed this often before a session has it alone. */
-#define PROBE_DIALS 6u
 
 /* Addresses that are remembered. Beyond that, all are forgotten. */
 #define PLACES_MAX (8 * (size_t)LINK_LINKS_MAX)
@@ -24,7 +22,6 @@ struct place {
     uint64_t id;
     uint64_t bridges[8]; /* hashes of the latest names; 0: none */
     size_t bridge_count;
-    size_t dial_count;
     struct {
         uint64_t member; /* a hash of its session's name; 0: that session has dialed since */
         size_t address_asked;
@@ -90,7 +87,7 @@ note_bridge(const struct link_conn *conn)
     uint64_t bridge = hash_of(conn->identity.bridge);
     if (place == NULL) {
         const struct place first = {
-            .id = conn->setup.place, .bridges = { bridge }, .bridge_count = 1, .dial_count = 1
+            .id = conn->setup.place, .bridges = { bridge }, .bridge_count = 1
         };
         if (places->overflowed) {
             buf_reset(places);
@@ -98,7 +95,6 @@ note_bridge(const struct link_conn *conn)
         buf_add(places, span_from(&first, sizeof(first)));
         return;
     }
-    place->dial_count++;
     for (size_t i = 0; i < COUNT_OF(place->bridges); i++) {
         if (place->bridges[i] == bridge) {
             return;
@@ -119,12 +115,15 @@ is_held_by_other_session(const struct link_conn *conn, uint64_t bridge)
     return false;
 }
 
-/* Whether an address may lead to a bridge for this dial, although another session is connected there. */
+/* Whether an address may lead to a bridge for this dial, although `holder` is connected there. */
 static bool
-may_lead_elsewhere(const struct link_conn *conn, uint64_t id)
+may_lead_elsewhere(const struct link_conn *conn, const struct link_conn *holder, uint64_t id)
 {
+    const struct link_config *config = &conn->host->config;
+    uint32_t sought =
+        config->count_sought == NULL ? 1 : config->count_sought(config->engine, conn->setup.member);
     const struct place *place = find_place(conn->host, id);
-    if (place == NULL) {
+    if (place == NULL || sought == 0) {
         return false;
     }
     for (size_t i = 0; place->bridge_count > 1 && i < COUNT_OF(place->bridges); i++) {
@@ -134,8 +133,10 @@ may_lead_elsewhere(const struct link_conn *conn, uint64_t id)
     }
     const struct link_options *link =
         link_host_options(conn->host, span_from_text(conn->setup.link));
-    return conn->setup.path[0] != '\0' && link != NULL && link->address_count == 1 &&
-           place->dial_count < PROBE_DIALS;
+    /* If each bridge seems to have a path of its own, only the free paths are dialed. */
+    return conn->setup.path[0] != '\0' && link != NULL &&
+           (link->address_count == 1 || link->address_count < sought ||
+               holder->setup.alias_count > 0);
 }
 
 /* ---- Redials ---- */
@@ -175,8 +176,9 @@ static bool
 excludes(const struct link_conn *other, const struct link_conn *conn, uint64_t place)
 {
     /* A session that dials while it is connected moves, and must reach the same bridge. */
-    return is_same_member(conn, other) ? !is_at(other, place) && !other->setup.is_displaced
-                                       : is_at(other, place) && !may_lead_elsewhere(conn, place);
+    return is_same_member(conn, other)
+               ? !is_at(other, place) && !other->setup.is_displaced
+               : is_at(other, place) && !may_lead_elsewhere(conn, other, place);
 }
 
 bool
@@ -219,9 +221,16 @@ link_host_is_stranded(const struct link_host *host, struct span link)
 }
 
 static bool
-is_needed(const struct link_conn *conn)
+may_hold(const struct link_conn *conn)
 {
     const struct link_config *config = &conn->host->config;
+    return !conn->dialed || config->may_hold == NULL ||
+           config->may_hold(config->engine, conn->setup.member, conn->identity.bridge);
+}
+
+static bool
+is_needed(const struct link_conn *conn)
+{
     /* When dials cross, that of the federation that orders lower survives, as in the session. */
     bool ours_survives =
         strcmp(tls_context_settings(conn->tls)->federation, conn->identity.federation) < 0;
@@ -240,8 +249,7 @@ is_needed(const struct link_conn *conn)
             return false;
         }
     }
-    return !conn->dialed || config->may_hold == NULL ||
-           config->may_hold(config->may_hold_owner, conn->setup.member, conn->identity.bridge);
+    return true;
 }
 
 bool
@@ -256,7 +264,7 @@ link_claim_admit(struct link_conn *conn)
     if (link->takes_many && conn->dialed) {
         note_bridge(conn);
     }
-    if (!link->takes_many || is_needed(conn)) {
+    if ((!link->takes_many || is_needed(conn)) && may_hold(conn)) {
         note_kept_dial(conn, link);
         return true;
     }

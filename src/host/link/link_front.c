@@ -13,6 +13,8 @@ open_tunnel(struct link_conn *conn, struct ssl_st *outer, const struct link_tunn
         link_conn_drop(conn, "out of memory for a connection");
         return;
     }
+    const struct link_config *config = &conn->host->config;
+    conn->tunnel->is_unready = config->can_serve != NULL && !config->can_serve(config->engine);
     conn->stream.output = &conn->tunnel->unsent;
     conn->setup.state = LINK_SETUP_TUNNEL;
 }

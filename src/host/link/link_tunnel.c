@@ -241,7 +241,8 @@ read_request(struct link_tunnel *tunnel)
         buf_add_text(&tunnel->own_head, "\r\n");
     } else if ((head.method == HTTP_GET || head.method == HTTP_OPTIONS) &&
                !head.upgrade.is_wanted && head.upgrade.key.size == 0) {
-        http_reply_refuse(&tunnel->own_head, HTTP_REPLY_OK, "");
+        http_reply_refuse(
+            &tunnel->own_head, tunnel->is_unready ? HTTP_REPLY_UNAVAILABLE : HTTP_REPLY_OK, "");
         end(tunnel, LINK_TUNNEL_ENDED, "a health check");
     } else {
         http_reply_refuse(&tunnel->own_head, status, fault);

@@ -38,6 +38,7 @@ struct link_tunnel {
     enum link_tunnel_state state;
     bool is_client;
     bool was_open;
+    bool is_unready;      /* set by the owner: a health check gets status 503 */
     struct reason reason; /* why it has ended or failed */
     struct buf received;  /* the incoming stream; the owner drops what it has used */
     struct buf unsent; /* the outgoing stream; the owner appends, and calls link_tunnel_flush() */

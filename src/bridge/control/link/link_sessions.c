@@ -219,7 +219,7 @@ link_sessions_may_keep_dial(
             return false;
         }
     }
-    return true;
+    return !link_session_redials_past(&session->protocol, remote);
 }
 
 bool

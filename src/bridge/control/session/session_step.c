@@ -334,6 +334,21 @@ deliver(struct bridge *bridge, struct session *session, const struct link_delive
 
 /* ---- Steps ---- */
 
+/* A bridge without seeds may have siblings that it never meets, so alone it reports no count. */
+static struct link_site
+describe_site(const struct bridge *bridge)
+{
+    uint64_t count = 1;
+    BRIDGE_EACH_SIBLING(bridge, sibling)
+    {
+        count += sibling->liveness.state == SIBLING_ALIVE;
+    }
+    return (struct link_site){
+        .bridge_count = count > 1 || member_config_of(bridge->member)->seeds.count > 0 ? count : 0,
+        .is_unready = cluster_verdict(bridge->member) != CLUSTER_USABLE,
+    };
+}
+
 void
 session_step(struct bridge *bridge, struct session *session, const struct event *event)
 {
@@ -349,6 +364,7 @@ session_step(struct bridge *bridge, struct session *session, const struct event 
     }
     if (event->kind != EVENT_MESSAGE) {
         protocol->stale_routes = rib_import_count(bridge->rib, session->id);
+        protocol->site = describe_site(bridge);
     }
     link_session_step(protocol, event, bridge->now, &bridge->actions, &delivery);
     /* Also a connection that never greeted, of which no DOWN is delivered. */

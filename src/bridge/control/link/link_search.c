@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* link_search.c - see link_search.h. */
+#include "bridge/control/link/link_search.h"
+
+#include "base/minmax.h"
+
+/* Counts of the partner's bridges. */
+struct census {
+    uint32_t connected;
+    uint32_t serving;
+    uint32_t reported; /* the highest count that a serving bridge reports; 0: none does */
+};
+
+static struct census
+count_bridges(const struct link *link)
+{
+    struct census census = { .connected = 0 };
+    LINK_EACH_SESSION (link, session) {
+        const struct link_session *protocol = &session->protocol;
+        const struct link_site *site = &protocol->stats.far_site;
+        if (!link_session_is_greeted(protocol) && !link_session_is_reconnecting(protocol)) {
+            continue;
+        }
+        census.connected++;
+        if (!site->is_unready && !protocol->far_drains) {
+            census.serving++;
+            census.reported =
+                (uint32_t)max_u64(census.reported, min_u64(site->bridge_count, LINK_SESSIONS_MAX));
+        }
+    }
+    return census;
+}
+
+/* A link whose bridges cannot serve misses at least one. */
+static uint32_t
+count_missing(struct census census)
+{
+    uint32_t wanted = (uint32_t)max_u64(census.reported, 1);
+    return wanted > census.serving ? wanted - census.serving : 0;
+}
+
+uint32_t
+bridge_count_sought(const struct bridge *bridge, struct span name)
+{
+    uint32_t id;
+    if (!bridge_find_session(bridge, name, &id) || !bridge_has_session(bridge, id)) {
+        return 0;
+    }
+    const struct session *session = bridge_session(bridge, id);
+    const struct census census = count_bridges(session->link);
+    bool seeks_own_bridge =
+        session_is_established(session) || session_awaits_restart(session, bridge->now.mono);
+    bool has_all = census.reported > 0 && count_missing(census) == 0;
+    return has_all && !seeks_own_bridge ? 0 : (uint32_t)max_u64(census.reported, 1);
+}
+
+void
+link_search_poll(struct bridge *bridge, struct link *link)
+{
+    if (link->session_count == 1 || !link_session_dials_front_end(&link->sessions[0]->protocol)) {
+        return;
+    }
+    const struct instant now = bridge->now.mono;
+    const struct census census = count_bridges(link);
+    uint32_t missing = census.connected > 0 ? count_missing(census) : 0;
+    bool is_new = missing > link->bridges_missing;
+    link->bridges_missing = missing;
+    if (is_new) {
+        link->searches_fast_until = instant_after(now, LINK_UPGRADE_NS);
+    }
+    /* The balancer may not lead to the missing bridge at all, so the usual pauses return. */
+    bool is_urgent = census.serving == 0 || !instant_reached(link->searches_fast_until, now);
+    if (missing == 0 || !is_urgent) {
+        return;
+    }
+    LINK_EACH_SESSION (link, session) {
+        if (session_is_enabled(session) &&
+            link_session_dial_within(&session->protocol, is_new ? 0 : LINK_UPGRADE_PAUSE_NS, now)) {
+            work_scheduler_mark(bridge, session);
+        }
+    }
+}
