@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """The monitoring pages of the reference, on a bridge and a node: what its commands ask for, and what is told of real links."""
+import contextlib
 import json
 import os
 import urllib.error
 import urllib.request
 
+import mpreg
 from case import SharedTest
+from state_world import StateTest
 from world import PATIENCE_SECONDS, POLICIES, Federations, await_that, free_port
 
 # What each command of `mpreg monitor` asks, and the keys that it shows, from the outside in. {} is the own cluster.
@@ -206,3 +209,21 @@ class MonitoringTest(SharedTest):
                           self.get("/performance/bottlenecks")["bottlenecks"]["network_bottlenecks"]], [("connection_down", "eu")])
         self.revive(self.world.bridge_of_eu)
         await_that("eu is back", lambda: self.get("/health/clusters/eu")["cluster"]["active_connections"] == 1)
+
+
+class CallFiguresTest(StateTest):
+    def test_errors_of_a_function_count_on_the_bridge_and_on_the_callers_node(self):
+        self.start()
+        self.await_whole()
+        node = self.world.eu_node
+        for _ in range(10):
+            node.call("us.math.add", 1)
+            with contextlib.suppress(mpreg.CallError):
+                node.call("us.fail.now", "down")
+        summary = self.bridge.get_json("/performance")["performance_summary"]
+        self.assertEqual(summary["error_rate_percent"], 50)
+        self.assertEqual(self.bridge.get_json("/performance/clusters/eu")["performance"]["success_rate_percent"], 50)
+        slowest = max(row["latency"]["max_seconds"] for row in self.bridge.get_json("/v1/ledger")["functions"])
+        self.assertAlmostEqual(summary["p99_latency_ms"] / 1000, slowest, delta=slowest / 15)
+        self.assertEqual(node.get_json("/v1/status")["requests"]["failed"], 10)
+        self.assertGreater(node.get_json("/performance")["performance_summary"]["error_rate_percent"], 0)
