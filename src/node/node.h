@@ -10,6 +10,7 @@
 #ifndef NODE_NODE_H
 #define NODE_NODE_H
 
+#include "base/latency_bucket.h"
 #include "base/log.h"
 #include "core/io.h"
 #include "core/member/member.h"
@@ -119,10 +120,11 @@ struct node_stats {
     struct topics_stats topics;
     struct discovery_stats discovery;
     uint64_t requests;        /* of clients */
-    uint64_t requests_failed; /* answered with an error */
+    uint64_t requests_failed; /* answered with an error, or a remote command has failed */
     uint64_t requests_open;   /* now */
     /* Of those that called functions and have ended: how long they took. */
     uint64_t request_buckets[NODE_REQUEST_BUCKET_COUNT + 1];
+    uint64_t request_times[LATENCY_BUCKET_COUNT]; /* the same by latency_bucket() */
     uint64_t request_sum_ns;
     uint64_t calls_local;    /* functions executed here */
     uint64_t calls_remote;   /* sent to other nodes */

@@ -6,12 +6,10 @@
 #include "base/minmax.h"
 #include "core/json/json_put.h"
 
-#define BUCKET_COUNT 240u
-
 bool
 latency_widen(struct latency_histogram *to, struct mem *mem, uint32_t bucket)
 {
-    uint64_t first = min_u64(bucket & ~7u, to->size == 0 ? BUCKET_COUNT : to->first);
+    uint64_t first = min_u64(bucket & ~7u, to->size == 0 ? LATENCY_BUCKET_COUNT : to->first);
     uint64_t end = max_u64((bucket | 7u) + 1, (uint64_t)to->first + to->size);
     uint64_t *counts = mem_take(mem, (end - first) * sizeof(*counts));
     if (counts == NULL) {
@@ -82,7 +80,7 @@ latency_add_encoded(struct latency *latency, struct mem *mem, struct span encode
         to->max_us = (uint32_t)max_u64(to->max_us, read_number(&cursor));
         for (uint64_t count; (count = read_number(&cursor)) > 0;) {
             uint32_t bucket = cursor_u8(&cursor);
-            if (cursor.failed || bucket >= BUCKET_COUNT) {
+            if (cursor.failed || bucket >= LATENCY_BUCKET_COUNT) {
                 return;
             }
             latency_count(to, mem, bucket, count);
@@ -95,7 +93,7 @@ static int64_t
 time_of_rank_ns(const uint64_t *counts, uint64_t rank, uint64_t max_us)
 {
     uint32_t bucket = 0;
-    for (; bucket + 1 < BUCKET_COUNT && rank > counts[bucket]; bucket++) {
+    for (; bucket + 1 < LATENCY_BUCKET_COUNT && rank > counts[bucket]; bucket++) {
         rank -= counts[bucket];
     }
     uint64_t end_us = min_u64(latency_bucket_start_us(bucket + 1), max_us);
@@ -106,7 +104,7 @@ time_of_rank_ns(const uint64_t *counts, uint64_t rank, uint64_t max_us)
 
 /* The sum of one part of several histograms. */
 struct part_sum {
-    uint64_t counts[BUCKET_COUNT];
+    uint64_t counts[LATENCY_BUCKET_COUNT];
     uint64_t calls;
     uint64_t max_us;
 };

@@ -8,6 +8,7 @@
 #ifndef STATE_LATENCY_H
 #define STATE_LATENCY_H
 
+#include "base/latency_bucket.h"
 #include "core/json/json_write.h"
 
 enum latency_part {
@@ -28,25 +29,6 @@ struct latency_histogram {
 struct latency {
     struct latency_histogram of[LATENCY_PART_COUNT];
 };
-
-static inline uint32_t
-latency_bucket(uint32_t time_us)
-{
-    uint32_t shift = 28 - (uint32_t)__builtin_clz(time_us | 8);
-    return shift * 8 + (time_us >> shift);
-}
-
-static inline uint64_t
-latency_bucket_start_us(uint32_t bucket)
-{
-    return bucket < 8 ? bucket : (uint64_t)(8 + bucket % 8) << (bucket / 8 - 1);
-}
-
-static inline uint64_t
-latency_bucket_middle_us(uint32_t bucket)
-{
-    return (latency_bucket_start_us(bucket) + latency_bucket_start_us(bucket + 1)) / 2;
-}
 
 MUST_CHECK bool latency_widen(struct latency_histogram *to, struct mem *mem, uint32_t bucket);
 

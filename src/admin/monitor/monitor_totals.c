@@ -2,7 +2,6 @@
 /* monitor_totals.c - the columns of the totals, and statistics of their slots. */
 #include "admin/monitor/monitor_totals.h"
 
-#include <assert.h>
 #include <string.h>
 
 enum column {
@@ -16,11 +15,9 @@ enum column {
     COLUMN_MESSAGES,
     COLUMN_DELIVERIES,
     COLUMN_DROPPED,
-    COLUMN_BUCKETS,
-    COLUMN_COUNT = COLUMN_BUCKETS + MONITOR_BUCKET_COUNT + 1,
+    COLUMN_COUNT,
 };
 
-/* The buckets are left zeroed, which makes them counters too. */
 static const struct history_column column_list[COLUMN_COUNT] = {
     [COLUMN_HEALTH] = { NULL, HISTORY_LAST },
     [COLUMN_CONNECTED] = { NULL, HISTORY_LAST },
@@ -34,9 +31,6 @@ static const struct history_column column_list[COLUMN_COUNT] = {
     [COLUMN_DROPPED] = { NULL, HISTORY_GROWTH },
 };
 static const struct admin_columns columns = { column_list, COLUMN_COUNT };
-
-static const uint32_t bounds_us[] = MONITOR_BUCKETS;
-static_assert(COUNT_OF(bounds_us) == MONITOR_BUCKET_COUNT, "one bound a bucket");
 
 #define PPM             1000000u
 #define TREND_SLOTS_MIN 6u
@@ -67,10 +61,31 @@ keep_rising(struct monitor_totals *totals, const struct monitor_counts *calls)
     return rising;
 }
 
+static uint64_t
+last_slot(const struct monitor_totals *totals)
+{
+    const struct history *history = totals->history->totals.history;
+    return history == NULL ? 0 : history_slots(history, HISTORY_HOUR).last;
+}
+
+static void
+note_times(struct monitor_totals *totals, const uint64_t *before, const uint64_t *present)
+{
+    uint64_t slot = last_slot(totals);
+    struct monitor_times *times = &totals->times[slot % COUNT_OF(totals->times)];
+    if (times->slot != slot) {
+        *times = (struct monitor_times){ .slot = slot };
+    }
+    for (uint32_t i = 0; i < LATENCY_BUCKET_COUNT; i++) {
+        times->counts[i] += present[i] > before[i] ? (uint32_t)(present[i] - before[i]) : 0;
+    }
+}
+
 void
 monitor_totals_note(
     struct monitor_totals *totals, const struct monitor_note *note, struct instant now)
 {
+    const struct monitor_counts before = totals->last;
     const struct monitor_counts calls = keep_rising(totals, &note->calls);
     uint64_t values[COLUMN_COUNT] = {
         [COLUMN_HEALTH] = note->health_ppm,
@@ -78,16 +93,14 @@ monitor_totals_note(
         [COLUMN_ENDED] = calls.ended,
         [COLUMN_FAILED] = calls.failed,
         [COLUMN_SUM] = calls.sum_ns / US_NS,
+        [COLUMN_TIMED] = calls.timed,
         [COLUMN_CPU] = calls.cpu_us,
         [COLUMN_MESSAGES] = calls.messages,
         [COLUMN_DELIVERIES] = calls.deliveries,
         [COLUMN_DROPPED] = calls.deliveries_dropped,
     };
-    for (uint32_t i = 0; i <= MONITOR_BUCKET_COUNT; i++) {
-        values[COLUMN_BUCKETS + i] = calls.buckets[i];
-        values[COLUMN_TIMED] += calls.buckets[i];
-    }
     admin_history_note(totals->history, &totals->history->totals, &columns, SPAN_NONE, values, now);
+    note_times(totals, before.times, note->calls.times);
 }
 
 /* ---- Sums ---- */
@@ -120,15 +133,25 @@ value_of(const struct history_sums *sums, enum monitor_metric metric)
     return (struct monitor_number){ .known = false };
 }
 
-/* The time below which `percent` of the calls stayed. */
+/* The time below which `percent` of the recent calls stayed. */
 static struct monitor_number
-percentile(const struct history_sums *sums, uint32_t percent)
+percentile(const struct monitor_totals *totals, uint32_t percent)
 {
+    uint64_t counts[LATENCY_BUCKET_COUNT] = { 0 };
+    uint64_t calls = 0;
+    for (size_t at = 0; at < COUNT_OF(totals->times); at++) {
+        const struct monitor_times *times = &totals->times[at];
+        bool is_recent = last_slot(totals) - times->slot < COUNT_OF(totals->times);
+        for (uint32_t i = 0; is_recent && i < LATENCY_BUCKET_COUNT; i++) {
+            counts[i] += times->counts[i];
+            calls += times->counts[i];
+        }
+    }
     uint64_t below = 0;
-    for (uint32_t i = 0; i < MONITOR_BUCKET_COUNT && sums->columns[COLUMN_TIMED] > 0; i++) {
-        below += sums->columns[COLUMN_BUCKETS + i];
-        if (below * 100 >= sums->columns[COLUMN_TIMED] * percent) {
-            return monitor_ms(bounds_us[i] * US_NS);
+    for (uint32_t i = 0; i < LATENCY_BUCKET_COUNT && calls > 0; i++) {
+        below += counts[i];
+        if (below * 100 >= calls * percent) {
+            return monitor_ms(latency_bucket_middle_us(i) * US_NS);
         }
     }
     return (struct monitor_number){ .known = false };
@@ -137,10 +160,8 @@ percentile(const struct history_sums *sums, uint32_t percent)
 static struct history_sums
 sum_last(const struct monitor_totals *totals, uint64_t duration_ns)
 {
-    const struct history *history = totals->history->totals.history;
-    uint64_t last = history == NULL ? 0 : history_slots(history, HISTORY_HOUR).last;
-    return history_sum(history, HISTORY_HOUR,
-        history_slots_until(last, duration_ns / history_step_ns(HISTORY_HOUR)));
+    return history_sum(totals->history->totals.history, HISTORY_HOUR,
+        history_slots_until(last_slot(totals), duration_ns / history_step_ns(HISTORY_HOUR)));
 }
 
 struct monitor_summary
@@ -165,8 +186,8 @@ monitor_totals_summary(const struct monitor_totals *totals, uint64_t duration_ns
     for (uint32_t i = 0; i < MONITOR_METRIC_COUNT; i++) {
         summary.metrics[i] = value_of(&sums, (enum monitor_metric)i);
     }
-    summary.p95_ms = percentile(&sums, 95);
-    summary.p99_ms = percentile(&sums, 99);
+    summary.p95_ms = percentile(totals, 95);
+    summary.p99_ms = percentile(totals, 99);
     summary.ended = sums.columns[COLUMN_ENDED];
     return summary;
 }

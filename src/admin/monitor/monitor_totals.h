@@ -11,27 +11,21 @@
 #include "admin/monitor/monitor_number.h"
 #include "base/arena.h"
 #include "base/instant.h"
+#include "base/latency_bucket.h"
 
 /* What "lately" means. */
 #define MONITOR_LATELY_NS (UINT64_C(300) * SEC_NS)
-
-/* Upper bounds of the buckets in microseconds; one more bucket is open. */
-#define MONITOR_BUCKETS                                                                            \
-    {                                                                                              \
-        500, 1000, 2500, 5000, 10000, 25000, 50000, 100000, 250000, 500000, 1000000, 2500000,      \
-            5000000, 10000000                                                                      \
-    }
-#define MONITOR_BUCKET_COUNT 14u
 
 /* Calls that ended, and other counts, since the start of the program. Numbers of 64 bits only. */
 struct monitor_counts {
     uint64_t ended;
     uint64_t failed; /* of them */
-    uint64_t sum_ns; /* of those in the buckets */
-    uint64_t buckets[MONITOR_BUCKET_COUNT + 1];
-    uint64_t cpu_us;     /* of the event loop's thread */
-    uint64_t messages;   /* of topics: published here or received */
-    uint64_t deliveries; /* of those, to subscribers and nodes */
+    uint64_t timed;  /* of them, those in sum_ns */
+    uint64_t sum_ns;
+    uint64_t times[LATENCY_BUCKET_COUNT]; /* calls by latency_bucket(), for percentiles */
+    uint64_t cpu_us;                      /* of the event loop's thread */
+    uint64_t messages;                    /* of topics: published here or received */
+    uint64_t deliveries;                  /* of those, to subscribers and nodes */
     uint64_t deliveries_dropped;
 };
 
@@ -41,6 +35,12 @@ struct monitor_note {
     uint32_t connected_count;
 };
 
+/* The call times of one slot of the history, which has no capacity for so many columns. */
+struct monitor_times {
+    uint64_t slot;
+    uint32_t counts[LATENCY_BUCKET_COUNT];
+};
+
 /* Zeroed, except for `history`, is new. */
 struct monitor_totals {
     struct admin_history *history;
@@ -48,6 +48,7 @@ struct monitor_totals {
     struct monitor_counts last; /* as they were noted */
     struct monitor_counts
         added; /* to each, so that it never falls: a link that goes takes its counts along */
+    struct monitor_times times[MONITOR_LATELY_NS / HISTORY_STEP_NS]; /* a ring */
 };
 
 void monitor_totals_note(
@@ -65,7 +66,7 @@ enum monitor_metric {
 /* Numbers are unknown where there was nothing to measure. */
 struct monitor_summary {
     struct monitor_number metrics[MONITOR_METRIC_COUNT];
-    struct monitor_number p95_ms; /* upper bound of the bucket; unknown beyond the last one */
+    struct monitor_number p95_ms; /* always of MONITOR_LATELY_NS; off by at most a sixteenth */
     struct monitor_number p99_ms;
     struct monitor_number cpu_percent; /* of one core */
     uint64_t ended;

@@ -70,7 +70,7 @@ add_calls(struct admin_metrics *metrics, const struct node_stats *stats)
 {
     admin_metrics_one(metrics, "mpreg_requests_total", "Requests of clients.", stats->requests);
     admin_metrics_one(metrics, "mpreg_requests_failed_total",
-        "Requests of clients that were answered with an error.", stats->requests_failed);
+        "Requests of clients that failed, or in which a function failed.", stats->requests_failed);
     admin_metrics_histograms(
         metrics, "mpreg_request_seconds", "Duration of requests that called functions.");
     admin_metrics_histogram(metrics, ADMIN_NO_LABELS,

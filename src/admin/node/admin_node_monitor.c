@@ -19,13 +19,13 @@ fill(void *owner, struct arena *arena, struct monitor_view *view)
     const struct admin_node *admin = owner;
     const struct node_stats stats = node_stats(admin->node);
     uint64_t ended = stats.requests - stats.requests_open;
-    static_assert(MONITOR_BUCKET_COUNT == NODE_REQUEST_BUCKET_COUNT, "the same buckets");
     view->system = "rpc";
     view->caller_count = stats.member.connections_by_state[PEER_CLIENT];
     view->calls.ended = ended;
     view->calls.failed = stats.requests_failed < ended ? stats.requests_failed : ended;
     view->calls.sum_ns = stats.request_sum_ns;
-    memcpy(view->calls.buckets, stats.request_buckets, sizeof(view->calls.buckets));
+    view->calls.timed = admin_sum(stats.request_times, LATENCY_BUCKET_COUNT);
+    memcpy(view->calls.times, stats.request_times, sizeof(view->calls.times));
     view->has_topics = true;
     view->subscriptions = stats.topics.subscriptions_local;
     view->calls.messages = stats.topics.published + stats.topics.received;

@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "admin/store/admin_state.h"
+#include "admin/store/admin_state_parts.h"
 #include "admin/views/admin_bridge.h"
 #include "admin/views/earlier_figures.h"
 
@@ -16,16 +16,20 @@
 
 /* ---- Links ---- */
 
+/* Refusals, timeouts, and errors of the function. */
+static uint64_t
+count_failed(const struct bridge_call_stats *calls)
+{
+    return admin_bridge_refused(calls) + calls->by_result[CALL_RESULT_FAILED];
+}
+
 static void
 add_calls(struct monitor_counts *counts, const struct bridge_call_stats *calls)
 {
-    static_assert(MONITOR_BUCKET_COUNT == BRIDGE_CALL_BUCKET_COUNT, "the same buckets");
     counts->ended += admin_sum(calls->by_result, CALL_RESULT_COUNT);
-    counts->failed += admin_bridge_refused(calls);
+    counts->failed += count_failed(calls);
+    counts->timed += admin_sum(calls->buckets, COUNT_OF(calls->buckets));
     counts->sum_ns += calls->sum_ns;
-    for (uint32_t i = 0; i <= MONITOR_BUCKET_COUNT; i++) {
-        counts->buckets[i] += calls->buckets[i];
-    }
 }
 
 /* How long ago the far side was heard, by our own clock. */
@@ -59,8 +63,8 @@ describe_link(
         .heard_at = heard_at(link, now),
         .calls = admin_sum(link->counters.to_link.by_result, CALL_RESULT_COUNT) +
                  admin_sum(link->counters.from_link.by_result, CALL_RESULT_COUNT),
-        .calls_failed = admin_bridge_refused(&link->counters.to_link) +
-                        admin_bridge_refused(&link->counters.from_link),
+        .calls_failed =
+            count_failed(&link->counters.to_link) + count_failed(&link->counters.from_link),
     };
 }
 
@@ -131,6 +135,9 @@ fill(void *owner, struct arena *arena, struct monitor_view *view)
     view->cluster_id = admin->federation;
     view->system = "federation";
     add_links(admin, view);
+    if (admin->state != NULL) {
+        usage_read_times(&admin->state->usage, view->calls.times);
+    }
     return add_findings(admin, arena, view);
 }
 

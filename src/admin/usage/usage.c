@@ -468,6 +468,24 @@ usage_recent(const struct usage_row *row)
     return growth(row, &row->period_start[0]);
 }
 
+static void
+add_present_times(const struct usage *usage, uint64_t times[LATENCY_BUCKET_COUNT])
+{
+    LIST_EACH (const struct usage_row, row, &usage->all, in_all) {
+        const struct latency_histogram *present = &row->latency[1].of[LATENCY_TOTAL];
+        for (uint32_t i = 0; row->level == USAGE_LINK && i < present->size; i++) {
+            times[present->first + i] += present->counts[i];
+        }
+    }
+}
+
+void
+usage_read_times(const struct usage *usage, uint64_t times[LATENCY_BUCKET_COUNT])
+{
+    memcpy(times, usage->past_times, sizeof(usage->past_times));
+    add_present_times(usage, times);
+}
+
 static bool
 is_period_over(const struct usage *usage, struct instant now)
 {
@@ -494,6 +512,7 @@ usage_turn(struct usage *usage, struct now now)
     usage->period_start[1] = now.mono;
     usage->transit_calls_at[0] = usage->transit_calls_at[1];
     usage->transit_calls_at[1] = usage->transit.calls;
+    add_present_times(usage, usage->past_times);
     size_t size = usage->size;
     LIST_EACH (struct usage_row, row, &usage->all, in_all) {
         row->period_start[0] = row->period_start[1];

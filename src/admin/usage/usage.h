@@ -117,6 +117,7 @@ struct usage {
     size_t size;
     size_t link_sizes[RIB_LINKS_MAX + 1];
     struct mem latency_memory;
+    uint64_t past_times[LATENCY_BUCKET_COUNT]; /* of all calls before the present period */
     struct ledger ledger;
     uint32_t series_count;
     uint32_t link_series_counts[RIB_LINKS_MAX + 1];
@@ -159,6 +160,9 @@ bool usage_has_link(const struct usage *usage, const struct usage_row *row);
 bool usage_is_withdrawn(const struct usage *usage, struct usage_row *row);
 
 struct usage_sums usage_recent(const struct usage_row *row);
+
+/* The calls since the start that were answered or ran out of time, by latency_bucket(). */
+void usage_read_times(const struct usage *usage, uint64_t times[LATENCY_BUCKET_COUNT]);
 
 /* The session that the row's calls would take now: the last one while it is up, else the link's best one. */
 uint32_t usage_session(const struct usage *usage, const struct usage_row *row);

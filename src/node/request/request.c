@@ -45,6 +45,7 @@ answer(struct node *node, struct request *request)
     bool sent = items != NULL && reply_make_extras(node, request, &extras) &&
                 reply_results(node, request->conn, request->u, items, count, &extras);
     if (sent) {
+        node->stats.requests_failed += request->has_remote_error;
         request_end(node, request);
     } else {
         request_fail_with(node, request, SPAN("the results are larger than an answer may be"));
@@ -365,6 +366,7 @@ request_answered(
             request_repeat_command(node, command)) {
             break;
         }
+        request->has_remote_error = true;
         request_finish_command(node, command, error_value(node, command, body));
         advance(node, request);
         break;

@@ -93,7 +93,8 @@ struct request {
     bool include_execution_summary;
     bool level_begun;
     bool has_ended;
-    uint32_t level; /* that runs */
+    bool has_remote_error; /* MPREG passes the error of another node on as a command's result */
+    uint32_t level;        /* that runs */
     uint32_t level_count;
     uint32_t running_count; /* commands that run or are held */
     uint32_t count;

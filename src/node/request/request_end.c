@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* request_end.c - ends a request, and gives up what it still waits for. */
+#include "base/minmax.h"
 #include "node/request/request_parts.h"
 
 static void
@@ -22,6 +23,7 @@ count_time(struct node_stats *stats, uint64_t took_ns)
         bucket++;
     }
     stats->request_buckets[bucket]++;
+    stats->request_times[latency_bucket((uint32_t)min_u64(took_ns / US_NS, UINT32_MAX))]++;
     stats->request_sum_ns += took_ns;
 }
 

@@ -36,13 +36,14 @@ tear_down(void)
 
 TEST_FIXTURE(set_up, tear_down)
 
-/* So many calls, each in this bucket; then a slot later it is noted. */
+/* So many calls, each of this duration; then a slot later it is noted. */
 static void
-pass_with(uint64_t calls, uint64_t failed, uint32_t bucket, uint64_t each_ns)
+pass_with(uint64_t calls, uint64_t failed, uint64_t each_ns)
 {
     note.calls.ended += calls;
     note.calls.failed += failed;
-    note.calls.buckets[bucket] += calls;
+    note.calls.timed += calls;
+    note.calls.times[latency_bucket((uint32_t)(each_ns / US_NS))] += calls;
     note.calls.sum_ns += calls * each_ns;
     now.mono = instant_after(now.mono, HISTORY_STEP_NS);
     now.wall = wall_after(now.wall, HISTORY_STEP_NS);
@@ -56,10 +57,31 @@ expect(struct monitor_number number, double value)
     ck_assert_double_eq_tol((double)number.billionths / (double)MONITOR_BILLION, value, 1e-6);
 }
 
+static void
+expect_percentile(struct monitor_number number, double time_ms)
+{
+    ck_assert(number.known);
+    ck_assert_double_eq_tol((double)number.billionths / 1e9, time_ms, time_ms / 16 + 1e-6);
+}
+
+TEST(percentiles_are_within_a_sixteenth_and_forget_calls_after_five_minutes)
+{
+    for (uint64_t time_us = 600000000; time_us > 100; time_us = time_us * 5 / 7) {
+        pass_with(95, 0, time_us * US_NS);
+        pass_with(5, 0, 3 * time_us * US_NS);
+        for (uint32_t slot = 2; slot < 30; slot++) {
+            pass_with(0, 0, 0);
+        }
+        const struct monitor_summary lately = monitor_totals_summary(&past, MONITOR_LATELY_NS);
+        expect_percentile(lately.p95_ms, (double)time_us / 1000);
+        expect_percentile(lately.p99_ms, 3 * (double)time_us / 1000);
+    }
+}
+
 TEST(calls_of_the_last_minutes_have_a_rate_a_mean_and_percentiles)
 {
-    pass_with(94, 0, 1, 1 * MS_NS);
-    pass_with(6, 5, 7, 100 * MS_NS);
+    pass_with(94, 0, 1 * MS_NS);
+    pass_with(6, 5, 100 * MS_NS);
     const struct monitor_summary lately = monitor_totals_summary(&past, MONITOR_LATELY_NS);
     ck_assert_uint_eq(lately.ended, 100);
     expect(lately.metrics[MONITOR_RATE], 5);
@@ -67,13 +89,13 @@ TEST(calls_of_the_last_minutes_have_a_rate_a_mean_and_percentiles)
     expect(lately.metrics[MONITOR_LATENCY], 6.94);
     expect(lately.metrics[MONITOR_HEALTH_SCORE], 1);
     expect(lately.metrics[MONITOR_CONNECTED], 2);
-    expect(lately.p95_ms, 100);
-    expect(lately.p99_ms, 100);
+    expect_percentile(lately.p95_ms, 100);
+    expect_percentile(lately.p99_ms, 100);
 }
 
 TEST(without_calls_their_numbers_are_unknown)
 {
-    pass_with(0, 0, 0, 0);
+    pass_with(0, 0, 0);
     const struct monitor_summary lately = monitor_totals_summary(&past, MONITOR_LATELY_NS);
     expect(lately.metrics[MONITOR_RATE], 0);
     ck_assert(!lately.metrics[MONITOR_LATENCY].known);
@@ -86,9 +108,9 @@ TEST(without_calls_their_numbers_are_unknown)
 
 TEST(what_is_older_than_five_minutes_counts_for_the_hour_only)
 {
-    pass_with(10, 0, 0, MS_NS);
+    pass_with(10, 0, MS_NS);
     for (uint32_t i = 0; i < 31; i++) {
-        pass_with(1, 0, 0, MS_NS);
+        pass_with(1, 0, MS_NS);
     }
     ck_assert_uint_eq(monitor_totals_summary(&past, MONITOR_LATELY_NS).ended, 30);
     ck_assert_uint_eq(monitor_totals_summary(&past, 3600 * SEC_NS).ended, 41);
@@ -96,11 +118,11 @@ TEST(what_is_older_than_five_minutes_counts_for_the_hour_only)
 
 TEST(a_link_that_goes_with_its_counts_is_no_rush_of_calls)
 {
-    pass_with(1000, 10, 1, MS_NS);
+    pass_with(1000, 10, MS_NS);
     note.calls = (struct monitor_counts){ .ended = 400 };
-    pass_with(5, 0, 1, MS_NS);
+    pass_with(5, 0, MS_NS);
     ck_assert_uint_eq(monitor_totals_summary(&past, MONITOR_LATELY_NS).ended, 1000);
-    pass_with(5, 0, 1, MS_NS);
+    pass_with(5, 0, MS_NS);
     ck_assert_uint_eq(monitor_totals_summary(&past, MONITOR_LATELY_NS).ended, 1005);
 }
 
@@ -119,7 +141,7 @@ TEST_LOOP(a_trend_is_more_than_a_tenth, 0, COUNT_OF(trends))
 {
     ck_assert_int_eq(monitor_totals_trend(&past, MONITOR_RATE), MONITOR_TREND_UNKNOWN);
     for (uint32_t i = 0; i < 30; i++) {
-        pass_with(i < 15 ? trends[_i].first : trends[_i].last, 0, 0, MS_NS);
+        pass_with(i < 15 ? trends[_i].first : trends[_i].last, 0, MS_NS);
     }
     ck_assert_int_eq(monitor_totals_trend(&past, MONITOR_RATE), trends[_i].trend);
     ck_assert_int_eq(monitor_totals_trend(&past, MONITOR_LATENCY), MONITOR_STABLE);
@@ -131,7 +153,7 @@ TEST(a_series_has_a_point_for_each_step)
     struct monitor_series series;
     const struct monitor_range range = { .hours = 1, .step_minutes = 1 };
     for (uint32_t i = 0; i < 18; i++) {
-        pass_with(6, 0, 0, MS_NS);
+        pass_with(6, 0, MS_NS);
     }
     ck_assert(monitor_totals_series(&past, MONITOR_RATE, &range, now, &arena, &series));
     ck_assert_uint_ge(series.count, 3);
