@@ -5,13 +5,13 @@
 #ifndef ADMIN_COMMON_COUNTER_LOG_H
 #define ADMIN_COMMON_COUNTER_LOG_H
 
-#include <jansson.h>
-
+#include "admin/common/round_notes.h"
 #include "base/instant.h"
 
 struct counter_log {
-    json_t *last; /* {key: [count, time of its last change, count before its burst]} */
-    json_t *next; /* the same of the open round; NULL between rounds */
+    struct round_notes notes;
+    struct counter_log
+        *writable; /* itself during a round, which notes through const views; else NULL */
 };
 
 struct counter_growth {
@@ -24,7 +24,7 @@ void counter_log_end_round(struct counter_log *log);
 void counter_log_destroy(struct counter_log *log);
 
 /* During a round, this also notes the counter. */
-struct counter_growth counter_log_read(const struct counter_log *log, const char *key,
-    uint64_t count, uint64_t quiet_ns, struct instant now);
+struct counter_growth counter_log_read(const struct counter_log *log, const char *name,
+    struct span subject, uint64_t count, uint64_t quiet_ns, struct instant now);
 
 #endif

@@ -120,10 +120,8 @@ judge_table(const struct round *round, const struct bridge_link_stats *link)
 static bool
 have_refusals_ceased(const struct round *round, uint64_t total)
 {
-    struct reason key;
-    reason_set(&key, "refusals of %.*s", SPAN_ARGS(round->link));
-    const struct counter_growth growth = counter_log_read(
-        &round->admin->alerts.findings.counters, key.text, total, 0, round->now.mono);
+    const struct counter_growth growth = counter_log_read(&round->admin->alerts.findings.counters,
+        "refused calls", round->link, total, 0, round->now.mono);
     return growth.age_ns > baseline_silence_ns(0);
 }
 

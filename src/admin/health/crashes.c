@@ -61,20 +61,20 @@ check_sibling(struct admin_bridge *admin, const json_t *sibling)
     struct findings *findings = &admin->alerts.findings;
     const char *name = admin_get_text(sibling, "bridge");
     const char *reported = find_cause(sibling);
-    struct reason key;
     struct reason cause;
-    reason_set(&key, "crashes of %s", name);
     if (reported[0] != '\0') {
         /* The text after a semicolon is the remark on a silence, which findings_report() adds again. */
         reason_set(&cause, "%.*s", (int)strcspn(reported, ";"), reported);
     } else if (json_object_get(sibling, "findings") == NULL &&
-               findings_had_key(findings, key.text)) {
+               NOTED_LAST(
+                   findings, finding_notes, span_from_text(name), .number = FINDING_BRIDGE_CRASHING)
+                   ->is_marked) {
         reason_set(
             &cause, "%s has crashed or was killed repeatedly, and does not answer now", name);
     } else {
         return;
     }
-    findings_add_key(findings, key.text);
+    (void)findings_mark(findings, FINDING_BRIDGE_CRASHING, span_from_text(name));
     findings_report(admin,
         &(struct finding){ FINDING_BRIDGE_CRASHING, span_from_text(name), .cause = cause.text });
 }

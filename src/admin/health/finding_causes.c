@@ -18,67 +18,72 @@
 /* The delay of the default rule link-down. The finding does not know the alerts of rules. */
 #define LINK_DOWN_ALERT_S 60u
 
-struct scopes {
-    size_t count;
-    struct reason keys[4];
+enum scope {
+    SCOPE_ANY_LINK = 0,
+    SCOPE_LINK, /* without a link's name, of all links */
+    SCOPE_PARTNER,
+    SCOPE_SOME_FUNCTIONS,
+    SCOPE_FUNCTION, /* without a function's name, of those beyond the quota */
 };
 
-static struct reason
-key_of(const char *what, struct span name)
-{
-    struct reason key;
-    reason_set(&key, "%s %.*s", what, SPAN_ARGS(name));
-    return key;
-}
+/* The notes of this file are read with NOTED_LATELY, so the order of the checks does not matter. */
+struct outage {
+    bool exists;
+    bool has_alerted;
+    enum finding_kind kind;
+    struct span subject;
+};
 
-/* An outage is noted as [its key, its kind, whether it has alerted]. */
+struct scope_notes {
+    struct outage nearest; /* to the cause */
+};
+
+struct symptom_notes {
+    struct outage cause;
+};
+
+struct lost_source {
+    struct span link;
+};
+
+struct failing_function {
+    const char *finding_id;
+};
+
+#define NO_OUTAGE ((struct outage){ .exists = false })
+
 static enum finding_kind
-kind_of(const json_t *outage)
+kind_of(struct outage outage)
 {
-    return json_is_array(outage) ? (enum finding_kind)json_integer_value(json_array_get(outage, 1))
-                                 : FINDING_KIND_COUNT;
+    return outage.exists ? outage.kind : FINDING_KIND_COUNT;
 }
 
-/* Without memory the note is lost, and a symptom raises its own alert. */
+static struct outage
+first_of(struct outage a, struct outage b)
+{
+    return a.exists ? a : b;
+}
+
+static struct outage
+find_outage(const struct findings *findings, enum finding_kind kind, struct span subject)
+{
+    return *NOTED_LATELY(findings, outage, subject, .number = kind);
+}
+
+static struct outage
+find_in_scope(
+    const struct findings *findings, enum scope scope, struct span link, struct span function)
+{
+    return NOTED_LATELY(findings, scope_notes, link, .detail = function, .number = scope)->nearest;
+}
+
 static void
-write_note(struct findings *findings, const char *key, json_t *note)
+add_to_scope(struct findings *findings, enum scope scope, struct span link, struct span function,
+    struct outage outage)
 {
-    (void)json_object_set_nocheck(findings->notes, key, note);
-}
-
-/* The previous round counts too, so the order of the checks does not matter. */
-static json_t *
-read_note(const struct findings *findings, const char *key)
-{
-    json_t *note = json_object_get(findings->notes, key);
-    return note != NULL ? note : json_object_get(findings->notes_before, key);
-}
-
-static void
-add_scope(struct scopes *scopes, const char *what, struct span link, struct span function)
-{
-    CHECK(scopes->count < COUNT_OF(scopes->keys));
-    reason_set(&scopes->keys[scopes->count++], "new outage of %s %.*s %.*s", what, SPAN_ARGS(link),
-        SPAN_ARGS(function));
-}
-
-static struct scopes
-scopes_of_outage(const struct finding *outage, bool is_new)
-{
-    struct scopes scopes = { .count = 0 };
-    /* A lost function explains its own calls at any age. Without a name, it stands for those beyond the quota. */
-    if (outage->kind == FINDING_FUNCTION_LOST) {
-        add_scope(&scopes, "function", outage->link, outage->function.name);
-    }
-    if (is_new) {
-        add_scope(&scopes, "any link", SPAN(""), SPAN(""));
-        add_scope(&scopes,
-            outage->kind == FINDING_FUNCTION_LOST         ? "some functions"
-            : outage->kind == FINDING_PARTNER_UNREACHABLE ? "partner"
-                                                          : "link",
-            outage->link, SPAN(""));
-    }
-    return scopes;
+    struct scope_notes *notes =
+        NOTE(findings, scope_notes, link, .detail = function, .number = scope);
+    notes->nearest = outage.kind < kind_of(notes->nearest) ? outage : notes->nearest;
 }
 
 /* Whether any lost function of the link may explain it: it counts the calls of several, or their cluster has lost its publishers too. */
@@ -93,155 +98,127 @@ follows_any_function(const struct finding *symptom)
            (symptom->function.name.size == 0 || span_is(symptom->function.name, "(other)"));
 }
 
-static struct scopes
-scopes_of_symptom(const struct finding *symptom)
-{
-    struct scopes scopes = { .count = 0 };
-    /* A new process refuses calls before it knows their link. */
-    if (symptom->link.size == 0) {
-        add_scope(&scopes, "any link", SPAN(""), SPAN(""));
-        return scopes;
-    }
-    if (!symptom->has_evidence) {
-        add_scope(&scopes, "link", SPAN(""), SPAN(""));
-        add_scope(&scopes, "link", symptom->link, SPAN(""));
-    }
-    if (!symptom->has_evidence ||
-        (symptom->party == PARTY_PARTNER_CLUSTER && symptom->party_link.size == 0)) {
-        add_scope(&scopes, "partner", symptom->link, SPAN(""));
-    }
-    if (follows_any_function(symptom)) {
-        add_scope(&scopes, "some functions", symptom->link, SPAN(""));
-    } else if (symptom->kind == FINDING_CALLS_REFUSED || symptom->kind == FINDING_BREAKERS_OPEN) {
-        add_scope(&scopes, "function", symptom->link, SPAN(""));
-    }
-    return scopes;
-}
-
-/* The loss of the symptom's own function; or NULL. */
-static json_t *
-find_own_loss(const struct findings *findings, const struct finding *symptom)
-{
-    struct scopes own = { .count = 0 };
-    add_scope(&own, "function", symptom->link, symptom->function.name);
-    return symptom->function.name.size > 0 && symptom->kind > FINDING_FUNCTION_LOST
-               ? read_note(findings, own.keys[0].text)
-               : NULL;
-}
-
-static struct reason
-outage_key_of(enum finding_kind kind, struct span subject)
-{
-    struct reason key;
-    reason_set(&key, "outage %d %.*s", (int)kind, SPAN_ARGS(subject));
-    return key;
-}
-
 void
 findings_note_lost_source(struct findings *findings, struct span function, struct span link)
 {
-    (void)json_object_set_new_nocheck(
-        findings->notes, key_of("lost source of", function).text, admin_text(link));
+    NOTE(findings, lost_source, function)->link = round_notes_copy(&findings->notes, link);
 }
 
-/* For a function that this hub passes on: the outage, of any age, that has taken its import away. Else NULL. */
-static json_t *
+/* For a function that this hub passes on: the outage, of any age, that has taken its import away. */
+static struct outage
 find_source_outage(const struct findings *findings, const struct finding *symptom)
 {
-    const struct span link = span_from_text(json_string_value(
-        read_note(findings, key_of("lost source of", symptom->function.name).text)));
+    const struct span link = NOTED_LATELY(findings, lost_source, symptom->function.name)->link;
     if (link.size == 0 || span_equal(link, symptom->link) || symptom->origin.size == 0 ||
         !span_is(span_from_text(symptom->function.direction), "export")) {
-        return NULL;
+        return NO_OUTAGE;
     }
-    struct scopes own = { .count = 0 };
-    add_scope(&own, "function", link, symptom->function.name);
-    const struct reason keys[] = { outage_key_of(FINDING_LINK_DOWN, link),
-        outage_key_of(FINDING_PARTNER_UNREACHABLE, link), own.keys[0] };
-    json_t *outage = NULL;
-    for (size_t i = 0; i < COUNT_OF(keys) && outage == NULL; i++) {
-        outage = read_note(findings, keys[i].text);
-    }
-    return outage;
+    return first_of(find_outage(findings, FINDING_LINK_DOWN, link),
+        first_of(find_outage(findings, FINDING_PARTNER_UNREACHABLE, link),
+            find_in_scope(findings, SCOPE_FUNCTION, link, symptom->function.name)));
 }
 
 static void
 note_outage(
     struct findings *findings, const struct finding *finding, bool is_firing, bool may_be_new)
 {
-    const struct reason key = outage_key_of(finding->kind, finding->subject);
-    bool is_new = !findings_has_lasted(findings, finding, "new", OUTAGE_NEW_S) && may_be_new;
+    bool is_new = !findings_has_lasted(findings, finding, TIMER_OUTAGE, OUTAGE_NEW_S) && may_be_new;
     bool has_alerted = finding->kind == FINDING_LINK_DOWN
-                           ? findings_has_lasted(findings, finding, "alerted", LINK_DOWN_ALERT_S)
+                           ? findings_has_lasted(findings, finding, TIMER_OUTAGE, LINK_DOWN_ALERT_S)
                            : is_firing;
-    json_t *outage =
-        json_pack("[o,i,b]", json_string_nocheck(key.text), (int)finding->kind, has_alerted);
-    write_note(findings, key.text, outage);
-    const struct scopes scopes = scopes_of_outage(finding, is_new);
-    for (size_t i = 0; i < scopes.count; i++) {
-        if (finding->kind < kind_of(json_object_get(findings->notes, scopes.keys[i].text))) {
-            write_note(findings, scopes.keys[i].text, outage);
-        }
+    const struct outage outage = { true, has_alerted, finding->kind,
+        round_notes_copy(&findings->notes, finding->subject) };
+    *NOTE(findings, outage, finding->subject, .number = finding->kind) = outage;
+    /* A lost function explains its own calls at any age. */
+    if (finding->kind == FINDING_FUNCTION_LOST) {
+        add_to_scope(findings, SCOPE_FUNCTION, finding->link, finding->function.name, outage);
     }
-    json_decref(outage);
+    if (is_new) {
+        enum scope scope = finding->kind == FINDING_FUNCTION_LOST         ? SCOPE_SOME_FUNCTIONS
+                           : finding->kind == FINDING_PARTNER_UNREACHABLE ? SCOPE_PARTNER
+                                                                          : SCOPE_LINK;
+        add_to_scope(findings, SCOPE_ANY_LINK, SPAN_NONE, SPAN_NONE, outage);
+        add_to_scope(findings, scope, finding->link, SPAN_NONE, outage);
+    }
 }
 
-/* A new outage in one of the symptom's scopes, whose kind comes before `limit`; or NULL. */
-static json_t *
+/* A new outage in one of the symptom's scopes, whose kind comes before `limit`. */
+static struct outage
 find_new_outage(
     const struct findings *findings, const struct finding *symptom, enum finding_kind limit)
 {
-    const struct scopes scopes = scopes_of_symptom(symptom);
-    for (size_t i = 0; i < scopes.count; i++) {
-        json_t *outage = read_note(findings, scopes.keys[i].text);
-        if (kind_of(outage) < limit) {
+    const struct span link = symptom->link;
+    bool is_at_partner = symptom->party == PARTY_PARTNER_CLUSTER && symptom->party_link.size == 0;
+    bool is_refusal =
+        symptom->kind == FINDING_CALLS_REFUSED || symptom->kind == FINDING_BREAKERS_OPEN;
+    const struct {
+        struct span link;
+        enum scope scope;
+        bool applies;
+    } scopes[] = {
+        /* A new process refuses calls before it knows their link. They have only this scope. */
+        { SPAN_NONE, SCOPE_ANY_LINK, link.size == 0 },
+        { SPAN_NONE, SCOPE_LINK, !symptom->has_evidence },
+        { link, SCOPE_LINK, !symptom->has_evidence },
+        { link, SCOPE_PARTNER, !symptom->has_evidence || is_at_partner },
+        { link, SCOPE_SOME_FUNCTIONS, follows_any_function(symptom) },
+        { link, SCOPE_FUNCTION, is_refusal && !follows_any_function(symptom) },
+    };
+    for (size_t i = 0; i < (link.size == 0 ? 1 : COUNT_OF(scopes)); i++) {
+        struct outage outage = find_in_scope(findings, scopes[i].scope, scopes[i].link, SPAN_NONE);
+        if (scopes[i].applies && kind_of(outage) < limit) {
             return outage;
         }
     }
-    return NULL;
+    return NO_OUTAGE;
 }
 
 /*
  * A symptom stays with its outage, or passes to a new one that is nearer to the cause. It counts the last minutes, so it outlasts
- * the outage. After an outage that has raised no alert, the symptom raises its own. NULL: it is released.
+ * the outage. After an outage that has raised no alert, the symptom raises its own. NO_OUTAGE: it is released.
  */
-static json_t *
-follow_outage(struct findings *findings, const struct finding *symptom, json_t *before)
+static struct outage
+follow_outage(struct findings *findings, const struct finding *symptom, struct outage before)
 {
-    json_t *same = read_note(findings, json_string_value(json_array_get(before, 0)));
-    json_t *nearer =
-        find_new_outage(findings, symptom, same != NULL ? kind_of(same) : symptom->kind);
-    bool has_alerted = json_is_true(json_array_get(before, 2));
-    if (nearer != NULL && !has_alerted) {
+    const struct outage same = find_outage(findings, before.kind, before.subject);
+    const struct outage nearer =
+        find_new_outage(findings, symptom, same.exists ? same.kind : symptom->kind);
+    if (nearer.exists && !before.has_alerted) {
         return nearer;
     }
     /* Evidence has come over the link, and shows the present. So only a lasting outage at the partner can still explain it. */
-    if (symptom->has_evidence && (same == NULL || kind_of(same) < FINDING_PARTNER_UNREACHABLE) &&
+    if (symptom->has_evidence && (!same.exists || same.kind < FINDING_PARTNER_UNREACHABLE) &&
         !symptom->has_ended) {
-        return NULL;
+        return NO_OUTAGE;
     }
-    if (same != NULL) {
+    if (same.exists) {
         return same;
     }
-    bool is_aftermath = !findings_has_lasted(findings, symptom, "aftermath", FINDINGS_AFTERMATH_S);
-    return has_alerted && (is_aftermath || symptom->has_ended) ? before : NULL;
+    bool is_aftermath =
+        !findings_has_lasted(findings, symptom, TIMER_AFTERMATH, FINDINGS_AFTERMATH_S);
+    return before.has_alerted && (is_aftermath || symptom->has_ended) ? before : NO_OUTAGE;
 }
 
 static enum finding_kind
 explain_symptom(struct findings *findings, const struct finding *symptom, bool is_firing)
 {
-    struct reason key = key_of(finding_row(symptom->kind)->id, symptom->subject);
-    reason_add(&key, " %.*s", SPAN_ARGS(symptom->topic));
-    json_t *before = json_object_get(findings->notes_before, key.text);
-    bool is_young = !findings_has_lasted(findings, symptom, "open", FINDINGS_TOGETHER_S);
-    json_t *outage = json_is_array(before) ? follow_outage(findings, symptom, before) : NULL;
-    if (outage == NULL && is_young && !is_firing) {
-        outage = find_new_outage(findings, symptom, symptom->kind);
+    const struct note_key *key = NOTE_KEY(
+        symptom_notes, symptom->subject, .detail = symptom->topic, .number = symptom->kind);
+    const struct symptom_notes *before = round_notes_get(&findings->notes, true, key);
+    bool is_young = !findings_has_lasted(findings, symptom, TIMER_SYMPTOM, FINDINGS_TOGETHER_S);
+    struct outage outage =
+        before->cause.exists ? follow_outage(findings, symptom, before->cause) : NO_OUTAGE;
+    if (!outage.exists && !is_firing) {
+        outage = is_young ? find_new_outage(findings, symptom, symptom->kind) : NO_OUTAGE;
+        if (!outage.exists && symptom->function.name.size > 0 &&
+            symptom->kind > FINDING_FUNCTION_LOST) {
+            outage = find_in_scope(findings, SCOPE_FUNCTION, symptom->link, symptom->function.name);
+        }
+        outage = first_of(outage, find_source_outage(findings, symptom));
     }
-    outage = outage == NULL && !is_firing ? find_own_loss(findings, symptom) : outage;
-    outage = outage == NULL && !is_firing ? find_source_outage(findings, symptom) : outage;
-    if (outage != NULL) {
-        write_note(findings, key.text, outage);
+    if (outage.exists) {
+        outage.subject = round_notes_copy(&findings->notes, outage.subject);
+        ((struct symptom_notes *)round_notes_put(&findings->notes, key))->cause = outage;
     }
     return kind_of(outage);
 }
@@ -257,14 +234,14 @@ findings_explain(struct findings *findings, const struct finding *finding,
     bool is_intended = is_silenced || (firing != NULL && firing->acknowledged_at.ns != 0 &&
                                           row->impact == FINDING_TRAFFIC_FAILS);
     if (finding->kind == FINDING_FAILURES) {
-        findings_add_key(findings, key_of("rule on", finding->link).text);
+        NOTE(findings, link_notes, finding->link)->has_failures_rule = true;
     }
     /* Once a sibling has taken over, calls that still fail have another cause, which a mere warning must not hide. */
     bool is_covered = finding->kind == FINDING_LINK_DOWN && finding->is_mild &&
-                      findings_has_lasted(findings, finding, "covered", FINDINGS_AFTERMATH_S);
+                      findings_has_lasted(findings, finding, TIMER_COVERED, FINDINGS_AFTERMATH_S);
     /* An export that went with its import still explains the calls of its own link. */
     if (row->is_outage &&
-        (cause == FINDING_KIND_COUNT || find_source_outage(findings, finding) != NULL) &&
+        (cause == FINDING_KIND_COUNT || find_source_outage(findings, finding).exists) &&
         !is_intended && !is_covered) {
         note_outage(findings, finding, firing != NULL, true);
     }
@@ -274,19 +251,15 @@ findings_explain(struct findings *findings, const struct finding *finding,
 const char *
 findings_explain_breaker(struct findings *findings, const struct finding *finding)
 {
-    struct reason key;
-    if (finding->function.name.size == 0) {
-        return NULL;
-    }
-    reason_set(
-        &key, "failing %.*s %.*s", SPAN_ARGS(finding->link), SPAN_ARGS(finding->function.name));
+    const struct span name = finding->function.name;
     if ((finding->kind == FINDING_FUNCTION_FAILING || finding->kind == FINDING_CALLS_REFUSED) &&
-        !finding->has_ended) {
-        (void)json_object_set_new_nocheck(findings->notes, key.text, json_integer(finding->kind));
+        !finding->has_ended && name.size > 0) {
+        NOTE(findings, failing_function, name, .detail = finding->link)->finding_id =
+            finding_row(finding->kind)->id;
     }
-    const json_t *kind =
-        finding->kind == FINDING_BREAKERS_OPEN ? read_note(findings, key.text) : NULL;
-    return kind == NULL ? NULL : finding_row((enum finding_kind)json_integer_value(kind))->id;
+    return finding->kind == FINDING_BREAKERS_OPEN
+               ? NOTED_LATELY(findings, failing_function, name, .detail = finding->link)->finding_id
+               : NULL;
 }
 
 /* The subject in the id of an alert, "RULE:SUBJECT:NUMBER". That of a shared alert differs from the finding's. */
@@ -360,5 +333,5 @@ findings_has_rule_alert(const struct findings *findings, const struct finding *f
 {
     return finding->kind == FINDING_CALLS_REFUSED && finding->rule == NULL &&
            !finding->function.is_down &&
-           findings_has_key(findings, key_of("rule on", finding->link).text);
+           NOTED(findings, link_notes, finding->link)->has_failures_rule;
 }

@@ -6,41 +6,25 @@
 
 #include "admin/views/admin_bridge.h"
 
-json_int_t
-finding_group_get(const json_t *quota, const char *key)
-{
-    return json_integer_value(json_object_get(quota, key));
-}
-
-json_int_t
-finding_group_count(json_t *quota, const char *key)
-{
-    (void)json_object_set_new(quota, key, json_integer(finding_group_get(quota, key) + 1));
-    return finding_group_get(quota, key);
-}
-
 /* Failed and refused calls raise the same alert. */
-static int
+static enum finding_kind
 alert_kind_of(const struct finding *finding)
 {
-    return (int)(finding->kind == FINDING_CALLS_REFUSED ? FINDING_FUNCTION_FAILING : finding->kind);
+    return finding->kind == FINDING_CALLS_REFUSED ? FINDING_FUNCTION_FAILING : finding->kind;
 }
 
-static struct reason
-group_key_of(const struct finding *finding)
+static const struct group_notes *
+last_notes_of(const struct findings *findings, const struct finding *finding)
 {
-    struct reason key;
-    reason_set(&key, "%d %s %.*s", alert_kind_of(finding), finding->function.direction,
-        SPAN_ARGS(finding->link));
-    return key;
+    return NOTED_LAST(findings, group_notes, finding->link,
+        .detail = span_from_text(finding->function.direction), .number = alert_kind_of(finding));
 }
 
-struct reason
-finding_group_sharing_key(const struct finding *finding)
+void
+finding_group_share(struct findings *findings, const struct finding *finding)
 {
-    struct reason key;
-    reason_set(&key, "shares %d %.*s", alert_kind_of(finding), SPAN_ARGS(finding->subject));
-    return key;
+    NOTE(findings, finding_notes, finding->subject, .number = alert_kind_of(finding))
+        ->shares_alert = true;
 }
 
 static bool
@@ -54,7 +38,8 @@ bool
 finding_group_is_sharing(const struct findings *findings, const struct finding *finding)
 {
     return may_share(finding) &&
-           findings_had_key(findings, finding_group_sharing_key(finding).text);
+           NOTED_LAST(findings, finding_notes, finding->subject, .number = alert_kind_of(finding))
+               ->shares_alert;
 }
 
 void
@@ -72,14 +57,11 @@ finding_group_describe(
                                                  : "fail more often than usual");
 }
 
-json_t *
-finding_group_quota(struct findings *findings, const struct finding *finding)
+struct group_notes *
+finding_group_notes(struct findings *findings, const struct finding *finding)
 {
-    const struct reason key = group_key_of(finding);
-    if (json_object_get(findings->next.quotas, key.text) == NULL) {
-        (void)json_object_set_new_nocheck(findings->next.quotas, key.text, json_object());
-    }
-    return json_object_get(findings->next.quotas, key.text);
+    return NOTE(findings, group_notes, finding->link,
+        .detail = span_from_text(finding->function.direction), .number = alert_kind_of(finding));
 }
 
 bool
@@ -89,10 +71,9 @@ findings_find_group(
     if (!finding_group_is_sharing(findings, finding)) {
         return false;
     }
-    const json_t *quota = json_object_get(findings->shown.quotas, group_key_of(finding).text);
-    json_int_t function_count = finding_group_get(quota, "young") + finding_group_get(quota, "old");
-    finding_group_describe(finding, (uint32_t)function_count, group);
-    if (function_count > 1) {
+    const struct group_notes *last = last_notes_of(findings, finding);
+    finding_group_describe(finding, last->young + last->old, group);
+    if (last->young + last->old > 1) {
         reason_add(&group->cause, ", such as: %s", finding->cause);
     } else {
         reason_set(&group->cause, "%s", finding->cause);
@@ -106,15 +87,16 @@ findings_join_group(struct findings *findings, const struct finding *finding, bo
     if (!may_share(finding)) {
         return;
     }
-    bool is_young = !findings_has_lasted(findings, finding, "together", FINDINGS_TOGETHER_S);
+    bool is_young = !findings_has_lasted(findings, finding, TIMER_GROUP, FINDINGS_TOGETHER_S);
     bool shares = finding_group_is_sharing(findings, finding);
     if (!shares && !(is_young && may_join)) {
         return;
     }
-    const json_t *before = json_object_get(findings->shown.quotas, group_key_of(finding).text);
-    (void)finding_group_count(finding_group_quota(findings, finding), is_young ? "young" : "old");
-    if (shares ||
-        (finding_group_get(before, "young") > 1 && finding_group_get(before, "old") == 0)) {
-        findings_add_key(findings, finding_group_sharing_key(finding).text);
+    const struct group_notes *last = last_notes_of(findings, finding);
+    struct group_notes *group = finding_group_notes(findings, finding);
+    group->young += is_young;
+    group->old += !is_young;
+    if (shares || (last->young > 1 && last->old == 0)) {
+        finding_group_share(findings, finding);
     }
 }

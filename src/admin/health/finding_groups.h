@@ -10,15 +10,18 @@
 
 #include "admin/health/findings.h"
 
-/* The counters of the finding's group in this round. NULL: no memory. */
-json_t *finding_group_quota(struct findings *findings, const struct finding *finding);
-json_int_t finding_group_get(const json_t *quota, const char *key);
+/* The functions of a group in one round. */
+struct group_notes {
+    uint32_t young, old;  /* that share the alert or may join it, by FINDINGS_TOGETHER_S */
+    uint32_t open, quiet; /* that ask to be named, by whether they need attention */
+    bool has_unnamed;
+    struct finding unnamed; /* the first of the gravest beyond the quota */
+};
 
-/* Returns the new count. It is 0 without memory, so that a function is named rather than hidden. */
-json_int_t finding_group_count(json_t *quota, const char *key);
+struct group_notes *finding_group_notes(struct findings *findings, const struct finding *finding);
 
-/* A round has this key if the finding shares its group's alert in the next round. */
-struct reason finding_group_sharing_key(const struct finding *finding);
+/* The finding shares its group's alert in the next round. */
+void finding_group_share(struct findings *findings, const struct finding *finding);
 bool finding_group_is_sharing(const struct findings *findings, const struct finding *finding);
 
 void finding_group_describe(

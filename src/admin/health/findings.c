@@ -14,13 +14,9 @@ void
 findings_begin_round(struct findings *findings, struct now now)
 {
     json_memory_begin_task();
-    findings->next = (struct finding_results){ .list = json_array(),
-        .series = json_object(),
-        .messages = json_object(),
-        .quotas = json_object(),
-        .runs = json_object() };
-    findings->notes_before = findings->notes;
-    findings->notes = json_object();
+    findings->next = (struct finding_results){
+        .list = json_array(), .messages = json_object(), .runs = json_object()
+    };
     findings->now = now;
     counter_log_begin_round(&findings->counters);
 }
@@ -42,9 +38,7 @@ static void
 release_results(struct finding_results *results)
 {
     json_decref(results->list);
-    json_decref(results->series);
     json_decref(results->messages);
-    json_decref(results->quotas);
     json_decref(results->runs);
 }
 
@@ -53,9 +47,7 @@ findings_destroy(struct findings *findings)
 {
     release_results(&findings->shown);
     release_results(&findings->next);
-    json_decref(findings->notes);
-    json_decref(findings->notes_before);
-    json_decref(findings->known_partners);
+    round_notes_destroy(&findings->notes);
     counter_log_destroy(&findings->counters);
 }
 
@@ -118,7 +110,7 @@ severity_of(struct findings *findings, const struct finding *finding, const stru
     }
     /* The timer runs on while the harm pauses, as when a fault changes its form. */
     bool fails = row->impact != FINDING_WARNING && !finding->is_mild &&
-                 findings_has_lasted(findings, finding, "grave", row->fails_after_s) &&
+                 findings_has_lasted(findings, finding, TIMER_GRAVE, row->fails_after_s) &&
                  !finding->has_ended;
     return fails ? FINDING_SEVERITY_FAILED : FINDING_SEVERITY_WARNING;
 }
@@ -129,8 +121,9 @@ describe_fault(struct findings *findings, const struct finding *finding)
 {
     const struct finding_row *row = finding_row(finding->kind);
     const struct finding_function *function = &finding->function;
-    const struct instant since =
-        finding->since.ns != 0 ? finding->since : findings_first_seen(findings, finding, "found");
+    const struct instant since = finding->since.ns != 0
+                                     ? finding->since
+                                     : findings_first_seen(findings, finding, TIMER_FOUND);
     const struct wall since_at = { findings->now.wall.ns -
                                    (int64_t)instant_between(since, findings->now.mono) };
     return json_pack("{s:s,s:o,s:o,s:b,s:o,s:s?,s:o,s:o,s:b,s:o,s:o,s:o}", "party",
@@ -278,7 +271,7 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
             !is_apart && !is_silenced && !findings_is_group_acknowledged(admin, finding));
     }
     if (!findings_has_lasted(
-            findings, finding, "found", finding_row(finding->kind)->shown_after_s)) {
+            findings, finding, TIMER_FOUND, finding_row(finding->kind)->shown_after_s)) {
         return;
     }
     enum finding_severity severity = severity_of(findings, finding, deciding, is_silenced);
@@ -305,9 +298,9 @@ void
 findings_report_clock(
     struct admin_bridge *admin, struct finding about, const char *whose, int64_t offset_ns)
 {
-    static const char *const keys[2][2] = { { "clock of a member behind",
-                                                "clock of a member ahead" },
-        { "clock of a partner behind", "clock of a partner ahead" } };
+    struct clock_notes {
+        bool differs[2][2]; /* [of a partner, not a member][ahead] */
+    };
     struct findings *findings = &admin->alerts.findings;
     struct reason cause;
     if (offset_ns <= CLOCK_OFFSET_MAX_NS && offset_ns >= -CLOCK_OFFSET_MAX_NS) {
@@ -317,9 +310,9 @@ findings_report_clock(
     bool is_ahead = offset_ns > 0;
     reason_set(&cause, "the clock of %s is %.0f s %s", whose,
         (double)offset_ns / (is_ahead ? 1e9 : -1e9), is_ahead ? "ahead" : "behind");
-    findings_add_key(findings, keys[is_partner][is_ahead]);
+    NOTE(findings, clock_notes, SPAN_NONE)->differs[is_partner][is_ahead] = true;
     /* If a member and a partner both differ in the same direction, this host's clock is the wrong one. */
-    bool is_own = findings_had_key(findings, keys[!is_partner][is_ahead]);
+    bool is_own = NOTED_LAST(findings, clock_notes, SPAN_NONE)->differs[!is_partner][is_ahead];
     about.party = is_own || about.party_link.size > 0 ? PARTY_BRIDGE
                   : is_partner                        ? PARTY_PARTNER_BRIDGE
                                                       : PARTY_CLUSTER;
@@ -353,8 +346,7 @@ findings_end_round(struct admin_bridge *admin)
             append_rest(admin, kind, severity);
         }
     }
-    json_decref(findings->notes_before);
-    findings->notes_before = NULL;
+    round_notes_end_round(&findings->notes);
     counter_log_end_round(&findings->counters);
     findings->next.is_incomplete |= json_memory_has_failed();
     release_results(&findings->shown);

@@ -227,21 +227,64 @@ enum finding_severity finding_severity_of(const json_t *item);
 /* The result of one round. */
 struct finding_results {
     json_t *list;     /* the items of /v1/findings that are about this bridge */
-    json_t *series;   /* of mpreg_findings; findings_metrics.c */
     json_t *messages; /* {subject: {error type: message}} of the listed functions */
-    json_t *quotas;   /* finding_quota.c */
     json_t *runs;     /* for the siblings; admin/health/ledger_findings.c */
     uint32_t counts[FINDING_KIND_COUNT][FINDING_SEVERITY_COUNT];
     bool is_incomplete; /* the round has lacked memory */
 };
 
+/* The timers of a finding. Each runs for as long as every round reads it. */
+enum finding_timer {
+    TIMER_FOUND = 0,
+    TIMER_GRAVE,
+    TIMER_ENDED,
+    TIMER_GROUP,
+    TIMER_OUTAGE,
+    TIMER_SYMPTOM,
+    TIMER_AFTERMATH,
+    TIMER_COVERED,
+    TIMER_COUNT,
+};
+
+/* The notes (round_notes.h) that several files share. This one is by subject and kind. */
+struct finding_notes {
+    struct instant timers[TIMER_COUNT]; /* .ns 0: it does not run */
+    bool is_marked;                     /* findings_mark() */
+    bool shares_alert;                  /* with its group, in the next round */
+    bool has_info_series;
+};
+
+/* By the link's name. The certificate of all links has the empty name. */
+struct link_notes {
+    bool has_certificate;
+    bool has_expired_certificate;
+    bool was_down_before_stop;
+    bool has_failures_rule; /* that alerts for its refused calls */
+    bool has_stopped_topic;
+    bool has_stopped_exports; /* of topics, by our rules */
+    bool has_other_way;       /* it has failed, and its flows take another link */
+    struct span lost_origin;  /* of such flows, once it is cut off there too */
+};
+
+/* By the member's URL. */
+struct member_notes {
+    bool has_failed;
+    enum finding_kind kind; /* of that failure */
+    bool is_missed;         /* an export or subscriber went with it, so its finding stays */
+    bool is_outlived; /* the cluster has worked on without it, so a later loss is another event */
+};
+
 struct findings {
     struct finding_results shown; /* of the last round that has ended */
     struct finding_results next;  /* of the open round */
-    json_t *notes;        /* start times and causes, by key; a round keeps those that it uses */
-    json_t *notes_before; /* the same of the previous round */
-    json_t *
-        known_partners; /* the federations and link names that are not new, each with the time when it was last configured */
+    struct round_notes notes;
+    bool knows_partners; /* false: no partner is new */
+    struct {
+        bool has_tried_to_join;
+        bool is_lost;
+        bool is_back; /* for a few seconds after a loss */
+        bool is_in_crash_loop;
+    } cluster;
     struct counter_log counters;
     struct now now; /* of the round's latest slice */
 };
@@ -294,24 +337,17 @@ void findings_end_round(struct admin_bridge *admin);
 json_t *findings_list(const struct findings *findings);
 void findings_destroy(struct findings *findings);
 
-/* finding_memory.c: since when each round has asked this for the finding. `phase` tells its timers apart. .ns 0: no memory. */
+/* finding_memory.c: since when each round has asked this for the finding. */
 struct instant findings_first_seen(
-    struct findings *findings, const struct finding *finding, const char *phase);
+    struct findings *findings, const struct finding *finding, enum finding_timer timer);
 /* The finding is shown and fails as if each round had found it from its `since` on. */
 void findings_backdate(struct findings *findings, const struct finding *finding);
 /* Whether findings_first_seen() is at least `seconds` ago. */
-bool findings_has_lasted(
-    struct findings *findings, const struct finding *finding, const char *phase, uint32_t seconds);
+bool findings_has_lasted(struct findings *findings, const struct finding *finding,
+    enum finding_timer timer, uint32_t seconds);
 
-/* A round remembers the keys that it adds, also through findings_keep_kind(). `had` asks the previous round, `has` this one. */
-void findings_add_key(struct findings *findings, const char *key);
-bool findings_had_key(const struct findings *findings, const char *key);
-bool findings_has_key(const struct findings *findings, const char *key);
-
-/* The kind that this key had in the previous round, if that is at most `last_kept`; else `kind`. So the alert of a
- * lasting fault does not resolve when its form changes. A round forgets the keys that it does not use. */
-enum finding_kind findings_keep_kind(struct findings *findings, const char *key,
-    enum finding_kind kind, enum finding_kind last_kept);
+/* Mark a subject, for a check that may meet it twice. false: this round has marked it already. */
+bool findings_mark(struct findings *findings, enum finding_kind kind, struct span subject);
 
 /* Whether calls that failed have stopped doing so: the last failure is some seconds old, and a success has followed. */
 bool findings_has_recovered(
@@ -341,11 +377,8 @@ bool findings_has_rule_alert(const struct findings *findings, const struct findi
 void findings_check_cluster(struct admin_bridge *admin);
 void findings_check_unshared(struct admin_bridge *admin);
 
-bool findings_has_failed_member(const struct findings *findings, struct span url);
 /* The next round reports this member as silent, unless it is connected. */
 void findings_recall_member(struct findings *findings, struct span url);
-/* A member's finding stays in the next round, since an export was lost with that member. */
-void findings_keep_member(struct findings *findings, struct span url);
 
 /* findings_entry.c */
 void findings_check_entry(struct admin_bridge *admin);

@@ -7,20 +7,11 @@
 /* From here on, a certificate's end is worth a page. */
 #define EXPIRING_NS (UINT64_C(7) * 86400 * SEC_NS)
 
-/* An empty `link` stands for the certificate of all links. */
-static struct reason
-key_of(const char *which, struct span link)
-{
-    struct reason key;
-    reason_set(&key, "%s certificate of %.*s", which, SPAN_ARGS(link));
-    return key;
-}
-
 bool
 findings_has_expired_certificate(const struct findings *findings, struct span link)
 {
-    bool has_own = findings_had_key(findings, key_of("own", link).text);
-    return findings_had_key(findings, key_of("expired", has_own ? link : SPAN("")).text);
+    bool has_own = NOTED_LAST(findings, link_notes, link)->has_certificate;
+    return NOTED_LAST(findings, link_notes, has_own ? link : SPAN_NONE)->has_expired_certificate;
 }
 
 /*
@@ -35,11 +26,10 @@ check_renewal(void *owner, const struct tls_expiry *item)
     if (item->of_peer || item->kind != TLS_ITEM_CERTIFICATE || item->end.ns <= item->start.ns) {
         return;
     }
-    findings_add_key(&admin->alerts.findings, key_of("own", span_from_text(item->link)).text);
-    if (item->end.ns < admin->alerts.findings.now.wall.ns) {
-        findings_add_key(
-            &admin->alerts.findings, key_of("expired", span_from_text(item->link)).text);
-    }
+    struct link_notes *notes =
+        NOTE(&admin->alerts.findings, link_notes, span_from_text(item->link));
+    notes->has_certificate = true;
+    notes->has_expired_certificate |= item->end.ns < admin->alerts.findings.now.wall.ns;
     uint64_t lifetime_ns = (uint64_t)item->end.ns - (uint64_t)item->start.ns;
     if (lifetime_ns < TLS_WARNING_NS ||
         admin->alerts.findings.now.wall.ns < item->end.ns - (int64_t)(lifetime_ns / 4)) {

@@ -6,8 +6,6 @@
 #include "base/shell_quote.h"
 #include "host/link/link_remedy.h"
 
-#define MEMBER_KEY "member "
-
 /* The exports of a member are found lost within this time after its connection has timed out. */
 #define EXPORTS_LOST_S 10u
 
@@ -94,78 +92,30 @@ siblings_have_imports(const struct admin_bridge *admin)
     return has_all;
 }
 
-static struct reason
-member_key_of(struct span url)
+/* A silent connection times out after 40 s, and then the same fault has another form. So a member's finding keeps its kind. */
+static struct member_notes *
+note_failure(struct findings *findings, struct span url, enum finding_kind kind)
 {
-    struct reason key;
-    reason_set(&key, MEMBER_KEY "%.*s", SPAN_ARGS(url));
-    return key;
+    const struct member_notes *last = NOTED_LAST(findings, member_notes, url);
+    struct member_notes *notes = NOTE(findings, member_notes, url);
+    notes->has_failed = true;
+    notes->kind = last->has_failed && last->kind <= FINDING_OFFERS_NOT_LISTED ? last->kind : kind;
+    return notes;
 }
 
-/* A silent connection times out after 40 s, and then the same fault has another form. So a member's finding keeps its kind. */
 static void
 report_member(struct admin_bridge *admin, struct finding finding)
 {
-    const struct reason key = member_key_of(finding.subject);
     finding.remedy = finding.remedy != NULL ? finding.remedy : finding_row(finding.kind)->remedy;
     finding.is_uncovered = !siblings_have_imports(admin);
-    finding.kind = findings_keep_kind(
-        &admin->alerts.findings, key.text, finding.kind, FINDING_OFFERS_NOT_LISTED);
+    finding.kind = note_failure(&admin->alerts.findings, finding.subject, finding.kind)->kind;
     findings_report(admin, &finding);
-}
-
-static struct reason
-kept_key_of(struct span url)
-{
-    struct reason key;
-    reason_set(&key, "exports lost with %.*s", SPAN_ARGS(url));
-    return key;
-}
-
-void
-findings_keep_member(struct findings *findings, struct span url)
-{
-    findings_add_key(findings, kept_key_of(url).text);
-}
-
-bool
-findings_has_failed_member(const struct findings *findings, struct span url)
-{
-    return findings_has_key(findings, member_key_of(url).text);
 }
 
 void
 findings_recall_member(struct findings *findings, struct span url)
 {
-    (void)findings_keep_kind(
-        findings, member_key_of(url).text, FINDING_MEMBER_SILENT, FINDING_OFFERS_NOT_LISTED);
-    findings_keep_member(findings, url);
-}
-
-static bool
-may_have_lost_exports(struct findings *findings, struct span url)
-{
-    return !findings_has_lasted(findings,
-               &(struct finding){ FINDING_MEMBER_SILENT, .subject = url }, "gone",
-               EXPORTS_LOST_S) ||
-           findings_had_key(findings, kept_key_of(url).text);
-}
-
-/* Whether the cluster has worked on without this member. A later loss of the cluster is then another event. */
-static bool
-is_outlived(struct findings *findings, struct span url, bool has_cluster)
-{
-    struct reason key;
-    reason_set(&key, "cluster has outlived %.*s", SPAN_ARGS(url));
-    bool has_worked =
-        findings_had_key(findings, key.text) ||
-        (has_cluster && findings_has_lasted(findings,
-                            &(struct finding){ FINDING_MEMBER_SILENT, .subject = url }, "outlived",
-                            EXPORTS_LOST_S));
-    if (has_worked) {
-        findings_add_key(findings, key.text);
-    }
-    return has_worked;
+    note_failure(findings, url, FINDING_MEMBER_SILENT)->is_missed = true;
 }
 
 /* No sibling covers this fault, since the topics wait for all their subscribers. */
@@ -173,7 +123,7 @@ static void
 report_awaited_member(struct admin_bridge *admin)
 {
     const struct span url = bridge_awaited_member(admin->bridge);
-    if (url.size > 0 && !findings_has_failed_member(&admin->alerts.findings, url)) {
+    if (url.size > 0 && !NOTED(&admin->alerts.findings, member_notes, url)->has_failed) {
         struct reason cause;
         reason_set(&cause,
             "Member %.*s has stopped answering. The kept topics of its subscribers wait for up to "
@@ -192,25 +142,26 @@ report_lost_members(
     struct admin_bridge *admin, bool lacks_members, bool has_cluster, bool is_covered)
 {
     struct findings *findings = &admin->alerts.findings;
-    const char *key = NULL;
-    const json_t *note = NULL;
     bool explains = false;
-    json_object_foreach(findings->notes_before, key, note)
-    {
-        if (!span_starts_with(span_from_text(key), SPAN(MEMBER_KEY))) {
-            continue;
-        }
-        const struct span url = span_after(span_from_text(key), SPAN(MEMBER_KEY).size);
+    NOTES_EACH (member_notes, last, &findings->notes.last) {
+        const struct span url = round_notes_key(last)->name;
         struct reason cause;
-        if (!findings_has_key(findings, key) &&
+        const struct finding finding = { FINDING_MEMBER_SILENT, url, .cause = cause.text,
+            .is_mild = is_covered };
+        if (last->has_failed && !NOTED(findings, member_notes, url)->has_failed &&
             !member_connected(bridge_member(admin->bridge), url) &&
-            (lacks_members || may_have_lost_exports(findings, url))) {
+            (lacks_members ||
+                !findings_has_lasted(findings, &finding, TIMER_ENDED, EXPORTS_LOST_S) ||
+                last->is_missed)) {
             reason_set(&cause,
                 "Member %.*s has stopped answering, and has no connection with the bridge",
                 SPAN_ARGS(url));
-            report_member(admin, (struct finding){ FINDING_MEMBER_SILENT, url, .cause = cause.text,
-                                     .is_mild = is_covered });
-            explains = !is_outlived(findings, url, has_cluster) || explains;
+            report_member(admin, finding);
+            bool is_outlived =
+                last->is_outlived || (has_cluster && findings_has_lasted(findings, &finding,
+                                                         TIMER_COVERED, EXPORTS_LOST_S));
+            NOTE(findings, member_notes, url)->is_outlived = is_outlived;
+            explains |= !is_outlived;
         }
     }
     report_awaited_member(admin);
@@ -415,18 +366,14 @@ check_cluster_lost(struct admin_bridge *admin, bool is_lost, bool is_covered)
         .is_mild = is_covered,
         .is_uncovered = !siblings_have_imports(admin),
         .has_ended = !is_lost };
-    bool was_back = findings_had_key(findings, "cluster is back");
-    bool is_back = !is_lost && (was_back || findings_had_key(findings, "cluster is lost")) &&
-                   !findings_has_lasted(findings, &finding, "back", CRASH_LOOP_S);
-    bool is_loop = findings_had_key(findings, "cluster is lost again") ? is_lost || is_back
-                                                                       : is_lost && was_back;
-    if (is_lost || is_back) {
-        findings_add_key(findings, is_lost ? "cluster is lost" : "cluster is back");
-    }
-    if (is_loop) {
-        findings_add_key(findings, "cluster is lost again");
-    }
-    if (is_lost || is_loop) {
+    bool was_back = findings->cluster.is_back;
+    findings->cluster.is_back = !is_lost && (was_back || findings->cluster.is_lost) &&
+                                !findings_has_lasted(findings, &finding, TIMER_ENDED, CRASH_LOOP_S);
+    findings->cluster.is_lost = is_lost;
+    findings->cluster.is_in_crash_loop = findings->cluster.is_in_crash_loop
+                                             ? is_lost || findings->cluster.is_back
+                                             : is_lost && was_back;
+    if (is_lost || findings->cluster.is_in_crash_loop) {
         findings_report(admin, &finding);
     }
 }
@@ -439,13 +386,11 @@ is_joining(struct admin_bridge *admin)
     const struct member *member = bridge_member(admin->bridge);
     struct member_seed seed;
     size_t cursor = 0;
-    if (findings_had_key(findings, "has tried to join") || member_has_provider(member) ||
-        member_next_missing_seed(member, &cursor, &seed)) {
-        findings_add_key(findings, "has tried to join");
-        return false;
-    }
-    return instant_between(admin->admin.started.mono, findings->now.mono) <
-           FINDINGS_PRESENT_S * SEC_NS;
+    findings->cluster.has_tried_to_join |=
+        member_has_provider(member) || member_next_missing_seed(member, &cursor, &seed);
+    return !findings->cluster.has_tried_to_join &&
+           instant_between(admin->admin.started.mono, findings->now.mono) <
+               FINDINGS_PRESENT_S * SEC_NS;
 }
 
 void
@@ -480,9 +425,10 @@ findings_check_cluster(struct admin_bridge *admin)
     for (size_t i = 0; i < json_array_size(admin->siblings.differences); i++) {
         const json_t *difference = json_array_get(admin->siblings.differences, i);
         const struct span partner = admin_get_span(difference, "partner");
+        const struct span remark =
+            NOTED_LAST(&admin->alerts.findings, still_shared, partner)->remark;
         struct reason cause;
-        reason_set(&cause, "%s%s", admin_get_text(difference, "message"),
-            flow_describe_still_shared(&admin->alerts.findings, partner));
+        reason_set(&cause, "%s%.*s", admin_get_text(difference, "message"), SPAN_ARGS(remark));
         findings_report(
             admin, &(struct finding){ FINDING_SIBLINGS_DIFFER, partner, .cause = cause.text });
     }

@@ -18,8 +18,9 @@ static void
 check_counter(struct admin_bridge *admin, const struct counter *counter)
 {
     const struct findings *findings = &admin->alerts.findings;
-    const struct counter_growth growth = counter_log_read(&findings->counters,
-        finding_row(counter->kind)->id, counter->count, counter->lasts_ns, findings->now.mono);
+    const struct counter_growth growth =
+        counter_log_read(&findings->counters, finding_row(counter->kind)->id, SPAN_NONE,
+            counter->count, counter->lasts_ns, findings->now.mono);
     struct reason cause;
     if (growth.age_ns < counter->lasts_ns) {
         reason_set(&cause, "%s: %" PRIu64 ", the last %" PRIu64 " s ago", counter->what,

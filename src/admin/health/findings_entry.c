@@ -177,13 +177,11 @@ check_merged(struct admin_bridge *admin)
     SIBLINGS_EACH (i, &admin->siblings) {
         const json_t *entry = admin->siblings.slots[i].entry;
         const struct span partner = admin_get_span(entry, "partner");
-        struct reason key;
         struct reason cause;
-        reason_set(&key, "merged with %.*s", SPAN_ARGS(partner));
-        if (partner.size == 0 || findings_has_key(&admin->alerts.findings, key.text)) {
+        if (partner.size == 0 ||
+            !findings_mark(&admin->alerts.findings, FINDING_CLUSTERS_MERGED, partner)) {
             continue;
         }
-        findings_add_key(&admin->alerts.findings, key.text);
         reason_set(&cause,
             "A bridge of the partner %.*s (%s) is a member of our cluster, so policy is bypassed",
             SPAN_ARGS(partner), reason_escape(admin_get_span(entry, "url")).text);

@@ -57,13 +57,10 @@ report_closed(struct admin_bridge *admin, const struct bridge_link_stats *link)
 static bool
 is_ended_by_stop(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
-    struct reason key;
-    reason_set(&key, "down before a stop: %.*s", SPAN_ARGS(link->name));
-    bool is_of_stop =
-        bridge_is_stopping(admin->bridge) && !findings_had_key(&admin->alerts.findings, key.text);
-    if (!is_of_stop) {
-        findings_add_key(&admin->alerts.findings, key.text);
-    }
+    struct findings *findings = &admin->alerts.findings;
+    bool is_of_stop = bridge_is_stopping(admin->bridge) &&
+                      !NOTED_LAST(findings, link_notes, link->name)->was_down_before_stop;
+    NOTE(findings, link_notes, link->name)->was_down_before_stop = !is_of_stop;
     return is_of_stop;
 }
 
@@ -197,11 +194,8 @@ read_counter(const struct admin_bridge *admin, const struct bridge_link_stats *s
     const char *name, uint64_t count, uint64_t quiet_ns)
 {
     const struct findings *findings = &admin->alerts.findings;
-    struct reason key = { "" };
-    if (count > 0) {
-        reason_set(&key, "%s of %.*s", name, SPAN_ARGS(session->name));
-    }
-    return counter_log_read(&findings->counters, key.text, count, quiet_ns, findings->now.mono);
+    return counter_log_read(
+        &findings->counters, name, session->name, count, quiet_ns, findings->now.mono);
 }
 
 /* A closed session's counters are read too, so that its old events are not new when it reopens. */
@@ -243,10 +237,9 @@ report_breaker(
     reason_set(
         &subject, "%.*s:%.*s:%.*s", SPAN_ARGS(link), SPAN_ARGS(function), SPAN_ARGS(provider));
     /* A provider has a breaker for each group of callers. */
-    if (findings_has_key(&admin->alerts.findings, subject.text)) {
+    if (!findings_mark(&admin->alerts.findings, finding.kind, span_from_text(subject.text))) {
         return;
     }
-    findings_add_key(&admin->alerts.findings, subject.text);
     reason_set(&cause, "%.*s keeps failing %s %.*s; calls over link %.*s prefer any other provider",
         SPAN_ARGS(function), failing->is_in_cluster ? "on member" : "behind bridge",
         SPAN_ARGS(provider), SPAN_ARGS(link));
@@ -312,27 +305,17 @@ check_session(struct admin_bridge *admin, const struct bridge_link_stats *sessio
     }
 }
 
-static json_t *
-find_known(const json_t *known, struct span name)
-{
-    return json_object_getn(known, (const char *)name.data, name.size);
-}
+/* By the name of a federation or link that is not new. */
+struct known_partner {
+    struct instant until;
+};
 
 bool
 findings_is_new_partner(const struct findings *findings, const struct bridge_link_stats *link)
 {
-    const json_t *known = findings->known_partners;
-    return known != NULL && find_known(known, link->federation) == NULL &&
-           find_known(known, link->name) == NULL;
-}
-
-static void
-note_known(json_t *known, struct span name, struct instant now)
-{
-    if (json_integer_set(find_known(known, name), (json_int_t)now.ns) != 0) {
-        (void)json_object_setn_new(
-            known, (const char *)name.data, name.size, json_integer((json_int_t)now.ns));
-    }
+    return findings->knows_partners &&
+           NOTED_LATELY(findings, known_partner, link->federation)->until.ns == 0 &&
+           NOTED_LATELY(findings, known_partner, link->name)->until.ns == 0;
 }
 
 /* Without memory the set is dropped. Then no partner is new, and the next round starts it again. */
@@ -341,25 +324,21 @@ findings_update_known_partners(struct admin_bridge *admin)
 {
     struct findings *findings = &admin->alerts.findings;
     const struct instant now = findings->now.mono;
-    json_t *known = findings->known_partners == NULL ? json_object() : findings->known_partners;
+    const struct known_partner renewed = { instant_after(now, REMOVED_PARTNER_NS) };
+    NOTES_EACH (known_partner, known, &findings->notes.last) {
+        if (known->until.ns >= now.ns) {
+            *NOTE(findings, known_partner, round_notes_key(known)->name) = *known;
+        }
+    }
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
         if (!findings_is_new_partner(findings, &link) ||
             link_health_up_ns(link.availability, now) > 0) {
-            note_known(known, link.federation, now);
-            note_known(known, link.name, now);
+            *NOTE(findings, known_partner, link.federation) = renewed;
+            *NOTE(findings, known_partner, link.name) = renewed;
         }
     }
-    const char *name = NULL;
-    const json_t *seen_at = NULL;
-    void *next = NULL;
-    json_object_foreach_safe(known, next, name, seen_at)
-    {
-        if (now.ns - (uint64_t)json_integer_value(seen_at) > REMOVED_PARTNER_NS) {
-            (void)json_object_del(known, name);
-        }
-    }
-    findings->known_partners = json_memory_keep(known);
+    findings->knows_partners = !findings->notes.open.is_incomplete;
 }
 
 static void

@@ -3,6 +3,14 @@
 #include "admin/common/admin_json.h"
 #include "admin/health/findings.h"
 
+/* By subject, explained_by and kind. */
+struct series_notes {
+    struct span link;
+    struct span function;
+    const char *harm;
+    bool has_info; /* a sample of mpreg_finding_info */
+};
+
 /* The label "harm" of mpreg_finding_info. */
 static const char *
 harm_of(const struct finding *finding)
@@ -17,27 +25,20 @@ static void
 add_series(struct findings *findings, const struct finding *finding, struct span subject,
     const char *explained_by)
 {
-    const struct span function =
-        span_equal(subject, finding->subject) ? finding->function.name : SPAN_NONE;
-    const char *id = finding_row(finding->kind)->id;
-    struct reason key;
-    reason_set(
-        &key, "%s %s %.*s", id, explained_by == NULL ? "" : explained_by, SPAN_ARGS(subject));
-    if (json_object_get(findings->next.series, key.text) != NULL) {
+    struct series_notes *series = NOTE(findings, series_notes, subject,
+        .detail = span_from_text(explained_by), .number = finding->kind);
+    if (series->harm != NULL) {
         return;
     }
-    /* A hub may have a thousand lasting findings, and building their labels each second would stall its calls. */
-    json_t *before = json_object_get(findings->shown.series, key.text);
-    bool is_unchanged = before != NULL &&
-                        span_equal(admin_get_span(before, "link"), finding->link) &&
-                        span_is(admin_get_span(before, "harm"), harm_of(finding)) &&
-                        span_equal(admin_get_span(before, "function"), function);
-    (void)json_object_set_new_nocheck(findings->next.series, key.text,
-        is_unchanged
-            ? json_incref(before)
-            : json_pack("{s:s,s:o,s:o,s:s?,s:o,s:s}", "id", id, "link", admin_text(finding->link),
-                  "subject", admin_text(subject), "explained_by", explained_by, "function",
-                  admin_text(function), "harm", harm_of(finding)));
+    struct finding_notes *notes = NOTE(findings, finding_notes, subject, .number = finding->kind);
+    series->link = round_notes_copy(&findings->notes, finding->link);
+    series->function = round_notes_copy(&findings->notes,
+        span_equal(subject, finding->subject) ? finding->function.name : SPAN_NONE);
+    series->harm = harm_of(finding);
+    /* The rules join by id and subject, and fail if two samples share them. */
+    series->has_info =
+        (series->function.size > 0 || series->harm[0] != '\0') && !notes->has_info_series;
+    notes->has_info_series |= series->has_info;
 }
 
 void
@@ -63,63 +64,49 @@ is_present(const struct findings *findings, enum finding_kind kind)
 }
 
 static void
-add_sample(struct admin_metrics *metrics, struct span id, const json_t *series)
+add_sample(struct admin_metrics *metrics, const struct note_key *key, struct span link, bool value)
 {
     admin_metrics_sample(metrics,
-        ADMIN_LABELS({ "id", id }, { "link", admin_get_span(series, "link") },
-            { "subject", admin_get_span(series, "subject") },
-            { "explained_by", admin_get_span(series, "explained_by") }),
-        series != NULL);
+        ADMIN_LABELS({ "id", span_from_text(finding_row((enum finding_kind)key->number)->id) },
+            { "link", link }, { "subject", key->name }, { "explained_by", key->detail }),
+        value);
 }
 
 /* These labels have a metric of their own, since a new label would change the identity of each series of mpreg_findings. */
 static void
 add_details(struct admin_metrics *metrics, const struct findings *findings)
 {
-    const char *key = NULL;
-    const json_t *series = NULL;
-    json_t *written = json_object();
     admin_metrics_family(
         metrics, "mpreg_finding_info", "1 for each finding with a function or a known harm.");
-    json_object_foreach(findings->shown.series, key, series)
-    {
-        const struct span function = admin_get_span(series, "function");
-        const struct span harm = admin_get_span(series, "harm");
-        /* The rules join by id and subject, and fail if two samples share them. */
-        struct reason pair;
-        reason_set(&pair, "%s %s", admin_get_text(series, "id"), admin_get_text(series, "subject"));
-        if ((function.size > 0 || harm.size > 0) && json_object_get(written, pair.text) == NULL) {
-            (void)json_object_set_new_nocheck(written, pair.text, json_true());
+    NOTES_EACH (series_notes, series, &findings->notes.last) {
+        const struct note_key *key = round_notes_key(series);
+        const char *id = finding_row((enum finding_kind)key->number)->id;
+        if (series->has_info) {
             admin_metrics_sample(metrics,
-                ADMIN_LABELS({ "id", admin_get_span(series, "id") },
-
-                    { "subject", admin_get_span(series, "subject") },
-
-                    { "function", function }, { "harm", harm }),
+                ADMIN_LABELS({ "id", span_from_text(id) }, { "subject", key->name },
+                    { "function", series->function }, { "harm", span_from_text(series->harm) }),
                 1);
         }
     }
-    json_decref(written);
 }
 
 /* An absent kind has a sample of 0, so that a bridge without findings differs from a program that has no such metric. */
 void
 findings_add_metrics(struct admin_metrics *metrics, const struct findings *findings)
 {
-    const char *key = NULL;
-    const json_t *series = NULL;
     if (findings->shown.is_incomplete) {
         json_memory_fail();
     }
     admin_metrics_family(metrics, "mpreg_findings", "1 for each present finding of this bridge.");
     for (enum finding_kind kind = 0; kind < FINDING_KIND_COUNT; kind++) {
         if (!is_present(findings, kind)) {
-            add_sample(metrics, span_from_text(finding_row(kind)->id), NULL);
+            add_sample(metrics,
+                NOTE_KEY(series_notes, SPAN(""), .detail = SPAN(""), .number = kind), SPAN(""),
+                false);
         }
     }
-    json_object_foreach(findings->shown.series, key, series)
-    {
-        add_sample(metrics, admin_get_span(series, "id"), series);
+    NOTES_EACH (series_notes, series, &findings->notes.last) {
+        add_sample(metrics, round_notes_key(series), series->link, true);
     }
     add_details(metrics, findings);
 }

@@ -9,19 +9,26 @@
 /* A loss this recent is still going on. */
 #define ONGOING_NS (3 * SEC_NS)
 
+/* By link, and by a hash of the partner's interest. */
+struct interest_notes {
+    bool was_served;
+};
+
+/* By admin_topics_key() of a kind of loss. */
+struct loss_notes {
+    bool is_intended;
+};
+
 /* Whether the partner still wants what it wanted when our rules last passed some of it. Each round must ask. */
 static bool
 is_interest_unchanged(struct findings *findings, const struct admin_link *link, bool is_open)
 {
-    struct reason key = admin_topics_key(link, POLICY_EXPORT, "open for", SPAN(""));
-    reason_add(&key, "%" PRIu64,
-        text_list_fold(&(struct hash_key){ 0 }, 0,
-            &admin_session_topics(link, POLICY_EXPORT).heard->patterns));
-    bool is_unchanged = is_open || findings_had_key(findings, key.text);
-    if (is_unchanged) {
-        findings_add_key(findings, key.text);
-    }
-    return is_unchanged;
+    const struct span name = session_name_link(link->stats.name);
+    uint64_t hash = text_list_fold(
+        &(struct hash_key){ 0 }, 0, &admin_session_topics(link, POLICY_EXPORT).heard->patterns);
+    is_open = is_open || NOTED_LAST(findings, interest_notes, name, .number = hash)->was_served;
+    NOTE(findings, interest_notes, name, .number = hash)->was_served = is_open;
+    return is_open;
 }
 
 /* The link's latest exported topic that no silence covers, or else one that is silenced. */
@@ -62,15 +69,14 @@ check_obstacle(
     if (direction == POLICY_EXPORT && is_interest_unchanged(findings, link, name.size == 0) &&
         span_is(name, "no_common_topic")) {
         finding.topic = find_exported_topic(link);
-        /* The kind is not kept for a silenced topic, or the alert would fire once the topic has gone out of use. */
-        finding.kind =
-            finding.topic.size > 0 &&
-                    admin_silences_cover(admin, (struct silence_subject){ .topic = finding.topic })
-                ? FINDING_TOPICS_STOPPED
-                : findings_keep_kind(findings,
-                      admin_topics_key(link, direction, "obstacle", SPAN("")).text,
-                      finding.topic.size > 0 ? FINDING_TOPICS_STOPPED : FINDING_TOPICS_BLOCKED,
-                      FINDING_TOPICS_STOPPED);
+        if (finding.topic.size > 0 ||
+            NOTED_LAST(findings, link_notes, finding.link)->has_stopped_exports) {
+            finding.kind = FINDING_TOPICS_STOPPED;
+            /* The kind is not kept for a silenced topic, or the alert would fire once the topic has gone out of use. */
+            NOTE(findings, link_notes, finding.link)->has_stopped_exports =
+                finding.topic.size == 0 ||
+                !admin_silences_cover(admin, (struct silence_subject){ .topic = finding.topic });
+        }
     }
     if (finding.remedy[0] != '\0') {
         reason_set(&cause, "link %.*s: no topic is %sed: %s", SPAN_ARGS(link->stats.name),
@@ -86,7 +92,7 @@ check_partner(struct admin_bridge *admin, const struct admin_link *link)
 {
     struct reason cause;
     if (link->is_up && admin_topics_is_carrying(link) &&
-        !flow_topics_has_stopped(&admin->alerts.findings, link->stats.name) &&
+        !NOTED(&admin->alerts.findings, link_notes, link->stats.name)->has_stopped_topic &&
         admin_session_topics(link, POLICY_IMPORT).heard->export_fails) {
         reason_set(&cause,
             "link %.*s: the partner's bridge loses publications for us, or exports no topic that "
@@ -132,12 +138,12 @@ party_of_loss(const char *result, enum policy_direction direction)
     return PARTY_OF_ROW;
 }
 
-/* For how long each round has found the link in this phase. */
+/* For how long each round has found that a link or a kind of loss is back to normal. */
 static uint64_t
-duration_of(struct findings *findings, const struct admin_link *link, const char *phase)
+duration_of(struct findings *findings, const struct admin_link *link, struct span subject)
 {
-    const struct finding about = { .kind = FINDING_PUBLICATIONS_LOST, .subject = link->stats.name };
-    return instant_between(findings_first_seen(findings, &about, phase), link->now.mono);
+    const struct finding about = { .kind = FINDING_PUBLICATIONS_LOST, .subject = subject };
+    return instant_between(findings_first_seen(findings, &about, TIMER_ENDED), link->now.mono);
 }
 
 /*
@@ -145,7 +151,7 @@ duration_of(struct findings *findings, const struct admin_link *link, const char
  * afterwards either. They include the publications that were waiting at the end. Each round must ask.
  */
 static bool
-is_intended(struct admin_bridge *admin, const struct admin_link *link, const struct reason *key,
+is_intended(struct admin_bridge *admin, const struct admin_link *link, struct span key,
     bool is_link_down, uint64_t age_ns)
 {
     struct findings *findings = &admin->alerts.findings;
@@ -153,15 +159,13 @@ is_intended(struct admin_bridge *admin, const struct admin_link *link, const str
     bool is_closed = is_link_down && (view == BRIDGE_LINK_DISABLED || view == BRIDGE_LINK_DRAINED);
     if (is_closed ||
         admin_silences_cover(admin, (struct silence_subject){ .link = link->stats.name })) {
-        findings_add_key(findings, key->text);
+        NOTE(findings, loss_notes, key)->is_intended = true;
         return is_closed;
     }
     bool has_stayed =
-        findings_had_key(findings, key->text) &&
-        duration_of(findings, link, key->text) <= age_ns + PUBLICATION_WAIT_MAX_NS + ONGOING_NS;
-    if (has_stayed) {
-        findings_add_key(findings, key->text);
-    }
+        NOTED_LAST(findings, loss_notes, key)->is_intended &&
+        duration_of(findings, link, key) <= age_ns + PUBLICATION_WAIT_MAX_NS + ONGOING_NS;
+    NOTE(findings, loss_notes, key)->is_intended = has_stayed;
     return has_stayed;
 }
 
@@ -275,7 +279,7 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
     enum policy_direction direction, struct reason *summary)
 {
     json_t *losses = admin_topics_losses(link, direction);
-    uint64_t up_ns = link->is_up ? duration_of(&admin->alerts.findings, link, "up") : 0;
+    uint64_t up_ns = link->is_up ? duration_of(&admin->alerts.findings, link, link->stats.name) : 0;
     bool is_recent = false;
     for (size_t i = 0; i < json_array_size(losses); i++) {
         const json_t *loss = json_array_get(losses, i);
@@ -285,7 +289,8 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
         struct reason message;
         const struct reason key = admin_topics_key(link, direction, result, SPAN(""));
         uint64_t age_ns = admin_topics_age(link, key, (uint64_t)count);
-        if (is_intended(admin, link, &key, is_result(result, TOPIC_LINK_DOWN), age_ns)) {
+        if (is_intended(admin, link, span_from_text(key.text), is_result(result, TOPIC_LINK_DOWN),
+                age_ns)) {
             continue;
         }
         reason_add(summary, "%s %s on %s", summary->text[0] == '\0' ? ":" : ",", result,

@@ -47,15 +47,20 @@ describe(const json_t *item)
 static bool
 is_exported(struct findings *findings, const struct policy_file *file, const json_t *item)
 {
-    struct reason key;
-    reason_set(&key, "%016" PRIx64 " from %" PRId64 " exports %s", file->rules_hash,
-        policy_period(file->loaded->policy, findings->now.wall).from.ns, describe(item).text);
-    const json_t *known = json_object_get(findings->notes, key.text);
-    known = known != NULL ? known : json_object_get(findings->notes_before, key.text);
-    bool exports =
-        known != NULL ? json_is_true(known) : prove_export(file, item, findings->now.wall);
-    (void)json_object_set_new_nocheck(findings->notes, key.text, json_boolean(exports));
-    return exports;
+    struct proof_notes {
+        bool is_known, exports;
+        struct wall period;
+    };
+    const struct reason text = describe(item);
+    const struct span name = span_from_text(text.text);
+    const struct wall period = policy_period(file->loaded->policy, findings->now.wall).from;
+    struct proof_notes proof =
+        *NOTED_LATELY(findings, proof_notes, name, .number = file->rules_hash);
+    if (!proof.is_known || proof.period.ns != period.ns) {
+        proof = (struct proof_notes){ true, prove_export(file, item, findings->now.wall), period };
+    }
+    *NOTE(findings, proof_notes, name, .number = file->rules_hash) = proof;
+    return proof.exports;
 }
 
 static size_t

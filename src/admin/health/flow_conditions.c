@@ -6,74 +6,98 @@
  */
 #include "admin/health/flows.h"
 
-static struct reason
-key_of(const char *what, struct span name)
-{
-    struct reason key;
-    reason_set(&key, "condition %s %.*s", what, SPAN_ARGS(name));
-    return key;
-}
+struct condition {
+    struct instant since; /* .ns 0: it does not hold */
+    bool is_restored;     /* and no round has noted it since */
+};
 
 bool
-flow_conditions_has(const struct flow_round *round, const char *what, struct span name)
+flow_conditions_has(const struct flow_round *round, uint32_t what, struct span name)
 {
-    return json_object_get(round->table->conditions, key_of(what, name).text) != NULL;
+    return NOTED_LATELY(round->table, condition, name, .number = what)->since.ns != 0;
 }
 
 /* Returns the start of the condition, which is `since` for a new one. */
 static struct instant
-note(struct flow_round *round, const char *key, struct instant since)
+note(struct flow_round *round, uint32_t what, struct span name, struct instant since)
 {
-    json_t *conditions = round->table->conditions;
-    const json_t *known = json_object_get(conditions, key);
-    findings_add_key(&round->admin->alerts.findings, key);
-    if (known != NULL) {
-        return (struct instant){ (uint64_t)json_integer_value(known) };
-    }
-    round->table->has_news |=
-        json_object_set_new(conditions, key, json_integer((json_int_t)since.ns)) == 0;
+    const struct instant known = NOTED_LATELY(round->table, condition, name, .number = what)->since;
+    round->table->has_news |= known.ns == 0;
+    since = known.ns != 0 ? known : since;
+    NOTE(round->table, condition, name, .number = what)->since = since;
     return since;
 }
 
 void
-flow_conditions_note(struct flow_round *round, const char *what, struct span name)
+flow_conditions_note(struct flow_round *round, uint32_t what, struct span name)
 {
-    (void)note(round, key_of(what, name).text, round->now);
+    (void)note(round, what, name, round->now);
 }
 
 void
 flow_conditions_date(struct flow_round *round, struct finding *finding, struct span name)
 {
     struct findings *findings = &round->admin->alerts.findings;
-    const struct reason key = key_of(finding_row(finding->kind)->id, name);
-    bool is_restored = json_object_get(round->table->conditions, key.text) != NULL &&
-                       !findings_had_key(findings, key.text);
-    finding->since = note(round, key.text, finding->since.ns != 0 ? finding->since : round->now);
-    if (is_restored) {
+    finding->since =
+        note(round, finding->kind, name, finding->since.ns != 0 ? finding->since : round->now);
+    if (NOTED_LAST(round->table, condition, name, .number = finding->kind)->is_restored) {
         findings_backdate(findings, finding);
     }
-    (void)findings_first_seen(findings, finding, "found");
+    (void)findings_first_seen(findings, finding, TIMER_FOUND);
 }
 
 /* A new process needs time to find each condition again, and one that stops loses sight of them. */
 void
 flow_conditions_expire(struct flow_round *round)
 {
-    const struct admin_bridge *admin = round->admin;
-    const struct findings *findings = &admin->alerts.findings;
-    bool is_young =
-        instant_between(admin->admin.started.mono, round->now) < FINDINGS_AFTERMATH_S * SEC_NS;
-    const char *key = NULL;
-    const json_t *since = NULL;
-    void *next = NULL;
-    if (bridge_is_stopping(admin->bridge) || json_memory_has_failed()) {
-        return;
+    struct flow_table *table = round->table;
+    bool is_young = instant_between(round->admin->admin.started.mono, round->now) <
+                    FINDINGS_AFTERMATH_S * SEC_NS;
+    bool keeps_all = bridge_is_stopping(round->admin->bridge) || json_memory_has_failed();
+    NOTES_EACH (condition, last, &table->notes.last) {
+        const struct note_key *key = round_notes_key(last);
+        bool is_noted = NOTED(table, condition, key->name, .number = key->number)->since.ns != 0;
+        if (!is_noted && (keeps_all || (is_young && last->is_restored))) {
+            *NOTE(table, condition, key->name, .number = key->number) = *last;
+        } else {
+            table->has_news |= !is_noted;
+        }
     }
-    json_object_foreach_safe(round->table->conditions, next, key, since)
-    {
-        if (!findings_has_key(findings, key) && (!is_young || findings_had_key(findings, key))) {
-            (void)json_object_del(round->table->conditions, key);
-            round->table->has_news = true;
+    round_notes_end_round(&table->notes);
+}
+
+static struct reason
+stored_key_of(uint64_t what, struct span name)
+{
+    static const char *const words[] = { "cut off", "was covered", "flapping",
+        "blames its cluster" };
+    struct reason key;
+    reason_set(&key, "condition %s %.*s",
+        what < FLOW_CUT_OFF ? finding_row((enum finding_kind)what)->id : words[what - FLOW_CUT_OFF],
+        SPAN_ARGS(name));
+    return key;
+}
+
+json_t *
+flow_conditions_save(const struct flow_table *table, struct instant now)
+{
+    json_t *ages = json_object();
+    NOTES_EACH (condition, condition, &table->notes.last) {
+        const struct note_key *key = round_notes_key(condition);
+        (void)json_object_set_new(ages, stored_key_of(key->number, key->name).text,
+            admin_u64(instant_between(condition->since, now) / MS_NS));
+    }
+    return ages;
+}
+
+void
+flow_conditions_restore(struct flow_table *table, struct span key, struct instant since)
+{
+    for (uint32_t what = 0; what < FLOW_CONDITION_COUNT; what++) {
+        const struct reason start = stored_key_of(what, SPAN(""));
+        if (span_starts_with(key, span_from_text(start.text))) {
+            *NOTE(table, condition, span_after(key, strlen(start.text)), .number = what) =
+                (struct condition){ since, .is_restored = true };
         }
     }
 }

@@ -41,13 +41,20 @@ is_rejected_there(const struct bridge *bridge, uint32_t session, const struct us
     return found;
 }
 
-static struct reason
-key_of(const struct flow *flow)
+/* By name, and by link_number_of(). */
+struct function_notes {
+    bool is_lost;
+};
+
+/* By the finding's subject. */
+struct lost_member {
+    struct span url;
+};
+
+static uint64_t
+link_number_of(const struct flow *flow)
 {
-    struct reason key;
-    reason_set(
-        &key, "lost %" PRIu32 " %d %.*s", flow->link, (int)flow->direction, SPAN_ARGS(flow->name));
-    return key;
+    return (uint64_t)flow->link * 2 + flow->direction;
 }
 
 /* An import is not lost while another link, bridge or node provides its name. */
@@ -68,7 +75,9 @@ is_lost(const struct admin_bridge *admin, const struct used_function *used)
     return offer->chosen != NULL && offer->standing != RIB_WITHDRAWN &&
            rib_import_is_lost(bridge_rib(bridge), offer->chosen) &&
            (!rib_import_is_stale(bridge_rib(bridge), used->import) ||
-               findings_had_key(&admin->alerts.findings, key_of(&used->flow).text));
+               NOTED_LAST(&admin->alerts.findings, function_notes, used->flow.name,
+                   .number = link_number_of(&used->flow))
+                   ->is_lost);
 }
 
 static bool
@@ -108,23 +117,19 @@ add_lost_member(struct reason *message, struct admin_bridge *admin, const struct
 {
     struct findings *findings = &admin->alerts.findings;
     struct member_node node;
-    struct reason key;
-    reason_set(&key, "lost member of %.*s", SPAN_ARGS(finding->subject));
-    json_t *url = json_incref(json_object_get(findings->notes_before, key.text));
-    for (size_t cursor = 0; url == NULL && member_next_node(bridge_member(admin->bridge), &cursor,
-                                               findings->now, &node);) {
+    struct span url = NOTED_LAST(findings, lost_member, finding->subject)->url;
+    for (size_t cursor = 0; url.size == 0 && member_next_node(bridge_member(admin->bridge), &cursor,
+                                                 findings->now, &node);) {
         if (!node.dialed_up && !node.inbound_up && node.lost_at.ns != 0 &&
             llabs(pruned_at.ns - node.lost_at.ns) <= (int64_t)(FINDINGS_AFTERMATH_S * SEC_NS)) {
-            url = admin_text(node.url);
+            url = node.url;
         }
     }
-    if (url != NULL && !findings_is_silenced(admin, finding)) {
-        findings_keep_member(findings, span_from_text(json_string_value(url)));
-    }
-    if (url != NULL) {
-        reason_add(message, "; member %s was lost at that time",
-            reason_escape(span_from_text(json_string_value(url))).text);
-        (void)json_object_set_new_nocheck(findings->notes, key.text, url);
+    if (url.size > 0) {
+        NOTE(findings, member_notes, url)->is_missed |= !findings_is_silenced(admin, finding);
+        reason_add(message, "; member %s was lost at that time", reason_escape(url).text);
+        NOTE(findings, lost_member, finding->subject)->url =
+            round_notes_copy(&findings->notes, url);
     }
 }
 
@@ -276,12 +281,13 @@ report(struct flow_round *round, const struct used_function *used)
 {
     struct admin_bridge *admin = round->admin;
     const struct flow *flow = &used->flow;
-    const struct reason key = key_of(flow);
+    struct function_notes *notes =
+        NOTE(&admin->alerts.findings, function_notes, flow->name, .number = link_number_of(flow));
     /* A function has a row for each of its rules, versions and sessions, but one finding. */
-    if (findings_has_key(&admin->alerts.findings, key.text)) {
+    if (notes->is_lost) {
         return;
     }
-    findings_add_key(&admin->alerts.findings, key.text);
+    notes->is_lost = true;
     if (flow->direction == POLICY_EXPORT && used->row != NULL && used->is_withdrawn &&
         flow_note_still_shared(round, flow, used->row)) {
         return;
@@ -403,19 +409,19 @@ flow_functions_check(struct flow_round *round, const struct flow *flow)
 static void
 check_partner(struct flow_round *round, const struct flow_link *link, struct span name)
 {
-    static const char blames[] = "blames its cluster";
     struct reason cause;
-    bool blames_cluster = link->blames_cluster || flow_conditions_has(round, blames, name);
+    bool blames_cluster =
+        link->blames_cluster || flow_conditions_has(round, FLOW_BLAMES_CLUSTER, name);
     struct finding finding = { FINDING_PARTNER_UNREACHABLE, name, .cause = cause.text, .link = name,
         .party = blames_cluster ? PARTY_PARTNER_CLUSTER : PARTY_OF_ROW,
         .has_ended = !link->is_unreachable && !link->lacks_cluster };
-    if (finding.has_ended && findings_has_lasted(&round->admin->alerts.findings, &finding, "ended",
-                                 FINDINGS_PRESENT_S)) {
+    if (finding.has_ended && findings_has_lasted(&round->admin->alerts.findings, &finding,
+                                 TIMER_ENDED, FINDINGS_PRESENT_S)) {
         return;
     }
     flow_conditions_date(round, &finding, name);
     if (blames_cluster) {
-        flow_conditions_note(round, blames, name);
+        flow_conditions_note(round, FLOW_BLAMES_CLUSTER, name);
     }
     reason_set(&cause, "link %.*s: the partner's bridge %sgets no answer from its cluster",
         SPAN_ARGS(name), blames_cluster ? "" : "is silent, or ");
@@ -431,7 +437,7 @@ flow_functions_check_partners(struct flow_round *round)
         struct session_name memory;
         const struct span name = bridge_session_name(round->admin->bridge, i, &memory);
         if (round->links[i].is_unreachable ||
-            flow_conditions_has(round, finding_row(FINDING_PARTNER_UNREACHABLE)->id, name)) {
+            flow_conditions_has(round, FINDING_PARTNER_UNREACHABLE, name)) {
             check_partner(round, &round->links[i], name);
         }
     }

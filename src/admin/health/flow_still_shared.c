@@ -49,14 +49,6 @@ find_sharing_sibling(
     return NULL;
 }
 
-static struct reason
-key_of(struct span partner)
-{
-    struct reason key;
-    reason_set(&key, "still shared with %.*s", SPAN_ARGS(partner));
-    return key;
-}
-
 bool
 flow_note_still_shared(
     struct flow_round *round, const struct flow *flow, const struct usage_row *row)
@@ -67,14 +59,10 @@ flow_note_still_shared(
     if (sibling == NULL) {
         return false;
     }
-    (void)json_object_set_new_nocheck(admin->alerts.findings.notes, key_of(link.federation).text,
-        json_sprintf("; %.*s has stopped exporting %.*s, but it is still shared by %s",
-            SPAN_ARGS(admin->name), SPAN_ARGS(flow->name), sibling));
+    struct reason remark;
+    reason_set(&remark, "; %.*s has stopped exporting %.*s, but it is still shared by %s",
+        SPAN_ARGS(admin->name), SPAN_ARGS(flow->name), sibling);
+    NOTE(&admin->alerts.findings, still_shared, link.federation)->remark =
+        round_notes_copy(&admin->alerts.findings.notes, span_from_text(remark.text));
     return true;
-}
-
-const char *
-flow_describe_still_shared(const struct findings *findings, struct span partner)
-{
-    return admin_get_text(findings->notes_before, key_of(partner).text);
 }

@@ -10,7 +10,9 @@
 bool flow_note_still_shared(
     struct flow_round *round, const struct flow *flow, const struct usage_row *row);
 
-/* The last round's remark about a partner, to be appended to the cause of `siblings-differ`; or "". */
-const char *flow_describe_still_shared(const struct findings *findings, struct span partner);
+/* The note of a partner. */
+struct still_shared {
+    struct span remark; /* for the end of the cause of `siblings-differ` */
+};
 
 #endif

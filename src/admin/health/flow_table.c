@@ -13,9 +13,7 @@
 void
 flow_table_init(struct flow_table *table, struct hash_key hash_key)
 {
-    *table = (struct flow_table){
-        .hash_key = hash_key, .origins = json_object(), .conditions = json_object()
-    };
+    *table = (struct flow_table){ .hash_key = hash_key, .origins = json_object() };
     mem_init(&table->mem, MEMORY_MAX);
     map_init_by_text(&table->by_key, &table->mem, offsetof(struct known_flow, key));
     list_init(&table->all);
@@ -48,7 +46,7 @@ flow_table_destroy(struct flow_table *table)
     json_decref(table->origins);
     json_decref(table->routes);
     json_decref(table->taken);
-    json_decref(table->conditions);
+    round_notes_destroy(&table->notes);
 }
 
 void
@@ -193,21 +191,6 @@ flow_table_read(struct flow_table *table, const json_t *item, uint64_t age_ns, s
     return known;
 }
 
-/* {key: its age in ms} */
-static json_t *
-save_conditions(const struct flow_table *table, struct instant now)
-{
-    json_t *ages = json_object();
-    const char *key = NULL;
-    const json_t *value = NULL;
-    json_object_foreach(table->conditions, key, value)
-    {
-        const struct instant since = { (uint64_t)json_integer_value(value) };
-        (void)json_object_set_new(ages, key, admin_u64(instant_between(since, now) / MS_NS));
-    }
-    return ages;
-}
-
 static void
 restore_conditions(struct flow_table *table, json_t *ages, uint64_t age_ns, struct instant now)
 {
@@ -216,8 +199,10 @@ restore_conditions(struct flow_table *table, json_t *ages, uint64_t age_ns, stru
     json_object_foreach(ages, key, value)
     {
         uint64_t since_ns = now.ns - min_u64(read_number(value) * MS_NS + age_ns, now.ns);
-        (void)json_object_set_new(table->conditions, key, json_integer((json_int_t)since_ns));
+        flow_conditions_restore(
+            table, span_from_text(key), (struct instant){ max_u64(since_ns, 1) });
     }
+    round_notes_end_round(&table->notes);
 }
 
 json_t *
@@ -234,7 +219,7 @@ flow_table_save(const struct flow_table *table, struct now now)
         }
     }
     return json_pack("{s:I,s:o,s:O*,s:o}", "at", (json_int_t)(now.wall.ns / (int64_t)MS_NS), "list",
-        list, "origins", table->origins, "conditions", save_conditions(table, now.mono));
+        list, "origins", table->origins, "conditions", flow_conditions_save(table, now.mono));
 }
 
 void

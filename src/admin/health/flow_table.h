@@ -54,9 +54,9 @@ struct flow_table {
     json_t *
         routes; /* {origin: {partner: true}}: who offers functions of an origin, as of `rib_changes` */
     uint64_t rib_changes;
-    json_t *taken;      /* {origin: partner}: the ways by which this bridge takes topics */
-    json_t *conditions; /* {key: since when, in monotonic ns}; see flow_conditions.c */
-    bool has_news;      /* that the store lacks */
+    json_t *taken;            /* {origin: partner}: the ways by which this bridge takes topics */
+    struct round_notes notes; /* flow_conditions.c */
+    bool has_news;            /* that the store lacks */
 };
 
 void flow_table_init(struct flow_table *table, struct hash_key hash_key);
@@ -85,5 +85,9 @@ struct known_flow *flow_table_read(
 json_t *flow_table_save(const struct flow_table *table, struct now now);
 /* `stored` may be NULL or damaged. */
 void flow_table_restore(struct flow_table *table, const json_t *stored, struct now now);
+
+/* flow_conditions.c: the stored member {"condition WHAT NAME": its age in ms}, and one item of it. */
+json_t *flow_conditions_save(const struct flow_table *table, struct instant now);
+void flow_conditions_restore(struct flow_table *table, struct span key, struct instant since);
 
 #endif

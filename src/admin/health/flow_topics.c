@@ -24,9 +24,6 @@
 #define ASKED_MAX 96u
 #define NAMED_MAX 5
 
-/* The condition of a topic whose path has broken twice in a short time. */
-#define FLAPPING "flapping"
-
 /* ---- Arrivals ---- */
 
 static uint64_t
@@ -201,34 +198,19 @@ find_fault(struct flow_round *round, const struct flow *flow, const struct topic
 static void
 report(struct admin_bridge *admin, const struct finding *finding)
 {
-    json_t *notes = admin->alerts.findings.notes;
-    struct reason key;
+    struct named_topics {
+        uint32_t counts[2][2]; /* [stopped later][silenced] */
+    };
     const struct now now = admin->alerts.findings.now;
     const struct alert *firing = findings_find_firing(admin, finding);
     bool is_later =
         firing != NULL &&
         firing->fired_at.ns < now.wall.ns - (int64_t)instant_between(finding->since, now.mono);
-    reason_set(&key, "topics named %d %d %d %.*s %.*s", (int)finding->kind, is_later,
-        findings_is_silenced(admin, finding), SPAN_ARGS(finding->link), SPAN_ARGS(finding->origin));
-    json_int_t count = json_integer_value(json_object_get(notes, key.text));
-    if (count < NAMED_MAX) {
-        (void)json_object_set_new_nocheck(notes, key.text, json_integer(count + 1));
+    struct named_topics *named = NOTE(&admin->alerts.findings, named_topics, finding->link,
+        .detail = finding->origin, .number = finding->kind);
+    if (named->counts[is_later][findings_is_silenced(admin, finding)]++ < NAMED_MAX) {
         findings_report(admin, finding);
     }
-}
-
-static struct reason
-stopped_key_of(struct span link)
-{
-    struct reason key;
-    reason_set(&key, "stopped topic of %.*s", SPAN_ARGS(link));
-    return key;
-}
-
-bool
-flow_topics_has_stopped(const struct findings *findings, struct span link)
-{
-    return findings_has_key(findings, stopped_key_of(link).text);
 }
 
 /* The topics of a link share one alert. A fault beyond the partner has one for each origin. */
@@ -258,7 +240,7 @@ report_stopped(
     flow_conditions_date(round, &finding, known->key);
     finding.has_ended = known->stopped_since.ns == 0;
     finding.alert_delay_s = known->open_since.ns < round->now.ns ? FINDINGS_AFTERMATH_S : 0;
-    findings_add_key(&round->admin->alerts.findings, stopped_key_of(finding.link).text);
+    NOTE(&round->admin->alerts.findings, link_notes, finding.link)->has_stopped_topic = true;
     report(round->admin, &finding);
 }
 
@@ -319,10 +301,10 @@ static void
 check_flapping(struct flow_round *round, const struct known_flow *known)
 {
     if (!has_broken_lately(known, round->now) || !round->links[known->is.link].is_up ||
-        !flow_conditions_has(round, FLAPPING, known->key)) {
+        !flow_conditions_has(round, FLOW_FLAPPING, known->key)) {
         return;
     }
-    flow_conditions_note(round, FLAPPING, known->key);
+    flow_conditions_note(round, FLOW_FLAPPING, known->key);
     if (known->stopped_since.ns == 0 && instant_reached(known->left_until, round->now)) {
         struct flow_fault fault = { .party = PARTY_PATH,
             .text = { "a link on its way keeps breaking" },
@@ -350,7 +332,7 @@ check_idle(struct flow_round *round, struct known_flow *known, const struct topi
     if (fault.party != PARTY_OF_ROW) {
         if (known->stopped_since.ns == 0 && fault.party == PARTY_PATH && !fault.is_own_link &&
             has_broken_lately(known, round->now)) {
-            flow_conditions_note(round, FLAPPING, known->key);
+            flow_conditions_note(round, FLOW_FLAPPING, known->key);
         }
         known->stopped_since = known->stopped_since.ns != 0 ? known->stopped_since : round->now;
         known->open_since = round->now;
@@ -422,9 +404,10 @@ follow_subscriber(struct flow_round *round, struct known_flow *known)
 {
     struct findings *findings = &round->admin->alerts.findings;
     const struct span member = bridge_find_subscriber(round->admin->bridge, known->is.name);
-    bool is_cut_off = member.size == 0 && known->member.size > 0 &&
-                      !member_connected(bridge_member(round->admin->bridge), known->member) &&
-                      (known->is_cut_off || findings_has_failed_member(findings, known->member));
+    bool is_cut_off =
+        member.size == 0 && known->member.size > 0 &&
+        !member_connected(bridge_member(round->admin->bridge), known->member) &&
+        (known->is_cut_off || NOTED(findings, member_notes, known->member)->has_failed);
     round->table->has_news |= is_cut_off != known->is_cut_off;
     known->is_cut_off = is_cut_off;
     if (!is_cut_off) {
@@ -448,7 +431,7 @@ flow_topics_check(struct flow_round *round, struct known_flow *known)
         known->stopped_since.ns = 0;
         /* The federations behind a hub warn of their own subscribers. */
         if (!is_hub || had_subscriber ||
-            flow_conditions_has(round, finding_row(FINDING_TOPIC_UNREAD)->id, known->key)) {
+            flow_conditions_has(round, FINDING_TOPIC_UNREAD, known->key)) {
             check_unread(round, known, &rule);
         }
         return;

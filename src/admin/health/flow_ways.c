@@ -8,10 +8,6 @@
 #define ORIGINS_OF_HUB_MAX 32u
 #define ROUTES_SEEN_MAX    2000u
 
-/* Conditions: of an origin, and of a link that has had another way since it went down. */
-#define CUT_OFF     "cut off"
-#define WAS_COVERED "was covered"
-
 static json_t *
 get(const json_t *object, struct span key)
 {
@@ -162,7 +158,7 @@ find_working_link(const struct flow_round *round, const char *partner, uint32_t 
 void
 flow_ways_note_break(struct flow_round *round, struct span origin)
 {
-    flow_conditions_note(round, CUT_OFF, origin);
+    flow_conditions_note(round, FLOW_CUT_OFF, origin);
 }
 
 bool
@@ -183,7 +179,7 @@ flow_ways_is_offered(const struct flow_round *round, struct span origin)
 bool
 flow_ways_is_cut_off(const struct flow_round *round, struct span origin)
 {
-    return flow_conditions_has(round, CUT_OFF, origin);
+    return flow_conditions_has(round, FLOW_CUT_OFF, origin);
 }
 
 /* Whether the link's partner has wanted a publication lately. */
@@ -289,7 +285,7 @@ has_other_way(const struct flow_round *round, const struct bridge_link_stats *li
     }
     /* Only the hub can tell a new process who is behind it. Until then, the stored judgement holds while another link gets publications. */
     if (link_health_up_ns(link->availability, round->now) == 0 &&
-        flow_conditions_has(round, WAS_COVERED, link->name) &&
+        flow_conditions_has(round, FLOW_WAS_COVERED, link->name) &&
         get(round->table->origins, link->federation) == NULL &&
         has_replacement(round, (struct demand){ link, .has_topics = true }, round->partners)) {
         return true;
@@ -303,14 +299,6 @@ has_other_way(const struct flow_round *round, const struct bridge_link_stats *li
                : is_reached_otherwise(round, link);
 }
 
-static struct reason
-key_of(const char *what, const struct bridge_link_stats *link)
-{
-    struct reason key;
-    reason_set(&key, "%s of %.*s", what, SPAN_ARGS(link->name));
-    return key;
-}
-
 static void
 note_lost_origin(struct flow_round *round, const struct bridge_link_stats *link)
 {
@@ -319,8 +307,9 @@ note_lost_origin(struct flow_round *round, const struct bridge_link_stats *link)
     json_object_foreach(get(round->table->origins, link->federation), origin, value)
     {
         if (flow_ways_is_cut_off(round, span_from_text(origin))) {
-            (void)json_object_set_new(round->admin->alerts.findings.notes,
-                key_of("lost origin", link).text, json_string(origin));
+            struct findings *findings = &round->admin->alerts.findings;
+            NOTE(findings, link_notes, link->name)->lost_origin =
+                round_notes_copy(&findings->notes, span_from_text(origin));
         }
     }
 }
@@ -331,12 +320,12 @@ check_failed_link(struct flow_round *round, uint32_t index)
 {
     const struct bridge_link_stats link = bridge_link_stats(round->admin->bridge, index);
     if (has_other_way(round, &link) && !json_memory_has_failed()) {
-        findings_add_key(&round->admin->alerts.findings, key_of("other way", &link).text);
-        flow_conditions_note(round, WAS_COVERED, link.name);
+        NOTE(&round->admin->alerts.findings, link_notes, link.name)->has_other_way = true;
+        flow_conditions_note(round, FLOW_WAS_COVERED, link.name);
         return false;
     }
-    if (flow_conditions_has(round, WAS_COVERED, link.name)) {
-        flow_conditions_note(round, WAS_COVERED, link.name);
+    if (flow_conditions_has(round, FLOW_WAS_COVERED, link.name)) {
+        flow_conditions_note(round, FLOW_WAS_COVERED, link.name);
         note_lost_origin(round, &link);
     }
     return !link.disabled && admin_partners_find_cover(round->admin, &link) == NULL;
@@ -364,7 +353,7 @@ flow_ways_end(struct flow_round *round)
 struct span
 flow_ways_find_lost_origin(const struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
-    return admin_get_span(admin->alerts.findings.notes_before, key_of("lost origin", link).text);
+    return NOTED_LAST(&admin->alerts.findings, link_notes, link->name)->lost_origin;
 }
 
 const char *
@@ -372,7 +361,7 @@ flow_ways_find_cover(const struct admin_bridge *admin, const struct bridge_link_
 {
     const char *sibling = admin_partners_find_cover(admin, link);
     return sibling == NULL &&
-                   findings_had_key(&admin->alerts.findings, key_of("other way", link).text)
+                   NOTED_LAST(&admin->alerts.findings, link_notes, link->name)->has_other_way
                ? "another path"
                : sibling;
 }

@@ -33,9 +33,18 @@ json_t *flows_describe(const struct admin_bridge *admin, struct instant now);
 
 /* ---- flow_conditions.c ---- */
 
-void flow_conditions_note(struct flow_round *round, const char *what, struct span name);
-bool flow_conditions_has(const struct flow_round *round, const char *what, struct span name);
-/* Note a finding as a condition, with its id as `what`, and give it the condition's start. */
+/* A condition is one of these, or the kind of a finding. */
+enum {
+    FLOW_CUT_OFF = FINDING_KIND_COUNT, /* of an origin */
+    FLOW_WAS_COVERED,                  /* of a link that has had another way since it went down */
+    FLOW_FLAPPING,                     /* of a topic whose path has broken twice in a short time */
+    FLOW_BLAMES_CLUSTER, /* of a link whose partner has named its own cluster as the cause */
+    FLOW_CONDITION_COUNT,
+};
+
+void flow_conditions_note(struct flow_round *round, uint32_t what, struct span name);
+bool flow_conditions_has(const struct flow_round *round, uint32_t what, struct span name);
+/* Note a finding as a condition, with its kind as `what`, and give it the condition's start. */
 void flow_conditions_date(struct flow_round *round, struct finding *finding, struct span name);
 /* Last in a round. */
 void flow_conditions_expire(struct flow_round *round);
@@ -74,7 +83,5 @@ void flow_versions_check(struct admin_state *state, struct now now);
 
 void flow_topics_note_arrivals(struct flow_round *round, uint32_t link);
 void flow_topics_check(struct flow_round *round, struct known_flow *known);
-/* Whether this round has named a stopped topic of the link. */
-bool flow_topics_has_stopped(const struct findings *findings, struct span link);
 
 #endif

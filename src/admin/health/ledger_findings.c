@@ -112,19 +112,20 @@ ask_path(struct draft *draft, const struct ledger_error *error)
 {
     struct findings *findings = &draft->admin->alerts.findings;
     struct finding *finding = &draft->finding;
-    struct reason key;
+    struct obstacle_notes {
+        uint64_t error_at_ns; /* of the last error behind an obstacle; a further one voids it */
+    };
     if (draft->flow.remote_name.size == 0 || finding->has_ended) {
         return;
     }
-    /* The key has the time of the last error, so that a further one drops it. */
-    reason_set(&key, "obstacle at %" PRIu64 " %s", error->last_at.mono.ns, draft->subject.text);
     draft->fault = flow_find_fault(draft->admin, &draft->flow);
     if (draft->fault.party != PARTY_OF_ROW) {
-        findings_add_key(findings, key.text);
+        NOTE(findings, obstacle_notes, finding->subject)->error_at_ns = error->last_at.mono.ns;
         flow_blame(draft->admin, &draft->flow, finding, draft->fault.party,
             span_from_text(draft->fault.federation.text));
-    } else if (findings_had_key(findings, key.text)) {
-        findings_add_key(findings, key.text);
+    } else if (NOTED_LAST(findings, obstacle_notes, finding->subject)->error_at_ns ==
+               error->last_at.mono.ns) {
+        NOTE(findings, obstacle_notes, finding->subject)->error_at_ns = error->last_at.mono.ns;
         finding->has_ended = draft->fault.cause == LINK_CAUSE_NONE;
     } else if (draft->fault.cause == LINK_CAUSE_NONE && !has_code(error, CALL_LINK_DOWN)) {
         flow_blame(draft->admin, &draft->flow, finding, PARTY_PARTNER_CLUSTER, finding->origin);

@@ -186,7 +186,8 @@ uint64_t
 admin_topics_age(const struct admin_link *link, struct reason key, uint64_t count)
 {
     const struct counter_log *log = &link->admin->alerts.findings.counters;
-    return counter_log_read(log, key.text, count, 0, link->now.mono).age_ns;
+    return counter_log_read(log, "topics", span_from_text(key.text), count, 0, link->now.mono)
+        .age_ns;
 }
 
 uint64_t

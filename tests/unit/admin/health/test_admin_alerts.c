@@ -460,16 +460,15 @@ TEST(a_member_that_is_missed_for_its_exports_hides_no_later_loss_of_the_cluster)
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     join_both();
     judge_with_node(1);
-    (void)findings_keep_kind(
-        findings, "member ws://us-m:1", FINDING_MEMBER_SILENT, FINDING_MEMBER_SILENT);
+    findings_recall_member(findings, SPAN("ws://us-m:1"));
     for (int i = 0; i < 20; i++) {
-        findings_keep_member(findings, SPAN("ws://us-m:1"));
+        NOTE(findings, member_notes, SPAN("ws://us-m:1"))->is_missed = true;
         judge_with_node(1);
     }
     expect_state("pending", "ws://us-m:1 has stopped answering");
     rig_peer_leave(rig, us_node);
     for (int i = 0; i < 80; i++) {
-        findings_keep_member(findings, SPAN("ws://us-m:1"));
+        NOTE(findings, member_notes, SPAN("ws://us-m:1"))->is_missed = true;
         judge();
     }
     ck_assert_ptr_nonnull(strstr(told, "cluster-lost"));

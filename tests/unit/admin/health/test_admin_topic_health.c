@@ -128,7 +128,7 @@ lose(enum topic_result result)
 TEST_LOOP(publications_for_a_new_partner_are_not_lost, 0, 2)
 {
     begin_exporting();
-    admin.alerts.findings.known_partners = _i == 0 ? json_object() : NULL;
+    admin.alerts.findings.knows_partners = _i == 0;
     (void)party_after(0);
     rig_peer_publish(&rig, node,
         (struct fabric_publication){ .published = { .topic = SPAN("a.x"), .payload = SPAN("1") } });

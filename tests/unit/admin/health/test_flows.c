@@ -271,6 +271,22 @@ TEST(the_flows_of_a_sibling_are_watched_once_it_is_gone)
     ck_assert_ptr_nonnull(find_finding("topics-stopped"));
 }
 
+TEST(the_stored_conditions_of_release_0_7_open_whole)
+{
+    open_flows(SITE_COUNT);
+    json_t *stored = admin_parse(SPAN(
+        "{\"conditions\":{\"condition cut off ap\":1,\"condition was covered hub\":2,"
+        "\"condition flapping 1 ap a.x\":3,\"condition blames its cluster hub\":4,"
+        "\"condition function-lost hub:import:a.f\":5,\"condition topic-unread 1 ap a.x\":6}}"));
+    flow_table_restore(&admin.state->flows, stored, rig.now);
+    json_t *saved = flow_conditions_save(&admin.state->flows, rig.now.mono);
+    ck_assert(json_equal(saved, json_object_get(stored, "conditions")));
+    ck_assert(
+        flow_ways_is_cut_off(&(struct flow_round){ .table = &admin.state->flows }, SPAN("ap")));
+    json_decref(saved);
+    json_decref(stored);
+}
+
 TEST(a_damaged_table_loses_only_its_damaged_items)
 {
     open_flows(SITE_COUNT);
