@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Lost functions in the real programs: what is in use after a start, and who has taken it away."""
+from state_world import BLOCK, StateTest
+from test_health import set_clock
+from world import await_that
+
+DAY_MS = 86_400_000
+
+
+class LostFunctionsTest(StateTest):
+    def findings(self, kind="function-lost"):
+        return {one["function"]: one for one in self.bridge.get_json("/v1/findings?fresh=1")["findings"] if one["id"] == kind}
+
+    def test_a_weekly_job_counts_from_the_usage_of_an_earlier_release_and_is_missed_after_a_long_stop(self):
+        self.start()
+        self.await_whole()
+        self.world.eu_node.call("us.math.add", 1)
+        self.world.eu_node.call("us.math.square", 1)
+        self.bridge.stop()
+        # Both were called 3 days ago, and math.add also a week before that.
+        self.sql("DELETE FROM settings WHERE name = 'in_use'", f"UPDATE usage SET at = at - {3 * DAY_MS}",
+                 "CREATE TEMP TABLE weekly AS SELECT usage.* FROM usage JOIN usage_keys USING(id) WHERE key LIKE '%math.add%'",
+                 f"UPDATE weekly SET at = at - {7 * DAY_MS}", "INSERT INTO usage SELECT * FROM weekly")
+        self.start()
+        self.await_whole()
+        self.apply(BLOCK.replace("function: math.add", "function: 'math.*'"))
+        await_that("the job's function is missed", lambda: "our export policy" in str(self.findings()))
+        self.assertEqual(list(self.findings()), ["math.add"])
+        self.assertRegex(self.findings()["math.add"]["cause"], "after 2 calls, the last 7[12] h ago")
+        self.bridge.stop()
+        self.start(**set_clock(self.world, 20 * 86400))
+        self.assertEqual(list(await_that("it is still missed", self.findings)), ["math.add"])

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_lost_functions.c - the alert of a lost function ends only by its return or an operator. */
+#include "tests/support/check_failed.h"
+#include "tests/support/flow_steps.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, close_flows)
+
+static struct rib_facts offer;
+
+static void
+provide(const char *version)
+{
+    offer = (struct rib_facts){ .name = "a.f", .version = version };
+    rig_peer_offer(&rig, nodes[AP], offer);
+    watch(3);
+}
+
+/* Row 0: the callers ask for the function. Row 1: they ask for its version 1. */
+static void
+use(int row)
+{
+    provide("1.0.0");
+    call("a.f", 1, NULL);
+    if (row == 1) {
+        (void)requirements_count(
+            &admin.state->requirements, SPAN("a.f"), SPAN("<2.0.0"), &NO_TEXTS, rig.now.mono);
+    }
+    watch(1);
+}
+
+static void
+lose(int row)
+{
+    const struct rib_facts first = offer;
+    if (row == 1) {
+        provide("2.0.0");
+    }
+    rig_peer_retract(&rig, nodes[AP], first);
+    watch(15);
+}
+
+static void
+begin_loss(int row)
+{
+    open_flows(SITE_COUNT);
+    use(row);
+    lose(row);
+    ck_assert(fires("function-lost"));
+}
+
+static json_t *
+store_uses(uint32_t hours_ago)
+{
+    struct buf text;
+    buf_init(&text, &admin.state->mem, SIZE_MAX);
+    stored_uses_write(
+        admin.state, &text, (struct wall){ rig.now.wall.ns - (int64_t)(hours_ago * USE_HOUR_NS) });
+    json_t *stored = admin_parse(buf_span(&text));
+    buf_destroy(&text);
+    return stored;
+}
+
+static void
+restart_with(json_t *stored)
+{
+    restart_admin();
+    stored_uses_restore(admin.state, stored, rig.now);
+    json_decref(stored);
+    watch(15);
+}
+
+static void
+acknowledge(void)
+{
+    ck_assert_ptr_nonnull(alert_book_acknowledge(
+        &admin.alerts.book, admin_get_span(find_finding("function-lost"), "alert"), rig.now.wall));
+    watch(1);
+}
+
+TEST_LOOP(a_loss_outlasts_weeks_and_a_restart_and_ends_with_the_return, 0, 2)
+{
+    begin_loss(_i);
+    skip_hours(500);
+    ck_assert(fires("function-lost"));
+    restart_with(store_uses(72));
+    ck_assert(fires("function-lost"));
+    expect_verdict("a.f");
+    provide("1.0.0");
+    ck_assert(!fires("function-lost"));
+    /* No call has followed, but its callers have had no time for one. */
+    lose(0);
+    ck_assert(fires("function-lost"));
+}
+
+TEST_LOOP(an_acknowledged_loss_ends_within_an_hour_and_covers_no_later_one, 0, 2)
+{
+    begin_loss(_i);
+    acknowledge();
+    restart_with(store_uses(0));
+    expect_verdict("only acknowledged");
+    skip_hours(1);
+    expect_verdict("no problem");
+    use(_i);
+    lose(0);
+    expect_verdict("a.f");
+    ck_assert_str_eq(admin_get_text(find_finding("function-lost"), "severity"), "failed");
+}
+
+/* This bridge's own list stands for that of a sibling, which was acknowledged while this one was down. */
+TEST_LOOP(the_acknowledgement_of_a_sibling_counts, 0, 2)
+{
+    begin_loss(_i);
+    json_t *stored = store_uses(0);
+    acknowledge();
+    json_t *flows = flows_describe(&admin, rig.now.mono);
+    restart_with(stored);
+    admin.siblings.slots[0] =
+        (struct admin_sibling){ .flows = flows, .seen_at = rig.now.mono, .entry = json_object() };
+    watch(1);
+    expect_verdict("only acknowledged");
+    skip_hours(1);
+    ck_assert(!fires("function-lost"));
+    use(_i);
+    lose(0);
+    ck_assert_str_eq(admin_get_text(find_finding("function-lost"), "severity"), "failed");
+}
+
+TEST(a_loss_outlasts_the_sibling_that_carried_the_calls)
+{
+    begin_loss(0);
+    json_t *flows = flows_describe(&admin, rig.now.mono);
+    restart_admin();
+    admin.siblings.slots[0] =
+        (struct admin_sibling){ .flows = flows, .seen_at = rig.now.mono, .entry = json_object() };
+    watch(15);
+    skip_hours(30);
+    ck_assert(fires("function-lost"));
+}
+
+static const struct {
+    const char *kind;
+    const char *name;
+    uint32_t hours;
+    bool retires;
+} silences[] = {
+    { "function", "a.f", 2, true },
+    { "function", "hub:import:a.f", 2, true },
+    { "function", "a.f", 0, false },
+    { "partner", "hub", 2, false },
+    { "bridge", "us-1", 2, false },
+};
+
+TEST_LOOP(only_a_silence_of_the_function_for_over_an_hour_retires_it, 0, COUNT_OF(silences))
+{
+    begin_loss(0);
+    ck_assert(admin_silences_insert(
+        &admin.alerts.silences, &(struct silence){ "s", silences[_i].kind,
+                                    span_from_text(silences[_i].name), .until_ms = INT64_MAX }));
+    admin_silences_update(&admin, rig.now.wall);
+    watch(5);
+    skip_hours(silences[_i].hours);
+    ck_assert(admin_silences_cancel(&admin.alerts.silences, "s"));
+    admin_silences_update(&admin, rig.now.wall);
+    watch(1);
+    skip_hours(3);
+    ck_assert(fires("function-lost") != silences[_i].retires);
+}
+
+TEST(a_function_whose_callers_have_left_goes_without_an_alert)
+{
+    open_flows(SITE_COUNT);
+    use(0);
+    skip_hours(2);
+    lose(0);
+    expect_verdict("no problem");
+}
+
+TEST(damaged_items_of_the_stored_uses_are_skipped)
+{
+    begin_loss(0);
+    json_t *stored = store_uses(0);
+    json_t *damaged =
+        admin_parse(SPAN("[7,[],[[-1,\"\"],-1,7,\"hub\",\"<<\"],[[0,0,0,0,0,0,4294967295,9,0,"
+                         "9223372036854775807],1,9223372036854775807,\"x\",\"\",1,2,3,4,5]]"));
+    ck_assert_int_eq(json_array_extend(json_object_get(stored, "functions"), damaged), 0);
+    ck_assert_int_eq(json_object_set_new(stored, "requirements", damaged), 0);
+    restart_with(stored);
+    ck_assert_uint_eq(admin.state->uses.by_names.count, 1);
+    ck_assert(fires("function-lost"));
+}
