@@ -92,7 +92,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A function that was being called over link {{ $labels.link }} of {{ $labels.instance }} is gone
-          action: mpregctl doctor names the function and the cause
+          action: mpregctl doctor names the function and the cause; if it is meant to be gone, retire it with mpregctl silence --function NAME --for 2h
           runbook: docs/runbook/symptoms.md#a-function-is-not-found
       - alert: MpregBreakersOpen
         expr: label_replace(max_over_time(mpreg_findings{id="breakers-open", explained_by=""}[1m]) > 0, "port", "$1", "link", "(.*)")

@@ -2945,6 +2945,7 @@ components:
             list: {type: array, items: {}, description: its flows in use}
             origins: {description: the known origins}
             taken: {description: the routes in use}
+            acknowledged: {description: "by lost function or version: for how many ms it has been acknowledged or retired"}
         former_urls:
           description: "by URL: when a sibling has moved or was forgotten"
           x-siblings-only: true

@@ -72,10 +72,18 @@ static const char add_not_stored[] =
 static const char get_stream_usage[] = "SELECT link, rule, result, CAST(total(count) AS INTEGER)"
                                        " FROM usage_streams GROUP BY link, rule, result";
 
+/*
+ * The setting "in_use" sums up the hours before it was saved. Without it, a weekly job needs 24
+ * days, and the limit bounds the time of that start.
+ */
 static const char get_recent_usage[] =
-    "WITH clock(ms) AS (SELECT strftime('%s') * 1000) SELECT key, sum(calls), ms - min(at),"
-    " max(0, ms - max(at) - 3600000) FROM clock CROSS JOIN usage ON at > ms - 7200000 AND at <= ms"
-    " CROSS JOIN usage_keys USING(id) GROUP BY id";
+    "WITH clock(ms) AS (SELECT strftime('%s') * 1000), hours AS (SELECT id, at, calls FROM usage"
+    " WHERE at <= (SELECT ms FROM clock) AND at > (SELECT min(ms, max(ms - 24 * 86400000,"
+    " ifnull((SELECT json_extract(value, '$.at_ms') FROM settings WHERE name = 'in_use'), 0)))"
+    " - 7200000 FROM clock) ORDER BY at DESC LIMIT 300000)"
+    " SELECT (SELECT key FROM usage_keys WHERE id = hours.id), sum(calls * (at > ms - 7200000)),"
+    " ms - max(min(at), ms - 7200000), max(0, ms - max(at) - 3600000), json_group_array(at),"
+    " sum(calls) FROM clock CROSS JOIN hours GROUP BY id";
 
 static const char add_recorded[] =
     "INSERT INTO recorded VALUES(ifnull((SELECT since FROM recorded WHERE until = ?1), ?1), ?2)"

@@ -35,8 +35,8 @@ enum state_statement {
     STATE_ADD_CACHE_USAGE,    /* hour, link, function, hits, stale, shared, misses, saved us */
     STATE_ADD_NOT_STORED,     /* hour, link, function, reason, count */
     STATE_GET_STREAM_USAGE,   /* -> link, rule, result, count of all hours */
-    STATE_GET_RECENT_USAGE, /* -> JSON, calls of this hour and the last, ms since their first hour began and their last ended */
-    STATE_ADD_RECORDED, /* from, until */
+    STATE_GET_RECENT_USAGE, /* -> JSON, calls of this hour and the last, ms since their first hour began and their last ended, all hours that "in_use" may lack, their calls */
+    STATE_ADD_RECORDED,     /* from, until */
     /* The rows of each of these, joined, are one JSON text. */
     STATE_QUERY_AUDIT,  /* since (RFC 3339), before this number, limit, with configuration? */
     STATE_QUERY_VERIFY, /* two hashes that the chain must contain; each may be empty */

@@ -134,6 +134,12 @@ admin_silences_cover(const struct admin_bridge *admin, struct silence_subject su
            (subject.topic.size > 0 && covers_topic(silences, subject.topic));
 }
 
+bool
+admin_silences_name_function(const struct admin_bridge *admin, struct span name)
+{
+    return is_active(&admin->alerts.silences, "function", name);
+}
+
 /* ---- Entries ---- */
 
 static json_t *

@@ -46,6 +46,9 @@ struct silence_subject {
 /* As of the last admin_silences_update(). A silence of this bridge covers all its faults. */
 bool admin_silences_cover(const struct admin_bridge *admin, struct silence_subject subject);
 
+/* Whether a silence names this function itself, not just its link or bridge. */
+bool admin_silences_name_function(const struct admin_bridge *admin, struct span name);
+
 /* Add the set of the sibling `via`, or that of state_dir if `via` is NULL. Invalid entries are ignored. `self` is a struct admin_bridge. */
 void admin_silences_merge(void *self, json_t *other, const char *via);
 

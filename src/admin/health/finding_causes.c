@@ -42,10 +42,6 @@ struct symptom_notes {
     struct outage cause;
 };
 
-struct lost_source {
-    struct span link;
-};
-
 struct failing_function {
     const char *finding_id;
 };
@@ -96,12 +92,6 @@ follows_any_function(const struct finding *symptom)
     }
     return symptom->kind != FINDING_FUNCTION_FAILING &&
            (symptom->function.name.size == 0 || span_is(symptom->function.name, "(other)"));
-}
-
-void
-findings_note_lost_source(struct findings *findings, struct span function, struct span link)
-{
-    NOTE(findings, lost_source, function)->link = round_notes_copy(&findings->notes, link);
 }
 
 /* For a function that this hub passes on: the outage, of any age, that has taken its import away. */

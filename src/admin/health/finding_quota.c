@@ -10,14 +10,13 @@ findings_may_name(struct admin_bridge *admin, const struct finding *finding)
 {
     struct findings *findings = &admin->alerts.findings;
     struct group_notes *group = finding_group_notes(findings, finding);
-    const struct alert *firing = findings_find_firing(admin, finding);
     /* A function that needs no attention takes no place from one that does. */
     bool is_quiet = findings_is_silenced(admin, finding) || finding->has_ended ||
-                    (firing != NULL && firing->acknowledged_at.ns != 0);
+                    findings_is_acknowledged(admin, finding);
     bool has_place = is_quiet ? ++group->quiet <= FINDINGS_OF_KIND_MAX : ++group->open <= NAMED_MAX;
     bool shares = finding_group_is_sharing(findings, finding);
     /* An alert that fires already must not look resolved. */
-    if (has_place || findings_has_own_firing(admin, finding)) {
+    if (has_place || findings_find_own_firing(admin, finding) != NULL) {
         return true;
     }
     if (!is_quiet && (!group->has_unnamed || (group->unnamed.is_mild && !finding->is_mild))) {

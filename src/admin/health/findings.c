@@ -14,9 +14,10 @@ void
 findings_begin_round(struct findings *findings, struct now now)
 {
     json_memory_begin_task();
-    findings->next = (struct finding_results){
-        .list = json_array(), .messages = json_object(), .runs = json_object()
-    };
+    findings->next = (struct finding_results){ .list = json_array(),
+        .messages = json_object(),
+        .acknowledged = json_object(),
+        .runs = json_object() };
     findings->now = now;
     counter_log_begin_round(&findings->counters);
 }
@@ -40,6 +41,7 @@ release_results(struct finding_results *results)
     json_decref(results->list);
     json_decref(results->messages);
     json_decref(results->runs);
+    json_decref(results->acknowledged);
 }
 
 void
@@ -104,7 +106,8 @@ severity_of(struct findings *findings, const struct finding *finding, const stru
         return FINDING_SEVERITY_NOTE;
     }
     /* An acknowledgement or a silence cannot make a broken bridge look healthy. */
-    bool is_known = is_silenced || (alert != NULL && alert->acknowledged_at.ns != 0);
+    bool is_known = is_silenced || finding->is_acknowledged ||
+                    (alert != NULL && alert->acknowledged_at.ns != 0);
     if (is_known && row->impact != FINDING_BRIDGE_FAILS) {
         return FINDING_SEVERITY_ACKNOWLEDGED;
     }
@@ -192,12 +195,22 @@ findings_find_firing(const struct admin_bridge *admin, const struct finding *fin
                : NULL;
 }
 
-bool
-findings_has_own_firing(const struct admin_bridge *admin, const struct finding *finding)
+const struct alert *
+findings_find_own_firing(const struct admin_bridge *admin, const struct finding *finding)
 {
     struct alert_fault fault;
-    return describe_alert(admin, finding, &fault, NULL) &&
-           alert_book_find_firing(&admin->alerts.book, &fault) != NULL;
+    return describe_alert(admin, finding, &fault, NULL)
+               ? alert_book_find_firing(&admin->alerts.book, &fault)
+               : NULL;
+}
+
+bool
+findings_is_acknowledged(const struct admin_bridge *admin, const struct finding *finding)
+{
+    const struct alert *shared = findings_find_firing(admin, finding);
+    const struct alert *own = findings_find_own_firing(admin, finding);
+    return finding->is_acknowledged || (shared != NULL && shared->acknowledged_at.ns != 0) ||
+           (own != NULL && own->acknowledged_at.ns != 0);
 }
 
 static const struct alert *
@@ -230,7 +243,7 @@ tell_own_alert(struct admin_bridge *admin, const struct finding *finding,
     struct alert_fault fault;
     bool may_begin = !is_inhibited && shared != NULL && shared->acknowledged_at.ns == 0;
     if (!describe_alert(admin, finding, &fault, NULL) ||
-        !(may_begin || findings_has_own_firing(admin, finding))) {
+        !(may_begin || findings_find_own_firing(admin, finding) != NULL)) {
         return shared;
     }
     fault.part_of = shared == NULL ? 0 : shared->number;

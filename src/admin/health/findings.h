@@ -189,6 +189,7 @@ struct finding {
     const char *remedy;     /* NULL: that of the row */
     struct span link;       /* empty: it concerns no single link */
     bool is_mild;           /* a warning whatever its row says, as when a sibling has taken over */
+    bool is_acknowledged;   /* on a sibling or earlier, whatever its alert says */
     bool is_uncovered;      /* the siblings cannot take over, so a failure is one on them too */
     bool is_of_new_partner; /* findings_is_new_partner(); it raises no alert */
     bool has_ended;         /* it counts the last minutes, but the harm has stopped */
@@ -226,9 +227,10 @@ enum finding_severity finding_severity_of(const json_t *item);
 
 /* The result of one round. */
 struct finding_results {
-    json_t *list;     /* the items of /v1/findings that are about this bridge */
-    json_t *messages; /* {subject: {error type: message}} of the listed functions */
-    json_t *runs;     /* for the siblings; admin/health/ledger_findings.c */
+    json_t *list;         /* the items of /v1/findings that are about this bridge */
+    json_t *messages;     /* {subject: {error type: message}} of the listed functions */
+    json_t *runs;         /* for the siblings; admin/health/ledger_findings.c */
+    json_t *acknowledged; /* for the siblings: {key of a loss: for how many ms}; flow_losses.c */
     uint32_t counts[FINDING_KIND_COUNT][FINDING_SEVERITY_COUNT];
     bool is_incomplete; /* the round has lacked memory */
 };
@@ -298,11 +300,14 @@ void findings_report(struct admin_bridge *admin, const struct finding *finding);
 /* The finding's alert, if that fires. */
 const struct alert *findings_find_firing(
     const struct admin_bridge *admin, const struct finding *finding);
-/* Whether the alert with the finding's own subject fires, also if the finding shares another. */
-bool findings_has_own_firing(const struct admin_bridge *admin, const struct finding *finding);
+/* The firing alert with the finding's own subject, also if the finding shares another. */
+const struct alert *findings_find_own_firing(
+    const struct admin_bridge *admin, const struct finding *finding);
 /* Whether the alert that the finding's function would share with others is acknowledged. That must cover no function that comes later. */
 bool findings_is_group_acknowledged(
     const struct admin_bridge *admin, const struct finding *finding);
+/* Whether its own alert, or the one that it shares, is acknowledged. */
+bool findings_is_acknowledged(const struct admin_bridge *admin, const struct finding *finding);
 bool findings_is_silenced(const struct admin_bridge *admin, const struct finding *finding);
 
 /* finding_quota.c: whether to report this finding about one function. If not, the second function reports it together with others, last in the round. */
@@ -364,8 +369,10 @@ const char *findings_explain(struct findings *findings, const struct finding *fi
  */
 const char *findings_explain_breaker(struct findings *findings, const struct finding *finding);
 
-/* A hub has lost the import of this function over `link`. So an outage there explains the symptoms of its exports. */
-void findings_note_lost_source(struct findings *findings, struct span function, struct span link);
+/* The note of a missed import, by its name. At a hub, an outage of `link` explains its exports. */
+struct lost_source {
+    struct span link;
+};
 
 /* At the start of a round: note the siblings' outages that harm the whole federation, so that they explain symptoms here too. */
 void findings_note_sibling_outages(struct admin_bridge *admin);

@@ -12,7 +12,7 @@
 #include "bridge/protocol/link_codec.h"
 #include "policy/policy.h"
 
-/* A flow is in use for this long after its last call or publication. */
+/* A topic is in use for at least this long after its last publication. */
 #define FLOW_IN_USE_NS (3600 * SEC_NS)
 
 /* The texts are borrowed. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * flow_functions.c - the harm of a function that was called in the last hour and is gone.
+ * flow_functions.c - the harm of a function that is in use and gone.
  *
  * Once it is gone, its calls fail at the callers' nodes and never reach a bridge, so no count of failures shows it.
  */
@@ -14,7 +14,8 @@ struct used_function {
     struct flow flow;
     uint32_t session;
     const struct rib_import *import; /* over that session; or NULL */
-    struct usage_row *row;           /* NULL: only a sibling has carried its calls */
+    uint64_t route_id;               /* of an export; or 0 */
+    struct function_use *use;
     bool is_withdrawn;
 };
 
@@ -30,42 +31,31 @@ is_drained(const struct admin_bridge *admin, uint32_t link)
 
 /* The far bridge names the rejected functions that its callers miss, unless its import policy has `report: none`. */
 static bool
-is_rejected_there(const struct bridge *bridge, uint32_t session, const struct usage_row *row)
+is_rejected_there(const struct bridge *bridge, uint32_t session, uint64_t route_id)
 {
     uint64_t ago_ns = 0;
     const struct link_report *report = bridge_link_told(bridge, session, &ago_ns);
     bool found = false;
     for (uint32_t i = 0; report != NULL && i < report->route_count && !found; i++) {
-        found = report->routes[i].route_id == row->route_id;
+        found = report->routes[i].route_id == route_id;
     }
     return found;
 }
-
-/* By name, and by link_number_of(). */
-struct function_notes {
-    bool is_lost;
-};
 
 /* By the finding's subject. */
 struct lost_member {
     struct span url;
 };
 
-static uint64_t
-link_number_of(const struct flow *flow)
-{
-    return (uint64_t)flow->link * 2 + flow->direction;
-}
-
 /* An import is not lost while another link, bridge or node provides its name. */
 static bool
 is_lost(const struct admin_bridge *admin, const struct used_function *used)
 {
     struct bridge *bridge = admin->bridge;
-    if (used->row != NULL && used->flow.direction == POLICY_EXPORT) {
+    if (used->flow.direction == POLICY_EXPORT) {
         /* The sibling that has taken over knows whether the cluster still has the function. */
         return (used->is_withdrawn && cluster_verdict(bridge_member(bridge)) != CLUSTER_DEFERRED) ||
-               is_rejected_there(bridge, used->session, used->row);
+               (used->route_id != 0 && is_rejected_there(bridge, used->session, used->route_id));
     }
     if (used->import == NULL) {
         return catalog_named(member_catalog(bridge_member(bridge)), used->flow.name) == NULL;
@@ -74,10 +64,7 @@ is_lost(const struct admin_bridge *admin, const struct used_function *used)
     /* A stale route is that of a bridge that restarts, which neither begins nor ends a loss. */
     return offer->chosen != NULL && offer->standing != RIB_WITHDRAWN &&
            rib_import_is_lost(bridge_rib(bridge), offer->chosen) &&
-           (!rib_import_is_stale(bridge_rib(bridge), used->import) ||
-               NOTED_LAST(&admin->alerts.findings, function_notes, used->flow.name,
-                   .number = link_number_of(&used->flow))
-                   ->is_lost);
+           (!rib_import_is_stale(bridge_rib(bridge), used->import) || used->use->is_lost);
 }
 
 static bool
@@ -259,20 +246,20 @@ find_fault(struct flow_round *round, const struct used_function *used)
 /* ---- Findings ---- */
 
 static void
-add_calls(struct reason *message, const struct flow_round *round, const struct usage_row *row)
+add_calls(struct reason *message, const struct function_use *use, struct wall now)
 {
-    if (row == NULL) {
+    uint64_t minutes = wall_between(use->run_began_at, now) / (60 * SEC_NS) + 1;
+    if (use->calls == 0) {
         reason_add(message, "calls that a sibling carried: ");
         return;
     }
-    uint64_t calls = row->parent->total.calls;
-    uint64_t age_ns = round->now.ns - row->parent->since_ns;
-    reason_add(message, "%" PRIu64 " call%s", calls, calls == 1 ? "" : "s");
-    /* The stored usage has only the hour of a call. */
-    if (age_ns > instant_between(round->admin->admin.started.mono, round->now)) {
+    reason_add(message, "%" PRIu64 " call%s", use->calls, use->calls == 1 ? "" : "s");
+    if (use->clock.idle_ns >= 2 * USE_HOUR_NS) {
+        reason_add(message, ", the last %" PRIu64 " h ago: ", use->clock.idle_ns / USE_HOUR_NS);
+    } else if (use->run_began_at.ns == 0) {
         reason_add(message, ", counting those before the restart: ");
     } else {
-        reason_add(message, " in the last %" PRIu64 " min: ", age_ns / (60 * SEC_NS) + 1);
+        reason_add(message, " in the last %" PRIu64 " min: ", minutes);
     }
 }
 
@@ -281,15 +268,9 @@ report(struct flow_round *round, const struct used_function *used)
 {
     struct admin_bridge *admin = round->admin;
     const struct flow *flow = &used->flow;
-    struct function_notes *notes =
-        NOTE(&admin->alerts.findings, function_notes, flow->name, .number = link_number_of(flow));
-    /* A function has a row for each of its rules, versions and sessions, but one finding. */
-    if (notes->is_lost) {
-        return;
-    }
-    notes->is_lost = true;
-    if (flow->direction == POLICY_EXPORT && used->row != NULL && used->is_withdrawn &&
-        flow_note_still_shared(round, flow, used->row)) {
+    struct findings *findings = &admin->alerts.findings;
+    if (flow->direction == POLICY_EXPORT && used->use->row != NULL && used->is_withdrawn &&
+        flow_note_still_shared(round, flow, used->use->row)) {
         return;
     }
     struct finding finding = flow_begin_finding(admin, flow, FINDING_FUNCTION_LOST);
@@ -303,7 +284,16 @@ report(struct flow_round *round, const struct used_function *used)
         SPAN_ARGS(finding.link));
     finding.subject = span_from_text(subject.text);
     finding.cause = message.text;
-    if (!findings_may_name(admin, &finding)) {
+    /* While a lost member explains the loss, only that member has an alert to acknowledge. */
+    const struct span member = NOTED_LAST(findings, lost_member, finding.subject)->url;
+    finding.is_acknowledged =
+        member.size > 0 &&
+        findings_is_acknowledged(admin,
+            &(struct finding){ NOTED(findings, member_notes, member)->kind, member, .cause = "" });
+    /* A function may be in use under several names on the link, but has one finding. */
+    if (!flow_losses_is_missed(admin, &finding, &used->use->clock, subject.text) ||
+        !findings_mark(findings, finding.kind, finding.subject) ||
+        !findings_may_name(admin, &finding)) {
         return;
     }
     if (flow->direction == POLICY_IMPORT) {
@@ -317,20 +307,19 @@ report(struct flow_round *round, const struct used_function *used)
                     bridge_link_stats(admin->bridge, flow->link).import_accepted == 0));
     }
     flow_conditions_date(round, &finding, finding.subject);
-    add_calls(&message, round, used->row);
+    add_calls(&message, used->use, findings->now.wall);
     add_cause(&message, &finding, admin, used, &fault);
     findings_report(admin, &finding);
 }
 
 /* The search takes time in a large table, so it is repeated only when the link's rejections have changed. */
 static void
-tell_far_side(struct bridge *bridge, uint32_t session, struct usage_row *row)
+tell_far_side(struct bridge *bridge, uint32_t session, struct function_use *use)
 {
     const struct rib *rib = bridge_rib(bridge);
-    if (row->direction == POLICY_IMPORT && row->is_withdrawn &&
-        row->reported != rib_report_version(rib, session)) {
-        bridge_report_missed(bridge, session, row->key.link_function);
-        row->reported = rib_report_version(rib, session);
+    if (use->reported != rib_report_version(rib, session)) {
+        bridge_report_missed(bridge, session, use->names.link_function);
+        use->reported = rib_report_version(rib, session);
     }
 }
 
@@ -344,15 +333,24 @@ check_function(struct flow_round *round, const struct used_function *used)
     bool is_stranded = is_import && !link->is_up && !has_other_link(round, &used->flow);
     bool is_missed =
         is_lost(admin, used) && (link->is_up || (is_import && is_drained(admin, used->flow.link)));
+    used->use->is_lost = is_missed;
+    if (!is_missed && link->is_up) {
+        flow_losses_set_state(admin, &used->use->clock, USE_SERVED);
+    }
+    if (used->use->clock.left_ns == 0) {
+        if (is_missed) {
+            report(round, used); /* only to the siblings */
+        }
+        return;
+    }
     link->is_needed |= is_stranded;
     if (is_import && link->is_up && used->flow.origin.size > 0 &&
         (is_missed || used->import == NULL)) {
         note_broken_path(round, used);
     }
     if (is_stranded || (is_import && is_missed)) {
-        struct session_name memory;
-        findings_note_lost_source(&admin->alerts.findings, used->flow.name,
-            bridge_session_name(admin->bridge, used->flow.link, &memory));
+        NOTE(&admin->alerts.findings, lost_source, used->flow.name)->link =
+            round_notes_copy(&admin->alerts.findings.notes, used->use->names.link);
     }
     if (!is_missed) {
         return;
@@ -361,44 +359,34 @@ check_function(struct flow_round *round, const struct used_function *used)
                             !may_lack_provider(bridge_rib(admin->bridge), used->import) &&
                             !rib_import_is_stale(bridge_rib(admin->bridge), used->import);
     report(round, used);
-    if (link->is_up && used->row != NULL) {
-        tell_far_side(admin->bridge, used->session, used->row);
+    if (link->is_up && is_import && used->is_withdrawn) {
+        tell_far_side(admin->bridge, used->session, used->use);
     }
 }
 
-void
-flow_functions_check_own(struct flow_round *round)
+static void
+check_use(struct flow_round *round, struct function_use *use)
 {
-    struct usage *usage = &round->admin->state->usage;
-    LIST_EACH (struct usage_row, row, &usage->all, in_all) {
-        if (row->level != USAGE_ROUTE || !row->key.is_routed || !usage_has_link(usage, row)) {
-            continue;
-        }
-        struct used_function used = {
-            .flow = { .direction = row->direction,
-                .link = session_id_link(row->last_session),
-                .name = row->key.function,
-                .remote_name = row->key.link_function,
-                .origin = row->key.origin },
-            .session = usage_session(usage, row),
-            .row = row,
-        };
-        if (row->direction == POLICY_IMPORT) {
-            used.import = rib_route_over(usage->rib, row->key.function, used.session);
-        }
-        used.is_withdrawn = usage_is_withdrawn(usage, row);
-        check_function(round, &used);
+    const struct usage *usage = &round->admin->state->usage;
+    const struct function_names *names = &use->names;
+    struct used_function used = {
+        .flow = { false, names->direction, session_id_link(use->session), names->function,
+            names->link_function, names->origin },
+        .session = usage_session(usage, use->session),
+        .use = use,
+    };
+    if (names->direction == POLICY_IMPORT) {
+        used.import = rib_route_over(usage->rib, names->function, used.session);
+        used.is_withdrawn = used.import == NULL;
+    } else if (use->row != NULL && usage_has_link(usage, use->row)) {
+        used.is_withdrawn = usage_is_withdrawn(usage, use->row);
+        used.route_id = use->row->route_id;
+    } else {
+        const struct rib_export *route =
+            rib_export_named(usage->rib, used.flow.link, names->function, names->link_function);
+        used.is_withdrawn = route == NULL || rib_facts_lack_provider(kept_attributes(&route->out));
+        used.route_id = route == NULL ? 0 : route->route_id;
     }
-}
-
-void
-flow_functions_check(struct flow_round *round, const struct flow *flow)
-{
-    const struct bridge *bridge = round->admin->bridge;
-    struct used_function used = { *flow,
-        .session = bridge_link_stats(bridge, flow->link).session_id };
-    used.import = rib_route_over(bridge_rib(bridge), flow->name, used.session);
-    used.is_withdrawn = used.import == NULL;
     check_function(round, &used);
 }
 
@@ -431,8 +419,13 @@ check_partner(struct flow_round *round, const struct flow_link *link, struct spa
 }
 
 void
-flow_functions_check_partners(struct flow_round *round)
+flow_functions_check(struct flow_round *round)
 {
+    LIST_EACH (struct function_use, use, &round->admin->state->uses.all, in_all) {
+        if (use->session != SESSION_NONE && use_clock_is_watched(&use->clock)) {
+            check_use(round, use);
+        }
+    }
     for (uint32_t i = 0; admin_bridge_seek_link(round->admin, &i); i++) {
         struct session_name memory;
         const struct span name = bridge_session_name(round->admin->bridge, i, &memory);

@@ -78,12 +78,13 @@ add_description(struct reason *text, struct span version, struct text_list resou
 /* false: another finding explains the loss, as when the link is down or the whole function is gone. */
 static bool
 report(struct admin_bridge *admin, const struct required_function *function,
-    const struct requirement *requirement, struct instant now)
+    struct requirement *requirement, const char *key)
 {
     const struct catalog_query query = query_of(function, requirement);
     const struct rib_import *other = find_import(
         bridge_rib(admin->bridge), &(struct catalog_query){ .function = function->name });
-    if (other == NULL || is_met_in_cluster(admin->bridge, &query, now)) {
+    if (other == NULL ||
+        is_met_in_cluster(admin->bridge, &query, admin->alerts.findings.now.mono)) {
         return false;
     }
     /* A requirement that was unmet at its first check has no link of its own. */
@@ -110,43 +111,54 @@ report(struct admin_bridge *admin, const struct required_function *function,
     finding.cause = cause.text;
     finding.remedy = "these callers get \"not found\": change what they ask for, or ask the "
                      "partner to offer it again; if that was intended, acknowledge the alert";
-    if (findings_may_name(admin, &finding)) {
+    if (flow_losses_is_missed(admin, &finding, &requirement->clock, key) &&
+        findings_mark(&admin->alerts.findings, finding.kind, finding.subject) &&
+        findings_may_name(admin, &finding)) {
         findings_report(admin, &finding);
     }
     return true;
 }
 
-/* A server sends its calls to one bridge, so only that one sees the callers move on. Its note tells the siblings. */
-static bool
-is_left(struct admin_bridge *admin, const struct required_function *function,
-    const struct requirement *requirement)
+static void
+check_unmet(
+    struct admin_bridge *admin, const struct required_function *function, struct requirement *slot)
 {
-    struct reason subject;
+    struct reason key;
     struct reason cause;
-    reason_set(&subject, "%.*s ", SPAN_ARGS(function->name));
-    add_description(&subject, requirement->constraint, query_of(function, requirement).resources);
-    if (!requirement_is_replaced(function, requirement)) {
-        return findings_has_sibling_finding(
-            admin, FINDING_VERSION_LEFT, span_from_text(subject.text));
+    reason_set(&key, "%.*s ", SPAN_ARGS(function->name));
+    add_description(&key, slot->constraint, query_of(function, slot).resources);
+    const struct finding left = { FINDING_VERSION_LEFT, span_from_text(key.text),
+        .cause = cause.text };
+    /* A server sends its calls to one bridge, so only that one sees the callers move on. Its note tells the siblings. */
+    if (requirement_is_replaced(function, slot)) {
+        reason_set(&cause, "%s is no longer offered, and its callers have moved on", key.text);
+        findings_report(admin, &left);
+        flow_losses_set_state(admin, &slot->clock, USE_SERVED);
+    } else if (findings_has_sibling_finding(admin, left.kind, left.subject)) {
+        *slot = (struct requirement){ .calls = 0 };
+        admin->state->uses.has_news = true;
+    } else if (!report(admin, function, slot, key.text) && slot->clock.state < USE_SILENCED) {
+        /* A missed function may return without this version. */
+        bool is_missed = NOTED(&admin->alerts.findings, lost_source, function->name)->link.size > 0;
+        flow_losses_set_state(admin, &slot->clock, is_missed ? USE_MISSED : USE_SERVED);
     }
-    reason_set(&cause, "%s is no longer offered, and its callers have moved on", subject.text);
-    findings_report(admin, &(struct finding){ FINDING_VERSION_LEFT, span_from_text(subject.text),
-                               .cause = cause.text });
-    return true;
 }
 
 void
 flow_versions_check(struct admin_state *state, struct now now)
 {
     const struct rib *rib = bridge_rib(state->admin->bridge);
-    requirements_expire(&state->requirements, now.mono);
+    state->uses.has_news |= requirements_update(&state->requirements, now);
     LIST_EACH (struct required_function, function, &state->requirements.all, in_all) {
-        bool is_reported = false;
         for (size_t i = 0; i < COUNT_OF(function->slots); i++) {
             struct requirement *slot = &function->slots[i];
-            if (slot->calls > 0 && is_unmet_by_imports(rib, function, slot, now.mono) &&
-                !is_left(state->admin, function, slot) && !is_reported) {
-                is_reported = report(state->admin, function, slot, now.mono);
+            if (!use_clock_is_watched(&slot->clock)) {
+                continue;
+            }
+            if (is_unmet_by_imports(rib, function, slot, now.mono)) {
+                check_unmet(state->admin, function, slot);
+            } else {
+                flow_losses_set_state(state->admin, &slot->clock, USE_SERVED);
             }
         }
     }

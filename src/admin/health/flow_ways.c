@@ -211,12 +211,13 @@ meets_demand(const struct flow_round *round, struct demand demand, uint32_t othe
     if (demand.has_topics && !exports_topics(bridge, other)) {
         return false;
     }
-    LIST_EACH (const struct usage_row, row, &round->admin->state->usage.all, in_all) {
-        if (row->level == USAGE_ROUTE && row->key.is_routed && row->direction == POLICY_EXPORT &&
-            session_id_link(row->last_session) == demand.failed->index &&
-            (demand.has_transit || row->key.origin.size == 0) &&
-            rib_export_named(
-                bridge_rib(bridge), other, row->key.function, row->key.link_function) == NULL) {
+    LIST_EACH (const struct function_use, use, &round->admin->state->uses.all, in_all) {
+        const struct function_names *names = &use->names;
+        if (use->clock.left_ns > 0 && names->direction == POLICY_EXPORT &&
+            span_equal(names->link, demand.failed->name) &&
+            (demand.has_transit || names->origin.size == 0) &&
+            rib_export_named(bridge_rib(bridge), other, names->function, names->link_function) ==
+                NULL) {
             return false;
         }
     }
@@ -339,11 +340,12 @@ flow_ways_end(struct flow_round *round)
         is_interrupted[index] = !round->links[index].is_up && check_failed_link(round, index);
     }
     /* The calls of such a link reach no bridge, so its functions would fall out of use, and the link would look redundant. */
-    struct usage *usage = &round->admin->state->usage;
-    LIST_EACH (struct usage_row, row, &usage->all, in_all) {
-        if (row->key.is_routed && row->last_session != SESSION_NONE &&
-            is_interrupted[session_id_link(row->last_session)] && usage_has_link(usage, row)) {
-            row->idle_periods = 0;
+    LIST_EACH (struct function_use, use, &round->admin->state->uses.all, in_all) {
+        uint32_t link = session_id_link(use->session);
+        if (use->session != SESSION_NONE && !round->links[link].is_up && !use->is_lost &&
+            use->clock.state < USE_SILENCED) {
+            flow_losses_set_state(
+                round->admin, &use->clock, is_interrupted[link] ? USE_MISSED : USE_SERVED);
         }
     }
     json_decref(round->partners);

@@ -7,23 +7,21 @@
 static void
 list_called_functions(const struct admin_bridge *admin, json_t *list, struct instant now)
 {
-    const struct usage *usage = &admin->state->usage;
     uint32_t counts[RIB_LINKS_MAX] = { 0 };
-    LIST_EACH (const struct usage_row, row, &usage->all, in_all) {
-        uint32_t link = session_id_link(row->last_session);
-        uint64_t idle_ns = row->idle_periods * USAGE_PERIOD_NS;
-        if (row->level != USAGE_ROUTE || !row->key.is_routed || row->direction != POLICY_IMPORT ||
-            idle_ns >= FLOW_IN_USE_NS || json_array_size(list) >= FLOWS_MAX ||
-            counts[link]++ >= FLOWS_OF_PARTNER_MAX || !usage_has_link(usage, row)) {
+    LIST_EACH (const struct function_use, use, &admin->state->uses.all, in_all) {
+        uint32_t link = session_id_link(use->session);
+        if (use->names.direction != POLICY_IMPORT || use->calls == 0 || use->clock.left_ns == 0 ||
+            use->session == SESSION_NONE || !bridge_link_is_there(admin->bridge, link) ||
+            json_array_size(list) >= FLOWS_MAX || counts[link]++ >= FLOWS_OF_PARTNER_MAX) {
             continue;
         }
         const struct known_flow known = {
-            .is = { .name = row->key.function,
-                .remote_name = row->key.link_function,
-                .origin = row->key.origin },
+            .is = { .name = use->names.function,
+                .remote_name = use->names.link_function,
+                .origin = use->names.origin },
             .partner = bridge_link_stats(admin->bridge, link).federation,
-            .pace = { .used_at = { now.ns - min_u64(idle_ns, now.ns) },
-                .in_use_until = instant_after(now, FLOW_IN_USE_NS - idle_ns) },
+            .pace = { .used_at = { now.ns - min_u64(use->clock.idle_ns, now.ns) },
+                .in_use_until = instant_after(now, use->clock.left_ns) },
         };
         (void)json_array_append_new(list, flow_table_write(&known, now));
     }
@@ -43,8 +41,8 @@ flows_describe(const struct admin_bridge *admin, struct instant now)
         }
     }
     list_called_functions(admin, list, now);
-    return json_pack(
-        "{s:o,s:O*,s:O*}", "list", list, "origins", table->origins, "taken", table->taken);
+    return json_pack("{s:o,s:O*,s:O*,s:O*}", "list", list, "origins", table->origins, "taken",
+        table->taken, "acknowledged", admin->alerts.findings.shown.acknowledged);
 }
 
 /* A sibling evaluates its flows while it has a working link to their partner. Each of its lists is read once. */
@@ -65,6 +63,31 @@ merge_sibling(struct flow_round *round, const struct admin_sibling *sibling)
     (void)json_object_del(sibling->flows, "list");
 }
 
+/* A sibling's function is in use here while that sibling does not evaluate it. */
+static void
+follow_function(struct flow_round *round, const struct known_flow *known)
+{
+    struct session_name memory;
+    struct function_use *use = function_uses_ensure(&round->admin->state->uses,
+        &(struct function_names){ POLICY_IMPORT,
+            bridge_session_name(round->admin->bridge, known->is.link, &memory), known->is.name,
+            known->is.remote_name, known->is.origin });
+    if (use == NULL) {
+        return;
+    }
+    if (use->calls == 0) {
+        use->session = known->is.link;
+        use->clock.idle_ns = instant_between(known->pace.used_at, round->now);
+    }
+    if (!instant_reached(known->left_until, round->now)) {
+        use->clock.left_ns =
+            use->calls == 0 && use->clock.state < USE_SILENCED ? 0 : use->clock.left_ns;
+    } else if (use->clock.state < USE_SILENCED) {
+        use->clock.left_ns =
+            max_u64(use->clock.left_ns, instant_between(round->now, known->pace.in_use_until));
+    }
+}
+
 static void
 check_known(struct flow_round *round, struct known_flow *known)
 {
@@ -73,10 +96,10 @@ check_known(struct flow_round *round, struct known_flow *known)
     bool stays = is_in_use || (known->is.is_topic && round->table->by_key.count < FLOWS_MAX / 2);
     if (!stays || !flow_ways_place(round, known)) {
         flow_table_remove(round->table, known);
-    } else if (is_in_use && known->is.is_topic) {
+    } else if (!known->is.is_topic) {
+        follow_function(round, known);
+    } else if (is_in_use) {
         flow_topics_check(round, known);
-    } else if (is_in_use && instant_reached(known->left_until, round->now)) {
-        flow_functions_check(round, &known->is);
     }
 }
 
@@ -93,14 +116,14 @@ flows_check(struct admin_bridge *admin)
         flow_topics_note_arrivals(&round, link);
     }
     round.table->noted_at = now.mono;
-    flow_functions_check_own(&round);
+    function_uses_update(&admin->state->uses, now);
+    flow_functions_check(&round);
     LIST_EACH (struct known_flow, known, &round.table->all, in_all) {
         /* Without memory, a partner may be missing from the round. */
         if (!json_memory_has_failed()) {
             check_known(&round, known);
         }
     }
-    flow_functions_check_partners(&round);
     flow_versions_check(admin->state, now);
     flow_ways_end(&round);
     flow_conditions_expire(&round);

@@ -4,7 +4,7 @@
 #define ADMIN_HEALTH_FLOWS_H
 
 #include "admin/health/flow_table.h"
-#include "admin/views/admin_bridge.h"
+#include "admin/usage/function_uses.h"
 
 /* The state of a link and its flows in one round. */
 struct flow_link {
@@ -73,11 +73,19 @@ struct span flow_ways_find_lost_origin(
 
 /* ---- flow_functions.c, flow_versions.c ---- */
 
-/* The functions of the usage; then each that a sibling has left to this bridge; last their partners. */
-void flow_functions_check_own(struct flow_round *round);
-void flow_functions_check(struct flow_round *round, const struct flow *flow);
-void flow_functions_check_partners(struct flow_round *round);
+void flow_functions_check(struct flow_round *round);
 void flow_versions_check(struct admin_state *state, struct now now);
+
+/* ---- flow_losses.c ---- */
+
+void flow_losses_set_state(
+    struct admin_bridge *admin, struct use_clock *clock, enum use_state state);
+/*
+ * In each round of a loss: apply silences and acknowledgements to its clock and finding. `key` names
+ * it among the siblings. false: an operator has given it up, and its clock has run out.
+ */
+bool flow_losses_is_missed(
+    struct admin_bridge *admin, struct finding *finding, struct use_clock *clock, const char *key);
 
 /* ---- flow_topics.c ---- */
 

@@ -11,8 +11,9 @@
 #define IDLE_MIN_NS (120 * SEC_NS)
 
 void
-requirements_init(struct requirements *requirements, struct hash_key hash_key)
+requirements_init(struct requirements *requirements, struct hash_key hash_key, struct instant now)
 {
+    requirements->updated_at = now;
     requirements->hash_key = hash_key;
     mem_init(&requirements->mem, REQUIREMENTS_SIZE_MAX);
     map_init_by_text(
@@ -76,14 +77,14 @@ is_recordable(struct span constraint, const struct text_list *resources)
            !span_starts_with(constraint, SPAN(TRACE_BOUND_START));
 }
 
-void
+struct requirement *
 requirements_count(struct requirements *requirements, struct span function, struct span constraint,
     const struct text_list *resources, struct instant now)
 {
     struct required_function *required =
         is_recordable(constraint, resources) ? find_or_add_function(requirements, function) : NULL;
     if (required == NULL) {
-        return;
+        return NULL;
     }
     struct requirement *oldest = &required->slots[0];
     for (size_t i = 0; i < COUNT_OF(required->slots); i++) {
@@ -91,7 +92,7 @@ requirements_count(struct requirements *requirements, struct span function, stru
         if (is_same(slot, constraint, resources)) {
             slot->calls++;
             slot->last_at = now;
-            return;
+            return slot;
         }
         oldest = slot->last_at.ns < oldest->last_at.ns ? slot : oldest;
     }
@@ -101,16 +102,40 @@ requirements_count(struct requirements *requirements, struct span function, stru
     struct packer packer = pack_into(oldest->text, sizeof(oldest->text));
     oldest->constraint = pack_text(&packer, constraint);
     (void)text_list_pack(&packer, oldest->resources, resources);
+    return oldest;
 }
 
-void
-requirements_expire(struct requirements *requirements, struct instant now)
+/* true: it has come into use. */
+static bool
+update_clock(struct requirement *slot, uint64_t elapsed_ns, struct wall now)
 {
+    use_clock_advance(&slot->clock, elapsed_ns);
+    if (slot->calls == slot->clocked_calls) {
+        return false;
+    }
+    bool is_new = slot->clock.left_ns == 0;
+    if (is_new && slot->clocked_calls > 0) {
+        slot->calls -= slot->clocked_calls;
+        slot->first_at = slot->last_at;
+    }
+    slot->clocked_calls = slot->calls;
+    use_clock_note_call(&slot->clock, 0, now);
+    return is_new;
+}
+
+bool
+requirements_update(struct requirements *requirements, struct now now)
+{
+    uint64_t elapsed_ns = instant_between(requirements->updated_at, now.mono);
+    bool is_crowded = requirements->mem.used > REQUIREMENTS_SIZE_MAX / 4 * 3;
+    bool has_new = false;
+    requirements->updated_at = now.mono;
     LIST_EACH (struct required_function, function, &requirements->all, in_all) {
         bool is_used = false;
         for (size_t i = 0; i < COUNT_OF(function->slots); i++) {
             struct requirement *slot = &function->slots[i];
-            if (slot->calls > 0 && instant_between(slot->last_at, now) >= REQUIREMENT_KEPT_NS) {
+            has_new |= update_clock(slot, elapsed_ns, now.wall);
+            if (is_crowded ? slot->clock.left_ns == 0 : use_clock_is_forgotten(&slot->clock)) {
                 *slot = (struct requirement){ 0 };
             }
             is_used = is_used || slot->calls > 0;
@@ -119,6 +144,7 @@ requirements_expire(struct requirements *requirements, struct instant now)
             free_function(requirements, function);
         }
     }
+    return has_new;
 }
 
 bool
@@ -129,7 +155,9 @@ requirement_is_replaced(
                         max_u64(requirement->calls - 1, 1);
     const struct instant idle_at =
         instant_after(requirement->last_at, max_u64(IDLE_PAUSES * pause_ns, IDLE_MIN_NS));
-    bool was_idle = requirement->calls > 1 && instant_reached(idle_at, requirement->unmet_since);
+    /* The pauses of a nightly job are no sign that it has moved on. */
+    bool was_idle = requirement->calls > 1 && requirement->clock.span_ns <= USE_HOUR_NS &&
+                    instant_reached(idle_at, requirement->unmet_since);
     bool is_replaced = false;
     for (size_t i = 0; i < COUNT_OF(function->slots); i++) {
         const struct requirement *other = &function->slots[i];

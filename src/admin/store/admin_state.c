@@ -87,6 +87,7 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
         stored_gaps_restore(state, settings, now);
         stored_checkpoints_restore(state, settings, now);
         stored_losses_restore(state, settings);
+        stored_uses_restore(state, json_object_get(settings, "in_use"), now);
         stored_usage_restore(state);
         flow_table_restore(&state->flows, json_object_get(settings, "flows"), now);
         log_applied(state);
@@ -116,7 +117,8 @@ admin_state_start(struct admin_bridge *admin, const struct config_bridge *config
     mem_init(&state->mem, SIZE_MAX);
     usage_init(&state->usage, admin, &state->mem, admin_now(admin));
     ledger_keep_messages(&state->usage.ledger, config->error_messages);
-    requirements_init(&state->requirements, state->usage.hash_key);
+    function_uses_init(&state->uses, &state->usage, admin_now(admin).mono);
+    requirements_init(&state->requirements, state->usage.hash_key, admin_now(admin).mono);
     flow_table_init(&state->flows, state->usage.hash_key);
     stored_books_init(state);
     access_log_init(&state->access_log, admin, &state->mem);
@@ -247,6 +249,7 @@ admin_state_stop(struct admin_bridge *admin)
     stored_books_destroy(state);
     json_decref(state->gaps);
     json_decref(state->losses);
+    function_uses_destroy(&state->uses);
     usage_destroy(&state->usage);
     requirements_destroy(&state->requirements);
     audit_destroy(&state->audit);

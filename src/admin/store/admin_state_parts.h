@@ -9,6 +9,7 @@
 #include "admin/store/admin_state.h"
 #include "admin/store/audit.h"
 #include "admin/usage/access_log.h"
+#include "admin/usage/function_uses.h"
 #include "admin/usage/traffic_history.h"
 #include "admin/usage/usage.h"
 #include "base/minmax.h"
@@ -19,6 +20,7 @@ struct admin_state {
     struct log *log;
     struct mem mem;
     struct usage usage;
+    struct function_uses uses;
     struct traffic_counts traffic;
     struct requirements requirements;
     struct map books;           /* stored_books.c */
@@ -143,8 +145,13 @@ json_t *stored_members_list(const struct admin_state *state);
 /* Before the engine starts. `stored` is the setting, or NULL. */
 void stored_members_restore(struct admin_state *state, const json_t *stored);
 
-/* ---- stored_usage.c ---- */
+/* ---- stored_uses.c, stored_usage.c ---- */
 
+void stored_uses_write(const struct admin_state *state, struct buf *out, struct wall now);
+void stored_uses_save(struct admin_state *state, struct state_batch *batch, struct now now);
+/* `stored` is the setting; it may be NULL or damaged. */
+void stored_uses_restore(struct admin_state *state, const json_t *stored, struct now now);
+/* After stored_uses_restore(). */
 void stored_usage_restore(struct admin_state *state);
 
 /* ---- stored_changes.c ---- */

@@ -412,6 +412,10 @@ stored_statistics_submit(struct admin_state *state, struct now now)
             state->flows.has_news = false;
             state->ledger_due = is_due ? instant_after(now.mono, LEDGER_NS) : state->ledger_due;
         }
+        if (state->uses.has_news || (is_due && state->uses.by_names.count > 0)) {
+            stored_uses_save(state, batch, now);
+            state->ledger_due = is_due ? instant_after(now.mono, LEDGER_NS) : state->ledger_due;
+        }
         if (is_due && state->usage.ledger.items.count > 0) {
             save_ledger(state, batch, now);
         }

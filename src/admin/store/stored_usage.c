@@ -1,12 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* stored_usage.c - restores the usage rows of the last hour, so that the loss of their functions is still noticed. */
+/* stored_usage.c - restores the usage rows of the last hour, and the calls that stored_uses.c lacks. */
 #include "admin/store/admin_state_parts.h"
+
+/* The usage has only the hour of a call, so the end of that hour counts. */
+static void
+restore_calls(
+    struct admin_state *state, struct function_names names, struct span hours_text, uint64_t calls)
+{
+    const struct wall now = state->usage.saved.wall;
+    struct function_use *use = function_uses_ensure(&state->uses, &names);
+    json_t *hours = admin_parse(hours_text);
+    for (size_t i = 0; use != NULL && i < json_array_size(hours); i++) {
+        const struct wall end =
+            wall_after(stored_wall(json_integer_value(json_array_get(hours, i))), USE_HOUR_NS - 1);
+        use_clock_note_call(&use->clock, max_u64(wall_between(end, now), 1), now);
+        use->calls = max_u64(use->calls, calls);
+    }
+    json_decref(hours);
+}
 
 static void
 restore_row(void *owner, const struct state_value *columns)
 {
     struct admin_state *state = owner;
     struct span text = columns[0].bytes;
+    if (text.size == 0) {
+        return;
+    }
     json_t *json = admin_parse(text);
     const uint8_t *function = memmem(text.data, text.size, ",\"function\":", 12);
     const uint8_t *link_function = memmem(text.data, text.size, ",\"link_function\":", 17);
@@ -33,8 +53,12 @@ restore_row(void *owner, const struct state_value *columns)
                           ? admin_get_span(route, "origin")
                           : SPAN_NONE,
             .is_routed = true };
-        usage_restore(&state->usage, &first, &key, (uint64_t)columns[1].number,
-            (uint64_t)columns[3].number * MS_NS);
+        restore_calls(state, function_names_of(&key, first.direction), columns[4].bytes,
+            (uint64_t)columns[5].number);
+        if (columns[1].number > 0) {
+            usage_restore(&state->usage, &first, &key, (uint64_t)columns[1].number,
+                (uint64_t)columns[3].number * MS_NS);
+        }
     }
     json_decref(json);
 }

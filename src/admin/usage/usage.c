@@ -395,6 +395,7 @@ usage_restore(struct usage *usage, const struct call_record *first, const struct
         row->last_session = first->session;
         row->idle_periods = (uint32_t)(idle_ns / USAGE_PERIOD_NS);
         row->total.calls += calls;
+        row->followed_calls = row->total.calls;
         row->saved = row->period_start[0] = row->period_start[1] = row->total;
     }
 }
@@ -424,15 +425,14 @@ usage_has_link(const struct usage *usage, const struct usage_row *row)
 }
 
 uint32_t
-usage_session(const struct usage *usage, const struct usage_row *row)
+usage_session(const struct usage *usage, uint32_t last_session)
 {
     const struct bridge *bridge = usage->admin->bridge;
-    const struct bridge_link_stats link =
-        bridge_link_stats(bridge, session_id_link(row->last_session));
-    bool is_up = link.session_id == row->last_session ||
-                 (bridge_has_session(bridge, row->last_session) &&
-                     bridge_session_stats(bridge, row->last_session).state == LINK_UP);
-    return is_up ? row->last_session : link.session_id;
+    const struct bridge_link_stats link = bridge_link_stats(bridge, session_id_link(last_session));
+    bool is_up = link.session_id == last_session ||
+                 (bridge_has_session(bridge, last_session) &&
+                     bridge_session_stats(bridge, last_session).state == LINK_UP);
+    return is_up ? last_session : link.session_id;
 }
 
 /* An export gets another route when the bridge or its node restarts. false: the link does not export the function. */
@@ -453,7 +453,7 @@ usage_is_withdrawn(const struct usage *usage, struct usage_row *row)
 {
     const struct rib *rib = usage->rib;
     if (row->checked_changes != rib_changes(rib)) {
-        uint32_t session = usage_session(usage, row);
+        uint32_t session = usage_session(usage, row->last_session);
         row->checked_changes = rib_changes(rib);
         row->is_withdrawn = row->direction == POLICY_EXPORT
                                 ? !follow_export(rib, session, row)

@@ -4,7 +4,7 @@
  *
  * A call finds its row by its route, without looking at a name, until the RIB changes. Rows are shared among the links
  * (base/share.h), and a row stays until the hour of its last call is over. That bounds the rows that one hour can store.
- * The row of a route stays for a whole hour after its last call, so that the loss of its function is noticed.
+ * The row of a route stays for a whole hour after its last call.
  */
 #ifndef ADMIN_USAGE_USAGE_H
 #define ADMIN_USAGE_USAGE_H
@@ -87,7 +87,8 @@ struct usage_row {
     uint32_t idle_periods;           /* whole periods since then */
     uint64_t since_ns;        /* of its first call, on the monotonic clock; it may wrap below 0 */
     uint64_t route_id;        /* of the last call */
-    uint64_t reported;        /* rib_report_version() when the far side was told of its loss */
+    struct function_use *use; /* of a route, once function_uses.c has seen it */
+    uint64_t followed_calls;  /* total.calls at that time */
     uint64_t checked_changes; /* rib_changes() when is_withdrawn was set */
     bool is_withdrawn;
     /* The total, and its value at earlier times. */
@@ -164,8 +165,8 @@ struct usage_sums usage_recent(const struct usage_row *row);
 /* The calls since the start that were answered or ran out of time, by latency_bucket(). */
 void usage_read_times(const struct usage *usage, uint64_t times[LATENCY_BUCKET_COUNT]);
 
-/* The session that the row's calls would take now: the last one while it is up, else the link's best one. */
-uint32_t usage_session(const struct usage *usage, const struct usage_row *row);
+/* The session that calls would take now: their last one while it is up, else the link's best one. */
+uint32_t usage_session(const struct usage *usage, uint32_t last_session);
 
 /* ---- ledger_part.c ---- */
 

@@ -5,7 +5,7 @@
 #include "ctl/share/ctl_share.h"
 #include "ctl/show/ctl_view.h"
 
-/* A bridge misses a function or topic for up to this long after its last use. */
+/* A silence of this length retires a function or topic. */
 #define IN_USE_SECONDS (2 * 3600)
 
 json_t *
@@ -403,7 +403,8 @@ share_live_find_use(struct sharing *sharing)
     struct ctl all = *sharing->bridge;
     all.bridges = ctl_siblings_list(&all);
     json_t *topics = ctl_gather(&all, "/v1/topics", NULL);
-    json_t *stored = ctl_gather(&all, "/v1/usage", "since=2h&details=1&limit=10000");
+    /* The function of a weekly job is in use for up to 16 days after a call. */
+    json_t *stored = ctl_gather(&all, "/v1/usage", "since=16d&details=1&limit=10000");
     bool is_stored = stored != NULL && ctl_at(stored, "error") == NULL;
     json_t *usage = is_stored ? json_incref(stored) : ctl_gather(&all, "/v1/usage/recent", NULL);
     json_t *functions = share_live_list(sharing, POLICY_FUNCTIONS);
@@ -436,7 +437,7 @@ share_live_find_use(struct sharing *sharing)
     json_decref(stored);
     json_decref(topics);
     json_decref(all.bridges);
-    return is_stored ? "the last 2 hours" : "the last minutes";
+    return is_stored ? "the last 16 days" : "the last minutes";
 }
 
 /* ---- Silences ---- */
