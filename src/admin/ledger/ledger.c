@@ -153,6 +153,11 @@ place_of_refusal(const struct call_record *call)
     if (call->error == NULL || call->direction == POLICY_EXPORT) {
         return LEDGER_AT_OWN_BRIDGE;
     }
+    /* The partner enforces our frame_max. All releases tell that from its own limits only by this text. */
+    if (call->error->code == CALL_PAYLOAD_TOO_LARGE && call->error->distance == 1 &&
+        span_is(call->error->text, "the result is larger than the partner's bridge takes")) {
+        return LEDGER_AT_OWN_BRIDGE;
+    }
     if (call->error->side == CALL_FAR) {
         return call->fault == CALL_FAULT_ORIGIN_BRIDGE || call->fault == CALL_FAULT_ORIGIN_CLUSTER
                    ? LEDGER_AT_ORIGIN_BRIDGE
