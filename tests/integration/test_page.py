@@ -405,7 +405,7 @@ class PageTest(SharedTest):
         self.click("About stability and pruning")
         self.browser.await_text("mpreg_link_flaps_total")
         self.assertEqual("5 dampedfor 2 min", self.browser.run("""return Promise.all([import("/page/dom.js"), import("/page/stability.js")]).then(([{ h }, { flapsOf }]) =>
-            h("p", {}, flapsOf([{ damping: { damped: false } }, { damping: { damped: true, seconds_left: 120 } }], { flaps: [2, null, 3] })).textContent)"""))
+            h("p", {}, flapsOf([{ damping: { damped: false } }, { damping: { damped: true, seconds_left: 120 } }], { flaps: 5 })).textContent)"""))
 
     def test_changes_need_the_token(self):
         self.show("link/eu")

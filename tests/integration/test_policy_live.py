@@ -303,7 +303,7 @@ class LookTest(LiveCase):
         self.assertRegex(self.events(0).stdout,
                          r"(?m)Z rejected eu export vault\.open policy_rejected rule=rest: not for export$")
         for what, arguments in (("did you mean 'policy_rejected'?", ("--reason", "policy_rejectd")),
-                                ("--kind must be rejected, pruned, link", ("--kind", "gone")),
+                                ("--kind must be rejected, pruned, returned, link", ("--kind", "gone")),
                                 ("--limit must be a number from 1 to 20000", ("--limit", "0")),
                                 ("unexpected argument 'x'", ("x",))):
             self.assertIn(what, self.events(64, *arguments).stderr)

@@ -250,7 +250,7 @@ static const struct event_question {
     { "after=2", 200, 0, NULL },
     { "limit=0", 200, 0, NULL },
     { "link=ap", 404, 0, "there is no link 'ap'; the links are: eu" },
-    { "kind=gone", 400, 0, "kind must be rejected, pruned, link, call, reload or clock" },
+    { "kind=gone", 400, 0, "kind must be rejected, pruned, returned, link, call, reload or clock" },
     { "reason=", 400, 0, "there is no such reason; docs/reference/metrics.md lists them" },
     { "limit=20001", 400, 0, "limit must be a number up to 20000" },
     { "after=-1", 400, 0, "after must be a number up to 18446744073709551615" },
@@ -343,7 +343,7 @@ TEST(unknown_pages_name_the_known_ones)
     ask("/v1/status/", "");
     json_t *json = answer(404);
     ck_assert_str_eq(text_at(json, "pages.0"), "/healthz");
-    ck_assert_uint_eq(json_array_size(at(json, "pages")), 48);
+    ck_assert_uint_eq(json_array_size(at(json, "pages")), 50);
     json_decref(json);
 }
 

@@ -3,18 +3,37 @@
 #include <stdlib.h>
 
 #include "admin/node/admin_node.h"
+#include "admin/store/admin_state.h"
 #include "admin/views/earlier_figures.h"
 #include "tests/support/admin_world.h"
 #include "tests/support/test.h"
 
-TEST_FIXTURE(set_up, tear_down)
+static void
+start_records(void)
+{
+    static const struct config_bridge config;
+    struct reason reason;
+    ck_assert(admin_state_start(&admin_us, &config, NULL, &reason));
+}
+
+static void
+stop_records(void)
+{
+    admin_state_stop(&admin_us);
+    tear_down();
+}
+
+TEST_FIXTURE(set_up, stop_records)
 
 /* Pass so many slots of ten seconds, and note each of them. */
 static void
 live(uint32_t slots)
 {
     for (uint32_t i = 0; i < slots; i++) {
-        rig_pass(rig, HISTORY_STEP_NS - rig->now.mono.ns % HISTORY_STEP_NS);
+        do {
+            rig_pass(rig, SEC_NS - rig->now.mono.ns % SEC_NS);
+            admin_state_refresh(&admin_us);
+        } while (rig->now.mono.ns % HISTORY_STEP_NS != 0);
         admin_bridge_note_history(&admin_us, rig->now.mono);
     }
 }
@@ -112,6 +131,7 @@ TEST(a_link_that_is_up_says_so_in_each_slot)
 
 TEST(calls_and_prunes_are_told_in_the_slot_in_which_they_were)
 {
+    start_records();
     join_both();
     live(2);
     struct span id = rig_peer_call(rig, us_node, "eu.render", "[1]");
@@ -210,6 +230,7 @@ availability(const json_t *links, const char *window)
 
 TEST(a_young_bridge_has_one_availability_for_the_hour_and_the_day)
 {
+    start_records();
     join_both();
     live(3);
     rig->bridges[EU].unreachable = true;
@@ -226,26 +247,33 @@ TEST(a_young_bridge_has_one_availability_for_the_hour_and_the_day)
 static const struct stored_outage {
     const char *name;
     uint64_t age_ns;
-    uint32_t flaps;
+    bool was_up;
     bool is_only_in_the_day;
 } stored_outages[] = {
-    { "ten minutes ago, and its slots of the hour were not stored", 600 * SEC_NS, 1, false },
-    { "two hours ago", 7200 * SEC_NS, 1, true },
-    { "before the first connection", 7200 * SEC_NS, 0, false },
+    { "ten minutes ago", 600 * SEC_NS, true, false },
+    { "two hours ago", 7200 * SEC_NS, true, true },
+    { "before the first connection", 7200 * SEC_NS, false, false },
 };
 
 TEST_LOOP(only_history_before_the_last_hour_makes_the_day_differ, 0, COUNT_OF(stored_outages))
 {
     const struct stored_outage *row = &stored_outages[_i];
-    const uint32_t down[256] = { [COLUMN_BREAKS] = row->flaps };
-    struct admin_subject *subject = &admin_us.history.links[0];
-    admin_us.history.offset_ns = 86400 * SEC_NS;
+    start_records();
     join_both();
     live(3);
-    uint64_t outage_ns = admin_history_clock(&admin_us.history, rig->now.mono).ns - row->age_ns;
-    history_restore(
-        subject->history, HISTORY_DAY, outage_ns / history_step_ns(HISTORY_DAY), 300000, down);
-    subject->is_restored = true;
+    struct record *record = admin_us.record;
+    struct record_subject *link = record_find_link(record, SPAN("eu"))->subject;
+    int64_t at_ms = record->now_ms - (int64_t)(row->age_ns / MS_NS);
+    uint8_t earlier = record_witness(record, 1);
+    const struct record_state up = RECORD_STATE(RECORD_UP, NONE);
+    const struct record_state down = RECORD_STATE(PRUNE_LINK_DOWN, PATH);
+    record_merge_run(
+        record, (struct record_run){
+                    .since_ms = at_ms - 1000, .until_ms = record->now_ms, .witness = earlier });
+    record_merge_mark(
+        record, link, (struct record_mark){ at_ms - 1000, earlier, row->was_up ? up : down });
+    record_merge_mark(record, link, (struct record_mark){ at_ms, earlier, down });
+    record_merge_mark(record, link, (struct record_mark){ at_ms + 300000, earlier, up });
     json_t *json = asked("/v1/links", "view=partners");
     ck_assert_msg((availability(json, "24h") < availability(json, "1h")) == row->is_only_in_the_day,
         "%s", row->name);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_alerts.c - each condition finds what is wrong with a bridge, and whoever asks or waits is told. */
+#include "admin/store/admin_state.h"
 #include "tests/support/alerts_world.h"
 #include "tests/support/test.h"
 
@@ -547,17 +548,25 @@ TEST(a_place_that_was_unused_does_not_make_its_link_unavailable)
 TEST(functions_that_vanish_are_counted_by_reason)
 {
     static const char *const reasons[] = { "node_goodbye" };
+    static const struct config_bridge without_disk;
+    struct reason error;
     begin(CONDITION_PRUNES, 0, LINK_WINDOW_1_HOUR);
+    ck_assert(admin_state_start(&admin_us, &without_disk, NULL, &error));
+    admin_us.alerts.judge_state = NULL; /* it needs a policy store */
     join_both();
+    admin_state_refresh(&admin_us);
     judge();
+    admin_state_refresh(&admin_us);
     cut_off_eu();
     pass_with_node(60);
+    admin_state_refresh(&admin_us);
     judge();
     expect_state("firing", "Functions of link eu removed in the last 1h: ");
     rule.reasons = reasons;
     rule.reason_count = 1;
     judge();
     expect_state("resolved", "removed");
+    admin_state_stop(&admin_us);
 }
 
 static struct tls_expiry expiry;
