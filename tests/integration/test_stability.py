@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The stability record of real bridges: terminal, events, metrics and page, through restarts and new siblings."""
+import contextlib
+import signal
+import sqlite3
+import time
+from pathlib import Path
+
+from browser import Browser
+from hosts import HostsCase
+from world import await_that
+
+
+def report(bridge, options=""):
+    link, = bridge.json(f"links --stability --since 30d {options}")["stability"]["links"]
+    return link
+
+
+def causes(subject):
+    return [(outage["reason"], outage["party"]) for outage in subject["outages"]]
+
+
+def events(bridge, options):
+    return [(one["kind"], one["function"], one["reason"]) for one in bridge.json(f"events {options}")["events"]]
+
+
+class StabilityCase(HostsCase):
+    def setUp(self):
+        super().setUp()
+        self.us, self.eu = (self.first_bridge(name).start() for name in ("us", "eu"))
+        self.pair(self.eu, self.us, "--export 'math.*'", "--import 'math.*' --prefix eu.")
+        self.us.node.await_knows("eu.math.add")
+        self.assertEqual(self.us.node.call("eu.math.add", 1, 2), 3)
+
+    def await_prunes(self, bridge, **counts):
+        await_that(f"{bridge.name} has the prunes {counts}", lambda: report(bridge)["prunes"] == counts)
+
+
+class OneBridge(StabilityCase):
+    def test_all_views_have_a_dead_node_and_its_return(self):
+        self.assertIn('mpreg_prunes_total{port="eu",reason="node_dead"} 0', self.us.get("/metrics"))
+        self.eu.node.kill()
+        self.await_prunes(self.us, node_dead=1)
+        self.await_prunes(self.eu, node_dead=1)
+        self.assertEqual(self.us.metric("mpreg_prunes_total", port="eu"), 1)
+        for name in ("math.add", "eu.math.add"):
+            function, = report(self.us, f"--function {name}")["functions"]
+            self.assertEqual((function["in_use"], causes(function)), (True, [("node_dead", "partner_cluster")]))
+            for period in ("", "--since yesterday"):
+                self.assertEqual(events(self.us, f"--kind pruned --function {name} {period}"), [("pruned", "math.add", "node_dead")])
+        self.assertRegex(self.us.ctl("explain eu.math.add", code=1), r"went at \S+ node_dead \(partner_cluster\)\. It has been missing")
+        self.eu.node.start()
+        await_that("the return", lambda: self.us.metric("mpreg_returns_total") == 1)
+        self.assertEqual(events(self.us, "--since 1h --limit 2"), [(kind, "math.add", "node_dead") for kind in ("pruned", "returned")])
+        self.assertIn(("link", None, "up"), events(self.us, "--since 1h --limit 9"))
+        self.assertEqual(events(self.us, "--until 1h"), [])
+        self.assertRegex(self.us.ctl("links --stability --since 1h"), r"eu +eu\.math\.add +node_dead +partner_cluster")
+
+        browser = Browser()
+        self.addCleanup(browser.close)
+        for view in ("link/eu", "function/eu/import/eu.math.add"):
+            browser.open("about:blank")
+            browser.open(f"{self.us.admin_url}/#/{view}")
+            browser.await_text("the partner's cluster")
+            self.assertTrue(browser.run("return !!document.querySelector('[data-key^=import] .strip rect:not(.fill-good)')"))
+        self.assertEqual(browser.complaints(), [])
+
+    def test_a_removed_link_keeps_its_past(self):
+        self.us.ctl("peer remove eu")
+        self.await_prunes(self.us, operator=1)
+        self.us.stop()
+        self.us.start()
+        self.assertEqual(events(self.us, "--since 1h --link eu"), [("pruned", "math.add", "operator")])
+
+    def test_a_wrong_period_is_refused(self):
+        for command in ("events", "links --stability"):
+            self.assertIn("since must be today, yesterday", self.us.ctl(f"{command} --since soon", code=1))
+            self.assertIn("before until", self.us.ctl(f"{command} --since 1h --until 2h", code=1))
+        self.assertIn("there is no link 'ap'", self.us.ctl("links --stability --link ap", code=1))
+
+
+class Restarts(StabilityCase):
+    def test_our_downtime_is_ours_and_a_loss_during_it_is_noticed(self):
+        self.us.stop()
+        self.eu.ctl("unshare us --export math.add --yes")
+        self.us.start()
+        self.await_prunes(self.us, withdrawn=1)
+        self.assertEqual(causes(report(self.us)), [("bridge_down", "bridge")])
+        self.us.stop()
+        self.us.start()
+        self.assertRegex(self.us.ctl("links --stability"), r"% +0 +- +1 withdrawn")
+        self.assertEqual(len(events(self.us, "--kind pruned")), 1)
+
+    def test_a_silent_partner_is_an_outage_without_a_prune(self):
+        self.eu.popen.send_signal(signal.SIGSTOP)
+        try:
+            await_that("the outage", lambda: report(self.us)["outages"])
+        finally:
+            self.eu.popen.send_signal(signal.SIGCONT)
+        await_that("its end", lambda: report(self.us)["outages"][0]["until"])
+        link = report(self.us)
+        self.assertEqual((link["stalls"] + link["flaps"], link["outages"][0]["party"], link["prunes"]), (1, "path", {}))
+
+    def test_the_history_of_an_earlier_release_counts(self):
+        def cells(count, *numbers):
+            """A stored slot: LEB128 numbers, padded with zeros."""
+            return b"".join(bytes(number >> shift & 127 | (128 if shift < 21 else 0) for shift in (0, 7, 14, 21))
+                            for number in numbers) + bytes(count - len(numbers))
+        step = 3 * 3600 * 1000
+        self.us.stop()
+        with contextlib.closing(sqlite3.connect(self.us.path("state/state.db"))) as database, database:
+            database.executescript("DROP TABLE stability; DELETE FROM history")
+            for slot, up in enumerate((step, step // 3, step), int(time.time() * 1000) // step - 40):
+                database.executemany("INSERT INTO history VALUES(?, ?, ?, ?)",
+                                     [(step, slot * step, "", cells(21, step)), (step, slot * step, "eu", cells(39, step, up))])
+        for _ in range(2):
+            link = report(self.us.start(), "--until 1d")
+            self.assertEqual((link["recorded_seconds"], link["down_seconds"], causes(link)), (9 * 3600, 2 * 3600, [("unknown", None)]))
+            self.us.stop()
+
+
+class Siblings(StabilityCase):
+    def test_siblings_share_one_past(self):
+        second = self.second_bridge(self.us).start()
+        second.await_link("eu")
+        self.us.stop()
+        self.us.start().await_link("eu")
+        self.eu.node.kill()
+        for bridge in (self.us, second):
+            self.await_prunes(bridge, node_dead=1)
+            await_that("the restart is covered", lambda bridge=bridge: report(bridge)["availability"] == 1)
+        self.assertEqual(len(events(self.us, "--kind pruned --since 1h --all")), 1)
+        before = report(second)["functions"][0]["outages"][0]["pruned_at"]
+
+        self.us.stop()
+        for file in Path(self.us.path("state")).glob("state.db*"):
+            file.unlink()
+        self.await_prunes(self.us.start(), node_dead=1)
+        second.stop()
+        function, = report(self.us)["functions"]
+        self.assertEqual((function["in_use"], [outage["pruned_at"] for outage in function["outages"]]), (True, [before]))

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_record.c - the bounds of the record, wrong clocks, and items that are not valid. */
+#include "admin/stability/record_codec.h"
+#include "admin/stability/timeline.h"
+#include "tests/support/check_failed.h"
+#include "tests/support/test.h"
+
+#define SIZE     ((size_t)256 * 1024)
+#define START_MS INT64_C(1796083200000)
+#define UP       RECORD_STATE(RECORD_UP, NONE)
+#define GONE     ((struct record_state){ PRUNE_NODE_DEAD, RECORD_PARTY_PARTNER_CLUSTER, true })
+
+static struct record *record;
+static struct now now;
+
+/* An empty `name` is the link. */
+static struct record_subject *
+subject(const char *link, const char *name)
+{
+    return record_ensure(
+        record, &(struct record_key){ .kind = name[0] == '\0' ? RECORD_LINK : RECORD_IMPORT,
+                    .link = span_from_text(link),
+                    .name = span_from_text(name) });
+}
+
+static void
+advance(int64_t mono_ms, int64_t wall_ms)
+{
+    now.mono.ns += (uint64_t)mono_ms * MS_NS;
+    now.wall.ns += wall_ms * (int64_t)MS_NS;
+    record_set_time(record, now);
+}
+
+/* The state lasts for a second. */
+static void
+note(const char *name, struct record_state state)
+{
+    record_note(record, subject("eu", name), state, record->now_ms);
+    advance(1000, 1000);
+}
+
+static struct timeline_sums
+sums_of(const char *name)
+{
+    return timeline_sum(record, subject("eu", name), (struct window){ 0, INT64_MAX });
+}
+
+static void
+set_up(void)
+{
+    record = record_create(SPAN("us-1"), SIZE, (struct hash_key){ 1, 2 });
+    now = (struct now){ .mono.ns = 0 };
+    advance(1, START_MS);
+    note("", UP);
+    note("steady", UP);
+    note("steady", GONE);
+    note("steady", UP);
+}
+
+static void
+tear_down(void)
+{
+    record_free(record);
+}
+
+TEST_FIXTURE(set_up, tear_down)
+
+static void
+add_size(void *size, uint64_t id, struct span item)
+{
+    (void)id;
+    *(size_t *)size += item.size;
+}
+
+static void
+assert_within_size(void)
+{
+    size_t size = 0;
+    (void)record_encode_changes(record, 0, SIZE_MAX, add_size, &size);
+    ck_assert_uint_le(size, SIZE);
+    ck_assert_uint_le(record->mem.used - record->segments.room, SIZE);
+}
+
+TEST_LOOP(a_flapping_function_or_link_drops_only_its_own_past, 0, 2)
+{
+    const char *name = _i == 0 ? "flaps" : "";
+    for (int i = 0; i < 20000; i++) {
+        note(name, _i == 0 ? GONE : RECORD_STATE(PRUNE_LINK_DOWN, PATH));
+        note(name, UP);
+    }
+    ck_assert_uint_eq(sums_of("steady").prunes[PRUNE_NODE_DEAD], 1);
+    const struct timeline_sums flapping = sums_of(name);
+    ck_assert_uint_gt(flapping.outages, 1000);
+    ck_assert_int_eq(flapping.recorded_ms, 2 * flapping.down_ms + 1000);
+    ck_assert_uint_eq(record->dropped, 0);
+    assert_within_size();
+}
+
+TEST(a_link_with_too_many_functions_leaves_capacity_for_others)
+{
+    for (int i = 0; i < 2000; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof(name), "f%d", i);
+        (void)subject("ap", name);
+    }
+    ck_assert_uint_gt(record->dropped, 0);
+    ck_assert_ptr_nonnull(subject("eu", "new"));
+    assert_within_size();
+}
+
+TEST(names_that_come_and_go_do_not_displace_a_lost_function_in_use)
+{
+    record_note_use(record, subject("eu", "steady"), 20000);
+    note("steady", GONE);
+    for (int i = 0; i < 2000; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof(name), "f%d", i);
+        note(name, UP);
+        note(name, GONE);
+        list_clear(&record->unreported);
+    }
+    ck_assert_uint_eq(sums_of("steady").prunes[PRUNE_NODE_DEAD], 2);
+    assert_within_size();
+}
+
+static void
+run_for_days(int64_t days)
+{
+    int64_t length_ms = days * RECORD_DAY_MS;
+    record_merge_run(record, (struct record_run){ .since_ms = record->run_since_ms,
+                                 .until_ms = record->now_ms + length_ms,
+                                 .witness = record->self });
+    advance(length_ms, length_ms);
+    record_expire(record);
+}
+
+TEST(thirteen_months_are_kept)
+{
+    note("old", UP);
+    note("old", GONE);
+    run_for_days(396);
+    ck_assert_int_eq(sums_of("steady").down_ms, 1000);
+    run_for_days(2);
+    ck_assert_int_eq(sums_of("steady").down_ms, 0);
+    ck_assert_int_eq(sums_of("steady").recorded_ms, RECORD_KEEP_MS);
+    ck_assert_ptr_null(record_find_import(record, SPAN("old")));
+}
+
+TEST_LOOP(a_clock_that_is_wrong_for_a_while_drops_nothing_and_adds_no_downtime, 0, 2)
+{
+    int64_t error_ms = (_i == 0 ? 3650 : -3650) * RECORD_DAY_MS;
+    advance(0, error_ms);
+    note("steady", UP);
+    record_expire(record);
+    advance(0, -error_ms);
+    note("steady", UP);
+    note("steady", GONE);
+    ck_assert_int_eq(sums_of("").down_ms, 0);
+    ck_assert_int_eq(sums_of("steady").down_ms, 2000);
+    ck_assert_uint_eq(sums_of("steady").prunes[PRUNE_NODE_DEAD], 2);
+}
+
+TEST(a_frozen_bridge_is_down)
+{
+    advance(60000, 60000);
+    ck_assert_int_eq(sums_of("").down_ms, 60000);
+}
+
+TEST(too_many_bridges_and_starts_drop_the_oldest_time)
+{
+    for (uint64_t i = 1; i < 2 * RECORD_RUNS_MAX; i++) {
+        record_merge_run(record, (struct record_run){ .since_ms = record->now_ms,
+                                     .until_ms = record->now_ms + 500,
+                                     .witness = record_witness(record, i < 200 ? i : 200) });
+        advance(1000, 1000);
+    }
+    ck_assert_int_eq(sums_of("").down_ms, 0);
+    ck_assert_int_eq(sums_of("").recorded_ms / 1000, RECORD_RUNS_MAX - 1);
+}
+
+#define STEADY "{\"kind\":1,\"link\":\"eu\",\"name\":\"steady\",\"witnesses\":[5],\"marks\":"
+
+static const char *const damaged[] = { "[]", "[0,1,2,0]", "[5,9,8,0]",
+    "[5,1,9223372036854775807,0]", "{}", "{\"kind\":7,\"link\":\"eu\"}",
+    "{\"kind\":1,\"link\":\"eu\"}", STEADY "[1]}", STEADY "[-1,512]}", STEADY "[1,-1]}",
+    STEADY "[1,2048]}", STEADY "[9223372036854775807,512]}", STEADY "\"x\"}" };
+
+TEST_LOOP(a_damaged_item_changes_nothing, 0, COUNT_OF(damaged))
+{
+    json_t *item = json_loads(damaged[_i], 0, NULL);
+    struct record_subject *merged;
+    uint64_t revision = record->revision;
+    ck_assert_ptr_nonnull(item);
+    (void)record_merge_item(record, item, &merged);
+    ck_assert_uint_eq(record->revision, revision);
+    json_decref(item);
+}

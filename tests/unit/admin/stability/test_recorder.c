@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_recorder.c - what us records of a function that it reaches in ap through two hubs. */
+#include "admin/stability/recorder.h"
+
+#include "admin/stability/timeline.h"
+#include "tests/support/hub_world.h"
+#include "tests/support/test.h"
+
+static struct record *record;
+static struct recorder recorder;
+
+static const struct rib_facts one = { .name = "a.f", .version = "1.0.0" };
+static const struct rib_facts two = { .name = "a.f", .version = "2.0.0" };
+
+static void
+live(uint32_t seconds)
+{
+    for (uint32_t i = 0; i < seconds; i++) {
+        recorder_poll(&recorder, rig.now);
+        wait_seconds(1);
+    }
+    recorder_refresh(&recorder, rig.now);
+}
+
+static void
+open_record(void)
+{
+    set_up();
+    open_hubs(SITE_COUNT);
+    record = record_create(SPAN("us-1"), 1 << 20, (struct hash_key){ 1, 2 });
+    recorder_start(&recorder, record, bridge_at(US), rig.now);
+    rig_peer_offer(&rig, nodes[AP], one);
+    live(12);
+}
+
+static void
+close_record(void)
+{
+    recorder_stop(&recorder);
+    record_free(record);
+    tear_down();
+}
+
+TEST_FIXTURE(open_record, close_record)
+
+static struct record_subject *
+import_over(const char *link, const char *version)
+{
+    return record_find(record, &(struct record_key){ RECORD_IMPORT, span_from_text(link),
+                                   SPAN("a.f"), span_from_text(version) });
+}
+
+static uint64_t
+count_prunes(void)
+{
+    uint64_t count = 0;
+    LIST_EACH (struct record_link, link, &record->links, in_all) {
+        for (uint32_t i = 0; i < PRUNE_REASON_COUNT; i++) {
+            count += link->prunes[i];
+        }
+    }
+    return count;
+}
+
+static void
+withdraw(void)
+{
+    rig_peer_retract(&rig, nodes[AP], one);
+}
+
+static void
+say_goodbye(void)
+{
+    rig_peer_leave(&rig, nodes[AP]);
+}
+
+static void
+kill_node(void)
+{
+    rig_disconnect(&rig, nodes[AP]->conn, SPAN("reset"));
+}
+
+static void
+reject_at_origin(void)
+{
+    set_policy(AP, TO_SPARE, PASSES("export", "b.*", ""));
+    set_policy(AP, TO_HUB, PASSES("export", "b.*", ""));
+}
+
+static void
+reject_here(void)
+{
+    set_policy(US, TO_SPARE, PASSES("import", "b.*", ""));
+    set_policy(US, TO_HUB, PASSES("import", "b.*", ""));
+}
+
+static void
+disable_at_hubs(void)
+{
+    command(HUB, UPSTREAM, LINK_VERB_DISABLE);
+    command(SPARE, UPSTREAM, LINK_VERB_DISABLE);
+}
+
+static void
+disable_here(void)
+{
+    command(US, TO_SPARE, LINK_VERB_DISABLE);
+    command(US, TO_HUB, LINK_VERB_DISABLE);
+}
+
+static void
+offer_locally(void)
+{
+    rig_peer_offer(&rig, nodes[US], one);
+}
+
+static const struct {
+    void (*cause)(void);
+    const char *reason;
+    const char *party;
+} losses[] = {
+    { withdraw, "withdrawn", "partner_cluster" },
+    { say_goodbye, "node_goodbye", "partner_cluster" },
+    { kill_node, "node_dead", "partner_cluster" },
+    { reject_at_origin, "policy_rejected", "partner_bridge" },
+    { reject_here, "policy_rejected", "bridge" },
+    { disable_at_hubs, "link_down", "path" },
+    { disable_here, "operator", "bridge" },
+    { offer_locally, "superseded", "cluster" },
+};
+
+TEST_LOOP(a_loss_on_all_paths_is_one_prune_with_its_reason_and_time, 0, COUNT_OF(losses))
+{
+    int64_t lost_ms = record->now_ms;
+    struct period outage;
+    losses[_i].cause();
+    live(30);
+    ck_assert_uint_eq(count_prunes(), 1);
+    ck_assert(!timeline_find_outage(record, import_over("spare", ""), &outage));
+    ck_assert(timeline_find_outage(record, import_over("hub", ""), &outage));
+    ck_assert_str_eq(record_reason_name(outage.state.reason), losses[_i].reason);
+    ck_assert_str_eq(record_party_name(outage.state.party), losses[_i].party);
+    ck_assert_int_le(llabs(outage.since_ms - lost_ms), 100);
+}
+
+TEST(a_function_that_another_link_brings_is_not_pruned)
+{
+    set_policy(AP, TO_HUB, PASSES("export", "b.*", ""));
+    live(20);
+    ck_assert_uint_eq(count_prunes(), 0);
+    withdraw();
+    live(2);
+    ck_assert_uint_eq(count_prunes(), 1);
+    ck_assert_uint_eq(record_find_link(record, SPAN("spare"))->prunes[PRUNE_WITHDRAWN], 1);
+}
+
+TEST(a_function_that_goes_right_after_its_arrival_is_pruned)
+{
+    const struct rib_facts brief = { .name = "a.brief" };
+    rig_peer_offer(&rig, nodes[AP], brief);
+    rig_pass(&rig, 50 * MS_NS);
+    rig_peer_retract(&rig, nodes[AP], brief);
+    live(2);
+    ck_assert_uint_eq(count_prunes(), 1);
+}
+
+TEST(a_return_ends_the_outage_and_has_an_event)
+{
+    withdraw();
+    live(7);
+    rig_peer_offer(&rig, nodes[AP], one);
+    live(2);
+    const struct rib_event *event = rib_newest_event(bridge_rib(bridge_at(US)), RIB_EVENT_RETURNED);
+    ck_assert_ptr_nonnull(event);
+    ck_assert_ptr_null(rib_older_event(event));
+    ck_assert_uint_eq(event->age_ns, 7 * SEC_NS);
+    ck_assert_uint_eq(record_find_link(record, SPAN("hub"))->returns, 1);
+}
+
+TEST(a_version_that_goes_is_pruned_while_its_name_stays_up)
+{
+    struct period outage;
+    rig_peer_offer(&rig, nodes[AP], two);
+    live(2);
+    withdraw();
+    live(2);
+    ck_assert_uint_eq(count_prunes(), 1);
+    ck_assert(timeline_find_outage(record, import_over("hub", "1.0.0"), &outage));
+    ck_assert(!timeline_find_outage(record, import_over("hub", ""), &outage));
+}
+
+TEST(versions_that_go_together_are_one_prune)
+{
+    rig_peer_offer(&rig, nodes[AP], two);
+    live(2);
+    say_goodbye();
+    live(2);
+    ck_assert_uint_eq(count_prunes(), 1);
+}
+
+TEST(a_retired_function_has_no_further_downtime)
+{
+    struct record_subject *function = import_over("hub", "");
+    struct period outage;
+    withdraw();
+    live(4);
+    record_retire(record, function);
+    live(9);
+    ck_assert(!timeline_find_outage(record, function, &outage));
+    ck_assert_int_eq(timeline_sum(record, function, (struct window){ 0, INT64_MAX }).down_ms, 4000);
+}
