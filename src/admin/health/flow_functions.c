@@ -126,7 +126,7 @@ add_withdrawal(struct reason *message, struct finding *finding, struct admin_bri
     const struct flow *flow)
 {
     bool is_export = flow->direction == POLICY_EXPORT;
-    const struct rib_event *event = find_event(bridge_rib(admin->bridge), flow, RIB_EVENT_PRUNED);
+    const struct rib_event *event = find_event(bridge_rib(admin->bridge), flow, RIB_EVENT_REMOVED);
     const struct rib_event *rejected =
         find_event(bridge_rib(admin->bridge), flow, RIB_EVENT_REJECTED);
     event =

@@ -64,9 +64,6 @@ void cache_destroy(struct bridge *bridge);
 void cache_init_link(struct bridge *bridge, struct link *link);
 void cache_destroy_link(struct bridge *bridge, struct link *link);
 
-/* Whether a rule of this direction has `cache`. NULL is allowed. */
-bool cache_is_in_policy(const struct policy *policy, enum policy_direction direction);
-
 /* A hash of the id, `limits` and `purge_on` of a rule in the link's present policy. Answers end when it changes. */
 uint64_t cache_digest_rule(
     const struct bridge *bridge, uint32_t link, enum policy_direction direction, uint32_t rule);

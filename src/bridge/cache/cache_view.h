@@ -35,4 +35,7 @@ struct purge_counts {
 /* End all stored answers of a link, at both ends. Within a step, or between two. */
 struct purge_counts bridge_purge_link(struct bridge *bridge, uint32_t link);
 
+/* Whether a rule of this direction has `cache`. NULL is allowed. */
+bool cache_is_in_policy(const struct policy *policy, enum policy_direction direction);
+
 #endif

@@ -17,6 +17,7 @@ struct lost_provider {
     struct list in_all;
     struct rib_service *stand_in;
     struct instant lost_at;
+    enum link_loss cause;
     struct instant
         removed_at; /* if the member runs until then, it has removed the function; INSTANT_NEVER: it does not run */
     struct span node_id; /* follows the struct */
@@ -68,6 +69,7 @@ lost_providers_add(
     *lost = (struct lost_provider){
         .stand_in = stand_in,
         .lost_at = bridge->now.mono,
+        .cause = rib_cause_of(reason),
         .removed_at = reason == PRUNE_WITHDRAWN ? instant_after(bridge->now.mono, STOP_NOTICE_NS)
                                                 : INSTANT_NEVER,
         .node_id = pack_text(&packer, node_id),
@@ -100,7 +102,9 @@ lost_providers_step(struct bridge *bridge)
         if (instant_reached(lost->removed_at, now) ||
             instant_between(lost->lost_at, now) >=
                 rib_stand_in_lifetime_ns(bridge->rib, lost->stand_in)) {
+            rib_set_loss(bridge->rib, (struct rib_loss){ .cause = lost->cause });
             rib_remove_stand_in(bridge->rib, lost->stand_in);
+            rib_set_loss(bridge->rib, (struct rib_loss){ .age_ms = 0 });
             free_provider(bridge, lost);
         } else {
             *due = instant_earlier(

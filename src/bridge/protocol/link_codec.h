@@ -180,12 +180,26 @@ struct link_announce {
     uint64_t sequence; /* of all numbered frames, from 1 up */
     const struct link_route *routes;
     uint32_t route_count;
+    uint32_t age_ms; /* its unreachable routes have not worked for at least this long */
 };
+
+/* Why routes are withdrawn. A hub passes the origin's cause on. The values are on the wire. */
+enum link_loss {
+    LINK_LOSS_WITHDRAWN = 0, /* by the provider; or the cause is not known */
+    LINK_LOSS_NODE_GOODBYE,
+    LINK_LOSS_NODE_DEAD,
+    LINK_LOSS_TTL_EXPIRED,
+    LINK_LOSS_POLICY,    /* a rule or limit of a bridge on the path */
+    LINK_LOSS_LINK_DOWN, /* a link of the path is down, disabled or blocked */
+};
+#define LINK_LOSS_COUNT (LINK_LOSS_LINK_DOWN + 1)
 
 struct link_withdraw {
     uint64_t sequence;
     const uint64_t *route_ids;
     uint32_t route_count;
+    enum link_loss cause;
+    uint32_t age_ms; /* since the provider's last sign of life */
 };
 
 /* The receiver must drop the answers that it has stored of these routes. */

@@ -120,9 +120,12 @@ decode_announce(
     struct span payload, uint32_t batch_max, struct arena *arena, struct link_announce *announce)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAG_BIT(LINK_TAG_TABLE_SEQUENCE) | TAG_BIT(LINK_TAG_TABLE_ROUTE),
+    read_fields(&fields, payload,
+        TAG_BIT(LINK_TAG_TABLE_SEQUENCE) | TAG_BIT(LINK_TAG_TABLE_ROUTE) |
+            TAG_BIT(LINK_TAG_TABLE_AGE),
         TAG_BIT(LINK_TAG_TABLE_ROUTE));
     announce->sequence = take_sequence(&fields);
+    announce->age_ms = optional_u32(&fields, LINK_TAG_TABLE_AGE);
     if (!has(&fields, LINK_TAG_TABLE_ROUTE)) {
         fault(&fields, LINK_MISSING_FIELD);
     }
@@ -176,9 +179,14 @@ static enum link_result
 decode_withdraw(struct span payload, struct arena *arena, struct link_withdraw *withdraw)
 {
     struct fields fields;
-    read_fields(
-        &fields, payload, TAG_BIT(LINK_TAG_TABLE_SEQUENCE) | TAG_BIT(LINK_TAG_TABLE_ROUTE_IDS), 0);
+    read_fields(&fields, payload,
+        TAG_BIT(LINK_TAG_TABLE_SEQUENCE) | TAG_BIT(LINK_TAG_TABLE_ROUTE_IDS) |
+            TAG_BIT(LINK_TAG_TABLE_CAUSE) | TAG_BIT(LINK_TAG_TABLE_AGE),
+        0);
     withdraw->sequence = take_sequence(&fields);
+    uint32_t cause = optional_u32(&fields, LINK_TAG_TABLE_CAUSE);
+    withdraw->cause = cause < LINK_LOSS_COUNT ? (enum link_loss)cause : LINK_LOSS_WITHDRAWN;
+    withdraw->age_ms = optional_u32(&fields, LINK_TAG_TABLE_AGE);
     withdraw->route_ids = take_route_ids(
         &fields, LINK_TAG_TABLE_ROUTE_IDS, LINK_BATCH_MAX, arena, &withdraw->route_count);
     return fields.result;

@@ -186,6 +186,9 @@ link_encode_announce(struct buf *out, const struct link_announce *announce, uint
             digests[i] = digest;
         }
     }
+    if (announce->age_ms > 0) {
+        add_u32(out, LINK_TAG_TABLE_AGE, announce->age_ms);
+    }
     end_frame(out, start, 0);
 }
 
@@ -200,6 +203,12 @@ link_encode_withdraw(struct buf *out, const struct link_withdraw *withdraw)
     add_field(out, LINK_TAG_TABLE_ROUTE_IDS, withdraw->route_count * sizeof(uint64_t));
     for (uint32_t i = 0; i < withdraw->route_count; i++) {
         buf_add_u64(out, withdraw->route_ids[i]);
+    }
+    if (withdraw->cause != LINK_LOSS_WITHDRAWN) {
+        add_u32(out, LINK_TAG_TABLE_CAUSE, withdraw->cause);
+    }
+    if (withdraw->age_ms > 0) {
+        add_u32(out, LINK_TAG_TABLE_AGE, withdraw->age_ms);
     }
     end_frame(out, start, 0);
 }

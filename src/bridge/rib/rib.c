@@ -153,8 +153,9 @@ rib_create(const struct rib_config *config)
     map_init(&rib->names, mem, name_same);
     map_init(&rib->offers, mem, offer_same);
     kept_table_init(&rib->kept, mem, config->hash_key);
-    fifo_init(&rib->events[RIB_EVENT_REJECTED], mem);
-    fifo_init(&rib->events[RIB_EVENT_PRUNED], mem);
+    for (size_t kind = 0; kind < COUNT_OF(rib->events); kind++) {
+        fifo_init(&rib->events[kind], mem);
+    }
     list_init(&rib->offer_changes);
     list_init(&rib->offers_waiting);
     list_init(&rib->transit_changes);
@@ -224,7 +225,7 @@ rib_renew_link(struct rib *rib, uint32_t link)
     }
     rib->links[link].session_count = 1;
     rib->links[link].retired = false;
-    rib->links[link].first_event = rib->last_event + 1;
+    rib->links[link].first_event = rib_take_event_number(rib) + 1;
     rib->links[link].distance = 0;
     clear_events(&rib->links[link].counts);
 }
@@ -261,8 +262,9 @@ rib_free(struct rib *rib)
     map_destroy(&rib->offers);
     kept_table_destroy(&rib->kept);
     rib_policies_destroy(rib);
-    fifo_destroy(&rib->events[RIB_EVENT_REJECTED]);
-    fifo_destroy(&rib->events[RIB_EVENT_PRUNED]);
+    for (size_t kind = 0; kind < COUNT_OF(rib->events); kind++) {
+        fifo_destroy(&rib->events[kind]);
+    }
     arena_destroy(&rib->scratch);
     arena_destroy(&rib->candidate_scratch);
     arena_destroy(&rib->transit_scratch);

@@ -68,6 +68,12 @@ struct rib_rule {
     uint32_t policy_number; /* rib_policy_number(), so never 0 */
 };
 
+/* Why a function went at its origin. Zeroed: it was withdrawn just now. */
+struct rib_loss {
+    enum link_loss cause;
+    uint32_t age_ms; /* at the removal, since the provider's last sign of life */
+};
+
 /* Private: the state of one export in one session. */
 struct rib_announcement {
     struct rib_announcement *next; /* of the same export, in another session */
@@ -93,6 +99,7 @@ struct rib_export {
     bool merge;             /* it may stand for other functions too: rib_export_sources() */
     bool has_several_rules; /* `rule` is only that of its first service */
     uint32_t restrictions;  /* how often a policy has removed or rewritten one of its classes */
+    struct rib_loss loss;   /* once it is withdrawn */
     struct list slots;      /* of the services behind it */
     struct list in_link;
     /* Most links have one session, so the first record needs no allocation. */
@@ -185,6 +192,7 @@ struct rib_offer {
     uint8_t standing;           /* enum rib_standing */
     uint8_t made_standing;      /* private */
     uint32_t decided;           /* private; rib.decision of then */
+    struct rib_loss loss;       /* private; of the import that went last */
     struct list transit;        /* private; the services that other links may get, the best first */
     struct list transit_change; /* private */
     struct rib_name *name;
@@ -379,9 +387,11 @@ struct rib_rule_use rib_rule_use(
 
 enum rib_event_kind {
     RIB_EVENT_REJECTED = 0, /* it was not let through */
-    RIB_EVENT_PRUNED,       /* it had been, and went */
+    RIB_EVENT_PRUNED,       /* callers have lost it; only the observer adds these */
+    RIB_EVENT_RETURNED,     /* they have it back; likewise */
+    RIB_EVENT_REMOVED, /* one of its routes went. It has the members of PRUNED, and is not shown */
 };
-#define RIB_EVENT_KIND_COUNT 2
+#define RIB_EVENT_KIND_COUNT 3 /* of those that are shown */
 
 /* What became of one function. Lives, with its texts, until the next change of the RIB. */
 struct rib_event {
@@ -398,6 +408,9 @@ struct rib_event {
     uint64_t age_ns;         /* PRUNED: for how long it had been let through */
     struct span renamed_to;  /* PRUNED: it is let through under this name now; or empty */
     struct span passed_as;   /* PRUNED: the name that policy had given it; empty: unknown */
+    struct span version;     /* PRUNED; or empty */
+    struct rib_loss loss;    /* REMOVED as withdrawn */
+    uint8_t party;           /* who caused it, in the observer's terms; 0: unknown */
 };
 /* From the newest to the oldest; NULL: there is none. */
 const struct rib_event *rib_newest_event(const struct rib *rib, enum rib_event_kind kind);
@@ -415,7 +428,7 @@ bool rib_report_missed(struct rib *rib, uint32_t session, struct span name);
 /* Another number when the report may be another. */
 uint64_t rib_report_version(const struct rib *rib, uint32_t session);
 
-/* Keep an event of an earlier process, with its time. Counts and logs nothing. */
+/* Keep an event of an earlier process or of the observer, with its time. Counts and logs nothing. */
 void rib_restore_event(struct rib *rib, const struct rib_event *event);
 /* The number of the last one, also if there was no memory to keep it; 0: nothing happened so far. */
 uint64_t rib_last_event(const struct rib *rib);
@@ -437,6 +450,11 @@ bool rib_is_own(const struct function_endpoint *endpoint);
 /* A node of the cluster started or ceased to provide a function. What is never exported is passed over. */
 void rib_add_provider(struct rib *rib, const struct function_endpoint *endpoint);
 void rib_remove_provider(struct rib *rib, const struct function_endpoint *endpoint);
+
+/* The cause of the withdrawals that follow, of providers or routes, until it is zeroed again. */
+void rib_set_loss(struct rib *rib, struct rib_loss loss);
+/* What partners may learn of a reason. */
+enum link_loss rib_cause_of(enum prune_reason reason);
 
 /*
  * Before rib_remove_provider(). If this is the last provider, keep its exports with `cache` and announce them as unreachable.
@@ -697,6 +715,35 @@ bool rib_each_service(
 bool rib_each_denied(
     const struct rib *rib, uint32_t link, uint64_t *cursor, struct rib_service_view *view);
 
+/* A function of a link, by the name that its callers use. */
+struct rib_crossing {
+    uint32_t link;
+    enum policy_direction direction;
+    struct span name;
+    struct span version; /* empty: any */
+};
+
+/* It is called in the middle of a change, and must not use the RIB. Zeroed: there is none. */
+struct rib_observer {
+    void *owner;
+    /* A route is let through, or has changed. `source` is its name before policy. */
+    void (*passed)(void *owner, const struct rib_crossing *crossing, struct span source);
+    /* The imports with this name may have become usable or unusable. */
+    void (*reviewed)(void *owner, struct span name);
+    /* One route went. The observer decides whether callers have lost the function. */
+    void (*removed)(void *owner, const struct rib_event *event);
+};
+void rib_observe(struct rib *rib, struct rib_observer observer);
+
+/* The next import that could bring the function, from NULL to NULL; with RIB_LINKS_MAX, of any link. */
+const struct rib_import *rib_next_candidate(
+    const struct rib *rib, const struct rib_crossing *crossing, const struct rib_import *after);
+/* Whether a local function keeps the candidate out of the cluster. */
+bool rib_import_is_displaced(const struct rib *rib, const struct rib_import *import);
+/* An export of the function, if possible one that is reachable; or NULL. */
+const struct rib_export *rib_best_export(
+    const struct rib *rib, const struct rib_crossing *crossing);
+
 struct rib_counts {
     uint64_t services;
     uint64_t offers;
@@ -714,7 +761,7 @@ struct rib_link_counts {
     uint64_t imports_damped;                         /* of the rejected ones */
     uint64_t table[POLICY_LIMIT_KIND_COUNT];         /* all that the link brought */
     uint64_t table_blocked[POLICY_LIMIT_KIND_COUNT]; /* of that */
-    uint64_t prunes[PRUNE_REASON_COUNT];
+    uint64_t prunes[PRUNE_REASON_COUNT]; /* removed routes; admin/stability counts lost functions */
     uint64_t rejects[PRUNE_REASON_COUNT];
 };
 /* A function that several sessions bring counts once as accepted, rejected or damped. The other counts are sums. */

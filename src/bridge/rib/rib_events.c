@@ -14,7 +14,7 @@ keep(struct rib *rib, const struct rib_event *event)
     struct fifo *events = &rib->events[event->kind];
     uint32_t link = session_id_link(event->session);
     size_t text_size = event->function.size + event->rule_id.size + event->rule_reason.size +
-                       event->renamed_to.size + event->passed_as.size;
+                       event->renamed_to.size + event->passed_as.size + event->version.size;
     /* The oldest first, so that a full account has room for the newest. */
     if (events->count == RIB_EVENTS_MAX ||
         events->count * sizeof(*event) > rib->config.mem->cap / MEMORY_DIVISOR) {
@@ -31,13 +31,14 @@ keep(struct rib *rib, const struct rib_event *event)
     kept->rule_reason = pack_text(&packer, event->rule_reason);
     kept->renamed_to = pack_text(&packer, event->renamed_to);
     kept->passed_as = pack_text(&packer, event->passed_as);
+    kept->version = pack_text(&packer, event->version);
     pack_done(&packer);
 }
 
 static void
 log_event(const struct rib *rib, const struct rib_event *event)
 {
-    bool pruned = event->kind == RIB_EVENT_PRUNED;
+    bool pruned = event->kind == RIB_EVENT_REMOVED;
     bool exported = event->direction == POLICY_EXPORT;
     LOG_DEBUG(rib->config.log, pruned ? "function.pruned" : "function.rejected",
         LOG_SPAN("federation", rib->config.link_federations[session_id_link(event->session)]),
@@ -50,7 +51,16 @@ log_event(const struct rib *rib, const struct rib_event *event)
 static void
 count_event(struct rib_link_counts *counts, const struct rib_event *event)
 {
-    (event->kind == RIB_EVENT_PRUNED ? counts->prunes : counts->rejects)[event->reason]++;
+    (event->kind == RIB_EVENT_REMOVED ? counts->prunes : counts->rejects)[event->reason]++;
+}
+
+/* The observer's events replace removals for readers, who must see no gap in the numbers. */
+static uint64_t
+number_of(struct rib *rib, const struct rib_event *event)
+{
+    return event->kind == RIB_EVENT_REMOVED && rib->observer.removed != NULL
+               ? rib->last_event + 1
+               : rib_take_event_number(rib);
 }
 
 void
@@ -59,7 +69,10 @@ rib_note_event(struct rib *rib, const struct rib_event *event)
     struct rib_event told = *event;
     count_event(&rib_link_of(rib, event->session)->counts, event);
     count_event(&rib_session_at(rib, event->session)->counts, event);
-    told.number = rib_take_event_number(rib);
+    if (event->kind == RIB_EVENT_REMOVED && rib->observer.removed != NULL) {
+        rib->observer.removed(rib->observer.owner, event);
+    }
+    told.number = number_of(rib, event);
     told.at = rib->now;
     keep(rib, &told);
     if (rib->config.log != NULL) {
@@ -97,6 +110,21 @@ rib_take_event_number(struct rib *rib)
     return ++rib->last_event;
 }
 
+/* Keep the cause for the offer's exports. The end of a stale copy does not hide the origin's. */
+static void
+note_offer_loss(const struct rib *rib, const struct rib_import *import, enum prune_reason reason)
+{
+    if (import->state != RIB_IMPORT_CANDIDATE) {
+        return;
+    }
+    struct rib_loss *loss = &import->offer->loss;
+    if (reason != PRUNE_STALE_TIMEOUT && reason != PRUNE_TTL_EXPIRED) {
+        *loss = rib_loss_for(rib, reason);
+    } else if (loss->cause == LINK_LOSS_WITHDRAWN) {
+        loss->cause = LINK_LOSS_LINK_DOWN;
+    }
+}
+
 static void
 note_pruned(struct rib *rib, const struct rib_import *import, enum prune_reason reason,
     struct span renamed_to)
@@ -104,8 +132,8 @@ note_pruned(struct rib *rib, const struct rib_import *import, enum prune_reason 
     if (import->state != RIB_IMPORT_CANDIDATE) {
         return;
     }
-    const struct rib_event event = {
-        .kind = RIB_EVENT_PRUNED,
+    struct rib_event event = {
+        .kind = RIB_EVENT_REMOVED,
         .session = import->session,
         .direction = POLICY_IMPORT,
         .reason = reason,
@@ -114,6 +142,36 @@ note_pruned(struct rib *rib, const struct rib_import *import, enum prune_reason 
         .age_ns = instant_between(import->since, rib->mono),
         .renamed_to = renamed_to,
         .passed_as = identity_name(import->out.identity),
+        .version = identity_view(import->out.identity).version_text,
+        .loss = rib->loss,
+    };
+    rib_note_event(rib, &event);
+    for (const struct rib_import *part = import; part != NULL && reason != PRUNE_SUPERSEDED;
+         part = part->next_part) {
+        note_offer_loss(rib, part, reason);
+        event.passed_as = identity_name(part->out.identity);
+        if (part != import && rib->observer.removed != NULL) {
+            rib->observer.removed(rib->observer.owner, &event);
+        }
+    }
+}
+
+void
+rib_note_export_pruned(struct rib *rib, const struct rib_export *exported, enum prune_reason reason,
+    struct span renamed_to)
+{
+    const struct rib_event event = {
+        .kind = RIB_EVENT_REMOVED,
+        .session = session_id(exported->link, 0),
+        .direction = POLICY_EXPORT,
+        .reason = reason,
+        .function = rib_export_source_name(exported),
+        .rule_id = rib_export_rule_id(rib, exported),
+        .age_ns = instant_between(exported->since, rib->mono),
+        .renamed_to = renamed_to,
+        .passed_as = identity_name(exported->out.identity),
+        .version = identity_view(exported->out.identity).version_text,
+        .loss = rib->loss,
     };
     rib_note_event(rib, &event);
 }
@@ -154,6 +212,89 @@ void
 rib_restore_event(struct rib *rib, const struct rib_event *event)
 {
     struct rib_event numbered = *event;
-    numbered.number = rib_take_event_number(rib);
+    numbered.number = number_of(rib, event);
     keep(rib, &numbered);
+}
+
+/* Causes. */
+
+void
+rib_set_loss(struct rib *rib, struct rib_loss loss)
+{
+    rib->loss = loss;
+}
+
+enum link_loss
+rib_cause_of(enum prune_reason reason)
+{
+    switch (reason) {
+    case PRUNE_WITHDRAWN:
+        return LINK_LOSS_WITHDRAWN;
+    case PRUNE_NODE_GOODBYE:
+        return LINK_LOSS_NODE_GOODBYE;
+    case PRUNE_NODE_DEAD:
+        return LINK_LOSS_NODE_DEAD;
+    case PRUNE_TTL_EXPIRED:
+        return LINK_LOSS_TTL_EXPIRED;
+    case PRUNE_LINK_DOWN:
+    case PRUNE_STALE_TIMEOUT:
+    case PRUNE_OPERATOR:
+    case PRUNE_LOOP:
+        return LINK_LOSS_LINK_DOWN;
+    case PRUNE_POLICY_REJECTED:
+    case PRUNE_LIMIT_EXCEEDED:
+    case PRUNE_DAMPED:
+    case PRUNE_ISOLATION:
+    case PRUNE_FUNCTION_ID_CONFLICT:
+    case PRUNE_VERSION_CONFLICT:
+    case PRUNE_INVALID:
+    case PRUNE_SUPERSEDED:
+        break;
+    }
+    return LINK_LOSS_POLICY;
+}
+
+struct rib_loss
+rib_loss_for(const struct rib *rib, enum prune_reason reason)
+{
+    return reason == PRUNE_WITHDRAWN ? rib->loss
+                                     : (struct rib_loss){ .cause = rib_cause_of(reason) };
+}
+
+/* The observer. */
+
+void
+rib_observe(struct rib *rib, struct rib_observer observer)
+{
+    rib->observer = observer;
+}
+
+void
+rib_note_exported(const struct rib *rib, const struct rib_export *exported)
+{
+    if (rib->observer.passed != NULL) {
+        const struct function_identity out = identity_view(exported->out.identity);
+        const struct rib_crossing crossing = { exported->link, POLICY_EXPORT, out.name,
+            out.version_text };
+        rib->observer.passed(rib->observer.owner, &crossing, identity_name(exported->source));
+    }
+}
+
+void
+rib_note_imported(const struct rib *rib, const struct rib_import *import)
+{
+    if (rib->observer.passed != NULL) {
+        const struct function_identity out = identity_view(import->out.identity);
+        const struct rib_crossing crossing = { rib_import_link(import), POLICY_IMPORT, out.name,
+            out.version_text };
+        rib->observer.passed(rib->observer.owner, &crossing, identity_name(import->in.identity));
+    }
+}
+
+void
+rib_note_reviewed(const struct rib *rib, const struct rib_offer *offer)
+{
+    if (rib->observer.reviewed != NULL) {
+        rib->observer.reviewed(rib->observer.owner, identity_name(offer->key.identity));
+    }
 }

@@ -164,6 +164,7 @@ export_index(struct rib *rib, struct rib_export *exported, struct rib_export *go
     }
     list_push(&port->in_order, &exported->in_link);
     rib->links[exported->link].counts.exports++;
+    rib_note_exported(rib, exported);
     return true;
 }
 
@@ -180,6 +181,7 @@ export_replace(struct rib *rib, struct rib_export *old, struct rib_export *expor
     rib_announce_unlink(rib, old);
     list_push(&port->in_order, &exported->in_link);
     take_route(rib, old, exported);
+    rib_note_exported(rib, exported);
 }
 
 static struct rib_export *
@@ -518,24 +520,6 @@ serve_waiting(struct rib *rib, uint32_t link, uint64_t freed)
     place_all_again(rib, link, &again);
 }
 
-void
-rib_note_export_pruned(struct rib *rib, const struct rib_export *exported, enum prune_reason reason,
-    struct span renamed_to)
-{
-    const struct rib_event event = {
-        .kind = RIB_EVENT_PRUNED,
-        .session = session_id(exported->link, 0),
-        .direction = POLICY_EXPORT,
-        .reason = reason,
-        .function = rib_export_source_name(exported),
-        .rule_id = rib_export_rule_id(rib, exported),
-        .age_ns = instant_between(exported->since, rib->mono),
-        .renamed_to = renamed_to,
-        .passed_as = identity_name(exported->out.identity),
-    };
-    rib_note_event(rib, &event);
-}
-
 /* `renamed_to` is the name under which the function goes on; empty: it does not. */
 static void
 withdraw(
@@ -549,6 +533,7 @@ withdraw(
     CHECK(removed == exported);
     rib_announce_unlink(rib, exported);
     rib->links[link].counts.exports--;
+    exported->loss = rib_loss_for(rib, reason);
     /* The export of a stand-in had its event when the provider went. */
     if (!rib_facts_lack_provider(&out)) {
         rib_note_export_pruned(rib, exported, reason, renamed_to);

@@ -157,6 +157,7 @@ rib_offer_show(struct rib *rib, struct rib_offer *offer)
     bool change = is_visible(offer) ? !stands
                   : withdrawn       ? list_empty(&offer->candidates)
                                     : offer->chosen != NULL && !waits;
+    rib_note_reviewed(rib, offer);
     rib_transit_follow(rib, offer);
     list_remove(&offer->change);
     review_idempotence(rib, offer->name);
@@ -183,6 +184,8 @@ rib_offer_add(struct rib *rib, struct rib_offer *offer, struct rib_import *impor
 {
     list_push(&offer->candidates, &import->in_offer);
     offer->lost_to_outage = false;
+    offer->loss = (struct rib_loss){ .age_ms = 0 };
+    rib_note_imported(rib, import);
     /* Against the best so far only: a neighbour may announce one function under any number of routes. */
     if (rib_may_offer(rib, import) && is_better(rib, import, offer->chosen)) {
         offer->chosen = import;
@@ -252,6 +255,9 @@ rib_offer_done(struct rib *rib, struct rib_offer *offer, enum rib_offer_state st
     list_remove(&offer->change);
     if (state == RIB_OFFER_NO_ROOM && offer->state != state) {
         rib_note_dropped(rib, RIB_LINKS_MAX, identity_name(offer->key.identity));
+    }
+    if (rib_offer_state_is_waiting(offer->state) != rib_offer_state_is_waiting(state)) {
+        rib_note_reviewed(rib, offer);
     }
     offer->state = state;
     offer->made_standing = offer->standing;

@@ -11,7 +11,7 @@
 static const struct rib_event *
 find_end(const struct rib *rib, enum policy_direction direction, uint32_t link, struct span name)
 {
-    const struct rib_event *event = rib_newest_event(rib, RIB_EVENT_PRUNED);
+    const struct rib_event *event = rib_newest_event(rib, RIB_EVENT_REMOVED);
     for (; event != NULL && name.size > 0; event = rib_older_event(event)) {
         if (event->direction == direction &&
             (session_id_link(event->session) == link) == (direction == POLICY_EXPORT) &&

@@ -4,7 +4,7 @@
  *
  * They call each other in one direction, from the top of this list down:
  *
- *   rib.c          birth and death
+ *   rib.c          birth and death                            rib_crossing.c the routes of one name
  *   rib_provider.c nodes of the cluster that come and go      rib_work.c    sweeping, judging and comparing, in pieces
  *   rib_import.c   from the links to the cluster: candidates  rib_offer.c   the choice among them, for the cluster
  *   rib_parts.c    one import for each rule of a route        rib_classes.c the classes of a call
@@ -273,8 +273,10 @@ struct rib {
     bool is_leaving;      /* rib_mark_leaving() */
     uint32_t
         decision; /* counts changes of policies and periods, after which offers are decided again */
-    struct fifo events[RIB_EVENT_KIND_COUNT]; /* struct rib_event, each with its texts behind it */
+    struct fifo events[RIB_EVENT_REMOVED + 1]; /* struct rib_event, each with its texts behind it */
     uint64_t last_event;
+    struct rib_observer observer;
+    struct rib_loss loss; /* rib_set_loss() */
     struct rib_link *links;
     uint64_t changes;            /* rib_changes() */
     uint64_t idle_at;            /* it had no work at this number of changes */
@@ -412,6 +414,16 @@ void rib_note_renamed(
     struct rib *rib, const struct rib_import *import, const struct policy_verdict *verdict);
 /* An import goes: if it had been let through, it is not any more. */
 void rib_note_pruned(struct rib *rib, const struct rib_import *import, enum prune_reason reason);
+
+/* The export is pruned. `renamed_to` is the name under which its function goes on, or empty. */
+void rib_note_export_pruned(struct rib *rib, const struct rib_export *exported,
+    enum prune_reason reason, struct span renamed_to);
+/* The loss that partners learn of a route that goes for this reason. */
+struct rib_loss rib_loss_for(const struct rib *rib, enum prune_reason reason);
+/* Report a change to the observer. */
+void rib_note_exported(const struct rib *rib, const struct rib_export *exported);
+void rib_note_imported(const struct rib *rib, const struct rib_import *import);
+void rib_note_reviewed(const struct rib *rib, const struct rib_offer *offer);
 
 /* rib_limits.c */
 /* The import has entered the table of its session, or leaves it. It is not blocked then. */
@@ -557,9 +569,6 @@ void rib_service_lead(struct rib *rib, const struct rib_service *service);
 /* One more, or one less, provides it. NULL: no memory. */
 struct rib_service *rib_service_hold(struct rib *rib, const struct advertisement *facts);
 void rib_service_release(struct rib *rib, struct rib_service *service);
-/* The export is pruned. `renamed_to` is the name under which its function goes on, or empty. */
-void rib_note_export_pruned(struct rib *rib, const struct rib_export *exported,
-    enum prune_reason reason, struct span renamed_to);
 void rib_free_exports(struct rib *rib);
 
 /* rib_overlap.c: whether nodes of the cluster itself leave room for this candidate under its name. */

@@ -26,11 +26,14 @@ rib_transit_follow(struct rib *rib, struct rib_offer *offer)
 static void
 release_all(struct rib *rib, struct list *services)
 {
+    const struct rib_loss outer = rib->loss;
     while (!list_empty(services)) {
         struct rib_service *service = CONTAINER_OF(services->prev, struct rib_service, in_offer);
         list_remove(&service->in_offer);
+        rib->loss = service->offer->loss;
         rib_service_release(rib, service);
     }
+    rib->loss = outer;
 }
 
 void

@@ -223,6 +223,7 @@ watch_link(struct bridge *bridge, struct session *session)
     bool had_session = session->events.state != BRIDGE_EVENT_LINK_NEW;
     bool is_up = state == BRIDGE_EVENT_LINK_UP;
     session->events.state = state;
+    bridge->events.link_changes++;
     /* A session that never had a bridge is not a link that went down. */
     if (!had_session && !is_up && session_is_vacant(session)) {
         return;

@@ -75,6 +75,7 @@ struct bridge_events {
     struct instant calls_until; /* the second of failed calls that is being counted */
     uint64_t calls_told;
     uint64_t calls_more;
+    uint64_t link_changes; /* bridge_link_changes() */
     bool clock_is_known;
     int64_t clock_ns; /* the wall clock when the other one was zero */
 };

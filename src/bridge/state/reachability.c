@@ -2,6 +2,7 @@
 /* reachability.c - see reachability.h. */
 #include "bridge/state/reachability.h"
 
+#include "base/minmax.h"
 #include "bridge/state/bridge_state.h"
 
 /* The open calls of a session are reviewed once for all routes that become unreachable within this time. */
@@ -28,6 +29,17 @@ present_state(const struct bridge *bridge, const struct session *session)
                                                                         : REACHABILITY_WORKING;
 }
 
+/* A connection that is closed has worked until now, unless it is closed for its silence. */
+static struct instant
+last_sign_of_life(const struct bridge *bridge, const struct session *session)
+{
+    const struct link_session *protocol = &session->protocol;
+    bool was_silent =
+        session->reachability.state == REACHABILITY_SILENT ||
+        (protocol->state == LINK_DOWN && protocol->stats.last_error == LINK_ERROR_SILENT);
+    return was_silent ? protocol->stats.heard_at : bridge->now.mono;
+}
+
 struct reachability_changes
 reachability_poll(struct bridge *bridge, struct session *session)
 {
@@ -46,6 +58,8 @@ reachability_poll(struct bridge *bridge, struct session *session)
     }
     if ((before == REACHABILITY_WORKING) != (own->state == REACHABILITY_WORKING)) {
         changes.kinds[changes.count++] = CHANGE_SESSION_WORKING;
+        own->worked_at =
+            before == REACHABILITY_WORKING ? last_sign_of_life(bridge, session) : own->worked_at;
         own->unreachable_at = own->state == REACHABILITY_WORKING
                                   ? INSTANT_NEVER
                                   : instant_after(bridge->now.mono, REACHABILITY_OUTAGE_NS);
@@ -68,6 +82,7 @@ reachability_poll(struct bridge *bridge, struct session *session)
         own->review_at = INSTANT_NEVER;
         changes.kinds[changes.count++] = CHANGE_ROUTES_UNREACHABLE;
     }
+    bridge->events.link_changes += changes.count;
     return changes;
 }
 
@@ -116,8 +131,10 @@ review_within(const struct bridge *bridge, struct session *session, uint64_t tim
 }
 
 void
-reachability_note_lost_route(struct bridge *bridge, struct session *session)
+reachability_note_lost_route(struct bridge *bridge, struct session *session, uint64_t age_ns)
 {
+    session->reachability.routes_worked_at.ns =
+        bridge->now.mono.ns - min_u64(age_ns, bridge->now.mono.ns);
     review_within(bridge, session, REVIEW_PAUSE_NS);
 }
 

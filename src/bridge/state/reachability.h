@@ -41,6 +41,8 @@ struct reachability {
     struct instant withdraw_at;    /* the offers stay at least until then; likewise */
     struct instant
         review_at; /* of the calls on routes that were announced as unreachable; likewise */
+    struct instant worked_at;        /* its last sign of life before it left WORKING */
+    struct instant routes_worked_at; /* likewise, of the last route announced as unreachable */
     struct damping damping;
 };
 
@@ -74,8 +76,8 @@ reachability_set_congested(struct reachability *reachability, bool is_congested)
 void reachability_interrupt(struct reachability *reachability);
 /* The session has resumed or ended. */
 void reachability_end_interruption(struct reachability *reachability);
-/* The remote bridge has announced a route as unreachable. */
-void reachability_note_lost_route(struct bridge *bridge, struct session *session);
+/* The remote bridge has announced a route as unreachable since `age_ns`. */
+void reachability_note_lost_route(struct bridge *bridge, struct session *session, uint64_t age_ns);
 /* A call is open on an unreachable route, so the remote bridge may hold it. */
 void reachability_note_waiting_call(struct bridge *bridge, struct session *session);
 

@@ -39,3 +39,17 @@ member_contact_of(const struct member *member, struct span node_id)
     contact.instance_id = peer_text_span(&peer->instance_id);
     return contact;
 }
+
+uint64_t
+member_lifeless_ns(const struct member *member, struct span node_id)
+{
+    const struct roster_node *node = roster_find(&member->roster, node_id);
+    if (node == NULL) {
+        return 0;
+    }
+    uint64_t silence_ns = member_silence_ns(member, node_id);
+    if (silence_ns != UINT64_MAX) {
+        return roster_fails_check(node) ? silence_ns : 0;
+    }
+    return node->alive_at.ns == 0 ? 0 : instant_between(node->alive_at, member->now->mono);
+}

@@ -23,4 +23,7 @@ struct member_contact {
 
 struct member_contact member_contact_of(const struct member *member, struct span node_id);
 
+/* The time since the last sign of life of any member. 0: it answers, or we never met it. */
+uint64_t member_lifeless_ns(const struct member *member, struct span node_id);
+
 #endif

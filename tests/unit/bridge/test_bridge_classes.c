@@ -101,7 +101,7 @@ count_prunes(void)
     uint64_t count = 0;
     for (uint32_t site = 0; site < world.site_count; site++) {
         for (const struct rib_event *event =
-                 rib_newest_event(bridge_at(site)->rib, RIB_EVENT_PRUNED);
+                 rib_newest_event(bridge_at(site)->rib, RIB_EVENT_REMOVED);
              event != NULL; event = rib_older_event(event)) {
             count += event->reason != PRUNE_SUPERSEDED;
         }
@@ -510,7 +510,7 @@ TEST(a_hub_s_reload_that_rejects_the_best_import_moves_the_route_to_the_next)
         ck_assert_uint_eq(world_call("f"), 0);
         set_rules(HUB_EXPORT, REJECT("origin: af"));
     }
-    ck_assert_ptr_null(rib_newest_event(bridge_at(SHOP)->rib, RIB_EVENT_PRUNED));
+    ck_assert_ptr_null(rib_newest_event(bridge_at(SHOP)->rib, RIB_EVENT_REMOVED));
 }
 
 TEST(a_hub_announces_the_oldest_class_first_also_after_a_reload)
@@ -714,7 +714,7 @@ TEST(a_hub_announces_the_origin_with_the_largest_weight)
     ck_assert_uint_eq(world_call("f"), AT_AP);
     world_provide(0, plain, true);
     ck_assert_uint_eq(world_call("f"), 0);
-    ck_assert_ptr_null(rib_newest_event(bridge_at(SHOP)->rib, RIB_EVENT_PRUNED));
+    ck_assert_ptr_null(rib_newest_event(bridge_at(SHOP)->rib, RIB_EVENT_REMOVED));
 }
 
 TEST(a_weight_splits_calls_between_classes)

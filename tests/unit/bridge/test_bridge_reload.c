@@ -104,7 +104,7 @@ TEST(renamed_function_is_told_with_its_new_name)
 {
     reload((struct reload_request){ .apply = true, .force = true }, policy_of(renamed, all));
     expect_end(RELOAD_APPLIED);
-    const struct rib_event *event = rib_newest_event(bridge_rib(us()), RIB_EVENT_PRUNED);
+    const struct rib_event *event = rib_newest_event(bridge_rib(us()), RIB_EVENT_REMOVED);
     uint32_t count = 0;
     for (; event != NULL; event = rib_older_event(event)) {
         ck_assert_uint_eq(event->renamed_to.size, event->function.size + 3);
@@ -115,7 +115,7 @@ TEST(renamed_function_is_told_with_its_new_name)
     ck_assert_uint_eq(count, 3);
     /* What does not go on has no new name. */
     reload((struct reload_request){ .apply = true, .force = true }, policy_of(only_a, all));
-    event = rib_newest_event(bridge_rib(us()), RIB_EVENT_PRUNED);
+    event = rib_newest_event(bridge_rib(us()), RIB_EVENT_REMOVED);
     ck_assert_uint_gt(event->function.size, 0);
     uint32_t renamed_back = 0;
     for (uint32_t i = 0; i < 3; i++, event = rib_older_event(event)) {

@@ -191,7 +191,7 @@ TEST(name_of_own_and_of_far_functions_tells_the_way_that_calls_take)
     rig_peer_retract(&rig, eu_node, sum);
     ck_assert_uint_eq(way_to_ap(), 2);
     /* All that time it was there. */
-    ck_assert_ptr_null(rib_newest_event(bridge_rib(rig.bridges[AP].bridge), RIB_EVENT_PRUNED));
+    ck_assert_ptr_null(rib_newest_event(bridge_rib(rig.bridges[AP].bridge), RIB_EVENT_REMOVED));
 }
 
 TEST(withdrawal_passes_through_too)

@@ -18,6 +18,7 @@
 #include "bridge/topics/coverage/coverage.h"
 #include "bridge/topics/rules/interest.h"
 #include "bridge/topics/topics.h"
+#include "core/member/member_contact.h"
 #include "core/wire/envelope.h"
 #include "core/wire/function_share.h"
 
@@ -46,6 +47,20 @@ add_provider(struct bridge *bridge, const struct function_endpoint *endpoint)
     }
     rib_add_provider(bridge->rib, &shared);
     arena_destroy(&scratch);
+}
+
+static void
+remove_provider(
+    struct bridge *bridge, const struct function_endpoint *endpoint, enum prune_reason reason)
+{
+    bool is_unannounced = reason == PRUNE_NODE_DEAD || reason == PRUNE_TTL_EXPIRED;
+    uint64_t age_ns =
+        is_unannounced ? member_lifeless_ns(bridge->member, endpoint->key.node_id) : 0;
+    rib_set_loss(
+        bridge->rib, (struct rib_loss){ rib_cause_of(reason), (uint32_t)(age_ns / MS_NS) });
+    lost_providers_add(bridge, endpoint, reason);
+    rib_remove_provider(bridge->rib, endpoint);
+    rib_set_loss(bridge->rib, (struct rib_loss){ .age_ms = 0 });
 }
 
 /* Links whose tables wait for the cluster to be known wait longer. */
@@ -81,8 +96,7 @@ changed(void *owner, const struct catalog_change *change)
         break;
     }
     case CATALOG_REMOVED:
-        lost_providers_add(bridge, &endpoint, change->reason);
-        rib_remove_provider(bridge->rib, &endpoint);
+        remove_provider(bridge, &endpoint, change->reason);
         break;
     }
 }

@@ -28,7 +28,7 @@ table_receiver_announce(
         const struct link_route *route = &announce->routes[i];
         const struct rib_import *import = rib_learn(bridge->rib, session->id, route);
         if (route->advertisement.unreachable) {
-            reachability_note_lost_route(bridge, session);
+            reachability_note_lost_route(bridge, session, announce->age_ms * MS_NS);
         }
         const char *verdict = import == NULL ? "limit_exceeded"
                               : import->state == RIB_IMPORT_CANDIDATE
@@ -46,9 +46,11 @@ void
 table_receiver_withdraw(
     struct bridge *bridge, struct session *session, const struct link_withdraw *withdraw)
 {
+    rib_set_loss(bridge->rib, (struct rib_loss){ withdraw->cause, withdraw->age_ms });
     for (uint32_t i = 0; i < withdraw->route_count; i++) {
         rib_unlearn(bridge->rib, session->id, withdraw->route_ids[i], PRUNE_WITHDRAWN);
     }
+    rib_set_loss(bridge->rib, (struct rib_loss){ .age_ms = 0 });
     session->counters.heard_withdrawn += withdraw->route_count;
 }
 

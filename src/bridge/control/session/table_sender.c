@@ -2,7 +2,9 @@
 /* table_sender.c - see table_sender.h. */
 #include "bridge/control/session/table_sender.h"
 
+#include "base/minmax.h"
 #include "bridge/cache/purges.h"
+#include "bridge/state/availability_view.h"
 #include "bridge/state/bridge_state.h"
 
 /* After so many routes a step begins no further batch; the rest follows with the next tick, at once. */
@@ -38,9 +40,11 @@ flush_withdrawals(struct bridge *bridge, struct session *session, uint64_t *rout
 {
     uint32_t count = 0;
     struct rib_export *exported;
+    const struct rib_loss loss = rib_next_export(bridge->rib, session->id)->loss;
     while (count < LINK_BATCH_MAX &&
            (exported = rib_next_export(bridge->rib, session->id)) != NULL &&
-           rib_export_withdrawn(exported)) {
+           rib_export_withdrawn(exported) && exported->loss.cause == loss.cause &&
+           exported->loss.age_ms == loss.age_ms) {
         route_ids[count++] = exported->route_id;
         purges_note_withdrawal(bridge, session, exported->route_id);
         rib_export_take(bridge->rib, session->id, exported);
@@ -50,6 +54,8 @@ flush_withdrawals(struct bridge *bridge, struct session *session, uint64_t *rout
         .sequence = SEQUENCE_UNSET,
         .route_ids = route_ids,
         .route_count = count,
+        .cause = loss.cause,
+        .age_ms = loss.age_ms,
     };
     buf_reset(&bridge->out);
     link_encode_withdraw(&bridge->out, &withdraw);
@@ -64,6 +70,19 @@ struct announcing {
     struct rib_export *exports[LINK_LARGE_BATCH_MAX];
     uint64_t digests[LINK_LARGE_BATCH_MAX];
 };
+
+/* The shortest time for which an unreachable route of the batch has not worked; 0: there is none. */
+static uint32_t
+unreachable_age_ms(const struct bridge *bridge, const struct announcing *batch, uint32_t count)
+{
+    uint64_t age_ms = UINT32_MAX;
+    for (uint32_t i = 0; i < count; i++) {
+        if (batch->routes[i].advertisement.unreachable) {
+            age_ms = min_u64(age_ms, bridge_export_lost_ns(bridge, batch->exports[i]) / MS_NS);
+        }
+    }
+    return age_ms == UINT32_MAX ? 0 : (uint32_t)age_ms;
+}
 
 static bool
 flush_announcements(struct bridge *bridge, struct session *session, struct announcing *batch)
@@ -102,6 +121,7 @@ flush_announcements(struct bridge *bridge, struct session *session, struct annou
         .sequence = SEQUENCE_UNSET,
         .routes = batch->routes,
         .route_count = count,
+        .age_ms = unreachable_age_ms(bridge, batch, count),
     };
     buf_reset(&bridge->out);
     link_encode_announce(&bridge->out, &announce, batch->digests);

@@ -471,6 +471,8 @@ static void
 lose_node(struct member *member, struct roster_node *node, const struct peer *peer,
     const struct event *event)
 {
+    const struct instant alive_at = roster_fails_check(node) ? peer->heard_at : member->now->mono;
+    node->alive_at = alive_at.ns > node->alive_at.ns ? alive_at : node->alive_at;
     if (conn_equal(node->dialed, peer->conn)) {
         node->dialed = CONN_NONE;
         member_dial_note_closed(member, node, instant_between(peer->up_at, member->now->mono));

@@ -78,6 +78,7 @@ struct roster_node {
     struct roster_status status;
     struct stop_notice stop;
     struct presence presence;
+    struct instant alive_at; /* its last sign of life before its last connection ended */
     struct roster_clock clock;
     struct member_check check;
     struct sending sending;
@@ -89,6 +90,13 @@ struct roster_node {
     struct dialer dialer;
     struct addresses addresses;
 };
+
+/* Whether the member has left a bridge's check unanswered for a whole round. */
+static inline bool
+roster_fails_check(const struct roster_node *node)
+{
+    return node->check.unanswered_rounds > 1 || node->check.was_silent;
+}
 
 #define ROSTER_HINT_BITS 9u
 

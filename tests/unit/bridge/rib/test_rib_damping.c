@@ -156,7 +156,7 @@ TEST(change_is_half_a_flap_and_does_not_reset_the_penalty)
     const struct rib_import *import = rib_rig_learn(&rig, 0, changed);
     ck_assert(is_damped(import));
     /* It was let through, and then it was not. */
-    const struct rib_event *event = rib_newest_event(rig.rib, RIB_EVENT_PRUNED);
+    const struct rib_event *event = rib_newest_event(rig.rib, RIB_EVENT_REMOVED);
     ck_assert_int_eq(event->reason, PRUNE_DAMPED);
     /* The same again is no change. */
     struct instant until = rib_damped_until(rig.rib, import);

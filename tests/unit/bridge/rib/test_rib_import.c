@@ -322,13 +322,13 @@ TEST(what_went_is_kept_with_its_reason_rule_and_age)
     rib_set_time(rig.rib, (struct now){ .mono = { 10 }, .wall = { 1000 } });
     rib_rig_learn(&rig, 0, (struct rib_route){ .route_id = 1, .name = "math.add" });
     rib_rig_learn(&rig, 0, (struct rib_route){ .route_id = 2, .name = "math.sub" });
-    ck_assert_ptr_null(rib_newest_event(rig.rib, RIB_EVENT_PRUNED));
+    ck_assert_ptr_null(rib_newest_event(rig.rib, RIB_EVENT_REMOVED));
 
     /* It comes again, and is something now that a rule keeps out. */
     /* The wall clock was set back, which makes nothing younger. */
     rib_set_time(rig.rib, (struct now){ .mono = { 17 }, .wall = { 17 } });
     rib_rig_learn(&rig, 0, (struct rib_route){ .route_id = 1, .name = "math.broken" });
-    const struct rib_event *event = rib_newest_event(rig.rib, RIB_EVENT_PRUNED);
+    const struct rib_event *event = rib_newest_event(rig.rib, RIB_EVENT_REMOVED);
     ck_assert_ptr_nonnull(event);
     ck_assert_int_eq(event->direction, POLICY_IMPORT);
     ck_assert_int_eq(event->reason, PRUNE_POLICY_REJECTED);
@@ -344,7 +344,7 @@ TEST(what_went_is_kept_with_its_reason_rule_and_age)
     ck_assert_uint_eq(rejected->number, event->number + 1);
 
     rib_unlearn(rig.rib, 0, 2, PRUNE_WITHDRAWN);
-    const struct rib_event *next = rib_newest_event(rig.rib, RIB_EVENT_PRUNED);
+    const struct rib_event *next = rib_newest_event(rig.rib, RIB_EVENT_REMOVED);
     ck_assert_int_eq(next->reason, PRUNE_WITHDRAWN);
     ck_assert(span_is(next->function, "math.sub"));
     ck_assert_ptr_eq(rib_older_event(next), event);
@@ -352,7 +352,7 @@ TEST(what_went_is_kept_with_its_reason_rule_and_age)
 
     /* What was not let in cannot go. */
     rib_unlearn(rig.rib, 0, 1, PRUNE_WITHDRAWN);
-    ck_assert_ptr_eq(rib_newest_event(rig.rib, RIB_EVENT_PRUNED), next);
+    ck_assert_ptr_eq(rib_newest_event(rig.rib, RIB_EVENT_REMOVED), next);
     ck_assert_uint_eq(rib_last_event(rig.rib), next->number);
 }
 
@@ -369,7 +369,7 @@ TEST(what_had_its_place_taken_is_told_as_superseded)
     ck_assert_uint_eq(prunes[1][PRUNE_SUPERSEDED], 0);
     settle_one(RIB_OFFER_MADE);
     ck_assert_uint_eq(prunes[1][PRUNE_SUPERSEDED], 1);
-    const struct rib_event *event = rib_newest_event(rig.rib, RIB_EVENT_PRUNED);
+    const struct rib_event *event = rib_newest_event(rig.rib, RIB_EVENT_REMOVED);
     ck_assert_ptr_nonnull(event);
     ck_assert_int_eq(event->reason, PRUNE_SUPERSEDED);
     ck_assert_int_eq(event->direction, POLICY_IMPORT);

@@ -110,7 +110,7 @@ TEST(what_came_over_a_doubted_link_is_told_so)
     ck_assert(!is_told_doubted("f"));
     /* All that time it was one route. */
     ck_assert_uint_eq(rib_rig_export(&rig, AF, "f")->route_id, route_id);
-    ck_assert_ptr_null(rib_newest_event(rig.rib, RIB_EVENT_PRUNED));
+    ck_assert_ptr_null(rib_newest_event(rig.rib, RIB_EVENT_REMOVED));
 }
 
 TEST(what_somebody_before_us_doubts_is_told_so_and_comes_last)
