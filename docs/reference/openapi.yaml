@@ -533,10 +533,15 @@ paths:
       tags: [bridge]
       x-forwarded-by-siblings: true
       parameters:
-        - {name: kind, in: query, schema: {type: string, enum: [rejected, pruned, link, call, reload, clock]}, description: only this kind}
+        - {name: kind, in: query, schema: {type: string, enum: [rejected, pruned, returned, link, call, reload, clock]}, description: only this kind}
         - {$ref: "#/components/parameters/link"}
         - {name: reason, in: query, schema: {type: string}, description: "only this [reason](metrics.md#reasons)"}
-        - {name: function, in: query, schema: {type: string}, description: only this function}
+        - {name: function, in: query, schema: {type: string}, description: "only this function, by either name"}
+        - name: since
+          in: query
+          schema: {type: string}
+          description: "a [time](../tasks/stability.md#periods). With it or `until`, prunes and returns come from the stability record"
+        - {name: until, in: query, schema: {type: string}, description: only events before this time}
         - {name: after, in: query, schema: {type: integer, minimum: 0}, description: only events with a higher number}
         - {name: limit, in: query, schema: {type: integer, minimum: 0, maximum: 20000, default: 100}, description: the most events}
         - name: fold
@@ -546,6 +551,45 @@ paths:
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Events"}}}}
         "404": {$ref: "#/components/responses/Failure", description: there is no such link}
+        default: {$ref: "#/components/responses/Failure"}
+
+  /v1/stability:
+    get:
+      operationId: getStability
+      summary: the federation's availability, outages and prunes of a period
+      tags: [bridge]
+      x-forwarded-by-siblings: true
+      parameters:
+        - {name: since, in: query, schema: {type: string}, description: "a [time](../tasks/stability.md#periods); by default 24 hours before the end"}
+        - {name: until, in: query, schema: {type: string}, description: "the end; by default now"}
+        - {$ref: "#/components/parameters/link"}
+        - {name: function, in: query, schema: {type: string}, description: "only this function, by either name. Its outages then include those of its link"}
+        - name: functions
+          in: query
+          schema: {type: string, enum: [notable, all, none], default: notable}
+          description: which functions are listed. A notable one is in use, or has an outage of its own
+        - name: worst
+          in: query
+          schema: {type: integer, minimum: 0, maximum: 100, default: 0}
+          description: "list only so many functions of each link: those in use first, then by downtime. 0: all, in no order"
+        - {name: limit, in: query, schema: {type: integer, minimum: 0, maximum: 16384, default: 1000}, description: the most outages of each link and function}
+        - {name: bars, in: query, schema: {type: integer, minimum: 0, maximum: 400, default: 0}, description: divide the period into so many parts}
+      responses:
+        "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Stability"}}}}
+        "404": {$ref: "#/components/responses/Failure", description: there is no such link}
+        default: {$ref: "#/components/responses/Failure"}
+
+  /v1/stability/record:
+    get:
+      operationId: getStabilityRecord
+      summary: what is new in the stability record, for siblings
+      tags: [bridge]
+      x-forwarded-by-siblings: true
+      parameters:
+        - {name: process, in: query, schema: {type: integer, minimum: 0}, description: "of the previous answer; with another value, the record is sent from its start"}
+        - {name: after, in: query, schema: {type: integer, minimum: 0}, description: of the previous answer}
+      responses:
+        "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/StabilityRecord"}}}}
         default: {$ref: "#/components/responses/Failure"}
 
   /v1/findings:
@@ -2661,7 +2705,7 @@ components:
             received_withdrawn: {type: integer, description: withdrawals received}
             pauses: {type: integer, description: pauses in reading because of `import.limits.updates`}
         prunes:
-          description: "removed advertisements, by [reason](metrics.md#reasons)"
+          description: "functions that callers have lost since the start, by [reason](metrics.md#reasons). A link's first session has them"
           type: object
           additionalProperties: {type: integer}
         rejects: {type: object, additionalProperties: {type: integer}, description: "advertisements that were not let in, by reason"}
@@ -3373,12 +3417,12 @@ components:
             type: object
             required: [number, at, kind, link, direction, function, reason, rule, text, age_seconds]
             properties:
-              number: {type: integer, description: its number}
+              number: {type: integer, description: "its number; 0 for one from the stability record"}
               at: {type: string, format: date-time, description: its time}
               kind:
                 description: "as in [`mpregctl events`](mpregctl.md#events)"
                 type: string
-                enum: [rejected, pruned, link, call, reload, clock]
+                enum: [rejected, pruned, returned, link, call, reload, clock]
               link: {type: [string, "null"], description: the link's name}
               direction: {type: [string, "null"], enum: [export, import, null], description: the direction}
               function: {type: [string, "null"], description: the function's name before policy}
@@ -3389,7 +3433,10 @@ components:
                 type: string
               rule: {type: [string, "null"], description: "the rule that rejected the function, or had accepted it"}
               text: {type: [string, "null"], description: "an explanation, or the author of a reload"}
-              age_seconds: {type: [number, "null"], description: "pruned: how long the function had been let through"}
+              age_seconds: {type: [number, "null"], description: "pruned: how long the function had been let through; returned: how long it was away"}
+              passed_as: {type: [string, "null"], description: "pruned, returned: the name that its callers use"}
+              version: {type: [string, "null"], description: "pruned, returned: the version, if other versions have stayed"}
+              party: {anyOf: [{$ref: "#/components/schemas/Party"}, {type: "null"}], description: "pruned, returned: who caused the loss"}
               renamed_to: {type: string, description: "pruned: the name under which it is let through now"}
               by: {type: [string, "null"], enum: [here, far, null], description: "link: which bridge ended it; null if it broke"}
               code: {type: integer, description: "call: the error code"}
@@ -3397,6 +3444,77 @@ components:
               seconds: {type: number, description: "call: its duration"}
               calls: {type: integer, description: "call with the reason `more`: failures that are not listed"}
               similar: {type: integer, description: "with `fold=1`: older events like this one"}
+
+    Stability:
+      description: "The [stability](../tasks/stability.md) of the federation's links."
+      type: object
+      required: [since, until, links]
+      properties:
+        since: {type: string, format: date-time, description: the start of the period}
+        until: {type: string, format: date-time, description: "its end, which is not later than now"}
+        links: {type: array, items: {$ref: "#/components/schemas/LinkStability"}, description: "the links, with removed ones that existed in the period"}
+
+    LinkStability:
+      description: One link in a period.
+      type: object
+      required: [link, availability, recorded_seconds, down_seconds, outage_count, outages, flaps, stalls, functions, function_count,
+        functions_in_use, functions_availability, prunes, returns]
+      properties:
+        link: {type: string, description: its name}
+        availability: {type: [number, "null"], description: "the share of the recorded time in which some sibling could serve it, 0 to 1"}
+        recorded_seconds: {type: number, description: the part of the period that counts}
+        down_seconds: {type: number, description: "of that, the time of all outages"}
+        outage_count: {type: integer, description: "the length of `outages` without a limit"}
+        outages: {type: array, items: {$ref: "#/components/schemas/Outage"}, description: "the newest, the oldest of them first"}
+        bars: {type: array, items: {type: [number, "null"]}, description: "with `bars`: the availability in each part of the period"}
+        flaps: {type: integer, description: "outages with the reason `link_down`"}
+        stalls: {type: integer, description: "outages with the reason `stalled`"}
+        functions: {type: array, items: {$ref: "#/components/schemas/FunctionStability"}, description: its functions}
+        function_count: {type: integer, description: "the length of `functions` without `worst`"}
+        functions_in_use: {type: integer, description: functions that were in use}
+        functions_availability: {type: [number, "null"], description: their availability together}
+        prunes: {type: object, additionalProperties: {type: integer}, description: "lost imports and exports, by reason"}
+        returns: {type: integer, description: pruned functions that came back}
+
+    FunctionStability:
+      description: One function of a link in a period.
+      type: object
+      required: [direction, function, link_function, version, in_use, availability, recorded_seconds, down_seconds, outage_count, outages]
+      properties:
+        direction: {type: string, enum: [export, import], description: the direction}
+        function: {type: string, description: its name in our cluster}
+        link_function: {type: string, description: its name on the link}
+        version: {type: [string, "null"], description: "a version that went while others stayed; null for the function as a whole"}
+        in_use: {type: boolean, description: "whether it was [in use](../tasks/stability.md#report-a-period)"}
+        availability: {type: [number, "null"], description: "the share of the recorded time in which some sibling could serve it, 0 to 1"}
+        recorded_seconds: {type: number, description: the part of the period that counts}
+        down_seconds: {type: number, description: "of that, the time of all outages"}
+        outage_count: {type: integer, description: "the length of `outages` without a limit"}
+        outages: {type: array, items: {$ref: "#/components/schemas/Outage"}, description: "the newest that are not just those of its link, the oldest of them first"}
+        bars: {type: array, items: {type: [number, "null"]}, description: "with `bars`: the availability in each part of the period"}
+
+    Outage:
+      description: An unbroken time in which no sibling could serve a link or function.
+      type: object
+      required: [since, until, seconds, reason, party, pruned_at]
+      properties:
+        since: {type: string, format: date-time, description: "the last sign of life, which may be before the period"}
+        until: {type: [string, "null"], format: date-time, description: "its end; null while it lasts"}
+        seconds: {type: number, description: its length within the period}
+        reason: {type: string, description: "its [reason](../tasks/stability.md#reasons)"}
+        party: {anyOf: [{$ref: "#/components/schemas/Party"}, {type: "null"}], description: who caused it}
+        pruned_at: {type: [string, "null"], format: date-time, description: "when the function was removed, if it was"}
+
+    StabilityRecord:
+      description: A part of the stability record. Its items are for bridges only.
+      type: object
+      required: [items, process, after, more, witness]
+      properties:
+        items: {type: array, items: {}, description: "runs of bridges, and the changes of links and functions"}
+        process: {type: integer, description: for the next request}
+        after: {type: integer, description: likewise}
+        more: {type: boolean, description: whether further items wait}
+        witness: {type: integer, description: the id of this bridge in the items}
 
     Party:
       description: "[Who has the fault](admin-api.md#the-verdict)."

@@ -280,3 +280,19 @@ admin_query_number(const struct admin_call *call, const char *name, uint64_t max
     reason_set(&message, "%s must be a number up to %" PRIu64, name, max);
     return admin_reply_error(call->response, 400, message.text);
 }
+
+bool
+admin_parse_time(struct span given, struct wall now, struct wall *time)
+{
+    const uint64_t day_ns = 86400 * SEC_NS;
+    struct reason text;
+    uint64_t duration_ns = 0;
+    reason_set(&text, "%.*s", SPAN_ARGS(given));
+    if (span_is(given, "today") || span_is(given, "yesterday")) {
+        duration_ns = (uint64_t)now.ns % day_ns + (span_is(given, "today") ? 0 : day_ns);
+    } else if (value_read_duration(text.text, &duration_ns) != VALUE_OK) {
+        return value_read_time(text.text, time) == VALUE_OK;
+    }
+    time->ns = duration_ns < (uint64_t)now.ns ? now.ns - (int64_t)duration_ns : 0;
+    return true;
+}

@@ -196,6 +196,9 @@ bool admin_query(const struct admin_call *call, const char *name, struct span *v
 MUST_CHECK bool admin_query_choice(const struct admin_call *call, const char *name,
     const char *const *names, size_t count, bool *chosen, const char *fault);
 
+/* Read a time, a duration before `now`, "today" or "yesterday". Days begin in UTC. */
+MUST_CHECK bool admin_parse_time(struct span given, struct wall now, struct wall *time);
+
 /* A number up to `max`; when the query does not have it, *value stays. false: answered with 400. */
 MUST_CHECK bool admin_query_number(
     const struct admin_call *call, const char *name, uint64_t max, uint64_t *value);

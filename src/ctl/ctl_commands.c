@@ -150,6 +150,12 @@ static const struct command cache_verbs[] = {
 static const struct command_option links_options[] = { CTL_SHOW_ALL_OPTION,
     { 0, "stability", NULL, COMMAND_TEXT, NULL,
         "show availability, flaps, damping, and pruned functions by reason" },
+    { 'S', "since", "TIME", COMMAND_TEXT, NULL,
+        "with --stability: each outage since then: yesterday, 7d, 2026-12-01" },
+    { 0, "until", "TIME", COMMAND_TEXT, NULL, "with --stability: the end of that period (now)" },
+    { 'l', "link", "LINK", COMMAND_LINK, NULL, "with --stability: only the outages of this link" },
+    { 'f', "function", "NAME", COMMAND_FUNCTION, NULL,
+        "with --stability: only this function, by either name" },
     WATCH_OPTION, END };
 
 static const struct command_option status_options[] = { CTL_SHOW_ALL_OPTION,
@@ -183,12 +189,16 @@ static const struct command_option events_options[] = {
     CTL_SHOW_ALL_OPTION,
     { 'w', "watch", NULL, COMMAND_TEXT, NULL, "continue with new events, until Ctrl-C" },
     { 'n', "limit", "N", COMMAND_TEXT, NULL, "begin with the last N events (100), at most 20000" },
-    { 'k', "kind", "KIND", COMMAND_WORD, "rejected|pruned|link|call|reload|clock",
-        "only rejected, pruned, link, call, reload or clock" },
+    { 'k', "kind", "KIND", COMMAND_WORD, "rejected|pruned|returned|link|call|reload|clock",
+        "only rejected, pruned, returned, link, call, reload or clock" },
     { 'r', "reason", "REASON", COMMAND_TEXT, NULL,
         "only functions with this reason, such as link_down" },
     { 'l', "link", "LINK", COMMAND_LINK, NULL, "only events of this link" },
-    { 'f', "function", "NAME", COMMAND_FUNCTION, NULL, "only events about this function" },
+    { 'f', "function", "NAME", COMMAND_FUNCTION, NULL,
+        "only events about this function, by either name" },
+    { 'S', "since", "TIME", COMMAND_TEXT, NULL,
+        "all events since then: yesterday, 7d, 2026-12-01" },
+    { 0, "until", "TIME", COMMAND_TEXT, NULL, "all events before then" },
     END,
 };
 
@@ -568,6 +578,7 @@ static const struct command verbs[] = {
             "-o json has more: results of calls, and why functions were pruned or rejected.",
         .examples = "mpregctl links\n"
                     "mpregctl links --stability\n"
+                    "mpregctl links --stability --since 2026-12-01 --until 2027-01-01\n"
                     "# All columns, of all siblings\n"
                     "mpregctl links --all --wide",
         .options = links_options,
@@ -650,13 +661,14 @@ static const struct command verbs[] = {
         .usage = "[OPTION]...",
         .summary = "what happened to functions, links and calls",
         .text =
-            "Lists functions that were rejected (never let through) or pruned (removed after they "
-            "had been let through), link state changes, refused calls, policy changes and clock "
+            "Lists functions that were rejected (never let through), were pruned (lost to their "
+            "callers) or have returned, link state changes, refused calls, policy changes and "
+            "clock "
             "offsets, newest last. With -w and -o json, each event "
             "is one line.",
         .examples = "mpregctl events --link eu --limit 20\n"
                     "# Which functions were removed, and why\n"
-                    "mpregctl events --kind pruned",
+                    "mpregctl events --kind pruned --since yesterday",
         .options = events_options,
         .run = ctl_events },
     { .name = "trace",

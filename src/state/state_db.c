@@ -136,6 +136,12 @@ state_db_run(struct state_db *db, const struct state_command *command, state_row
     if (command->statement == STATE_GET_STREAM_USAGE && !state_usage_has_streams(db->handle)) {
         return true;
     }
+    /* The first write adds this table. Releases before 0.8.0 ignore it. */
+    if (command->statement == STATE_GET_STABILITY &&
+        sqlite3_exec(db->handle, "SELECT 1 FROM stability LIMIT 0", NULL, NULL, NULL) ==
+            SQLITE_ERROR) {
+        return true;
+    }
     int code =
         command->statement == STATE_QUERY_USAGE
             ? state_usage_sum(db->handle, command->values[0].number, command->values[6].number)
@@ -280,6 +286,7 @@ state_db_open_writer(struct state_db *db, uint64_t size_max)
            execute(db, "PRAGMA journal_mode = WAL; PRAGMA journal_size_limit = 4194304;"
                        "PRAGMA temp_store = MEMORY; PRAGMA secure_delete = OFF") &&
            succeeded(db, state_usage_migrate(db->handle)) &&
+           execute(db, "CREATE TABLE IF NOT EXISTS stability(id INTEGER PRIMARY KEY, item TEXT)") &&
            read_number(db, "PRAGMA page_size", &page_size) &&
            execute(db, "PRAGMA max_page_count = %lld", (long long)size_max / page_size);
 }

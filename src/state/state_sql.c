@@ -226,6 +226,10 @@ const char *const state_statements[STATE_STATEMENT_COUNT] = {
     [STATE_ADD_NOT_STORED] = add_not_stored,
     [STATE_GET_STREAM_USAGE] = get_stream_usage,
     [STATE_GET_RECENT_USAGE] = get_recent_usage,
+    [STATE_PUT_STABILITY] =
+        "INSERT INTO stability VALUES(?1, ?2) ON CONFLICT(id) DO UPDATE SET item = ?2",
+    [STATE_DROP_STABILITY] = "DELETE FROM stability WHERE id = ?1",
+    [STATE_GET_STABILITY] = "SELECT id, item FROM stability",
     [STATE_ADD_RECORDED] = add_recorded,
     [STATE_QUERY_AUDIT] = query_audit,
     [STATE_QUERY_VERIFY] = query_verify,

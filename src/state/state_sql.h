@@ -27,6 +27,9 @@ enum state_statement {
     STATE_DROP_SESSION_SLOTS, /* length of the slot, its start */
     STATE_TRIM_HISTORY,       /* length of the slots, the start of the oldest one that stays */
     STATE_GET_HISTORY,        /* -> as STATE_PUT_HISTORY */
+    STATE_PUT_STABILITY,      /* id, JSON */
+    STATE_DROP_STABILITY,     /* id */
+    STATE_GET_STABILITY,      /* -> id, JSON */
     STATE_PUT_USAGE_KEY,      /* JSON */
     STATE_ADD_USAGE,          /* that JSON, hour, and the sums in the order of the table */
     STATE_ADD_LATENCY,        /* that JSON, hour, latency_encode() */

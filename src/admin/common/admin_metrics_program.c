@@ -8,12 +8,10 @@ void
 admin_metrics_reasons(struct admin_metrics *metrics, struct span port, const uint64_t *counts)
 {
     for (uint32_t i = 0; i < PRUNE_REASON_COUNT; i++) {
-        if (counts[i] > 0) {
-            admin_metrics_sample(metrics,
-                ADMIN_LABELS({ "port", port },
-                    { "reason", span_from_text(prune_reason_name((enum prune_reason)i)) }),
-                counts[i]);
-        }
+        admin_metrics_sample(metrics,
+            ADMIN_LABELS({ "port", port },
+                { "reason", span_from_text(prune_reason_name((enum prune_reason)i)) }),
+            counts[i]);
     }
 }
 

@@ -52,7 +52,7 @@ void sibling_channel_serve(const struct sibling_channel *channel, const json_t *
 /* After each step of the bridge: continue the answers that are due. */
 void sibling_channel_notice(struct sibling_channel *channel, struct instant now);
 
-/* Send the bridge at `url` a GET of `path`, or pass on the request of `call` with that path. */
+/* Send the bridge at `url` a GET of `path` and its query, or pass on the request of `call` with that path. */
 void sibling_request_begin(struct sibling_request *request, struct sibling_channel *channel,
     const char *url, struct span path, const struct admin_call *call);
 /* Whether the request has its answer or its fault. The caller polls. */

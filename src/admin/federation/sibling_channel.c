@@ -20,7 +20,13 @@ void
 sibling_request_begin(struct sibling_request *request, struct sibling_channel *channel,
     const char *url, struct span path, const struct admin_call *call)
 {
-    const struct http_request *http = call == NULL ? &(struct http_request){ 0 } : call->request;
+    struct http_request own = { 0 };
+    size_t mark = span_find(path, '?');
+    if (call == NULL && mark < path.size) {
+        own.query = span_after(path, mark + 1);
+        path.size = mark;
+    }
+    const struct http_request *http = call == NULL ? &own : call->request;
     const char *token = call == NULL ? OWN_TOKEN : call->token == NULL ? NULL : call->token->name;
     json_t *message = json_pack("{s:s,s:b,s:o,s:o,s:o,s:s?,s:o,s:s?,s:O*,s:O*}", "to", url, "post",
         http->method == HTTP_POST, "path", admin_text(path), "query", admin_text(http->query),

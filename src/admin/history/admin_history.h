@@ -25,7 +25,6 @@ struct admin_subject {
     struct history *history; /* NULL: nothing is known */
     const struct admin_columns *columns;
     char name[ADMIN_SUBJECT_NAME_MAX + 1]; /* of the link that it belongs to */
-    bool is_restored;                      /* it has slots of an earlier process */
 };
 
 #define ADMIN_HISTORY_FUNCTIONS_MAX 200u

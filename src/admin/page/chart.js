@@ -34,22 +34,21 @@ export function axisTop(highest) {
   return highest === 0 ? 0 : power * ([2, 4, 6, 8].find((one) => one * power >= highest) ?? 10);
 }
 
-/** @param {number | null} up @param {number | null | undefined} damped */
-function toneOfSlot(up, damped) {
-  return up === null ? "unknown" : up < 0.0005 ? "bad" : up < 0.995 ? "part" : damped ? "damped" : "good";
+/** @param {number | null} up */
+function toneOfSlot(up) {
+  return up === null ? "unknown" : up < 0.5 ? "bad" : up < 1 ? "part" : "good";
 }
 
 /**
- * When a link was up, as a strip of coloured time.
- * @param {Range} range @param {Record<string, Values>} series @param {string} label
+ * When a link or function was up, as a strip of coloured time.
+ * @param {Range} range @param {Values} up @param {string} label
  */
-export function strip(range, series, label) {
-  const up = series.up ?? [];
+export function strip(range, up, label) {
   const marks = [];
   let start = 0;
   for (let slot = 1; slot <= up.length; slot++) {
-    const tone = toneOfSlot(up[start] ?? null, series.damped?.[start]);
-    if (slot < up.length && toneOfSlot(up[slot] ?? null, series.damped?.[slot]) === tone) {
+    const tone = toneOfSlot(up[start] ?? null);
+    if (slot < up.length && toneOfSlot(up[slot] ?? null) === tone) {
       continue;
     }
     if (tone !== "unknown") {
@@ -63,7 +62,7 @@ export function strip(range, series, label) {
 }
 
 /** @type {Record<string, string>} */
-const wordOf = { good: "up", part: "up for a part", bad: "down", damped: "up, and damped" };
+const wordOf = { good: "up", part: "down for a part", bad: "down for most of it" };
 
 /** @param {Series[]} stack @param {number} slot */
 function sumAt(stack, slot) {

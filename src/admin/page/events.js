@@ -3,7 +3,7 @@ import { get } from "./api.js";
 import { h } from "./dom.js";
 import { choices, eventTable } from "./parts.js";
 
-const kinds = ["rejected", "pruned", "link", "call", "reload", "clock"];
+const kinds = ["rejected", "pruned", "returned", "link", "call", "reload", "clock"];
 let kind = "";
 let fold = "1";
 

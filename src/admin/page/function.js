@@ -5,6 +5,7 @@ import { banner, openFindings } from "./findings.js";
 import { count, duration, percent, time } from "./format.js";
 import { loadSlots, nameOf, partnerOf, toneOfRow } from "./ledger.js";
 import { badge, choices, linkTo, RANGES } from "./parts.js";
+import { functionStability, loadDetails } from "./stability.js";
 import { loadMarks, trafficCharts } from "./traffic.js";
 
 let range = "hour";
@@ -17,9 +18,10 @@ export async function load([federation = "", direction = "", name = ""], status)
     get("/v1/links", { view: "partners" }), openFindings(), get("/v1/siblings")]);
   const own = new Set(links.filter((/** @type {any} */ link) => link.federation === federation).map((/** @type {any} */ link) => link.name));
   const subject = { federation, direction, function: name || null };
-  const [slots, marks] = await Promise.all([loadSlots(bridges, subject, range), loadMarks(bridges)]);
+  const [slots, marks, report] = await Promise.all([loadSlots(bridges, subject, range), loadMarks(bridges),
+    name === "" ? { links: [] } : loadDetails({ function: name }, { hour: "1h", day: "24h" }[range] ?? "30d")]);
   return {
-    subject, status, slots, marks, hasMessages: ledger.has_messages,
+    subject, status, slots, marks, report, own, hasMessages: ledger.has_messages,
     one: ledger.functions.find((/** @type {any} */ one) => one.direction === direction && (one.function ?? "") === name),
     // The ledger has the name in our cluster, which for an export is the one before renaming.
     routes: found.functions.filter((/** @type {any} */ route) => own.has(route.link.split("~")[0]) &&
@@ -50,7 +52,7 @@ const routeRow = (route) => row(`${route.link} ${route.name} ${route.function_id
   route.path.join(" → ") || "–", [h("code", {}, route.rule), route.offer && h("small", {}, route.offer.replaceAll("_", " "))]]);
 
 /** @param {any} data @param {import("./main.js").Page} page */
-export function draw({ subject, one, slots, marks, routes, findings, hasMessages, status }, page) {
+export function draw({ subject, one, slots, marks, report, own, routes, findings, hasMessages, status }, page) {
   return [
     h("div", { class: "heading" },
       h("h2", { class: "title" }, `Function ${nameOf(subject)} `, h("span", {}, partnerOf(subject)), " ", one?.state && badge(one.state, toneOfRow(one))),
@@ -61,6 +63,7 @@ export function draw({ subject, one, slots, marks, routes, findings, hasMessages
       facts(one),
       table("Errors of the last hour", ["Type", "Count", "First (UTC)", "Last (UTC)", "Last message"], one.errors.map(errorRow), "No error in the last hour."),
       one.errors.length > 0 && !hasMessages && h("p", { class: "hint" }, "Messages need a token, and error_messages: true in bridge.yaml.")],
+    functionStability(report, own, subject.direction, page),
     table(`Links that have it on ${status.bridge}`, ["Link", "Name on the link", "Version", "Path", "Rule"], routes.map(routeRow), `No link of ${status.bridge} has it.`),
   ];
 }

@@ -6,7 +6,7 @@ import { banner, openFindings } from "./findings.js";
 import { bitRate, count, duration, percent, rate } from "./format.js";
 import { addressOfRules, badge, bridgesOf, choices, eventTable, RANGES, remarks, stateOf } from "./parts.js";
 import { history } from "./past.js";
-import { availabilityBar } from "./stability.js";
+import { linkStability, loadDetails } from "./stability.js";
 
 /** Empty: what fits the time that is known. */
 let range = "";
@@ -32,7 +32,9 @@ export async function load([name = "", sibling = ""], status) {
     sibling ? { services: [] } : get("/v1/services", { link: name, limit: RECORDS_SHOWN }),
   ]);
   const link = links.links.find((/** @type {any} */ one) => one.name === name.split("~")[0]);
-  return { link, past, agreement, events: events.events, records: records.services, status, sibling, findings: findings.filter((one) => one.link === link?.name) };
+  // A link that only a sibling has reaches our record a little later, or never from before 0.8.0.
+  const report = await loadDetails({ link: name }, past.from).catch((error) => (error.status === 404 ? { links: [] } : Promise.reject(error)));
+  return { link, past, report, agreement, events: events.events, records: records.services, status, sibling, findings: findings.filter((one) => one.link === link?.name) };
 }
 
 /** @param {string} verb @param {any} link @param {import("./main.js").Page} page */
@@ -115,7 +117,7 @@ function facts(link) {
     ["Compression ratio", link.traffic.compression_ratio.toFixed(1)],
     ["Retransmissions", count(link.traffic.retransmissions)],
     ["Refused for overload of the link", count(link.traffic.calls_refused)],
-    ["Flaps", count(link.session.flaps)],
+    ["Broken connections", count(link.session.flaps)],
     ["Last end", link.session.last_reason ?? "none"],
   ];
   if (link.connect?.length > 0) {
@@ -171,7 +173,7 @@ function gaps({ topics }) {
 }
 
 /** @param {any} data @param {import("./main.js").Page} page */
-export function draw({ link, past, agreement, events, findings, records, status, sibling }, page) {
+export function draw({ link, past, report, agreement, events, findings, records, status, sibling }, page) {
   if (link === undefined) {
     return [h("p", {}, "There is no such link.")];
   }
@@ -186,9 +188,9 @@ export function draw({ link, past, agreement, events, findings, records, status,
       choices(RANGES, past.range, (one) => { range = one; page.refresh(); })),
     told.length > 0 && h("p", { class: "hint" }, told.join("; ")),
     sibling ? h("p", { class: "hint" }, `To change this link, use the page of ${sibling}, or mpregctl link with --all.`) : actions(link, page),
-    h("figure", {}, h("figcaption", {}, h("strong", {}, "Availability")), availabilityBar([link], past, series)),
     h("div", { class: "charts" }, charts(past, series)),
     findings.length > 0 && banner(findings),
+    linkStability(report, link.federation, page),
     backlogs(link), gaps(link),
     topicsAndServices(link),
     serviceRecords(records),

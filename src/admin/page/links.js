@@ -10,10 +10,11 @@ const ROWS_MAX = 10;
 
 let showsAll = false;
 
-/** @param {any[]} own one link, as each bridge has it @param {import("./past.js").Past} past */
-function linkRow(own, past) {
+/** @param {any[]} own one link, as each bridge has it @param {import("./past.js").Past} past @param {import("./stability.js").Report} report */
+function linkRow(own, past, report) {
   const link = own.find((one) => stateOf(one) === "up") ?? own[0];
   const series = past.series.get(link.name) ?? {};
+  const recorded = report.links.find((one) => one.link === link.name);
   const { calls, ok } = sumOf(slotsOf(past, [series]));
   const { exported, denied, imported, rejected } = link.functions;
   const withheld = link.link_closed ? exported : 0;
@@ -24,7 +25,7 @@ function linkRow(own, past) {
   return row(link.name, [
     [linkTo(link.name, own[0].sibling), link.federation !== link.name && ` (${link.federation})`, h("small", {}, bridges)],
     [badge(stateOf(link)), alike < own.length && h("small", {}, `on ${alike} of ${own.length} bridges`)],
-    availabilityBar(own, past, series), flapsOf(own, series), prunesOf(series),
+    availabilityBar(report, recorded, link.name), flapsOf(own, recorded), prunesOf(recorded),
     duration(bridges ? link.health.rtt_smoothed_seconds : null),
     [`${throughput("send_bytes_per_second")} out`, h("small", {}, `${throughput("receive_bytes_per_second")} in`)],
     [count(calls), ok < calls && h("small", {}, `${count(calls - ok)} failed`)],
@@ -33,8 +34,11 @@ function linkRow(own, past) {
   ]);
 }
 
-/** Links that need attention come first. @param {any[]} links of all bridges @param {import("./past.js").Past} past @param {import("./main.js").Page} page */
-export function linkTable(links, past, page) {
+/**
+ * Links that need attention come first.
+ * @param {any[]} links of all bridges @param {import("./past.js").Past} past @param {import("./stability.js").Report} report @param {import("./main.js").Page} page
+ */
+export function linkTable(links, past, report, page) {
   /** @type {Map<string, any[]>} */
   const byName = new Map();
   for (const link of links) {
@@ -44,7 +48,7 @@ export function linkTable(links, past, page) {
   return [
     table(["Links ", h("span", {}, `on all bridges, ${spanOf(past)}`), h("a", { href: "#/runbook/stability/docs/tasks/stability.md" }, "About stability and pruning")],
       ["Link", "State", "Availability", "Flaps", "Pruned", "Round trip", "Throughput", "Calls", "Exported", "Imported"],
-      sorted.slice(0, showsAll ? undefined : ROWS_MAX).map((own) => linkRow(own, past)), ""),
+      sorted.slice(0, showsAll ? undefined : ROWS_MAX).map((own) => linkRow(own, past, report)), ""),
     sorted.length > ROWS_MAX && h("button", { type: "button", onclick: () => { showsAll = !showsAll; page.refresh(); } },
       showsAll ? "Show fewer links" : `Show all ${sorted.length} links`),
   ];

@@ -11,6 +11,7 @@ import { loadPaths } from "./origins.js";
 import { choices, needsAttention, RANGES, remarks } from "./parts.js";
 import { FEW_LINKS, sharedPast } from "./past.js";
 import { picture } from "./picture.js";
+import { loadLinks } from "./stability.js";
 import { loadTopicLinks, sampleTopics, topicTable } from "./topics.js";
 import { loadMarks, publicationCharts, slotsOf, trafficCharts } from "./traffic.js";
 import { isFailing, usesOf } from "./usage.js";
@@ -37,8 +38,8 @@ export async function load(_names, status) {
     loadMarks(bridges), links.some((link) => link.topics) ? loadTopicLinks(bridges) : []]);
   addRecentCalls(links, usage);
   ledger.functions = markUnreachable(ledger.functions, findings, links);
-  const [sparks, paths] = await Promise.all([loadSparks(bridges, ledger.functions), loadPaths(bridges, topicLinks)]);
-  return { links, past, marks, ledger, status, silences, sparks, paths, topics: sampleTopics(topicLinks, findings),
+  const [sparks, paths, report] = await Promise.all([loadSparks(bridges, ledger.functions), loadPaths(bridges, topicLinks), loadLinks(past.from)]);
+  return { links, past, report, marks, ledger, status, silences, sparks, paths, topics: sampleTopics(topicLinks, findings),
     bridges: [...bridges].map((one, index) => ({ ...one, transitCalls: usage[index].answer?.transit_calls })),
     findings: [...findings, ...findingsOfOlderSiblings(links, bridges)] };
 }
@@ -114,6 +115,6 @@ export function draw(data, page) {
     findings.length > 0 && banner(findings),
     links.length > 0 && (ledger.functions.length > 0 || data.topics.length === 0) && functionTable(ledger, data.sparks, h("a", { href: "#/calls" }, "All functions")),
     topicTable(data.topics),
-    links.length > 0 && linkTable(links, past, page),
+    links.length > 0 && linkTable(links, past, data.report, page),
   ].map((part) => h("div", {}, part));
 }

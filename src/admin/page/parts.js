@@ -49,7 +49,7 @@ function describe(event) {
   const reason = event.renamed_to ? `renamed to ${event.renamed_to}`
     : event.reason === "operator" ? "removed by an operator's command, a reload or a stop" : String(event.reason ?? "").replaceAll("_", " ");
   if (event.function) {
-    return [event.function, [reason, event.rule && event.reason !== "operator" && [" (rule ", h("code", {}, event.rule), ")"], event.text && `: ${event.text}`]];
+    return [[event.function, event.version && ` ${event.version}`], [event.kind === "returned" && `after ${duration(event.age_seconds)}: `, reason, event.rule && event.reason !== "operator" && [" (rule ", h("code", {}, event.rule), ")"], event.text && `: ${event.text}`]];
   }
   if (event.kind === "call" && event.calls) {
     return [`${some(event.calls, "more call")} refused`, ""];

@@ -10,9 +10,6 @@ import { askEach } from "./federation.js";
 /** The hour of so many links is small enough to be fetched often. */
 export const FEW_LINKS = 32;
 
-/** In a shared past, the column of each reason for pruning begins with this. */
-export const PRUNED = "pruned:";
-
 /** @type {Map<string, { until: number, answer: any }>} */
 const kept = new Map();
 
@@ -46,8 +43,8 @@ export async function history(range, link = "", prefix = "") {
 }
 
 /**
- * The past of the federation. Counts are added up, and a link counts as up while it is up on one bridge.
- * Siblings hold copies of one backlog and prune the same functions, so there the largest counts.
+ * The past of the federation. Counts are added up.
+ * Siblings hold copies of one backlog, so there the largest counts.
  * @param {any[]} bridges of /v1/siblings @param {Record<string, string>} query
  * @param {(answer: any) => [string, Series][]} subjectsOf those of one name are added up
  * @returns {Promise<Past>}
@@ -70,12 +67,9 @@ export async function sharedPast(bridges, query, subjectsOf) {
     for (const [name, series] of subjectsOf(answer)) {
       const sums = past.series.get(name) ?? {};
       past.series.set(name, sums);
-      const plain = Object.entries(series).filter(([key]) => /^(up|flaps|damped|\w+_ms|publications_\w+|(\w+_)?(ok|failed|refused))$/.test(key));
+      const plain = Object.entries(series).filter(([key]) => /^(\w+_ms|publications_\w+|(\w+_)?(ok|failed|refused))$/.test(key));
       for (const [column, values] of plain) {
-        sums[column] = add(sums[column] ?? Array(slots).fill(null), values, column === "up" || column === "publications_waiting");
-      }
-      for (const [reason, values] of Object.entries(/** @type {any} */ (series).prunes ?? {})) {
-        sums[PRUNED + reason] = add(sums[PRUNED + reason] ?? Array(slots).fill(null), values, true);
+        sums[column] = add(sums[column] ?? Array(slots).fill(null), values, column === "publications_waiting");
       }
     }
   }

@@ -1,46 +1,108 @@
-// stability.js - a link's availability since its first connection, its flaps and damping, and its pruned functions.
-import { spanOf, strip } from "./chart.js";
-import { h } from "./dom.js";
-import { count, duration, percent } from "./format.js";
-import { badge } from "./parts.js";
-import { PRUNED } from "./past.js";
+// stability.js - answers of /v1/stability: the federation's availability as bars, with outages, flaps and prunes.
+import { strip } from "./chart.js";
+import { h, row, table } from "./dom.js";
+import { count, duration, percent, time } from "./format.js";
+import { addressOfFunction, badge, choices } from "./parts.js";
+import { getKept } from "./past.js";
 
-/** @typedef {import("./past.js").Past} Past @typedef {import("./past.js").Series} Series */
+/** @typedef {{ since: string, until: string, links: any[] }} Report */
 
-const DAY_SECONDS = 86400;
+const BARS = "120";
+const FUNCTIONS_SHOWN = "25";
+const OUTAGES_SHOWN = 20;
 
-/** @param {import("./chart.js").Values} values */
-const total = (values = []) => values.map(Number).reduce((sum, one) => sum + one, 0);
+const PERIODS = { "": "as the charts", this: "this month", last: "last month", all: "13 months" };
+
+/** @type {Record<string, string>} */
+const PARTIES = { cluster: "our cluster", bridge: "our bridge", path: "the path", partner_bridge: "the partner's bridge", partner_cluster: "the partner's cluster" };
+
+/** A key of PERIODS. */
+let period = "";
+
+/** The first day of the month that is `offset` months from now. @param {number} offset */
+function monthStart(offset) {
+  const now = new Date();
+  return new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() + offset)).toISOString().slice(0, 10);
+}
+
+/** All links, without their functions. @param {string} since @returns {Promise<Report>} */
+export const loadLinks = (since) => getKept("/v1/stability", { since, bars: BARS, limit: "0", functions: "none" });
 
 /**
- * The bridges measure the last hour and day, and the best of them counts. The month comes from the history, after the first slot with a connection.
- * @param {any[]} own one link, as each bridge has it @param {Past} past @param {import("./chart.js").Values} up
+ * One link or function in the chosen period.
+ * @param {Record<string, string>} filter @param {string} since where the charts begin @returns {Promise<Report>}
  */
-function availability(own, past, up) {
-  const first = up.findIndex(Boolean);
-  const seconds = up.map((share, slot) => (share === null || slot <= first ? 0 : past.known[slot] ?? 0));
-  return past.range === "month" && total(seconds) > DAY_SECONDS ? total(seconds.map((one, slot) => one * (up[slot] ?? 0))) / total(seconds)
-    : Math.max(...own.map((link) => link.health.availability[past.range === "hour" ? "1h" : "24h"]));
+export const loadDetails = (filter, since) => getKept("/v1/stability", {
+  ...filter, bars: BARS, limit: String(OUTAGES_SHOWN), functions: "all", worst: FUNCTIONS_SHOWN,
+  since: { this: monthStart(0), last: monthStart(-1), all: "397d" }[period] ?? since, until: period === "last" ? monthStart(0) : "",
+});
+
+/** The bar and its percentage. Any outage shows, however short. @param {Report} report @param {any} subject @param {string} name */
+export function availabilityBar(report, subject, name) {
+  /** @type {import("./chart.js").Values} */
+  const bars = subject?.bars ?? [null];
+  const range = { from: report.since, slots: bars.length, step_seconds: (Date.parse(report.until) - Date.parse(report.since)) / 1000 / bars.length };
+  const share = percent(subject?.availability);
+  return [strip(range, bars, `${name} was up for ${share} of the time since ${time(report.since)} UTC`), h("small", {}, share)];
 }
 
-/** The bar and its percentage. The bar of a link that never broke begins with its first connection. @param {any[]} own @param {Past} past @param {Series} series */
-export function availabilityBar(own, past, series) {
-  const { up = [] } = series;
-  const share = availability(own, past, up);
-  const first = share === 1 ? up.findIndex(Boolean) : -1;
-  const shown = up.map((value, slot) => (slot < first ? null : slot === first ? 1 : value));
-  return [strip(past, { ...series, up: shown }, `${own[0].name} was up for ${percent(share)} of the ${spanOf(past)}`), h("small", {}, percent(share))];
-}
-
-/** @param {any[]} own @param {Series} series */
-export function flapsOf(own, series) {
+/** @param {any[]} own one link, as each bridge has it @param {any} recorded its item in the report */
+export function flapsOf(own, recorded) {
   const left = own.filter((link) => link.damping.damped).map((link) => link.damping.seconds_left);
-  return [count(total(series.flaps)), left.length > 0 && [" ", badge("damped", "part"), h("small", {}, `for ${duration(Math.max(...left))}`)]];
+  return [count(recorded?.flaps), left.length > 0 && [" ", badge("damped", "part"), h("small", {}, `for ${duration(Math.max(...left))}`)],
+    recorded?.stalls > 0 && h("small", {}, `stalled ${count(recorded.stalls)}×`)];
 }
 
-/** One line for each reason, the most frequent first. @param {Series} series */
-export function prunesOf(series) {
-  const reasons = Object.entries(series).map(([column, values]) => ({ column, sum: total(values) }))
-    .filter(({ column, sum }) => column.startsWith(PRUNED) && sum > 0).sort((a, b) => b.sum - a.sum);
-  return reasons.length === 0 ? "0" : reasons.map(({ column, sum }) => h("div", {}, `${count(sum)} ${column.slice(PRUNED.length).replaceAll("_", " ")}`));
+/** One line for each reason, the most frequent first. @param {any} recorded */
+export function prunesOf(recorded) {
+  const reasons = Object.entries(recorded?.prunes ?? {}).sort((a, b) => b[1] - a[1]);
+  return reasons.length === 0 ? "0" : reasons.map(([reason, sum]) => h("div", {}, `${count(sum)} ${reason.replaceAll("_", " ")}`));
+}
+
+/** @param {any} one */
+const nameOf = (one) => (one.version ? `${one.function} ${one.version}` : one.function);
+
+/** @param {[string, any][]} subjects each with its name */
+function outageTable(subjects) {
+  const total = subjects.reduce((sum, [, one]) => sum + one.outage_count, 0);
+  const rows = subjects.flatMap(([name, one]) => one.outages.map((/** @type {any} */ outage) => ({ ...outage, name, direction: one.direction })))
+    .sort((a, b) => b.since.localeCompare(a.since)).slice(0, OUTAGES_SHOWN)
+    .map((one) => row(`${one.since} ${one.direction} ${one.name}`, [time(one.since), [duration(one.seconds), !one.until && [" ", badge("open", "bad")]], one.name,
+      [one.reason.replaceAll("_", " "), one.pruned_at && h("small", {}, "pruned")], PARTIES[one.party] ?? "–"]));
+  return table(total > rows.length ? `The last ${rows.length} of ${count(total)} outages` : "Outages, the newest first",
+    ["Since (UTC)", "Length", "Of", "Reason", "Party"], rows, "No outage in this period.");
+}
+
+/** @param {Report} report @param {import("./main.js").Page} page */
+const heading = (report, page) => h("div", { class: "heading" },
+  h("h2", {}, "Availability ", h("span", {}, `on all bridges, ${time(report.since)} to ${time(report.until)} UTC`)),
+  choices(PERIODS, period, (chosen) => { period = chosen; page.refresh(); }));
+
+/** @param {Report} report @param {any} subject @param {string} name @param {import("./dom.js").Child} label */
+const barRow = (report, subject, name, label) => row(`${subject.direction} ${name}`,
+  [label, availabilityBar(report, subject, name), subject.down_seconds > 0 ? duration(subject.down_seconds) : "–"], { class: "availability" });
+
+/** A link and its functions. @param {Report} report @param {string} federation @param {import("./main.js").Page} page */
+export function linkStability(report, federation, page) {
+  const [link] = report.links;
+  /** @type {any[]} */
+  const functions = link?.functions ?? [];
+  return link !== undefined && [
+    heading(report, page),
+    table(functions.length < link.function_count ? `The link and ${functions.length} of ${count(link.function_count)} functions: those in use first, then by downtime`
+      : "The link and its functions", ["Of", "Availability", "Down"], [
+      barRow(report, link, link.link, ["the link", link.functions_in_use > 0 && h("small", {}, `functions in use: ${percent(link.functions_availability)}`)]),
+      ...functions.map((one) => barRow(report, one, nameOf(one),
+        [h("a", { href: addressOfFunction({ ...one, federation }) }, nameOf(one)), h("small", {}, `${one.direction}${one.in_use ? ", in use" : ""}`)]))], ""),
+    outageTable([["the link", link], ...functions.map((one) => /** @type {[string, any]} */ ([nameOf(one), one]))]),
+  ];
+}
+
+/** One function on these links. @param {Report} report @param {Set<string>} links @param {string} direction @param {import("./main.js").Page} page */
+export function functionStability(report, links, direction, page) {
+  /** @type {[string, any][]} */
+  const subjects = report.links.filter((link) => links.has(link.link)).flatMap((link) => link.functions
+    .filter((/** @type {any} */ one) => one.direction === direction).map((/** @type {any} */ one) => [`${nameOf(one)} over ${link.link}`, one]));
+  return subjects.length > 0 && [heading(report, page),
+    table("On each link", ["Of", "Availability", "Down"], subjects.map(([name, one]) => barRow(report, one, name, name)), ""), outageTable(subjects)];
 }

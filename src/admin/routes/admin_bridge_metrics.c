@@ -3,6 +3,7 @@
  * admin_bridge_metrics.c - /metrics of a bridge. Only a bounded number of functions
  * are labels, so the page stays small however large the tables are.
  */
+#include "admin/stability/record.h"
 #include "admin/store/admin_state.h"
 #include "admin/views/admin_bridge.h"
 #include "admin/views/admin_bridge_counters.h"
@@ -37,6 +38,9 @@ add_bridge(struct admin_metrics *metrics, const struct admin_bridge *admin, stru
     }
     admin_metrics_one(metrics, "mpreg_functions_dropped_total",
         "Functions dropped for lack of memory; raise memory_max.", stats.functions_dropped);
+    admin_metrics_one(metrics, "mpreg_stability_dropped_total",
+        "Changes that did not fit into the stability record; raise state_max.",
+        admin->record == NULL ? 0 : admin->record->dropped);
     admin_state_add_metrics(metrics, admin);
     admin_siblings_add_metrics(metrics, &admin->siblings);
     if (admin->alerts.config != NULL) {

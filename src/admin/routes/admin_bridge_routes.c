@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_bridge_routes.c - the routes of a bridge's admin interface. */
+#include "admin/federation/record_exchange.h"
 #include "admin/store/admin_state.h"
 #include "admin/views/admin_bridge.h"
 #include "admin/views/admin_topics.h"
@@ -11,6 +12,8 @@ static const struct admin_page pages[] = {
     { .path = "/metrics", .serve = admin_bridge_serve_metrics },
     { .path = "/v1/status", .serve = admin_bridge_serve_status, .for_siblings = true },
     { .path = "/v1/history", .serve = admin_bridge_serve_history, .for_siblings = true },
+    { .path = "/v1/stability", .serve = admin_bridge_serve_stability, .for_siblings = true },
+    { .path = "/v1/stability/record", .serve = record_exchange_serve, .for_siblings = true },
     { .path = "/v1/certificates", .serve = admin_serve_certificates, .for_siblings = true },
     ADMIN_RELOAD_PAGE,
     { .path = "/v1/links", .serve = admin_bridge_serve_links, .for_siblings = true },
@@ -64,5 +67,6 @@ void
 admin_bridge_serve(void *owner, const struct http_request *request, struct http_response *response)
 {
     struct admin_bridge *admin = owner;
+    admin_state_refresh(admin);
     admin_serve(&admin->admin, pages, COUNT_OF(pages), request, response);
 }

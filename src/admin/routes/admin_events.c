@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_events.c - /v1/events: what became of functions, links, calls, policies and clocks, one by one, and why. */
+#include "admin/stability/past_events.h"
 #include "admin/views/admin_bridge.h"
 
 #define EVENTS_DEFAULT    100u
@@ -17,6 +18,11 @@ struct question {
     uint64_t after;       /* only those with a higher number */
     uint64_t last;        /* the newest event at the time of the request */
     uint64_t limit;
+    /* With `since` or `until`, prunes and returns come from the record. */
+    bool has_period;
+    bool is_searching;
+    bool is_link_removed;
+    struct past_events past;
 };
 
 static const char *
@@ -39,6 +45,7 @@ describe(const struct admin_bridge *admin, const struct admin_event *view)
 {
     const struct bridge_event *event = &view->is;
     const struct rib_event *function = view->function;
+    bool is_of_outage = function != NULL && view->kind != RIB_EVENT_REJECTED;
     bool is_call = function == NULL && event->kind == BRIDGE_EVENT_CALL && event->more == 0;
     json_t *json = json_pack("{s:o,s:o,s:s,s:o,s:s?,s:s,s:o,s:o,s:o,s:o}", "number",
         admin_u64(event->number), "at", admin_time(event->at), "kind",
@@ -48,7 +55,13 @@ describe(const struct admin_bridge *admin, const struct admin_event *view)
         "direction", is_call || function != NULL ? admin_bridge_direction(event->direction) : NULL,
         "reason", event->reason, "function", admin_text_or_null(event->function), "rule",
         admin_text_or_null(event->rule), "text", admin_text_or_null(event->text), "age_seconds",
-        view->kind == RIB_EVENT_PRUNED ? admin_seconds(function->age_ns) : json_null());
+        is_of_outage ? admin_seconds(function->age_ns) : json_null());
+    if (is_of_outage) {
+        (void)json_object_set_new(json, "passed_as", admin_text_or_null(function->passed_as));
+        (void)json_object_set_new(json, "version", admin_text_or_null(function->version));
+        (void)json_object_set_new(
+            json, "party", admin_string_or_null(record_party_name(function->party)));
+    }
     if (function != NULL) {
         if (function->renamed_to.size > 0) {
             (void)json_object_set_new(json, "renamed_to", admin_text(function->renamed_to));
@@ -73,9 +86,15 @@ is_wanted(const struct question *question, const struct admin_event *view)
     bool is_of_link =
         question->link == ADMIN_ANY_LINK ||
         (event->session != SESSION_NONE && admin_bridge_includes(question->link, event->session));
-    return event->number <= question->last && is_of_link &&
+    /* The prunes that releases before 0.8.0 have stored have no party, and are not in the record. */
+    bool is_of_period = !question->has_period ||
+                        (window_has(question->past.window, event->at.ns / (int64_t)MS_NS) &&
+                            !question->is_link_removed &&
+                            (!of_function || view->function->party == RECORD_PARTY_NONE));
+    return event->number <= question->last && is_of_link && is_of_period &&
            (question->function.size == 0 || span_equal(event->function, question->function) ||
-               (of_function && span_equal(view->function->renamed_to, question->function))) &&
+               (of_function && (span_equal(view->function->renamed_to, question->function) ||
+                                   span_equal(view->function->passed_as, question->function)))) &&
            (question->reason.size == 0 ||
                (of_function && span_is(question->reason, event->reason)));
 }
@@ -162,6 +181,46 @@ step_folded(void *state)
     return admin_stream_end_list(&question->stream, json_object());
 }
 
+/* Divide the limit: the engine's events get as much of it as they have among the newest of all. */
+static void
+share_limit(struct question *question)
+{
+    struct past_events *past = &question->past;
+    struct admin_event heads[ADMIN_EVENT_KIND_COUNT];
+    struct admin_event next;
+    begin_walk(question, heads);
+    while (walk(question, heads, &next)) {
+        past_events_offer(past, &(struct past_event){ .at_ms = next.is.at.ns / (int64_t)MS_NS });
+    }
+    question->limit = 0;
+    for (size_t i = 0; i < past->count; i++) {
+        question->limit += past->events[i].function.link == NULL;
+    }
+}
+
+/* Write the record's events up to this time. false: the step has written enough, and more are left. */
+static bool
+write_past(struct question *question, int64_t until_ms)
+{
+    struct past_events *past = &question->past;
+    for (uint32_t i = 0; i < EVENTS_A_STEP; i++) {
+        if (past->count == 0 || past->events[0].at_ms > until_ms) {
+            return true;
+        }
+        const struct past_event found = past_events_pop(past);
+        const struct record_subject *function =
+            found.function.link == NULL ? NULL : report_resolve(found.function);
+        if (function != NULL) {
+            const struct rib_event event = prunes_describe(function, &found.outage, found.kind);
+            const struct admin_event view = admin_event_of_function(&event);
+            json_t *json = describe(question->admin, &view);
+            (void)json_object_set_new(json, "link", admin_text(function->key.link));
+            admin_stream_add(&question->stream, json);
+        }
+    }
+    return false;
+}
+
 /*
  * The answer has the newest `limit` events of all kinds, oldest first. Events are linked from new to old, so each step
  * walks down to the last one written and keeps the batch just above it.
@@ -174,16 +233,27 @@ step(void *state)
     uint64_t count = 0;
     struct admin_event heads[ADMIN_EVENT_KIND_COUNT];
     struct admin_event next;
+    if (question->is_searching) {
+        question->is_searching = past_events_search(&question->past, question->admin->record);
+        if (!question->is_searching) {
+            share_limit(question);
+        }
+        return true;
+    }
     begin_walk(question, heads);
     for (; count < question->limit && walk(question, heads, &next); count++) {
         batch[count % EVENTS_A_STEP] = next;
     }
     for (uint32_t i = 0; i < EVENTS_A_STEP && count > 0; i++) {
         const struct admin_event *head = &batch[--count % EVENTS_A_STEP];
+        if (!write_past(question, head->is.at.ns / (int64_t)MS_NS)) {
+            return true;
+        }
         admin_stream_add(&question->stream, describe(question->admin, head));
         question->after = head->is.number;
     }
-    return count > 0 || admin_stream_end_list(&question->stream, json_object());
+    return count > 0 || !write_past(question, INT64_MAX) ||
+           admin_stream_end_list(&question->stream, json_object());
 }
 
 static bool
@@ -198,6 +268,41 @@ read_reason(struct question *question, const struct admin_call *call)
                         "there is no such reason; docs/reference/metrics.md lists them");
 }
 
+/* Read the period and the link. A period may be about a link that was removed. false: answered. */
+static bool
+read_scope(struct question *question, const struct admin_call *call, bool is_folded)
+{
+    const struct admin_bridge *admin = question->admin;
+    struct span given;
+    question->has_period = admin_query(call, "since", &given) || admin_query(call, "until", &given);
+    if (question->has_period && (is_folded || question->after > 0)) {
+        return admin_reply_error(
+            call->response, 400, "since and until go with neither fold nor after");
+    }
+    if (question->has_period && admin_query(call, "link", &given)) {
+        question->past.only = record_find_link(admin->record, session_name_link(given));
+        question->is_link_removed =
+            question->past.only != NULL && !question->past.only->is_configured;
+    }
+    return (question->is_link_removed || admin_bridge_query_link(admin, call, &question->link)) &&
+           (!question->has_period ||
+               (admin_bridge_check_record(admin, call) &&
+                   report_read_window(call, INT64_MAX, &question->past.window)));
+}
+
+static void
+begin_search(struct question *question)
+{
+    struct past_events *past = &question->past;
+    past->kinds = question->kinds;
+    past->reason = question->reason;
+    past->function = question->function;
+    past->limit = question->limit;
+    past->events = arena_take(&question->stream.arena, (past->limit + 1) * sizeof(*past->events));
+    question->is_searching = past->events != NULL;
+    question->stream.json.buf->overflowed |= past->events == NULL;
+}
+
 void
 admin_bridge_serve_events(void *self, const struct admin_call *call)
 {
@@ -205,11 +310,11 @@ admin_bridge_serve_events(void *self, const struct admin_call *call)
     uint64_t fold = 0;
     if (!admin_query_number(call, "fold", 1, &fold) ||
         !admin_query_choice(call, "kind", admin_event_kinds, ADMIN_EVENT_KIND_COUNT, question.kinds,
-            "kind must be rejected, pruned, link, call, reload or clock") ||
+            "kind must be rejected, pruned, returned, link, call, reload or clock") ||
         !read_reason(&question, call) ||
-        !admin_bridge_query_link(question.admin, call, &question.link) ||
         !admin_query_number(call, "after", UINT64_MAX, &question.after) ||
-        !admin_query_number(call, "limit", EVENTS_MAX, &question.limit)) {
+        !admin_query_number(call, "limit", EVENTS_MAX, &question.limit) ||
+        !read_scope(&question, call, fold == 1)) {
         return;
     }
     (void)admin_query(call, "function", &question.function);
@@ -221,6 +326,9 @@ admin_bridge_serve_events(void *self, const struct admin_call *call)
         *state = question;
         state->reason = admin_stream_copy(&state->stream, question.reason);
         state->function = admin_stream_copy(&state->stream, question.function);
+        if (state->has_period) {
+            begin_search(state);
+        }
         admin_stream_begin_list(
             &state->stream, json_pack("{s:o}", "last", admin_u64(question.last)), "events");
     }

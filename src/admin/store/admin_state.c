@@ -8,11 +8,32 @@
 #include "base/build_info.h"
 #include "host/system/file_system.h"
 
+/* The stability record takes at most this part of state_max. */
+#define RECORD_SHARE    4u
+#define RECORD_SIZE_MIN ((uint64_t)1024 * 1024)
+
+static void
+note_use(struct record *record, const struct usage_row *row)
+{
+    bool is_import = row->direction == POLICY_IMPORT;
+    struct record_subject *subject =
+        record_find(record, &(struct record_key){ .kind = is_import ? RECORD_IMPORT : RECORD_EXPORT,
+                                .link = session_name_link(row->key.link),
+                                .name = is_import ? row->key.function : row->key.link_function });
+    if (subject != NULL) {
+        record_note_use(record, subject, (uint32_t)(record->now_ms / RECORD_DAY_MS));
+    }
+}
+
 static void
 on_call(void *owner, const struct call_record *call, struct now now)
 {
     struct admin_state *state = owner;
     const struct usage_row *row = usage_count(&state->usage, call, now);
+    /* The record needs only the day, so the first call of each period is enough. */
+    if (row != NULL && row->total.calls == row->period_start[1].calls + 1) {
+        note_use(state->admin->record, row);
+    }
     if (state->access_log.path != NULL) {
         access_log_write(&state->access_log, call, row, now);
     }
@@ -83,6 +104,8 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
     if (done) {
         stored_events_restore(state);
         stored_history_restore(state, now);
+        stored_record_restore(state, now);
+        recorder_start(&state->recorder, state->admin->record, state->admin->bridge, now);
         stored_books_restore(state, settings);
         stored_gaps_restore(state, settings, now);
         stored_checkpoints_restore(state, settings, now);
@@ -124,7 +147,14 @@ admin_state_start(struct admin_bridge *admin, const struct config_bridge *config
     access_log_init(&state->access_log, admin, &state->mem);
     access_log_follow(&state->access_log, &config->access_log);
     bridge_observe_calls(admin->bridge, (struct call_observer){ state, on_call, on_requirement });
+    admin->record = record_create(admin->name,
+        max_u64(config->state_max / RECORD_SHARE, RECORD_SIZE_MIN), state->usage.hash_key);
+    if (admin->record == NULL) {
+        reason_set(reason, "no memory for the bridge's records");
+        return false;
+    }
     if (config->state_dir == NULL) {
+        recorder_start(&state->recorder, admin->record, admin->bridge, admin_now(admin));
         return true;
     }
     state->directory = config->state_dir;
@@ -171,6 +201,7 @@ store(struct admin_state *state, struct now now)
         usage_is_due(&state->usage, now)) {
         stored_statistics_submit(state, now);
     }
+    stored_record_submit(state);
     state->due = now.mono;
     (void)stored_changes_submit(state, &state->fault);
     if (state->fault.text[0] != '\0' && !was_failing) {
@@ -178,6 +209,7 @@ store(struct admin_state *state, struct now now)
             LOG_TEXT(
                 "advice", "calls and changes still work, but a restart would undo the changes"));
     } else if (state->fault.text[0] == '\0' && was_failing) {
+        state->saved_record = 0;
         LOG_INFO(state->log, "state.stored_again", LOG_TEXT("directory", state->directory));
     }
 }
@@ -186,7 +218,16 @@ void
 admin_state_notice(struct admin_bridge *admin, struct now now)
 {
     struct admin_state *state = admin->state;
-    if (state == NULL || !instant_reached(state->due, now.mono)) {
+    if (state == NULL) {
+        return;
+    }
+    bool is_round = instant_reached(state->due, now.mono);
+    if (is_round) {
+        state->recorder.due.ns = state->recorder.round_due.ns = 0;
+    }
+    recorder_poll(&state->recorder, now);
+    record_exchange_poll(&state->exchange, &admin->siblings, &state->recorder, now.mono);
+    if (!is_round) {
         return;
     }
     if (state->disk != NULL) {
@@ -204,7 +245,18 @@ admin_state_notice(struct admin_bridge *admin, struct now now)
 struct instant
 admin_state_deadline(const struct admin_bridge *admin)
 {
-    return admin->state == NULL ? INSTANT_NEVER : admin->state->due;
+    const struct admin_state *state = admin->state;
+    return state == NULL ? INSTANT_NEVER
+                         : instant_earlier(state->due,
+                               instant_earlier(state->recorder.due, state->exchange.due));
+}
+
+void
+admin_state_refresh(struct admin_bridge *admin)
+{
+    if (admin->state != NULL) {
+        recorder_refresh(&admin->state->recorder, admin_now(admin));
+    }
 }
 
 static void
@@ -216,6 +268,7 @@ store_last(struct admin_state *state)
     ledger_update(&state->usage.ledger, now.mono);
     state->ledger_due.ns = 0;
     state->is_stopping = true;
+    recorder_refresh(&state->recorder, now);
     stored_statistics_submit(state, now);
     /* The slot that has begun. */
     admin->history.due.ns = 0;
@@ -244,6 +297,10 @@ admin_state_stop(struct admin_bridge *admin)
     admin->blocks.audit = NULL;
     admin->state = NULL;
     state_close(state->disk);
+    record_exchange_end(&state->exchange);
+    recorder_stop(&state->recorder);
+    record_free(admin->record);
+    admin->record = NULL;
     access_log_destroy(&state->access_log);
     flow_table_destroy(&state->flows);
     stored_books_destroy(state);

@@ -50,4 +50,7 @@ void admin_state_serve_recent(void *self, const struct admin_call *call);
 void admin_state_serve_ledger(void *self, const struct admin_call *call);
 void admin_state_serve_policy(void *self, const struct admin_call *call);
 
+/* Bring the stability record up to date, before a request reads it. */
+void admin_state_refresh(struct admin_bridge *admin);
+
 #endif

@@ -3,6 +3,7 @@
 #ifndef ADMIN_STORE_ADMIN_STATE_PARTS_H
 #define ADMIN_STORE_ADMIN_STATE_PARTS_H
 
+#include "admin/federation/record_exchange.h"
 #include "admin/health/crashes.h"
 #include "admin/health/flow_table.h"
 #include "admin/ledger/requirements.h"
@@ -30,7 +31,10 @@ struct admin_state {
     json_t *losses;             /* stored_losses.c; NULL: none */
     struct flow_table flows;
     struct access_log access_log;
-    struct state *disk; /* NULL: no state_dir; of the rest only `due` is used */
+    struct recorder recorder;
+    struct record_exchange exchange;
+    uint64_t saved_record; /* the revision of admin.record that was submitted */
+    struct state *disk;    /* NULL: no state_dir; of the rest only `due` is used */
     const char *directory;
     uint64_t size_max;
     struct reason fault; /* as of the last round; empty: the disk works */
@@ -118,6 +122,13 @@ void stored_books_init(struct admin_state *state);
 void stored_books_destroy(struct admin_state *state);
 void stored_books_save(struct admin_state *state, struct state_batch *batch);
 void stored_books_restore(struct admin_state *state, const json_t *settings);
+
+/* ---- stored_record.c ---- */
+
+/* In each round, since the last save dates the beginning of a crash. */
+void stored_record_submit(struct admin_state *state);
+/* After stored_history_restore(), and before the recorder starts. */
+void stored_record_restore(struct admin_state *state, struct now now);
 
 /* ---- stored_checkpoints.c ---- */
 

@@ -155,27 +155,13 @@ begin_query(const struct admin_bridge *admin, const struct admin_call *call)
     return waiting->batch;
 }
 
-/* Read a time, or a duration before now. */
-static bool
-parse_time(struct span given, struct wall now, struct wall *time)
-{
-    struct reason text;
-    uint64_t duration_ns = 0;
-    reason_set(&text, "%.*s", SPAN_ARGS(given));
-    if (value_read_duration(text.text, &duration_ns) != VALUE_OK) {
-        return value_read_time(text.text, time) == VALUE_OK;
-    }
-    time->ns = duration_ns < (uint64_t)now.ns ? now.ns - (int64_t)duration_ns : 0;
-    return true;
-}
-
 /* Without the argument `since`, *from stays. false: answered. */
 static bool
 read_since(const struct admin_call *call, struct wall *from)
 {
     struct span since;
     return !admin_query(call, "since", &since) ||
-           (parse_time(since, call->now.wall, from) && from->ns <= call->now.wall.ns) ||
+           (admin_parse_time(since, call->now.wall, from) && from->ns <= call->now.wall.ns) ||
            admin_reply_error(call->response, 400,
                "since must be a duration such as 7d, or a past time such as 2026-12-01");
 }
@@ -187,7 +173,7 @@ read_period(const struct admin_call *call, int64_t *from_ms, int64_t *until_ms)
     const struct wall now = call->now.wall;
     struct wall until = now;
     struct span given;
-    if (admin_query(call, "until", &given) && !parse_time(given, now, &until)) {
+    if (admin_query(call, "until", &given) && !admin_parse_time(given, now, &until)) {
         return admin_reply_error(call->response, 400,
             "until must be a duration such as 1d, or a time such as 2026-12-02");
     }

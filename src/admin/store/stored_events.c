@@ -38,6 +38,8 @@ write_event(struct buf *text, const struct bridge *bridge, const struct admin_ev
     if (view->function != NULL) {
         json_put_nonempty(&json, "renamed_to", view->function->renamed_to);
         json_put_nonempty(&json, "passed_as", view->function->passed_as);
+        json_put_nonempty(&json, "version", view->function->version);
+        add_number(&json, "party", view->function->party);
         add_number(&json, "age_ns", view->function->age_ns);
     }
     json_end_object(&json);
@@ -83,6 +85,20 @@ stored_events_save(struct admin_state *state, struct state_batch *batch)
 
 /* ---- Restoring ---- */
 
+/* The engine answers inquiries from its removals, in which any loss at the provider is a withdrawal. */
+static void
+restore_removal(struct bridge *bridge, struct rib_event event)
+{
+    if (event.kind == RIB_EVENT_PRUNED) {
+        bool is_own_reason =
+            event.party == RECORD_PARTY_NONE || event.party == RECORD_PARTY_BRIDGE ||
+            event.reason == PRUNE_STALE_TIMEOUT || event.reason == PRUNE_SUPERSEDED;
+        event.kind = RIB_EVENT_REMOVED;
+        event.reason = is_own_reason ? event.reason : PRUNE_WITHDRAWN;
+        bridge_restore_function_event(bridge, &event);
+    }
+}
+
 static void
 restore_function_event(struct bridge *bridge, enum rib_event_kind kind,
     const struct bridge_event *common, const json_t *json)
@@ -98,12 +114,15 @@ restore_function_event(struct bridge *bridge, enum rib_event_kind kind,
         .age_ns = (uint64_t)stored_number(json, "age_ns"),
         .renamed_to = admin_get_span(json, "renamed_to"),
         .passed_as = admin_get_span(json, "passed_as"),
+        .version = admin_get_span(json, "version"),
+        .party = (uint8_t)stored_number(json, "party"),
     };
     for (uint32_t reason = 0; reason < PRUNE_REASON_COUNT; reason++) {
         event.reason = (enum prune_reason)reason;
         if (event.session != SESSION_NONE &&
             strcmp(common->reason, prune_reason_name(event.reason)) == 0) {
             bridge_restore_function_event(bridge, &event);
+            restore_removal(bridge, event);
         }
     }
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stored_history.c - the slots of /v1/history in the database, and availability across restarts.
+ * stored_history.c - the slots of /v1/history in the database.
  *
  * A slot is stored as LEB128 numbers, since most are 0: the milliseconds that it covers, then its columns. The cluster has the
  * empty link name.
@@ -97,7 +97,7 @@ merge_slot(const struct admin_subject *subject, enum history_range range, uint64
     if (known == NULL) {
         return;
     }
-    bool is_better = cells[1 + COLUMN_UP] > known[COLUMN_UP];
+    bool is_better = cells[1 + STORED_COLUMN_UP] > known[STORED_COLUMN_UP];
     cells[0] = (uint32_t)max_u64(cells[0], known_ms);
     for (uint32_t i = 0; i < subject->columns->count; i++) {
         enum history_kind kind = subject->columns->list[i].kind;
@@ -133,7 +133,6 @@ restore_slot(void *owner, const struct state_value *columns)
             uint64_t slot = (uint64_t)columns[1].number / step_ms;
             merge_slot(subject, range, slot, cells);
             history_restore(subject->history, range, slot, cells[0], &cells[1]);
-            subject->is_restored = true;
         }
     }
 }

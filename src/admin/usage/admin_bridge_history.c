@@ -4,6 +4,7 @@
 
 #include "admin/usage/usage.h"
 #include "admin/views/admin_bridge.h"
+#include "admin/views/earlier_figures.h"
 
 /* ---- The cluster ---- */
 
@@ -127,7 +128,8 @@ note_link(struct admin_bridge *admin, uint32_t index, struct instant now)
         values[COLUMN_SENT] += session->traffic.bytes_sent / 1024;
         values[COLUMN_RECEIVED] += session->traffic.bytes_received / 1024;
     }
-    memcpy(&values[COLUMN_PRUNES], link.prunes, PRUNE_REASON_COUNT * sizeof(*values));
+    memcpy(&values[COLUMN_PRUNES], admin_state_link_counts(admin, link.name)->prunes,
+        PRUNE_REASON_COUNT * sizeof(*values));
     admin_history_note(
         &admin->history, &admin->history.links[index], &link_columns, link.name, values, now);
 }

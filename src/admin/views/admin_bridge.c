@@ -103,6 +103,13 @@ admin_bridge_query_view(const struct admin_call *call, bool *is_of_partners)
            admin_reply_error(call->response, 400, "view must be partners or sessions");
 }
 
+bool
+admin_bridge_check_record(const struct admin_bridge *admin, const struct admin_call *call)
+{
+    return admin->record != NULL ||
+           admin_reply_error(call->response, 409, "this bridge keeps no records");
+}
+
 const char *
 admin_bridge_direction(enum policy_direction direction)
 {

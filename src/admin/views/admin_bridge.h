@@ -17,6 +17,7 @@
 #include "config/policy_store.h"
 
 struct admin_state;
+struct record;
 
 /* How long a refused certificate holds /readyz/rollout back. A refused bridge dials again after about 30 s. */
 #define ADMIN_DISTRUST_NS (60 * SEC_NS)
@@ -43,6 +44,7 @@ struct admin_bridge {
     struct instant last_alert_at;
     struct instant distrusted_until;
     struct admin_state *state; /* or NULL */
+    struct record *record;     /* of links and functions; NULL without `state` */
     struct backlog_store backlogs;
 };
 
@@ -117,6 +119,10 @@ MUST_CHECK bool admin_bridge_query_link(
 /* The query's `view`: "partners", or by default "sessions". false: answered with 400. */
 MUST_CHECK bool admin_bridge_query_view(const struct admin_call *call, bool *is_of_partners);
 
+/* Whether the bridge has its stability record. false: answered with 409. */
+MUST_CHECK bool admin_bridge_check_record(
+    const struct admin_bridge *admin, const struct admin_call *call);
+
 /* Calls that did not reach their function, or whose answer did not come. */
 uint64_t admin_bridge_refused(const struct bridge_call_stats *calls);
 
@@ -174,6 +180,7 @@ void admin_bridge_serve_status(void *self, const struct admin_call *call);
 void admin_bridge_serve_links(void *self, const struct admin_call *call);
 void admin_bridge_serve_functions(void *self, const struct admin_call *call);
 void admin_bridge_serve_events(void *self, const struct admin_call *call);
+void admin_bridge_serve_stability(void *self, const struct admin_call *call);
 void admin_bridge_serve_history(void *self, const struct admin_call *call);
 void admin_bridge_serve_paths(void *self, const struct admin_call *call);
 void admin_bridge_serve_traces(void *self, const struct admin_call *call);
@@ -222,6 +229,8 @@ struct admin_event {
     const struct rib_event *function; /* the source: one of these two */
     const struct bridge_event *other;
 };
+
+struct admin_event admin_event_of_function(const struct rib_event *event);
 
 /* The events of one kind from new to old, without those of links that were removed. */
 struct admin_event admin_event_newest(const struct bridge *bridge, uint32_t kind);

@@ -2,7 +2,23 @@
 /* admin_event_view.c - the events of the RIB and those of the bridge in one shape, for /v1/events and the database. */
 #include "admin/views/admin_bridge.h"
 
-const char *const admin_event_kinds[] = { "rejected", "pruned", "link", "call", "reload", "clock" };
+const char *const admin_event_kinds[] = { "rejected", "pruned", "returned", "link", "call",
+    "reload", "clock" };
+
+struct admin_event
+admin_event_of_function(const struct rib_event *event)
+{
+    return (struct admin_event){ .kind = event->kind,
+        .function = event,
+        .is = { .number = event->number,
+            .at = event->at,
+            .session = event->session,
+            .reason = prune_reason_name(event->reason),
+            .text = event->rule_reason,
+            .direction = event->direction,
+            .function = event->function,
+            .rule = event->rule_id } };
+}
 
 static struct admin_event
 view_function(const struct bridge *bridge, const struct rib_event *event)
@@ -14,16 +30,7 @@ view_function(const struct bridge *bridge, const struct rib_event *event)
     if (event == NULL) {
         return (struct admin_event){ 0 };
     }
-    return (struct admin_event){ .kind = event->kind,
-        .function = event,
-        .is = { .number = event->number,
-            .at = event->at,
-            .session = event->session,
-            .reason = prune_reason_name(event->reason),
-            .text = event->rule_reason,
-            .direction = event->direction,
-            .function = event->function,
-            .rule = event->rule_id } };
+    return admin_event_of_function(event);
 }
 
 /* Reloads and the own clock have no link. */

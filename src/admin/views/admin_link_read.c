@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_link_read.c - the figures of a link at one instant. */
 #include "admin/views/admin_link_stats.h"
+#include "admin/views/earlier_figures.h"
 
 static int64_t
 known_if(bool is_known, uint64_t value)
@@ -12,6 +13,7 @@ static struct admin_link
 derive(const struct admin_bridge *admin, struct bridge_link_stats stats, struct now now)
 {
     const struct link_session_stats *session = stats.session;
+    const struct record_link *counts = admin_state_link_counts(admin, stats.name);
     int64_t offset_ns = 0;
     bool has_clock = link_health_clock_offset(&session->health, &offset_ns);
     bool greeted = stats.state != LINK_DOWN && stats.state != LINK_GREETING;
@@ -22,6 +24,8 @@ derive(const struct admin_bridge *admin, struct bridge_link_stats stats, struct 
         .is_up = stats.state == LINK_UP,
         .is_blocked = stats.block != LINK_BLOCK_NONE,
         .state = bridge_link_view(&stats),
+        .prunes = counts->prunes,
+        .returns = counts->returns,
         .penalty = stats.penalty,
         .bridges_up = stats.bridges_up,
         .in_flight = stats.counters.to_link.in_flight + stats.counters.from_link.in_flight,

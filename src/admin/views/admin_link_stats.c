@@ -181,7 +181,9 @@ add_cluster_rejects(struct admin_metrics *metrics, struct bridge *bridge)
     admin_metrics_reasons(metrics, SPAN("cluster"), bridge_stats(bridge).member.rejects);
 }
 
-/* Rules that never decided are left out: of thousands, most are quiet. /v1/policy/stats has them all. */
+/* Further rules of a direction appear with their first hit: of thousands, most are quiet. */
+#define QUIET_RULES_MAX 8u
+
 static void
 add_hits(struct admin_metrics *metrics, const struct admin_link *link)
 {
@@ -193,7 +195,7 @@ add_hits(struct admin_metrics *metrics, const struct admin_link *link)
         for (uint32_t i = 0; i <= count; i++) {
             uint32_t rule = i == count ? POLICY_NO_RULE : i;
             uint64_t hits = rib_rule_use(rib, link->stats.index, direction, rule).hits;
-            if (hits > 0) {
+            if (hits > 0 || i < QUIET_RULES_MAX || i == count) {
                 admin_metrics_sample(metrics,
                     ADMIN_LABELS({ "policy", policy_name(policy) }, { "port", link->stats.name },
                         { "direction", span_from_text(admin_bridge_direction(direction)) },
@@ -224,13 +226,11 @@ add_results(struct admin_metrics *metrics, const struct admin_link *link)
         const struct bridge_call_stats *calls =
             in ? &link->stats.counters.from_link : &link->stats.counters.to_link;
         for (uint32_t i = 0; i < CALL_RESULT_COUNT; i++) {
-            if (calls->by_result[i] > 0 || i == CALL_RESULT_OK) {
-                admin_metrics_sample(metrics,
-                    ADMIN_LABELS({ "port", link->stats.name },
-                        { "direction", in ? SPAN("in") : SPAN("out") },
-                        { "result", span_from_text(call_result_name(i)) }),
-                    calls->by_result[i]);
-            }
+            admin_metrics_sample(metrics,
+                ADMIN_LABELS({ "port", link->stats.name },
+                    { "direction", in ? SPAN("in") : SPAN("out") },
+                    { "result", span_from_text(call_result_name(i)) }),
+                calls->by_result[i]);
         }
     }
 }
@@ -267,7 +267,7 @@ describe_counted(const struct admin_link *link)
         admin_u64(rib_limit_total(rib, link->stats.index, POLICY_LIMIT_BYTES)));
 }
 
-/* ---- The cache. A link that has never used it has no samples. ---- */
+/* ---- The cache. A link that has had no rule for it has no samples. ---- */
 
 static bool
 has_used_cache(const struct admin_link *link)
@@ -306,10 +306,18 @@ describe_cache(const struct admin_link *link)
                      "bytes", admin_u64(stats.size), "not_stored", describe_not_stored(counters));
 }
 
+static bool
+has_cache_samples(const struct admin_link *link)
+{
+    return has_used_cache(link) ||
+           cache_is_in_policy(
+               rib_policy(bridge_rib(link->admin->bridge), link->stats.index), POLICY_IMPORT);
+}
+
 static void
 add_cache_uses(struct admin_metrics *metrics, const struct admin_link *link)
 {
-    for (enum cache_use use = CACHE_MISS; has_used_cache(link) && use < CACHE_USE_COUNT; use++) {
+    for (enum cache_use use = CACHE_MISS; has_cache_samples(link) && use < CACHE_USE_COUNT; use++) {
         admin_metrics_sample(metrics,
             ADMIN_LABELS(
                 { "link", link->stats.name }, { "result", span_from_text(cache_use_name(use)) }),
@@ -320,7 +328,7 @@ add_cache_uses(struct admin_metrics *metrics, const struct admin_link *link)
 static void
 add_cache_saving(struct admin_metrics *metrics, const struct admin_link *link)
 {
-    if (has_used_cache(link)) {
+    if (has_cache_samples(link)) {
         admin_metrics_seconds(metrics, ADMIN_LABELS({ "link", link->stats.name }),
             (int64_t)link->stats.counters.cache.saved_ns);
     }
@@ -329,7 +337,7 @@ add_cache_saving(struct admin_metrics *metrics, const struct admin_link *link)
 static void
 add_cache_size(struct admin_metrics *metrics, const struct admin_link *link)
 {
-    if (has_used_cache(link)) {
+    if (has_cache_samples(link)) {
         admin_metrics_sample(metrics, ADMIN_LABELS({ "link", link->stats.name }),
             bridge_cache_stats(link->admin->bridge, link->stats.index).size);
     }
@@ -361,7 +369,7 @@ const struct admin_link_stat admin_link_stats[] = {
     { NULL, "mpreg_partner_bridges", "Bridges of the partner that are up.", COUNT(bridges_up),
         .of_link = true },
     { NULL, "mpreg_partner_availability_ratio",
-        "Share of the window in which any bridge of the partner was up, 0 to 1.", .label = "window",
+        "Share of the window in which any sibling could use the link, 0 to 1.", .label = "window",
         .add_samples = add_availability, .of_link = true },
 
     /* Sessions */
@@ -492,8 +500,11 @@ const struct admin_link_stat admin_link_stats[] = {
     { "announcements.pauses", "mpreg_link_update_pauses_total",
         "How often the link was not read for a while because of import.limits.updates.",
         COUNT(stats.counters.update_pauses) },
-    { "prunes", "mpreg_prunes_total", "Advertisements removed, by reason.", PORT("reason", NULL),
-        REASONS(stats.prunes), .add_cluster = add_cluster_prunes },
+    { "prunes", "mpreg_prunes_total",
+        "Functions that callers have lost, by reason. Each sibling counts the same ones.",
+        PORT("reason", NULL), REASONS(prunes), .add_cluster = add_cluster_prunes, .of_link = true },
+    { NULL, "mpreg_returns_total", "Pruned functions that have come back.", COUNT(returns),
+        .of_link = true },
     { "rejects", "mpreg_rejects_total", "Advertisements never let in, by reason.",
         PORT("reason", NULL), REASONS(stats.rejects), .add_cluster = add_cluster_rejects },
     { NULL, "mpreg_policy_hits_total",

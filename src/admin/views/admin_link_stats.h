@@ -23,6 +23,8 @@ struct admin_link {
     bool is_up;
     bool is_blocked;
     uint64_t state;
+    const uint64_t *prunes; /* by enum prune_reason */
+    uint64_t returns;
     uint64_t penalty;
     uint64_t bridges_up;
     uint64_t in_flight;

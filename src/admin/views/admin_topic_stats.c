@@ -126,8 +126,7 @@ admin_services_add_counts(struct admin_metrics *metrics, const struct admin_link
             bridge_link_services(link->admin->bridge, link->stats.session_id, direction);
         const uint64_t *counts = side.counts;
         for (enum service_result i = 0; i < SERVICE_RESULT_COUNT; i++) {
-            if (counts[i] > 0 ||
-                (i == SERVICE_PASSED && admin_section_of(link, POLICY_SERVICES) != NULL)) {
+            if (counts[i] > 0 || admin_section_of(link, POLICY_SERVICES) != NULL) {
                 add_sample(metrics, link, direction, service_result_name(i), counts[i]);
             }
         }

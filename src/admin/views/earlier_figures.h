@@ -3,11 +3,11 @@
 #ifndef ADMIN_VIEWS_EARLIER_FIGURES_H
 #define ADMIN_VIEWS_EARLIER_FIGURES_H
 
+#include "admin/stability/record.h"
 #include "admin/views/admin_bridge.h"
 
-/* Columns of a link's stored history: the milliseconds in which it was up, and its flaps. */
-#define COLUMN_UP     0u
-#define COLUMN_BREAKS 2u
+/* The column of a link's stored history with the milliseconds in which it was up. */
+#define STORED_COLUMN_UP 0u
 
 /* A rule's results come from its log and from its backlog, which begin and end at different times. */
 enum source { SOURCE_LOG, SOURCE_BACKLOG, SOURCE_COUNT };
@@ -30,9 +30,11 @@ struct stored_books {
 struct stored_books *admin_state_find_books(
     struct admin_state *state, struct span link, struct span rule, bool adds);
 
-/*
- * link_health_availability_ppm(), including what earlier processes stored. Time without a process does not count.
- */
+/* The prunes and returns of a link; zeros for a further session such as "eu~2". */
+const struct record_link *admin_state_link_counts(
+    const struct admin_bridge *admin, struct span name);
+
+/* Of a whole link, the federation's by the record. Of one of several sessions, that of this process. */
 uint32_t admin_state_availability_ppm(const struct admin_bridge *admin,
     const struct bridge_link_stats *link, enum link_window window, struct instant now);
 

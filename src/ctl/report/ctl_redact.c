@@ -42,7 +42,7 @@ static const struct {
     const char *selector;
     const char *values[10]; /* ends with NULL */
 } conditional_keys[] = {
-    { "reason", "kind", { "rejected", "pruned", "link", "call", "reload", "clock" } },
+    { "reason", "kind", { "rejected", "pruned", "returned", "link", "call", "reload", "clock" } },
     { "text", "kind", { "link", "clock" } },
     { "cause", "group", { "network", "ports", "topics", "siblings", "clocks", "calls", "state", "certificates" } },
     { "cause", "id", { "bridge-crashing", "partner-unreachable", "table-diverged", "function-lost", "function-failing",

@@ -44,12 +44,13 @@ check_reason(const struct options *line)
 static int
 check_kind(const struct options *line)
 {
-    static const char *const kinds[] = { "rejected", "pruned", "link", "call", "reload", "clock" };
+    static const char *const kinds[] = { "rejected", "pruned", "returned", "link", "call", "reload",
+        "clock" };
     if (span_is_one_of(span_from_text(line->value), kinds, COUNT_OF(kinds))) {
         return APP_OK;
     }
     return options_fault(line,
-        "--kind must be rejected, pruned, link, call, reload or clock, not %s",
+        "--kind must be rejected, pruned, returned, link, call, reload or clock, not %s",
         value_quote(line->value).text);
 }
 
@@ -68,6 +69,12 @@ take_option(void *owner, const struct options *line)
 
 /* ---- Asking ---- */
 
+static bool
+has_period(const struct ctl *ctl)
+{
+    return ctl_option(ctl, "since") != NULL || ctl_option(ctl, "until") != NULL;
+}
+
 /* The events after number `after`. NULL: reported. */
 static json_t *
 ask(const struct ctl *ctl, json_int_t after, uint64_t limit)
@@ -76,7 +83,8 @@ ask(const struct ctl *ctl, json_int_t after, uint64_t limit)
     const struct ctl_cell most = ctl_cell("%" PRIu64, limit);
     const char *const arguments[][2] = { { "after", first.text }, { "limit", most.text },
         { "kind", ctl_option(ctl, "kind") }, { "reason", ctl_option(ctl, "reason") },
-        { "link", ctl_option(ctl, "link") }, { "function", ctl_option(ctl, "function") } };
+        { "link", ctl_option(ctl, "link") }, { "function", ctl_option(ctl, "function") },
+        { "since", ctl_option(ctl, "since") }, { "until", ctl_option(ctl, "until") } };
     return ctl_get_query(ctl, "/v1/events", arguments, COUNT_OF(arguments), QUERY_SIZE_MAX,
         "the name of the link or function is too long");
 }
@@ -94,12 +102,24 @@ describe_function(const json_t *event)
     const char *rule = ctl_text(event, "rule");
     const char *text = ctl_text(event, "text");
     const char *renamed_to = ctl_text(event, "renamed_to");
-    bool pruned = json_is_number(ctl_at(event, "age_seconds"));
-    (void)snprintf(line.text, sizeof(line.text), "%s %s %s %s%s%s%s%s%s%s%s",
+    const char *version = ctl_text(event, "version");
+    const char *passed_as =
+        ctl_is(event, "function", ctl_text(event, "passed_as")) ? "" : ctl_text(event, "passed_as");
+    const char *party = ctl_text(event, "party");
+    bool has_returned = ctl_is(event, "kind", "returned");
+    const struct ctl_cell age = json_is_number(ctl_at(event, "age_seconds"))
+                                    ? ctl_cell(" %s=%s", has_returned ? "away" : "age",
+                                          ctl_seconds(event, "age_seconds").text)
+                                    : (struct ctl_cell){ "" };
+    (void)snprintf(line.text, sizeof(line.text), "%s %s %s %s%s%s%s%s%s%s%s%s%s%s%s%s",
         ctl_text(event, "link"), ctl_text(event, "direction"), ctl_text(event, "function"),
-        renamed_to[0] == '\0' ? ctl_text(event, "reason") : "renamed to ", renamed_to,
-        rule[0] == '\0' ? "" : " rule=", rule, pruned ? " age=" : "",
-        pruned ? ctl_duration(ctl_real(event, "age_seconds")).text : "",
+        has_returned            ? "after "
+        : renamed_to[0] == '\0' ? ""
+                                : "renamed to ",
+        renamed_to[0] == '\0' ? ctl_text(event, "reason") : renamed_to,
+        rule[0] == '\0' ? "" : " rule=", rule, age.text,
+        version[0] == '\0' ? "" : " version=", version,
+        passed_as[0] == '\0' ? "" : " as=", passed_as, party[0] == '\0' ? "" : " party=", party,
         text[0] == '\0' ? "" : ": ", text);
     return line;
 }
@@ -163,10 +183,10 @@ static struct line
 describe(const json_t *event)
 {
     const char *kind = ctl_text(event, "kind");
-    return strcmp(kind, "link") == 0                                      ? describe_link(event)
-           : strcmp(kind, "call") == 0                                    ? describe_call(event)
-           : strcmp(kind, "rejected") == 0 || strcmp(kind, "pruned") == 0 ? describe_function(event)
-                                                                          : describe_other(event);
+    return strcmp(kind, "link") == 0                 ? describe_link(event)
+           : strcmp(kind, "call") == 0               ? describe_call(event)
+           : ctl_text(event, "direction")[0] != '\0' ? describe_function(event)
+                                                     : describe_other(event);
 }
 
 void
@@ -268,12 +288,38 @@ sort_by_time(json_t *events)
     free(sorted);
 }
 
+/* Each sibling has the federation's prunes and returns, so those of the first one are enough. */
+static void
+drop_copies(json_t *events)
+{
+    const char *first = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        json_t *event = json_array_get(events, i);
+        bool is_shared = ctl_text(event, "party")[0] != '\0';
+        first = first == NULL && is_shared ? ctl_text(event, "bridge") : first;
+        if (!is_shared || ctl_is(event, "bridge", first)) {
+            (void)json_array_set(events, count++, event);
+        }
+    }
+    while (json_array_size(events) > count) {
+        (void)json_array_remove(events, json_array_size(events) - 1);
+    }
+}
+
 static int
 show(struct ctl *ctl, void *limit)
 {
+    if (has_period(ctl) && !ctl_require_version(ctl, "0.8.0", "a period of events")) {
+        return APP_FAILED;
+    }
     json_t *answer = ask(ctl, 0, *(const uint64_t *)limit);
     if (ctl->all) {
+        drop_copies(ctl_at(answer, "events"));
         sort_by_time(ctl_at(answer, "events"));
+    }
+    if (has_period(ctl) && json_array_size(ctl_at(answer, "events")) >= LIMIT_MAX) {
+        ctl_warn(ctl, "these are only the last %u events; ask for a shorter period", LIMIT_MAX);
     }
     return ctl_present(
         ctl, answer, "events", ctl_option(ctl, "kind") == NULL ? print_folded : print_events);
@@ -310,5 +356,9 @@ ctl_events(struct ctl *ctl)
     if (ctl->watch && ctl->all) {
         return options_fault(&ctl->line, "--watch follows one bridge, so it takes no --all");
     }
+    if (ctl->watch && has_period(ctl)) {
+        return options_fault(&ctl->line, "--watch takes neither --since nor --until");
+    }
+    limit = has_period(ctl) && ctl_option(ctl, "limit") == NULL ? LIMIT_MAX : limit;
     return ctl->watch ? watch(ctl, limit) : ctl_siblings_show(ctl, show, &limit);
 }

@@ -7,6 +7,7 @@
 
 #include "base/reason.h"
 #include "ctl/common/ctl_explanation.h"
+#include "ctl/show/ctl_stability.h"
 #include "ctl/show/ctl_view.h"
 
 struct question {
@@ -208,10 +209,36 @@ print_answers(const json_t *all)
     }
 }
 
+/* Show the answer, which is taken, and the function's last prunes. Those are shown for NULL too. */
+static int
+present(const struct ctl *ctl, const struct question *question, json_t *answer)
+{
+    bool is_of_one_link = question->link != NULL;
+    json_t *prunes =
+        strcmp(question->key, "function") == 0
+            ? ctl_stability_find_prunes(ctl, question->name, question->link, question->direction)
+            : NULL;
+    if (ctl->json && json_array_size(prunes) > 0) {
+        if (answer == NULL) {
+            ctl_print_json(json_pack("{s:O}", "pruned", prunes));
+        }
+        (void)json_object_set(answer, "pruned", prunes);
+    }
+    int code = ctl_present(ctl, answer, is_of_one_link ? NULL : "answers",
+        is_of_one_link ? print_explanations : print_answers);
+    if (!ctl->json) {
+        ctl_stability_print_prunes(prunes);
+    }
+    (void)fflush(stdout);
+    json_decref(prunes);
+    return code;
+}
+
 /* Ask in both directions of each link. The bridge refuses those that lack the function, so refusals are not printed. */
 static int
 explain_everywhere(const struct ctl *ctl, struct question question, const json_t *links)
 {
+    const struct question asked = question;
     struct ctl quiet = *ctl;
     json_t *answers = json_array();
     quiet.quiet = true;
@@ -221,9 +248,10 @@ explain_everywhere(const struct ctl *ctl, struct question question, const json_t
         (void)json_array_append_new(answers, ask(&quiet, &question));
     }
     if (json_array_size(answers) > 0) {
-        return ctl_present(ctl, json_pack("{s:o}", "answers", answers), "answers", print_answers);
+        return present(ctl, &asked, json_pack("{s:o}", "answers", answers));
     }
     json_decref(answers);
+    (void)present(ctl, &asked, NULL);
     if (json_array_size(links) == 0) {
         return ctl_fail(ctl, "this bridge has no link; see mpregctl peer");
     }
@@ -252,7 +280,7 @@ ctl_explain(struct ctl *ctl)
         return options_fault(&ctl->line, "--origin and --path go with --topic or --service");
     }
     if (question.link != NULL) {
-        return ctl_present(ctl, ask(ctl, &question), NULL, print_explanations);
+        return present(ctl, &question, ask(ctl, &question));
     }
     json_t *links = ctl_get(ctl, "/v1/links", "view=partners");
     int code =

@@ -8,6 +8,7 @@
 
 #include "base/reason.h"
 #include "ctl/show/ctl_figures.h"
+#include "ctl/show/ctl_stability.h"
 #include "ctl/show/ctl_view.h"
 
 /* "100/99.98/97.2%": of the last 5 minutes, 1 hour, 24 hours. */
@@ -235,6 +236,27 @@ print_links(const json_t *answer)
     }
 }
 
+/* The link's item in /v1/stability. NULL: a bridge before 0.8.0 has only its own counts. */
+static const json_t *
+find_recorded(const json_t *answer, const json_t *link)
+{
+    CTL_EACH (recorded, ctl_at(answer, "stability.links")) {
+        if (ctl_is(recorded, "link", ctl_text(link, "name"))) {
+            return recorded;
+        }
+    }
+    return NULL;
+}
+
+static struct ctl_cell
+flaps_of(const json_t *recorded)
+{
+    json_int_t stalls = ctl_integer(recorded, "stalls");
+    const struct ctl_cell flaps = ctl_count(recorded, "flaps");
+    return stalls == 0 ? flaps
+                       : ctl_cell("%s, stalled %" JSON_INTEGER_FORMAT "x", flaps.text, stalls);
+}
+
 static void
 print_stability(const json_t *answer)
 {
@@ -244,25 +266,71 @@ print_stability(const json_t *answer)
     table.omits_first = ctl_at(answer, "bridges") == NULL;
     CTL_EACH (link, ctl_at(answer, "links")) {
         if (strcmp(ctl_link_state(link), "unused") != 0) {
+            const json_t *recorded = find_recorded(answer, link);
             CTL_ROW(&table, ctl_text(link, "bridge"), ctl_text(link, "name"), state_of(link).text,
-                availability_in(ctl_at(link, "health")).text, ctl_count(link, "session.flaps").text,
+                availability_in(ctl_at(link, "health")).text,
+                (recorded == NULL ? ctl_count(link, "session.flaps") : flaps_of(recorded)).text,
                 ctl_seconds(link, "damping.seconds_left").text,
-                ctl_list_counts(link, "prunes").text);
+                ctl_list_counts(recorded == NULL ? link : recorded, "prunes").text);
         }
     }
     ctl_table_show(&table);
+}
+
+static void
+print_report(const json_t *answer)
+{
+    ctl_stability_print(ctl_at(answer, "stability"));
+}
+
+static bool
+wants_report(const struct ctl *ctl)
+{
+    return ctl_option(ctl, "since") != NULL || ctl_option(ctl, "until") != NULL ||
+           ctl_option(ctl, "link") != NULL || ctl_option(ctl, "function") != NULL;
+}
+
+/* Takes `links`, an answer of /v1/links. */
+static int
+show_stability(const struct ctl *ctl, json_t *links)
+{
+    bool is_report = wants_report(ctl);
+    const char *const arguments[][2] = { { "since", ctl_option(ctl, "since") },
+        { "until", ctl_option(ctl, "until") }, { "link", ctl_option(ctl, "link") },
+        { "function", ctl_option(ctl, "function") },
+        { "functions", is_report || ctl->json ? NULL : "none" } };
+    struct ctl asking = *ctl;
+    asking.quiet = !is_report;
+    asking.bridges = NULL;
+    json_t *report = !is_report || ctl_require_version(&asking, "0.8.0", "a report of outages")
+                         ? ctl_stability_get(&asking, arguments, COUNT_OF(arguments))
+                         : NULL;
+    if (is_report && (report == NULL || ctl->lines)) {
+        json_decref(links);
+        return ctl_present(ctl, report, "links", ctl_stability_print);
+    }
+    (void)json_object_set_new(links, "stability", report == NULL ? json_null() : report);
+    return ctl_present(ctl, links, "links", is_report ? print_report : print_stability);
 }
 
 static int
 show(struct ctl *ctl, void *owner)
 {
     (void)owner;
-    return ctl_present(ctl, ctl_gather(ctl, "/v1/links", ctl->json ? NULL : "view=partners"),
-        "links", ctl_option(ctl, "stability") != NULL ? print_stability : print_links);
+    json_t *links = ctl_gather(ctl, "/v1/links", ctl->json ? NULL : "view=partners");
+    return links != NULL && ctl_option(ctl, "stability") != NULL
+               ? show_stability(ctl, links)
+               : ctl_present(ctl, links, "links", print_links);
 }
 
 int
 ctl_links(struct ctl *ctl)
 {
-    return ctl_read(ctl, NULL, NULL) ? ctl_show(ctl, show, NULL) : ctl->exit_code;
+    if (!ctl_read(ctl, NULL, NULL)) {
+        return ctl->exit_code;
+    }
+    return wants_report(ctl) && ctl_option(ctl, "stability") == NULL
+               ? options_fault(
+                     &ctl->line, "--since, --until, --link and --function go with --stability")
+               : ctl_show(ctl, show, NULL);
 }

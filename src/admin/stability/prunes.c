@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * prunes.c - see prunes.h.
+ *
+ * A sibling's late marks can move a prune. So a function's reports alternate between prune and
+ * return, and the moved prune is not reported again.
+ */
+#include "admin/stability/prunes.h"
+
+struct reporting {
+    const struct record *record;
+    struct record_subject *subject;
+    struct bridge *bridge;
+    bool is_lost;
+};
+
+struct rib_event
+prunes_describe(
+    const struct record_subject *subject, const struct period *outage, enum rib_event_kind kind)
+{
+    bool is_prune = kind == RIB_EVENT_PRUNED;
+    /* The subject has only the texts of its last loss. */
+    bool is_last = is_prune && (outage->is_open || outage->until_ms >= subject->loss_ms);
+    return (struct rib_event){
+        .at = { (is_prune ? outage->pruned_ms : outage->until_ms) * (int64_t)MS_NS },
+        .kind = kind,
+        .session = subject->link->is_configured ? subject->link->index : SESSION_NONE,
+        .direction = subject->key.kind == RECORD_IMPORT ? POLICY_IMPORT : POLICY_EXPORT,
+        .reason = (enum prune_reason)outage->state.reason,
+        .function = subject->source,
+        .rule_id = is_last ? subject->rule : SPAN_NONE,
+        .age_ns =
+            (uint64_t)(is_prune ? outage->held_ms : outage->until_ms - outage->since_ms) * MS_NS,
+        .renamed_to = is_last && outage->state.reason == PRUNE_POLICY_REJECTED ? subject->renamed_to
+                                                                               : SPAN_NONE,
+        .passed_as = subject->key.name,
+        .version = subject->key.version,
+        .party = outage->state.party,
+    };
+}
+
+static void
+report(const struct reporting *reporting, const struct period *outage, enum rib_event_kind kind)
+{
+    struct record_link *link = reporting->subject->link;
+    const struct rib_event event = prunes_describe(reporting->subject, outage, kind);
+    reporting->subject->reported_ms = event.at.ns / (int64_t)MS_NS;
+    if (reporting->subject->reported_ms >= reporting->record->started_ms) {
+        (*(kind == RIB_EVENT_PRUNED ? &link->prunes[event.reason] : &link->returns))++;
+    }
+    if (link->is_configured) {
+        bridge_restore_function_event(reporting->bridge, &event);
+    }
+}
+
+static void
+report_period(void *owner, const struct period *period)
+{
+    struct reporting *reporting = owner;
+    struct record_subject *subject = reporting->subject;
+    if (!period->state.is_gone || (!period->is_open && period->until_ms <= subject->reported_ms)) {
+        return;
+    }
+    if (!subject->is_reported_lost && period->pruned_ms > subject->reported_ms) {
+        report(reporting, period, RIB_EVENT_PRUNED);
+    }
+    if (period->has_returned) {
+        report(reporting, period, RIB_EVENT_RETURNED);
+    }
+    subject->reported_ms =
+        period->is_open ? later_ms(subject->reported_ms, period->pruned_ms) : period->until_ms;
+    subject->is_reported_lost = reporting->is_lost = period->is_open;
+}
+
+/* Whether a running witness disagrees with the result, so that a change of the link can alter it. */
+static bool
+is_undecided(const struct record *record, const struct record_subject *subject)
+{
+    uint64_t unread = record->live;
+    for (uint32_t i = subject->mark_count; unread != 0 && i-- > 0;) {
+        const struct record_mark *mark = &subject->marks[i];
+        if ((unread >> mark->witness & 1) != 0 &&
+            mark->state.is_gone != subject->is_reported_lost) {
+            return true;
+        }
+        unread &= ~(UINT64_C(1) << mark->witness);
+    }
+    return false;
+}
+
+void
+prunes_report(struct record *record, struct record_subject *subject, struct bridge *bridge)
+{
+    struct reporting reporting = { record, subject, bridge, false };
+    list_remove(&subject->in_unreported);
+    if (subject->key.kind == RECORD_LINK ||
+        (subject->mark_count == 1 && !subject->is_reported_lost)) {
+        return;
+    }
+    /* A time in the future is from before the clock was set back. */
+    subject->reported_ms = subject->reported_ms > record->now_ms
+                               ? record->run_since_ms
+                               : later_ms(subject->reported_ms, record->resumed_ms);
+    timeline_walk(record, subject, (struct window){ subject->reported_ms, INT64_MAX },
+        report_period, &reporting);
+    subject->is_reported_lost = reporting.is_lost;
+    if (is_undecided(record, subject)) {
+        list_push(&subject->link->undecided, &subject->in_unreported);
+    }
+}

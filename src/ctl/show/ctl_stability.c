@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_stability.c - see ctl_stability.h. */
+#include "ctl/show/ctl_stability.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "ctl/show/ctl_figures.h"
+
+#define QUERY_SIZE_MAX ((size_t)8 * 1024)
+
+json_t *
+ctl_stability_get(const struct ctl *ctl, const char *const (*arguments)[2], size_t count)
+{
+    struct ctl alone = *ctl;
+    alone.all = false;
+    alone.bridges = NULL;
+    return ctl_get_query(
+        &alone, "/v1/stability", arguments, count, QUERY_SIZE_MAX, "an option is too long");
+}
+
+/* ---- The report ---- */
+
+/* It is rounded down, so 100% had no outage. */
+static struct ctl_cell
+percent_of(const json_t *row, const char *key)
+{
+    return json_is_number(ctl_at(row, key))
+               ? ctl_cell("%.6g%%", floor(round(ctl_real(row, key) * 1e6) / 10) / 1e3)
+               : (struct ctl_cell){ "" };
+}
+
+static struct ctl_cell
+time_of(const json_t *row, const char *key)
+{
+    return ctl_cell("%.19sZ", ctl_text(row, key));
+}
+
+static struct ctl_duration
+downtime_of(const json_t *row)
+{
+    return ctl_real(row, "down_seconds") > 0 ? ctl_seconds(row, "down_seconds")
+                                             : (struct ctl_duration){ "" };
+}
+
+static struct reason
+name_of(const json_t *function)
+{
+    struct reason name;
+    const char *version = ctl_text(function, "version");
+    reason_set(
+        &name, "%s%s%s", ctl_text(function, "function"), version[0] == '\0' ? "" : " ", version);
+    return name;
+}
+
+static void
+print_links(const json_t *links)
+{
+    struct ctl_table table;
+    CTL_TABLE(&table, "LINK", "UP", "DOWN", "RECORDED", "OUTAGES", "IN USE", "THEIR UP", "PRUNED");
+    CTL_EACH (link, links) {
+        CTL_ROW(&table, ctl_text(link, "link"), percent_of(link, "availability").text,
+            downtime_of(link).text, ctl_seconds(link, "recorded_seconds").text,
+            ctl_count(link, "outage_count").text, ctl_count(link, "functions_in_use").text,
+            percent_of(link, "functions_availability").text, ctl_list_counts(link, "prunes").text);
+    }
+    ctl_table_show(&table);
+}
+
+static int
+compare_functions(const void *left, const void *right)
+{
+    const json_t *a = *(const json_t *const *)left;
+    const json_t *b = *(const json_t *const *)right;
+    double more = ctl_real(b, "down_seconds") - ctl_real(a, "down_seconds");
+    return more > 0 ? 1 : more < 0 ? -1 : strcmp(ctl_text(a, "function"), ctl_text(b, "function"));
+}
+
+static void
+print_functions(const json_t *links)
+{
+    struct ctl_table table;
+    CTL_TABLE(&table, "LINK", "DIRECTION", "FUNCTION", "IN USE", "UP", "DOWN");
+    CTL_EACH (link, links) {
+        const json_t **sorted = ctl_sorted(ctl_at(link, "functions"), compare_functions);
+        for (const json_t **each = sorted; each != NULL && *each != NULL; each++) {
+            CTL_ROW(&table, ctl_text(link, "link"), ctl_text(*each, "direction"),
+                name_of(*each).text, ctl_flag(*each, "in_use") ? "yes" : "no",
+                percent_of(*each, "availability").text, downtime_of(*each).text);
+        }
+        free(sorted);
+    }
+    ctl_table_show_below(&table);
+}
+
+/* Append [outage, link, name] for each. Returns the number of those that the bridge has left out. */
+static json_int_t
+collect_outages(json_t *rows, const json_t *link, const json_t *subject, const char *name)
+{
+    const json_t *outages = ctl_at(subject, "outages");
+    CTL_EACH (outage, outages) {
+        (void)json_array_append_new(
+            rows, json_pack("[O,s,s]", outage, ctl_text(link, "link"), name));
+    }
+    return ctl_integer(subject, "outage_count") - (json_int_t)json_array_size(outages);
+}
+
+static int
+compare_outages(const void *a, const void *b)
+{
+    return strcmp(ctl_text(json_array_get(*(const json_t *const *)a, 0), "since"),
+        ctl_text(json_array_get(*(const json_t *const *)b, 0), "since"));
+}
+
+static void
+print_outages(const json_t *links)
+{
+    struct ctl_table table;
+    json_t *rows = json_array();
+    json_int_t omitted = 0;
+    CTL_EACH (link, links) {
+        omitted += collect_outages(rows, link, link, "(link)");
+        CTL_EACH (function, ctl_at(link, "functions")) {
+            omitted += collect_outages(rows, link, function, name_of(function).text);
+        }
+    }
+    CTL_TABLE(&table, "OUTAGE", "LENGTH", "LINK", "OF", "REASON", "PARTY");
+    const json_t **sorted = ctl_sorted(rows, compare_outages);
+    for (const json_t **row = sorted; row != NULL && *row != NULL; row++) {
+        const json_t *outage = json_array_get(*row, 0);
+        CTL_ROW(&table, time_of(outage, "since").text,
+            ctl_cell("%s%s", ctl_seconds(outage, "seconds").text,
+                ctl_is(outage, "until", "") ? ", open" : "")
+                .text,
+            json_string_value(json_array_get(*row, 1)), json_string_value(json_array_get(*row, 2)),
+            ctl_text(outage, "reason"), ctl_text(outage, "party"));
+    }
+    ctl_table_show_below(&table);
+    if (omitted > 0) {
+        ctl_print_line("%" JSON_INTEGER_FORMAT
+                       " earlier outages count, but are not listed; ask for a shorter period",
+            omitted);
+    }
+    free(sorted);
+    json_decref(rows);
+}
+
+void
+ctl_stability_print(const json_t *report)
+{
+    ctl_print_line("From %s to %s", time_of(report, "since").text, time_of(report, "until").text);
+    print_links(ctl_at(report, "links"));
+    print_functions(ctl_at(report, "links"));
+    print_outages(ctl_at(report, "links"));
+}
+
+/* ---- The last prune of a function ---- */
+
+json_t *
+ctl_stability_find_prunes(
+    const struct ctl *ctl, const char *function, const char *link, const char *direction)
+{
+    const char *const arguments[][2] = { { "function", function }, { "link", link },
+        { "since", "397d" } };
+    struct ctl quiet = *ctl;
+    quiet.quiet = true;
+    json_t *report = ctl_stability_get(&quiet, arguments, COUNT_OF(arguments));
+    json_t *prunes = json_array();
+    CTL_EACH (partner, ctl_at(report, "links")) {
+        CTL_EACH (found, ctl_at(partner, "functions")) {
+            const json_t *last = NULL;
+            CTL_EACH (outage, ctl_at(found, "outages")) {
+                last = ctl_is(outage, "pruned_at", "") ? last : outage;
+            }
+            if (last != NULL && (direction == NULL || ctl_is(found, "direction", direction))) {
+                (void)json_array_append_new(prunes,
+                    json_pack("{s:O,s:O,s:O,s:O,s:O,s:O}", "link", ctl_at(partner, "link"),
+                        "direction", ctl_at(found, "direction"), "function",
+                        ctl_at(found, "function"), "link_function", ctl_at(found, "link_function"),
+                        "version", ctl_at(found, "version"), "outage", last));
+            }
+        }
+    }
+    json_decref(report);
+    return prunes;
+}
+
+void
+ctl_stability_print_prunes(const json_t *prunes)
+{
+    CTL_EACH (prune, prunes) {
+        const json_t *outage = ctl_at(prune, "outage");
+        ctl_print_wrapped(2, "%s, %s over link %s, went at %s: %s (%s). It %s %s.",
+            name_of(prune).text, ctl_text(prune, "direction"), ctl_text(prune, "link"),
+            time_of(outage, "since").text, ctl_text(outage, "reason"), ctl_text(outage, "party"),
+            ctl_is(outage, "until", "") ? "has been missing for" : "was missing for",
+            ctl_seconds(outage, "seconds").text);
+    }
+}
