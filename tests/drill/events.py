@@ -151,6 +151,8 @@ def break_path(world, event, victims):
         site, host = dialers
         others = [0, *(process.group for process in world.find() if process.site != site)]
         source = as_set(bridge.group for bridge in world.find("bridge", site, host)) if host else f"!= {as_set(others)}"
+        if world.balancers and listeners[1]:
+            source = world.balancers[listeners[0], site].group
         target = address_of(*listeners) + ("" if listeners[1] else "/24")
         return f"ct mark {source} ct original ip daddr {target} ct original proto-dst {LINK_PORT}"
 

@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import signal
 import struct
 import subprocess
@@ -16,7 +17,7 @@ import urllib.parse
 import server_functions
 from hosts import Host
 from servers import Server
-from world import World, await_that, free_port, program, programs_folder
+from world import ROOT, World, await_that, free_port, program, programs_folder
 
 PARTNER = {"us": "eu", "eu": "us"}
 SHARES = "--import 'NAMES.*' --export 'NAMES.*' --import-topic 'news.*' --export-topic 'news.*'"
@@ -27,6 +28,12 @@ SETUP_SECONDS = 120
 
 def run(*command):
     subprocess.run(command, check=True)
+
+
+def find_tool(name):
+    path = shutil.which(name, path=f"{ROOT}/build/tools:{os.environ['PATH']}")
+    assert path, f"{name} is missing: script/bootstrap --with-all-tests"
+    return path
 
 
 class Network(World):

@@ -19,6 +19,8 @@ import time
 import flows
 import pubsub
 import server_functions
+from authority import Authority
+from balancer import Balancer
 from hosts import Host
 from installation import LINK_PORT, SETUP_SECONDS, Network, run
 from rows import SITES
@@ -36,6 +38,11 @@ def await_slowly(what, probe):
 
 def address_of(site, number):
     return f"127.0.{(*SITES, 'hub', 'spare').index(site) + 1}.{number}"
+
+
+def list_bridge_addresses(site):
+    """Also those of a third bridge, and of bridges that have moved."""
+    return [address_of(site, host) for host in (1, 2, 3, 5, 6)]
 
 
 class Fork:
@@ -77,6 +84,7 @@ class Sites(Network):
         self.hubs = () if "ap" not in row.origins else ("hub", "spare") if "two-hubs" in row.options else ("hub",)
         self.links = [("us", "eu")] * ("eu" in row.origins) + [*itertools.product(self.hubs, ("us", "ap"))]  # the second site dials the first
         self.notes_file = self.write("notes", "")
+        self.balancers = {}  # by link
         self.table_numbers = itertools.count()
 
     def now(self):
@@ -109,6 +117,8 @@ class Sites(Network):
     def set_up(self):
         for site, host in itertools.product(self.sites, (1, 2)):
             self.add_server(site, host)
+        if "balancer" in self.row.options:
+            self.add_balancers()
         firsts = [self.add_first_bridge(site) for site in (*self.hubs, *self.sites)]
         for link in self.links:
             self.peer(*link)
@@ -194,6 +204,16 @@ class Sites(Network):
             "is_quiet": "quiet" in self.row.options,
             "host": host, "rate": flows.publication_rate(self.row, site), "epoch": self.epoch, "notes": self.notes_file})), role, site, host).start()
 
+    def add_balancers(self):
+        """Each link has its own, so that the firewall can still cut one link of a hub."""
+        Authority(self, "gateway-ca").issue("gateway", names="DNS:*.gateway.example")
+        self.write("gateway-with-key.pem", "".join(pathlib.Path(self.path(f"gateway.{part}")).read_text(encoding="ascii") for part in ("pem", "key")))
+        os.environ["SSL_CERT_FILE"] = self.path("gateway-ca.pem")
+        for number, (site, far) in enumerate(self.links, 100):
+            balancer = Balancer(self, f"{site}-for-{far}.gateway.example", address_of(site, number), list_bridge_addresses(site))
+            self.balancers[site, far] = self.place(balancer, "balancer", site, number).start()
+            balancer.site = "outside"  # so that no event of the site hits it
+
     def add_bridge(self, site, host):
         bridge = self.place(Host(self, f"{site}-{host}"), "bridge", site, host)
         self.mount_disk(bridge, 64)
@@ -221,11 +241,12 @@ class Sites(Network):
     def peer(self, site, far):
         """`accept` exits with 2, since no bridge runs yet."""
         host, guest = self.find("bridge", site)[0], self.find("bridge", far)[0]
-        host.ctl(f"peer invite {far} --address {site}.example:{LINK_PORT} --out ../{site}-{far}.invitation")
+        address = f"wss://{self.balancers[site, far].name}:{LINK_PORT}/" if self.balancers else f"{site}.example:{LINK_PORT}"
+        host.ctl(f"peer invite {far} --address {address} --out ../{site}-{far}.invitation")
         guest.ctl(f"peer accept ../{site}-{far}.invitation --out ../{site}-{far}.reply", 2)
         host.ctl(f"peer accept ../{site}-{far}.reply", 2)
         # A link with a free place keeps making handshakes to find more bridges, which doubles the CPU time of these quiet ones.
-        if not any(event.hits_bridges and event.site == site and event.what in ("add", "move") for event in self.row.events):
+        if not self.balancers and not any(event.hits_bridges and event.site == site and event.what in ("add", "move") for event in self.row.events):
             self.edit(guest, f"peers/{site}.yaml", "max_bridges: 4", f"max_bridges: {len(self.bridge_hosts(site))}")
 
     def write_policies(self, bridge, edit=None):
@@ -234,7 +255,8 @@ class Sites(Network):
 
     def publish_address(self, bridge):
         bridge.url, bridge.admin_url = f"ws://{bridge.address}:9100", f"http://{bridge.address}:9180"
-        self.write("hosts", "127.0.0.1 localhost\n" + "".join(f"{other.address} {other.site}.example\n" for other in self.find("bridge")))
+        self.write("hosts", "127.0.0.1 localhost\n" + "".join(f"{other.address} {other.site}.example\n" for other in self.find("bridge"))
+                   + "".join(f"{balancer.address} {balancer.name}\n" for balancer in self.balancers.values()))
 
     # ---- Faults
 
