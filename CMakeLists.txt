@@ -106,5 +106,6 @@ if(BUILD_TESTING)
     add_dependencies(programs mpreg-node mpreg-bridge mpregctl manual-pages ordinary_events faulty_disk curl_recorder)
 endif()
 
+include(cmake/precompile.cmake)
 include(cmake/install.cmake)
 include(cmake/pack.cmake)
