@@ -18,6 +18,7 @@ CORES = len(os.sched_getaffinity(0))
 PORT_SHARES = 16
 SAMPLE_SECONDS = 0.5
 IDLE_SHARE_MIN = 0.25
+NICE, IDLE = 1, 3  # columns of /proc/stat
 
 
 class IdleMeter:
@@ -36,11 +37,16 @@ class IdleMeter:
         if time.monotonic() - self.began < SAMPLE_SECONDS:
             return False
         before, self.began, self.ticks = self.ticks, time.monotonic(), self.read()
-        return self.ticks[3] - before[3] > IDLE_SHARE_MIN * (sum(self.ticks) - sum(before))
+        # Work of a lower priority gives way to the tests, so its time counts as idle.
+        states = (IDLE,) if os.nice(0) > 0 else (IDLE, NICE)
+        return sum(self.ticks[state] - before[state] for state in states) > IDLE_SHARE_MIN * (sum(self.ticks) - sum(before))
 
 
 def run_child(function, task, slot, pipe):
-    if not own_network.enter():
+    if own_network.enter():
+        # Both save CPU time. A distribution's libcurl loads GnuTLS for LDAP, which no program here uses.
+        os.environ.update(OPENSSL_CONF=str(Path(__file__).with_name("openssl.cnf")), GNUTLS_NO_IMPLICIT_INIT="1")
+    else:
         world.share_ports(2 * slot, PORT_SHARES)
     pipe.send(function(task))
 
