@@ -25,6 +25,11 @@ def asks_for_unknown_item(number):
     return number % 24 == 1
 
 
+def has_reached_provider(call):
+    """Whether the provider has answered this write, also if with the exception that the event server-edit causes."""
+    return not call["error"] or "the database is down" in call["error"]
+
+
 def rule_id(name):
     return name.replace(".*", "").replace(".", "-")
 

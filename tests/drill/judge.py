@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The three laws as one pure function of a row's records, and the list of known failures."""
+"""The four laws as one pure function of a row's records, and the list of known failures."""
 import pathlib
 
 import law_books
+import law_figures
 import law_more
 import law_verdict
 import rows
@@ -18,6 +19,7 @@ def judge(record, lesser_records):
     law_books.judge(record, ruling)
     law_more.judge(record, lesser_records, ruling)
     law_verdict.judge(record, ruling)
+    law_figures.judge(record, ruling)
     return ruling
 
 

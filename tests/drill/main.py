@@ -37,6 +37,12 @@ def positive(text):
     return int(text)
 
 
+def laws(text):
+    if not text or set(text) - set("1234"):
+        raise ValueError(text)
+    return text
+
+
 def make_parser():
     parser = argparse.ArgumentParser(prog="script/drill", description=__doc__)
     parser.add_argument("names", nargs="*", metavar="NAME", help="a row, such as host-kill-us1-20/outage; or a part of a case's name, such as /2/servers")
@@ -49,7 +55,7 @@ def make_parser():
     parser.add_argument("--update-known", action="store_true", help="write the breaches of the judged rows to known_failures.txt")
     parser.add_argument("--promise", action="store_true", help="the events of the promise for topics, at up to 200 publications a second")
     parser.add_argument("--short", action="store_true", help="what CI runs, with time limits for a busy machine")
-    parser.add_argument("--laws", default="123", choices=("1", "2", "3", "12", "13", "23", "123"), help="without 2, no row needs a second run")
+    parser.add_argument("--laws", default="1234", type=laws, help="some of 1234 (default: all). Without 2, no row needs a second run")
     parser.add_argument("--judge", action="store_true", help="judge the saved records again, and run nothing")
     parser.add_argument("--resume", action="store_true", help="run only what has no saved record")
     parser.add_argument("--list", action="store_true", help="list the names")
@@ -87,10 +93,13 @@ def obtain(runner, row, options, is_repeat=False):
     path = runner.path(row, ".json.gz")
     if is_repeat or not (options.judge or (options.resume and path.exists())):
         path.unlink(missing_ok=True)
-        runner.play(row)
+        runner.play(row, "4" in options.laws)
     if not path.exists():
         raise Broken(f"there is no record {path}")
-    return Record.load(path)
+    record = Record.load(path)
+    if "4" in options.laws and "figures" not in record.seen:
+        raise Broken(f"{path} was recorded without law 4; leave that out of --laws")
+    return record
 
 
 def run_row(runner, row, options):
@@ -171,7 +180,7 @@ def main():
         if not pathlib.Path(options.programs, name).exists():
             parser.error(f"{options.programs} has no {name}; build it, or give --programs")
     if options.short:
-        options.laws = "13"
+        options.laws = "134"
     if any(str(row).startswith("upgrade/") for row in chosen):
         subprocess.run(["script/released", "--build", RELEASE], stdout=subprocess.DEVNULL, check=True)
     for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):

@@ -12,11 +12,13 @@ import time
 import traceback
 
 import events
+import figures
 import flows
 import law_verdict
 import rows
 from observer import Observer
-from record import STARVED_SECONDS, Record
+from prober import Prober
+from record import STARVED_SECONDS, STEADY_SECONDS, Record
 from servers import REFERENCE, ROUTE_SECONDS
 from sites import Sites, await_slowly
 from world import NotYet, TookTooLong
@@ -116,6 +118,7 @@ class Play:
     def run(self):
         world = self.world
         world.start()
+        prober, prometheus = Prober(world), figures.Prometheus(world).start() if os.environ["DRILL_FIGURES"] else None
         await_slowly("each verdict is ok", self.is_healthy)
         time.sleep(5)  # a server dials a new member within that time, and a backlog starts 3 s after its first subscriber
         world.start_traffic()
@@ -123,6 +126,9 @@ class Play:
         time.sleep(WARM_SECONDS)  # a fixed time, so that the servers' cached routes have the same age in each run
         if not self.is_flowing() and not self.wait(self.is_flowing, 2 * ROUTE_SECONDS):
             raise TookTooLong(f"before the event, {Record(self.seen).find_stopped_flows()} do not flow")
+        since = world.now() - STEADY_SECONDS
+        if prometheus:
+            prober.start()
         with concurrent.futures.ThreadPoolExecutor(len(world.row.events) + 2) as pool:
             self.seen["events"] = list(pool.map(lambda step: self.perform(*step), plan(world.row)))
         # Harm can begin when a route ends that was cached before the fault, and no event marks its absence.
@@ -131,8 +137,11 @@ class Play:
         if (self.is_flowing() or self.wait(self.is_flowing, RECOVERY_SECONDS)) and not self.is_calm():
             self.wait(self.is_calm, law_verdict.ENDING_SECONDS)
         self.seen["exited"] = [process.name for process in world.find() if not process.is_running() and not process.name.endswith("-3")]
+        prober.is_stopped, until = True, world.now()
         events.terminate(world.find("publisher") + world.find("caller"))
         self.wait(self.is_confirmed, CONFIRM_SECONDS)
+        if prometheus:
+            self.seen.update(probes=prober.probes, figures=figures.read(world, prometheus, since, until))
         self.read_notes()
         self.seen["executed"] = [line for origin in world.row.origins
                                  for line in pathlib.Path(world.path(f"{origin}.executed")).read_text(encoding="utf-8").splitlines() if flows.WRITE in line]

@@ -20,6 +20,8 @@ EXCEPTIONS = {
     "ping-phase": "a server pings every 20 s and waits 20 s for the pong, so a cut of about that length closes a connection in one run and not in another",
     "unseen-clients": "the clients of a failed server reach no bridge, so its site must assume that they are harmed",
     "no-foresight": "a bridge cannot know that its full disk will be freed before it is needed",
+    "could-serve": "a time counts as up while a sibling and a provider could serve, also if the calls went to one that had just failed",
+    "no-caller": "while no server of us runs, no call can show whether a function is usable",
 }
 
 

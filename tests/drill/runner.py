@@ -70,7 +70,7 @@ class Runner:
         self.folder.mkdir(parents=True, exist_ok=True)
         with self.path(name, ".log").open("w") as log:
             child = subprocess.Popen(["unshare", "--net", "--mount", sys.executable, HERE / script, *arguments], stdout=subprocess.PIPE, stderr=log,
-                                     env={**os.environ, "INTEGRATION_PROGRAMS": self.programs, "OPENSSL_CONF": str(HERE / "openssl.cnf"), **environment},
+                                     env={**os.environ, "INTEGRATION_PROGRAMS": self.programs, "OPENSSL_CONF": str(HERE.parent / "integration/openssl.cnf"), **environment},
                                      start_new_session=True)  # a share of the CPU for each run, as in launcher.py
         self.children.append(child)
         output = child.communicate()[0]
@@ -94,11 +94,12 @@ class Runner:
             if waited < WAITING_MAX * GAP_SECONDS or len(parents) == 1:
                 return
 
-    def play(self, row):
+    def play(self, row, has_figures):
         with self.places:
             with self.gate:
                 if not self.launcher and not self.is_closed:
                     self.start_launcher()
                 elif self.launcher and not self.is_short:
                     self.await_cpu()
-            self.execute(row, "play.py", str(row), self.path(row, ".json.gz"), DRILL_LAUNCHER=self.socket, DRILL_SETUP_NICENESS="0" if self.is_short else "3")
+            self.execute(row, "play.py", str(row), self.path(row, ".json.gz"), DRILL_LAUNCHER=self.socket,
+                         DRILL_FIGURES="1" * has_figures, DRILL_SETUP_NICENESS="0" if self.is_short else "3")

@@ -184,12 +184,12 @@ class Server:
         is_old = time.time() - status.get("timestamp", time.time()) > 3 * STATUS_SECONDS
         return status["active_clients"] + 1000 * (status["status"] != "ok") + 500 * is_old
 
-    def route(self, name, locs):
-        url, expiry = self.routes.get((name, locs), (None, 0))
+    def route(self, name, locs, constraint):
+        url, expiry = self.routes.get((name, locs, constraint), (None, 0))
         if time.monotonic() >= expiry:
             urls = [entry["node_id"] for entry in self.endpoints() if entry["identity"]["name"] == name and locs <= set(entry["resources"])]
             url = min(sorted(urls), key=self.load, default=None)
-            self.routes[name, locs] = url, time.monotonic() + self.config["route_seconds"]
+            self.routes[name, locs, constraint] = url, time.monotonic() + self.config["route_seconds"]
         return url
 
     # ---- connections
@@ -367,7 +367,7 @@ class Server:
         name, value, error = command["fun"], None, None
         if name in self.built_in:
             value = self.execute(name, command["args"])[1]
-        elif (url := self.route(name, frozenset(command.get("locs", ())))) is None:
+        elif (url := self.route(name, frozenset(command.get("locs", ())), command.get("version_constraint"))) is None:
             error = {"code": 1001, "message": f"Command not found: {name}"}
         else:
             try:
