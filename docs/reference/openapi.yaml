@@ -3074,6 +3074,14 @@ components:
           description: "exported, imported: why it is not offered, or [what it loses](../concepts/mpreg-servers.md#what-a-bridge-skips)"
           type: [string, "null"]
         unenforced_rule: {type: string, description: "exported, imported: a rule that [an older bridge](providers.md#older-bridges) keeps from its effect, if any"}
+        caller:
+          description: "exported: if a provider has the tag or the parameter of the [proven caller](../tasks/applications.md#know-who-calls)"
+          type: object
+          required: [state, node, error]
+          properties:
+            state: {type: string, enum: [proven, missing, unsafe, untagged], description: of the worst provider}
+            node: {type: string, description: that provider}
+            error: {type: [string, "null"], description: what is wrong with it}
         other_rules:
           description: "imported: if further rules treat [some of its providers](providers.md) differently"
           type: array

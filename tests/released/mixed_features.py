@@ -9,6 +9,7 @@ from unittest import mock
 import pubsub
 import test_blocks
 import test_cache
+import test_caller
 import test_keep
 import test_providers
 from hub_world import HubWorld, without_probes
@@ -106,6 +107,21 @@ class ProvidersTest(unittest.TestCase):
         await_that("both providers serve", lambda: world.tally("f", 10) == {"eu0": 5, "eu1": 5})
         self.assertIn("cannot be enforced", world.say(border[0], "doctor"))
         self.assertEqual("older than 0.8.0" in world.say(border[0], "explain", "f"), released != "shop-1")
+
+
+class CallerTest(unittest.TestCase):
+    def test_released_partners_and_hubs_are_named_and_a_released_sibling_fails_doctor(self):
+        world = self.world = with_released(test_caller.Supplier, "hub-1", "cog-1")()
+        self.addCleanup(world.close)
+        self.assertEqual([world.nodes[site].call("f.who", 1)[0] for site in test_caller.CALLERS], [*test_caller.CALLERS.values()])
+        if released_is_before(0, 8):
+            world.make_certificate("supplier", "supplier-2")
+            sibling = world.bridge("supplier-2", "supplier", free_port(), [world.nodes["supplier"].url], link_port=free_port(),
+                                   links=[f"{{name: {far}, federation: {far}, accept: true}}" for far in ("acme", "hub")],
+                                   policies=[world.path("supplier-out.yaml")])
+            sibling.programs = os.environ["RELEASED_PROGRAMS"]
+            sibling.start()
+            await_that("doctor names the sibling", lambda: "supplier-2 exports with version" in world.ctl("doctor", "--config", world.bridges["supplier"].config_file).stdout)
 
 
 class CallsInTransitTest(test_blocks.TwoRoutesCase):

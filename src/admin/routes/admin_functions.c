@@ -11,6 +11,7 @@
 
 #include "admin/views/admin_bridge.h"
 #include "bridge/rib/rib_decide.h"
+#include "core/member/catalog/facts.h"
 #include "core/wire/function_share.h"
 #include "policy/policy_class_rule.h"
 
@@ -134,6 +135,35 @@ describe_unenforced(const struct question *question, uint32_t link, enum policy_
     }
 }
 
+/* Set "caller" to the worst provider's use of that parameter, and "caveat" to its error. */
+static void
+describe_caller(struct bridge *bridge, const struct rib_export *exported, json_t *json)
+{
+    const struct catalog *catalog = member_catalog(bridge_member(bridge));
+    const struct span name = rib_export_source_name(exported);
+    enum caller_parameter worst = CALLER_PARAMETER_NONE;
+    struct span node = SPAN_NONE;
+    const struct catalog_entry *entry = NULL;
+    while (rib_export_import(exported) == NULL &&
+           (entry = catalog_next_named(catalog, name, entry)) != NULL) {
+        const struct function_endpoint provider = catalog_endpoint(entry);
+        if (entry->facts->caller > worst &&
+            rib_export_includes(bridge_rib(bridge), exported, &provider)) {
+            worst = entry->facts->caller;
+            node = provider.key.node_id;
+        }
+    }
+    const char *error = caller_parameter_error(worst);
+    if (worst != CALLER_PARAMETER_NONE) {
+        (void)json_object_set_new(json, "caller",
+            json_pack("{s:s,s:o,s:s?}", "state", caller_parameter_name(worst), "node",
+                admin_text(node), "error", error));
+    }
+    if (error != NULL) {
+        describe_caveat(json, error);
+    }
+}
+
 static void
 list_exports(struct question *question, uint32_t link)
 {
@@ -167,6 +197,7 @@ list_exports(struct question *question, uint32_t link)
                       ? "not announced: a part of its version has over 9 digits, so the partner's "
                         "bridge needs 0.5.0"
                       : function_share_loss(out.spec, out.identity.name, out.identity.name));
+        describe_caller(question->admin->bridge, exported, json);
         admin_stream_add(&question->stream, json);
     }
 }

@@ -8,6 +8,7 @@
 #include "bridge/calls/call_classes.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/path_limits.h"
+#include "core/member/catalog/facts.h"
 
 /* The far side alone cannot make our callers wait longer; an import rule can. */
 #define EXPORTED_TIME_MAX_NS (600 * SEC_NS)
@@ -468,7 +469,6 @@ call_member(struct bridge *bridge, struct call *call, const struct hop *hop,
     out->ticket = call->ticket.number;
     out->target_node = hop->node->descriptor.key.node_id;
     out->args = message->args;
-    out->kwargs = message->kwargs;
     out->deadline = call->deadline;
     out->traceparent = message->trace;
     out->tracestate = message->tracestate;
@@ -533,6 +533,38 @@ charge_provider(
     return true;
 }
 
+/* The stored request stays unchanged, since the next attempt may reach a provider without the tag. */
+static bool
+add_caller_keyword(struct bridge *bridge, struct call *call, const struct catalog_entry *entry,
+    struct span *kwargs, struct call_error *error)
+{
+    if (entry->facts->caller == CALLER_PARAMETER_POSITIONAL) {
+        return refuse(bridge, CALL_REMOTE_FAILED,
+            "the function must declare " CALLER_KEYWORD " as a keyword-only parameter", error);
+    }
+    switch (caller_append(kwargs, &call->request->message.path, &bridge->arena)) {
+    case CALLER_OK:
+        return true;
+    case CALLER_GIVEN:
+        *error = bridge_call_error(bridge, CALL_INVALID,
+            "the partner's bridge sets " CALLER_KEYWORD "; leave that argument out");
+        break;
+    case CALLER_BAD_PATH:
+        *error = bridge_call_error(bridge, CALL_INVALID, "the call's path has an invalid name");
+        break;
+    case CALLER_TOO_LARGE:
+        *error = bridge_call_error(
+            bridge, CALL_PAYLOAD_TOO_LARGE, "the keyword arguments have too many values");
+        break;
+    case CALLER_NO_MEMORY:
+        *error =
+            bridge_call_error(bridge, CALL_OVERLOADED, "the partner's bridge is out of memory");
+        break;
+    }
+    call->round.count = CALL_NODES_MAX; /* no other node gets these arguments either */
+    return false;
+}
+
 static bool
 send_to_node(
     struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error)
@@ -545,6 +577,11 @@ send_to_node(
         return refuse(
             bridge, CALL_INVALID, "args must be a JSON array and kwargs a JSON object", error);
     }
+    struct span kwargs = call->request->message.kwargs;
+    if (caller_parameter_is_tagged(entry->facts->caller) &&
+        !add_caller_keyword(bridge, call, entry, &kwargs, error)) {
+        return false;
+    }
     if ((call->awaits_rule || hop->exported->has_several_rules) &&
         !charge_provider(bridge, call, hop, error)) {
         return false;
@@ -555,6 +592,7 @@ send_to_node(
         /* Exactly this version: the node may serve others under the same name that policy keeps in. */
         .version_constraint = bridge_exact_version(bridge, key.identity.version),
         .resources = key.resources,
+        .kwargs = kwargs,
         .federation = bridge->link_federations[session_id_link(call_caller(call)->session)],
         .share = session_id_link(call_caller(call)->session) + 1,
     };
@@ -589,6 +627,7 @@ send_to_sibling(
         .function_id = call->request->function_id,
         .version_constraint = call->request->version_constraint,
         .resources = call->request->resources,
+        .kwargs = call->request->message.kwargs,
         .target_federation = call->request->message.target,
         .share = hop->session == SESSION_NONE ? 0 : session_id_link(hop->session) + 1,
     };

@@ -4,6 +4,7 @@
 
 #include "base/ascii.h"
 #include "base/sha256.h"
+#include "core/wire/function_caller.h"
 #include "core/wire/function_rename.h"
 #include "core/wire/function_type.h"
 #include "core/wire/message_fields.h"
@@ -136,7 +137,7 @@ write_parameter(struct json_writer *writer, const struct function_parameter *par
 
 static void
 write_spec(struct json_writer *writer, const struct function_spec *spec,
-    const struct function_subject *labels)
+    const struct function_subject *labels, bool hides_caller)
 {
     json_begin_object(writer);
     json_put_nonempty(writer, "namespace", labels->namespace);
@@ -146,7 +147,9 @@ write_spec(struct json_writer *writer, const struct function_spec *spec,
     json_put_nonempty(writer, "doc", spec->doc);
     json_put_array(writer, "parameters");
     for (uint32_t i = 0; i < spec->parameter_count; i++) {
-        write_parameter(writer, &spec->parameters[i]);
+        if (!hides_caller || !span_is(spec->parameters[i].name, CALLER_KEYWORD)) {
+            write_parameter(writer, &spec->parameters[i]);
+        }
     }
     json_end_array(writer);
     json_put_object(writer, "returns");
@@ -157,7 +160,7 @@ write_spec(struct json_writer *writer, const struct function_spec *spec,
 }
 
 struct span
-function_share_spec(struct span rpc_spec, struct mem *mem, struct arena *arena)
+function_share_spec(struct span rpc_spec, bool hides_caller, struct mem *mem, struct arena *arena)
 {
     struct json_tape tape;
     struct json_doc doc;
@@ -177,7 +180,7 @@ function_share_spec(struct span rpc_spec, struct mem *mem, struct arena *arena)
             message_find_text(&reader, json_member(&doc, 0, SPAN("identity")), "name");
         labels.namespace =
             span_equal(labels.namespace, function_namespace(name)) ? SPAN_NONE : labels.namespace;
-        write_spec(&writer, &spec, &labels);
+        write_spec(&writer, &spec, &labels, hides_caller);
     }
     struct span shared = good && !text.overflowed ? arena_copy(arena, buf_span(&text)) : SPAN_NONE;
     buf_destroy(&text);

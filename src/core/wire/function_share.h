@@ -11,8 +11,12 @@
 
 #include "core/wire/function_spec.h"
 
-/* Of a RpcSpec (cluster-protocol.md 4.2), in `arena`. Empty: it is none, or too large. */
-struct span function_share_spec(struct span rpc_spec, struct mem *mem, struct arena *arena);
+/*
+ * Of a RpcSpec (cluster-protocol.md 4.2), in `arena`. Empty: it is none, or too large.
+ * `hides_caller` omits the parameter that the bridge fills (function_caller.h).
+ */
+struct span function_share_spec(
+    struct span rpc_spec, bool hides_caller, struct mem *mem, struct arena *arena);
 
 /*
  * The shared spec of a function that is renamed. If the new name is the old one with a prefix, the namespace gets that prefix too.

@@ -203,8 +203,10 @@ check_scopes(const struct survey *survey)
     }
 }
 
+/* Appends the exports that have a "caller" to `with_caller`. */
 static void
-check_link(struct doctor *doctor, const char *link, const struct policy_yaml *policy)
+check_link(
+    struct doctor *doctor, const char *link, const struct policy_yaml *policy, json_t *with_caller)
 {
     struct mem mem;
     struct survey survey = { .doctor = doctor,
@@ -222,6 +224,11 @@ check_link(struct doctor *doctor, const char *link, const struct policy_yaml *po
         doctor_find(doctor, DOCTOR_SKIPPED, "see mpregctl functions",
             "the bridge does not list its exports to %s", link);
     }
+    CTL_EACH (function, survey.exported) {
+        if (ctl_at(function, "caller") != NULL) {
+            (void)json_array_append_new(with_caller, json_deep_copy(function));
+        }
+    }
     arena_destroy(&survey.arena);
     json_decref(survey.exported);
     json_decref(survey.denied);
@@ -232,13 +239,18 @@ doctor_look_at_exports(struct doctor *doctor)
 {
     const struct config_bridge *config = doctor->config;
     const struct policy_set *set = &config->policy_set;
+    json_t *with_caller = json_array();
     for (size_t file = 0; file < set->file_count; file++) {
         for (size_t i = 0; i < config->link_count; i++) {
             if (set->of_link[i] == set->files[file] &&
                 doctor_link(doctor, config->links[i].name) != NULL) {
-                check_link(doctor, config->links[i].name, set->files[file]->loaded);
+                check_link(doctor, config->links[i].name, set->files[file]->loaded, with_caller);
                 break;
             }
         }
     }
+    if (json_array_size(with_caller) > 0) {
+        doctor_look_at_caller(doctor, with_caller);
+    }
+    json_decref(with_caller);
 }

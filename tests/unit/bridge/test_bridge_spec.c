@@ -172,7 +172,7 @@ TEST_LOOP(a_namespace_is_kept_or_its_loss_is_named, 0, COUNT_OF(namespaces))
     const struct span name = SPAN("math.add");
     const struct span new_name = span_from_text(namespaces[_i].new_name);
     struct span shared =
-        function_share_spec(span_from_text(namespaces[_i].spec), &rig.wire.mem, arena);
+        function_share_spec(span_from_text(namespaces[_i].spec), false, &rig.wire.mem, arena);
     struct span moved = function_share_move_namespace(shared, name, new_name, arena);
     ck_assert_msg(span_starts_with(moved, span_from_text(namespaces[_i].moved)), "%s: %.*s",
         namespaces[_i].name, SPAN_ARGS(moved));

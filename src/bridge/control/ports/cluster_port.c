@@ -20,6 +20,7 @@
 #include "bridge/topics/topics.h"
 #include "core/member/member_contact.h"
 #include "core/wire/envelope.h"
+#include "core/wire/function_caller.h"
 #include "core/wire/function_share.h"
 
 /* Reference servers choose by reported load alone. With this much, the bridge loses against each local provider. */
@@ -42,7 +43,8 @@ add_provider(struct bridge *bridge, const struct function_endpoint *endpoint)
     struct arena scratch;
     arena_init(&scratch, &bridge->mem);
     if (shared.rpc_spec.size > 0) {
-        shared.rpc_spec = function_share_spec(endpoint->rpc_spec, &bridge->mem, &scratch);
+        shared.rpc_spec = function_share_spec(endpoint->rpc_spec,
+            text_list_has(&endpoint->tags, SPAN(FUNCTION_TAG_CALLER)), &bridge->mem, &scratch);
         shared.rpc_spec = shared.rpc_spec.size > 0 ? shared.rpc_spec : SPAN("null");
     }
     rib_add_provider(bridge->rib, &shared);

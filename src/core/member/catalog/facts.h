@@ -10,7 +10,7 @@
 
 #include "base/hash.h"
 #include "base/map.h"
-#include "core/wire/function.h"
+#include "core/wire/function_caller.h"
 
 /* Lists in the order they came. Texts live as long as it is held. */
 struct facts {
@@ -21,6 +21,7 @@ struct facts {
     struct span rpc_summary;
     struct span rpc_spec;
     struct span spec_digest;
+    enum caller_parameter caller;
     /* Private to facts.c. */
     uint64_t hash;
     size_t size;
