@@ -75,7 +75,7 @@ xargs -r shellcheck -f gcc <"$scratch/shell" | note
 
 # Each source by itself: programs without an ending have no module name. Tests need no types.
 grep -v '^tests/' "$scratch/python" | while read -r file; do
-    mypy --strict --no-error-summary --cache-dir build/lint/mypy "$file"
+    mypy --config-file tools/lint/mypy.ini --strict --no-warn-unused-configs --no-error-summary --cache-dir build/lint/mypy "$file"
 done | grep ': error:' | note
 
 grep -v '^tests/' "$scratch/javascript" | sed "s,^,$root/," >"$scratch/typed"

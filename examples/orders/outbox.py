@@ -1,0 +1,169 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A transactional outbox on SQLite. Copy this module into the supplier and into each service that reads its events.
+
+The supplier stores an event in the transaction of its work. A service fetches events by a call, and stores its cursor in the transaction
+of its own work. So each event takes effect once and in order, whichever process or link fails. A topic only tells services when to fetch.
+"""
+import asyncio
+import contextlib
+import dataclasses
+import json
+import logging
+import sqlite3
+import time
+from collections.abc import Callable, Iterator
+from typing import Any, TypedDict
+
+BATCH_MIN, BATCH_MAX = 64_000, 4_000_000  # bytes. Escaping can double them, and a result may have 16 MiB
+POLL_SECONDS = 5  # covers a lost wake-up, and keeps the server from closing an idle connection
+RETRY_SECONDS = 1
+CALL_SECONDS = 35  # longer than a server waits for an answer
+log = logging.getLogger("outbox")
+
+
+class Batch(TypedDict):
+    first: int  # the number of the first event in `lines`, or else of the next one that the supplier stores
+    last: int  # the number of the stream's newest event
+    lines: str  # an event on each line. Servers pass one string on much faster than many objects
+
+
+class CursorLost(Exception):
+    """The supplier has deleted unread events, or was restored to an earlier state. Rebuild the service's data, and call seek()."""
+
+
+def open_database(path: str) -> sqlite3.Connection:
+    db = sqlite3.connect(path, isolation_level=None)
+    db.executescript("""
+        PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
+        CREATE TABLE IF NOT EXISTS outbox(stream TEXT, number INTEGER, at REAL, event TEXT, PRIMARY KEY (stream, number));
+        CREATE TABLE IF NOT EXISTS outbox_ends(stream TEXT PRIMARY KEY, number INTEGER);
+        CREATE TABLE IF NOT EXISTS outbox_cursors(function TEXT PRIMARY KEY, number INTEGER);
+        CREATE TABLE IF NOT EXISTS outbox_failed(function TEXT, number INTEGER, event TEXT, error TEXT)""")
+    return db
+
+
+@contextlib.contextmanager
+def transaction(db: sqlite3.Connection, mode: str = "IMMEDIATE") -> Iterator[None]:
+    """IMMEDIATE takes the write lock at once, so that events are committed in the order of their numbers."""
+    db.execute(f"BEGIN {mode}")
+    with db:
+        yield
+
+
+# ---- The supplier
+
+def last_number(db: sqlite3.Connection, stream: str) -> int:
+    return int(db.execute("SELECT coalesce(max(number), 0) FROM outbox_ends WHERE stream = ?", [stream]).fetchone()[0])
+
+
+def add(db: sqlite3.Connection, stream: str, event: Any) -> None:
+    """Call it inside the transaction of the work that the event reports."""
+    number, line = last_number(db, stream) + 1, json.dumps(event)
+    if not db.in_transaction or len(line) > BATCH_MAX:
+        raise ValueError(f"an event needs a transaction, and may have {BATCH_MAX} bytes")
+    db.execute("INSERT INTO outbox VALUES (?, ?, ?, ?)", [stream, number, time.time(), line])
+    db.execute("REPLACE INTO outbox_ends VALUES (?, ?)", [stream, number])
+
+
+def read(db: sqlite3.Connection, stream: str, after: int, size: int = BATCH_MIN) -> Batch:
+    """The events that follow the number `after`, up to about `size` bytes."""
+    lines: list[str] = []
+    with transaction(db, "DEFERRED"):
+        last, size = last_number(db, stream), min(size, BATCH_MAX)
+        first = last + 1
+        for number, line in db.execute("SELECT number, event FROM outbox WHERE stream = ? AND number > ? ORDER BY number", [stream, after]):
+            first, size = min(first, number), size - len(line) - 1
+            if lines and size < 0:
+                break
+            lines.append(line)
+    return {"first": first, "last": last, "lines": "\n".join(lines)}
+
+
+def trim(db: sqlite3.Connection, stream: str, seconds: float) -> None:
+    """Delete the events that are older. It stops at the first newer one, so a step of the clock leaves no hole."""
+    with transaction(db):
+        kept = db.execute("SELECT min(number) FROM outbox WHERE stream = ? AND at > ?", [stream, time.time() - seconds]).fetchone()[0]
+        db.execute("DELETE FROM outbox WHERE stream = ? AND number < ?", [stream, kept or last_number(db, stream) + 1])
+
+
+# ---- A service
+
+@dataclasses.dataclass
+class Reader:
+    """Each service has its own database. Several processes of one service may share it."""
+    db: sqlite3.Connection
+    function: str  # the supplier's events(after, size), by its name in this cluster
+    handle: Callable[[Any], None]  # writes to `db`, and does not commit
+    attempts: int | None = None  # after so many failures an event moves to outbox_failed. None: later events wait for it
+    failed: tuple[int, int] = (0, 0)  # the number of the last event that failed, and how often
+
+    def cursor(self) -> int:
+        return int(self.db.execute("SELECT coalesce(max(number), 0) FROM outbox_cursors WHERE function = ?", [self.function]).fetchone()[0])
+
+    def seek(self, number: int) -> None:
+        self.db.execute("REPLACE INTO outbox_cursors VALUES (?, ?)", [self.function, number])
+
+    def process(self, number: int, line: str) -> bool:
+        """False: the event has failed, and must be tried again."""
+        self.db.execute("SAVEPOINT event")
+        try:
+            self.handle(json.loads(line))
+        except Exception as error:  # noqa: BLE001 - any error of the handler leaves the event unprocessed
+            self.db.execute("ROLLBACK TO event")
+            self.failed = number, 1 + self.failed[1] * (self.failed[0] == number)
+            log.warning("event %d of %s has failed in attempt %d: %r", number, self.function, self.failed[1], error)
+            if self.attempts is None or self.failed[1] < self.attempts:
+                return False
+            self.db.execute("INSERT INTO outbox_failed VALUES (?, ?, ?, ?)", [self.function, number, line, repr(error)])
+        self.db.execute("RELEASE event")
+        return True
+
+    def apply(self, after: int, batch: Batch) -> bool:
+        """Process the answer to events(after) in one transaction. False: it stopped at an event that failed."""
+        with transaction(self.db):
+            if self.cursor() != after:
+                return True  # another process of this service was faster
+            if batch["first"] != after + 1:
+                raise CursorLost(f"the cursor is {after}, but {self.function} goes on with event {batch['first']}")
+            for number, line in enumerate(batch["lines"].splitlines(), after + 1):
+                if not self.process(number, line):
+                    return False
+                self.seek(number)
+        return True
+
+    async def follow(self, client: Any, topic: str) -> None:
+        """Batches begin small and double, so a slow link still makes progress."""
+        woken, size = asyncio.Event(), BATCH_MIN
+        await asyncio.wait_for(client.subscribe([topic], lambda _: woken.set(), get_backlog=False), CALL_SECONDS)
+        while True:
+            woken.clear()
+            after = self.cursor()
+            batch = await asyncio.wait_for(client.call(self.function, after, size), CALL_SECONDS)
+            if "error" in batch:  # MPREG returns a failure as a value
+                raise ConnectionError(batch["error"])
+            if not self.apply(after, batch):
+                size = BATCH_MIN
+                await asyncio.sleep(RETRY_SECONDS)
+            elif self.cursor() < batch["last"]:
+                size = min(2 * size, BATCH_MAX)
+            else:
+                with contextlib.suppress(TimeoutError):
+                    await asyncio.wait_for(woken.wait(), POLL_SECONDS)
+
+    async def run(self, make_client: Callable[[], Any], topic: str) -> None:
+        """Ends only with CursorLost. make_client() returns a new MPREGPubSubExtendedClient, since that does not reconnect."""
+        async def session() -> None:
+            client = await asyncio.wait_for(make_client().__aenter__(), CALL_SECONDS)
+            try:
+                await self.follow(client, topic)
+            finally:
+                client.pubsub.subscriptions.clear()  # the client would otherwise wait for a dead server to confirm their end
+                await asyncio.gather(asyncio.wait_for(client.__aexit__(None, None, None), POLL_SECONDS), return_exceptions=True)
+
+        while True:
+            # A lost connection can raise CancelledError, which `except Exception` misses.
+            error, = await asyncio.gather(session(), return_exceptions=True)
+            if isinstance(error, CursorLost):
+                raise error
+            log.warning("cannot fetch from %s: %r", self.function, error)
+            await asyncio.sleep(RETRY_SECONDS)

@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: Apache-2.0
+"""examples/orders: the outbox by itself, and the whole application on real servers."""
+import importlib
+import os
+import random
+import subprocess
+import sys
+import unittest
+
+from servers import REFERENCE, reference_script
+from world import ROOT, programs_folder
+
+sys.path.append(os.path.join(ROOT, "examples/orders"))
+outbox = importlib.import_module("outbox")
+
+
+class Crash(BaseException):
+    pass
+
+
+class OutboxTest(unittest.TestCase):
+    def setUp(self):
+        self.supplier, self.service = outbox.open_database(":memory:"), outbox.open_database(":memory:")
+        self.service.execute("CREATE TABLE handled(event)")
+        self.error_of = lambda event: None
+        self.reader = outbox.Reader(self.service, "events", self.handle)
+        outbox.log.disabled = True
+
+    def handle(self, event):
+        self.service.execute("INSERT INTO handled VALUES (?)", [event])
+        if error := self.error_of(event):
+            raise error
+
+    def add(self, *events, stream="acme"):
+        with outbox.transaction(self.supplier):
+            for event in events:
+                outbox.add(self.supplier, stream, event)
+
+    def fetch(self, size=1000):
+        return self.reader.cursor(), outbox.read(self.supplier, "acme", self.reader.cursor(), size)
+
+    def handled(self):
+        return [event for event, in self.service.execute("SELECT event FROM handled")]
+
+    def test_crashes_errors_and_repeated_answers_leave_each_event_once_and_in_order(self):
+        chance, answers = random.Random(1), []
+        events = [f"{number}\n\u2028" for number in range(300)]
+        self.error_of = lambda _: chance.choice([Crash, OSError] + [None] * 8)
+        for event in events:
+            self.add(event)
+            self.add("of another customer", stream="cog")
+        while self.reader.cursor() < len(events):
+            answers.append(self.fetch(chance.randrange(100)))
+            try:
+                self.reader.apply(*chance.choice(answers[-3:]))
+            except Crash:
+                self.reader = outbox.Reader(self.service, "events", self.handle)
+        self.assertEqual(self.handled(), events)
+
+    def test_an_event_goes_with_the_work_that_is_rolled_back(self):
+        with self.assertRaises(TypeError):
+            self.add(1, object())
+        with self.assertRaises(ValueError):
+            outbox.add(self.supplier, "acme", "outside a transaction")
+        self.add(2)
+        self.assertEqual(self.fetch()[1], {"first": 1, "last": 1, "lines": "2"})
+
+    def test_an_event_that_always_fails_holds_up_the_others_until_it_is_set_aside(self):
+        self.add(1, 2, 3)
+        self.error_of = {2: OSError}.get
+        self.assertEqual(([self.reader.apply(*self.fetch()) for _ in range(3)], self.handled()), ([False] * 3, [1]))
+        self.reader.attempts = 5
+        self.assertEqual(([self.reader.apply(*self.fetch()) for _ in range(2)], self.handled()), ([False, True], [1, 3]))
+        self.assertEqual(self.service.execute("SELECT number, event FROM outbox_failed").fetchall(), [(2, "2")])
+
+    def test_a_reader_behind_the_retention_or_ahead_of_the_supplier_stops(self):
+        self.add(1, 2, 3)
+        self.supplier.execute("UPDATE outbox SET at = 0 WHERE number != 2")
+        for seconds, good, lost in (60, 1, 0), (0, 3, 2), (0, 3, 4):
+            outbox.trim(self.supplier, "acme", seconds)
+            self.reader.seek(good)
+            self.assertTrue(self.reader.apply(*self.fetch()))
+            self.reader.seek(lost)
+            self.assertRaises(outbox.CursorLost, self.reader.apply, *self.fetch())
+        self.assertEqual(self.handled(), [2, 3])
+
+
+@unittest.skipUnless(REFERENCE, "the example needs real servers")
+class ExampleTest(unittest.TestCase):
+    def test_one_command_prints_what_the_manual_shows(self):
+        (python, *_), environment = reference_script("")
+        done = subprocess.run([os.path.join(ROOT, "examples/orders/run")], env={**environment, "PYTHON": python, "PROGRAMS": programs_folder()},
+                              capture_output=True, text=True, timeout=400, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        with open(os.path.join(ROOT, "docs/tasks/applications.md"), encoding="utf-8") as page:
+            self.assertIn(f"```text\n{done.stdout}```", page.read())
