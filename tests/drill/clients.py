@@ -13,8 +13,11 @@ import signal
 import sys
 import time
 
+import outbox_flow
 from flows import (
     CALL_SECONDS,
+    EVENTS,
+    LIVE,
     QUIET_SECONDS,
     RATE,
     READ,
@@ -47,6 +50,7 @@ def read_config():
 
 CONFIG = read_config()
 NOTES = os.open(CONFIG["notes"], os.O_WRONLY | os.O_APPEND)
+FOLDER = os.path.dirname(CONFIG["notes"])
 stopping = asyncio.Event()
 tasks = set()  # the loop keeps only weak references
 idle = []  # (client, time of its last use)
@@ -105,7 +109,10 @@ async def stay_connected(work):
 
 async def publish(client):
     record, due = None, 0
+    db = outbox_flow.open_supplier(FOLDER, CONFIG["site"]) if CONFIG["has_outbox"] else None
     async for number in ticks(CONFIG["rate"]):
+        if db:
+            outbox_flow.add(db, [CONFIG["name"], number])
         for topic in READERS:
             fields = {"flow": f"{CONFIG['site']}.{topic}", "number": number}
             note("publishing", **fields)
@@ -176,7 +183,17 @@ async def make_calls():
     await asyncio.gather(*tasks)
 
 
+async def read_events(origin):
+    """Begins with the first event, since a server caches "not found" for a call before the import. The live topic wakes it."""
+    while not outbox_flow.serve(FOLDER, origin, 0, 0)["last"]:
+        await asyncio.sleep(1)
+    reader = outbox_flow.make_reader(outbox_flow.open_service(FOLDER, origin, CONFIG["service"]), f"{origin}.{EVENTS}")
+    await reader.run(lambda: Client(read_config()["url"], full_log=False), f"{origin}.{LIVE}")
+
+
 async def main():
+    for origin in CONFIG["origins"] if CONFIG["has_outbox"] and CONFIG["role"] == "subscriber" else ():
+        spawn(read_events(origin))
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stopping.set)
     await (make_calls() if CONFIG["role"] == "caller" else stay_connected({"publisher": publish, "subscriber": subscribe}[CONFIG["role"]]))
     os._exit(0)  # MPREG's client leaves tasks behind that would delay the loop's end

@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """What flows from the origins eu and ap to us, and the policies that let it pass."""
 RATE = 0.5  # of each function or topic and client, per second
-WRITE, READ = "shop.book", "shop.price"  # of tests/integration/server_functions.py
+WRITE, READ, EVENTS = "shop.book", "shop.price", "shop.events"  # of tests/integration/server_functions.py
 LIVE = "news.flash"
 READERS = {LIVE: (1, 2), "stock.moved": (1, 2), "orders.new": (1,), "orders.paid": (2,)}  # each topic's subscribers, by host
 CALL_SECONDS = 10
 QUIET_SECONDS = 30  # between two writes in a /quiet row
+
+
+def list_functions(row):
+    return [WRITE, READ] + [EVENTS] * ("outbox" in row.options)
 
 
 def is_kept(row, origin, topic):
@@ -58,6 +62,6 @@ def make_policy(row, site, far, edit=None):
     # The page on `keep` has one import rule for all orders. The other links have one for each topic.
     topics = (LIVE, "stock.moved", "orders.*") if far == "eu" else READERS
     return {"policy": far, "links": far,
-            direction: {"rules": [function_rule(name) for name in edited((WRITE, READ))]},
+            direction: {"rules": [function_rule(name) for name in edited(list_functions(row))]},
             "topics": {direction: {"rules": [topic_rule(name) for name in edited(topics)]}},
             "services": {direction: {"rules": [{"id": "records", "match": {"service": f"*.{origin}"}, **common}]}}}

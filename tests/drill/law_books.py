@@ -5,6 +5,7 @@ import datetime
 import itertools
 import json
 import math
+import os
 
 import flows
 from record import CLOCK_STEP_SECONDS, name_of, origin_of
@@ -362,6 +363,15 @@ def check_calls(record, ruling):
             ruling.breach("1:call-failed", f"{call['flow']} failed at {call['at']:.0f} s, which no event explains: {call['error']}")
 
 
+def check_outboxes(record, ruling):
+    """No event excuses a difference."""
+    for origin, own in record.seen.get("outboxes", {}).items():
+        for host, handled in enumerate(own["handled"], 1):
+            if not handled or handled != own["stored"]:
+                ruling.breach("1:outbox", f"{origin} has stored {len(own['stored'])} events; service {host} has handled {len(handled)}, "
+                                          f"of which the first {len(os.path.commonprefix([handled, own['stored']]))} are right")
+
+
 def check_records(record, ruling):
     """In the end, each subscriber lists each publisher's newest record, and none that has come and gone since the last repair."""
     repaired = max((event.ended for event in record.events), default=0)
@@ -393,6 +403,7 @@ def judge(record, ruling):
     check_calls(record, ruling)
     check_stale_reads(record, ruling)
     check_leaks(record, ruling)
+    check_outboxes(record, ruling)
     check_records(record, ruling)
     if stopped := record.find_stopped_flows():
         ruling.breach("1:no-recovery", f"{', '.join(stopped)} did not flow again")

@@ -50,7 +50,7 @@ def make_parser():
     parser.add_argument("--seed", type=int, default=1, help="of the draw (default: 1)")
     parser.add_argument("--events", type=int, choices=(1, 2), default=1, help="in each drawn row (default: 1)")
     parser.add_argument("--lean", action="store_true", help="leave the origin without an event out of four drawn rows in five")
-    parser.add_argument("--balancer", action="store_true", help="give each drawn row the option /balancer")
+    parser.add_argument("--add", action="append", default=[], choices=("balancer", "outbox"), help="give each drawn row this option")
     parser.add_argument("--known", action="store_true", help="the rows of known_failures.txt")
     parser.add_argument("--update-known", action="store_true", help="write the breaches of the judged rows to known_failures.txt")
     parser.add_argument("--promise", action="store_true", help="the events of the promise for topics, at up to 200 publications a second")
@@ -67,11 +67,11 @@ def make_parser():
 
 def select(options):
     """Rows, and the names of cases. Raises ValueError for a name that is neither."""
-    if not options.draw and (options.seed, options.events, options.lean, options.balancer) != (1, 1, False, False):
-        raise ValueError("--seed, --events, --lean and --balancer need --draw")
+    if not options.draw and (options.seed, options.events, options.lean, options.add) != (1, 1, False, []):
+        raise ValueError("--seed, --events, --lean and --add need --draw")
     cases = SHORT if options.short else [f"{case.name}/{count}/{members}" for members in ("nodes", "servers")
                                          for case in CASES.values() if members in case.members for count in case.bridge_counts]
-    drawn = [row.changed("balancer") if options.balancer else row for row in rows.draw(options.seed, options.draw, options.events)]
+    drawn = [rows.Row(row.events, row.options.union(options.add)) for row in rows.draw(options.seed, options.draw, options.events)]
     chosen = [*(rows.make_lean(drawn) if options.lean else drawn), *rows.list_promise() * options.promise, *[*judge.read_known_failures()] * options.known]
     for name in options.names:
         chosen += [case for case in cases if name in case] or [rows.parse(name)]

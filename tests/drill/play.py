@@ -15,6 +15,7 @@ import events
 import figures
 import flows
 import law_verdict
+import outbox_flow
 import rows
 from observer import Observer
 from prober import Prober
@@ -87,6 +88,10 @@ class Play:
     def is_confirmed(self):
         return not any(books["waiting"] for sample in self.observer.sample() for link in sample["links"] for books in link["books"].values())
 
+    def have_services_caught_up(self):
+        self.seen["outboxes"] = {origin: outbox_flow.read_all(self.world.folder, origin) for origin in self.world.row.origins}
+        return all(len(handled) >= len(own["stored"]) for own in self.seen["outboxes"].values() for handled in own["handled"])
+
     def wait(self, probe, seconds):
         """Returns false at the deadline. Whether that is a fault is for the judge to say."""
         deadline = time.monotonic() + seconds
@@ -140,6 +145,8 @@ class Play:
         prober.is_stopped, until = True, world.now()
         events.terminate(world.find("publisher") + world.find("caller"))
         self.wait(self.is_confirmed, CONFIRM_SECONDS)
+        if "outbox" in world.row.options and not self.have_services_caught_up():
+            self.wait(self.have_services_caught_up, CONFIRM_SECONDS)
         if prometheus:
             self.seen.update(probes=prober.probes, figures=figures.read(world, prometheus, since, until))
         self.read_notes()

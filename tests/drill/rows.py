@@ -24,7 +24,7 @@ PRODUCT = {
     "clock": [(("move",), (*SITES, "hub"), ONE + ALL)],
     "policy": [(("edit", "add"), (*SITES, "hub"), ALL)],
 }
-OPTIONS = ("series", "outage", "catch-up", "restart", "tight", "quiet", "slow-disk", "fast", "nodes", "balancer", "two-hubs", "one-hub", "one-bridge", "plain", "no-eu", "no-ap")
+OPTIONS = ("series", "outage", "catch-up", "restart", "tight", "quiet", "slow-disk", "fast", "nodes", "balancer", "outbox", "two-hubs", "one-hub", "one-bridge", "plain", "no-eu", "no-ap")
 
 
 @dataclasses.dataclass(frozen=True)

@@ -17,6 +17,7 @@ import sys
 import time
 
 import flows
+import outbox_flow
 import pubsub
 import server_functions
 from authority import Authority
@@ -119,6 +120,8 @@ class Sites(Network):
             self.add_server(site, host)
         if "balancer" in self.row.options:
             self.add_balancers()
+        for origin in self.row.origins if "outbox" in self.row.options else ():
+            outbox_flow.read_all(self.folder, origin)  # creates the databases before two processes can race for that
         firsts = [self.add_first_bridge(site) for site in (*self.hubs, *self.sites)]
         for link in self.links:
             self.peer(*link)
@@ -167,7 +170,7 @@ class Sites(Network):
         if server.site != "us":
             return urls <= {entry["node_id"] for entry in pubsub.subscriptions(server) if f"{server.site}.{flows.LIVE}" in entry["patterns"]}
         listed = {(item["node_id"], item["identity"]["name"]) for item in server_functions.call(server.url, "rpc_list", {})["items"]}
-        return listed >= {(url, f"{origin}.{name}") for url in urls for origin in self.row.origins for name in (flows.WRITE, flows.READ)}
+        return listed >= {(url, f"{origin}.{name}") for url in urls for origin in self.row.origins for name in flows.list_functions(self.row)}
 
     # ---- Processes
 
@@ -182,7 +185,7 @@ class Sites(Network):
         name, address, executed = f"{site}-server-{host}", address_of(site, host), self.path(f"{site}.executed")
         url = f"ws://{address}:{SERVER_PORT}"
         seeds = [f"ws://{address_of(site, other)}:{SERVER_PORT}" for other in (1, 2) if other != host]
-        functions = [{"name": f"{site}.{function}", "version": "1.0.0", "resources": []} for function in (flows.WRITE, flows.READ) if site != "us"]
+        functions = [{"name": f"{site}.{function}", "version": "1.0.0", "resources": []} for function in flows.list_functions(self.row) if site != "us"]
         if "nodes" in self.row.options:
             worker = [sys.executable, os.path.join(ROOT, "tests/drill/node_worker.py"), executed]
             server = Process(self, name, "mpreg-node", json.dumps({
@@ -201,7 +204,7 @@ class Sites(Network):
         topics = [f"{origin}.{topic}" for origin in self.row.origins for topic, hosts in flows.READERS.items() if (like or host) in hosts]
         return self.place(Script(self, name, "tests/drill/clients.py", json.dumps({
             "name": name, "role": role, "site": site, "url": self.find("server", site, host)[0].url, "topics": topics, "origins": self.row.origins,
-            "is_quiet": "quiet" in self.row.options,
+            "is_quiet": "quiet" in self.row.options, "has_outbox": "outbox" in self.row.options, "service": like or host,
             "host": host, "rate": flows.publication_rate(self.row, site), "epoch": self.epoch, "notes": self.notes_file})), role, site, host).start()
 
     def add_balancers(self):

@@ -15,7 +15,7 @@ import ws
 class Client:
     def __init__(self, url, **_):
         self.url, self.connection, self.callback = url, None, None
-        self.answers = asyncio.Queue()
+        self.answers, self.pubsub = asyncio.Queue(), types.SimpleNamespace(subscriptions={})
 
     async def __aenter__(self):
         self.connection = await asyncio.to_thread(ws.connect, self.url)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """server_functions.py - the functions that serial_server.py and the reference's server run in the same scenarios."""
 import ctypes
+import importlib
 import json
 import os
 import threading
@@ -41,6 +42,8 @@ def run(config, name, *args):
         if args[0] is None:
             raise ValueError("no such item")
         return [name.partition(".")[0], args[0], "x" * args[1]]
+    if kind == "events":
+        return importlib.import_module("outbox_flow").serve(os.path.dirname(config["executed"]), name.partition(".")[0], *args)  # of tests/drill
     if kind == "relay":
         return [config["name"], call(f"ws://127.0.0.1:{config['port']}", *args)]
     if kind == "serial":
