@@ -96,6 +96,23 @@ class FrontEndCase(PeerCase):
         load.stop()
         self.assertEqual((load.unanswered(), [answer for _, answer in load.failed]), (0, []))
 
+    def check_recipe(self, start, *changes):
+        """Each sibling is reached at its path, and the sessions outlive the front end."""
+        bridges = self.listener(), self.second_listener()
+        front_end = start(*changes)
+        eu = self.dialer(connect=[self.url("us-1"), self.url("us-2")], max_bridges=2)
+        self.await_bridges(eu, "us-1", "us-2")
+        self.assertEqual([bridge.facts("link.rejected") for bridge in bridges], [[], []])
+        for bridge in bridges:
+            bridge.await_link("eu")
+        front_end.kill()
+        front_end.wait()
+        start(*changes)
+        for bridge in bridges:
+            bridge.await_fact("link.resumed")
+        self.assertEqual(eu.link("us")["connect"], [self.url("us-1"), self.url("us-2")])
+        self.assertTrue(bridges[0].link("eu")["wss_accept"])
+
     def await_bridges(self, dialer, *names):
         await_that(f"{names} are connected", lambda: sorted(
             one["far_bridge"] for one in dialer.get_json("/v1/links")["links"] if one["state"] == "up") == list(names))

@@ -22,23 +22,6 @@ FORWARDED, DIRECT = r"^127\.0\.0\.1$", r"^127\.0\.0\.1:"
 
 
 class Recipes(FrontEndCase):
-    def check_recipe(self, start, *changes):
-        """Each sibling is reached at its path, and the sessions outlive the front end."""
-        bridges = self.listener(), self.second_listener()
-        front_end = start(*changes)
-        eu = self.dialer(connect=[self.url("us-1"), self.url("us-2")], max_bridges=2)
-        self.await_bridges(eu, "us-1", "us-2")
-        self.assertEqual([bridge.facts("link.rejected") for bridge in bridges], [[], []])
-        for bridge in bridges:
-            bridge.await_link("eu")
-        front_end.kill()
-        front_end.wait()
-        start(*changes)
-        for bridge in bridges:
-            bridge.await_fact("link.resumed")
-        self.assertEqual(eu.link("us")["connect"], [self.url("us-1"), self.url("us-2")])
-        self.assertTrue(bridges[0].link("eu")["wss_accept"])
-
     def test_nginx(self):
         self.check_recipe(self.nginx)
 
@@ -242,6 +225,7 @@ class Listener(FrontEndCase):
             peer.sendall(f"{UPGRADE}\r\n".encode())
             self.assertIn(b" 101 ", peer.recv(4096))
             peer.sendall(b"\x88\x80mask")
+            self.assertEqual(peer.recv(4, socket.MSG_WAITALL), b"\x88\x02\x03\xe8")
             self.assertEqual(peer.recv(1), b"")
 
     def test_a_forwarded_address_counts_only_from_a_listed_front_end(self):
