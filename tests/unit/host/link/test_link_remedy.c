@@ -1,75 +1,125 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_link_remedy.c - each reason, as the programs word it, gets the advice that fits its cause. */
-#include <stdlib.h>
+/* test_link_remedy.c - each error gets its cause, and each cause the advice that fits. */
+#include <openssl/ssl.h>
 
 #include "base/span.h"
+#include "bridge/protocol/link_session.h"
 #include "host/link/link_remedy.h"
+#include "host/tls/tls_cause.h"
 #include "tests/support/test.h"
 
-#define FAR  "the far side says: "
-#define DIAL "cannot connect: 10.0.0.2:9443: "
+static void
+expect_advice(enum conn_cause cause, const char *advice)
+{
+    ck_assert_msg(strstr(link_remedy(cause), advice) != NULL, "%s", link_remedy(cause));
+}
 
 static const struct {
-    const char *reason;
+    enum link_error_code code;
+    const char *text;
     const char *advice;
-} rows[] = {
-    { FAR "the link is full: all places of max_bridges are taken", "raise max_bridges" },
-    { "enabled: not connected yet", "tries again" },
-    { FAR "enabled while it drained", "tries again" },
-    { "cannot connect: [::1]:9443: connection refused", "takes no IPv6" },
-    { FAR "link already held by bridge: us-1", "raise max_bridges" },
-    { FAR "replaced by a newer connection of bridge: us-1", "two processes" },
-    { FAR "no link is configured for your federation", "add a link" },
-    { DIAL "certificate verify failed: unable to get local issuer certificate; no link expects a "
-           "name of this certificate",
-        "add a link" },
-    { DIAL
-        "the other end refused: the link to federation us has accept: false; only this side dials",
-        "accept: true" },
-    { FAR "the link to this federation is for another bridge", "`bridge`" },
-    { "the certificate names another bridge than the link does: eu-2", "`bridge`" },
-    { "the certificate names another federation: ap", "`federation`" },
-    { DIAL "certificate does not have the name DNS:eu.example", "`identity`" },
-    { "link eu trusts no certificate: authority file ca.pem cannot be read", "`ca_file`" },
-    { DIAL "certificate verify failed: CRL has expired", "revocation list" },
-    { DIAL "certificate verify failed: certificate has expired", "renew the expired" },
-    { DIAL "the other end refused with TLS alert 45: our certificate has expired, or the other "
-           "end's clock is wrong",
-        "renew the expired" },
-    { DIAL "certificate verify failed: certificate is not yet valid", "clocks" },
-    { DIAL "the other end refused with TLS alert 44: our certificate is revoked",
-        "new certificate" },
-    { DIAL "certificate verify failed: certificate revoked", "use another authority" },
-    { DIAL "certificate verify failed: unable to get local issuer certificate", "ca_file" },
-    { DIAL "the other end refused with TLS alert 48: it does not trust the authority of our "
-           "certificate",
-        "ca_file" },
-    { DIAL "certificate verify failed: self-signed certificate (link eu)", "let TLS pass" },
-    { "the other end sent no certificate", "let TLS pass" },
-    { "cannot connect: proxy 10.0.0.9:3128: connection refused", "`proxy`" },
-    { DIAL "the other end does not speak TLS: wrong version number", "link_listen" },
-    { "cannot connect: the name eu.example cannot be looked up: unknown node or service", "DNS" },
-    { "no common version; this side speaks version 1 only", "upgrade" },
-    { FAR "more functions than import.limits allows", "import.limits" },
-    { FAR "disabled by the operator", "link enable" },
-    { FAR "the bridge is shutting down", "wait" },
-    { "no room to keep what the partner has not received", "memory_max" },
-    { "Connection rejected: cluster_id mismatch. Local: us, Remote: xx.", "cluster_id" },
-    { "nothing heard within the hold time", "loss" },
-    { "nothing heard for three keepalive intervals", "firewalls" },
-    { DIAL "connection refused", "start the program" },
-    { DIAL "no answer within 5000 ms", "firewalls" },
-    { "an invalid frame: truncated", "report it" },
-    { "the connection closed: connection reset by peer", "log of the other side" },
+} errors[] = {
+    { LINK_ERROR_NOT_WANTED, "the link is full: all places of max_bridges are taken",
+        "raise max_bridges" },
+    { LINK_ERROR_REPLACED, "enabled while it drained", "tries again" },
+    { LINK_ERROR_REPLACED, "link already held by bridge: us-1", "raise max_bridges" },
+    { LINK_ERROR_REPLACED, "replaced by a newer connection of bridge: us-1", "two processes" },
+    { LINK_ERROR_REPLACED, "the link tries to resume with bridge: proxy-1", "tries again" },
+    { LINK_ERROR_NOT_WANTED, "no link is configured for your federation", "add a link" },
+    { LINK_ERROR_NOT_WANTED, "the link to this federation is for another bridge", "`bridge`" },
+    { LINK_ERROR_IDENTITY, "the certificate names another bridge than the link does: eu-2",
+        "`bridge`" },
+    { LINK_ERROR_IDENTITY, "the certificate names another federation: ap", "`federation`" },
+    { LINK_ERROR_VERSION, "no common version; this side speaks version 1 only", "upgrade" },
+    { LINK_ERROR_LIMIT, "more functions than import.limits allows", "import.limits" },
+    { LINK_ERROR_DISABLED, "disabled by the operator", "link enable" },
+    { LINK_ERROR_DISABLED, "removed by its operator", "add a link" },
+    { LINK_ERROR_SHUTDOWN, "the bridge is shutting down", "wait" },
+    { LINK_ERROR_OVERLOADED, "no room to keep what the partner has not received", "memory_max" },
+    { LINK_ERROR_SILENT, "nothing heard within the hold time", "loss" },
+    { LINK_ERROR_SILENT, "nothing heard for three keepalive intervals", "firewalls" },
+    { LINK_ERROR_PROTOCOL, "an invalid frame: truncated", "report it" },
+    { LINK_ERROR_NONE, "", "log of the other side" },
 };
 
-TEST_LOOP(advice_fits_the_reason, 0, COUNT_OF(rows))
+TEST_LOOP(advice_fits_an_error_of_the_protocol, 0, COUNT_OF(errors))
 {
-    const char *remedy = link_remedy(rows[_i].reason);
-    ck_assert_msg(strstr(remedy, rows[_i].advice) != NULL, "%s: %s", rows[_i].reason, remedy);
+    expect_advice(
+        conn_cause_of_error(errors[_i].code, span_from_text(errors[_i].text)), errors[_i].advice);
+}
+
+static const struct {
+    long verdict;
+    const char *advice;
+} verdicts[] = {
+    { X509_V_ERR_CRL_HAS_EXPIRED, "`crl_file`" },
+    { X509_V_ERR_CERT_HAS_EXPIRED, "renew the expired" },
+    { X509_V_ERR_CERT_NOT_YET_VALID, "set the clocks" },
+    { X509_V_ERR_CERT_REVOKED, "use another authority" },
+    { X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY, "ca_file" },
+    { X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT, "let TLS pass" },
+};
+
+TEST_LOOP(advice_fits_a_refused_certificate, 0, COUNT_OF(verdicts))
+{
+    expect_advice(tls_cause_of_verdict(verdicts[_i].verdict), verdicts[_i].advice);
+}
+
+static const struct {
+    int alert;
+    const char *advice;
+} alerts[] = {
+    { SSL_AD_CERTIFICATE_EXPIRED, "renew the expired" },
+    { SSL_AD_CERTIFICATE_REVOKED, "new certificate" },
+    { SSL_AD_UNKNOWN_CA, "ca_file" },
+};
+
+TEST_LOOP(advice_fits_an_alert, 0, COUNT_OF(alerts))
+{
+    expect_advice(tls_cause_of_alert(alerts[_i].alert), alerts[_i].advice);
+}
+
+static const struct {
+    enum conn_cause cause;
+    const char *advice;
+} causes[] = {
+    { CONN_CAUSE_RECONNECTING, "tries again" },
+    { CONN_CAUSE_PORT_CLOSED_IPV6, "takes no IPv6" },
+    { CONN_CAUSE_NO_LINK, "add a link" },
+    { CONN_CAUSE_AUTHORITY_FILE, "`ca_file`" },
+    { CONN_CAUSE_PROXY, "`proxy`" },
+    { CONN_CAUSE_NAME_LOOKUP, "DNS" },
+};
+
+TEST_LOOP(advice_fits_a_cause_of_the_transport, 0, COUNT_OF(causes))
+{
+    expect_advice(causes[_i].cause, causes[_i].advice);
+}
+
+static const struct {
+    const char *text;
+    const char *advice;
+} texts[] = {
+    { "the link to federation us has accept: false; only this side dials", "accept: true" },
+    { "certificate does not have the name DNS:eu.example", "`identity`" },
+    { "the other end sent no certificate", "let TLS pass" },
+    { "the other end does not speak TLS: wrong version number", "link_listen" },
+    { "ws://expired-proxy.example:9001: connection refused", "start the program" },
+    { "no answer within 5000 ms", "firewalls" },
+};
+
+TEST_LOOP(advice_fits_a_text_without_a_code, 0, COUNT_OF(texts))
+{
+    expect_advice(conn_cause_of_text(texts[_i].text), texts[_i].advice);
+}
+
+TEST_LOOP(each_cause_has_a_code_and_advice, CONN_CAUSE_OTHER, CONN_CAUSE_COUNT)
+{
+    ck_assert_ptr_nonnull(conn_cause_name((enum conn_cause)_i));
+    ck_assert_ptr_nonnull(link_remedy((enum conn_cause)_i));
 }
 
 TEST(no_reason_needs_no_advice)
 {
-    ck_assert_ptr_null(link_remedy(""));
+    ck_assert_ptr_null(link_remedy(conn_cause_of_text("")));
 }
