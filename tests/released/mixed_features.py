@@ -7,6 +7,7 @@ import unittest
 from unittest import mock
 
 import pubsub
+import test_balancer
 import test_blocks
 import test_cache
 import test_caller
@@ -201,3 +202,22 @@ class FrontEndTest(PeerCase):
         eu = self.partner("eu-1", starts=False)
         eu.programs = os.environ["RELEASED_PROGRAMS"]
         eu.start().await_link("us")
+
+
+class BalancerTest(test_balancer.BalancerCase):
+    def setUp(self):
+        if released_is_before(0, 7):
+            self.skipTest("front ends came with 0.7.0")
+        super().setUp()
+
+    def test_a_later_bridge_of_a_released_partner_is_found(self):
+        node = self.node()
+        first, second = self.listener(starts=False, **self.member_of(node)), self.second_listener(starts=False, **self.member_of(node))
+        first.programs = second.programs = os.environ["RELEASED_PROGRAMS"]
+        first.start()
+        self.round_robin()
+        eu = self.dialer(connect=self.url("any"), max_bridges=4)
+        self.await_bridges(eu, "us-1")
+        self.await_rounds(eu)
+        second.start()
+        self.await_bridges(eu, "us-1", "us-2")

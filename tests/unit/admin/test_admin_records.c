@@ -189,3 +189,18 @@ TEST(a_long_difference_says_that_it_is_cut)
         json_string_value(json_array_get(lines, AUDIT_LINES_MAX)), "(the rest is left out)");
     json_decref(lines);
 }
+
+TEST(reconnects_are_counted_and_do_not_hide_a_new_source)
+{
+    static struct audit audit;
+    struct audit_connections *connections = &audit.connections;
+    const struct instant at = { 100 * SEC_NS };
+    token_bucket_init(&connections->of_new_sources, 1, SEC_NS, 2);
+    token_bucket_init(&connections->of_known_sources, 1, SEC_NS, 3);
+    for (int i = 0; i < 10; i++) {
+        ck_assert_int_eq(audit_admits_connection(&audit, 7, at), i < 4);
+    }
+    ck_assert(audit_admits_connection(&audit, 8, at));
+    ck_assert(!audit_admits_connection(&audit, 9, at));
+    ck_assert_uint_eq(connections->unlisted, 7);
+}

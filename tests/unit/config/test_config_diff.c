@@ -207,6 +207,7 @@ static const char other_bridge[] =
     "     identity: eu.example, server_name: eu.example, proxy: 'http://proxy.example:1',\n"
     "     bandwidth: 10Mbit/s, compression: off, congestion_control: cubic, mss: 1300,\n"
     "     wss_accept: true, wss_ca_file: b.pem, wss_headers_file: b.pem,\n"
+    "     wss_cert_file: b.pem, wss_key_file: b.pem,\n"
     "     frame_max: 4MiB, probes: [{function: p, args: [1], every: 5s, timeout: 1s, fail_after: "
     "1,\n"
     "     ok_after: 1}]}\n"

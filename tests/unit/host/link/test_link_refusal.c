@@ -507,6 +507,15 @@ TEST(closed_port_refuses)
     rig_close(&rig);
 }
 
+TEST(a_word_in_the_name_does_not_change_the_cause)
+{
+    rig_open(&rig, NULL);
+    ck_assert_ptr_nonnull(rig_dial(&rig, "haproxy..", "eu"));
+    rig_wait_count(&rig, &rig.dialer.refused, 1, "the refusal");
+    ck_assert_int_eq(rig.dialer.cause, CONN_CAUSE_NAME_LOOKUP);
+    rig_close(&rig);
+}
+
 TEST(unknown_name_refuses)
 {
     rig_open(&rig, NULL);

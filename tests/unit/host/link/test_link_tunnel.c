@@ -143,3 +143,90 @@ TEST(an_answer_to_another_key_is_refused)
     ck_assert_int_eq(pair.client->state, LINK_TUNNEL_FAILED);
     finish(&pair);
 }
+
+TEST(an_upgrade_may_have_interim_answers_and_folded_headers)
+{
+    struct pair pair;
+    struct reason answer;
+    begin(&pair, SPAN_NONE);
+    link_tunnel_receive(pair.client, SPAN("HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n"));
+    reason_set(&answer,
+        "HTTP/1.1 101 Go\r\nPolicy: a;\r\n  b\r\nConnection: keep-alive,\r\n\tUpgrade\r\n"
+        "Upgrade: websocket\r\nSec-WebSocket-Accept:\r\n %s\r\n\r\n\x82\x02hi",
+        pair.client->accept);
+    link_tunnel_receive(pair.client, span_from_text(answer.text));
+    ck_assert_int_eq(pair.client->state, LINK_TUNNEL_OPEN);
+    ck_assert(span_is(buf_span(&pair.client->received), "hi"));
+    finish(&pair);
+}
+
+static const struct {
+    const char *name;
+    const char *head;
+    enum conn_cause cause;
+    uint64_t retry_after_s;
+} refusals[] = {
+    { "seconds", "HTTP/1.1 429 X\r\nRetry-After: 7\r\n\r\n", CONN_CAUSE_FRONT_BUSY, 7 },
+    { "a time",
+        "HTTP/1.1 503 X\r\nDate: Sun, 06 Nov 1994 08:49:57 GMT\r\n"
+        "Retry-After: Sun, 06 Nov 1994 08:50:06 GMT\r\n\r\n",
+        CONN_CAUSE_FRONT_NO_BRIDGE, 9 },
+    { "no number", "HTTP/1.1 503 X\r\nRetry-After: soon\r\n\r\n", CONN_CAUSE_FRONT_NO_BRIDGE, 0 },
+    { "another status", "HTTP/1.1 403 X\r\nRetry-After: 7\r\n\r\n", CONN_CAUSE_FRONT_DENIED, 0 },
+    { "a fold without a field", "HTTP/1.1 503 X\r\n a\r\n\r\n", CONN_CAUSE_FRONT_END, 0 },
+};
+
+TEST_LOOP(a_refusal_has_its_cause_and_pause, 0, COUNT_OF(refusals))
+{
+    struct pair pair;
+    begin(&pair, SPAN_NONE);
+    link_tunnel_receive(pair.client, span_from_text(refusals[_i].head));
+    ck_assert_msg(pair.client->cause == refusals[_i].cause, "%s", refusals[_i].name);
+    ck_assert_uint_eq(pair.client->retry_after_s, refusals[_i].retry_after_s);
+    finish(&pair);
+}
+
+TEST(a_close_frame_is_reported_and_answered_once)
+{
+    struct pair pair;
+    begin_open(&pair);
+    link_tunnel_receive(pair.server, SPAN("\x88\x88\0\0\0\0\x03\xe9reload"));
+    ck_assert_str_eq(
+        pair.server->reason.text, "the front end closed the connection with code 1001: reload");
+    buf_add_text(&pair.server->unsent, "late");
+    link_tunnel_close(pair.server);
+    ck_assert(span_is(buf_span(pair.server->wire), "\x88\x02\x03\xe8"));
+    finish(&pair);
+}
+
+TEST(an_unmasked_frame_is_answered_with_a_protocol_error)
+{
+    struct pair pair;
+    begin_open(&pair);
+    link_tunnel_receive(pair.server, SPAN("\x82\x02hi"));
+    ck_assert(span_is(buf_span(pair.server->wire), "\x88\x02\x03\xea"));
+    finish(&pair);
+}
+
+TEST(all_lines_of_x_forwarded_for_count)
+{
+    struct pair pair;
+    begin(&pair, SPAN("X-Forwarded-For: 192.0.2.7\r\nA: b\r\nx-forwarded-for: 10.0.0.9\r\n"));
+    carry(pair.client, pair.server);
+    ck_assert(span_is(buf_span(&pair.server->forwarded_for), "192.0.2.7, 10.0.0.9"));
+    finish(&pair);
+}
+
+TEST(both_ends_name_a_head_that_is_too_large)
+{
+    static uint8_t cookie[HTTP_HEAD_SIZE_MAX];
+    struct pair pair;
+    begin(&pair, SPAN_NONE);
+    memset(cookie, 'x', sizeof(cookie));
+    link_tunnel_receive(pair.server, SPAN("GET / HTTP/1.1\r\nCookie: "));
+    link_tunnel_receive(pair.server, span_from(cookie, sizeof(cookie)));
+    carry(pair.server, pair.client);
+    ck_assert_int_eq(pair.server->cause, CONN_CAUSE_FRONT_HEADERS_TOO_LARGE);
+    ck_assert_int_eq(pair.client->cause, CONN_CAUSE_FRONT_HEADERS_TOO_LARGE);
+    finish(&pair);
+}

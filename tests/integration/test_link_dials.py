@@ -1,0 +1,122 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Changed settings for dialing, client certificates, the codes of failed dials, and the record of accepted ones."""
+import os
+import re
+from pathlib import Path
+
+import task_pages
+from authority import DAY, Authority
+from fault_proxy import Proxy
+from front_ends import PAGE, FrontEndCase
+from world import ROOT, await_that, free_port
+
+
+def await_cause(bridge, cause, link="us"):
+    await_that(f"link {link} has the code {cause}", lambda: bridge.link(link)["session"]["last_cause"] == cause)
+
+
+class Changes(FrontEndCase):
+    def test_a_reload_tries_each_change_and_keeps_the_working_connection(self):
+        self.listener()
+        self.nginx(("location = /us-1 {", "location = /us-1 { if ($http_x_token !~ good) { return 403; }"))
+        for token in ("good", "also-good", "mistyped"):
+            self.world.write(token, f"X-Token: {token}\n")
+        eu = self.dialer(wss_headers_file="good")
+        eu.await_link("us")
+        working = eu.config["links"][0]
+        for change, error, remedy in (({"wss_headers_file": "mistyped"}, "403", "wss_headers_file"),
+                                      ({"wss_ca_file": "ap-ca.pem"}, "not trusted", "wss_ca_file"),
+                                      ({"proxy": f"http://127.0.0.1:{free_port()}"}, "proxy", "`proxy`")):
+            eu.config["links"] = [working | change]
+            self.reload(eu)
+            await_that(f"{change} fails", lambda error=error, remedy=remedy: error in ((link := eu.link("us"))["redial_error"] or "")
+                       and remedy in link["session"]["remedy"])
+        eu.config["links"] = [working | {"wss_headers_file": "also-good"}]
+        self.reload(eu)
+        eu.await_fact("link.resumed")
+        self.assertIsNone(eu.link("us")["redial_error"])
+        self.assert_undisturbed(eu, "us")
+
+    def test_a_direct_address_is_tried_too(self):
+        self.listener()
+        eu, port = self.partner("eu-1"), free_port()
+        eu.await_link("us")
+        eu.config["links"][0]["connect"] = f"127.0.0.1:{port}"
+        self.reload(eu)
+        await_that("the address fails", lambda: "refused" in (eu.link("us")["redial_error"] or ""))
+        self.world.helpers.append(Proxy(port, self.port))
+        eu.await_fact("link.resumed")
+        self.assertEqual(eu.link("us")["connection"]["address"], f"127.0.0.1:{port}")
+        self.assert_undisturbed(eu, "us")
+
+
+class OuterTls(FrontEndCase):
+    def demand(self, authority, mode="on"):
+        return self.nginx(("server {", f"server {{ ssl_client_certificate {self.world.path(authority)}; ssl_verify_client {mode};"))
+
+    def test_a_demanded_certificate_is_named_and_then_shown(self):
+        Authority(self.world, "clients").sign("client", ["extendedKeyUsage=clientAuth"], -60, DAY)
+        self.listener()
+        for start in (lambda: self.demand("clients.pem"),
+                      lambda: self.haproxy(("ssl crt", f"ssl verify required ca-file {self.world.path('clients.pem')} crt"))):
+            front_end, eu = start(), self.dialer()
+            await_cause(eu, "front_client_certificate")
+            eu.config["links"][0]["wss_cert_file"] = "client.pem"
+            self.assertIn("needs both wss_cert_file and wss_key_file", self.reload(eu, code=1))
+            eu.config["links"][0]["wss_key_file"] = "client.key"
+            self.reload(eu)
+            eu.await_link("us")
+            eu.kill()
+            front_end.kill()
+            front_end.wait()
+
+    def test_the_own_certificate_is_shown_only_to_a_front_end_that_names_its_issuer(self):
+        self.listener()
+        eu = self.dialer()
+        for authority, mode, fact in (("eu-ca.pem", "on", "link.up"), ("ap-ca.pem", "optional", "link.resumed")):
+            front_end = self.demand(authority, mode)
+            eu.await_fact(fact)
+            front_end.kill()
+            front_end.wait()
+
+    def test_the_lowest_version_of_openssl_cnf_holds(self):
+        self.nginx((" TLSv1.3;", ";"))
+        config = self.world.write("openssl.cnf", "openssl_conf = a\n[a]\nssl_conf = b\n[b]\nsystem_default = c\n[c]\nMinProtocol = TLSv1.3\n")
+        eu = self.dialer(starts=False).start(env=os.environ | {"OPENSSL_CONF": config})
+        self.await_reason(eu, "us", "does not speak TLS 1.3")
+
+
+class Codes(FrontEndCase):
+    def test_the_code_does_not_depend_on_words_in_the_message(self):
+        self.listener()
+        self.nginx(locations="location = /busy { add_header Retry-After 3600 always; return 429; }")
+        cases = {"port_closed": {"connect": f"127.0.0.1:{free_port()}"},
+                 "front_busy": {"connect": self.url("busy"), "wss_ca_file": "gateway-ca.pem"},
+                 "untrusted": {"connect": f"127.0.0.1:{self.port}"}}
+        eu = self.bridge("eu-1", [self.link(f"expired-{cause}", federation=cause, accept=None, ca_file="ap-ca.pem", **keys) for cause, keys in cases.items()])
+        for cause in cases:
+            await_cause(eu, cause, f"expired-{cause}")
+        self.assertEqual(eu.facts("link.asked_to_wait")[0]["asked_ms"], 30000)
+
+    def test_the_manual_has_each_code(self):
+        codes = re.findall(r'\[CONN_CAUSE_\w+\] = \{ "(\w+)"', Path(ROOT, "src/host/link/link_remedy.c").read_text())
+        self.assertIn("name_lookup", codes)
+        self.assertEqual(re.findall(r"(?m)^\| `(\w+)`", task_pages.sections(PAGE)["Error codes"]), codes)
+
+
+class Accepted(FrontEndCase):
+    def test_address_and_certificate_are_in_links_events_audit_and_log(self):
+        us = self.listener(forwarded_for_from="127.0.0.1", state_dir="state")
+        self.haproxy()  # it adds a line of its own to that of an earlier front end
+        self.world.write("headers", "X-Forwarded-For: 192.0.2.77\n")
+        self.dialer(wss_headers_file="headers")
+        us.await_link("eu")
+        printed = self.ca["eu"].openssl("x509", "-in", "eu-1.pem", "-noout", "-serial", "-fingerprint", "-sha256")
+        serial, fingerprint = re.findall(r"=(\w+)", printed.replace(":", "").lower())
+        connection = us.link("eu")["connection"]
+        self.assertEqual([connection["accepted"], connection["address"], connection["serial"].lower(), connection["fingerprint"].lower()],
+                         [True, "192.0.2.77", serial, fingerprint])
+        us.await_fact("link.accepted", address="192.0.2.77", serial=connection["serial"])
+        for verb in ("links", "events", "audit"):
+            await_that(f"{verb} has both", lambda verb=verb: re.search(
+                rf"(?si)192\.0\.2\.77.*{serial}", self.world.ctl_ok(verb, "--config", us.config_file)))

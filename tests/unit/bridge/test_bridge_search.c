@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_bridge_search.c - when a link dials a balanced address for further bridges. */
+#include "bridge/state/bridge_state.h"
+#include "tests/support/bridge_calls.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
+
+static struct link_session *
+session_at(uint32_t number)
+{
+    return &rig.bridges[US].bridge->links[0].sessions[number]->protocol;
+}
+
+static void
+report_site(uint32_t conn, struct link_site site)
+{
+    rig_far_send(&rig, conn,
+        &(struct link_frame){ .type = LINK_FRAME_PING, .ping = { .number = 1, .site = site } });
+    rig_pass(&rig, MS_NS);
+}
+
+static const struct {
+    const char *name;
+    struct link_site site;
+    uint32_t sought;
+    bool is_urgent;
+} reports[] = {
+    { "it is alone", { 1, false }, 0, false },
+    { "it reports no count", { 0, false }, 1, false },
+    { "it has a sibling", { 2, false }, 2, true },
+    { "it cannot serve", { 1, true }, 1, true },
+    { "it exaggerates", { UINT64_MAX, false }, LINK_SESSIONS_MAX, true },
+};
+
+TEST_LOOP(the_report_of_a_bridge_decides_on_the_next_dial, 0, COUNT_OF(reports))
+{
+    const struct rig_link links[] = { { "eu", "wss://gateway/any",
+        rig_policy(&rig, all, 1, all, 1) } };
+    rig.max_bridges = 2;
+    rig_add_bridge(&rig, "us", links, COUNT_OF(links));
+    rig_start(&rig);
+    uint32_t conn = rig_far_join(&rig, US, "eu", "eu-1");
+    report_site(conn, (struct link_site){ .bridge_count = 1 });
+    struct link_session *idle = session_at(1);
+    uint64_t dials = idle->stats.dials;
+    report_site(conn, reports[_i].site);
+    ck_assert_msg(
+        idle->stats.dials - dials == (reports[_i].is_urgent ? 1 : 0), "%s", reports[_i].name);
+    ck_assert_uint_eq(
+        bridge_count_sought(rig.bridges[US].bridge, SPAN("eu~2")), reports[_i].sought);
+    for (int second = 0; reports[_i].is_urgent && second < 60; second++) {
+        rig_pass(&rig, SEC_NS);
+        report_site(conn, reports[_i].site);
+        ck_assert_uint_le(instant_between(rig.now.mono, idle->retry_at), 2 * SEC_NS);
+    }
+}
