@@ -2546,11 +2546,21 @@ components:
         connect: {type: array, items: {type: string}, description: the configured addresses}
         wss_accept: {type: boolean, description: whether the partner may dial through an HTTPS front end}
         max_bridges: {type: integer, description: the most sessions of the link}
+        partner_bridges: {type: [integer, "null"], description: "how many bridges the partner last reported; null if it reports none"}
+        connection:
+          description: the partner's end of the current or last connection
+          type: [object, "null"]
+          required: [accepted, address, serial, fingerprint]
+          properties:
+            accepted: {type: boolean, description: whether the partner has dialed}
+            address: {type: string, description: "its IP address, with the port unless a front end has forwarded it"}
+            serial: {type: string, description: the serial number of its certificate}
+            fingerprint: {type: string, description: the SHA-256 of that certificate}
         spare: {type: boolean, description: "whether the session's bridge has left, so that it may be down"}
         doubted: {type: boolean, description: whether other links are preferred because a probe fails}
         search_error: {type: [string, "null"], description: why the last dial for a further bridge failed}
         redial_error:
-          description: the same, if the link is connected only at addresses that it would not dial again
+          description: the same, if the link is connected only at addresses that it would not dial again; or why it cannot replace its connection
           type: [string, "null"]
         session:
           description: its connections
@@ -2581,7 +2591,8 @@ components:
             rtt_seconds: {type: [number, "null"], description: the round trip of the newest ping}
             last_error: {type: [string, "null"], description: the code of the error that ended the last connection}
             last_reason: {type: [string, "null"], description: "why the link is down, or its last connection ended"}
-            remedy: {type: [string, "null"], description: "what to do about a link that is down, silent or stalling"}
+            last_cause: {type: [string, "null"], description: "the [code](../tasks/network.md#error-codes) of `last_reason`"}
+            remedy: {type: [string, "null"], description: "what to do about a link that is down, silent or stalling, or cannot dial again"}
             far_certificate_ends_at:
               description: the expiry of the certificate that the partner last presented
               type: [string, "null"]
@@ -4133,7 +4144,7 @@ components:
                 description: >-
                   `link.VERB`; `partner.block` and `partner.unblock` for a decision that was learned from a sibling; `policy.apply`,
                   `policy.reload`, `policy.confirm`, `policy.rollback`, `reload`, `alerts.acknowledge`, `silences.add`,
-                  `silences.end`, `sibling.forget`, `start`, `stop`, `audit.summary`
+                  `silences.end`, `sibling.forget`, `connection.accept`, `start`, `stop`, `audit.summary`
                 type: string
               subject: {type: [string, "null"], description: "the links, the alert, or what is silenced; for `start` the program's version"}
               outcome:

@@ -13,6 +13,7 @@
 #include "app/bridge_settings.h"
 #include "app/daemon.h"
 #include "app/daemon_certificates.h"
+#include "base/ascii.h"
 #include "config/config_bridge.h"
 #include "config/policy_store.h"
 #include "host/link/link_remedy.h"
@@ -128,6 +129,13 @@ can_serve(void *owner)
     return admin->bridge != NULL && bridge_can_serve(admin->bridge);
 }
 
+static void
+try_settings(void *owner, const char *session)
+{
+    struct admin_bridge *admin = owner;
+    bridge_try_settings(admin->bridge, span_from_text(session));
+}
+
 static bool
 open_links(struct daemon *daemon, const struct config_bridge *config, struct tls_context *tls,
     struct admin_bridge *admin)
@@ -144,6 +152,7 @@ open_links(struct daemon *daemon, const struct config_bridge *config, struct tls
     port.transport.may_hold = may_hold;
     port.transport.count_sought = count_sought;
     port.transport.can_serve = can_serve;
+    port.transport.try_settings = try_settings;
     port.transport.engine = admin;
     return daemon_check(daemon, runtime_open_links(daemon->runtime, tls, &port, &reason), &reason);
 }
@@ -174,13 +183,14 @@ on_peer_expired(void *owner, const char *link)
 
 /* Anybody can claim a link's name. Only a certificate from the link's authority is refused for its dates. */
 static void
-on_peer_refused(void *owner, const char *reason, bool dialed)
+on_peer_refused(void *owner, const struct link_failure *failure, bool dialed)
 {
     struct admin_bridge *admin = owner;
-    const char *named = strstr(reason, " (link ");
-    bool by_peer = strstr(reason, "the other end refused") == reason;
+    const char *named = failure->refusing_link;
+    bool is_distrust = conn_cause_is_distrust(failure->cause);
+    bool by_peer = failure->is_by_peer;
     /* Refusing a dialer that has no link here, such as a former partner, says nothing about this bridge. */
-    if ((dialed || by_peer || named != NULL) && link_remedy_is_distrust(reason)) {
+    if ((dialed || by_peer || named != NULL) && is_distrust) {
         struct instant now = admin_now(admin).mono;
         admin_bridge_note_distrust(admin, now);
         if (by_peer && !dialed) {
@@ -190,20 +200,20 @@ on_peer_refused(void *owner, const char *reason, bool dialed)
     if (dialed) {
         return;
     }
-    if (strstr(reason, "the other end refused with TLS alert") == reason ||
-        (named != NULL && link_remedy_is_distrust(reason))) {
-        reason_set(&admin->last_alert, "%s", reason);
+    if (failure->is_alert || (named != NULL && is_distrust)) {
+        reason_set(&admin->last_alert, "%s", failure->reason);
         admin->last_alert_at = admin_now(admin).mono;
     }
-    if (named == NULL || (strstr(reason, ": certificate has expired (") == NULL &&
-                             strstr(reason, ": certificate is not yet valid (") == NULL)) {
+    if (named == NULL ||
+        (failure->cause != CONN_CAUSE_EXPIRED && failure->cause != CONN_CAUSE_NOT_YET_VALID)) {
         return;
     }
-    const struct span name =
-        span_from(named + strlen(" (link "), strcspn(named, ")") - strlen(" (link "));
+    /* The link's own status need not repeat its name, which ends the text in parentheses. */
+    struct span rest = span_from_text(failure->reason);
+    const struct span text = ascii_trim(span_take_until(&rest, '('), ascii_is_blank);
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
-        if (span_equal(bridge_link_stats(admin->bridge, i).name, name)) {
-            bridge_note_refusal(admin->bridge, i, span_from(reason, (size_t)(named - reason)));
+        if (span_is(bridge_link_stats(admin->bridge, i).name, named)) {
+            bridge_note_refusal(admin->bridge, i, failure->cause, text);
         }
     }
 }
@@ -287,6 +297,7 @@ open_and_run(struct daemon *daemon, const struct config_bridge *config, const ch
         .on_links_renewed = on_certificates_renewed,
         .on_peer_expired = on_peer_expired,
         .on_peer_refused = on_peer_refused,
+        .on_peer_accepted = admin_state_note_accepted,
     };
     struct bridge_settings settings = {
         .path = path,

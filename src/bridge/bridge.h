@@ -329,7 +329,11 @@ void bridge_note_expiry(struct bridge *bridge, uint32_t link);
 void bridge_postpone_moves(struct bridge *bridge, struct instant until);
 
 /* The host has refused the certificate of a bridge that dialed this link. A link that is down shows the reason. */
-void bridge_note_refusal(struct bridge *bridge, uint32_t link, struct span reason);
+void bridge_note_refusal(
+    struct bridge *bridge, uint32_t link, enum conn_cause cause, struct span reason);
+
+/* The session with this name has dialed with settings that have changed since. It dials again. */
+void bridge_try_settings(struct bridge *bridge, struct span name);
 
 /* What a rule's limits have counted on this link; NULL: it has none. Until the link's policy is replaced. */
 const struct call_limit *bridge_call_limit(const struct bridge *bridge, uint32_t link,

@@ -290,6 +290,8 @@ static const struct yaml_key link_keys[] = {
     YAML_BOOLEAN(struct config_link, wss_accept, "wss_accept", .omit_absent = true),
     YAML_TEXT(struct config_link, wss_ca_file, "wss_ca_file"),
     YAML_TEXT(struct config_link, wss_headers_file, "wss_headers_file"),
+    YAML_TEXT(struct config_link, wss_cert_file, "wss_cert_file"),
+    YAML_TEXT(struct config_link, wss_key_file, "wss_key_file"),
     YAML_TEXT(
         struct config_link, bandwidth, "bandwidth", .check = check_bandwidth, .free_text = true),
     YAML_CHOICE(struct config_link, compression, compressions, "compression", .fallback = "auto"),
@@ -326,7 +328,14 @@ check_wss(struct config_link *link, const char *folder, struct yaml_errors *erro
     }
     link->wss_ca_file = config_path(link->yaml, folder, link->wss_ca_file, errors);
     link->wss_headers_file = config_path(link->yaml, folder, link->wss_headers_file, errors);
+    link->wss_cert_file = config_path(link->yaml, folder, link->wss_cert_file, errors);
+    link->wss_key_file = config_path(link->yaml, folder, link->wss_key_file, errors);
     config_warn_of_readers(link->yaml, "wss_headers_file", link->wss_headers_file, errors);
+    config_warn_of_readers(link->yaml, "wss_key_file", link->wss_key_file, errors);
+    if ((link->wss_cert_file == NULL) != (link->wss_key_file == NULL)) {
+        YAML_FAIL(errors, link->yaml, "%s needs both wss_cert_file and wss_key_file, or neither",
+            yaml_path(link->yaml).text);
+    }
 }
 
 void
@@ -486,5 +495,7 @@ config_link_tls(const struct config_link *link)
         .dials_wss = dials_wss(link),
         .wss_ca_file = link->wss_ca_file,
         .wss_headers_file = link->wss_headers_file,
+        .wss_cert_file = link->wss_cert_file,
+        .wss_key_file = link->wss_key_file,
     };
 }

@@ -48,6 +48,8 @@ struct config_link {
     bool wss_accept;
     const char *wss_ca_file;
     const char *wss_headers_file;
+    const char *wss_cert_file;
+    const char *wss_key_file;
     const char *bandwidth;
     enum config_compression compression;
     const char *congestion_control;

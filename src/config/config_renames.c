@@ -72,6 +72,8 @@ config_renames_follow_links(struct config_bridge *config, const struct config_br
                 follow(config, ".", &link->key_file, renamed->key_file);
                 follow(config, ".", &link->wss_ca_file, renamed->wss_ca_file);
                 follow(config, ".", &link->wss_headers_file, renamed->wss_headers_file);
+                follow(config, ".", &link->wss_cert_file, renamed->wss_cert_file);
+                follow(config, ".", &link->wss_key_file, renamed->wss_key_file);
             }
         }
     }

@@ -23,6 +23,7 @@
 #include "base/arena.h"
 #include "base/instant.h"
 #include "base/span.h"
+#include "core/conn_cause.h"
 #include "core/execution.h"
 
 /* The low 32 bits are a small slot number that is used again, the high 32 a generation; 0 is no connection. */
@@ -73,11 +74,18 @@ enum event_kind {
     EVENT_STOP,         /* say goodbye, finish calls, then ACTION_FINISHED */
 };
 
+/* What tells one certificate from another, as hexadecimal texts. */
+struct link_certificate {
+    char serial[64];
+    char fingerprint[65]; /* SHA-256 */
+};
+
 /* Who the far end of a link proved to be, by its certificate. */
 struct link_identity {
     struct span federation;
     struct span bridge;
     struct wall certificate_end;
+    const struct link_certificate *certificate; /* NULL: unknown */
 };
 
 /* Bytes have arrived on a link, perhaps only part of a frame. The counters are the socket's; 0 where unknown. */
@@ -112,6 +120,7 @@ struct event {
     bool can_hand_over; /* EVENT_STOP */
     bool success;       /* EVENT_RESULT */
     bool stalled;       /* EVENT_REFUSED on PORT_LINK: TCP connected, but the handshake hung */
+    enum conn_cause cause;   /* of `reason`, on PORT_LINK */
     uint64_t retry_after_ns; /* EVENT_REFUSED: the far side asks for this pause; 0: for none */
 };
 

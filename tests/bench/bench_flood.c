@@ -185,21 +185,19 @@ on_frame(void *owner, struct link_conn *conn, struct span bytes)
 }
 
 static void
-on_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns, bool stalled)
+on_refused(void *owner, void *user, const struct link_failure *failure)
 {
-    (void)stalled;
     (void)owner;
-    (void)retry_after_ns;
     (void)user;
-    die(reason);
+    die(failure->reason);
 }
 
 static void
-on_rejected(void *owner, const char *address, const char *reason)
+on_rejected(void *owner, const char *address, const struct link_failure *failure)
 {
     (void)owner;
     (void)address;
-    (void)reason;
+    (void)failure;
 }
 
 static void

@@ -38,25 +38,25 @@ on_opened(void *owner, struct link_conn *conn, const struct link_peer *peer)
 }
 
 static void
-on_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns, bool stalled)
+on_refused(void *owner, void *user, const struct link_failure *failure)
 {
-    (void)stalled;
     struct rig_side *side = owner;
     ck_assert(!side->inside);
     side->refused++;
-    side->retry_after_ns = retry_after_ns;
+    side->retry_after_ns = failure->retry_after_ns;
+    side->cause = failure->cause;
     side->user = user;
-    copy(side->reason, sizeof(side->reason), reason);
+    copy(side->reason, sizeof(side->reason), failure->reason);
 }
 
 static void
-on_rejected(void *owner, const char *address, const char *reason)
+on_rejected(void *owner, const char *address, const struct link_failure *failure)
 {
     struct rig_side *side = owner;
     ck_assert(!side->inside);
     side->rejected++;
     copy(side->address, sizeof(side->address), address);
-    copy(side->reason, sizeof(side->reason), reason);
+    copy(side->reason, sizeof(side->reason), failure->reason);
 }
 
 static void

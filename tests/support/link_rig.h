@@ -38,6 +38,7 @@ struct rig_side {
     char address[64];         /* of the last rejection or opening */
     void *user;               /* of the last opening or refusal */
     uint64_t retry_after_ns;  /* of the last refusal */
+    enum conn_cause cause;    /* likewise */
     struct wall expiry;       /* of the peer's certificate */
     void (*frame_hook)(struct rig_side *side, struct link_conn *conn, struct span frame);
     void (*open_hook)(struct rig_side *side, struct link_conn *conn);

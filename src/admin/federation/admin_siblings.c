@@ -66,6 +66,7 @@ set_fault(struct admin_sibling *sibling, const char *fault)
     (void)json_object_del(entry, "silences");
     (void)json_object_del(entry, "older_hubs");
     (void)json_object_set_new(entry, "error", admin_string(fault));
+    sibling->refusal = (struct sibling_refusal){ .cause = CONN_CAUSE_NONE };
 }
 
 static void
@@ -234,21 +235,19 @@ admin_siblings_end(struct admin_siblings *siblings)
 
 /*
  * The partner's federation that the bridge at `url` claims; empty: none. Before 0.8.0 only its
- * certificate names one, which `error` of our request then quotes.
+ * certificate names one, which is then `named`.
  */
 static struct span
-find_partner(const struct admin_bridge *admin, struct span url, const char *error)
+find_partner(const struct admin_bridge *admin, struct span url, const char *named)
 {
     const struct catalog_node *node =
         catalog_find_node(member_catalog(bridge_member(admin->bridge)), url);
     for (uint32_t i = 0; node != NULL && admin_bridge_seek_link(admin, &i); i++) {
         const struct span federation = bridge_link_stats(admin->bridge, i).federation;
         struct reason capability;
-        struct reason quote;
         reason_set(&capability, CONFIG_CAPABILITY_FEDERATION "%.*s", SPAN_ARGS(federation));
-        reason_set(&quote, TLS_NAMES_FEDERATION, SPAN_ARGS(federation));
         if (text_list_has(&node->descriptor.capabilities, span_from_text(capability.text)) ||
-            strstr(error, quote.text) != NULL) {
+            span_is(federation, named)) {
             return federation;
         }
     }
@@ -256,10 +255,11 @@ find_partner(const struct admin_bridge *admin, struct span url, const char *erro
 }
 
 static void
-note_partner(const struct admin_bridge *admin, json_t *entry)
+note_partner(const struct admin_bridge *admin, const struct admin_sibling *sibling)
 {
+    json_t *entry = sibling->entry;
     const struct span federation =
-        find_partner(admin, admin_get_span(entry, "url"), admin_get_text(entry, "error"));
+        find_partner(admin, admin_get_span(entry, "url"), sibling->refusal.federation.text);
     if (federation.size > 0) {
         (void)json_object_set_new(entry, "partner", admin_text(federation));
     }
@@ -410,6 +410,7 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
         sibling->seen_at = now;
     } else {
         set_fault(sibling, fault[0] == '\0' ? "its answer is not valid" : fault);
+        sibling->refusal = request->refusal;
     }
     if (json_memory_has_failed()) {
         set_fault(sibling, "no memory for its answer");
@@ -448,7 +449,7 @@ end_round(struct admin_bridge *admin, struct instant now)
             add_former_url(siblings, admin_get_text(entry, "url"), json_false(), now);
             forget(&siblings->slots[i]);
         } else if (!is_proven(entry)) {
-            note_partner(admin, siblings->slots[i].entry);
+            note_partner(admin, &siblings->slots[i]);
         }
     }
     json_decref(own);

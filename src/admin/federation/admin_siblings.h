@@ -33,6 +33,12 @@ struct sibling_channel {
     uint64_t handshakes_refused;
 };
 
+/* A failed TLS handshake with a sibling. Zero: there was none. */
+struct sibling_refusal {
+    enum conn_cause cause;
+    struct reason_escaped federation; /* tls_session_sibling_federation() */
+};
+
 /* Zeroed, no request is open. It must not move while one is. */
 struct sibling_request {
     struct ws_dial *dial;
@@ -40,6 +46,7 @@ struct sibling_request {
     struct instant deadline; /* .ns 0: not begun, or ended */
     struct buf message;      /* the request; when it is done, the answer */
     struct reason fault; /* why there is no answer; empty: there is one, or the request is open */
+    struct sibling_refusal refusal;
 };
 
 MUST_CHECK bool sibling_channel_open(
@@ -82,6 +89,7 @@ struct admin_sibling {
     json_t *flows;       /* of its last answer, or NULL (admin/health/flows.h) */
     struct instant seen_at; /* when it last answered or was a member */
     struct sibling_request request;
+    struct sibling_refusal refusal; /* behind the "error" of `entry` */
 };
 
 struct admin_siblings {

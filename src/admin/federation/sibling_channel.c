@@ -91,6 +91,13 @@ on_opened(void *owner, struct ws_conn *conn)
 }
 
 static void
+on_dial_tls_failed(void *user, enum conn_cause cause, const char *federation)
+{
+    struct sibling_request *request = user;
+    request->refusal = (struct sibling_refusal){ cause, reason_escape(span_from_text(federation)) };
+}
+
+static void
 on_refused(void *owner, void *user, const char *reason)
 {
     struct sibling_request *request = user;
@@ -242,6 +249,7 @@ sibling_channel_open(
     const struct ws_events events = { .owner = channel,
         .on_opened = on_opened,
         .on_refused = on_refused,
+        .on_dial_tls_failed = on_dial_tls_failed,
         .on_handshake_refused = on_handshake_refused,
         .on_message = on_message,
         .on_closed = on_closed };

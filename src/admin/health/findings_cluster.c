@@ -303,8 +303,9 @@ check_carriers(struct admin_bridge *admin, const json_t *entry)
 }
 
 static void
-check_sibling(struct admin_bridge *admin, const json_t *entry)
+check_sibling(struct admin_bridge *admin, const struct admin_sibling *sibling)
 {
+    const json_t *entry = sibling->entry;
     const char *name = admin_get_text(entry, "bridge");
     const char *error = admin_get_text(entry, "error");
     struct reason cause;
@@ -321,9 +322,9 @@ check_sibling(struct admin_bridge *admin, const json_t *entry)
     if (error[0] == '\0' || admin_get_span(entry, "partner").size > 0) {
         return;
     }
-    if (link_remedy_is_invalid_certificate(error)) {
-        reason_set(&remedy, "%s", link_remedy(error));
-    } else if (!link_remedy_is_distrust(error)) {
+    if (conn_cause_is_invalid_certificate(sibling->refusal.cause)) {
+        reason_set(&remedy, "%s", link_remedy(sibling->refusal.cause));
+    } else if (!conn_cause_is_distrust(sibling->refusal.cause)) {
         reason_set(&remedy, "%s; if it is gone for good: mpregctl status --forget %s",
             finding_row(FINDING_SIBLING_UNREACHABLE)->remedy, shell_quote(name).text);
     }
@@ -418,7 +419,7 @@ findings_check_cluster(struct admin_bridge *admin)
                                    .cause = cluster_verdict_reason(verdict) });
     }
     for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
-        check_sibling(admin, admin->siblings.slots[i].entry);
+        check_sibling(admin, &admin->siblings.slots[i]);
     }
     check_block_gaps(admin);
     findings_check_unshared(admin);

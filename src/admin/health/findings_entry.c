@@ -92,7 +92,7 @@ seed_remedy(const char *error, bool has_joined)
 {
     static const char label[] = "cluster_id mismatch. Local: ";
     const char *found = strstr(error, label);
-    const char *usual = link_remedy(error);
+    const char *usual = link_remedy(conn_cause_of_text(error));
     struct reason remedy;
     if (has_joined) {
         reason_set(&remedy, "start that server or node, or replace it in cluster.seeds: "

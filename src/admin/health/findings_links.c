@@ -68,15 +68,15 @@ is_ended_by_stop(struct admin_bridge *admin, const struct bridge_link_stats *lin
 static enum finding_party
 party_of_end(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
-    const char *error = link->session->last_reason;
+    enum conn_cause cause = link->session->last_cause;
     if (is_ended_by_stop(admin, link) ||
         findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
         return PARTY_BRIDGE;
     }
-    if (link->session->ended_far || strstr(error, "does not trust") != NULL) {
+    if (link->session->ended_far || cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER) {
         return PARTY_PARTNER_BRIDGE;
     }
-    return link_remedy_is_distrust(error) ? PARTY_BRIDGE : PARTY_PATH;
+    return conn_cause_is_distrust(cause) ? PARTY_BRIDGE : PARTY_PATH;
 }
 
 static void
@@ -98,7 +98,7 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     }
     const char *remedy = error[0] == '\0' && link->dials
                              ? "look again when the first dial has ended"
-                             : link_remedy(error);
+                             : link_remedy(link->session->last_cause);
     if (error[0] == '\0' && !link->dials && admin_partners_find_cover(admin, link) != NULL) {
         remedy = "the partner has not dialed this bridge since its start: if the bridge is new, "
                  "announce its address with mpregctl peer update; else check the firewall";
@@ -131,16 +131,16 @@ has_unconnected_address(const struct admin_bridge *admin, const struct bridge_li
 static void
 check_addresses(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
-    const char *error = admin_link_search_error(admin, link->index);
+    const struct link_session_stats *search = admin_link_failed_search(admin, link->index);
     struct reason cause;
-    if (error != NULL && admin_link_redial_error(admin, link) != NULL) {
+    if (search != NULL && admin_link_redial_error(admin, link) != NULL) {
         reason_set(&cause, "Link %.*s will stay down after its next break: %s",
-            SPAN_ARGS(link->name), error);
-        report(admin, FINDING_RECONNECT_FAILING, link, cause.text, link_remedy(error));
-    } else if (error != NULL && has_unconnected_address(admin, link)) {
+            SPAN_ARGS(link->name), search->last_reason);
+        report(admin, FINDING_RECONNECT_FAILING, link, cause.text, link_remedy(search->last_cause));
+    } else if (search != NULL && has_unconnected_address(admin, link)) {
         reason_set(&cause, "link %.*s: another of the partner's addresses fails: %s",
-            SPAN_ARGS(link->name), error);
-        report(admin, FINDING_ADDRESS_FAILING, link, cause.text, link_remedy(error));
+            SPAN_ARGS(link->name), search->last_reason);
+        report(admin, FINDING_ADDRESS_FAILING, link, cause.text, link_remedy(search->last_cause));
     }
 }
 
@@ -157,7 +157,8 @@ report_move(struct admin_bridge *admin, const struct bridge_link_stats *session)
     } else if (refusal[0] != '\0') {
         reason_add(&cause, "; the last refused handshake, perhaps of another link: %s", refusal);
     }
-    report(admin, FINDING_RECONNECT_FAILING, session, cause.text, link_remedy(error));
+    report(admin, FINDING_RECONNECT_FAILING, session, cause.text,
+        link_remedy(session->session->dial_refusal_cause));
 }
 
 static void

@@ -123,6 +123,15 @@ function facts(link) {
   if (link.connect?.length > 0) {
     list.push(["Dials", link.connect.join(", ")]);
   }
+  for (const { connection, far_bridge } of link.bridges?.length > 0 ? link.bridges : [link]) {
+    if (connection) {
+      list.push([far_bridge ? `Connection of ${far_bridge}` : "Last connection",
+        `${connection.accepted ? "from" : "to"} ${connection.address}, certificate ${connection.serial}`]);
+    }
+  }
+  if (link.redial_error) {
+    list.push(["A new connection fails", link.redial_error]);
+  }
   if (link.wss_accept) {
     list.push(["Accepts", "also through an HTTPS front end"]);
   }

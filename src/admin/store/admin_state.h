@@ -26,6 +26,9 @@ void admin_state_follow(struct admin_bridge *admin, const struct config_bridge *
 void admin_state_notice(struct admin_bridge *admin, struct now now);
 struct instant admin_state_deadline(const struct admin_bridge *admin);
 
+/* Add an accepted connection of a link to the audit. `self` is a struct admin_bridge. */
+void admin_state_note_accepted(void *self, const char *link, const struct link_peer *peer);
+
 /* "state" of /v1/status. */
 json_t *admin_state_describe(const struct admin_bridge *admin);
 void admin_state_add_metrics(struct admin_metrics *metrics, const struct admin_bridge *admin);

@@ -14,6 +14,9 @@
 #define REFUSALS_BURST 30
 #define REFUSAL_NS     (60 * SEC_NS)
 
+#define RECONNECTS_BURST 100
+#define RECONNECT_NS     (60 * REFUSAL_NS)
+
 static void
 read_head(void *owner, const struct state_value *columns)
 {
@@ -28,6 +31,8 @@ audit_init(struct audit *audit, struct state *disk, struct log *log)
 {
     *audit = (struct audit){ .log = log, .unsaved = json_array() };
     token_bucket_init(&audit->refusals, 1, REFUSAL_NS, REFUSALS_BURST);
+    token_bucket_init(&audit->connections.of_new_sources, 1, REFUSAL_NS, AUDIT_SOURCES_MAX);
+    token_bucket_init(&audit->connections.of_known_sources, 1, RECONNECT_NS, RECONNECTS_BURST);
     state_read(disk, STATE_GET_AUDIT_HEAD, read_head, audit);
 }
 
@@ -90,6 +95,27 @@ audit_admits_refusal(struct audit *audit, struct instant now)
     return is_admitted;
 }
 
+bool
+audit_admits_connection(struct audit *audit, uint64_t source, struct instant now)
+{
+    struct audit_connections *connections = &audit->connections;
+    bool is_known = false;
+    for (size_t i = 0; i < AUDIT_SOURCES_MAX && !is_known; i++) {
+        is_known = connections->sources[i] == source;
+    }
+    if (!token_bucket_take(
+            is_known ? &connections->of_known_sources : &connections->of_new_sources, now)) {
+        if (connections->unlisted++ == 0) {
+            connections->summary_at = instant_after(now, RECONNECT_NS);
+        }
+        return false;
+    }
+    if (!is_known) {
+        connections->sources[connections->source_count++ % AUDIT_SOURCES_MAX] = source;
+    }
+    return true;
+}
+
 static void
 add_summary(
     struct audit *audit, uint64_t *count, const char *outcome, const char *what, struct now now)
@@ -107,6 +133,11 @@ audit_summarize(struct audit *audit, bool is_final, struct now now)
     if (audit->lost > 0 && audit->unsaved_size == 0) {
         add_summary(audit, &audit->lost, "lost",
             "records are only in the log, because the disk failed", now);
+    }
+    if (audit->connections.unlisted > 0 &&
+        (is_final || instant_reached(audit->connections.summary_at, now.mono))) {
+        add_summary(
+            audit, &audit->connections.unlisted, "applied", "more connections were accepted", now);
     }
     /* Just before the next token, which a continuing flood would take. */
     if (audit->unlisted > 0 &&

@@ -16,6 +16,18 @@ struct audit_hash {
     char text[SHA256_TEXT_SIZE + 1]; /* empty: there is no record yet */
 };
 
+#define AUDIT_SOURCES_MAX 2048u
+
+/* Limits the records of accepted connections. A source is a certificate with an IP address. */
+struct audit_connections {
+    uint64_t sources[AUDIT_SOURCES_MAX]; /* a ring of the hashes of those that have a record */
+    size_t source_count;
+    struct token_bucket of_new_sources;
+    struct token_bucket of_known_sources;
+    uint64_t unlisted;
+    struct instant summary_at; /* while some are unlisted */
+};
+
 struct audit {
     struct log *log;
     uint64_t number; /* of the newest record */
@@ -28,6 +40,7 @@ struct audit {
         lost; /* records that did not fit into `unsaved`, and are not yet accounted for in the chain */
     struct token_bucket refusals;
     uint64_t unlisted; /* refused requests beyond that rate, likewise */
+    struct audit_connections connections;
 };
 
 /* Continues the stored chain. */
@@ -39,6 +52,9 @@ void audit_take(struct audit *audit, json_t *members, struct now now);
 
 /* Whether a request without the right to change gets a record. Otherwise it is counted: a flood must not displace the rest. */
 bool audit_admits_refusal(struct audit *audit, struct instant now);
+
+/* Likewise for a connection. A partner that keeps reconnecting cannot hide a new source. */
+bool audit_admits_connection(struct audit *audit, uint64_t source, struct instant now);
 
 /* Add records for what was only counted, as far as the limits allow; with `is_final` regardless of the rate. */
 void audit_summarize(struct audit *audit, bool is_final, struct now now);

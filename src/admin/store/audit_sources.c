@@ -6,6 +6,7 @@
  */
 #include "admin/store/admin_state_parts.h"
 #include "admin/store/audit.h"
+#include "base/hash.h"
 #include "base/printable.h"
 
 #define NAME_SHOWN_MAX 200u
@@ -130,6 +131,41 @@ audit_sources_attach(struct admin_state *state)
 {
     policy_store_observe(state->admin->policies, state, on_policies);
     reloader_observe(state->admin->admin.reloader, state, on_reload);
+}
+
+/* ---- Connections ---- */
+
+/* A hash of the certificate and the IP address. A forwarded address has no port. */
+static uint64_t
+hash_source(const struct link_peer *peer)
+{
+    const char *address = peer->address;
+    bool has_one_colon = strchr(address, ':') == strrchr(address, ':');
+    struct hash_key key = { .k0 = 0 };
+    key.k0 = hash_bytes(&key, span_from_text(peer->certificate.fingerprint));
+    return hash_bytes(&key, span_from(address, strcspn(address, has_one_colon ? ":" : "]")));
+}
+
+void
+admin_state_note_accepted(void *self, const char *link, const struct link_peer *peer)
+{
+    struct admin_bridge *admin = self;
+    struct admin_state *state = admin->state;
+    const struct now now = admin_now(admin);
+    if (state == NULL || state->disk == NULL ||
+        !audit_admits_connection(&state->audit, hash_source(peer), now.mono)) {
+        return;
+    }
+    struct reason name;
+    struct reason certificate;
+    reason_set(&name, "%.*s/%.*s", SPAN_ARGS(peer->federation), SPAN_ARGS(peer->bridge));
+    reason_set(&certificate, "serial %s, SHA-256 %s", peer->certificate.serial,
+        peer->certificate.fingerprint);
+    add_record(state,
+        json_pack("{s:s,s:o,s:s,s:o,s:s,s:s}", "action", "connection.accept", "subject",
+            admin_string_or_null(link), "outcome", "applied", "certificate",
+            admin_string(name.text), "address", peer->address, "reason", certificate.text),
+        NULL, now);
 }
 
 /* ---- Requests ---- */

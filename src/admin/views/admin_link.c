@@ -94,25 +94,30 @@ set_path(json_t *object, const char *path, json_t *value)
     (void)json_object_set_new(object, path, value);
 }
 
-const char *
-admin_link_search_error(const struct admin_bridge *admin, uint32_t link)
+const struct link_session_stats *
+admin_link_failed_search(const struct admin_bridge *admin, uint32_t link)
 {
     ADMIN_EACH_SESSION_OF (admin, link, id) {
         const struct bridge_link_stats session = bridge_session_stats(admin->bridge, id);
-        const char *reason = session.session->last_reason;
-        if (session.is_vacant && span_starts_with(span_from_text(reason), SPAN("cannot connect"))) {
-            return reason;
+        if (session.is_vacant && session.session->has_dial_failed) {
+            return session.session;
         }
     }
     return NULL;
 }
 
+static const char *
+find_search_error(const struct admin_bridge *admin, uint32_t link)
+{
+    const struct link_session_stats *search = admin_link_failed_search(admin, link);
+    return search == NULL ? NULL : search->last_reason;
+}
+
 const char *
 admin_link_redial_error(const struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
-    const char *error = link->dials && admin->admin.runtime != NULL
-                            ? admin_link_search_error(admin, link->index)
-                            : NULL;
+    const char *error =
+        link->dials && admin->admin.runtime != NULL ? find_search_error(admin, link->index) : NULL;
     return error != NULL &&
                    runtime_link_is_stranded(admin->admin.runtime, session_name_link(link->name))
                ? error
@@ -132,7 +137,9 @@ find_remedy(const struct bridge_link_stats *stats)
     }
     bool is_fault =
         stats->state != LINK_UP && !stats->is_vacant && !stats->disabled && !stats->drained;
-    return is_fault ? link_remedy(stats->session->last_reason) : NULL;
+    return is_fault       ? link_remedy(stats->session->last_cause)
+           : stats->moves ? link_remedy(stats->session->dial_refusal_cause)
+                          : NULL;
 }
 
 /* Add the configured addresses, and whether the partner may come through a front end. */
@@ -148,6 +155,17 @@ add_addresses(json_t *json, const struct admin_link *link)
     set_path(json, "connect", addresses);
     set_path(
         json, "wss_accept", json_boolean(config != NULL && config->accept && config->wss_accept));
+}
+
+static json_t *
+describe_connection(const struct link_endpoint *remote)
+{
+    if (remote->address[0] == '\0') {
+        return json_null();
+    }
+    return json_pack("{s:b,s:o,s:s,s:s}", "accepted", remote->is_accepted, "address",
+        admin_string(remote->address), "serial", remote->certificate.serial, "fingerprint",
+        remote->certificate.fingerprint);
 }
 
 static json_t *
@@ -170,6 +188,12 @@ describe_row(const struct admin_link *link)
             ? json_null()
             : json_string(link_error_code_name(session->last_error)));
     set_path(json, "session.last_reason", admin_string_or_null(session->last_reason));
+    set_path(
+        json, "session.last_cause", admin_string_or_null(conn_cause_name(session->last_cause)));
+    set_path(json, "connection", describe_connection(&session->far_endpoint));
+    set_path(json, "partner_bridges",
+        session->far_site.bridge_count == 0 ? json_null()
+                                            : admin_u64(session->far_site.bridge_count));
     set_path(json, "session.remedy", admin_string_or_null(find_remedy(stats)));
     set_path(json, "link", admin_text(session_name_link(stats->name)));
     set_path(json, "blocked_by",
@@ -179,10 +203,12 @@ describe_row(const struct admin_link *link)
     set_path(json, "link_closed", admin_bridge_describe_closed(stats));
     add_addresses(json, link);
     set_path(json, "max_bridges", admin_u64(stats->max_bridges));
-    set_path(json, "search_error",
-        admin_string_or_null(admin_link_search_error(link->admin, stats->index)));
     set_path(
-        json, "redial_error", admin_string_or_null(admin_link_redial_error(link->admin, stats)));
+        json, "search_error", admin_string_or_null(find_search_error(link->admin, stats->index)));
+    const char *redial_error = admin_link_redial_error(link->admin, stats);
+    set_path(json, "redial_error",
+        admin_string_or_null(
+            redial_error == NULL && stats->moves ? session->dial_refusal : redial_error));
     set_path(json, "health.rtt_band",
         json_string(link_rtt_band_name(link_health_rtt_band(&session->health))));
     return json;

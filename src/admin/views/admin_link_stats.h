@@ -44,8 +44,9 @@ struct admin_link admin_link_read(const struct admin_bridge *admin, uint32_t lin
 struct admin_link admin_session_read(
     const struct admin_bridge *admin, uint32_t session, struct now now);
 
-/* Why the link's last dial for a further bridge has failed, or NULL. */
-const char *admin_link_search_error(const struct admin_bridge *admin, uint32_t link);
+/* The session whose last dial for a further bridge has failed, or NULL. */
+const struct link_session_stats *admin_link_failed_search(
+    const struct admin_bridge *admin, uint32_t link);
 
 /* Why a connected link could not dial its partner again after a break; or NULL. */
 const char *admin_link_redial_error(

@@ -314,6 +314,10 @@ step_link(struct bridge *bridge, const struct event *event)
             &(struct event){ .kind = EVENT_REFUSED, .port = PORT_LINK, .ticket = event->ticket });
     } else if (session != NULL) {
         step_session(bridge, session, event);
+        if (event->kind == EVENT_ACCEPTED && event->identity.certificate != NULL &&
+            conn_equal(event->conn, session->protocol.conn)) {
+            bridge_events_note_accepted(bridge, session);
+        }
     } else if (event->kind == EVENT_ACCEPTED) {
         refuse_link(bridge, event);
     }

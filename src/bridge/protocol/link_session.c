@@ -13,6 +13,22 @@
 
 static_assert(2 * NAME_SIZE_MAX + 256 < SCRATCH_SIZE_MAX, "a HELLO must fit");
 
+static enum conn_cause
+cause_of(const struct event *event)
+{
+    return event->cause == CONN_CAUSE_NONE ? CONN_CAUSE_OTHER : event->cause;
+}
+
+/* A front end's Retry-After must not outlast a suspended session, for which calls wait. */
+static uint64_t
+asked_pause_ns(const struct link_session *session, const struct event *event)
+{
+    bool is_of_front_end =
+        event->cause == CONN_CAUSE_FRONT_BUSY || event->cause == CONN_CAUSE_FRONT_NO_BRIDGE;
+    bool has_session = link_session_is_suspended(session) || link_session_is_greeted(session);
+    return is_of_front_end && has_session ? 0 : event->retry_after_ns;
+}
+
 static void
 receive_opened(struct link_session *session, const struct link_turn *turn)
 {
@@ -36,6 +52,9 @@ receive_unneeded(struct link_session *session, struct instant now)
     if (session->move_at.ns != INSTANT_NEVER.ns && link_session_dials_front_end(session)) {
         uint64_t pause_ns = prng_below(&session->jitter, LINK_UPGRADE_PAUSE_NS);
         session->move_at = instant_earlier(session->move_at, instant_after(now, pause_ns));
+    } else if (session->is_trial) {
+        session->is_trial = false;
+        session->move_at = INSTANT_NEVER;
     }
     link_session_arm_retry(session, now);
 }
@@ -49,7 +68,7 @@ receive_refused(struct link_session *session, const struct link_turn *turn)
         config->address_count == 0 ? SPAN_NONE : config->addresses[session->address_dialed];
     session->dial_ticket = 0;
     session->suspension.dials_left = 0; /* this may have been the session's bridge */
-    session->retry_asked_ns = turn->event->retry_after_ns;
+    session->retry_asked_ns = asked_pause_ns(session, turn->event);
     session->found_no_bridge = turn->event->reason.size == 0;
     if (session->found_no_bridge) {
         receive_unneeded(session, turn->now.mono);
@@ -59,10 +78,11 @@ receive_refused(struct link_session *session, const struct link_turn *turn)
         session->suspension.balanced_dials_left = 0; /* each bridge may have its own address */
     }
     if (link_session_is_reconnecting(session) && !link_session_is_moving(session) &&
-        session->state == LINK_DOWN && turn->event->retry_after_ns == 0) {
+        session->state == LINK_DOWN && session->retry_asked_ns == 0) {
         link_session_end_reconnecting(session, turn);
     }
     session->stats.dials_refused++;
+    session->stats.dial_refusal_cause = cause_of(turn->event);
     link_session_compose(session->stats.dial_refusal, turn->event->reason, SPAN_NONE);
     if (turn->event->stalled) {
         link_session_note_stalled_dial(session, turn->now.mono);
@@ -74,6 +94,8 @@ receive_refused(struct link_session *session, const struct link_turn *turn)
         if (!session->stopping) {
             link_session_note_end(
                 session, LINK_ERROR_NONE, SPAN("cannot connect"), turn->event->reason);
+            session->stats.last_cause = cause_of(turn->event);
+            session->stats.has_dial_failed = true;
         }
         link_session_arm_retry(session, turn->now.mono);
     }
@@ -84,6 +106,7 @@ receive_closed(struct link_session *session, const struct link_turn *turn)
 {
     link_session_note_end(
         session, LINK_ERROR_NONE, SPAN("the connection closed"), turn->event->reason);
+    session->stats.last_cause = cause_of(turn->event);
     link_session_fall(session, turn);
 }
 
@@ -129,6 +152,7 @@ tick(struct link_session *session, const struct link_turn *turn)
         if (instant_reached(session->greet_by, turn->now.mono)) {
             link_session_break_off(
                 session, turn, LINK_ERROR_SILENT, SPAN("no HELLO came in time"), SPAN_NONE);
+            session->stats.last_cause = CONN_CAUSE_SLOW;
         }
         break;
     case LINK_SYNCING:
@@ -278,6 +302,7 @@ link_session_start(struct link_session *session, struct now now, struct actions 
 {
     if (session->stopping && session->stats.last_error == LINK_ERROR_DISABLED) {
         link_session_note_end(session, LINK_ERROR_NONE, SPAN("enabled"), SPAN("not connected yet"));
+        session->stats.last_cause = CONN_CAUSE_RECONNECTING;
     }
     session->stopping = false;
     bool idle = session->state == LINK_DOWN && session->dial_ticket == 0;

@@ -174,6 +174,13 @@ struct link_delivery {
     bool announced;             /* DOWN: for a restart that the far side has announced */
 };
 
+/* The remote end of a connection. */
+struct link_endpoint {
+    char address[64]; /* empty: there was no connection */
+    bool is_accepted; /* the partner has dialed */
+    struct link_certificate certificate;
+};
+
 /* What operators see; read by status, metrics and logs alike. */
 struct link_session_stats {
     uint64_t sessions; /* HELLOs accepted, but for: */
@@ -206,8 +213,12 @@ struct link_session_stats {
      * why the last connection that was greeted ended, empty when none has.
      */
     char last_reason[160];
-    char dial_refusal[160]; /* why the last dial since link_session_move() failed */
-    bool ended_far;         /* because the far side said so */
+    char dial_refusal[160];     /* why the last dial since link_session_move() failed */
+    enum conn_cause last_cause; /* of last_reason */
+    enum conn_cause dial_refusal_cause;
+    bool has_dial_failed;              /* last_reason is that of a dial */
+    struct link_endpoint far_endpoint; /* of the current or last connection */
+    bool ended_far;                    /* because the far side said so */
     /* Until then, two processes are taken to compete for this link under one bridge name: ours, or the far bridge's. */
     struct instant clone_until;
     bool is_own_clone;
@@ -219,6 +230,7 @@ struct link_session_stats {
 /* Of the last connection that was greeted. */
 struct link_session_end {
     enum link_error_code error;
+    enum conn_cause cause;
     char reason[160];
     bool far;
 };
@@ -233,7 +245,7 @@ struct link_suspension {
     uint64_t far_boot;
     bool far_synced;
     uint32_t dials_left; /* that may reach another bridge before one of those is taken instead */
-    uint32_t balanced_dials_left; /* likewise, through a front end that may pick any bridge */
+    uint32_t balanced_dials_left; /* likewise, through a balancer that may pick any bridge */
     size_t bridge_size;
     char bridge[LINK_BRIDGE_NAME_MAX];
 };
@@ -352,6 +364,7 @@ struct link_session {
     struct instant renew_socket_at; /* no move for an outdated socket comes sooner */
     uint32_t moves_asked;           /* PINGs that asked the far side to dial again */
     bool must_move;        /* the far certificate has expired, so the move cannot be postponed */
+    bool is_trial;         /* the move only tests new settings: link_session_try_settings() */
     bool dial_is_outdated; /* the one under way began before link_session_move() */
     uint64_t number;       /* of this session, drawn by us: our HELLO's `session` */
     bool offers;           /* GREETING: our HELLO has offered to go on with the suspended one */
@@ -412,7 +425,7 @@ bool link_session_dial_early(
 /* Whether one of the addresses is an HTTPS front end, which may lead to any of several bridges. */
 bool link_session_dials_front_end(const struct link_session *session);
 
-/* Whether a dial that a front end has led to `bridge` is repeated, to reach the session's own. */
+/* Whether a dial that a balancer has led to `bridge` is repeated, to reach the session's own. */
 bool link_session_redials_past(const struct link_session *session, struct span bridge);
 
 /*
@@ -425,7 +438,8 @@ bool link_session_dial_within(struct link_session *session, uint64_t pause_ns, s
 void link_session_start(struct link_session *session, struct now now, struct actions *actions);
 
 /* The host has refused a connection for this link. It becomes the reason of a session that is down and waits for one. */
-void link_session_note_refusal(struct link_session *session, struct span reason);
+void link_session_note_refusal(
+    struct link_session *session, enum conn_cause cause, struct span reason);
 
 /*
  * An event of a connection or dial that is this session's (link_session_owns), or an ACCEPTED
@@ -581,6 +595,8 @@ void link_session_pause(
  * session that could not resume stays where it is. A connection that has not greeted yet is replaced when it has.
  */
 void link_session_move(struct link_session *session);
+/* Move, to test new settings for dialing. A direct dial that finds another bridge ends the test. */
+void link_session_try_settings(struct link_session *session);
 /* A session that asks the far side to dial again goes on asking, but keeps its connection until then. */
 void link_session_postpone_move(struct link_session *session, struct instant until);
 
@@ -600,6 +616,9 @@ void link_session_stop(struct link_session *session, enum link_error_code error,
 /* End the session because of something session.c found; a new one follows unless stopped. */
 void link_session_fail(struct link_session *session, enum link_error_code error, struct span reason,
     struct now now, struct actions *actions, struct link_delivery *delivery);
+
+/* The cause of an error. `far_text` is that of the partner's ERROR frame, or empty for our own. */
+enum conn_cause conn_cause_of_error(enum link_error_code error, struct span far_text);
 
 const char *link_state_name(enum link_state state);
 const char *link_error_code_name(enum link_error_code code);

@@ -109,13 +109,14 @@ link_session_dials_front_end(const struct link_session *session)
 bool
 link_session_redials_past(const struct link_session *session, struct span bridge)
 {
-    if (!link_session_dials_front_end(session)) {
-        return false;
-    }
+    bool may_be_balanced =
+        link_session_dials_front_end(session) ||
+        (session->config.address_count == 1 && session->stats.far_site.bridge_count > 1);
     if (link_session_is_greeted(session)) {
-        return !span_equal(bridge, session->far.bridge);
+        return (may_be_balanced || session->is_trial) && !span_equal(bridge, session->far.bridge);
     }
-    return link_session_is_suspended(session) && session->suspension.balanced_dials_left > 0 &&
+    return may_be_balanced && link_session_is_suspended(session) &&
+           session->suspension.balanced_dials_left > 0 &&
            !link_session_is_suspended_with(session, bridge);
 }
 

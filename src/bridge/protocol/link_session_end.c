@@ -42,13 +42,17 @@ link_session_note_end(
 {
     session->stats.last_error = error;
     session->stats.ended_far = false;
+    session->stats.last_cause = conn_cause_of_error(error, SPAN_NONE);
+    session->stats.has_dial_failed = false;
     link_session_compose(session->stats.last_reason, what, detail);
 }
 
 void
-link_session_note_refusal(struct link_session *session, struct span reason)
+link_session_note_refusal(struct link_session *session, enum conn_cause cause, struct span reason)
 {
     if (session->state == LINK_DOWN && !session->stopping) {
+        session->stats.last_cause = cause;
+        session->stats.has_dial_failed = false;
         link_session_compose(
             session->stats.last_reason, SPAN("the partner's bridge was refused"), reason);
     }
@@ -60,6 +64,7 @@ link_session_keep_end(struct link_session *session)
     const struct link_session_stats *stats = &session->stats;
     struct link_session_end *end = &session->greeted_end;
     end->error = stats->last_error;
+    end->cause = stats->last_cause;
     end->far = stats->ended_far;
     memcpy(end->reason, stats->last_reason, sizeof(end->reason));
 }
@@ -70,6 +75,8 @@ link_session_recall_end(struct link_session *session)
     const struct link_session_end *end = &session->greeted_end;
     struct link_session_stats *stats = &session->stats;
     stats->last_error = end->error;
+    stats->last_cause = end->cause;
+    stats->has_dial_failed = false;
     stats->ended_far = end->far;
     memcpy(stats->last_reason, end->reason, sizeof(stats->last_reason));
 }

@@ -71,14 +71,16 @@ receive_error(
     if (text.size == 0) {
         text = span_from_text(link_error_code_name(code));
     }
-    if (code == LINK_ERROR_REPLACED && span_starts_with(text, SPAN("replaced by a newer")) &&
-        link_session_is_greeted(session) && session->dialed && session->dial_ticket == 0) {
+    enum conn_cause cause = known ? conn_cause_of_error(code, text) : CONN_CAUSE_OTHER;
+    if (cause == CONN_CAUSE_REPLACED && link_session_is_greeted(session) && session->dialed &&
+        session->dial_ticket == 0) {
         note_displaced(session, turn->now.mono);
     }
     session->retry_asked_ns = error->retry_after_ns;
     session->was_asked_on_dial = session->dialed;
     link_session_note_end(session, code, SPAN("the far side says"), text);
     session->stats.ended_far = true;
+    session->stats.last_cause = cause;
     /* A bridge that has disabled the link has forgotten our suspended session, so its calls need not wait. */
     bool ends_suspended = code == LINK_ERROR_DISABLED && !link_session_is_greeted(session) &&
                           link_session_is_suspended_with(session, session->far.bridge);

@@ -35,10 +35,20 @@ link_session_move(struct link_session *session)
 {
     session->dial_is_outdated = session->dial_ticket != 0;
     session->stats.dial_refusal[0] = '\0';
+    session->stats.dial_refusal_cause = CONN_CAUSE_NONE;
+    session->is_trial = false;
     if (session->state == LINK_GREETING || can_move(session)) {
         session->move_at = (struct instant){ .ns = 0 };
         session->moves_asked = 0;
     }
+}
+
+void
+link_session_try_settings(struct link_session *session)
+{
+    bool is_trial = session->is_trial || session->move_at.ns == INSTANT_NEVER.ns;
+    link_session_move(session);
+    session->is_trial = is_trial;
 }
 
 void

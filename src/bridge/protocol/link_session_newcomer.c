@@ -11,6 +11,7 @@
  * place.
  */
 #include "base/check.h"
+#include "base/minmax.h"
 #include "bridge/protocol/link_session_parts.h"
 
 /* A connection that does not become ours: say why, close. What we hold is not touched. */
@@ -43,6 +44,20 @@ refuse_while_stopped(struct link_session *session, const struct link_turn *turn)
     refuse_newcomer(session, turn, session->stopped_for, span_from_text(reason), SPAN_NONE);
 }
 
+static struct link_endpoint
+endpoint_of(const struct event *event)
+{
+    struct link_endpoint endpoint = { .is_accepted = event->kind == EVENT_ACCEPTED };
+    if (event->address.size > 0) {
+        memcpy(endpoint.address, event->address.data,
+            min_u64(event->address.size, sizeof(endpoint.address) - 1));
+    }
+    if (event->identity.certificate != NULL) {
+        endpoint.certificate = *event->identity.certificate;
+    }
+    return endpoint;
+}
+
 static void
 greet_newcomer(struct link_session *session, const struct link_turn *turn)
 {
@@ -64,6 +79,8 @@ greet_newcomer(struct link_session *session, const struct link_turn *turn)
     session->move_at = is_outdated ? (struct instant){ .ns = 0 } : INSTANT_NEVER;
     session->moves_asked = 0;
     session->must_move = false;
+    session->is_trial = false;
+    session->stats.far_endpoint = endpoint_of(event);
     session->greet_by = instant_after(turn->now.mono, session->config.greeting_timeout_ns);
     session->stats.mss = session->dialed ? session->mtu.dialed : 0;
     session->stats.heard_at = turn->now.mono;
@@ -111,6 +128,9 @@ link_session_admit(struct link_session *session, const struct link_turn *turn)
     } else if (config->bridge.size > 0 && !span_equal(far->bridge, config->bridge)) {
         refuse_newcomer(session, turn, LINK_ERROR_IDENTITY,
             SPAN("the certificate names another bridge than the link does"), far->bridge);
+        if (session->state == LINK_DOWN) {
+            session->stats.last_cause = CONN_CAUSE_WRONG_BRIDGE;
+        }
     } else if (far->bridge.size == 0 || far->bridge.size > LINK_BRIDGE_NAME_MAX) {
         refuse_newcomer(session, turn, LINK_ERROR_IDENTITY,
             SPAN("the certificate's name of the bridge is empty or too long"), far->bridge);

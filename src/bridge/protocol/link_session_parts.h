@@ -43,7 +43,7 @@ link_session_keepalive_ns(uint64_t wanted_ns)
 /* "what: detail", printable and NUL-terminated, cut between characters. */
 void link_session_compose(char text[LINK_REASON_SIZE], struct span what, struct span detail);
 
-/* last_error and last_reason: "what: detail", printable. */
+/* last_error and last_reason: "what: detail", printable. last_cause follows from `error`. */
 void link_session_note_end(
     struct link_session *session, enum link_error_code error, struct span what, struct span detail);
 

@@ -248,6 +248,22 @@ watch_link(struct bridge *bridge, struct session *session)
     note(bridge, &event, bridge->now.wall);
 }
 
+void
+bridge_events_note_accepted(struct bridge *bridge, const struct session *session)
+{
+    const struct link_endpoint *remote = &session->protocol.stats.far_endpoint;
+    struct reason text;
+    reason_set(&text, "%.*s from %s, certificate %s", SPAN_ARGS(session->protocol.far.bridge),
+        remote->address, remote->certificate.serial);
+    const struct bridge_event event = {
+        .kind = BRIDGE_EVENT_LINK,
+        .session = session->id,
+        .reason = "accepted",
+        .text = span_from_text(text.text),
+    };
+    note(bridge, &event, bridge->now.wall);
+}
+
 /* ---- Clocks ---- */
 
 static void

@@ -142,6 +142,9 @@ uint32_t bridge_call_bucket(uint64_t took_ns);
 /* The only place that counts the end of a call. */
 void bridge_record_call(struct bridge *bridge, const struct call_record *call);
 
+/* The session has taken a connection that the partner has dialed. */
+void bridge_events_note_accepted(struct bridge *bridge, const struct session *session);
+
 /* Once a step: what links and clocks have come to, and failed calls that are not told one by one. */
 void bridge_events_watch(struct bridge *bridge, struct session *session);
 void bridge_events_step(struct bridge *bridge);

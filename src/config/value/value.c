@@ -421,10 +421,24 @@ value_read_link_address(const char *text, struct value_address *address)
     if (snprintf(authority, sizeof(authority), "%.*s", (int)size, rest) >= (int)sizeof(authority)) {
         return VALUE_BAD_HOST;
     }
+    /* A final dot keeps the resolver from trying its search domains (RFC 3986 3.2.2). */
+    size_t host_size = strcspn(authority, ":");
+    bool is_absolute =
+        host_size > 1 && host_size <= VALUE_HOST_SIZE_MAX && authority[host_size - 1] == '.';
+    if (is_absolute) {
+        memmove(&authority[host_size - 1], &authority[host_size], size - host_size + 1);
+        size--;
+    }
     enum value_result result = value_read_address(authority, address);
     if (result == VALUE_NO_PORT) {
         (void)snprintf(&authority[size], sizeof(authority) - size, ":%d", HTTPS_PORT);
         result = value_read_address(authority, address);
+    }
+    if (result == VALUE_OK && is_absolute) {
+        if (!is_host_name(address->host)) {
+            return VALUE_BAD_HOST;
+        }
+        memcpy(&address->host[host_size - 1], ".", sizeof("."));
     }
     if (result == VALUE_OK) {
         address->path = rest[size] == '\0' ? "/" : &rest[size];

@@ -272,7 +272,7 @@ ctl_local_list_files(const struct config_bridge *config, bool with_own_certifica
     for (size_t i = 0; i < config->link_count; i++) {
         const struct config_link *link = &config->links[i];
         ADD_PATHS(list, link->ca_file, link->crl_file, link->cert_file, link->key_file,
-            link->wss_ca_file, link->wss_headers_file);
+            link->wss_ca_file, link->wss_headers_file, link->wss_cert_file, link->wss_key_file);
     }
     return list;
 }

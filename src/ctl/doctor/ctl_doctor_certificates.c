@@ -79,7 +79,7 @@ report_far(
 static void
 visit(struct doctor *doctor, const struct config_link *link, const struct value_address *address)
 {
-    struct link_visited far;
+    struct link_visited far = { .cause = CONN_CAUSE_NO_MEMORY };
     struct link_options options;
     struct reason reason = { "out of memory" };
     const struct link_target target = { .link = span_from_text(link->name),
@@ -95,7 +95,7 @@ visit(struct doctor *doctor, const struct config_link *link, const struct value_
         tls_expiries_list(&far.expiries, link->name, true, warn_of_expiry, doctor);
         return;
     }
-    doctor_find(doctor, DOCTOR_FAULT, link_remedy(reason.text), "link %s: no connection to %s: %s",
+    doctor_find(doctor, DOCTOR_FAULT, link_remedy(far.cause), "link %s: no connection to %s: %s",
         link->name, ctl_socket_describe(address).text, reason.text);
 }
 

@@ -246,10 +246,32 @@ doctor_call(struct doctor *doctor, const struct value_url *urls, size_t url_coun
     ctl_ask_destroy(&ask);
 }
 
+/* A full link cannot turn to another bridge behind a balancer when its own cannot serve. */
+static void
+check_capacity(struct doctor *doctor, const struct config_link *link)
+{
+    int64_t count = ctl_integer(doctor_link(doctor, link->name), "partner_bridges");
+    if (link->bridge != NULL || link->connect_count == 0 || link->connect[0].path == NULL ||
+        count <= link->bridge_max || link->bridge_max == LINK_SESSIONS_MAX) {
+        return;
+    }
+    struct reason remedy;
+    reason_set(&remedy,
+        "set max_bridges: %" PRId64 " in this link, so that calls go on when one bridge cannot "
+        "serve; if it is meant for one bridge, name that in `bridge`",
+        count < LINK_SESSIONS_MAX ? count : LINK_SESSIONS_MAX);
+    doctor_find(doctor, DOCTOR_WARNING, remedy.text,
+        "link %s: the partner has %" PRId64 " bridges, but max_bridges is %u", link->name, count,
+        (unsigned)link->bridge_max);
+}
+
 void
 doctor_look_at_calls(struct doctor *doctor)
 {
     doctor_begin(doctor, "calls");
+    for (size_t i = 0; doctor->config != NULL && i < doctor->config->link_count; i++) {
+        check_capacity(doctor, &doctor->config->links[i]);
+    }
     CTL_EACH (link, doctor->links) {
         if (!doctor_link_is_closed(link) && !ctl_flag(link, "spare")) {
             look_at_probes(doctor, link);

@@ -52,7 +52,7 @@ awaits_connection(const char *key)
 {
     static const char *const of_link[] = { "].keepalive", "].frame_max", "].congestion_control",
         "].mss", "].server_name", "].proxy", "].connect", "].wss_accept", "].wss_ca_file",
-        "].wss_headers_file" };
+        "].wss_headers_file", "].wss_cert_file", "].wss_key_file" };
     const char *rest = strrchr(key, ']');
     return rest == NULL ? strcmp(key, "keepalive") == 0
                         : span_is_one_of(span_from_text(rest), of_link, COUNT_OF(of_link));

@@ -32,7 +32,7 @@ static const char *const answer_keys[] = {
     /* Times. */
     "at", "since", "started_at", "status_at", "lost_at", "far_certificate_ends_at",
     /* Why a connection has ended. */
-    "last_error", "last_reason",
+    "last_error", "last_reason", "last_cause",
     NULL
 };
 

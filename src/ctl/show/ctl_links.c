@@ -197,6 +197,29 @@ print_front_ends(const json_t *links, const json_t *link)
     }
 }
 
+/* Where a partner's bridge has dialed from, and with which certificate. */
+static void
+print_dialer(const json_t *link, const json_t *session)
+{
+    const char *bridge = ctl_text(link, "bridge");
+    if (json_is_true(ctl_at(session, "connection.accepted")) && ctl_is(session, "state", "up")) {
+        ctl_print_wrapped(2, "%s%s%s: accepted %s from %s, certificate %s", ctl_text(link, "name"),
+            bridge[0] == '\0' ? "" : " on ", bridge, ctl_text(session, "far_bridge"),
+            ctl_text(session, "connection.address"), ctl_text(session, "connection.serial"));
+    }
+}
+
+static void
+print_dialers(const json_t *link)
+{
+    if (json_array_size(ctl_at(link, "bridges")) == 0) {
+        print_dialer(link, link);
+    }
+    CTL_EACH (session, ctl_at(link, "bridges")) {
+        print_dialer(link, session);
+    }
+}
+
 /* A terminal gets the main columns, and those of stability as far as they fit. --wide and pipes get all. */
 static void
 print_links(const json_t *answer)
@@ -232,6 +255,9 @@ print_links(const json_t *answer)
         if (strcmp(ctl_link_state(link), "unused") != 0) {
             print_note(link, is_short);
             print_front_ends(ctl_at(answer, "links"), link);
+        }
+        if (!is_short) {
+            print_dialers(link);
         }
     }
 }

@@ -6,6 +6,8 @@
 
 #include <assert.h>
 
+#include <openssl/ssl.h>
+
 #include "host/link/link_conn.h"
 
 static_assert(LINK_WIRE_SIZE_MAX > 2 * LINK_WRITE_SIZE, "records are longer than what is in them");
@@ -208,7 +210,7 @@ link_host_stop(struct link_host *host)
         link_listener_close(listener);
     }
     LIST_EACH (struct link_conn, conn, &host->conns, link) {
-        link_close(conn, "shutting down");
+        link_conn_close(conn, CONN_CAUSE_SHUTDOWN, "shutting down");
     }
     link_host_settle(host);
 }
@@ -234,7 +236,7 @@ link_dial(struct link_host *host, const struct link_target *target)
     conn->handshake_timeout_ns = given_or(target->handshake_timeout_ns, conn->handshake_timeout_ns);
     const char *fault = link_setup_aim(conn, target);
     if (fault != NULL) {
-        link_conn_drop(conn, fault);
+        link_conn_drop(conn, CONN_CAUSE_OTHER, fault);
     } else if (host->is_paused) {
         conn->is_deferred = true;
     } else {
@@ -278,7 +280,7 @@ link_send(struct link_conn *conn, const struct span *parts, size_t part_count)
         size > conn->host->config.send_queue_max - queued) {
         reason_set(&reason,
             "slow reader: %zu bytes wait to be sent and %zu more are over the limit", queued, size);
-        link_conn_drop(conn, reason.text);
+        link_conn_drop(conn, CONN_CAUSE_SLOW, reason.text);
         return false;
     }
     if (conn->out.size + size > conn->out.room && conn->out_used >= conn->out.size / 2) {
@@ -290,7 +292,7 @@ link_send(struct link_conn *conn, const struct span *parts, size_t part_count)
         buf_add(&conn->out, parts[i]);
     }
     if (conn->out.overflowed) {
-        link_conn_drop(conn, "out of memory for what waits to be sent");
+        link_conn_drop(conn, CONN_CAUSE_NO_MEMORY, "out of memory for what waits to be sent");
         return false;
     }
     link_conn_touch(conn);
@@ -336,17 +338,35 @@ link_conn_set_user(struct link_conn *conn, void *user)
     conn->user = user;
 }
 
+enum conn_cause
+link_conn_end_cause(const struct link_conn *conn)
+{
+    return conn->cause;
+}
+
+static void
+note_certificate(void *owner, const struct tls_item *item)
+{
+    struct link_certificate *certificate = owner;
+    static_assert(sizeof(certificate->serial) == sizeof(item->serial), "it is copied whole");
+    memcpy(certificate->serial, item->serial, sizeof(certificate->serial));
+    memcpy(certificate->fingerprint, item->fingerprint, sizeof(certificate->fingerprint));
+}
+
 struct link_peer
 link_conn_peer(const struct link_conn *conn)
 {
     CHECK(conn->was_open);
-    return (struct link_peer){
+    struct link_peer peer = {
         .federation = span_from_text(conn->identity.federation),
         .bridge = span_from_text(conn->identity.bridge),
         .address = conn->address,
         .certificate_expiry = conn->peer_expiry,
         .dialed = conn->dialed,
     };
+    tls_list_certificate(
+        SSL_get0_peer_certificate(conn->stream.ssl), note_certificate, &peer.certificate);
+    return peer;
 }
 
 struct link_stats

@@ -50,6 +50,7 @@
 #include "base/reason.h"
 #include "base/span.h"
 #include "base/token_bucket.h"
+#include "core/io.h"
 #include "core/session_id.h"
 #include "host/link/link_piece.h"
 #include "host/link/link_proxy.h"
@@ -87,7 +88,6 @@ struct uv_loop_s;
 struct link_host;
 struct link_listener;
 struct link_conn;
-struct link_progress;
 
 /* Who is at the other end. Borrowed from the connection. */
 struct link_peer {
@@ -95,7 +95,19 @@ struct link_peer {
     struct span bridge;
     const char *address; /* "192.0.2.7:41234", "[2001:db8::7]:9443" */
     struct wall certificate_expiry;
+    struct link_certificate certificate;
     bool dialed; /* by us */
+};
+
+/* Why a connection did not open. Borrowed from the connection. */
+struct link_failure {
+    enum conn_cause cause;
+    const char *reason;
+    const char *refusing_link; /* tls_session_refusing_link() */
+    bool is_by_peer;           /* the peer has refused us */
+    bool is_alert;             /* it has done so with a TLS alert */
+    bool stalled;              /* TCP connected, but the handshake hung */
+    uint64_t retry_after_ns;   /* the least pause that the peer asks for; 0: none */
 };
 
 struct link_callbacks {
@@ -105,15 +117,13 @@ struct link_callbacks {
     void (*on_opened)(void *owner, struct link_conn *conn, const struct link_peer *peer);
 
     /*
-     * A dial has failed. The peer asks for a pause of at least retry_after_ns; 0: it does not. The handle that
-     * link_dial() gave dies with this call. An empty reason: its link is connected to each bridge that it could reach.
-     * `stalled`: TCP connected, but the handshake hung.
+     * A dial has failed. The handle that link_dial() gave dies with this call. An empty reason: its
+     * link is connected to each bridge that it could reach.
      */
-    void (*on_refused)(
-        void *owner, void *user, const char *reason, uint64_t retry_after_ns, bool stalled);
+    void (*on_refused)(void *owner, void *user, const struct link_failure *failure);
 
     /* Somebody came and was not let in, or turned away at the door: for the log. */
-    void (*on_rejected)(void *owner, const char *address, const char *reason);
+    void (*on_rejected)(void *owner, const char *address, const struct link_failure *failure);
 
     /* One whole frame, header included, type not 0. It dies when the call returns. May be NULL. */
     void (*on_frame)(void *owner, struct link_conn *conn, struct span frame);
@@ -188,7 +198,9 @@ struct link_config {
     uint32_t (*count_sought)(void *owner, const char *session);
     /* Whether a front end's health check passes. NULL: it does. */
     bool (*can_serve)(void *owner);
-    void *engine; /* the owner of these three */
+    /* A session was dialed with settings that have changed since. May be NULL. */
+    void (*try_settings)(void *owner, const char *session);
+    void *engine; /* the owner of these four */
 };
 
 /* Whom to dial. The texts are copied. */
@@ -253,6 +265,7 @@ bool link_host_is_stranded(const struct link_host *host, struct span link);
 /*
  * Call every second. Tells once of each connection whose peer's chain has expired, and closes it LINK_EXPIRED_GRACE_NS later. Also
  * tells once of one whose handshake began before our certificate was renewed, and of one that has to move to or from a front end.
+ * Calls link_config.try_settings.
  */
 void link_host_end_expired(struct link_host *host, struct now now,
     void (*on_expired)(void *owner, const char *link), void *owner);
@@ -315,6 +328,9 @@ void link_tell_drained(struct link_conn *conn);
  * follows with `reason` (copied), also if the peer closes meanwhile. A second call has no effect.
  */
 void link_close(struct link_conn *conn, const char *reason);
+
+/* In on_closed: the cause of its reason. */
+enum conn_cause link_conn_end_cause(const struct link_conn *conn);
 
 /* Refuse larger frames of this peer than the configuration does; larger ones than that cannot be allowed. */
 void link_conn_limit_frames(struct link_conn *conn, size_t frame_size_max);

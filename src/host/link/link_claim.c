@@ -273,7 +273,7 @@ link_claim_admit(struct link_conn *conn)
         /* The listener needs the end of our handshake, or it takes us for a stranger. */
         link_close(conn, "");
     } else {
-        link_conn_drop(conn, "");
+        link_conn_drop(conn, CONN_CAUSE_NONE, "");
     }
     return false;
 }

@@ -152,8 +152,25 @@ link_conn_go(struct link_conn *conn)
     link_conn_touch(conn);
 }
 
+enum conn_cause
+conn_cause_of_status(int status)
+{
+    switch (status) {
+    case UV_ECONNREFUSED:
+        return CONN_CAUSE_PORT_CLOSED;
+    case UV_ETIMEDOUT:
+    case UV_EHOSTUNREACH:
+    case UV_ENETUNREACH:
+        return CONN_CAUSE_UNREACHABLE;
+    case UV_ENOMEM:
+        return CONN_CAUSE_NO_MEMORY;
+    default:
+        return CONN_CAUSE_OTHER;
+    }
+}
+
 void
-link_conn_drop(struct link_conn *conn, const char *reason)
+link_conn_drop(struct link_conn *conn, enum conn_cause cause, const char *reason)
 {
     if (conn->state == LINK_CONN_GONE) {
         return;
@@ -167,6 +184,7 @@ link_conn_drop(struct link_conn *conn, const char *reason)
         uv_timer_get_due_in(&conn->timer) * MS_NS + patience_ns / 2 < conn->handshake_timeout_ns;
     if (conn->state != LINK_CONN_CLOSING) {
         reason_set(&conn->reason, "%s", reason);
+        conn->cause = cause;
     }
     link_conn_go(conn);
 }
@@ -174,15 +192,22 @@ link_conn_drop(struct link_conn *conn, const char *reason)
 void
 link_close(struct link_conn *conn, const char *reason)
 {
+    link_conn_close(conn, CONN_CAUSE_OTHER, reason);
+}
+
+void
+link_conn_close(struct link_conn *conn, enum conn_cause cause, const char *reason)
+{
     switch (conn->state) {
     case LINK_CONN_RESOLVING:
     case LINK_CONN_CONNECTING:
-        link_conn_drop(conn, reason);
+        link_conn_drop(conn, cause, reason);
         break;
     case LINK_CONN_HANDSHAKING:
     case LINK_CONN_ADMITTING:
     case LINK_CONN_OPEN:
         reason_set(&conn->reason, "%s", reason);
+        conn->cause = cause;
         conn->state = LINK_CONN_CLOSING;
         link_conn_arm(conn, conn->host->config.close_timeout_ns);
         link_conn_touch(conn);
@@ -198,17 +223,18 @@ link_close(struct link_conn *conn, const char *reason)
 
 /* As link_close(), but what the user has queued is not worth sending any more. */
 void
-link_conn_fail(struct link_conn *conn, const char *reason)
+link_conn_fail(struct link_conn *conn, enum conn_cause cause, const char *reason)
 {
     buf_reset(&conn->out);
     conn->out_used = 0;
-    link_close(conn, reason);
+    link_conn_close(conn, cause, reason);
 }
 
 static void
 on_timer(uv_timer_t *timer)
 {
     struct link_conn *conn = timer->data;
+    bool awaits_front_end = conn->dialed && conn->setup.state == LINK_SETUP_TUNNEL;
     struct reason reason;
     switch (conn->state) {
     case LINK_CONN_RESOLVING:
@@ -218,10 +244,13 @@ on_timer(uv_timer_t *timer)
     case LINK_CONN_HANDSHAKING:
     case LINK_CONN_ADMITTING:
         reason_set(&reason, "%s within %llu ms",
-            conn->dialed && conn->setup.state == LINK_SETUP_TUNNEL ? "the front end did not answer"
-                                                                   : "the handshake was not over",
+            awaits_front_end ? "the front end did not answer" : "the handshake was not over",
             (unsigned long long)(conn->handshake_timeout_ns / MS_NS));
-        link_conn_drop(conn, reason.text);
+        link_conn_drop(conn,
+            awaits_front_end                           ? CONN_CAUSE_FRONT_NO_BRIDGE
+            : conn->setup.state == LINK_SETUP_RESPONSE ? CONN_CAUSE_PROXY
+                                                       : CONN_CAUSE_SLOW,
+            reason.text);
         break;
     case LINK_CONN_CLOSING:
         link_conn_go(conn);
@@ -252,17 +281,26 @@ static void
 report(struct link_conn *conn)
 {
     const struct link_callbacks *callbacks = &conn->host->callbacks;
+    const struct link_failure failure = {
+        .cause = conn->cause,
+        .reason = conn->reason.text,
+        .refusing_link =
+            conn->stream.has_failed ? tls_session_refusing_link(conn->stream.ssl) : NULL,
+        .is_by_peer = conn->was_refused || conn->stream.has_alert,
+        .is_alert = conn->stream.has_alert,
+        .stalled = conn->stalled,
+        .retry_after_ns = conn->retry_after_ns,
+    };
     if (conn->was_open) {
         if (callbacks->on_closed != NULL) {
             callbacks->on_closed(callbacks->owner, conn, conn->reason.text);
         }
     } else if (conn->dialed) {
-        callbacks->on_refused(
-            callbacks->owner, conn->user, conn->reason.text, conn->retry_after_ns, conn->stalled);
+        callbacks->on_refused(callbacks->owner, conn->user, &failure);
     } else {
         conn->host->handshakes[counted_outcome(conn)]++;
         if (conn->outcome != LINK_HANDSHAKE_SILENT) {
-            callbacks->on_rejected(callbacks->owner, conn->address, conn->reason.text);
+            callbacks->on_rejected(callbacks->owner, conn->address, &failure);
         }
     }
     conn->reported = true;
@@ -303,13 +341,13 @@ link_conn_start(struct link_conn *conn)
 {
     conn->state = LINK_CONN_HANDSHAKING;
     if (!make_session(conn)) {
-        link_conn_drop(conn, "out of memory for TLS");
+        link_conn_drop(conn, CONN_CAUSE_NO_MEMORY, "out of memory for TLS");
         return;
     }
     link_tcp_start(conn);
     int status = link_read_start(conn);
     if (status < 0) {
-        link_conn_drop(conn, uv_strerror(status));
+        link_conn_drop(conn, conn_cause_of_status(status), uv_strerror(status));
         return;
     }
     link_conn_arm(conn, conn->handshake_timeout_ns);

@@ -139,7 +139,9 @@ struct link_setup {
     char host[LINK_HOST_NAME_SIZE]; /* dialed: the link_address */
     uint16_t port;
     char path[LINK_PATH_SIZE]; /* "": plain TCP */
-    bool is_displaced;         /* that address is no longer the link's, and the session moves */
+    bool is_displaced;         /* the link has another address or route, and the session moves */
+    uint64_t route;            /* link_setup_hash_route() at the dial */
+    bool needs_trial;          /* link_config.try_settings is due */
     bool takes_many;           /* dialed for a link with max_bridges */
     size_t address_first;      /* of the link's addresses */
     size_t address_asked;      /* the one that the engine has named */
@@ -179,8 +181,10 @@ struct link_conn {
     struct yield *yield; /* of the step that is under way */
     size_t pins;
     void *user;
-    size_t frame_size_max;   /* of what comes; <= host->config.frame_size_max */
-    struct reason reason;    /* why it ends */
+    size_t frame_size_max; /* of what comes; <= host->config.frame_size_max */
+    struct reason reason;  /* why it ends */
+    enum conn_cause cause;
+    bool was_refused;        /* the peer has sent REFUSED */
     uint64_t retry_after_ns; /* the peer that refuses a dial asks for this pause */
 
     struct link_socket *socket; /* the one in use */
@@ -251,13 +255,17 @@ void link_conn_arm(struct link_conn *conn, uint64_t delay_ns);
 
 /*
  * Four ways to an end. The first reason stays; what ends already goes on ending.
- * link_close(): what is queued leaves first, then the goodbye. fail: the peer is at fault, only what TLS has to
+ * close: what is queued leaves first, then the goodbye. fail: the peer is at fault, only what TLS has to
  * say (an alert, the goodbye, our own verdict) leaves.
  * drop: nothing leaves, also when it was ending. go: drop for the reason there is.
  */
-void link_conn_fail(struct link_conn *conn, const char *reason);
-void link_conn_drop(struct link_conn *conn, const char *reason);
+void link_conn_close(struct link_conn *conn, enum conn_cause cause, const char *reason);
+void link_conn_fail(struct link_conn *conn, enum conn_cause cause, const char *reason);
+void link_conn_drop(struct link_conn *conn, enum conn_cause cause, const char *reason);
 void link_conn_go(struct link_conn *conn);
+
+/* The cause of an error of libuv. */
+enum conn_cause conn_cause_of_status(int status);
 
 /* It is open, or gone: it no longer counts as a handshake. */
 void link_conn_leave_handshake(struct link_conn *conn);
@@ -300,6 +308,9 @@ void link_host_settle(struct link_host *host);
 
 bool link_address_equal(const struct link_address *a, const struct link_address *b);
 
+/* A hash of the settings by which a dial reaches an address: the proxy and the server name. */
+uint64_t link_setup_hash_route(const struct link_options *link);
+
 /* Set whom a new connection dials: the target, or its link's proxy. NULL, or why it cannot. */
 MUST_CHECK const char *link_setup_aim(struct link_conn *conn, const struct link_target *target);
 
@@ -328,7 +339,7 @@ void link_front_settle(struct link_conn *conn);
 /* Whether the link of an identified peer accepts the way by which it came. false: *reason says why not. */
 MUST_CHECK bool link_front_is_allowed(const struct link_conn *conn, struct reason *reason);
 
-/* The links have new options. Ask for a move if the connection's address is gone, and the old or a new one is a front end. */
+/* The links have new options. Ask for another dial if the connection's address or route is gone. */
 void link_front_follow_addresses(struct link_conn *conn);
 
 /* ---- link_claim.c ---- */

@@ -63,11 +63,25 @@ link_dial_order(const struct addrinfo *found, const struct addrinfo *order[LINK_
 
 /* ---- The race ---- */
 
+/* A link with a proxy looks up and connects to nothing but that proxy. */
+static enum conn_cause
+blame_proxy_or(const struct link_conn *conn, enum conn_cause cause)
+{
+    return conn->setup.state == LINK_SETUP_RESPONSE ? CONN_CAUSE_PROXY : cause;
+}
+
 /* Every address that failed is named in the reason, as far as there is room. */
 static void
-note_failure(struct link_socket *socket, const char *why)
+note_failure(struct link_socket *socket, int status, const char *why)
 {
     struct link_conn *conn = socket->conn;
+    enum conn_cause cause = status == UV_ECONNREFUSED && socket->address[0] == '['
+                                ? CONN_CAUSE_PORT_CLOSED_IPV6
+                                : conn_cause_of_status(status);
+    cause = blame_proxy_or(conn, cause);
+    if (conn->cause <= CONN_CAUSE_OTHER || (cause != CONN_CAUSE_OTHER && cause < conn->cause)) {
+        conn->cause = cause;
+    }
     const char *separator = conn->reason.text[0] == '\0' ? "" : "; ";
     reason_add(&conn->reason, "%s%s%s: %s", separator,
         conn->setup.state == LINK_SETUP_RESPONSE ? "proxy " : "", socket->address, why);
@@ -108,6 +122,7 @@ win(struct link_conn *conn, struct link_socket *socket)
     conn->socket = socket;
     memcpy(conn->address, socket->address, sizeof(conn->address));
     conn->reason.text[0] = '\0';
+    conn->cause = CONN_CAUSE_NONE;
     if (claim(conn, conn->address)) {
         link_conn_start(conn);
     } else {
@@ -129,7 +144,7 @@ on_connected(uv_connect_t *request, int status)
         win(conn, socket);
         return;
     }
-    note_failure(socket, uv_strerror(status));
+    note_failure(socket, status, uv_strerror(status));
     conn->next_at = clock_now();
     proceed(conn);
 }
@@ -175,7 +190,7 @@ begin_attempt(struct link_conn *conn, struct instant now)
     }
     conn->next_at = instant_after(now, status == 0 ? ATTEMPT_DELAY_NS : 0);
     if (status != 0) {
-        note_failure(socket, uv_strerror(status));
+        note_failure(socket, status, uv_strerror(status));
     }
     return true;
 }
@@ -187,7 +202,7 @@ give_up_late(struct link_conn *conn, struct instant now)
     LIST_EACH (struct link_socket, socket, &conn->racing, racing) {
         if (instant_reached(socket->give_up_at, now)) {
             reason_set(&reason, "no answer within %llu ms", in_ms(conn->connect_timeout_ns));
-            note_failure(socket, reason.text);
+            note_failure(socket, UV_ETIMEDOUT, reason.text);
         }
     }
 }
@@ -211,7 +226,7 @@ proceed(struct link_conn *conn)
     while (conn->place_next < conn->place_count &&
            (list_empty(&conn->racing) || instant_reached(conn->next_at, now))) {
         if (!begin_attempt(conn, now)) {
-            link_conn_drop(conn, "out of memory for a connection");
+            link_conn_drop(conn, CONN_CAUSE_NO_MEMORY, "out of memory for a connection");
             return;
         }
     }
@@ -260,6 +275,7 @@ on_answer(struct names_lookup *lookup, const struct addrinfo *found, const char 
     struct link_conn *conn = CONTAINER_OF(lookup, struct link_conn, lookup);
     CHECK(conn->state == LINK_CONN_RESOLVING);
     if (found == NULL) {
+        conn->cause = blame_proxy_or(conn, CONN_CAUSE_NAME_LOOKUP);
         reason_set(&conn->reason, "the name %s cannot be looked up: %s", conn->host_name, why_not);
         leave_name(conn);
         return;
@@ -280,7 +296,7 @@ link_dial_begin(struct link_conn *conn)
     } else if (names_look_up(&conn->host->names, &conn->lookup, conn->host_name)) {
         link_conn_arm(conn, conn->connect_timeout_ns);
     } else {
-        link_conn_drop(conn, "out of memory for the lookup of a name");
+        link_conn_drop(conn, CONN_CAUSE_NO_MEMORY, "out of memory for the lookup of a name");
     }
 }
 
@@ -288,6 +304,7 @@ void
 link_dial_late(struct link_conn *conn)
 {
     if (conn->state == LINK_CONN_RESOLVING) {
+        conn->cause = blame_proxy_or(conn, CONN_CAUSE_NAME_LOOKUP);
         reason_set(&conn->reason, "looking up the name %s took longer than %llu ms",
             conn->host_name, in_ms(conn->connect_timeout_ns));
         leave_name(conn);

@@ -2,6 +2,7 @@
 /* link_front.c - a connection through an HTTPS front end: its tunnel (link_tunnel.h) lies between the socket and the link's TLS. */
 #include <string.h>
 
+#include "base/minmax.h"
 #include "host/link/link_conn.h"
 #include "host/tls/tls_front.h"
 
@@ -10,7 +11,7 @@ open_tunnel(struct link_conn *conn, struct ssl_st *outer, const struct link_tunn
 {
     conn->tunnel = link_tunnel_create(conn->host->mem, &conn->wire, outer, request);
     if (conn->tunnel == NULL) {
-        link_conn_drop(conn, "out of memory for a connection");
+        link_conn_drop(conn, CONN_CAUSE_NO_MEMORY, "out of memory for a connection");
         return;
     }
     const struct link_config *config = &conn->host->config;
@@ -24,14 +25,19 @@ link_front_dial(struct link_conn *conn)
 {
     const struct link_setup *setup = &conn->setup;
     const struct span link = span_from_text(setup->link);
-    const struct link_tunnel_request request = { .host = setup->host,
+    /* The final dot of a name is only for the resolver: certificates and routes have none. */
+    struct reason host;
+    size_t size = strlen(setup->host);
+    reason_set(
+        &host, "%.*s", (int)(size - (size > 0 && setup->host[size - 1] == '.')), setup->host);
+    const struct link_tunnel_request request = { .host = host.text,
         .port = setup->port,
         .path = setup->path,
         .headers = tls_front_headers(conn->tls, link) };
     struct reason reason;
-    struct ssl_st *outer = tls_front_create_client(conn->tls, link, setup->host, &reason);
+    struct ssl_st *outer = tls_front_create_client(conn->tls, link, host.text, &reason);
     if (outer == NULL) {
-        link_conn_drop(conn, reason.text);
+        link_conn_drop(conn, CONN_CAUSE_FRONT_FILES, reason.text);
     } else {
         open_tunnel(conn, outer, &request);
     }
@@ -55,7 +61,7 @@ link_front_accept(struct link_conn *conn)
     case LINK_OPENING_HTTPS:
         outer = tls_front_create_server(conn->tls);
         if (outer == NULL) {
-            link_conn_drop(conn, "TLS with the front end cannot be set up");
+            link_conn_drop(conn, CONN_CAUSE_OTHER, "TLS with the front end cannot be set up");
         } else {
             open_tunnel(conn, outer, NULL);
         }
@@ -111,6 +117,30 @@ explain_end(const struct link_conn *conn)
     return reason;
 }
 
+/* End without waiting for the peer, which would delay the next dial by a round trip. */
+static void
+drop_with_tunnel(struct link_conn *conn)
+{
+    const struct link_tunnel *tunnel = conn->tunnel;
+    const struct link_options *link =
+        link_host_options(conn->host, span_from_text(conn->setup.link));
+    /* The close frame leaves only if the socket takes it at once. */
+    if (conn->socket != NULL && !conn->writing && conn->wire.size > 0) {
+        const uv_buf_t rest = uv_buf_init((char *)conn->wire.data, (unsigned)conn->wire.size);
+        (void)uv_try_write((uv_stream_t *)&conn->socket->tcp, &rest, 1);
+    }
+    /* The pause that one front end asks for must not delay the dials of other addresses. */
+    if (link != NULL && link->address_count == 1) {
+        conn->retry_after_ns =
+            min_u64(tunnel->retry_after_s, LINK_REFUSAL_PAUSE_NS / SEC_NS) * SEC_NS;
+    }
+    bool may_be_proxy =
+        tunnel->cause == CONN_CAUSE_FRONT_NO_UPGRADE && link != NULL && link->proxy.host != NULL;
+    conn->was_closed_by_peer = tunnel->state == LINK_TUNNEL_ENDED;
+    link_conn_drop(
+        conn, may_be_proxy ? CONN_CAUSE_PROXY_NO_UPGRADE : tunnel->cause, explain_end(conn).text);
+}
+
 void
 link_front_settle(struct link_conn *conn)
 {
@@ -123,11 +153,9 @@ link_front_settle(struct link_conn *conn)
         return;
     }
     if (conn->dialed || tunnel->was_open) {
-        /* An orderly close would delay the next dial by a round trip. */
-        conn->was_closed_by_peer = tunnel->state == LINK_TUNNEL_ENDED;
-        link_conn_drop(conn, explain_end(conn).text);
+        drop_with_tunnel(conn);
     } else {
-        link_close(conn, tunnel->reason.text);
+        link_conn_close(conn, tunnel->cause, tunnel->reason.text);
     }
 }
 
@@ -158,6 +186,9 @@ link_front_follow_addresses(struct link_conn *conn)
         is_listed = is_listed || link_address_equal(&link->addresses[i], &own);
         has_front_end = has_front_end || own.path != NULL || link->addresses[i].path != NULL;
     }
-    setup->is_displaced = has_front_end && !is_listed;
-    conn->needs_move |= setup->is_displaced;
+    bool was_displaced = setup->is_displaced;
+    setup->is_displaced = link != NULL && link->address_count > 0 &&
+                          (!is_listed || setup->route != link_setup_hash_route(link));
+    setup->needs_trial |= setup->is_displaced || was_displaced;
+    conn->needs_move |= has_front_end && !is_listed;
 }

@@ -77,7 +77,8 @@ turn_away(struct link_listener *listener)
     }
     listener->host->handshakes[LINK_HANDSHAKE_BUSY]++;
     callbacks->on_rejected(callbacks->owner, address,
-        "too many handshakes are under way, or no memory is left for another");
+        &(struct link_failure){ .cause = CONN_CAUSE_OTHER,
+            .reason = "too many handshakes are under way, or no memory is left for another" });
 }
 
 static void
@@ -88,7 +89,9 @@ on_knock(uv_stream_t *stream, int status)
     const struct link_callbacks *callbacks = &host->callbacks;
     if (status < 0) {
         host->handshakes[LINK_HANDSHAKE_BUSY]++; /* as without file descriptors */
-        callbacks->on_rejected(callbacks->owner, "?", uv_strerror(status));
+        callbacks->on_rejected(callbacks->owner, "?",
+            &(struct link_failure){
+                .cause = conn_cause_of_status(status), .reason = uv_strerror(status) });
         return;
     }
     if (host->is_paused) {
@@ -104,7 +107,7 @@ on_knock(uv_stream_t *stream, int status)
     if (socket == NULL) {
         if (conn != NULL) {
             conn->reported = true; /* turn_away() does that */
-            link_conn_drop(conn, "out of memory for a connection");
+            link_conn_drop(conn, CONN_CAUSE_NO_MEMORY, "out of memory for a connection");
         }
         turn_away(listener);
         return;
@@ -112,14 +115,14 @@ on_knock(uv_stream_t *stream, int status)
     conn->socket = socket;
     status = uv_accept(stream, (uv_stream_t *)&socket->tcp);
     if (status < 0) {
-        link_conn_drop(conn, uv_strerror(status));
+        link_conn_drop(conn, conn_cause_of_status(status), uv_strerror(status));
         return;
     }
     struct link_ip ip = show_peer(&socket->tcp, conn->address);
     if (strcmp(conn->address, "?") == 0) {
         /* As HAProxy's health checks are. Whether it was a listed proxy cannot be known any more. */
         conn->outcome = LINK_HANDSHAKE_SILENT;
-        link_conn_drop(conn, "the connection was reset before it was accepted");
+        link_conn_drop(conn, CONN_CAUSE_OTHER, "the connection was reset before it was accepted");
         return;
     }
     host->handshake_count++;
@@ -128,7 +131,8 @@ on_knock(uv_stream_t *stream, int status)
     (void)uv_fileno((uv_handle_t *)&socket->tcp, &descriptor);
     if (descriptors_are_short(descriptor, DESCRIPTORS_KEPT)) {
         conn->outcome = LINK_HANDSHAKE_BUSY;
-        link_conn_drop(conn, "too few file descriptors are left: raise the limit of open files");
+        link_conn_drop(conn, CONN_CAUSE_OTHER,
+            "too few file descriptors are left: raise the limit of open files");
         return;
     }
     conn->setup.gate = &listener->gate;
@@ -167,7 +171,7 @@ link_listener_close(struct link_listener *listener)
     }
     LIST_EACH (struct link_conn, conn, &listener->host->conns, link) {
         if (conn->setup.gate == &listener->gate) {
-            link_conn_drop(conn, "the listener has closed");
+            link_conn_drop(conn, CONN_CAUSE_OTHER, "the listener has closed");
         }
     }
 }

@@ -7,6 +7,7 @@
  */
 #include "base/minmax.h"
 #include "host/link/link_conn.h"
+#include "host/link/link_remedy.h"
 
 #define IDLE_MS 100u
 
@@ -43,14 +44,15 @@ on_verdict(struct link_conn *conn, const struct link_piece *frame)
 {
     struct reason reason;
     if (frame->type != LINK_FRAME_TYPE_TRANSPORT || frame->flags > LINK_FLAGS_REFUSED) {
-        link_conn_fail(conn, "the other end sent something else before READY");
+        link_conn_fail(conn, CONN_CAUSE_PROTOCOL, "the other end sent something else before READY");
     } else if (frame->flags == LINK_FLAGS_REFUSED) {
         struct link_refusal refusal = link_refusal_read(frame->payload);
+        conn->was_refused = true;
         conn->retry_after_ns = refusal.retry_after_ns;
         reason_set(&reason, "the other end refused: %s", reason_escape(refusal.text).text);
-        link_conn_fail(conn, reason.text);
+        link_conn_fail(conn, conn_cause_of_text(reason.text), reason.text);
     } else if (frame->payload.size > 0) {
-        link_conn_fail(conn, "the other end sent READY with a payload");
+        link_conn_fail(conn, CONN_CAUSE_PROTOCOL, "the other end sent READY with a payload");
     } else {
         open_up(conn);
     }
@@ -63,7 +65,8 @@ on_whole_frame(struct link_conn *conn, const struct link_piece *frame)
     if (conn->state == LINK_CONN_ADMITTING) {
         on_verdict(conn, frame);
     } else if (frame->type == LINK_FRAME_TYPE_TRANSPORT) {
-        link_conn_fail(conn, "the other end sent a frame of type 0 after READY");
+        link_conn_fail(
+            conn, CONN_CAUSE_PROTOCOL, "the other end sent a frame of type 0 after READY");
     } else {
         conn->stats.frames_in++;
         if (callbacks->on_frame != NULL) {
@@ -107,10 +110,11 @@ deliver_one(struct link_conn *conn, struct span *rest)
     case LINK_PIECE_TOO_LARGE:
         reason_set(&reason, "the other end announced a frame of %zu bytes, at most %zu are allowed",
             link_piece_announced(*rest), payload_max(conn));
-        link_conn_fail(conn, reason.text);
+        link_conn_fail(conn, CONN_CAUSE_PROTOCOL, reason.text);
         return false;
     case LINK_PIECE_BAD_HEADER:
-        link_conn_fail(conn, "the other end sent a frame whose reserved bytes are not zero");
+        link_conn_fail(conn, CONN_CAUSE_PROTOCOL,
+            "the other end sent a frame whose reserved bytes are not zero");
         return false;
     }
     return false;
@@ -158,10 +162,13 @@ on_handshaken(struct link_conn *conn)
 {
     struct reason reason;
     struct span expected = span_from_text(conn->expected);
-    if (!tls_session_identify(conn->tls, conn->stream.ssl, expected, &conn->identity, &reason) ||
-        !link_front_is_allowed(conn, &reason)) {
+    bool is_identified =
+        tls_session_identify(conn->tls, conn->stream.ssl, expected, &conn->identity, &reason);
+    if (!is_identified || !link_front_is_allowed(conn, &reason)) {
         say_refused(conn, &reason);
-        link_conn_fail(conn, reason.text);
+        link_conn_fail(conn,
+            is_identified ? CONN_CAUSE_NO_WSS_ACCEPT : tls_session_cause(conn->stream.ssl),
+            reason.text);
         return;
     }
     if (!link_claim_admit(conn)) {
@@ -184,9 +191,10 @@ shake_hands(struct link_conn *conn)
     if (result == TLS_STREAM_DONE) {
         on_handshaken(conn);
     } else if (result == TLS_STREAM_ENDED) {
-        link_conn_fail(conn, "the other end closed the connection during the handshake");
+        link_conn_fail(
+            conn, CONN_CAUSE_OTHER, "the other end closed the connection during the handshake");
     } else if (result == TLS_STREAM_FAILED) {
-        link_conn_fail(conn, reason.text);
+        link_conn_fail(conn, conn->stream.cause, reason.text);
     }
     return result == TLS_STREAM_DONE;
 }
@@ -200,7 +208,7 @@ decrypt(struct link_conn *conn)
     }
     uint8_t *place = buf_reserve(&conn->in, TLS_RECORD_SIZE_MAX);
     if (place == NULL) {
-        link_conn_fail(conn, "out of memory for a frame of the other end");
+        link_conn_fail(conn, CONN_CAUSE_NO_MEMORY, "out of memory for a frame of the other end");
         return false;
     }
     size_t size = 0;
@@ -212,11 +220,12 @@ decrypt(struct link_conn *conn)
     } else if (result == TLS_STREAM_ENDED) {
         conn->outcome =
             LINK_HANDSHAKE_SILENT; /* it has shown a valid certificate, and refused nothing */
-        link_conn_fail(conn, conn->state == LINK_CONN_OPEN
-                                 ? "the other end closed the link"
-                                 : "the other end closed the connection before it accepted it");
+        link_conn_fail(conn, CONN_CAUSE_OTHER,
+            conn->state == LINK_CONN_OPEN
+                ? "the other end closed the link"
+                : "the other end closed the connection before it accepted it");
     } else if (result == TLS_STREAM_FAILED) {
-        link_conn_fail(conn, reason.text);
+        link_conn_fail(conn, conn->stream.cause, reason.text);
     }
     return result == TLS_STREAM_DONE;
 }
@@ -323,7 +332,10 @@ on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *place)
         bool is_silent = conn->stats.bytes_in == 0 && is_closed;
         conn->was_closed_by_peer = is_closed && conn->state != LINK_CONN_CLOSING;
         conn->outcome = is_silent ? LINK_HANDSHAKE_SILENT : conn->outcome;
-        link_conn_drop(conn, end_meaning(conn, count));
+        link_conn_drop(conn,
+            is_closed && conn->tunnel != NULL ? link_tunnel_cause_of_close(conn->tunnel)
+                                              : conn_cause_of_status((int)count),
+            end_meaning(conn, count));
         return;
     }
     conn->turn = conn->host->turn;
@@ -350,7 +362,7 @@ on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *place)
     }
     conn->stream.input = SPAN_NONE;
     if (conn->later.overflowed) {
-        link_conn_fail(conn, "out of memory for what the other end sent");
+        link_conn_fail(conn, CONN_CAUSE_NO_MEMORY, "out of memory for what the other end sent");
     }
     fit_buffers(conn, (size_t)count);
     link_tcp_report(conn);
@@ -379,7 +391,7 @@ link_read_rest(struct link_conn *conn, bool at_leisure, struct yield *yield)
         status = link_read_start(conn);
     }
     if (status < 0) {
-        link_conn_drop(conn, uv_strerror(status));
+        link_conn_drop(conn, conn_cause_of_status(status), uv_strerror(status));
     }
 }
 

@@ -5,13 +5,21 @@
 
 #include <stdbool.h>
 
-/* The advice for a reason as the bridge words it. NULL: there is none. */
-const char *link_remedy(const char *reason);
+#include "core/conn_cause.h"
 
-/* Whether the reason says that both bridges are there, but one does not accept the other's certificate or identity. */
-bool link_remedy_is_distrust(const char *reason);
+/* The code of the admin interface, such as "name_lookup". NULL for CONN_CAUSE_NONE. */
+const char *conn_cause_name(enum conn_cause cause);
+
+/* The advice for a cause. NULL for CONN_CAUSE_NONE. */
+const char *link_remedy(enum conn_cause cause);
+
+/* Whether both bridges are there, but one does not accept the other's certificate or identity. */
+bool conn_cause_is_distrust(enum conn_cause cause);
 
 /* Whether that is because a certificate has expired, is not valid yet, or is revoked. */
-bool link_remedy_is_invalid_certificate(const char *reason);
+bool conn_cause_is_invalid_certificate(enum conn_cause cause);
+
+/* Only for errors that come without a code: a partner's REFUSED frame, and those of seeds. */
+enum conn_cause conn_cause_of_text(const char *text);
 
 #endif

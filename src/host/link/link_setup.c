@@ -6,6 +6,7 @@
 
 #include <openssl/ssl.h>
 
+#include "base/hash.h"
 #include "host/link/link_conn.h"
 #include "host/tls/tls_front.h"
 
@@ -42,6 +43,19 @@ link_address_equal(const struct link_address *a, const struct link_address *b)
                                                : strcmp(a->path, b->path) == 0);
 }
 
+uint64_t
+link_setup_hash_route(const struct link_options *link)
+{
+    const struct span parts[] = { link->proxy.credentials,
+        link->proxy.host == NULL ? SPAN_NONE : span_from_text(link->proxy.host),
+        link->server_name == NULL ? SPAN_NONE : span_from_text(link->server_name) };
+    struct hash_key key = { .k0 = link->proxy.port };
+    for (size_t i = 0; i < COUNT_OF(parts); i++) {
+        key.k0 = hash_bytes(&key, parts[i]);
+    }
+    return key.k0;
+}
+
 /* `link` may be NULL. */
 static const char *
 aim_at(struct link_conn *conn, const struct link_options *link, struct link_address address)
@@ -61,6 +75,7 @@ aim_at(struct link_conn *conn, const struct link_options *link, struct link_addr
         return "the path is too long";
     }
     setup->port = address.port;
+    setup->route = link == NULL ? 0 : link_setup_hash_route(link);
     tidy_server_name(setup->server_name);
     conn->port = has_proxy ? link->proxy.port : address.port;
     setup->state = has_proxy ? LINK_SETUP_RESPONSE : LINK_SETUP_DIAL;
@@ -156,9 +171,9 @@ link_setup_admit(struct link_conn *conn)
         (void)setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
     }
     conn->outcome = result == LINK_GATE_BUSY ? LINK_HANDSHAKE_BUSY : LINK_HANDSHAKE_LIMITED;
-    link_conn_drop(conn, result == LINK_GATE_BUSY
-                             ? "too many handshakes are under way"
-                             : "more handshakes come than link_handshakes allows");
+    link_conn_drop(conn, CONN_CAUSE_OTHER,
+        result == LINK_GATE_BUSY ? "too many handshakes are under way"
+                                 : "more handshakes come than link_handshakes allows");
     return false;
 }
 
@@ -191,7 +206,8 @@ static bool
 consume(struct link_conn *conn, enum link_proxy_result result, size_t used, const char *malformed)
 {
     if (conn->in.overflowed || result == LINK_PROXY_MALFORMED) {
-        link_conn_drop(conn, conn->in.overflowed ? "out of memory for the handshake" : malformed);
+        link_conn_drop(conn, conn->in.overflowed ? CONN_CAUSE_NO_MEMORY : CONN_CAUSE_PROXY,
+            conn->in.overflowed ? "out of memory for the handshake" : malformed);
         return false;
     }
     if (result == LINK_PROXY_INCOMPLETE) {
@@ -242,7 +258,7 @@ read_response(struct link_conn *conn)
         status == 407 || status == 401 ? "check the user and password in its URL"
         : status >= 500                ? "it cannot reach the partner's bridge"
                                        : "ask its operator to allow this host and port");
-    link_conn_drop(conn, reason.text);
+    link_conn_drop(conn, CONN_CAUSE_PROXY, reason.text);
 }
 
 static void
@@ -252,10 +268,10 @@ prepare_session(struct link_conn *conn)
     struct reason reason;
     if (setup->link[0] != '\0' &&
         !tls_session_set_link(conn->stream.ssl, span_from_text(setup->link), &reason)) {
-        link_conn_drop(conn, reason.text);
+        link_conn_drop(conn, tls_session_cause(conn->stream.ssl), reason.text);
     } else if (setup->server_name[0] != '\0' &&
                SSL_set_tlsext_host_name(conn->stream.ssl, setup->server_name) != 1) {
-        link_conn_drop(conn, "out of memory for TLS");
+        link_conn_drop(conn, CONN_CAUSE_NO_MEMORY, "out of memory for TLS");
     } else if (setup->path[0] != '\0') {
         link_front_dial(conn);
     } else {

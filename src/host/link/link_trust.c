@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* link_trust.c - connections follow the settings and the trust of their links, and the clock. */
 #include "host/link/link_conn.h"
+#include "host/tls/tls_front.h"
 
 void
 link_host_set_options(struct link_host *host, const struct link_config *config)
@@ -57,13 +58,16 @@ link_host_set_tls(struct link_host *host, struct tls_context *tls)
             conn->is_outdated = true;
             conn->needs_move |= conn->state != LINK_CONN_OPEN;
         }
+        conn->setup.needs_trial |=
+            conn->dialed && conn->tunnel != NULL &&
+            !tls_front_same(tls, conn->tls, span_from_text(conn->setup.link));
         tls_context_unref(conn->tls);
         conn->tls = tls_context_ref(tls);
         enum tls_standing standing = tls_session_follow(conn->stream.ssl, tls, &reason);
         /* The engine ends the open connection of a removed link, and tells the far side why. */
         if (standing == TLS_STANDING_DISTRUSTED ||
             (standing == TLS_STANDING_NO_LINK && conn->state != LINK_CONN_OPEN)) {
-            link_close(conn, reason.text);
+            link_conn_close(conn, tls_session_cause(conn->stream.ssl), reason.text);
         }
     }
 }
@@ -74,6 +78,11 @@ link_host_end_expired(struct link_host *host, struct now now,
 {
     LIST_EACH (struct link_conn, conn, &host->conns, link) {
         struct instant *until = &conn->setup.expired_until;
+        if (conn->state == LINK_CONN_OPEN && conn->setup.needs_trial &&
+            host->config.try_settings != NULL) {
+            conn->setup.needs_trial = false;
+            host->config.try_settings(host->config.engine, conn->setup.member);
+        }
         if (conn->state == LINK_CONN_OPEN && conn->needs_move) {
             conn->needs_move = false;
             on_expired(owner, link_conn_link(conn));
@@ -85,7 +94,7 @@ link_host_end_expired(struct link_host *host, struct now now,
             *until = instant_after(now.mono, LINK_EXPIRED_GRACE_NS);
             on_expired(owner, link_conn_link(conn));
         } else if (instant_reached(*until, now.mono)) {
-            link_close(conn,
+            link_conn_close(conn, CONN_CAUSE_EXPIRED,
                 "the other end's certificate, one of its issuers or a revocation list has expired");
         }
     }

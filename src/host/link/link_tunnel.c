@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* link_tunnel.c - see link_tunnel.h. link_remedy.c matches phrases of the reasons. */
+/* link_tunnel.c - see link_tunnel.h. */
 #include "host/link/link_tunnel.h"
 
 #include <string.h>
@@ -11,9 +11,18 @@
 #include "base/minmax.h"
 #include "host/system/address.h"
 #include "host/tls/tls.h"
+#include "host/tls/tls_front.h"
 #include "host/ws/http_reply.h"
 
 #define HTTPS_PORT 443
+
+/* RFC 6455 7.4.1. */
+enum close_code {
+    CODE_NORMAL = 1000,
+    CODE_PROTOCOL_ERROR = 1002,
+    CODE_BAD_TEXT = 1007,
+    CODE_TOO_LARGE = 1009,
+};
 
 #define SENT_MESSAGE_SIZE_MAX     (TLS_RECORD_SIZE_MAX - WS_FRAME_HEAD_MAX)
 #define RECEIVED_MESSAGE_SIZE_MAX ((size_t)64 * 1024)
@@ -46,33 +55,57 @@ link_tunnel_classify(struct span first)
 
 /* The first reason stays. */
 static void
-end(struct link_tunnel *tunnel, enum link_tunnel_state state, const char *reason)
+end(struct link_tunnel *tunnel, enum link_tunnel_state state, enum conn_cause cause,
+    const char *reason)
 {
     if (!link_tunnel_is_over(tunnel)) {
         tunnel->state = state;
+        tunnel->cause = cause;
         reason_set(&tunnel->reason, "%s", reason);
     }
 }
 
+static bool
+wants_certificate(const struct link_tunnel *tunnel)
+{
+    return tunnel->is_client && tunnel->outer.ssl != NULL &&
+           tls_front_wants_certificate(tunnel->outer.ssl);
+}
+
+/* In TLS 1.3, the refusal of a client certificate comes in place of the first answer. */
+enum conn_cause
+link_tunnel_cause_of_close(const struct link_tunnel *tunnel)
+{
+    return !tunnel->was_open && wants_certificate(tunnel) ? CONN_CAUSE_FRONT_CLIENT_CERTIFICATE
+                                                          : CONN_CAUSE_FRONT_END;
+}
+
 /* Returns whether a call of the outer TLS has succeeded. */
 static bool
-check_outer(struct link_tunnel *tunnel, enum tls_stream_result result, const struct reason *cause)
+check_outer(struct link_tunnel *tunnel, enum tls_stream_result result, const struct reason *error)
 {
     if (result == TLS_STREAM_ENDED) {
-        end(tunnel, LINK_TUNNEL_ENDED, "the front end closed the connection");
+        end(tunnel, LINK_TUNNEL_ENDED, link_tunnel_cause_of_close(tunnel),
+            "the front end closed the connection");
     } else if (result == TLS_STREAM_FAILED) {
         struct reason reason;
+        enum conn_cause cause = link_tunnel_cause_of_close(tunnel);
         long verdict = SSL_get_verify_result(tunnel->outer.ssl);
         if (verdict == X509_V_OK) {
-            reason_set(&reason, "TLS with the front end failed: %s", cause->text);
+            reason_set(&reason, "TLS with the front end failed: %s", error->text);
         } else if (verdict == X509_V_ERR_HOSTNAME_MISMATCH ||
                    verdict == X509_V_ERR_IP_ADDRESS_MISMATCH) {
             reason_set(&reason, "the front end's certificate is for another host");
+            cause = CONN_CAUSE_FRONT_WRONG_HOST;
         } else {
             reason_set(&reason, "the front end's certificate is not trusted: %s",
                 X509_verify_cert_error_string(verdict));
+            cause =
+                verdict == X509_V_ERR_CERT_HAS_EXPIRED || verdict == X509_V_ERR_CERT_NOT_YET_VALID
+                    ? CONN_CAUSE_FRONT_EXPIRED
+                    : CONN_CAUSE_FRONT_UNTRUSTED;
         }
-        end(tunnel, LINK_TUNNEL_FAILED, reason.text);
+        end(tunnel, LINK_TUNNEL_FAILED, cause, reason.text);
     }
     return result == TLS_STREAM_DONE;
 }
@@ -98,7 +131,7 @@ static void
 send_head(struct link_tunnel *tunnel)
 {
     if (tunnel->own_head.overflowed) {
-        end(tunnel, LINK_TUNNEL_FAILED, "out of memory for the handshake");
+        end(tunnel, LINK_TUNNEL_FAILED, CONN_CAUSE_NO_MEMORY, "out of memory for the handshake");
     } else {
         send_bytes(tunnel, buf_span(&tunnel->own_head));
     }
@@ -113,7 +146,7 @@ send_frame(struct link_tunnel *tunnel, uint8_t opcode, struct span payload)
     size_t size = ws_frame_head_size(payload.size, tunnel->is_client) + payload.size;
     CHECK(size <= sizeof(record));
     uint8_t *frame = tunnel->outer.ssl == NULL ? buf_reserve(tunnel->wire, size) : record;
-    if (frame == NULL) {
+    if (frame == NULL || tunnel->has_sent_close) {
         return;
     }
     if (tunnel->is_client) {
@@ -127,6 +160,15 @@ send_frame(struct link_tunnel *tunnel, uint8_t opcode, struct span payload)
     } else {
         buf_commit(tunnel->wire, size);
     }
+}
+
+static void
+send_close(struct link_tunnel *tunnel, unsigned code)
+{
+    uint8_t payload[2];
+    (void)buf_store(payload, code, sizeof(payload));
+    send_frame(tunnel, WS_FRAME_CLOSE, span_from(payload, sizeof(payload)));
+    tunnel->has_sent_close = true;
 }
 
 void
@@ -145,10 +187,9 @@ link_tunnel_flush(struct link_tunnel *tunnel)
 void
 link_tunnel_close(struct link_tunnel *tunnel)
 {
-    static const uint8_t normal_closure[] = { 1000 >> 8, 1000 & 0xff };
     if (tunnel->was_open) {
         link_tunnel_flush(tunnel);
-        send_frame(tunnel, WS_FRAME_CLOSE, span_from(normal_closure, sizeof(normal_closure)));
+        send_close(tunnel, CODE_NORMAL);
     }
     tls_stream_shutdown(&tunnel->outer);
 }
@@ -174,23 +215,46 @@ write_request(struct link_tunnel *tunnel, const struct link_tunnel_request *requ
     buf_add_text(out, has_agent ? "\r\n" : "User-Agent: mpreg-bridge\r\n\r\n");
 }
 
-static const char *
-explain_status(unsigned status)
+struct meaning {
+    enum conn_cause cause;
+    const char *text;
+};
+
+/* nginx refuses a client certificate after the handshake, with 400, 495 or 496. */
+static struct meaning
+explain_status(const struct link_tunnel *tunnel, unsigned status)
 {
     if (status / 100 == 3) {
-        return "a redirect, as to a login";
+        return (struct meaning){ CONN_CAUSE_FRONT_REDIRECT, "a redirect, as to a login" };
+    }
+    if (wants_certificate(tunnel) && (status == 400 || status == 495 || status == 496)) {
+        return (struct meaning){ CONN_CAUSE_FRONT_CLIENT_CERTIFICATE,
+            "it wants a client certificate that it trusts" };
     }
     if (status == 401 || status == 403) {
-        return "access is denied";
+        return (struct meaning){ CONN_CAUSE_FRONT_DENIED,
+            wants_certificate(tunnel) ? "access is denied; it also asks for a client certificate"
+                                      : "access is denied" };
     }
     if (status == 404 || status == 421) {
-        return "it has no route for this host and path";
+        return (
+            struct meaning){ CONN_CAUSE_FRONT_NO_ROUTE, "it has no route for this host and path" };
+    }
+    if (status == 429) {
+        return (struct meaning){ CONN_CAUSE_FRONT_BUSY, "too many requests" };
+    }
+    if (status == 431) {
+        return (struct meaning){ CONN_CAUSE_FRONT_HEADERS_TOO_LARGE,
+            "the request's headers are too large" };
     }
     if (status >= 500) {
-        return "it cannot reach the partner's bridge";
+        return (
+            struct meaning){ CONN_CAUSE_FRONT_NO_BRIDGE, "it cannot reach the partner's bridge" };
     }
-    return status < 300 || status == 400 || status == 426 ? "the WebSocket upgrade is missing"
-                                                          : "it refuses the request";
+    if (status < 300 || status == 400 || status == 426) {
+        return (struct meaning){ CONN_CAUSE_FRONT_NO_UPGRADE, "the WebSocket upgrade is missing" };
+    }
+    return (struct meaning){ CONN_CAUSE_FRONT_END, "it refuses the request" };
 }
 
 /* Returns the size of an answer that opens the WebSocket, otherwise 0. */
@@ -203,20 +267,29 @@ read_answer(struct link_tunnel *tunnel)
     if (result == HTTP_HEAD_PART) {
         return 0;
     }
+    if (result == HTTP_HEAD_TOO_LARGE) {
+        end(tunnel, LINK_TUNNEL_FAILED, CONN_CAUSE_FRONT_HEADERS_TOO_LARGE,
+            "the headers of the front end's answer exceed 16 KiB");
+        return 0;
+    }
     if (result != HTTP_HEAD_OK) {
-        end(tunnel, LINK_TUNNEL_FAILED, "the front end sent no valid HTTP/1.1 response");
+        end(tunnel, LINK_TUNNEL_FAILED, CONN_CAUSE_FRONT_END,
+            "the front end sent no valid HTTP/1.1 response");
         return 0;
     }
     if (head.status == 101 && ws_handshake_answer_fault(&head, tunnel->accept) == NULL) {
         return head.size;
     }
-    reason_set(&reason, "the front end answered %u: %s", (unsigned)head.status,
-        explain_status(head.status));
+    const struct meaning meaning = explain_status(tunnel, head.status);
+    reason_set(&reason, "the front end answered %u: %s", (unsigned)head.status, meaning.text);
     if (head.location.size > 0) {
         /* The query of a login page may hold a token. */
         reason_add(&reason, " (%s)", reason_escape(span_take_until(&head.location, '?')).text);
     }
-    end(tunnel, LINK_TUNNEL_FAILED, reason.text);
+    if (head.status == 429 || head.status == 503) {
+        tunnel->retry_after_s = http_answer_retry_after_s(&head);
+    }
+    end(tunnel, LINK_TUNNEL_FAILED, meaning.cause, reason.text);
     return 0;
 }
 
@@ -231,22 +304,32 @@ read_request(struct link_tunnel *tunnel)
         return 0;
     }
     const char *fault = result == HTTP_HEAD_OK ? ws_handshake_request_fault(&head, &status) : NULL;
-    if (result != HTTP_HEAD_OK) {
+    if (result == HTTP_HEAD_TOO_LARGE) {
+        http_reply_refuse(
+            &tunnel->own_head, HTTP_REPLY_HEADER_TOO_LARGE, "the headers exceed 16 KiB\n");
+        end(tunnel, LINK_TUNNEL_FAILED, CONN_CAUSE_FRONT_HEADERS_TOO_LARGE,
+            "the headers of a request exceed 16 KiB");
+    } else if (result != HTTP_HEAD_OK) {
         http_reply_refuse(
             &tunnel->own_head, HTTP_REPLY_BAD_REQUEST, "this is no HTTP/1.1 request\n");
-        end(tunnel, LINK_TUNNEL_FAILED, "the other end does not speak TLS or HTTP/1.1");
+        end(tunnel, LINK_TUNNEL_FAILED, CONN_CAUSE_NOT_A_BRIDGE,
+            "the other end does not speak TLS or HTTP/1.1");
     } else if (fault == NULL) {
-        buf_add(&tunnel->forwarded_for, head.forwarded_for);
+        http_head_join(span_part(buf_span(&tunnel->peer_head), 0, head.size), "x-forwarded-for",
+            &tunnel->forwarded_for);
+        if (tunnel->forwarded_for.overflowed) {
+            buf_reset(&tunnel->forwarded_for); /* the first lines alone may be the dialer's own */
+        }
         ws_handshake_begin_answer(&tunnel->own_head, &head);
         buf_add_text(&tunnel->own_head, "\r\n");
     } else if ((head.method == HTTP_GET || head.method == HTTP_OPTIONS) &&
                !head.upgrade.is_wanted && head.upgrade.key.size == 0) {
         http_reply_refuse(
             &tunnel->own_head, tunnel->is_unready ? HTTP_REPLY_UNAVAILABLE : HTTP_REPLY_OK, "");
-        end(tunnel, LINK_TUNNEL_ENDED, "a health check");
+        end(tunnel, LINK_TUNNEL_ENDED, CONN_CAUSE_NONE, "a health check");
     } else {
         http_reply_refuse(&tunnel->own_head, status, fault);
-        end(tunnel, LINK_TUNNEL_FAILED,
+        end(tunnel, LINK_TUNNEL_FAILED, CONN_CAUSE_FRONT_NO_UPGRADE,
             "the WebSocket upgrade is missing in a request; a front end must pass on the headers "
             "Upgrade and Connection");
     }
@@ -259,14 +342,15 @@ static void
 read_head(struct link_tunnel *tunnel, struct ws_bytes *bytes)
 {
     if (++tunnel->head_piece_count > HEAD_PIECES_MAX) {
-        end(tunnel, LINK_TUNNEL_FAILED, "the front end sent its HTTP headers in too many pieces");
+        end(tunnel, LINK_TUNNEL_FAILED, CONN_CAUSE_FRONT_END,
+            "the front end sent its HTTP headers in too many pieces");
         return;
     }
     size_t before = tunnel->peer_head.size;
     buf_add(&tunnel->peer_head,
         span_from(bytes->data, min_u64(bytes->size, HTTP_HEAD_SIZE_MAX - before)));
     if (tunnel->peer_head.overflowed) {
-        end(tunnel, LINK_TUNNEL_FAILED, "out of memory for the handshake");
+        end(tunnel, LINK_TUNNEL_FAILED, CONN_CAUSE_NO_MEMORY, "out of memory for the handshake");
         return;
     }
     size_t size = tunnel->is_client ? read_answer(tunnel) : read_request(tunnel);
@@ -280,6 +364,29 @@ read_head(struct link_tunnel *tunnel, struct ws_bytes *bytes)
 }
 
 /* ---- Receiving ---- */
+
+static void
+refuse_message(struct link_tunnel *tunnel, enum close_code code)
+{
+    send_close(tunnel, code);
+    end(tunnel, LINK_TUNNEL_FAILED, CONN_CAUSE_FRONT_END,
+        "the front end sent an invalid WebSocket message");
+}
+
+/* The answer has the normal code, since the received one may be a code that nobody may send. */
+static void
+receive_close(struct link_tunnel *tunnel, struct span payload)
+{
+    struct reason reason = { "the front end closed the connection" };
+    if (payload.size >= 2) {
+        reason_add(&reason, " with code %u", (unsigned)payload.data[0] << 8 | payload.data[1]);
+    }
+    if (payload.size > 2) {
+        reason_add(&reason, ": %s", reason_escape(span_after(payload, 2)).text);
+    }
+    send_close(tunnel, payload.size == 1 ? CODE_PROTOCOL_ERROR : CODE_NORMAL);
+    end(tunnel, LINK_TUNNEL_ENDED, CONN_CAUSE_FRONT_END, reason.text);
+}
 
 static void
 read_frames(struct link_tunnel *tunnel, struct ws_bytes *bytes)
@@ -301,16 +408,21 @@ read_frames(struct link_tunnel *tunnel, struct ws_bytes *bytes)
         case WS_READING_PONG:
             break;
         case WS_READING_CLOSE:
-            end(tunnel, LINK_TUNNEL_ENDED, "the front end closed the connection");
+            receive_close(tunnel, payload);
             break;
         case WS_READING_MALFORMED:
+            refuse_message(tunnel, CODE_PROTOCOL_ERROR);
+            break;
         case WS_READING_TOO_LARGE:
         case WS_READING_DISCARDED:
+            refuse_message(tunnel, CODE_TOO_LARGE);
+            break;
         case WS_READING_BAD_TEXT:
-            end(tunnel, LINK_TUNNEL_FAILED, "the front end sent an invalid WebSocket message");
+            refuse_message(tunnel, CODE_BAD_TEXT);
             break;
         case WS_READING_NO_MEMORY:
-            end(tunnel, LINK_TUNNEL_FAILED, "out of memory for what the other end sent");
+            end(tunnel, LINK_TUNNEL_FAILED, CONN_CAUSE_NO_MEMORY,
+                "out of memory for what the other end sent");
             break;
         }
     }
@@ -361,7 +473,8 @@ link_tunnel_receive(struct link_tunnel *tunnel, struct span input)
     }
     tunnel->outer.input = SPAN_NONE;
     if (tunnel->received.overflowed) {
-        end(tunnel, LINK_TUNNEL_FAILED, "out of memory for what the other end sent");
+        end(tunnel, LINK_TUNNEL_FAILED, CONN_CAUSE_NO_MEMORY,
+            "out of memory for what the other end sent");
     }
 }
 

@@ -40,7 +40,10 @@ struct link_tunnel {
     bool was_open;
     bool is_unready;      /* set by the owner: a health check gets status 503 */
     struct reason reason; /* why it has ended or failed */
-    struct buf received;  /* the incoming stream; the owner drops what it has used */
+    enum conn_cause cause;
+    uint64_t retry_after_s; /* of an answer with status 429 or 503; 0: none */
+    bool has_sent_close;    /* no frame may follow (RFC 6455 5.5.1) */
+    struct buf received;    /* the incoming stream; the owner drops what it has used */
     struct buf unsent; /* the outgoing stream; the owner appends, and calls link_tunnel_flush() */
     struct buf forwarded_for; /* the request's X-Forwarded-For */
     struct buf *wire;         /* bytes for the socket */
@@ -78,6 +81,9 @@ void link_tunnel_flush(struct link_tunnel *tunnel);
 
 /* Flush, and append the close frame and the end of the outer TLS. */
 void link_tunnel_close(struct link_tunnel *tunnel);
+
+/* The cause, should the front end close the connection now. */
+enum conn_cause link_tunnel_cause_of_close(const struct link_tunnel *tunnel);
 
 /* A busy tunnel keeps its empty buffers, to save allocations. */
 void link_tunnel_set_busy(struct link_tunnel *tunnel, bool is_busy);

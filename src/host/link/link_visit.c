@@ -27,13 +27,12 @@ on_opened(void *owner, struct link_conn *conn, const struct link_peer *peer)
 }
 
 static void
-on_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns, bool stalled)
+on_refused(void *owner, void *user, const struct link_failure *failure)
 {
-    (void)stalled;
     struct visit *visit = owner;
     (void)user;
-    (void)retry_after_ns;
-    reason_set(visit->reason, "%s", reason);
+    reason_set(visit->reason, "%s", failure->reason);
+    visit->visited->cause = failure->cause;
     link_host_stop(visit->host);
 }
 
@@ -50,6 +49,7 @@ link_visit(struct tls_context *tls, const struct link_options *options,
         .on_opened = on_opened,
         .on_refused = on_refused,
     };
+    visited->cause = CONN_CAUSE_NO_MEMORY;
     reason_set(reason, "no memory for a connection");
     if (uv_loop_init(&loop) != 0) {
         reason_set(reason, "the system cannot create an event loop");

@@ -13,6 +13,7 @@
 struct link_visited {
     char bridge[TLS_IDENTITY_NAME_MAX + 1];
     struct tls_expiries expiries;
+    enum conn_cause cause; /* of a failure */
 };
 
 /* Blocks. false: *reason says why not, in the words of who refused. */

@@ -21,8 +21,8 @@ encrypt(struct link_conn *conn)
             tls_stream_renew_keys(&conn->stream, conn->host->config.key_records_max);
         enum tls_stream_result result = tls_stream_write(&conn->stream, bytes, &size, &reason);
         if (result != TLS_STREAM_DONE) {
-            link_conn_fail(
-                conn, result == TLS_STREAM_FAILED ? reason.text : "the other end closed the link");
+            link_conn_fail(conn, conn->stream.cause,
+                result == TLS_STREAM_FAILED ? reason.text : "the other end closed the link");
             return;
         }
         if (conn->tunnel != NULL) {
@@ -47,7 +47,7 @@ link_write_own(struct link_conn *conn, uint8_t flags, struct span payload)
     buf_add(&conn->out, span_from(header, sizeof(header)));
     buf_add(&conn->out, payload);
     if (conn->out.overflowed) {
-        link_conn_fail(conn, "out of memory for the handshake");
+        link_conn_fail(conn, CONN_CAUSE_NO_MEMORY, "out of memory for the handshake");
         return;
     }
     encrypt(conn);
@@ -66,7 +66,7 @@ on_written(uv_write_t *request, int status)
         return;
     }
     if (status < 0) {
-        link_conn_drop(conn, uv_strerror(status));
+        link_conn_drop(conn, conn_cause_of_status(status), uv_strerror(status));
         return;
     }
     link_conn_touch(conn);
@@ -86,7 +86,7 @@ write_later(struct link_conn *conn, size_t sent)
     int status =
         uv_write(&conn->socket->write, (uv_stream_t *)&conn->socket->tcp, &bytes, 1, on_written);
     if (status < 0) {
-        link_conn_drop(conn, uv_strerror(status));
+        link_conn_drop(conn, conn_cause_of_status(status), uv_strerror(status));
         return;
     }
     conn->writing = true;
@@ -98,7 +98,7 @@ write_wire(struct link_conn *conn)
     uv_buf_t bytes = uv_buf_init((char *)conn->wire.data, (unsigned)conn->wire.size);
     int status = uv_try_write((uv_stream_t *)&conn->socket->tcp, &bytes, 1);
     if (status < 0 && status != UV_EAGAIN) {
-        link_conn_drop(conn, uv_strerror(status));
+        link_conn_drop(conn, conn_cause_of_status(status), uv_strerror(status));
         return;
     }
     size_t sent = status < 0 ? 0 : (size_t)status;
@@ -116,7 +116,7 @@ on_shut_down(uv_shutdown_t *request, int status)
     struct link_socket *socket = request->data;
     struct link_conn *conn = socket->conn;
     if (conn->socket == socket && status < 0) {
-        link_conn_drop(conn, uv_strerror(status));
+        link_conn_drop(conn, conn_cause_of_status(status), uv_strerror(status));
     }
 }
 
@@ -153,7 +153,7 @@ transmit(struct link_conn *conn)
         }
     }
     if (conn->tunnel != NULL && conn->wire.overflowed) {
-        link_conn_drop(conn, "out of memory for what waits to be sent");
+        link_conn_drop(conn, CONN_CAUSE_NO_MEMORY, "out of memory for what waits to be sent");
         return;
     }
     if (conn->wire.size > 0) {

@@ -16,7 +16,7 @@
 #define SETTLE_MS 1000u
 #define CLOCK_MS  1000u
 /* watch_all(): four of tls, three of each port, and six of each link. */
-#define FILES_MAX(link_count) (10u + 6u * (link_count))
+#define FILES_MAX(link_count) (10u + 8u * (link_count))
 
 /* The cluster's or the admin interface's. */
 struct port {
@@ -185,10 +185,23 @@ runtime_warn_of_peer(const struct runtime *runtime, const struct link_conn *conn
 }
 
 void
-runtime_tell_refusal(const struct runtime *runtime, const char *reason, bool dialed)
+runtime_tell_refusal(const struct runtime *runtime, const struct link_failure *failure, bool dialed)
 {
     if (runtime->keeper != NULL && runtime->keeper->config.on_peer_refused != NULL) {
-        runtime->keeper->config.on_peer_refused(runtime->keeper->config.owner, reason, dialed);
+        runtime->keeper->config.on_peer_refused(runtime->keeper->config.owner, failure, dialed);
+    }
+}
+
+void
+runtime_report_accepted(
+    const struct runtime *runtime, const char *link, const struct link_peer *peer)
+{
+    LOG_INFO(runtime->config.log, "link.accepted", LOG_TEXT("link", link),
+        LOG_SPAN("bridge", peer->bridge), LOG_TEXT("address", peer->address),
+        LOG_TEXT("serial", peer->certificate.serial),
+        LOG_TEXT("fingerprint", peer->certificate.fingerprint));
+    if (runtime->keeper != NULL && runtime->keeper->config.on_peer_accepted != NULL) {
+        runtime->keeper->config.on_peer_accepted(runtime->keeper->config.owner, link, peer);
     }
 }
 
@@ -496,6 +509,8 @@ watch_all(struct runtime_keeper *keeper, struct reason *reason)
         files[count++] = tls->links[i].crl_file;
         files[count++] = tls->links[i].wss_ca_file;
         files[count++] = tls->links[i].wss_headers_file;
+        files[count++] = tls->links[i].wss_cert_file;
+        files[count++] = tls->links[i].wss_key_file;
     }
     return file_watches_set(&keeper->watches, files, count, !keeper->runtime->started, reason);
 }

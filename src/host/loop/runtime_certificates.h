@@ -23,7 +23,9 @@ struct runtime_certificates {
         void *owner, const struct tls_context *tls, const struct tls_context *before);
     void (*on_peer_expired)(void *owner, const char *link);
     /* A dial of a link has failed, or the handshake of an accepted connection. */
-    void (*on_peer_refused)(void *owner, const char *reason, bool dialed);
+    void (*on_peer_refused)(void *owner, const struct link_failure *failure, bool dialed);
+    /* A dialer has proved its identity. The engine may still refuse it. */
+    void (*on_peer_accepted)(void *owner, const char *link, const struct link_peer *peer);
 };
 
 /* After the ports are open, before running. false: *reason says why. */

@@ -49,7 +49,7 @@ ws_opened(void *owner, struct ws_conn *ws)
 }
 
 static void
-dial_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns, bool stalled)
+dial_refused(void *owner, void *user, const struct link_failure *failure)
 {
     struct runtime *runtime = owner;
     struct runtime_dial *dial = user;
@@ -57,12 +57,13 @@ dial_refused(void *owner, void *user, const char *reason, uint64_t retry_after_n
         .kind = EVENT_REFUSED,
         .port = dial->port,
         .ticket = dial->ticket,
-        .reason = span_from_text(reason),
-        .retry_after_ns = retry_after_ns,
-        .stalled = stalled,
+        .reason = span_from_text(failure->reason),
+        .cause = failure->cause,
+        .retry_after_ns = failure->retry_after_ns,
+        .stalled = failure->stalled,
     };
     if (dial->port == PORT_LINK) {
-        runtime_tell_refusal(runtime, reason, true);
+        runtime_tell_refusal(runtime, failure, true);
     }
     end_dial(runtime, dial);
     runtime_run_event(runtime, &event);
@@ -71,7 +72,7 @@ dial_refused(void *owner, void *user, const char *reason, uint64_t retry_after_n
 void
 runtime_dial_refused(void *owner, void *user, const char *reason)
 {
-    dial_refused(owner, user, reason, 0, false);
+    dial_refused(owner, user, &(struct link_failure){ .reason = reason });
 }
 
 /* `conn` NULL: the engine never heard of it. */
@@ -111,6 +112,7 @@ conn_closed(struct runtime *runtime, struct runtime_conn *conn, const char *reas
 {
     if (conn != NULL) {
         struct event event = { .kind = EVENT_CLOSED, .reason = span_from_text(reason) };
+        event.cause = conn->port == PORT_LINK ? link_conn_end_cause(conn->link) : CONN_CAUSE_NONE;
         runtime_end_handover(runtime, conn, reason);
         run_conn_event(runtime, conn, &event);
         runtime_conns_remove(&runtime->conns, conn);
@@ -224,10 +226,14 @@ link_opened(void *owner, struct link_conn *link, const struct link_peer *peer)
         .address = span_from_text(peer->address),
         .identity = { .federation = peer->federation,
             .bridge = peer->bridge,
-            .certificate_end = peer->certificate_expiry },
+            .certificate_end = peer->certificate_expiry,
+            .certificate = &peer->certificate },
     };
     link_conn_set_user(link, conn);
     apply_options(runtime, link, peer);
+    if (!peer->dialed) {
+        runtime_report_accepted(runtime, link_conn_link(link), peer);
+    }
     if (conn == NULL) {
         link_close(link, "no memory for the connection");
     } else {
@@ -237,12 +243,12 @@ link_opened(void *owner, struct link_conn *link, const struct link_peer *peer)
 }
 
 static void
-link_rejected(void *owner, const char *address, const char *reason)
+link_rejected(void *owner, const char *address, const struct link_failure *failure)
 {
     struct runtime *runtime = owner;
     LOG_WARN(runtime->config.log, "link.rejected", LOG_TEXT("address", address),
-        LOG_TEXT("reason", reason));
-    runtime_tell_refusal(runtime, reason, false);
+        LOG_TEXT("reason", failure->reason));
+    runtime_tell_refusal(runtime, failure, false);
 }
 
 static void

@@ -161,7 +161,11 @@ void runtime_keeper_free(struct runtime_keeper *keeper);
 
 /* runtime_certificates.c: log what ends soon in the chain of a new connection; call on_peer_refused. */
 void runtime_warn_of_peer(const struct runtime *runtime, const struct link_conn *conn);
-void runtime_tell_refusal(const struct runtime *runtime, const char *reason, bool dialed);
+void runtime_tell_refusal(
+    const struct runtime *runtime, const struct link_failure *failure, bool dialed);
+/* Log an accepted connection of a link, and call on_peer_accepted. */
+void runtime_report_accepted(
+    const struct runtime *runtime, const char *link, const struct link_peer *peer);
 
 /* runtime_notify.c. Closed on a loop that still runs. */
 void runtime_notifier_start(struct runtime_notifier *notifier);

@@ -23,15 +23,13 @@
 #include "base/instant.h"
 #include "base/reason.h"
 #include "base/span.h"
+#include "core/conn_cause.h"
 #include "host/tls/tls_expiry.h"
 #include "host/tls/tls_identity.h"
 #include "host/tls/tls_list.h"
 
 #define TLS_ALPN         "mpreg-link/1"
 #define TLS_ALPN_SIBLING "mpreg-sibling/1"
-
-/* In the error of a sibling handshake: the federation that the refused certificate names. */
-#define TLS_NAMES_FEDERATION "; it names the federation '%.*s'"
 
 struct ssl_st; /* OpenSSL's SSL */
 struct tls_context;
@@ -57,6 +55,8 @@ struct tls_link_settings {
     bool dials_wss;
     const char *wss_ca_file;      /* NULL: the system's authorities */
     const char *wss_headers_file; /* NULL: none */
+    const char *wss_cert_file; /* NULL, and wss_key_file too: the link's own, if it is asked for */
+    const char *wss_key_file;
 };
 
 struct tls_settings {
@@ -197,6 +197,15 @@ struct wall tls_session_peer_expiry(const struct ssl_st *ssl);
  * Why the last call on `ssl` failed, from its verify result and from OpenSSL's error queue, which
  * is emptied: "certificate verify failed: certificate has expired".
  */
-void tls_session_explain(const struct ssl_st *ssl, struct reason *reason);
+enum conn_cause tls_session_explain(const struct ssl_st *ssl, struct reason *reason);
+
+/* Why tls_session_set_link(), tls_session_identify() or tls_session_follow() has refused. */
+enum conn_cause tls_session_cause(const struct ssl_st *ssl);
+
+/* The link whose authorities have refused the peer's certificate in the handshake, or NULL. */
+const char *tls_session_refusing_link(const struct ssl_st *ssl);
+
+/* The federation that a sibling's certificate names, unverified. Empty: ours, or none. */
+const char *tls_session_sibling_federation(const struct ssl_st *ssl);
 
 #endif

@@ -225,6 +225,7 @@ build_store(struct tls_bundle *bundle)
         done = X509_STORE_add_crl(bundle->store, sk_X509_CRL_value(bundle->crls, i)) == 1;
     }
     if (!done) {
+        bundle->cause = CONN_CAUSE_NO_MEMORY;
         reason_set(&bundle->fault, "out of memory for authorities and revocation lists");
         X509_STORE_free(bundle->store);
         bundle->store = NULL;
@@ -247,10 +248,13 @@ tls_bundle_read(const char *ca_file, const char *crl_file, struct wall now)
     bundle->refs = 1;
     bundle->next_start.ns = INT64_MAX;
     bundle->authorities = tls_files_read_certificates(ca_file, "authority file", &bundle->fault);
+    bundle->cause =
+        bundle->authorities == NULL ? CONN_CAUSE_AUTHORITY_FILE : CONN_CAUSE_REVOCATION_LIST;
     if (bundle->authorities != NULL && crl_file != NULL) {
         bundle->crls = tls_files_read_crls(crl_file, "revocation list", &bundle->fault);
     }
     if (bundle->crls != NULL && !prepare_lists(bundle)) {
+        bundle->cause = CONN_CAUSE_NO_MEMORY;
         reason_set(&bundle->fault, "out of memory for revocation lists");
     }
     if (bundle->fault.text[0] != '\0') {
@@ -260,11 +264,13 @@ tls_bundle_read(const char *ca_file, const char *crl_file, struct wall now)
     tls_bundle_list(bundle, summarize, &summary);
     struct wall lists_end = bundle->last.of[TLS_ITEM_REVOCATIONS].end;
     if (summary.has_leaf) {
+        bundle->cause = CONN_CAUSE_AUTHORITY_FILE;
         reason_set(&bundle->fault,
             "authority file %s has a certificate that is not an authority's "
             "(CA:TRUE is missing); was it mixed up with the own certificate?",
             ca_file);
     } else if (bundle->last.of[TLS_ITEM_AUTHORITY].end.ns <= now.ns) {
+        bundle->cause = CONN_CAUSE_AUTHORITY_FILE;
         reason_set(&bundle->fault,
             "authority file %s: every certificate in it has expired; get the authority's new one",
             ca_file);

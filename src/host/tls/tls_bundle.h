@@ -3,6 +3,7 @@
 #ifndef HOST_TLS_TLS_BUNDLE_H
 #define HOST_TLS_TLS_BUNDLE_H
 
+#include "core/conn_cause.h"
 #include "host/tls/tls_expiry.h"
 #include "host/tls/tls_files.h"
 
@@ -17,6 +18,7 @@ struct tls_bundle {
     size_t refs;
     X509_STORE *store; /* NULL: it trusts nobody, because of */
     struct reason fault;
+    enum conn_cause cause; /* of `fault` */
     STACK_OF(X509) * authorities;
     STACK_OF(X509_CRL) * crls;         /* NULL: revocation is not checked */
     struct tls_crl_summary *summaries; /* one for each of `crls`; NULL if there are none */

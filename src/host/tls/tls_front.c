@@ -7,6 +7,7 @@
 
 #include <openssl/err.h>
 
+#include "base/hash.h"
 #include "host/system/address.h"
 #include "host/system/headers_file.h"
 #include "host/tls/tls_peer.h"
@@ -31,43 +32,78 @@ tls_front_find_authorities(const char *built_in)
     return NULL;
 }
 
-static SSL_CTX *
-create_context(const char *ca_file, struct reason *reason)
+/* TLS 1.2, unless the host's openssl.cnf demands more. */
+static long
+find_lowest_version(void)
 {
-    SSL_CTX *ssl = tls_peer_context_create(&(struct tls_peer_files){ .ca_file = ca_file }, reason);
+    SSL_CTX *plain = SSL_CTX_new(TLS_method());
+    long version = plain == NULL ? TLS1_3_VERSION : SSL_CTX_get_min_proto_version(plain);
+    SSL_CTX_free(plain);
+    return version == TLS1_3_VERSION ? TLS1_3_VERSION : TLS1_2_VERSION;
+}
+
+static SSL_CTX *
+create_context(const struct tls_peer_files *files, struct reason *reason)
+{
+    SSL_CTX *ssl = tls_peer_context_create(files, reason);
     if (ssl != NULL) {
-        CHECK(SSL_CTX_set_min_proto_version(ssl, TLS1_2_VERSION) == 1);
+        CHECK(SSL_CTX_set_min_proto_version(ssl, find_lowest_version()) == 1);
         (void)SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
         (void)SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);
     }
     return ssl;
 }
 
-/* Links with the same authorities share them, since the system's take a megabyte. */
-static SSL_CTX *
-read_authorities(
-    const struct tls_context *context, const struct tls_link *link, struct reason *fault)
+static void
+add_to_digest(void *owner, const struct tls_item *item)
 {
-    const char *file = link->settings->wss_ca_file;
+    struct tls_front *front = owner;
+    front->digest += hash_bytes(&(struct hash_key){ .k0 = 0 }, span_from_text(item->fingerprint));
+}
+
+static bool
+has_same_files(const struct tls_link_settings *a, const struct tls_link_settings *b)
+{
+    return tls_same_text(a->wss_ca_file, b->wss_ca_file) &&
+           tls_same_text(a->wss_cert_file, b->wss_cert_file) &&
+           tls_same_text(a->wss_key_file, b->wss_key_file);
+}
+
+/* Links with the same files share them, since the system's authorities take a megabyte. */
+static void
+read_certificates(const struct tls_context *context, const struct tls_link *link)
+{
+    const struct tls_link_settings *settings = link->settings;
+    struct tls_front *front = link->front;
     for (const struct tls_link *other = context->links; other < link; other++) {
         if (other->front != NULL && other->front->ssl != NULL &&
-            tls_same_text(other->settings->wss_ca_file, file)) {
-            return tls_peer_context_ref(other->front->ssl);
+            has_same_files(other->settings, settings)) {
+            front->ssl = tls_peer_context_ref(other->front->ssl);
+            front->digest = other->front->digest;
+            return;
         }
     }
-    file = file != NULL ? file : tls_front_find_authorities(NULL);
-    if (file == NULL) {
-        reason_set(fault, "wss_ca_file is not set, and this host trusts no authorities; install "
-                          "the package ca-certificates");
-        return NULL;
-    }
     struct reason reason;
-    SSL_CTX *ssl = create_context(file, &reason);
-    if (ssl == NULL) {
-        reason_set(fault, "wss_ca_file%s: %s",
-            link->settings->wss_ca_file == NULL ? " is not set" : "", reason.text);
+    struct tls_peer_files files = { .cert_file = settings->wss_cert_file,
+        .key_file = settings->wss_key_file };
+    if (files.cert_file != NULL && !tls_peer_check(&files, context->read_at, &reason)) {
+        reason_set(&front->fault, "wss_cert_file: %s", reason.text);
+        return;
     }
-    return ssl;
+    files.ca_file =
+        settings->wss_ca_file != NULL ? settings->wss_ca_file : tls_front_find_authorities(NULL);
+    if (files.ca_file == NULL) {
+        reason_set(&front->fault, "wss_ca_file is not set, and this host trusts no authorities; "
+                                  "install the package ca-certificates");
+        return;
+    }
+    front->ssl = create_context(&files, &reason);
+    if (front->ssl == NULL) {
+        reason_set(&front->fault, "wss_ca_file%s: %s",
+            settings->wss_ca_file == NULL ? " is not set" : "", reason.text);
+        return;
+    }
+    tls_list_context(front->ssl, add_to_digest, front);
 }
 
 /* false: no memory. */
@@ -90,7 +126,8 @@ tls_front_read(struct tls_context *context, struct tls_link *link)
     const struct tls_link_settings *settings = link->settings;
     if (settings->accepts_wss && context->front_server == NULL) {
         struct reason ignored;
-        context->front_server = create_context(NULL, &ignored);
+        context->front_server =
+            create_context(&(struct tls_peer_files){ .ca_file = NULL }, &ignored);
         if (context->front_server == NULL) {
             return false;
         }
@@ -102,7 +139,7 @@ tls_front_read(struct tls_context *context, struct tls_link *link)
     if (link->front == NULL) {
         return false;
     }
-    link->front->ssl = read_authorities(context, link, &link->front->fault);
+    read_certificates(context, link);
     return settings->wss_headers_file == NULL ||
            read_headers(settings->wss_headers_file, link->front);
 }
@@ -133,6 +170,66 @@ tls_front_headers(const struct tls_context *context, struct span link)
     return front == NULL || front->headers == NULL ? SPAN_NONE : span_from_text(front->headers);
 }
 
+bool
+tls_front_same(const struct tls_context *a, const struct tls_context *b, struct span link)
+{
+    const struct tls_front *one = find_front(a, link);
+    const struct tls_front *other = find_front(b, link);
+    if (one == NULL || other == NULL) {
+        return one == other;
+    }
+    return one->digest == other->digest && tls_same_text(one->headers, other->headers) &&
+           tls_same_text(one->fault.text, other->fault.text);
+}
+
+static bool
+use_certificate_of(SSL *ssl, SSL_CTX *own)
+{
+    STACK_OF(X509) *chain = NULL;
+    (void)SSL_CTX_get0_chain_certs(own, &chain);
+    return SSL_use_cert_and_key(
+               ssl, SSL_CTX_get0_certificate(own), SSL_CTX_get0_privatekey(own), chain, 1) == 1;
+}
+
+static bool
+asks_for_issuer_of(const SSL *ssl, const X509 *certificate)
+{
+    const STACK_OF(X509_NAME) *names = SSL_get0_peer_CA_list(ssl);
+    for (int i = 0; certificate != NULL && i < sk_X509_NAME_num(names); i++) {
+        if (X509_NAME_cmp(sk_X509_NAME_value(names, i), X509_get_issuer_name(certificate)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * The front end asks for a client certificate. It gets the link's own only if it names one of its
+ * issuers, since a front end for which a certificate is optional still refuses an unknown one.
+ */
+static int
+on_certificate_request(SSL *ssl, void *unused)
+{
+    STACK_OF(X509) *chain = NULL;
+    (void)unused;
+    (void)SSL_get0_chain_certs(ssl, &chain);
+    bool is_configured = SSL_CTX_get0_certificate(SSL_get_SSL_CTX(ssl)) != NULL;
+    bool is_shown = is_configured || asks_for_issuer_of(ssl, SSL_get_certificate(ssl));
+    for (int i = 0; !is_shown && i < sk_X509_num(chain); i++) {
+        is_shown = asks_for_issuer_of(ssl, sk_X509_value(chain, i));
+    }
+    if (!is_shown) {
+        SSL_certs_clear(ssl);
+    }
+    return SSL_set_app_data(ssl, ssl); /* the mark for tls_front_wants_certificate() */
+}
+
+bool
+tls_front_wants_certificate(const SSL *ssl)
+{
+    return SSL_get_app_data(ssl) != NULL;
+}
+
 SSL *
 tls_front_create_client(
     const struct tls_context *context, struct span link, const char *host, struct reason *reason)
@@ -146,7 +243,9 @@ tls_front_create_client(
     union address address;
     bool is_numeric = address_parse(host, 0, &address);
     SSL *ssl = tls_peer_create_client(front->ssl, is_numeric ? NULL : host);
-    if (ssl == NULL ||
+    SSL_CTX *own = tls_own_of(context, tls_link_named(context, link))->ssl;
+    bool offers_own = own != NULL && SSL_CTX_get0_certificate(front->ssl) == NULL;
+    if (ssl == NULL || (offers_own && !use_certificate_of(ssl, own)) ||
         (is_numeric ? X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host)
                     : X509_VERIFY_PARAM_set1_host(SSL_get0_param(ssl), host, 0)) != 1) {
         reason_set(reason, "out of memory for TLS");
@@ -154,6 +253,7 @@ tls_front_create_client(
         ERR_clear_error();
         return NULL;
     }
+    SSL_set_cert_cb(ssl, on_certificate_request, NULL);
     SSL_set_hostflags(ssl, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
     return ssl;
 }
@@ -170,14 +270,10 @@ tls_front_is_accepted(const struct tls_context *context)
 SSL *
 tls_front_create_server(const struct tls_context *context)
 {
-    SSL_CTX *own = context->own.ssl;
-    STACK_OF(X509) *chain = NULL;
     SSL *ssl = context->front_server == NULL
                    ? NULL
                    : tls_peer_create_server(context->front_server, TLS_PEER_CLIENT_UNCHECKED);
-    (void)SSL_CTX_get0_chain_certs(own, &chain);
-    if (ssl == NULL || SSL_use_cert_and_key(ssl, SSL_CTX_get0_certificate(own),
-                           SSL_CTX_get0_privatekey(own), chain, 1) != 1) {
+    if (ssl == NULL || !use_certificate_of(ssl, context->own.ssl)) {
         SSL_free(ssl);
         ERR_clear_error();
         return NULL;

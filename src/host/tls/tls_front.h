@@ -17,6 +17,12 @@ const char *tls_front_find_authorities(const char *built_in);
 MUST_CHECK struct ssl_st *tls_front_create_client(
     const struct tls_context *context, struct span link, const char *host, struct reason *reason);
 
+/* Whether the front end has asked this session for a client certificate. */
+bool tls_front_wants_certificate(const struct ssl_st *ssl);
+
+/* Whether a link's authorities, client certificate and headers for front ends are equal in both. */
+bool tls_front_same(const struct tls_context *a, const struct tls_context *b, struct span link);
+
 /* The link's secret headers, each line with its CRLF. They live as long as the context. */
 struct span tls_front_headers(const struct tls_context *context, struct span link);
 

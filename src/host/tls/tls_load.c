@@ -50,7 +50,8 @@ copy_settings(struct tls_context *context, const struct tls_settings *from)
         struct tls_link_settings *link = &context->link_settings[i];
         const char **const of_link[] = { &link->name, &link->federation, &link->bridge,
             &link->ca_file, &link->crl_file, &link->identity, &link->cert_file, &link->key_file,
-            &link->wss_ca_file, &link->wss_headers_file };
+            &link->wss_ca_file, &link->wss_headers_file, &link->wss_cert_file,
+            &link->wss_key_file };
         *link = from->links[i];
         CHECK(link->ca_file != NULL || to->ca_file != NULL);
         context->links[i].settings = link;

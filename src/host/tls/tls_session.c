@@ -14,6 +14,7 @@
 
 #include <openssl/err.h>
 
+#include "host/tls/tls_cause.h"
 #include "host/tls/tls_state.h"
 
 /* From the range for private use (RFC 8446, section 11). */
@@ -28,6 +29,7 @@ struct session {
     bool is_verified;
     bool is_sibling;
     bool lacks_link;
+    enum conn_cause cause;
     struct reason_escaped sibling_issuer;     /* of the certificate that a sibling has presented */
     struct reason_escaped sibling_federation; /* that it names, unverified; empty: ours, or none */
     struct tls_identity claim;                /* of the peer; empty texts: it has made none */
@@ -209,7 +211,7 @@ static bool
 identify_peer(
     const SSL *ssl, struct span expected, struct tls_identity *identity, struct reason *reason)
 {
-    const struct session *session = session_of(ssl);
+    struct session *session = session_of(ssl);
     const struct tls_link_settings *link = session->link == NULL ? NULL : session->link->settings;
     struct names names;
     read_names(session, SSL_get0_peer_certificate(ssl), expected, &names);
@@ -217,14 +219,18 @@ identify_peer(
     bool is_accepted = link != NULL && SSL_is_server(ssl) == 1;
     GENERAL_NAMES_free(names.alternative);
     if (!is_named && link != NULL && link->identity != NULL) {
+        session->cause = CONN_CAUSE_WRONG_IDENTITY;
         reason_set(reason, "certificate does not have the name %s", link->identity);
     } else if (!is_named) {
+        session->cause = CONN_CAUSE_WRONG_IDENTITY;
         *reason = names.fault;
     } else if (is_accepted && !leads_to(link, identity)) {
+        session->cause = CONN_CAUSE_WRONG_BRIDGE;
         reason_set(reason,
             "certificate names bridge %s of federation %s, which this link does not lead to",
             identity->bridge, identity->federation);
     } else if (is_accepted && link->refuses_dials) {
+        session->cause = CONN_CAUSE_NO_ACCEPT;
         reason_set(reason, "the link to federation %s has accept: false; only this side dials",
             link->federation);
     } else {
@@ -482,10 +488,13 @@ tls_session_set_link(struct ssl_st *ssl, struct span link, struct reason *reason
     session->link = tls_link_named(session->context, link);
     const struct tls_own *own = tls_own_of(session->context, session->link);
     if (session->link == NULL) {
+        session->cause = CONN_CAUSE_NO_LINK;
         reason_set(reason, "the link is no longer configured");
     } else if (own->ssl == NULL) {
+        session->cause = CONN_CAUSE_OWN_CERTIFICATE;
         *reason = own->fault;
     } else if (SSL_set_SSL_CTX(ssl, own->ssl) == NULL) {
+        session->cause = CONN_CAUSE_NO_MEMORY;
         reason_set(reason, "out of memory for TLS");
     } else {
         return true;
@@ -507,6 +516,7 @@ tls_session_identify(const struct tls_context *context, const struct ssl_st *ssl
     struct span expected, struct tls_identity *identity, struct reason *reason)
 {
     if (!has_protocol(ssl, TLS_ALPN)) {
+        session_of(ssl)->cause = CONN_CAUSE_NOT_A_BRIDGE;
         reason_set(reason, "the other end does not speak " TLS_ALPN " (ALPN)");
         return false;
     }
@@ -528,6 +538,42 @@ tls_session_lacks_link(const struct ssl_st *ssl)
 {
     const struct session *session = session_of(ssl);
     return session != NULL && session->lacks_link;
+}
+
+enum conn_cause
+tls_session_cause(const struct ssl_st *ssl)
+{
+    return session_of(ssl)->cause;
+}
+
+const char *
+tls_session_refusing_link(const struct ssl_st *ssl)
+{
+    const struct session *session = session_of(ssl);
+    bool has_refused = session->link != NULL && SSL_get_verify_result(ssl) != X509_V_OK &&
+                       tls_bundle_of(session->context, session->link)->store != NULL;
+    return has_refused ? session->link->settings->name : NULL;
+}
+
+const char *
+tls_session_sibling_federation(const struct ssl_st *ssl)
+{
+    const struct session *session = session_of(ssl);
+    return session == NULL ? "" : session->sibling_federation.text;
+}
+
+/* Why we have refused a certificate. `session` may be NULL. */
+static enum conn_cause
+cause_of_refusal(const struct session *session, long verdict)
+{
+    if (session == NULL || session->is_sibling || session->context->settings.link_count == 0) {
+        return tls_cause_of_verdict(verdict);
+    }
+    if (session->link == NULL) {
+        return CONN_CAUSE_NO_LINK;
+    }
+    const struct tls_bundle *bundle = tls_bundle_of(session->context, session->link);
+    return bundle->store == NULL ? bundle->cause : tls_cause_of_verdict(verdict);
 }
 
 /* `session` is NULL on a connection of the cluster. */
@@ -570,6 +616,7 @@ is_still_trusted(const SSL *ssl, struct reason *reason)
         reason_set(reason, "the other end's certificate is not trusted any more: %s",
             X509_verify_cert_error_string(verdict));
         explain_link(session, reason);
+        session->cause = cause_of_refusal(session, verdict);
     }
     return verdict == X509_V_OK;
 }
@@ -583,6 +630,7 @@ judge_again(const SSL *ssl, const struct tls_context *before, const struct tls_l
     struct tls_identity identity;
     if (session->link == NULL &&
         (link_before != NULL || (session->is_verified && context->settings.link_count > 0))) {
+        session_of(ssl)->cause = CONN_CAUSE_RECONNECTING;
         reason_set(reason, "the links have changed during the handshake");
         return TLS_STANDING_NO_LINK;
     }
@@ -650,16 +698,18 @@ alert_advice(int alert)
     }
 }
 
-static void
+static enum conn_cause
 explain_alert(const struct session *session, int alert, struct reason *reason)
 {
-    const char *advice = session != NULL && session->is_sibling && alert == SSL_AD_BAD_CERTIFICATE
+    bool is_of_issuer = session != NULL && session->is_sibling && alert == SSL_AD_BAD_CERTIFICATE;
+    const char *advice = is_of_issuer
                              ? "bad certificate: siblings need the same issuing authority; the "
                                "other end's log has the cause"
                              : alert_advice(alert);
     const char *name = SSL_alert_desc_string_long(alert);
     reason_set(reason, "the other end refused with TLS alert %d: %s", alert,
         advice == NULL ? name : advice);
+    return is_of_issuer ? CONN_CAUSE_UNTRUSTED_BY_PARTNER : tls_cause_of_alert(alert);
 }
 
 /* Name the federation and the issuer of a refused sibling, if they differ from ours. */
@@ -673,7 +723,7 @@ explain_issuers(const SSL *ssl, struct reason *reason)
     }
     const struct span federation = span_from_text(session->sibling_federation.text);
     if (federation.size > 0) {
-        reason_add(reason, TLS_NAMES_FEDERATION, SPAN_ARGS(federation));
+        reason_add(reason, "; it names the federation '%.*s'", SPAN_ARGS(federation));
     }
     const struct reason_escaped issuer = tls_list_name(X509_get_issuer_name(own));
     if (strcmp(issuer.text, session->sibling_issuer.text) != 0) {
@@ -682,12 +732,13 @@ explain_issuers(const SSL *ssl, struct reason *reason)
     }
 }
 
-void
+enum conn_cause
 tls_session_explain(const struct ssl_st *ssl, struct reason *reason)
 {
     unsigned long error = ERR_peek_last_error();
     long verdict = SSL_get_verify_result(ssl);
     int code = ERR_GET_REASON(error);
+    enum conn_cause cause = CONN_CAUSE_OTHER;
     const char *text = ERR_reason_error_string(error);
     ERR_clear_error();
     if (error == 0 || ERR_GET_LIB(error) != ERR_LIB_SSL) {
@@ -696,20 +747,25 @@ tls_session_explain(const struct ssl_st *ssl, struct reason *reason)
         reason_set(reason, "certificate verify failed: %s", X509_verify_cert_error_string(verdict));
         explain_issuers(ssl, reason);
         explain_link(session_of(ssl), reason);
+        cause = cause_of_refusal(session_of(ssl), verdict);
     } else if (code == SSL_R_CALLBACK_FAILED || code == SSL_R_NO_APPLICATION_PROTOCOL) {
         bool is_sibling = session_of(ssl) != NULL && session_of(ssl)->is_sibling;
         reason_set(reason, "the other end does not speak %s (ALPN)",
             is_sibling ? TLS_ALPN_SIBLING : TLS_ALPN);
+        cause = CONN_CAUSE_NOT_A_BRIDGE;
     } else if (code == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) {
         reason_set(reason, "the other end sent no certificate");
+        cause = CONN_CAUSE_UNTRUSTED;
     } else if (code == SSL_R_WRONG_VERSION_NUMBER || code == SSL_R_HTTP_REQUEST) {
         reason_set(reason, "the other end does not speak TLS: %s", text);
+        cause = CONN_CAUSE_NOT_A_BRIDGE;
         if (code == SSL_R_HTTP_REQUEST && session_of(ssl) != NULL && !session_of(ssl)->is_sibling) {
             reason_add(reason, "; an HTTPS front end needs a link with wss_accept: true");
         }
-    } else if (code > SSL_AD_REASON_OFFSET && code <= SSL_AD_REASON_OFFSET + UINT8_MAX) {
-        explain_alert(session_of(ssl), code - SSL_AD_REASON_OFFSET, reason);
+    } else if (tls_error_is_alert(error)) {
+        cause = explain_alert(session_of(ssl), code - SSL_AD_REASON_OFFSET, reason);
     } else {
         reason_set(reason, "TLS failed: %s", text);
     }
+    return cause;
 }

@@ -21,6 +21,7 @@ struct tls_own {
 /* A link's settings for dialing a front end. */
 struct tls_front {
     SSL_CTX *ssl;        /* NULL: its authorities cannot be read */
+    uint64_t digest;     /* of the certificates in `ssl` */
     char *headers;       /* whole lines; NULL: none */
     struct reason fault; /* of the files; "": none */
 };

@@ -10,6 +10,7 @@
 
 #include "base/minmax.h"
 #include "host/tls/tls.h"
+#include "host/tls/tls_cause.h"
 
 /*
  * The BIO over buffers. OpenSSL's memory BIO would copy the input once more, and never shrinks. An incomplete record stays inside
@@ -142,10 +143,12 @@ classify_error(struct tls_stream *stream, int status, struct reason *reason)
         break;
     }
     stream->has_failed = true;
+    stream->has_alert = tls_error_is_alert(ERR_peek_last_error());
     if (stream->output != NULL && stream->output->overflowed) {
+        stream->cause = CONN_CAUSE_NO_MEMORY;
         reason_set(reason, "out of memory for what waits to be sent");
     } else if (stream->output != NULL || ERR_peek_last_error() != 0) {
-        tls_session_explain(stream->ssl, reason);
+        stream->cause = tls_session_explain(stream->ssl, reason);
     } else {
         reason->text[0] = '\0';
     }

@@ -14,6 +14,7 @@
 
 #include "base/buf.h"
 #include "base/reason.h"
+#include "core/conn_cause.h"
 
 /* The most plaintext in one record. */
 #define TLS_RECORD_SIZE_MAX ((size_t)16 * 1024)
@@ -33,6 +34,8 @@ struct tls_stream {
     size_t retry_size; /* socket: the next write must begin with so many bytes of the last one */
     uint64_t records;  /* sent and received since the last key renewal */
     bool has_failed;   /* only tls_stream_shutdown() and tls_stream_close() may follow */
+    bool has_alert;    /* the failure is an alert of the peer */
+    enum conn_cause cause; /* of the failure */
 };
 
 enum tls_stream_result {

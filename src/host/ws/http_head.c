@@ -4,7 +4,9 @@
  */
 #include "host/ws/http_head.h"
 
+#include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/ascii.h"
 
@@ -33,11 +35,18 @@ is_word(struct span text, const char *word)
     return ascii_equal_any_case(text, span_from_text(word));
 }
 
+/* A fold in a value counts as white space (RFC 9112 5.2). */
+static bool
+is_blank_or_fold(int byte)
+{
+    return ascii_is_blank(byte) || byte == '\r' || byte == '\n';
+}
+
 /* Take what stands before `mark` from *rest, and the mark. */
 static struct span
 take_part(struct span *rest, uint8_t mark)
 {
-    return ascii_trim(span_take_until(rest, mark), ascii_is_blank);
+    return ascii_trim(span_take_until(rest, mark), is_blank_or_fold);
 }
 
 bool
@@ -234,8 +243,6 @@ read_field(struct span line, struct fields *fields, struct http_head *head)
         head->accept = value;
     } else if (is_word(name, "origin")) {
         head->origin = value;
-    } else if (is_word(name, "x-forwarded-for")) {
-        head->forwarded_for = value;
     } else if (is_word(name, "authorization")) {
         head->authorization = value;
     } else if (is_word(name, "content-type")) {
@@ -334,35 +341,102 @@ read_status_line(struct span line, struct http_answer_head *head)
     return span_starts_with(line, SPAN("HTTP/1.")) ? HTTP_HEAD_OK : HTTP_HEAD_BAD_VERSION;
 }
 
+/* Add a folded line to the value before it. false: it breaks the grammar. */
+static bool
+extend_field(struct span line, struct span name, struct span *value)
+{
+    if (name.size == 0 || !is_clean(line)) {
+        return false;
+    }
+    const uint8_t *start = name.data + name.size + 1;
+    *value = span_from(start, (size_t)(line.data + line.size - start));
+    return true;
+}
+
+/* Consume one answer's head, which may be an interim one. */
+static enum http_head_result
+read_answer(struct span *rest, struct http_answer_head *head)
+{
+    struct span line;
+    struct span name = SPAN_NONE;
+    struct span value = SPAN_NONE;
+    struct upgrade_words words = { .connection = false };
+    *head = (struct http_answer_head){ .status = 0 };
+    if (!take_line(rest, &line)) {
+        return HTTP_HEAD_PART;
+    }
+    enum http_head_result result = read_status_line(line, head);
+    while (result == HTTP_HEAD_OK) {
+        if (!take_line(rest, &line)) {
+            return HTTP_HEAD_PART;
+        }
+        if (line.size == 0) {
+            return HTTP_HEAD_OK;
+        }
+        if (ascii_is_blank(line.data[0]) ? !extend_field(line, name, &value)
+                                         : !split_field(line, &name, &value)) {
+            return HTTP_HEAD_MALFORMED;
+        }
+        if (rest->size > 0 && ascii_is_blank(rest->data[0])) {
+            continue;
+        }
+        value = ascii_trim(value, is_blank_or_fold);
+        read_upgrade(name, value, &words, &head->upgrade);
+        head->location = is_word(name, "location") ? value : head->location;
+        head->retry_after = is_word(name, "retry-after") ? value : head->retry_after;
+        head->date = is_word(name, "date") ? value : head->date;
+    }
+    return result;
+}
+
 enum http_head_result
 http_answer_head_read(struct span bytes, struct http_answer_head *head)
 {
     struct span rest =
         span_part(bytes, 0, bytes.size < HTTP_HEAD_SIZE_MAX ? bytes.size : HTTP_HEAD_SIZE_MAX);
+    const size_t size = rest.size;
+    enum http_head_result result;
+    do {
+        result = read_answer(&rest, head);
+    } while (result == HTTP_HEAD_OK && head->status / 100 == 1 && head->status != 101);
+    head->size = size - rest.size;
+    return result == HTTP_HEAD_PART ? judge_part(bytes) : result;
+}
+
+/* "Sun, 06 Nov 1994 08:49:37 GMT". 0: it is no such time. */
+static time_t
+read_date(struct span value)
+{
+    char text[32];
+    struct tm parts = { .tm_isdst = 0 };
+    (void)snprintf(text, sizeof(text), "%.*s", SPAN_ARGS(value));
+    return strptime(text, "%a, %d %b %Y %H:%M:%S GMT", &parts) == NULL ? 0 : timegm(&parts);
+}
+
+uint64_t
+http_answer_retry_after_s(const struct http_answer_head *head)
+{
+    uint64_t seconds = 0;
+    if (ascii_read_decimal(head->retry_after, UINT64_MAX, &seconds)) {
+        return seconds;
+    }
+    time_t from = read_date(head->date);
+    time_t until = read_date(head->retry_after);
+    return from > 0 && until > from ? (uint64_t)(until - from) : 0;
+}
+
+void
+http_head_join(struct span bytes, const char *name, struct buf *list)
+{
     struct span line;
-    struct span name;
+    struct span found;
     struct span value;
-    struct upgrade_words words = { .connection = false };
-    *head = (struct http_answer_head){ .status = 0 };
-    if (!take_line(&rest, &line)) {
-        return judge_part(bytes);
+    while (take_line(&bytes, &line)) {
+        if (split_field(line, &found, &value) && is_word(found, name) && value.size > 0) {
+            buf_add_text(list, list->size > 0 ? ", " : "");
+            buf_add(list, value);
+        }
     }
-    enum http_head_result result = read_status_line(line, head);
-    while (result == HTTP_HEAD_OK) {
-        if (!take_line(&rest, &line)) {
-            return judge_part(bytes);
-        }
-        if (line.size == 0) {
-            head->size = (size_t)(rest.data - bytes.data);
-            return HTTP_HEAD_OK;
-        }
-        if (!split_field(line, &name, &value)) {
-            return HTTP_HEAD_MALFORMED;
-        }
-        read_upgrade(name, value, &words, &head->upgrade);
-        head->location = is_word(name, "location") ? value : head->location;
-    }
-    return result;
 }
 
 /* ---- Accept: media ranges, each with a weight ---- */

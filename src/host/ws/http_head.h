@@ -11,6 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/buf.h"
 #include "base/span.h"
 
 /* Of a head, its last empty line included: two names of 512 bytes fit, with every byte escaped, and a token. */
@@ -65,23 +66,33 @@ struct http_head {
     struct span content_type;
     struct span turn; /* Mpreg-Turn */
     struct span origin;
-    struct span forwarded_for; /* the last line of X-Forwarded-For */
     struct http_upgrade upgrade;
 };
 
 struct http_answer_head {
     uint16_t status;
     size_t size;
-    struct span location; /* empty when absent */
+    struct span location; /* these are empty when absent */
+    struct span retry_after;
+    struct span date;
     struct http_upgrade upgrade;
 };
 
 /* Read the head at the beginning of `bytes`. Anything but HTTP_HEAD_OK leaves *head without a meaning. */
 MUST_CHECK enum http_head_result http_head_read(struct span bytes, struct http_head *head);
 
-/* The same for what a server answers: HTTP_HEAD_OK, _PART, _MALFORMED, _TOO_LARGE or _BAD_VERSION. */
+/*
+ * The same for what a server answers: HTTP_HEAD_OK, _PART, _MALFORMED, _TOO_LARGE or _BAD_VERSION.
+ * Interim answers other than 101 are skipped, and count in `size`. A folded value keeps its folds.
+ */
 MUST_CHECK enum http_head_result http_answer_head_read(
     struct span bytes, struct http_answer_head *head);
+
+/* The seconds that Retry-After asks for. A time counts from the answer's Date. 0: none. */
+uint64_t http_answer_retry_after_s(const struct http_answer_head *head);
+
+/* Append the values of all lines with this name in a request's head, as one list (RFC 9110 5.3). */
+void http_head_join(struct span bytes, const char *name, struct buf *list);
 
 /* Whether a list such as "keep-alive, Upgrade" has the word, in any case. */
 bool http_list_has(struct span list, const char *word);

@@ -33,6 +33,7 @@
 #include "base/mem.h"
 #include "base/reason.h"
 #include "base/span.h"
+#include "core/conn_cause.h"
 #include "host/ws/http_host.h"
 
 /* The longest reason that a close frame carries (RFC 6455 5.5: 125 less the code). */
@@ -72,6 +73,8 @@ struct ws_events {
     void (*on_opened)(void *owner, struct ws_conn *conn);
     /* Dialers only: this dial is over. `reason` says what happened and with whom. */
     void (*on_refused)(void *owner, void *user, const char *reason);
+    /* Optional. TLS has failed at one address of a dial; see tls_session_sibling_federation(). */
+    void (*on_dial_tls_failed)(void *user, enum conn_cause cause, const char *federation);
     /* Optional, listeners only: a web page was refused, see ws_listen_config.origins. */
     void (*on_page_refused)(void *owner, const char *peer, struct span origin);
     /* Second service only: either side has refused the TLS handshake of an accepted connection. */

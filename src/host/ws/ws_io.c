@@ -4,6 +4,7 @@
 
 #include <errno.h>
 
+#include "host/tls/tls.h"
 #include "host/tls/tls_peer.h"
 
 static struct ssl_st *
@@ -32,7 +33,12 @@ report_tls_failure(struct ws_conn *conn, const char *reason)
         return;
     }
     if (conn->dial != NULL) {
+        const struct ws_events *events = &conn->dial->dialer->door.events;
         ws_dial_note(conn->dial, reason);
+        if (events->on_dial_tls_failed != NULL) {
+            events->on_dial_tls_failed(conn->dial->user, conn->stream.cause,
+                tls_session_sibling_federation(conn->stream.ssl));
+        }
     } else if (conn->service != NULL && conn->state == WS_CONN_SHAKING) {
         conn->events->on_handshake_refused(conn->events->owner, conn->peer, reason);
     }

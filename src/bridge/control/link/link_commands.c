@@ -95,9 +95,19 @@ bridge_postpone_moves(struct bridge *bridge, struct instant until)
 }
 
 void
-bridge_note_refusal(struct bridge *bridge, uint32_t link, struct span reason)
+bridge_note_refusal(struct bridge *bridge, uint32_t link, enum conn_cause cause, struct span reason)
 {
     LINK_EACH_SESSION (bridge_link(bridge, link), session) {
-        link_session_note_refusal(&session->protocol, reason);
+        link_session_note_refusal(&session->protocol, cause, reason);
+    }
+}
+
+void
+bridge_try_settings(struct bridge *bridge, struct span name)
+{
+    uint32_t id;
+    if (bridge_find_session(bridge, name, &id) && bridge_has_session(bridge, id)) {
+        work_scheduler_request_full_pass(&bridge->scheduler);
+        link_session_try_settings(&bridge_session(bridge, id)->protocol);
     }
 }

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * conn_cause.h - why a connection between bridges has failed or ended.
+ *
+ * The code that detects an error sets its cause, beside the text for people. The values are neither
+ * sent nor stored. host/link/link_remedy.h has their names, and docs/tasks/network.md the meanings.
+ */
+#ifndef CORE_CONN_CAUSE_H
+#define CORE_CONN_CAUSE_H
+
+enum conn_cause {
+    CONN_CAUSE_NONE = 0,
+    CONN_CAUSE_OTHER,
+    /* The path. Of several failed addresses, the one that comes first here counts. */
+    CONN_CAUSE_PROXY,
+    CONN_CAUSE_NAME_LOOKUP,
+    CONN_CAUSE_PORT_CLOSED_IPV6,
+    CONN_CAUSE_PORT_CLOSED,
+    CONN_CAUSE_UNREACHABLE,
+    CONN_CAUSE_NOT_A_BRIDGE,
+    CONN_CAUSE_SLOW,
+    CONN_CAUSE_SILENT,
+    /* HTTPS front ends. */
+    CONN_CAUSE_FRONT_END,
+    CONN_CAUSE_FRONT_REDIRECT,
+    CONN_CAUSE_FRONT_DENIED,
+    CONN_CAUSE_FRONT_NO_ROUTE,
+    CONN_CAUSE_FRONT_NO_BRIDGE,
+    CONN_CAUSE_FRONT_BUSY,
+    CONN_CAUSE_FRONT_HEADERS_TOO_LARGE,
+    CONN_CAUSE_FRONT_NO_UPGRADE,
+    CONN_CAUSE_PROXY_NO_UPGRADE,
+    CONN_CAUSE_FRONT_WRONG_HOST,
+    CONN_CAUSE_FRONT_EXPIRED,
+    CONN_CAUSE_FRONT_UNTRUSTED,
+    CONN_CAUSE_FRONT_CLIENT_CERTIFICATE,
+    CONN_CAUSE_FRONT_FILES,
+    CONN_CAUSE_NO_WSS_ACCEPT,
+    /* Trust. */
+    CONN_CAUSE_NO_LINK,
+    CONN_CAUSE_NO_ACCEPT,
+    CONN_CAUSE_WRONG_BRIDGE,
+    CONN_CAUSE_WRONG_IDENTITY,
+    CONN_CAUSE_AUTHORITY_FILE,
+    CONN_CAUSE_OWN_CERTIFICATE,
+    CONN_CAUSE_REVOCATION_LIST,
+    CONN_CAUSE_EXPIRED,
+    CONN_CAUSE_NOT_YET_VALID,
+    CONN_CAUSE_REVOKED,
+    CONN_CAUSE_UNTRUSTED,
+    CONN_CAUSE_UNTRUSTED_BY_PARTNER,
+    /* The session. */
+    CONN_CAUSE_FULL,
+    CONN_CAUSE_REPLACED,
+    CONN_CAUSE_RECONNECTING,
+    CONN_CAUSE_DISABLED,
+    CONN_CAUSE_SHUTDOWN,
+    CONN_CAUSE_VERSION,
+    CONN_CAUSE_IMPORT_LIMIT,
+    CONN_CAUSE_NO_MEMORY,
+    CONN_CAUSE_PROTOCOL,
+};
+#define CONN_CAUSE_COUNT (CONN_CAUSE_PROTOCOL + 1)
+
+#endif
