@@ -119,4 +119,4 @@ class Accepted(FrontEndCase):
         us.await_fact("link.accepted", address="192.0.2.77", serial=connection["serial"])
         for verb in ("links", "events", "audit"):
             await_that(f"{verb} has both", lambda verb=verb: re.search(
-                rf"(?si)192\.0\.2\.77.*{serial}", self.world.ctl_ok(verb, "--config", us.config_file)))
+                rf"(?si)192\.0\.2\.77.*{serial}", self.world.ctl_ok(verb, "--wide", "--config", us.config_file)))

@@ -124,6 +124,12 @@ ctl_screen_set_wide(void)
     is_wide = true;
 }
 
+bool
+ctl_screen_is_wide(void)
+{
+    return is_wide;
+}
+
 static bool
 wants_colours(void)
 {

@@ -22,6 +22,7 @@ struct ctl_screen ctl_screen_of(FILE *out);
 
 /* --wide: this process leaves nothing out for the width of its terminal. */
 void ctl_screen_set_wide(void);
+bool ctl_screen_is_wide(void);
 
 /* What a text says about a state. */
 enum ctl_tone {

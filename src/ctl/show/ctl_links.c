@@ -256,7 +256,8 @@ print_links(const json_t *answer)
             print_note(link, is_short);
             print_front_ends(ctl_at(answer, "links"), link);
         }
-        if (!is_short) {
+        /* Scripts expect only the table while all links are up. */
+        if (ctl_screen_is_wide()) {
             print_dialers(link);
         }
     }
