@@ -427,11 +427,11 @@ value_read_link_address(const char *text, struct value_address *address)
         host_size > 1 && host_size <= VALUE_HOST_SIZE_MAX && authority[host_size - 1] == '.';
     if (is_absolute) {
         memmove(&authority[host_size - 1], &authority[host_size], size - host_size + 1);
-        size--;
     }
     enum value_result result = value_read_address(authority, address);
     if (result == VALUE_NO_PORT) {
-        (void)snprintf(&authority[size], sizeof(authority) - size, ":%d", HTTPS_PORT);
+        size_t used = strlen(authority);
+        (void)snprintf(&authority[used], sizeof(authority) - used, ":%d", HTTPS_PORT);
         result = value_read_address(authority, address);
     }
     if (result == VALUE_OK && is_absolute) {

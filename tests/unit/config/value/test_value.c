@@ -484,6 +484,7 @@ static const struct {
     { "wss://eu.example:0/a", VALUE_BAD_PORT, NULL },
     { "wss://user:word@eu.example/a", VALUE_BAD_PATH, NULL },
     { "wss://eu.example.:8443/a", VALUE_OK, "wss://eu.example.:8443/a" },
+    { "wss://eu.example.", VALUE_OK, "wss://eu.example./" },
     { "wss://eu.example../a", VALUE_BAD_HOST, NULL },
     { "wss://10.0.0.1./a", VALUE_BAD_HOST, NULL },
     { "wss://eu.example?token=1", VALUE_BAD_PATH, NULL },
