@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Lost functions in the real programs: what is in use after a start, and who has taken it away."""
+from hosts import HostsCase
 from state_world import BLOCK, StateTest
 from test_health import set_clock
 from world import await_that
@@ -30,3 +31,25 @@ class LostFunctionsTest(StateTest):
         self.bridge.stop()
         self.start(**set_clock(self.world, 20 * 86400))
         self.assertEqual(list(await_that("it is still missed", self.findings)), ["math.add"])
+
+
+class LostOnSiblingsTest(HostsCase):
+    def test_one_acknowledgement_covers_both_siblings(self):
+        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(eu, us, "--export 'math.*'", "--import '**' --prefix eu.")
+        second = self.second_bridge(us).start()
+        us.node.await_knows("eu.math.add")
+
+        def both_carry():
+            for _ in range(10):
+                us.node.call("eu.math.add", 1)
+            return all(host.get_json("/v1/usage/recent")["functions"] for host in (us, second))
+
+        def firing(host):
+            return [alert for alert in host.get_json("/v1/alerts")["alerts"] if (alert["rule"], alert["state"]) == ("function-lost", "firing")]
+
+        await_that("both siblings carry calls", both_carry)
+        eu.ctl("unshare us --export math.add --yes")
+        await_that("both alert", lambda: firing(us) and firing(second))
+        us.shell(f"mpregctl alerts --acknowledge {firing(us)[0]['id']} || test $? = 2")
+        await_that("the sibling follows", lambda: firing(second)[0]["acknowledged_at"])

@@ -80,6 +80,7 @@ watch(uint32_t seconds)
 {
     for (uint32_t i = 0; i < seconds; i++) {
         wait_seconds(1);
+        admin_state_refresh(&admin);
         run_round();
     }
 }

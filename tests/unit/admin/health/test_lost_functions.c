@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_lost_functions.c - the alert of a lost function ends only by its return or an operator. */
+#include "admin/stability/timeline.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/flow_steps.h"
 #include "tests/support/test.h"
@@ -76,6 +77,14 @@ acknowledge(void)
     ck_assert_ptr_nonnull(alert_book_acknowledge(
         &admin.alerts.book, admin_get_span(find_finding("function-lost"), "alert"), rig.now.wall));
     watch(1);
+}
+
+static bool
+is_down_in_record(void)
+{
+    struct period outage;
+    return timeline_find_outage(
+        admin.record, record_find_import(admin.record, SPAN("a.f")), &outage);
 }
 
 TEST_LOOP(a_loss_outlasts_weeks_and_a_restart_and_ends_with_the_return, 0, 2)
@@ -165,6 +174,7 @@ TEST_LOOP(only_a_silence_of_the_function_for_over_an_hour_retires_it, 0, COUNT_O
     watch(1);
     skip_hours(3);
     ck_assert(fires("function-lost") != silences[_i].retires);
+    ck_assert(is_down_in_record() != silences[_i].retires);
 }
 
 TEST(a_function_whose_callers_have_left_goes_without_an_alert)
@@ -188,4 +198,64 @@ TEST(damaged_items_of_the_stored_uses_are_skipped)
     restart_with(stored);
     ck_assert_uint_eq(admin.state->uses.by_names.count, 1);
     ck_assert(fires("function-lost"));
+}
+
+TEST(an_acknowledgement_does_not_end_the_recorded_downtime)
+{
+    begin_loss(0);
+    acknowledge();
+    skip_hours(2);
+    ck_assert(!fires("function-lost") && is_down_in_record());
+}
+
+/* Row 0 is a batch worker, and row 1 a service with slow deployments. In row 2 our rule ends the worker's function. */
+TEST_LOOP(a_function_that_usually_comes_and_goes_raises_no_alert, 0, 3)
+{
+    open_flows(SITE_COUNT);
+    for (int run = 0; run < 2; run++) {
+        use(0);
+        watch(_i == 1 ? 90 : 0);
+        lose(0);
+        ck_assert(fires("function-lost"));
+        watch(20);
+    }
+    use(0);
+    if (_i == 2) {
+        (void)plant(OUR_RULE);
+        watch(1);
+    }
+    lose(0);
+    ck_assert(fires("function-lost") == (_i != 0));
+}
+
+TEST(our_limit_has_the_fault_if_it_keeps_a_function_from_returning)
+{
+    begin_loss(0);
+    set_policy(US, TO_HUB,
+        "import: {limits: {functions: {max: 1, action: block}}, rules: [{id: all, action: "
+        "accept}]}\n");
+    rig_peer_offer(&rig, nodes[AP], (struct rib_facts){ .name = "a.g" });
+    watch(3);
+    provide("1.0.0");
+    expect_verdict("The fault is in our bridge us-1");
+    expect_verdict("our import limit rejects it");
+}
+
+/* In row 1 the local function was there first, and the import has only stood in for it. */
+TEST_LOOP(a_local_function_that_displaces_an_import_in_use_is_named, 0, 2)
+{
+    const struct rib_facts local = { .name = "a.f", .version = "1.0.0" };
+    open_flows(SITE_COUNT);
+    if (_i == 1) {
+        rig_peer_offer(&rig, nodes[US], local);
+        provide("1.0.0");
+        rig_peer_retract(&rig, nodes[US], local);
+    }
+    use(0);
+    rig_peer_offer(&rig, nodes[US], local);
+    watch(3);
+    expect_verdict(_i == 0 ? "The fault is in our cluster: Import a.f" : "no problem");
+    rig_peer_retract(&rig, nodes[US], local);
+    watch(3);
+    expect_verdict("no problem");
 }

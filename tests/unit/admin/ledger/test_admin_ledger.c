@@ -312,6 +312,27 @@ static const struct {
     { { .code = CALL_DEADLINE_EXCEEDED, .side = CALL_NEAR }, "partner_cluster" },
 };
 
+TEST(calls_for_a_link_that_we_have_removed_count_against_our_bridge)
+{
+    const struct record_key key = { RECORD_IMPORT, SPAN("gone"), .name = SPAN("gone.f") };
+    const struct call_error error = { .code = CALL_NOT_FOUND };
+    record_note(admin_us.record, record_ensure(admin_us.record, &key),
+        (struct record_state){ PRUNE_OPERATOR, RECORD_PARTY_BRIDGE, true },
+        admin_us.record->now_ms);
+    for (int i = 0; i < 30; i++) {
+        pass_seconds(1);
+        const struct call_record call = { .direction = POLICY_IMPORT,
+            .session = SESSION_NONE,
+            .function = key.name,
+            .started_at = now.mono,
+            .result = call_result_index(error.code),
+            .error = &error };
+        ck_assert_ptr_nonnull(usage_count(&admin_us.state->usage, &call, now));
+        ledger_update(&admin_us.state->usage.ledger, now.mono);
+    }
+    expect_verdict(NULL, "bridge", "not_found");
+}
+
 TEST_LOOP(a_refusal_counts_against_the_party_that_has_caused_it, 0, COUNT_OF(refusals))
 {
     call_each(60, 10, NULL);
