@@ -99,6 +99,8 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
     [FINDING_FUNCTION_LOST] = { "function-lost", "alerts", FINDING_TRAFFIC_FAILS, "a-function-is-not-found", PARTY_PARTNER_CLUSTER, HARM_CALLS,
         REMEDY("mpregctl events --kind pruned shows when it went; if that was intended, acknowledge the alert"),
         OUTAGE, SYMPTOM, ALERT("function_lost", "warning", 10), .fails_after_s = 10 },
+    [FINDING_IMPORT_DISPLACED] = { "import-displaced", "alerts", FINDING_WARNING, "a-function-is-not-found", PARTY_CLUSTER, HARM_NONE,
+        REMEDY("stop or rename the local function; if it is meant to take over: mpregctl silence --function NAME --for 2h") },
     [FINDING_STALE_ANSWERS] = { "stale-answers", "network", FINDING_WARNING, "calls-fail", PARTY_PATH, HARM_NONE,
         REMEDY("end the outage that mpregctl links shows, here or at the hub; calls without a stored answer fail meanwhile") },
     [FINDING_LINK_OVERLOADED] = { "link-overloaded", "network", FINDING_WARNING, SLOW, PARTY_PATH, HARM_CALLS,

@@ -4,6 +4,7 @@
 
 #include "admin/views/admin_bridge.h"
 #include "bridge/control/inquiry/inquiries_view.h"
+#include "bridge/state/availability_view.h"
 
 static void
 describe_rule(struct flow_fault *fault, const struct flow *flow, bool is_ours)
@@ -77,6 +78,16 @@ flow_of_import(const struct admin_bridge *admin, uint32_t link, struct span name
         flow.origin = route.path.count > 1 ? route.origin : SPAN_NONE;
     }
     return flow;
+}
+
+struct record_subject *
+flow_subject(const struct admin_bridge *admin, const struct flow *flow)
+{
+    bool is_import = flow->direction == POLICY_IMPORT;
+    const struct record_key key = { is_import ? RECORD_IMPORT : RECORD_EXPORT,
+        bridge_link_name(admin->bridge, flow->link),
+        .name = is_import ? flow->name : flow->remote_name };
+    return record_find(admin->record, &key);
 }
 
 struct finding

@@ -9,6 +9,7 @@
 #define ADMIN_HEALTH_FLOW_H
 
 #include "admin/health/findings.h"
+#include "admin/stability/absences.h"
 #include "bridge/protocol/link_codec.h"
 #include "policy/policy.h"
 
@@ -40,6 +41,9 @@ struct flow_fault flow_find_fault(struct admin_bridge *admin, const struct flow 
 
 /* The flow of an imported function over a link. Its origin and remote name are empty if the link lacks the function. */
 struct flow flow_of_import(const struct admin_bridge *admin, uint32_t link, struct span name);
+
+/* A function's entry in the record of intervals; or NULL. */
+struct record_subject *flow_subject(const struct admin_bridge *admin, const struct flow *flow);
 
 /* A finding that names the flow. Its party is the provider's cluster, or for an import in transit just "at or behind the hub". */
 struct finding flow_begin_finding(

@@ -16,6 +16,8 @@ struct used_function {
     const struct rib_import *import; /* over that session; or NULL */
     uint64_t route_id;               /* of an export; or 0 */
     struct function_use *use;
+    struct record_subject *subject; /* or NULL */
+    struct record_mark loss;        /* absences_last_loss() */
     bool is_withdrawn;
 };
 
@@ -84,17 +86,21 @@ has_other_link(const struct flow_round *round, const struct flow *flow)
 
 /* ---- Why ---- */
 
-static const struct rib_event *
-find_event(const struct rib *rib, const struct flow *flow, enum rib_event_kind kind)
+/* The record has the reason for which the function went. It may have returned since, and been rejected. */
+static struct record_state
+find_reason(const struct rib *rib, const struct used_function *used)
 {
+    const struct flow *flow = &used->flow;
     struct span name = flow->direction == POLICY_EXPORT ? flow->name : flow->remote_name;
-    const struct rib_event *event = rib_newest_event(rib, kind);
-    while (event != NULL &&
-           (session_id_link(event->session) != flow->link || event->direction != flow->direction ||
-               !span_equal(event->function, name))) {
-        event = rib_older_event(event);
+    for (const struct rib_event *event = rib_newest_event(rib, RIB_EVENT_REJECTED);
+         event != NULL && stored_time(event->at) + 1000 >= used->loss.at_ms;
+         event = rib_older_event(event)) {
+        if (session_id_link(event->session) == flow->link && event->direction == flow->direction &&
+            span_equal(event->function, name)) {
+            return RECORD_STATE((uint8_t)event->reason, BRIDGE);
+        }
     }
-    return event;
+    return used->loss.state;
 }
 
 /* Name a member that was lost just before the export. The roster soon forgets it, so the rounds remember it. */
@@ -120,32 +126,30 @@ add_lost_member(struct reason *message, struct admin_bridge *admin, const struct
     }
 }
 
-/* What this bridge's events say of a withdrawn function. */
 static void
 add_withdrawal(struct reason *message, struct finding *finding, struct admin_bridge *admin,
-    const struct flow *flow)
+    const struct used_function *used)
 {
+    const struct flow *flow = &used->flow;
     bool is_export = flow->direction == POLICY_EXPORT;
-    const struct rib_event *event = find_event(bridge_rib(admin->bridge), flow, RIB_EVENT_REMOVED);
-    const struct rib_event *rejected =
-        find_event(bridge_rib(admin->bridge), flow, RIB_EVENT_REJECTED);
-    event =
-        rejected != NULL && (event == NULL || rejected->number > event->number) ? rejected : event;
-    if (event == NULL) {
-        reason_add(message, "it is not advertised");
-    } else if (event->renamed_to.size > 0) {
-        reason_add(message, "renamed to %.*s", SPAN_ARGS(event->renamed_to));
+    const struct record_state loss = find_reason(bridge_rib(admin->bridge), used);
+    const char *setting = loss.reason == PRUNE_POLICY_REJECTED  ? "policy"
+                          : loss.reason == PRUNE_LIMIT_EXCEEDED ? "limit"
+                          : loss.reason == PRUNE_DAMPED         ? "damping or hold_down"
+                                                                : NULL;
+    if (used->loss.state.is_gone && used->subject->renamed_to.size > 0) {
+        reason_add(message, "renamed to %.*s", SPAN_ARGS(used->subject->renamed_to));
         flow_blame(admin, flow, finding, PARTY_BRIDGE, SPAN_NONE);
-    } else if (event->reason == PRUNE_POLICY_REJECTED) {
-        reason_add(message, "our %s policy rejects it", finding->function.direction);
+    } else if (loss.party == RECORD_PARTY_BRIDGE && setting != NULL) {
+        reason_add(message, "our %s %s rejects it", finding->function.direction, setting);
         flow_blame(admin, flow, finding, PARTY_BRIDGE, SPAN_NONE);
         finding->has_evidence = true;
         finding->remedy = is_export ? "mpregctl functions --side denied names the rule; correct "
                                       "it, or acknowledge the alert"
-                                    : "mpregctl functions --side rejected names the rule; correct "
-                                      "it, or acknowledge the alert";
-    } else if (event->reason != PRUNE_WITHDRAWN) {
-        reason_add(message, "%s", prune_reason_name(event->reason));
+                                    : "mpregctl functions --side rejected says why; correct that, "
+                                      "or acknowledge the alert";
+    } else if (loss.party == RECORD_PARTY_BRIDGE && !loss.is_gone) {
+        reason_add(message, "%s", record_reason_name(loss.reason));
     } else if (is_export && flow->origin.size > 0) {
         reason_add(message, "this bridge no longer reaches it in federation %.*s",
             SPAN_ARGS(flow->origin));
@@ -154,8 +158,8 @@ add_withdrawal(struct reason *message, struct finding *finding, struct admin_bri
         reason_add(message,
             is_export ? "its provider has withdrawn it or is gone" : "withdrawn by the partner");
     }
-    if (event != NULL && finding->party == PARTY_CLUSTER) {
-        add_lost_member(message, admin, finding, event->at);
+    if (loss.is_gone && finding->party == PARTY_CLUSTER) {
+        add_lost_member(message, admin, finding, stored_wall(used->loss.at_ms));
     }
 }
 
@@ -202,7 +206,7 @@ add_cause(struct reason *message, struct finding *finding, struct admin_bridge *
         flow_blame(admin, &used->flow, finding, PARTY_BRIDGE, SPAN_NONE);
         finding->remedy = "mpregctl link enable LINK ends the drain";
     } else if (used->is_withdrawn) {
-        add_withdrawal(message, finding, admin, &used->flow);
+        add_withdrawal(message, finding, admin, used);
     } else if (used->flow.direction == POLICY_EXPORT) {
         reason_add(message, "the partner rejects it");
         finding->party = PARTY_PARTNER_BRIDGE;
@@ -306,10 +310,35 @@ report(struct flow_round *round, const struct used_function *used)
                 (fault.cause == LINK_CAUSE_UNKNOWN &&
                     bridge_link_stats(admin->bridge, flow->link).import_accepted == 0));
     }
+    /* The condition dates the losses that the record lacks, as when the partner rejects an export. */
+    const struct instant since = absences_since(admin->record, used->subject, false);
+    finding.since = since;
     flow_conditions_date(round, &finding, finding.subject);
+    finding.since = since.ns != 0 ? since : finding.since;
     add_calls(&message, used->use, findings->now.wall);
     add_cause(&message, &finding, admin, used, &fault);
     findings_report(admin, &finding);
+}
+
+/* Only the callers see whether the local function serves them, so this raises no alert. */
+static void
+check_displaced(struct admin_bridge *admin, const struct used_function *used)
+{
+    uint64_t age_ns = wall_between(stored_wall(used->loss.at_ms), admin->alerts.findings.now.wall);
+    if (age_ns >= USE_HOUR_NS || !absences_is_displaced(admin->record, used->subject)) {
+        return;
+    }
+    struct finding finding = flow_begin_finding(admin, &used->flow, FINDING_IMPORT_DISPLACED);
+    struct reason cause;
+    reason_set(&cause, "Import %.*s of link %.*s was in use, and a local function has displaced it",
+        SPAN_ARGS(used->flow.name), SPAN_ARGS(finding.link));
+    finding.subject = used->flow.name;
+    finding.cause = cause.text;
+    flow_blame(admin, &used->flow, &finding, PARTY_CLUSTER, SPAN_NONE);
+    if (admin->alerts.findings.next.counts[finding.kind][FINDING_SEVERITY_WARNING] <
+        FINDINGS_OF_KIND_MAX) {
+        findings_report(admin, &finding);
+    }
 }
 
 /* The search takes time in a large table, so it is repeated only when the link's rejections have changed. */
@@ -331,13 +360,19 @@ check_function(struct flow_round *round, const struct used_function *used)
     struct flow_link *link = &round->links[used->flow.link];
     bool is_import = used->flow.direction == POLICY_IMPORT;
     bool is_stranded = is_import && !link->is_up && !has_other_link(round, &used->flow);
-    bool is_missed =
-        is_lost(admin, used) && (link->is_up || (is_import && is_drained(admin, used->flow.link)));
+    bool is_missed = !used->use->is_usual && is_lost(admin, used) &&
+                     (link->is_up || (is_import && is_drained(admin, used->flow.link)));
     used->use->is_lost = is_missed;
-    if (!is_missed && link->is_up) {
+    /* An acknowledgement outlasts a time in which a sibling hides the loss. */
+    if (!is_missed && link->is_up &&
+        !(used->loss.state.is_gone && used->use->clock.state == USE_ACKNOWLEDGED)) {
         flow_losses_set_state(admin, &used->use->clock, USE_SERVED);
     }
     if (used->use->clock.left_ns == 0) {
+        /* After a mere acknowledgement, the record goes on counting the downtime. */
+        if (is_missed && used->use->clock.state == USE_SILENCED && used->subject != NULL) {
+            record_retire(admin->record, used->subject);
+        }
         if (is_missed) {
             report(round, used); /* only to the siblings */
         }
@@ -353,6 +388,7 @@ check_function(struct flow_round *round, const struct used_function *used)
             round_notes_copy(&admin->alerts.findings.notes, used->use->names.link);
     }
     if (!is_missed) {
+        check_displaced(admin, used);
         return;
     }
     link->is_unreachable |= used->import != NULL && used->flow.origin.size == 0 &&
@@ -375,6 +411,12 @@ check_use(struct flow_round *round, struct function_use *use)
         .session = usage_session(usage, use->session),
         .use = use,
     };
+    used.subject = flow_subject(round->admin, &used.flow);
+    used.loss = absences_last_loss(round->admin->record, used.subject);
+    if (use->usual_at_ms != used.loss.at_ms) {
+        use->usual_at_ms = used.loss.at_ms;
+        use->is_usual = absences_are_usual(round->admin->record, used.subject);
+    }
     if (names->direction == POLICY_IMPORT) {
         used.import = rib_route_over(usage->rib, names->function, used.session);
         used.is_withdrawn = used.import == NULL;

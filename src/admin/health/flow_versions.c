@@ -109,6 +109,7 @@ report(struct admin_bridge *admin, const struct required_function *function,
     struct finding finding = flow_begin_finding(admin, &flow, FINDING_FUNCTION_LOST);
     finding.subject = span_from_text(subject.text);
     finding.cause = cause.text;
+    finding.since = absences_since(admin->record, flow_subject(admin, &flow), true);
     finding.remedy = "these callers get \"not found\": change what they ask for, or ask the "
                      "partner to offer it again; if that was intended, acknowledge the alert";
     if (flow_losses_is_missed(admin, &finding, &requirement->clock, key) &&

@@ -115,6 +115,14 @@ ask_path(struct draft *draft, const struct ledger_error *error)
     struct obstacle_notes {
         uint64_t error_at_ns; /* of the last error behind an obstacle; a further one voids it */
     };
+    /* An import that went with its link's file has no path to ask. */
+    const struct record *record = draft->admin->record;
+    if (draft->flow.remote_name.size == 0 &&
+        absences_last_loss(record, record_find_import(record, finding->function.name))
+                .state.party == RECORD_PARTY_BRIDGE) {
+        finding->party = PARTY_BRIDGE;
+        finding->party_federation = SPAN_NONE;
+    }
     if (draft->flow.remote_name.size == 0 || finding->has_ended) {
         return;
     }

@@ -31,8 +31,10 @@ struct function_use {
     uint32_t session; /* of its last call, or else of its link; SESSION_NONE: the link is gone */
     struct usage_row *row; /* of its last call, or NULL; valid until usage_turn() */
     /* For the reader. */
-    bool is_lost;      /* as of its last check */
-    uint64_t reported; /* rib_report_version() when the partner was told of its loss */
+    int64_t usual_at_ms; /* the time of the loss that is_usual is about */
+    bool is_usual;       /* absences_are_usual() */
+    bool is_lost;        /* as of its last check */
+    uint64_t reported;   /* rib_report_version() when the partner was told of its loss */
 };
 
 struct function_uses {

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* absences.c - see absences.h. */
+#include "admin/stability/absences.h"
+
+#include "admin/stability/timeline.h"
+#include "base/minmax.h"
+
+#define HABIT_MS (28 * RECORD_DAY_MS)
+
+/* Shorter absences are restarts, or after a crash the steps of a crash loop. */
+#define LEFT_MIN_MS    10000
+#define CRASHED_MIN_MS 600000
+
+struct record_mark
+absences_last_loss(const struct record *record, const struct record_subject *subject)
+{
+    const struct record_mark none = { .at_ms = 0 };
+    const struct record_mark mark = subject == NULL ? none : record_own_mark(record, subject);
+    return mark.state.is_gone ? mark : none;
+}
+
+static bool
+is_crash(struct record_state state)
+{
+    return state.reason == PRUNE_NODE_DEAD || state.reason == PRUNE_TTL_EXPIRED;
+}
+
+bool
+absences_is_of_provider(struct record_state state)
+{
+    return (state.party == RECORD_PARTY_CLUSTER || state.party == RECORD_PARTY_PARTNER_CLUSTER) &&
+           (state.reason == PRUNE_WITHDRAWN || state.reason == PRUNE_NODE_GOODBYE ||
+               is_crash(state));
+}
+
+struct instant
+absences_since(struct record *record, const struct record_subject *subject, bool of_version)
+{
+    int64_t since_ms = 0;
+    for (const struct record_subject *each = subject; each != NULL;) {
+        struct period outage;
+        if (each->link == subject->link && (each->key.version.size > 0) == of_version &&
+            timeline_find_outage(record, each, &outage) && outage.state.is_gone) {
+            since_ms = later_ms(since_ms, outage.since_ms);
+        }
+        each = record_next_namesake(each) == subject ? NULL : record_next_namesake(each);
+    }
+    /* After a reboot the monotonic clock may not reach back so far. */
+    uint64_t age_ms = (uint64_t)later_ms(record->now_ms - since_ms, 0);
+    return (struct instant){
+        since_ms == 0 ? 0 : record->now.ns - min_u64(age_ms * MS_NS, record->now.ns - 1)
+    };
+}
+
+struct habit {
+    struct window window;
+    int64_t up_ms;
+    int64_t away_ms;
+    uint32_t returns;
+};
+
+static void
+add_period(void *owner, const struct period *period)
+{
+    struct habit *habit = owner;
+    int64_t length_ms = window_overlap_ms(habit->window, period);
+    if (period->state.reason == RECORD_UP) {
+        habit->up_ms += length_ms;
+    } else if (period->has_returned && absences_is_of_provider(period->state) &&
+               length_ms >= (is_crash(period->state) ? CRASHED_MIN_MS : LEFT_MIN_MS)) {
+        habit->away_ms += length_ms;
+        habit->returns++;
+    }
+}
+
+bool
+absences_are_usual(struct record *record, const struct record_subject *subject)
+{
+    const struct record_mark loss = absences_last_loss(record, subject);
+    struct habit habit = { .window = { loss.at_ms - HABIT_MS, loss.at_ms } };
+    if (absences_is_of_provider(loss.state)) {
+        timeline_walk(record, subject, habit.window, add_period, &habit);
+    }
+    return habit.returns >= 2 && 2 * habit.away_ms >= habit.up_ms;
+}
+
+static bool
+is_hidden(struct record_state state)
+{
+    return state.reason == PRUNE_SUPERSEDED || state.reason == PRUNE_FUNCTION_ID_CONFLICT;
+}
+
+/* An import stands in if it has served for less than a day, and was hidden for longer or from the start. */
+bool
+absences_is_displaced(const struct record *record, const struct record_subject *subject)
+{
+    const struct record_mark loss = absences_last_loss(record, subject);
+    int64_t until_ms = loss.at_ms;
+    int64_t served_ms = 0;
+    int64_t hidden_ms = 0;
+    bool began_hidden = true;
+    if (!is_hidden(loss.state) || subject->key.kind != RECORD_IMPORT) {
+        return false;
+    }
+    for (uint32_t i = subject->mark_count;
+         i-- > 0 && served_ms < RECORD_DAY_MS && hidden_ms <= served_ms;) {
+        const struct record_mark *mark = &subject->marks[i];
+        if (mark->witness == record->self) {
+            began_hidden = is_hidden(mark->state);
+            hidden_ms += began_hidden ? until_ms - mark->at_ms : 0;
+            served_ms += mark->state.reason == RECORD_UP ? until_ms - mark->at_ms : 0;
+            until_ms = mark->at_ms;
+        }
+    }
+    return !began_hidden;
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* absences.h - what the record says of a function that is gone now. Each `subject` may be NULL. */
+#ifndef ADMIN_STABILITY_ABSENCES_H
+#define ADMIN_STABILITY_ABSENCES_H
+
+#include "admin/stability/record.h"
+
+/* When and why this bridge has lost it. Zeroed: it is not gone. */
+struct record_mark absences_last_loss(
+    const struct record *record, const struct record_subject *subject);
+
+/* Whether the provider has taken the function away, or has failed. */
+bool absences_is_of_provider(struct record_state state);
+
+/* The start of its open outage, or with `of_version` the latest of its versions. .ns 0: none. */
+struct instant absences_since(
+    struct record *record, const struct record_subject *subject, bool of_version);
+
+/*
+ * Whether it usually comes and goes, like a batch worker's: in the 4 weeks before this loss, its
+ * provider has left and returned at least twice, and was away for a third of the time.
+ */
+bool absences_are_usual(struct record *record, const struct record_subject *subject);
+
+/* Whether a local function has displaced the import, unless that had only stood in for one. */
+bool absences_is_displaced(const struct record *record, const struct record_subject *subject);
+
+#endif
