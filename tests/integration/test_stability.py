@@ -38,7 +38,9 @@ class StabilityCase(HostsCase):
 
 class OneBridge(StabilityCase):
     def test_all_views_have_a_dead_node_and_its_return(self):
-        self.assertIn('mpreg_prunes_total{port="eu",reason="node_dead"} 0', self.us.get("/metrics"))
+        series = [line for line in self.us.get("/metrics").splitlines() if '="eu"' in line and 'function="' not in line]
+        self.assertIn('mpreg_prunes_total{port="eu",reason="node_dead"} 0', series)
+        self.assertLessEqual(len(series), 200)
         self.eu.node.kill()
         self.await_prunes(self.us, node_dead=1)
         self.await_prunes(self.eu, node_dead=1)
@@ -91,6 +93,14 @@ class Restarts(StabilityCase):
         self.assertRegex(self.us.ctl("links --stability"), r"% +0 +- +1 withdrawn")
         self.assertEqual(len(events(self.us, "--kind pruned")), 1)
 
+    def test_a_policy_that_changes_during_a_restart_is_named(self):
+        for bridge, link in ((self.us, "eu"), (self.eu, "us")):
+            bridge.stop()
+            policy = Path(bridge.path(f"peers/{link}.d/policy.yaml"))
+            policy.write_text(policy.read_text(encoding="utf-8").replace("math.", "other."), encoding="utf-8")
+            self.await_prunes(bridge.start(), policy_rejected=1)
+            self.assertEqual(causes(report(bridge)["functions"][0])[-1], ("policy_rejected", "bridge"))
+
     def test_a_silent_partner_is_an_outage_without_a_prune(self):
         self.eu.popen.send_signal(signal.SIGSTOP)
         try:
@@ -116,6 +126,7 @@ class Restarts(StabilityCase):
         for _ in range(2):
             link = report(self.us.start(), "--until 1d")
             self.assertEqual((link["recorded_seconds"], link["down_seconds"], causes(link)), (9 * 3600, 2 * 3600, [("unknown", None)]))
+            self.assertEqual(report(self.us)["flaps"], 0)
             self.us.stop()
 
 

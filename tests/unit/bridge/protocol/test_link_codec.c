@@ -672,3 +672,14 @@ TEST(names_are_distinct)
         }
     }
 }
+
+TEST_LOOP(a_withdrawal_has_its_cause_and_age_and_an_unknown_cause_is_none, 0, LINK_LOSS_COUNT + 1)
+{
+    const uint64_t route_id = 7;
+    struct link_frame frame;
+    link_encode_withdraw(
+        &out, &(struct link_withdraw){ 1, &route_id, 1, (enum link_loss)_i, 2500 });
+    expect("withdraw", decode(&frame), LINK_OK);
+    ck_assert_int_eq(frame.withdraw.cause, _i < LINK_LOSS_COUNT ? _i : LINK_LOSS_WITHDRAWN);
+    ck_assert_uint_eq(frame.withdraw.age_ms, 2500);
+}
