@@ -9,6 +9,7 @@ Two earlier siblings have recorded 13 months of 10,000 functions in use. In each
 import contextlib
 import json
 import os
+import resource
 import sqlite3
 import statistics
 import subprocess
@@ -44,11 +45,18 @@ def store_past(bridge: Host) -> None:
         database.executemany("INSERT INTO stability VALUES(?, ?)", enumerate(json.dumps(item, separators=(",", ":")) for item in items))
 
 
-def measure(bridge: Host, command: list[str]) -> tuple[float, float, float]:
-    """The command's time, and the median and longest call during it."""
+def cpu_seconds(bridge: Host) -> float:
+    """Of the bridge, and of the commands that have ended."""
+    children = resource.getrusage(resource.RUSAGE_CHILDREN)
+    with open(f"/proc/{bridge.popen.pid}/stat", encoding="ascii") as file:
+        return children.ru_utime + children.ru_stime + sum(map(int, file.read().split()[13:15])) / os.sysconf("SC_CLK_TCK")
+
+
+def measure(bridge: Host, command: list[str]) -> tuple[float, ...]:
+    """The command's time and CPU time, and the median and longest call during it."""
     calls = []
     with bridge.node.client() as client:
-        began = time.monotonic()
+        began, used = time.monotonic(), cpu_seconds(bridge)
         with subprocess.Popen(command, cwd=bridge.folder, stdout=subprocess.DEVNULL) as process:
             while process.poll() is None:
                 sent = time.monotonic()
@@ -56,7 +64,7 @@ def measure(bridge: Host, command: list[str]) -> tuple[float, float, float]:
                 calls.append(time.monotonic() - sent)
                 time.sleep(0.002)
         assert process.returncode == 0, command
-        return time.monotonic() - began, statistics.median(calls), max(calls)
+        return time.monotonic() - began, cpu_seconds(bridge) - used, statistics.median(calls), max(calls)
 
 
 def main() -> None:
@@ -75,7 +83,7 @@ def main() -> None:
         time.sleep(20)
         link, = us.json(REPORT)["stability"]["links"]
         print(f"{link['functions_in_use']} functions in use, {link['outage_count']} outages of the link, prunes {link['prunes']}")
-        print("| command | its time, ms | median call, ms | longest call, ms |\n|---|--:|--:|--:|")
+        print("| command | its time, ms | CPU of it and the bridge, ms | median call, ms | longest call, ms |\n|---|--:|--:|--:|--:|")
         for words in ("", REPORT, f"{REPORT} -o json", "events --kind pruned --since 30d"):
             command = [program("mpregctl"), *words.split()] if words else ["sleep", "0.5"]
             columns = zip(*(measure(us, command) for _ in range(5)))

@@ -120,7 +120,8 @@ record_exchange_poll(struct record_exchange *exchange, struct admin_siblings *si
     }
     uint64_t round_ns = instant_reached(exchange->hurries_until, now) ? ROUND_NS : HURRIED_ROUND_NS;
     uint64_t live = 0;
-    exchange->due = recorder->round_due;
+    exchange->due = instant_reached(recorder->round_due, now) ? instant_after(now, SEC_NS)
+                                                              : recorder->round_due;
     recorder->awaits_siblings = false;
     for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
         struct record_source *source = &exchange->sources[i];

@@ -81,6 +81,15 @@ record_find_import(const struct record *record, struct span name)
     return map_find(&record->imports, hash_bytes(&record->hash_key, name), &name);
 }
 
+struct record_subject *
+record_find_source(const struct record *record, struct span link, struct span source)
+{
+    const struct record_link *found = record_find_link(record, link);
+    return found == NULL
+               ? NULL
+               : map_find(&found->sources, hash_bytes(&record->hash_key, source), &source);
+}
+
 /* ---- Changes ---- */
 
 void
@@ -110,6 +119,25 @@ account(struct record *record, struct record_link *link, size_t old_size, size_t
     record->subjects_size = record->subjects_size - old_size + size;
 }
 
+static int64_t
+last_change_ms(const struct record_subject *subject)
+{
+    return subject->mark_count == 0 ? INT64_MAX : subject->marks[subject->mark_count - 1].at_ms;
+}
+
+static void
+index_source(struct record *record, struct record_subject *subject)
+{
+    struct map *sources = &subject->link->sources;
+    uint64_t hash = hash_bytes(&record->hash_key, subject->source);
+    const struct record_subject *other = map_find(sources, hash, &subject->source);
+    if (other == NULL) {
+        record->dropped += !map_insert(sources, hash, subject);
+    } else if (last_change_ms(other) <= last_change_ms(subject)) {
+        (void)map_replace(sources, hash, &subject->source, subject);
+    }
+}
+
 void
 record_set_text(
     struct record *record, struct record_subject *subject, struct span *member, struct span text)
@@ -121,8 +149,17 @@ record_set_text(
                 record->subjects_size - member->size + text.size <= record->size_max / 2;
     const struct span copy = mem_copy(&record->mem, fits ? text : SPAN_NONE);
     account(record, subject->link, member->size, copy.size);
+    bool is_indexed = member == &subject->source && subject->key.kind == RECORD_IMPORT &&
+                      subject->key.version.size == 0;
+    struct map *sources = &subject->link->sources;
+    if (is_indexed && record_find_source(record, subject->key.link, *member) == subject) {
+        (void)map_remove(sources, hash_bytes(&record->hash_key, *member), member);
+    }
     mem_give_copy(&record->mem, *member);
     *member = copy;
+    if (is_indexed && copy.size > 0) {
+        index_source(record, subject);
+    }
 }
 
 void
@@ -219,6 +256,7 @@ ensure_link(struct record *record, struct span name)
         return NULL;
     }
     map_init(&link->functions, &record->mem, is_same_function);
+    map_init_by_text(&link->sources, &record->mem, offsetof(struct record_subject, source));
     list_init(&link->gone);
     list_push(&record->links, &link->in_all);
     return link;
@@ -329,6 +367,7 @@ record_free(struct record *record)
     }
     LIST_EACH (struct record_link, link, &record->links, in_all) {
         map_destroy(&link->functions);
+        map_destroy(&link->sources);
         mem_give(&record->mem, link, sizeof(*link) + link->name.size);
     }
     map_destroy(&record->links_by_name);

@@ -146,8 +146,9 @@ struct record_link {
     struct list in_all;
     struct record_subject *subject; /* of the link itself */
     struct map functions;
-    struct list gone; /* the functions that this bridge does not hold, the longest gone first */
-    size_t size;      /* of its subjects, without their marks */
+    struct map sources; /* the newest import of each name before policy */
+    struct list gone;   /* the functions that this bridge does not hold, the longest gone first */
+    size_t size;        /* of its subjects, without their marks */
     /* Of prunes.c, since the start of the process: */
     uint64_t prunes[PRUNE_REASON_COUNT];
     uint64_t returns;
@@ -210,6 +211,9 @@ struct record_link *record_find_link(const struct record *record, struct span na
 struct record_subject *record_find(const struct record *record, const struct record_key *key);
 /* Any import with this name, or NULL. */
 struct record_subject *record_find_import(const struct record *record, struct span name);
+/* The import that has this name on the link, or NULL. */
+struct record_subject *record_find_source(
+    const struct record *record, struct span link, struct span source);
 /* Find or add. It may remove a function of the link that is gone. NULL: no capacity. */
 struct record_subject *record_ensure(struct record *record, const struct record_key *key);
 

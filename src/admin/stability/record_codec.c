@@ -87,7 +87,9 @@ record_encode_changes(
     uint64_t reached = next == end ? record->revision : subject_at(next)->revision - 1;
     for (uint32_t i = 0; i < record->run_count && !text.overflowed; i++) {
         const struct record_run *run = &record->runs[i];
-        if (run->revision > after && run->revision <= reached) {
+        /* The present run goes with each part, or a backlog of changes would look like downtime. */
+        bool is_present = run->witness == record->self && run->since_ms == record->run_since_ms;
+        if (run->revision > after && (run->revision <= reached || is_present)) {
             write_run(json_write_anew(&text), record, run);
             if (!text.overflowed) {
                 emit(owner, record_run_id(record, run), buf_span(&text));

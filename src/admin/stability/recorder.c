@@ -57,8 +57,11 @@ static void
 poll_link(struct recorder *recorder, struct record_link *link, const struct link_availability *seen)
 {
     struct record *record = recorder->record;
-    const struct record_state before = record_own_mark(record, link->subject).state;
-    link->opened_ms = seen->service == LINK_CLOSED_HERE ? record->now_ms : link->opened_ms;
+    const struct record_state last = record_own_mark(record, link->subject).state;
+    bool is_new = last.reason == RECORD_ABSENT;
+    const struct record_state before = is_new ? RECORD_STATE(RECORD_BRIDGE_DOWN, BRIDGE) : last;
+    link->opened_ms =
+        is_new || seen->service == LINK_CLOSED_HERE ? record->now_ms : link->opened_ms;
     bool is_starting = before.party == RECORD_PARTY_BRIDGE &&
                        record->now_ms - later_ms(link->opened_ms, record->started_ms) <
                            (int64_t)(BRIDGE_STARTUP_NS / MS_NS);

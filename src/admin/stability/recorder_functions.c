@@ -51,25 +51,6 @@ key_of(const struct recorder *recorder, uint32_t link, enum policy_direction dir
 }
 
 static void
-on_passed(void *owner, const struct rib_crossing *crossing, struct span source)
-{
-    struct recorder *recorder = owner;
-    struct record_key key = key_of(recorder, crossing->link, crossing->direction, crossing->name);
-    struct record_subject *subject =
-        key.link.size == 0 ? NULL : record_ensure(recorder->record, &key);
-    if (subject == NULL) {
-        return;
-    }
-    if (!subject->link->is_configured || subject->link->index != crossing->link) {
-        recorder->round_due.ns = 0;
-    }
-    record_set_text(recorder->record, subject, &subject->source, source);
-    recorder_touch(recorder, subject);
-    key.version = crossing->version;
-    recorder_touch(recorder, record_find(recorder->record, &key));
-}
-
-static void
 on_reviewed(void *owner, struct span name)
 {
     struct recorder *recorder = owner;
@@ -149,10 +130,49 @@ queue_version(
     list_push(&recorder->versions, &version->in_all);
 }
 
+/* An import that an earlier process had is lost without a removal, if this one does not let it in. */
 static void
-on_removed(void *owner, const struct rib_event *event)
+note_rejection(struct recorder *recorder, const struct rib_event *event, struct span renamed_to)
+{
+    struct record_subject *subject = record_find_source(recorder->record,
+        bridge_link_name(recorder->bridge, session_id_link(event->session)), event->function);
+    if (subject != NULL && subject->loss_ms == 0 && !span_equal(subject->key.name, renamed_to) &&
+        !subject->link->is_settled) {
+        subject->loss = gone_for(event->reason, RECORD_PARTY_BRIDGE);
+        subject->loss_ms = subject->alive_ms = step_ms(recorder);
+        record_set_text(recorder->record, subject, &subject->renamed_to, renamed_to);
+        recorder_touch(recorder, subject);
+    }
+}
+
+static void
+on_passed(void *owner, const struct rib_crossing *crossing, struct span source)
 {
     struct recorder *recorder = owner;
+    struct record_key key = key_of(recorder, crossing->link, crossing->direction, crossing->name);
+    struct record_subject *subject =
+        key.link.size == 0 ? NULL : record_ensure(recorder->record, &key);
+    if (subject == NULL) {
+        return;
+    }
+    if (!subject->link->is_configured || subject->link->index != crossing->link) {
+        recorder->round_due.ns = 0;
+    }
+    if (key.kind == RECORD_IMPORT && subject->source.size == 0) {
+        const struct rib_event renamed = {
+            .session = crossing->link, .reason = PRUNE_POLICY_REJECTED, .function = source
+        };
+        note_rejection(recorder, &renamed, crossing->name);
+    }
+    record_set_text(recorder->record, subject, &subject->source, source);
+    recorder_touch(recorder, subject);
+    key.version = crossing->version;
+    recorder_touch(recorder, record_find(recorder->record, &key));
+}
+
+static void
+note_removal(struct recorder *recorder, const struct rib_event *event)
+{
     struct record *record = recorder->record;
     const struct record_key key =
         key_of(recorder, session_id_link(event->session), event->direction, event->passed_as);
@@ -169,12 +189,14 @@ on_removed(void *owner, const struct rib_event *event)
         !record_state_is_held(record_own_mark(record, subject).state)) {
         record_note(record, subject, RECORD_STATE(RECORD_UP, NONE), subject->touched_ms);
     }
+    /* The lifetime of a route runs only while its link is down. */
     bool is_of_link = event->reason == PRUNE_LINK_DOWN || event->reason == PRUNE_STALE_TIMEOUT ||
                       event->reason == PRUNE_TTL_EXPIRED;
     const struct record_state loss =
         event->reason == PRUNE_WITHDRAWN
             ? describe_withdrawal(event->loss.cause, has_remote_provider(record, subject))
-            : gone_for(event->reason, is_of_link ? RECORD_PARTY_NONE : RECORD_PARTY_BRIDGE);
+            : gone_for(event->reason == PRUNE_TTL_EXPIRED ? PRUNE_STALE_TIMEOUT : event->reason,
+                  is_of_link ? RECORD_PARTY_NONE : RECORD_PARTY_BRIDGE);
     /* The partner's other bridge may be down, or too old to send the cause. */
     bool says_less = key.kind == RECORD_IMPORT && (is_of_link || loss.reason == PRUNE_WITHDRAWN) &&
                      subject->loss.party == RECORD_PARTY_PARTNER_CLUSTER &&
@@ -190,6 +212,16 @@ on_removed(void *owner, const struct rib_event *event)
     record_set_text(record, subject, &subject->renamed_to, event->renamed_to);
     recorder_touch(recorder, subject);
     queue_version(recorder, subject, event);
+}
+
+static void
+on_removed(void *recorder, const struct rib_event *event)
+{
+    if (event->kind == RIB_EVENT_REJECTED) {
+        note_rejection(recorder, event, SPAN_NONE);
+    } else {
+        note_removal(recorder, event);
+    }
 }
 
 struct rib_observer
@@ -285,6 +317,18 @@ is_covered(const struct recorder *recorder, const struct record_subject *subject
                ask_engine(recorder, subject->link, &whole).service < FUNCTION_UNREACHABLE);
 }
 
+/* Why a function is missing that this process has not seen go. */
+static struct record_state
+describe_absence(const struct recorder *recorder, const struct record_subject *subject)
+{
+    const struct catalog *catalog = member_catalog(bridge_member(recorder->bridge));
+    bool is_kept_in = subject->key.kind == RECORD_EXPORT && subject->key.version.size == 0 &&
+                      catalog_next_named(catalog, subject->source, NULL) != NULL;
+    return is_kept_in ? gone_for(PRUNE_POLICY_REJECTED, RECORD_PARTY_BRIDGE)
+                      : describe_withdrawal(
+                            LINK_LOSS_WITHDRAWN, has_remote_provider(recorder->record, subject));
+}
+
 /* No working session of the link has the function. `is_stale`: another one still has it. */
 static void
 note_missing(struct recorder *recorder, struct record_subject *subject, bool is_stale)
@@ -298,8 +342,7 @@ note_missing(struct recorder *recorder, struct record_subject *subject, bool is_
         record_state_is_held(own.at_ms == 0 && subject->mark_count > 0 && link->is_configured
                                  ? subject->marks[subject->mark_count - 1].state
                                  : own.state);
-    const struct record_state unexplained =
-        describe_withdrawal(LINK_LOSS_WITHDRAWN, has_remote_provider(record, subject));
+    const struct record_state unexplained = describe_absence(recorder, subject);
     bool has_loss = subject->loss.is_gone && subject->touched_ms - subject->loss_ms < SAME_LOSS_MS;
     if (is_stale && !is_link_up) {
         return;
