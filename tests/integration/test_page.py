@@ -212,13 +212,13 @@ class PageTest(SharedTest):
         self.show()
         self.browser.await_text("Availability")
         series = self.browser.run("""return import("/page/past.js").then(async ({ sharedPast }) => {
-            const ask = window.fetch, answer = (from, ok, up) => Response.json(
-              { from, step_seconds: 10, slots: ok.length, cluster: { seconds: ok.map(() => 10) }, series: { ok, up } });
+            const ask = window.fetch, answer = (from, ok, waiting) => Response.json(
+              { from, step_seconds: 10, slots: ok.length, cluster: { seconds: ok.map(() => 10) }, series: { ok, publications_waiting: waiting } });
             window.fetch = async (path, options) => !path.includes("range=test") ? ask(path, options) : path.includes("siblings")
               ? answer("2026-01-01T00:00:00Z", [1, 2, 3], [1, 0, 0]) : answer("2026-01-01T00:00:10Z", [10, null], [1, null]);
             return (await sharedPast([{}, { address: "a" }], { range: "test" }, (one) => [["eu", one.series]])).series.get("eu");
           })""")
-        self.assertEqual(series, {"ok": [1, 12, 3], "up": [1, 1, 0]})
+        self.assertEqual(series, {"ok": [1, 12, 3], "publications_waiting": [1, 1, 0]})
 
     def test_a_policy_is_compared_applied_and_confirmed(self):
         policy = ("policy: p\nlinks: ap\nexport:\n  rules:\n"
@@ -237,7 +237,10 @@ class PageTest(SharedTest):
         await_that("the change is kept", lambda: bridge.get_json("/v1/policy")["author"] == "web page")
         self.browser.await_text("+ export.rules[a].set.function: us.sum")
         self.click("History")
-        self.browser.await_text("math.add\trenamed to us.sum (rule a)")
+        self.browser.await_text("applied\tweb page")
+        self.assertEqual(bridge.get_json("/v1/events?kind=pruned")["events"], [], "ap has never connected, so no caller has lost us.add")
+        self.assertIn("math.addrenamed to us.sum (rule a)", self.browser.run("""return import("/page/parts.js").then(({ eventTable }) =>
+            eventTable([{ kind: "pruned", function: "math.add", renamed_to: "us.sum", rule: "a" }], "").textContent)"""))
 
     def test_a_rule_outside_its_period_is_marked(self):
         policy = ("policy: p\nlinks: ap\nexport: {rules: [{id: a, valid: {until: 2020-01-01}, action: accept},"
