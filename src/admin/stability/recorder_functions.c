@@ -477,6 +477,12 @@ recorder_evaluate_next(struct recorder *recorder, int64_t touched_ms)
     subject->touched_ms = earlier_ms(subject->touched_ms, record->now_ms);
     if (counts) {
         evaluate(recorder, subject);
+    } else if (subject->mark_count == 0) {
+        /* It arrived just before the stop, and the next process must be able to miss it. */
+        enum function_service service = ask_engine(recorder, subject->link, &subject->key).service;
+        if (service == FUNCTION_SERVES || service == FUNCTION_STALE) {
+            record_note(record, subject, RECORD_STATE(RECORD_UP, NONE), subject->touched_ms);
+        }
     }
     return true;
 }

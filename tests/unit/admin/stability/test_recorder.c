@@ -164,6 +164,17 @@ TEST(a_function_that_goes_right_after_its_arrival_is_pruned)
     ck_assert_uint_eq(count_prunes(), 1);
 }
 
+TEST(a_stop_prunes_nothing_and_keeps_a_function_that_has_just_arrived)
+{
+    rig_peer_offer(&rig, nodes[AP], (struct rib_facts){ .name = "a.late" });
+    rig_stop(&rig, US);
+    rig_pass(&rig, 2 * SEC_NS);
+    recorder_refresh(&recorder, rig.now);
+    const struct record_subject *late = record_find_import(record, SPAN("a.late"));
+    ck_assert_int_eq(record_own_mark(record, late).state.reason, RECORD_UP);
+    ck_assert_uint_eq(count_prunes(), 0);
+}
+
 TEST(a_return_ends_the_outage_and_has_an_event)
 {
     withdraw();
