@@ -285,8 +285,10 @@ static void
 withdraw(void)
 {
     const uint64_t route_id = choose(4);
-    partner_send(liar, &(struct link_frame){ .type = LINK_FRAME_WITHDRAW,
-                           .withdraw = { draw_sequence(), &route_id, 1 } });
+    partner_send(
+        liar, &(struct link_frame){ .type = LINK_FRAME_WITHDRAW,
+                  .withdraw = {
+                      .sequence = draw_sequence(), .route_ids = &route_id, .route_count = 1 } });
 }
 
 /* The liar also knows the route ids of the other links. */

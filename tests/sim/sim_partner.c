@@ -172,14 +172,18 @@ sim_partner_announce(struct sim_partner *partner, uint64_t route_id, const char 
         .ttl_ns = 120 * SEC_NS,
     };
     const struct link_route route = { .route_id = route_id, .advertisement = advertisement };
-    link_encode_announce(
-        &partner->out, &(struct link_announce){ partner->sent + 1, &route, 1 }, NULL);
+    link_encode_announce(&partner->out,
+        &(struct link_announce){
+            .sequence = partner->sent + 1, .routes = &route, .route_count = 1 },
+        NULL);
     sim_partner_send(partner);
 }
 
 void
 sim_partner_withdraw(struct sim_partner *partner, uint64_t route_id)
 {
-    link_encode_withdraw(&partner->out, &(struct link_withdraw){ partner->sent + 1, &route_id, 1 });
+    link_encode_withdraw(&partner->out,
+        &(struct link_withdraw){
+            .sequence = partner->sent + 1, .route_ids = &route_id, .route_count = 1 });
     sim_partner_send(partner);
 }
