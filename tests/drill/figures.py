@@ -36,7 +36,7 @@ class Prometheus(Process):
         """The result of the dashboard's first query of that metric, with one step for the whole time."""
         dashboard = pathlib.Path(ROOT, "deploy/prometheus/dashboard.json").read_text(encoding="utf-8")
         query = json.loads(re.search(rf'"expr": (".*{metric}.*")', dashboard)[1])
-        query = re.sub(r"\$\w+", ".*", re.sub(r"\$__(rate_interval|interval|range)", f"{seconds:.0f}s", query))
+        query = re.sub(r"\$[a-z]+", ".*", re.sub(r"\$__(rate_interval|interval|range)", f"{seconds:.0f}s", query))
         with urllib.request.urlopen(f"http://{ADDRESS}/api/v1/query?{urllib.parse.urlencode({'query': query})}", timeout=30) as answer:
             return [{**series["metric"], "value": float(series["value"][1])} for series in json.load(answer)["data"]["result"]]
 

@@ -6,6 +6,7 @@ The truth comes from the events and from the answers to writes. It uses nothing 
 import collections
 import dataclasses
 import datetime
+import functools
 import itertools
 import math
 
@@ -72,7 +73,12 @@ def list_flow_outages(record, flow):
     """The read has the outages of the write, since they share their providers, and those of its rule."""
     merged = []
     denials = list_denials(record, origin_of(flow)) if name_of(flow) == flows.READ else []
-    for outage in sorted(list_outages(record, origin_of(flow)) + denials, key=lambda outage: outage.since):
+    outages = list_outages(record, origin_of(flow))
+    if name_of(flow) == flows.READ and "plain" not in record.row.options:
+        # A cached function can stay offered without a provider, so only its own calls show whether it was lost.
+        misses = [call["began"] for call in record.notes["called"] if call["flow"] == flow and NOT_FOUND in (call["error"] or "")]
+        outages = [dataclasses.replace(outage, is_lost=any(outage.touches(at, at) for at in misses)) for outage in outages]
+    for outage in sorted(outages + denials, key=lambda outage: outage.since):
         if merged and outage.since < merged[-1].until:
             last = merged.pop()
             outage = Outage(last.since, max(last.until, outage.until), last.events + outage.events, last.is_lost or outage.is_lost, max(last.slack, outage.slack))
@@ -109,14 +115,18 @@ def to_row_time(record, text):
 
 
 def read_outages(record, report):
-    """(since, until, the report's entries) of each time in which no link brought the function."""
+    """(since, until, the report's entries) of each time in which no link brought the function. An outage with a prune stands for all links."""
     figures = record.seen["figures"]
-    common = [(figures["since"], figures["until"], [])]
-    for function in (function for link in report["links"] for function in link["functions"] if not function["version"]):
-        common = [(max(since, to_row_time(record, entry["since"])), min(until, to_row_time(record, entry["until"])), [*entries, entry])
-                  for since, until, entries in common for entry in function["outages"]]
-        common = [outage for outage in common if outage[0] < outage[1]]
-    return common
+
+    def intersect(outages, entries):
+        parts = [(max(since, to_row_time(record, entry["since"])), min(until, to_row_time(record, entry["until"])), [*others, entry])
+                 for since, until, others in outages for entry in entries]
+        return [part for part in parts if part[0] < part[1]]
+
+    period = [(figures["since"], figures["until"], [])]
+    links = [function["outages"] for link in report["links"] for function in link["functions"] if not function["version"]]
+    pruned = intersect(period, [entry for entries in links for entry in entries if entry.get("pruned_at")])
+    return pruned + functools.reduce(intersect, ([entry for entry in entries if not entry.get("pruned_at")] for entries in links), period)
 
 
 def check_downtime(true, reported, subject, ruling):
