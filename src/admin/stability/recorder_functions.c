@@ -370,9 +370,9 @@ evaluate(struct recorder *recorder, struct record_subject *subject)
     struct record *record = recorder->record;
     const struct function_availability seen = ask_engine(recorder, subject->link, &subject->key);
     const struct record_mark own = record_own_mark(record, subject);
-    uint8_t party = seen.is_in_transit                   ? RECORD_PARTY_PATH
-                    : subject->key.kind == RECORD_IMPORT ? RECORD_PARTY_PARTNER_CLUSTER
-                                                         : RECORD_PARTY_CLUSTER;
+    uint8_t party = !seen.lacks_provider                   ? RECORD_PARTY_PATH
+                    : has_remote_provider(record, subject) ? RECORD_PARTY_PARTNER_CLUSTER
+                                                           : RECORD_PARTY_CLUSTER;
     switch (seen.service) {
     case FUNCTION_SERVES: {
         /* The subject of a version begins with its loss at a sibling, and this bridge had it before. */

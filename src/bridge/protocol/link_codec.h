@@ -180,7 +180,8 @@ struct link_announce {
     uint64_t sequence; /* of all numbered frames, from 1 up */
     const struct link_route *routes;
     uint32_t route_count;
-    uint32_t age_ms; /* its unreachable routes have not worked for at least this long */
+    uint32_t age_ms;      /* its unreachable routes have not worked for at least this long */
+    bool lacks_providers; /* their providers do not answer. Otherwise a link may be the cause */
 };
 
 /* Why routes are withdrawn. A hub passes the origin's cause on. The values are on the wire. */

@@ -122,9 +122,10 @@ decode_announce(
     struct fields fields;
     read_fields(&fields, payload,
         TAG_BIT(LINK_TAG_TABLE_SEQUENCE) | TAG_BIT(LINK_TAG_TABLE_ROUTE) |
-            TAG_BIT(LINK_TAG_TABLE_AGE),
+            TAG_BIT(LINK_TAG_TABLE_CAUSE) | TAG_BIT(LINK_TAG_TABLE_AGE),
         TAG_BIT(LINK_TAG_TABLE_ROUTE));
     announce->sequence = take_sequence(&fields);
+    announce->lacks_providers = optional_u32(&fields, LINK_TAG_TABLE_CAUSE) == LINK_LOSS_NODE_DEAD;
     announce->age_ms = optional_u32(&fields, LINK_TAG_TABLE_AGE);
     if (!has(&fields, LINK_TAG_TABLE_ROUTE)) {
         fault(&fields, LINK_MISSING_FIELD);

@@ -186,6 +186,9 @@ link_encode_announce(struct buf *out, const struct link_announce *announce, uint
             digests[i] = digest;
         }
     }
+    if (announce->lacks_providers) {
+        add_u32(out, LINK_TAG_TABLE_CAUSE, LINK_LOSS_NODE_DEAD);
+    }
     if (announce->age_ms > 0) {
         add_u32(out, LINK_TAG_TABLE_AGE, announce->age_ms);
     }

@@ -42,7 +42,7 @@ enum link_tag_table {
     LINK_TAG_TABLE_ROUTE,     /* ANNOUNCE: fields of link_tag_route; repeated */
     LINK_TAG_TABLE_ROUTE_IDS, /* WITHDRAW: eight bytes each */
     LINK_TAG_TABLE_REFRESH,   /* END_OF_SYNC: the REFRESH that it answers */
-    LINK_TAG_TABLE_CAUSE,     /* WITHDRAW */
+    LINK_TAG_TABLE_CAUSE,     /* ANNOUNCE, WITHDRAW */
     LINK_TAG_TABLE_AGE,       /* ANNOUNCE, WITHDRAW */
 };
 

@@ -94,6 +94,22 @@ bridge_export_lost_ns(const struct bridge *bridge, const struct rib_export *expo
     return lost_ns == UINT64_MAX ? 0 : lost_ns;
 }
 
+static bool
+import_lacks_provider(const struct bridge *bridge, const struct rib_import *import)
+{
+    const struct advertisement *in = kept_attributes(&import->in);
+    return in->unreachable &&
+           (in->path.count == 1 ||
+               bridge_session(bridge, import->session)->reachability.route_lacks_provider);
+}
+
+bool
+bridge_export_lacks_provider(const struct bridge *bridge, const struct rib_export *exported)
+{
+    const struct rib_import *import = rib_export_import(exported);
+    return import == NULL || import_lacks_provider(bridge, import);
+}
+
 static enum function_service
 service_of_import(const struct rib *rib, const struct rib_import *import)
 {
@@ -117,7 +133,8 @@ describe_export(const struct bridge *bridge, const struct rib_export *exported)
     bool is_in_transit = out->path.count > 1;
     bool is_lost = out->unreachable || (!is_in_transit && bridge->health.is_unreachable);
     return (struct function_availability){ is_lost ? FUNCTION_UNREACHABLE : FUNCTION_SERVES,
-        is_in_transit, is_lost ? bridge_export_lost_ns(bridge, exported) : 0 };
+        bridge_export_lacks_provider(bridge, exported),
+        is_lost ? bridge_export_lost_ns(bridge, exported) : 0 };
 }
 
 struct function_availability
@@ -133,8 +150,8 @@ bridge_function_availability(const struct bridge *bridge, const struct rib_cross
            (import = rib_next_candidate(bridge->rib, crossing, import)) != NULL) {
         enum function_service service = service_of_import(bridge->rib, import);
         if (service > best.service) {
-            best = (struct function_availability){ service,
-                kept_attributes(&import->in)->path.count > 1, import_lost_ns(bridge, import) };
+            best = (struct function_availability){ service, import_lacks_provider(bridge, import),
+                import_lost_ns(bridge, import) };
         }
     }
     return best;

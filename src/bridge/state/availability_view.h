@@ -41,7 +41,7 @@ enum function_service {
 
 struct function_availability {
     enum function_service service; /* of its best route */
-    bool is_in_transit;            /* that route passes a further link */
+    bool lacks_provider;           /* UNREACHABLE: the provider is the cause, and not a link */
     uint64_t lost_ns;              /* UNREACHABLE: since its last sign of life */
 };
 struct function_availability bridge_function_availability(
@@ -49,6 +49,8 @@ struct function_availability bridge_function_availability(
 
 /* For an export that is announced as unreachable: the time since its last sign of life. */
 uint64_t bridge_export_lost_ns(const struct bridge *bridge, const struct rib_export *exported);
+/* Likewise: whether its provider is the cause, and not a link. */
+bool bridge_export_lacks_provider(const struct bridge *bridge, const struct rib_export *exported);
 
 /* Whether the functions of our own cluster are announced as unreachable. */
 bool bridge_cluster_is_unreachable(const struct bridge *bridge);

@@ -131,8 +131,10 @@ review_within(const struct bridge *bridge, struct session *session, uint64_t tim
 }
 
 void
-reachability_note_lost_route(struct bridge *bridge, struct session *session, uint64_t age_ns)
+reachability_note_lost_route(
+    struct bridge *bridge, struct session *session, uint64_t age_ns, bool lacks_provider)
 {
+    session->reachability.route_lacks_provider = lacks_provider;
     session->reachability.routes_worked_at.ns =
         bridge->now.mono.ns - min_u64(age_ns, bridge->now.mono.ns);
     review_within(bridge, session, REVIEW_PAUSE_NS);

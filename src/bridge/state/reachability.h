@@ -43,6 +43,7 @@ struct reachability {
         review_at; /* of the calls on routes that were announced as unreachable; likewise */
     struct instant worked_at;        /* its last sign of life before it left WORKING */
     struct instant routes_worked_at; /* likewise, of the last route announced as unreachable */
+    bool route_lacks_provider;       /* the provider of that route is the cause, and not a link */
     struct damping damping;
 };
 
@@ -77,7 +78,8 @@ void reachability_interrupt(struct reachability *reachability);
 /* The session has resumed or ended. */
 void reachability_end_interruption(struct reachability *reachability);
 /* The remote bridge has announced a route as unreachable since `age_ns`. */
-void reachability_note_lost_route(struct bridge *bridge, struct session *session, uint64_t age_ns);
+void reachability_note_lost_route(
+    struct bridge *bridge, struct session *session, uint64_t age_ns, bool lacks_provider);
 /* A call is open on an unreachable route, so the remote bridge may hold it. */
 void reachability_note_waiting_call(struct bridge *bridge, struct session *session);
 

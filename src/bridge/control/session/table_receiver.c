@@ -28,7 +28,8 @@ table_receiver_announce(
         const struct link_route *route = &announce->routes[i];
         const struct rib_import *import = rib_learn(bridge->rib, session->id, route);
         if (route->advertisement.unreachable) {
-            reachability_note_lost_route(bridge, session, announce->age_ms * MS_NS);
+            reachability_note_lost_route(
+                bridge, session, announce->age_ms * MS_NS, announce->lacks_providers);
         }
         const char *verdict = import == NULL ? "limit_exceeded"
                               : import->state == RIB_IMPORT_CANDIDATE

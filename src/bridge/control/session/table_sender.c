@@ -71,17 +71,21 @@ struct announcing {
     uint64_t digests[LINK_LARGE_BATCH_MAX];
 };
 
-/* The shortest time for which an unreachable route of the batch has not worked; 0: there is none. */
-static uint32_t
-unreachable_age_ms(const struct bridge *bridge, const struct announcing *batch, uint32_t count)
+/* Set the age and cause that hold for all unreachable routes of the batch, if it has any. */
+static void
+describe_unreachable(
+    const struct bridge *bridge, const struct announcing *batch, struct link_announce *announce)
 {
     uint64_t age_ms = UINT32_MAX;
-    for (uint32_t i = 0; i < count; i++) {
+    bool lacks_providers = true;
+    for (uint32_t i = 0; i < announce->route_count; i++) {
         if (batch->routes[i].advertisement.unreachable) {
             age_ms = min_u64(age_ms, bridge_export_lost_ns(bridge, batch->exports[i]) / MS_NS);
+            lacks_providers &= bridge_export_lacks_provider(bridge, batch->exports[i]);
+            announce->age_ms = (uint32_t)age_ms;
+            announce->lacks_providers = lacks_providers;
         }
     }
-    return age_ms == UINT32_MAX ? 0 : (uint32_t)age_ms;
 }
 
 static bool
@@ -121,8 +125,8 @@ flush_announcements(struct bridge *bridge, struct session *session, struct annou
         .sequence = SEQUENCE_UNSET,
         .routes = batch->routes,
         .route_count = count,
-        .age_ms = unreachable_age_ms(bridge, batch, count),
     };
+    describe_unreachable(bridge, batch, &announce);
     buf_reset(&bridge->out);
     link_encode_announce(&bridge->out, &announce, batch->digests);
     for (uint32_t i = 0; i < count; i++) {
