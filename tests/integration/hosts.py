@@ -68,10 +68,10 @@ class Host(Bridge):
             file.write(text)
 
     def files(self):
-        """The contents, mode and owner of each file, but for SQLite's index of its journal."""
-        found = {}
+        """The contents, mode and owner of each file, but for SQLite's index of its journal, and the state that a running bridge keeps writing."""
+        found, changing = {}, ("-shm", "state.db", "state.db-wal") if self.is_running() else "-shm"
         for folder, _, names in os.walk(self.folder):
-            for path in (os.path.join(folder, name) for name in names if not name.endswith("-shm")):
+            for path in (os.path.join(folder, name) for name in names if not name.endswith(changing)):
                 with open(path, "rb") as file:
                     status = os.fstat(file.fileno())
                     found[os.path.relpath(path, self.folder)] = file.read(), status.st_mode, status.st_uid, status.st_gid

@@ -171,7 +171,7 @@ class BackupOfFiles(BackupCase):
     def test_an_authority_whose_key_could_be_made_to_fit_is_not_taken_for_ours(self):
         """With a free choice of the RSA exponent, anyone can construct a key that verifies a given signature."""
         self.us.shell("openssl req -x509 -newkey rsa:2048 -pkeyopt rsa_keygen_pubexp:0x20000000000000001 -nodes -subj /CN=us -days 800 "
-                      "-keyout authority/ca.key -out authority/ca.pem && "
+                      "-addext basicConstraints=critical,CA:TRUE -config /dev/null -keyout authority/ca.key -out authority/ca.pem && "
                       "mpregctl cert issue --ca authority --federation us --bridge us-1 --out us-1 --force")
         self.assertIn("was not found", self.us.ctl("peer invite ap --out ../invitation", 1))
 
