@@ -3086,11 +3086,11 @@ components:
           type: [string, "null"]
         unenforced_rule: {type: string, description: "exported, imported: a rule that [an older bridge](providers.md#older-bridges) keeps from its effect, if any"}
         caller:
-          description: "exported: if a provider has the tag or the parameter of the [proven caller](../tasks/applications.md#know-who-calls)"
+          description: "exported, denied: if a provider has the tag or the parameter of the [proven caller](../tasks/applications.md#know-who-calls)"
           type: object
           required: [state, node, error]
           properties:
-            state: {type: string, enum: [proven, missing, unsafe, untagged], description: of the worst provider}
+            state: {type: string, enum: [proven, missing, unsafe, untagged], description: "of the worst provider. One with the tag and without a known spec is `proven`"}
             node: {type: string, description: that provider}
             error: {type: [string, "null"], description: what is wrong with it}
         other_rules:

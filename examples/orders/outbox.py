@@ -93,9 +93,10 @@ class Reader:
     """Each service has its own database. Several processes of one service may share it."""
     db: sqlite3.Connection
     function: str  # the supplier's events(after, size), by its name in this cluster
-    handle: Callable[[Any], None]  # writes to `db`, and does not commit
+    handle: Callable[[Any], None]  # writes to `db`, and neither commits nor rolls back
     attempts: int | None = None  # after so many failures an event moves to outbox_failed. None: later events wait for it
-    failed: tuple[int, int] = (0, 0)  # the number of the last event that failed, and how often
+    failed: tuple[int, str] | None = None  # the last event that failed
+    failure_count: int = 0
 
     def cursor(self) -> int:
         return int(self.db.execute("SELECT coalesce(max(number), 0) FROM outbox_cursors WHERE function = ?", [self.function]).fetchone()[0])
@@ -110,9 +111,10 @@ class Reader:
             self.handle(json.loads(line))
         except Exception as error:  # noqa: BLE001 - any error of the handler leaves the event unprocessed
             self.db.execute("ROLLBACK TO event")
-            self.failed = number, 1 + self.failed[1] * (self.failed[0] == number)
-            log.warning("event %d of %s has failed in attempt %d: %r", number, self.function, self.failed[1], error)
-            if self.attempts is None or self.failed[1] < self.attempts:
+            self.failure_count = self.failure_count + 1 if self.failed == (number, line) else 1
+            self.failed = number, line
+            log.warning("event %d of %s has failed in attempt %d: %r", number, self.function, self.failure_count, error)
+            if self.attempts is None or self.failure_count < self.attempts:
                 return False
             self.db.execute("INSERT INTO outbox_failed VALUES (?, ?, ?, ?)", [self.function, number, line, repr(error)])
         self.db.execute("RELEASE event")
@@ -165,5 +167,5 @@ class Reader:
             error, = await asyncio.gather(session(), return_exceptions=True)
             if isinstance(error, CursorLost):
                 raise error
-            log.warning("cannot fetch from %s: %r", self.function, error)
+            log.warning("cannot fetch or store the events of %s: %r", self.function, error)
             await asyncio.sleep(RETRY_SECONDS)

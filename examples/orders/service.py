@@ -25,9 +25,12 @@ def make_client() -> Any:
 
 async def rebuild(reader: outbox.Reader) -> None:
     """Take the missing orders from the supplier's list, in place of events that it no longer has."""
+    lost_cursor = reader.cursor()
     async with make_client() as client:
         state = await asyncio.wait_for(client.call("orders.list"), outbox.CALL_SECONDS)
     with outbox.transaction(db):
+        if reader.cursor() != lost_cursor:
+            return  # another process of this service has rebuilt meanwhile
         known = {key for key, in db.execute("SELECT key FROM handled UNION SELECT json_extract(event, '$.key') FROM outbox_failed")}
         if all(reader.process(state["last_event"], json.dumps(order)) for order in state["orders"] if order["key"] not in known):
             reader.seek(state["last_event"])
@@ -40,7 +43,7 @@ async def main() -> None:
             await reader.run(make_client, "orders.changed.*")
         except outbox.CursorLost as lost:
             error, = await asyncio.gather(rebuild(reader), return_exceptions=True)
-            print(f"{lost}; rebuilding: {error or 'done'}", file=sys.stderr)
+            print(f"{lost}; after rebuilding it is {reader.cursor()}", error or "", file=sys.stderr)
             await asyncio.sleep(outbox.RETRY_SECONDS)
 
 

@@ -14,7 +14,7 @@ RETENTION_SECONDS = 30 * 24 * 3600
 
 host, port, path = sys.argv[1:]
 db = outbox.open_database(path)
-db.execute("CREATE TABLE IF NOT EXISTS orders(customer TEXT, key TEXT, item TEXT, PRIMARY KEY (customer, key))")
+db.execute("CREATE TABLE IF NOT EXISTS orders(customer TEXT, key TEXT NOT NULL, item TEXT, PRIMARY KEY (customer, key))")
 changed: asyncio.Queue[str] = asyncio.Queue()  # customers with a new event
 
 

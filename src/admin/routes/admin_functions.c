@@ -135,20 +135,20 @@ describe_unenforced(const struct question *question, uint32_t link, enum policy_
     }
 }
 
-/* Set "caller" to the worst provider's use of that parameter, and "caveat" to its error. */
+/* Set "caller" to the worst provider's use of that parameter. `exported` is NULL for a denied function. */
 static void
-describe_caller(struct bridge *bridge, const struct rib_export *exported, json_t *json)
+describe_caller(
+    struct bridge *bridge, struct span name, const struct rib_export *exported, json_t *json)
 {
     const struct catalog *catalog = member_catalog(bridge_member(bridge));
-    const struct span name = rib_export_source_name(exported);
     enum caller_parameter worst = CALLER_PARAMETER_NONE;
     struct span node = SPAN_NONE;
     const struct catalog_entry *entry = NULL;
-    while (rib_export_import(exported) == NULL &&
+    while ((exported == NULL || rib_export_import(exported) == NULL) &&
            (entry = catalog_next_named(catalog, name, entry)) != NULL) {
         const struct function_endpoint provider = catalog_endpoint(entry);
         if (entry->facts->caller > worst &&
-            rib_export_includes(bridge_rib(bridge), exported, &provider)) {
+            (exported == NULL || rib_export_includes(bridge_rib(bridge), exported, &provider))) {
             worst = entry->facts->caller;
             node = provider.key.node_id;
         }
@@ -159,7 +159,7 @@ describe_caller(struct bridge *bridge, const struct rib_export *exported, json_t
             json_pack("{s:s,s:o,s:s?}", "state", caller_parameter_name(worst), "node",
                 admin_text(node), "error", error));
     }
-    if (error != NULL) {
+    if (error != NULL && exported != NULL) {
         describe_caveat(json, error);
     }
 }
@@ -197,7 +197,7 @@ list_exports(struct question *question, uint32_t link)
                       ? "not announced: a part of its version has over 9 digits, so the partner's "
                         "bridge needs 0.5.0"
                       : function_share_loss(out.spec, out.identity.name, out.identity.name));
-        describe_caller(question->admin->bridge, exported, json);
+        describe_caller(question->admin->bridge, rib_export_source_name(exported), exported, json);
         admin_stream_add(&question->stream, json);
     }
 }
@@ -215,6 +215,7 @@ list_denied(struct question *question, uint32_t link)
         (void)json_object_set_new(json, "tags", admin_texts(&denied.facts.tags));
         (void)json_object_set_new(json, "resources", admin_texts(&denied.facts.resources));
         describe_refusal(json, denied.reason, denied.rule_id, denied.rule_reason);
+        describe_caller(question->admin->bridge, denied.facts.identity.name, NULL, json);
         admin_stream_add(&question->stream, json);
     }
 }

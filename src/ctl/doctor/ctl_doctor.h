@@ -114,8 +114,8 @@ void doctor_look_at_policies(struct doctor *doctor);
 /* Functions that the running bridge exports although its operator hardly meant it to; once for each policy file. */
 void doctor_look_at_exports(struct doctor *doctor);
 
-/* Providers and older bridges that make mpreg_caller unreliable. `exported` has the items of /v1/functions with a "caller". */
-void doctor_look_at_caller(struct doctor *doctor, const json_t *exported);
+/* Providers and older bridges that make mpreg_caller unreliable. `functions` has the items of /v1/functions with a "caller". */
+void doctor_look_at_caller(struct doctor *doctor, const json_t *functions);
 
 /* Rules on tags, scopes or digests that an older bridge keeps from their effect. */
 void doctor_look_at_classes(struct doctor *doctor);

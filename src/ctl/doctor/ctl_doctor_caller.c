@@ -8,13 +8,14 @@
 
 /* Report each function once, whatever the number of its links and versions. */
 static void
-check_providers(struct doctor *doctor, const json_t *exported)
+check_providers(struct doctor *doctor, const json_t *functions)
 {
     json_t *reported = json_object();
-    CTL_EACH (function, exported) {
+    CTL_EACH (function, functions) {
         const char *name = ctl_text(function, "source_name");
         const char *error = ctl_text(function, "caller.error");
-        if (error[0] != '\0' && json_object_get(reported, name) == NULL) {
+        if (ctl_is(function, "side", "exported") && error[0] != '\0' &&
+            json_object_get(reported, name) == NULL) {
             (void)json_object_set_new(reported, name, json_true());
             doctor_find(doctor, DOCTOR_FAULT,
                 "write `*, " CALLER_KEYWORD "` in its signature, and register it with the "
@@ -33,23 +34,29 @@ ask_sibling(const struct doctor *doctor, const json_t *sibling, const char *rout
     return doctor_ask(doctor, page.text);
 }
 
-/* An older sibling reports only how many functions it exports, so any export counts. */
+/* An older sibling reports only how many functions it exports, so it may export one that we deny. */
 static void
-check_sibling(struct doctor *doctor, const json_t *sibling, const char *function)
+check_sibling(struct doctor *doctor, const json_t *sibling, const json_t *function)
 {
     json_t *status = ask_sibling(doctor, sibling, "/v1/status");
-    if (status != NULL && strverscmp(ctl_text(status, "version"), "0.8") < 0) {
+    bool is_exported = ctl_is(function, "side", "exported");
+    if (status == NULL) {
+        doctor_find(doctor, DOCTOR_SKIPPED, "see mpregctl status --all",
+            "the sibling at %s does not report its version, and " CALLER_KEYWORD " needs 0.8.0",
+            ctl_text(sibling, "address"));
+    } else if (strverscmp(ctl_text(status, "version"), "0.8") < 0) {
         json_t *answer = ask_sibling(doctor, sibling, "/v1/links");
         bool may_export = answer == NULL;
         CTL_EACH (link, ctl_at(answer, "links")) {
             may_export |= ctl_real(link, "functions.exported") > 0;
         }
         if (may_export) {
-            doctor_find(doctor, DOCTOR_FAULT,
+            doctor_find(doctor, is_exported ? DOCTOR_FAULT : DOCTOR_WARNING,
                 "upgrade that bridge to 0.8.0, or unshare such functions with --all",
                 "%s exports with version %s, which lets a partner pass any " CALLER_KEYWORD
-                " to functions such as '%s'",
-                ctl_text(status, "bridge"), ctl_text(status, "version"), function);
+                " if it exports '%s'",
+                ctl_text(status, "bridge"), ctl_text(status, "version"),
+                ctl_text(function, is_exported ? "source_name" : "name"));
         }
         json_decref(answer);
     }
@@ -57,12 +64,16 @@ check_sibling(struct doctor *doctor, const json_t *sibling, const char *function
 }
 
 void
-doctor_look_at_caller(struct doctor *doctor, const json_t *exported)
+doctor_look_at_caller(struct doctor *doctor, const json_t *functions)
 {
-    check_providers(doctor, exported);
+    const json_t *example = json_array_get(functions, 0);
+    CTL_EACH (function, functions) {
+        example = ctl_is(function, "side", "exported") ? function : example;
+    }
+    check_providers(doctor, functions);
     CTL_EACH (bridge, ctl_at(doctor->siblings, "bridges")) {
-        if (bridge_at > 0 && ctl_at(bridge, "error") == NULL) {
-            check_sibling(doctor, bridge, ctl_text(json_array_get(exported, 0), "source_name"));
+        if (bridge_at > 0) {
+            check_sibling(doctor, bridge, example);
         }
     }
 }

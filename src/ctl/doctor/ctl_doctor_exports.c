@@ -203,7 +203,7 @@ check_scopes(const struct survey *survey)
     }
 }
 
-/* Appends the exports that have a "caller" to `with_caller`. */
+/* Appends the functions that have a "caller" to `with_caller`. */
 static void
 check_link(
     struct doctor *doctor, const char *link, const struct policy_yaml *policy, json_t *with_caller)
@@ -224,6 +224,7 @@ check_link(
         doctor_find(doctor, DOCTOR_SKIPPED, "see mpregctl functions",
             "the bridge does not list its exports to %s", link);
     }
+    (void)json_array_extend(survey.exported, survey.denied);
     CTL_EACH (function, survey.exported) {
         if (ctl_at(function, "caller") != NULL) {
             (void)json_array_append_new(with_caller, json_deep_copy(function));
