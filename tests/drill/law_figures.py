@@ -11,7 +11,7 @@ import itertools
 import math
 
 import flows
-from law_verdict import list_parties
+from law_verdict import OURS, list_parties
 from record import name_of, origin_of
 
 TOLERANCE_SECONDS = 3
@@ -47,6 +47,12 @@ def takes_all(record, event):
     return not event.host if event.who == "server" else record.takes_all_bridges(event)
 
 
+def is_lost_at_each_server(probes):
+    """Probes take turns between the servers. A single server lacks all imports for a while after its start."""
+    errors = [probe["error"] or "" for probe in sorted(probes, key=lambda probe: probe["began"]) if probe["error"] != "no server"]
+    return any(NOT_FOUND in one and NOT_FOUND in other for one, other in itertools.pairwise(errors))
+
+
 def list_outages(record, origin):
     """Each time in which no write was answered. A quiet row has too few writes, so its events stand in."""
     flow, figures = f"{origin}.{flows.WRITE}", record.seen["figures"]
@@ -58,7 +64,7 @@ def list_outages(record, origin):
     probes = [probe for probe in record.seen["probes"] if probe["flow"] == flow]
     answers = sorted(call["at"] for call in calls + probes if flows.has_reached_provider(call) and call["at"] < figures["until"])
     return [Outage(since + PACE_SECONDS / 2, until, [event for event in events if event.began < until and since < event.ended],
-                   any(NOT_FOUND in (probe["error"] or "") for probe in probes if since < probe["began"] < until), PACE_SECONDS)
+                   is_lost_at_each_server(probe for probe in probes if since < probe["began"] < until), PACE_SECONDS)
             for since, until in itertools.pairwise([*answers, figures["until"]]) if until - since > 2 * PACE_SECONDS]
 
 
@@ -104,8 +110,10 @@ def list_prune_reasons(outage):
 
 
 def list_outage_parties(outage):
+    """A bridge cannot tell silent servers from its own isolation, and both are ours."""
     behind_hub = {"path", "partner_bridge", "partner_cluster"}
-    return set().union(*(behind_hub if event.site == "ap" and event.who != "server" else list_parties(event) for event in outage.events))
+    return set().union(*(behind_hub if event.site == "ap" and event.who != "server" else OURS if hides_catalog(event) else list_parties(event)
+                         for event in outage.events))
 
 
 # ---- The reports
@@ -129,7 +137,12 @@ def read_outages(record, report):
     return pruned + functools.reduce(intersect, ([entry for entry in entries if not entry.get("pruned_at")] for entries in links), period)
 
 
-def check_downtime(true, reported, subject, ruling):
+def count_misdated_seconds(record, outage):
+    return sum(max(0, min(event.ended, outage.until) - max(event.began, outage.since)) for event in record.events
+               if (event.who, event.site) == ("clock", "us") and record.takes_all_bridges(event))
+
+
+def check_downtime(record, true, reported, subject, ruling):
     for since, until, entries in reported:
         if until - since > TOLERANCE_SECONDS and not any(outage.touches(since, until) for outage in true):
             ruling.breach("4:false-outage", f"{subject} from {since:.0f} to {until:.0f} s, while calls passed: {entries}")
@@ -144,6 +157,8 @@ def check_downtime(true, reported, subject, ruling):
                 ruling.excuse("could-serve")
             elif any((event.who, event.site) == ("server", "us") for event in outage.events):
                 ruling.excuse("no-caller")
+            elif seconds + count_misdated_seconds(record, outage) >= length - outage.slack - TOLERANCE_SECONDS:
+                ruling.excuse("wrong-clock")
             else:
                 ruling.breach("4:too-short", text)
         for since, until, entries in own:
@@ -185,6 +200,6 @@ def judge(record, ruling):
     for name, said in figures["bridges"].items():
         for flow, report in said["functions"].items():
             true, subject = list_flow_outages(record, flow), f"{name} reports for {flow}"
-            check_downtime(true, read_outages(record, report), subject, ruling)
+            check_downtime(record, true, read_outages(record, report), subject, ruling)
             check_prunes(true, *([event for event in said[kind] if event["function"] == flow] for kind in ("pruned", "returned")), subject, ruling)
         check_agreement(name, said, figures["dashboard"], ruling)

@@ -22,6 +22,7 @@ EXCEPTIONS = {
     "no-foresight": "a bridge cannot know that its full disk will be freed before it is needed",
     "could-serve": "a time counts as up while a sibling and a provider could serve, also if the calls went to one that had just failed",
     "no-caller": "while no server of us runs, no call can show whether a function is usable",
+    "wrong-clock": "while the clocks of all our bridges are wrong, they record that time under the wrong date",
 }
 
 
