@@ -167,12 +167,13 @@ state_take_change(struct state *state, struct state_batch *batch)
     state_sync_unlock(&state->sync);
 }
 
-void
+bool
 state_take_statistics(struct state *state, struct state_batch *batch)
 {
     state_sync_lock(&state->sync);
-    if (batch->bytes.size > 0 && !batch->bytes.overflowed &&
-        state->statistics_size < STATISTICS_SIZE_MAX) {
+    bool fits = batch->bytes.size > 0 && !batch->bytes.overflowed &&
+                state->statistics_size < STATISTICS_SIZE_MAX;
+    if (fits) {
         list_push(&state->statistics, &batch->link);
         state->statistics_size += batch->bytes.size;
         state_sync_notify(&state->sync);
@@ -180,6 +181,7 @@ state_take_statistics(struct state *state, struct state_batch *batch)
         state_batch_free(batch);
     }
     state_sync_unlock(&state->sync);
+    return fits;
 }
 
 void

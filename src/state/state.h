@@ -37,8 +37,8 @@ struct state_status state_status(struct state *state);
 /* Only one change is under way at a time: see has_change. The batch is complete. */
 void state_take_change(struct state *state, struct state_batch *batch);
 
-/* They are dropped if too many wait. */
-void state_take_statistics(struct state *state, struct state_batch *batch);
+/* false: they are dropped, since too many wait or the batch is empty. */
+bool state_take_statistics(struct state *state, struct state_batch *batch);
 
 /* Block until everything taken so far was attempted, but at most for some seconds. */
 void state_flush(struct state *state);

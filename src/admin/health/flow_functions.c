@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "admin/health/flow_still_shared.h"
+#include "admin/stability/timeline.h"
 #include "admin/store/admin_state_parts.h"
 
 struct used_function {
@@ -157,6 +158,8 @@ add_withdrawal(struct reason *message, struct finding *finding, struct admin_bri
     } else {
         reason_add(message,
             is_export ? "its provider has withdrawn it or is gone" : "withdrawn by the partner");
+        reason_add(message, "%s",
+            !is_export && loss.reason == PRUNE_NODE_DEAD ? ", since its server is dead" : "");
     }
     if (loss.is_gone && finding->party == PARTY_CLUSTER) {
         add_lost_member(message, admin, finding, stored_wall(used->loss.at_ms));
@@ -352,6 +355,24 @@ tell_far_side(struct bridge *bridge, uint32_t session, struct function_use *use)
     }
 }
 
+/* A missed function stays in use for reports. Only a silence ends its downtime, and not an acknowledgement. */
+static void
+update_record(struct admin_bridge *admin, const struct used_function *used, bool is_missed)
+{
+    const struct use_clock *clock = &used->use->clock;
+    struct period outage;
+    if (used->subject == NULL || clock->state == USE_SERVED) {
+        return;
+    }
+    record_note_use(
+        admin->record, used->subject, (uint32_t)(admin->record->now_ms / RECORD_DAY_MS));
+    if (is_missed && clock->left_ns == 0 &&
+        (clock->state == USE_SILENCED || admin_silences_name_function(admin, used->flow.name)) &&
+        timeline_find_outage(admin->record, used->subject, &outage)) {
+        record_retire(admin->record, used->subject);
+    }
+}
+
 /* A link that is down or disabled explains its losses. */
 static void
 check_function(struct flow_round *round, const struct used_function *used)
@@ -367,12 +388,13 @@ check_function(struct flow_round *round, const struct used_function *used)
     if (!is_missed && link->is_up &&
         !(used->loss.state.is_gone && used->use->clock.state == USE_ACKNOWLEDGED)) {
         flow_losses_set_state(admin, &used->use->clock, USE_SERVED);
+    } else if (is_stranded && used->use->clock.state == USE_SERVED && !used->use->is_usual &&
+               !bridge_link_stats(admin->bridge, used->flow.link).disabled) {
+        /* No call can show its use until the link returns, perhaps without the function. */
+        flow_losses_set_state(admin, &used->use->clock, USE_MISSED);
     }
+    update_record(admin, used, is_missed);
     if (used->use->clock.left_ns == 0) {
-        /* After a mere acknowledgement, the record goes on counting the downtime. */
-        if (is_missed && used->use->clock.state == USE_SILENCED && used->subject != NULL) {
-            record_retire(admin->record, used->subject);
-        }
         if (is_missed) {
             report(round, used); /* only to the siblings */
         }

@@ -52,7 +52,7 @@ write_function(struct request *request, const struct record_subject *function,
     options.is_own_only = request->function.size == 0;
     json_begin_object(json);
     report_put_names(json, function);
-    json_put_bool(json, "in_use", report_is_in_use(function, options.window));
+    json_put_bool(json, "in_use", report_is_in_use(request->record, function, options.window));
     report_put_figures(json, request->record, function, sums, &options);
     json_end_object(json);
 }
@@ -91,7 +91,7 @@ scan_function(struct request *request)
         (request->function.size > 0 && !report_has_name(function, request->function))) {
         return;
     }
-    bool is_in_use = report_is_in_use(function, window);
+    bool is_in_use = report_is_in_use(request->record, function, window);
     if (request->listed[LISTED_NONE] && !is_in_use && is_uneventful(function)) {
         return;
     }
@@ -103,9 +103,15 @@ scan_function(struct request *request)
     }
     totals->returns += sums.returns;
     is_in_use = is_in_use && sums.recorded_ms > 0;
-    totals->in_use += is_in_use;
-    totals->recorded_ms += is_in_use ? sums.recorded_ms : 0;
-    totals->down_ms += is_in_use ? sums.down_ms : 0;
+    if (is_in_use) {
+        const struct window used = report_time_in_use(request->record, function, window);
+        bool is_whole = used.since_ms == window.since_ms && used.until_ms == window.until_ms;
+        const struct timeline_sums part =
+            is_whole ? sums : timeline_sum(request->record, function, used);
+        totals->in_use++;
+        totals->recorded_ms += part.recorded_ms;
+        totals->down_ms += part.down_ms;
+    }
     if (request->listed[LISTED_NONE] || (sums.recorded_ms == 0 && sums.outages == 0) ||
         !(request->listed[LISTED_ALL] || is_in_use || (was_there && sums.own_outages > 0))) {
         return;

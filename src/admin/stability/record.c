@@ -14,6 +14,9 @@
 /* Of the functions that are gone longest, so many are searched for one that was never called. */
 #define EVICTION_SEARCH 16
 
+/* Of one import and link. A daily deployment stays within it for 13 months. */
+#define VERSIONS_MAX 512u
+
 const char *
 record_reason_name(uint32_t reason)
 {
@@ -292,9 +295,30 @@ evict(struct record *record, const struct record_link *link)
     return victim != NULL;
 }
 
+/* Each change of an import visits its past versions, so the oldest one goes at their limit. */
+static void
+limit_versions(struct record *record, const struct record_link *link, struct span name)
+{
+    struct record_subject *first = record_find_import(record, name);
+    struct record_subject *oldest = NULL;
+    uint32_t count = 0;
+    for (struct record_subject *each = first; each != NULL;) {
+        if (each->link == link && each->key.version.size > 0) {
+            oldest = count++ == 0 || last_change_ms(each) < last_change_ms(oldest) ? each : oldest;
+        }
+        each = record_next_namesake(each) == first ? NULL : record_next_namesake(each);
+    }
+    if (count >= VERSIONS_MAX) {
+        record_remove_function(record, oldest);
+    }
+}
+
 static struct record_subject *
 add_function(struct record *record, struct record_link *link, const struct record_key *key)
 {
+    if (key->kind == RECORD_IMPORT && key->version.size > 0) {
+        limit_versions(record, link, key->name);
+    }
     while (!has_capacity(record, link, size_of(key))) {
         if (!evict(record, link)) {
             return NULL;

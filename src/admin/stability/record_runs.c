@@ -7,6 +7,9 @@
 /* A larger difference between the two clocks means that the wall clock was set. */
 #define CLOCK_STEP_MS 2000
 
+/* A shorter run is taken for a step of a crash loop. */
+#define BRIEF_RUN_MS 60000
+
 /* JSON readers keep an id of 48 bits exact. */
 #define ID_SHIFT 16
 
@@ -83,10 +86,27 @@ record_witness(struct record *record, uint64_t id)
     return oldest;
 }
 
+/* Drop the oldest brief run, so that a crash loop costs no other past. false: there is none. */
+static bool
+drop_brief_run(struct record *record)
+{
+    for (uint32_t i = 0; i < record->run_count; i++) {
+        struct record_run *run = &record->runs[i];
+        if (run->until_ms - run->since_ms < BRIEF_RUN_MS && !run->ends_record &&
+            !continues(record, run)) {
+            record_note_removal(record, record_run_id(record, run));
+            record->run_count--;
+            memmove(run, run + 1, (record->run_count - i) * sizeof(*run));
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 insert_run(struct record *record, struct record_run run)
 {
-    if (record->run_count == RECORD_RUNS_MAX) {
+    if (record->run_count == RECORD_RUNS_MAX && !drop_brief_run(record)) {
         int64_t first_end_ms = INT64_MAX;
         for (uint32_t i = 0; i < record->run_count; i++) {
             first_end_ms = continues(record, &record->runs[i])

@@ -170,6 +170,19 @@ on_passed(void *owner, const struct rib_crossing *crossing, struct span source)
     recorder_touch(recorder, record_find(recorder->record, &key));
 }
 
+/* For a function beyond the record's capacity, each removed route counts as a prune. */
+static void
+count_unrecorded(struct recorder *recorder, struct span link_name, const struct rib_event *event)
+{
+    struct record_link *link = record_find_link(recorder->record, link_name);
+    uint32_t reason = event->reason == PRUNE_WITHDRAWN
+                          ? describe_withdrawal(event->loss.cause, true).reason
+                          : event->reason;
+    if (link != NULL && recorder->record->dropped > 0 && !bridge_is_stopping(recorder->bridge)) {
+        link->prunes[reason]++;
+    }
+}
+
 static void
 note_removal(struct recorder *recorder, const struct rib_event *event)
 {
@@ -180,7 +193,11 @@ note_removal(struct recorder *recorder, const struct rib_event *event)
     if (key.link.size == 0) {
         recorder->round_due.ns = 0;
     }
-    if (subject == NULL || event->reason == PRUNE_SUPERSEDED) {
+    if (event->reason == PRUNE_SUPERSEDED) {
+        return;
+    }
+    if (subject == NULL) {
+        count_unrecorded(recorder, key.link, event);
         return;
     }
     /* A function that goes before its arrival was evaluated has been there all the same. */

@@ -48,12 +48,22 @@ report_read_window(const struct admin_call *call, int64_t default_ms, struct win
            admin_reply_error(call->response, 400, "since must be in the past, and before until");
 }
 
-bool
-report_is_in_use(const struct record_subject *subject, struct window window)
+struct window
+report_time_in_use(
+    const struct record *record, const struct record_subject *subject, struct window window)
 {
-    return subject->last_used_day != 0 &&
-           subject->first_used_day * RECORD_DAY_MS < window.until_ms &&
-           (subject->last_used_day + USE_DAYS) * RECORD_DAY_MS > window.since_ms;
+    /* Each day on which a lost function is missed counts as a day of use. */
+    uint32_t days = record_own_mark(record, subject).state.is_gone ? 1 : USE_DAYS;
+    return (struct window){ later_ms(window.since_ms, subject->first_used_day * RECORD_DAY_MS),
+        earlier_ms(window.until_ms, (subject->last_used_day + days) * RECORD_DAY_MS) };
+}
+
+bool
+report_is_in_use(
+    const struct record *record, const struct record_subject *subject, struct window window)
+{
+    const struct window used = report_time_in_use(record, subject, window);
+    return subject->last_used_day != 0 && used.since_ms < used.until_ms;
 }
 
 const struct record_subject *

@@ -20,8 +20,11 @@ report_has_name(const struct record_subject *subject, struct span name)
     return span_equal(subject->key.name, name) || span_equal(subject->source, name);
 }
 
-/* Whether the days of its first and last call reach into the window, or into the week before. */
-bool report_is_in_use(const struct record_subject *subject, struct window window);
+/* The part of the window from the day of its first call until a week after its last one. */
+struct window report_time_in_use(
+    const struct record *record, const struct record_subject *subject, struct window window);
+bool report_is_in_use(
+    const struct record *record, const struct record_subject *subject, struct window window);
 
 /* In millionths, rounded down. `recorded_ms` is above 0. */
 uint32_t report_availability_ppm(int64_t recorded_ms, int64_t down_ms);

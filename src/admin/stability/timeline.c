@@ -274,11 +274,14 @@ add_time(struct walk *walk, const struct segment *segment, int64_t since_ms, int
     } else if (walk->reader.subject->key.kind != RECORD_LINK) {
         state = evaluate_function(walk, segment, &held_since_ms);
     }
+    /* An import that another link brings has returned too. */
+    bool is_back =
+        state.reason == RECORD_UP || (state.reason == RECORD_RETIRED && !walk->reader.is_retired);
     walk->is_absent = state.reason == RECORD_RETIRED ||
                       (walk->is_absent && state.reason != RECORD_UP && !state.is_gone);
     state = walk->served_ms != 0 && !walk->is_absent ? state : RECORD_STATE(RECORD_ABSENT, NONE);
     if (state.reason != period->state.reason && !(is_outage(state) && is_outage(period->state))) {
-        period->has_returned = period->state.is_gone && state.reason == RECORD_UP;
+        period->has_returned = period->state.is_gone && is_back;
         end_period(walk, since_ms);
         *period = (struct period){ .since_ms = since_ms, .state = state, .is_of_link = true };
         walk->stretch_ms = walk->longest_ms = 0;

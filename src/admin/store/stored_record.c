@@ -29,10 +29,12 @@ stored_record_submit(struct admin_state *state)
         memcpy(&id, &record->removed.data[at], sizeof(id));
         STATE_ADD(batch, STATE_DROP_STABILITY, STATE_NUMBER(id));
     }
-    buf_reset(&record->removed);
-    state->saved_record = record_encode_changes(
+    uint64_t revision = record_encode_changes(
         record, state->saved_record, state->is_stopping ? SIZE_MAX : ROUND_SIZE, put_item, batch);
-    state_take_statistics(state->disk, batch);
+    if (state_take_statistics(state->disk, batch)) {
+        buf_reset(&record->removed);
+        state->saved_record = revision;
+    }
 }
 
 static void

@@ -56,6 +56,12 @@ bridge_link_availability(const struct bridge *bridge, uint32_t index)
             session->reachability.worked_at.ns > last->reachability.worked_at.ns ? session : last;
     }
     found.service = service_of(bridge, last);
+    /* A bridge that reaches neither the partner nor its own cluster cannot blame the path. */
+    const struct cluster_rounds *rounds = cluster_verdict_rounds(bridge->member);
+    if ((found.service == LINK_STALLS || found.service == LINK_BROKEN) && rounds->had_member &&
+        rounds->answering_count == 0) {
+        found.service = LINK_CUT_OFF;
+    }
     if (last->reachability.state != REACHABILITY_WORKING && found.service != LINK_CLOSED_HERE) {
         found.lost_ns = instant_between(last->reachability.worked_at, bridge->now.mono);
     }

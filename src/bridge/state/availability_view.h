@@ -14,7 +14,7 @@ enum link_service {
     LINK_PARTNER_CLOSED,
     LINK_CLOSED_HERE,
     LINK_OVER_LIMIT,
-    LINK_CUT_OFF, /* the link works, but the bridge does not reach its cluster */
+    LINK_CUT_OFF, /* the bridge does not reach its cluster */
     LINK_STOPS_HERE,
 };
 

@@ -7,6 +7,15 @@
 #include "bridge/cache/purges.h"
 #include "bridge/state/bridge_state.h"
 
+/* A bridge notices a silent provider sooner. A larger age would let a partner rewrite our record. */
+#define LOSS_AGE_MAX_MS 300000u
+
+static uint32_t
+bound_age_ms(uint32_t age_ms)
+{
+    return age_ms < LOSS_AGE_MAX_MS ? age_ms : LOSS_AGE_MAX_MS;
+}
+
 #define REFRESH_PAUSE_NS     (10 * SEC_NS)
 #define REFRESH_PAUSE_MAX_NS (300 * SEC_NS)
 
@@ -29,7 +38,7 @@ table_receiver_announce(
         const struct rib_import *import = rib_learn(bridge->rib, session->id, route);
         if (route->advertisement.unreachable) {
             reachability_note_lost_route(
-                bridge, session, announce->age_ms * MS_NS, announce->lacks_providers);
+                bridge, session, bound_age_ms(announce->age_ms) * MS_NS, announce->lacks_providers);
         }
         const char *verdict = import == NULL ? "limit_exceeded"
                               : import->state == RIB_IMPORT_CANDIDATE
@@ -47,7 +56,7 @@ void
 table_receiver_withdraw(
     struct bridge *bridge, struct session *session, const struct link_withdraw *withdraw)
 {
-    rib_set_loss(bridge->rib, (struct rib_loss){ withdraw->cause, withdraw->age_ms });
+    rib_set_loss(bridge->rib, (struct rib_loss){ withdraw->cause, bound_age_ms(withdraw->age_ms) });
     for (uint32_t i = 0; i < withdraw->route_count; i++) {
         rib_unlearn(bridge->rib, session->id, withdraw->route_ids[i], PRUNE_WITHDRAWN);
     }

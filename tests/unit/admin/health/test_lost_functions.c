@@ -259,3 +259,36 @@ TEST_LOOP(a_local_function_that_displaces_an_import_in_use_is_named, 0, 2)
     watch(3);
     expect_verdict("no problem");
 }
+
+TEST(a_function_stays_in_use_through_a_long_outage_of_its_link)
+{
+    open_flows(SITE_COUNT);
+    use(0);
+    cut(US, HUB);
+    lose(0);
+    skip_hours(3);
+    LIST_EACH (struct function_use, used, &admin.state->uses.all, in_all) {
+        ck_assert_uint_gt(used->clock.left_ns, 0);
+    }
+    ck_assert_uint_eq(admin.state->uses.by_names.count, 1);
+}
+
+TEST(a_silence_retires_a_loss_that_was_acknowledged)
+{
+    begin_loss(0);
+    acknowledge();
+    ck_assert(admin_silences_insert(&admin.alerts.silences,
+        &(struct silence){ "s", "function", SPAN("a.f"), .until_ms = INT64_MAX }));
+    admin_silences_update(&admin, rig.now.wall);
+    skip_hours(2);
+    ck_assert(!is_down_in_record());
+}
+
+TEST(a_missed_function_stays_in_use_for_the_report)
+{
+    begin_loss(0);
+    struct record_subject *function = record_find_import(admin.record, SPAN("a.f"));
+    function->last_used_day = function->first_used_day = 1;
+    watch(2);
+    ck_assert_int_eq(function->last_used_day, admin.record->now_ms / RECORD_DAY_MS);
+}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_record.c - the bounds of the record, wrong clocks, and items that are not valid. */
 #include "admin/stability/record_codec.h"
+#include "admin/stability/report.h"
 #include "admin/stability/timeline.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/test.h"
@@ -170,12 +171,12 @@ TEST(too_many_bridges_and_starts_drop_the_oldest_time)
 {
     for (uint64_t i = 1; i < 2 * RECORD_RUNS_MAX; i++) {
         record_merge_run(record, (struct record_run){ .since_ms = record->now_ms,
-                                     .until_ms = record->now_ms + 500,
+                                     .until_ms = record->now_ms + 60500,
                                      .witness = record_witness(record, i < 200 ? i : 200) });
         advance(1000, 1000);
     }
     ck_assert_int_eq(sums_of("").down_ms, 0);
-    ck_assert_int_eq(sums_of("").recorded_ms / 1000, RECORD_RUNS_MAX - 1);
+    ck_assert_int_eq(sums_of("").recorded_ms / 1000, RECORD_RUNS_MAX - 61);
 }
 
 #define STEADY "{\"kind\":1,\"link\":\"eu\",\"name\":\"steady\",\"witnesses\":[5],\"marks\":"
@@ -194,4 +195,41 @@ TEST_LOOP(a_damaged_item_changes_nothing, 0, COUNT_OF(damaged))
     (void)record_merge_item(record, item, &merged);
     ck_assert_uint_eq(record->revision, revision);
     json_decref(item);
+}
+
+TEST(a_sibling_in_a_crash_loop_drops_no_past)
+{
+    for (uint64_t i = 0; i < RECORD_RUNS_MAX + 100; i++) {
+        record_merge_run(record, (struct record_run){ .since_ms = record->now_ms,
+                                     .until_ms = record->now_ms + 500,
+                                     .witness = record_witness(record, 7) });
+        advance(1000, 1000);
+    }
+    ck_assert_uint_eq(sums_of("steady").prunes[PRUNE_NODE_DEAD], 1);
+    ck_assert_int_eq(sums_of("").down_ms, 0);
+}
+
+TEST(a_function_that_nobody_misses_is_not_in_use_after_its_last_day)
+{
+    struct record_subject *function = subject("eu", "steady");
+    const struct window always = { 0, INT64_MAX };
+    record_note_use(record, function, (uint32_t)(START_MS / RECORD_DAY_MS));
+    ck_assert_int_eq(
+        report_time_in_use(record, function, always).until_ms, START_MS + 8 * RECORD_DAY_MS);
+    note("steady", GONE);
+    ck_assert_int_eq(
+        report_time_in_use(record, function, always).until_ms, START_MS + RECORD_DAY_MS);
+}
+
+TEST(an_import_keeps_a_bounded_number_of_versions)
+{
+    record->size_max = 100 * SIZE;
+    for (int i = 0; i < 2000; i++) {
+        char version[16];
+        (void)snprintf(version, sizeof(version), "1.0.%d", i);
+        ck_assert_ptr_nonnull(record_ensure(record, &(struct record_key){ RECORD_IMPORT, SPAN("eu"),
+                                                        SPAN("steady"), span_from_text(version) }));
+    }
+    ck_assert_uint_eq(record_find_link(record, SPAN("eu"))->functions.count, 512 + 1);
+    ck_assert_uint_eq(sums_of("steady").prunes[PRUNE_NODE_DEAD], 1);
 }

@@ -220,3 +220,27 @@ TEST(a_retired_function_has_no_further_downtime)
     ck_assert(!timeline_find_outage(record, function, &outage));
     ck_assert_int_eq(timeline_sum(record, function, (struct window){ 0, INT64_MAX }).down_ms, 4000);
 }
+
+TEST(a_return_over_another_link_is_recorded_once)
+{
+    reject_at_origin();
+    live(15);
+    set_policy(AP, TO_SPARE, PASSES("export", "a.*", ""));
+    live(3);
+    ck_assert_uint_eq(record_find_link(record, SPAN("hub"))->returns, 1);
+    set_policy(AP, TO_HUB, PASSES("export", "a.*", ""));
+    live(3);
+    ck_assert_uint_eq(record_find_link(record, SPAN("hub"))->returns, 1);
+}
+
+TEST(a_function_that_the_record_has_no_capacity_for_still_counts)
+{
+    const struct rib_facts further = { .name = "a.further" };
+    record->size_max = record->subjects_size;
+    rig_peer_offer(&rig, nodes[AP], further);
+    live(2);
+    rig_peer_retract(&rig, nodes[AP], further);
+    live(2);
+    ck_assert_ptr_null(record_find_import(record, SPAN("a.further")));
+    ck_assert_uint_eq(record_find_link(record, SPAN("hub"))->prunes[PRUNE_WITHDRAWN], 1);
+}
