@@ -65,7 +65,10 @@ poll_link(struct recorder *recorder, struct record_link *link, const struct link
     bool is_starting = before.party == RECORD_PARTY_BRIDGE &&
                        record->now_ms - later_ms(link->opened_ms, record->started_ms) <
                            (int64_t)(BRIDGE_STARTUP_NS / MS_NS);
-    const struct record_state state = state_of(seen->service, before, is_starting);
+    /* After a host's network has returned, its links work before the cluster's connections do. */
+    bool stays_cut_off = before.reason == RECORD_CUT_OFF && recorder->is_cluster_unreachable;
+    const struct record_state state =
+        stays_cut_off ? before : state_of(seen->service, before, is_starting);
     bool was_up = before.reason == RECORD_UP;
     bool is_up = state.reason == RECORD_UP;
     record_note(record, link->subject, state,
