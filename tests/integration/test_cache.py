@@ -118,6 +118,18 @@ class CacheTest(unittest.TestCase):
     def test_either_sibling_gives_the_answer_that_one_has(self):
         self.assertEqual([list(reply["r"].values()) for reply in self.read_in_an_outage_with_two_bridges()], [[1]] * 10)
 
+    def test_a_sibling_passes_a_purge_on(self):
+        """Each caller has a link to one owner, so only its sibling can bring the purge of the other."""
+        topics = "topics: {export: {rules: [{id: t, match: {topic: OWN.news}, action: accept}]}, import: {rules: [{id: t, match: {topic: FAR.news}, action: accept}]}}\n"
+        self.world = CacheWorld(servers=False, pairs=2, rules=RULES + topics, more="leave_time: 0s\n")
+        self.addCleanup(self.world.close)
+        owners, callers = zip(*self.world.pairs)
+        await_that("the first caller has an answer", lambda: self.read(1) and (callers[0].link("us")["cache"] or {}).get("answers"))
+        owners[0].kill()
+        await_that("its link is down", lambda: callers[0].link("us")["state"] != "up")
+        self.assertEqual(callers[0].link("us")["cache"]["answers"], 1)
+        await_that("it has ended", lambda: pubsub.publish(self.world.us[0], "prices.changed", 1) and not callers[0].link("us")["cache"]["answers"])
+
     def test_each_topic_of_a_list_purges(self):
         self.begin(servers=False, rules=RULES.replace("prices.changed", "[prices.changed, stock.changed]"))
         for count, topic in enumerate(("prices.changed", "stock.changed"), 1):

@@ -2,6 +2,7 @@
 /* purges.c - see purges.h. */
 #include "bridge/cache/purges.h"
 
+#include "base/cursor.h"
 #include "base/minmax.h"
 #include "bridge/cache/cache.h"
 #include "bridge/state/bridge_state.h"
@@ -483,6 +484,17 @@ purges_receive(struct bridge *bridge, struct session *session, const struct link
             if (cache_terms_of(import)->is_allowed) {
                 pass_on(bridge, import, kind);
             }
+        }
+    }
+}
+
+void
+purges_receive_shared(struct bridge *bridge, struct span federation, struct span route_ids)
+{
+    BRIDGE_EACH_LINK (bridge, link) {
+        struct cursor ids = cursor_over(route_ids);
+        while (ids.rest.size >= sizeof(uint64_t) && span_equal(link_federation(link), federation)) {
+            purge_route(bridge, link, cursor_u64(&ids), PURGE_HARD);
         }
     }
 }

@@ -62,6 +62,9 @@ void purges_note_import(
 /* A PURGE frame. A hub passes it on to the partners that it has announced these routes to. */
 void purges_receive(struct bridge *bridge, struct session *session, const struct link_purge *purge);
 
+/* A sibling has got a PURGE from this partner. `route_ids` has a u64 for each route. */
+void purges_receive_shared(struct bridge *bridge, struct span federation, struct span route_ids);
+
 void purges_flush(struct bridge *bridge, struct session *session);
 
 /* Whether the partner may store answers of this export. */

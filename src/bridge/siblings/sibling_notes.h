@@ -16,6 +16,7 @@
     ROW(CHECKPOINT, "mpreg.bridge.checkpoint") /* the newest confirmation */                       \
     ROW(GAP, "mpreg.bridge.gap")               /* a question about a gap, or its answer */         \
     ROW(BACKLOGS, "mpreg.bridge.backlogs")     /* the extent of each backlog */                    \
+    ROW(PURGE, "mpreg.bridge.purge")           /* routes whose answers have ended */               \
     /* The subject is an origin. */                                                                \
     ROW(MARKS, "mpreg.bridge.marks")   /* the last deliveries of its former route */               \
     ROW(SAMPLE, "mpreg.bridge.sample") /* a topic that a route on standby has */                   \

@@ -64,6 +64,9 @@ receive_note(struct bridge *bridge, const struct sibling_note *note)
     case SIBLING_NOTE_BACKLOGS:
         keep_receive_note(bridge, note);
         break;
+    case SIBLING_NOTE_PURGE:
+        purges_receive_shared(bridge, note->subject, note->bytes);
+        break;
     case SIBLING_NOTE_MARKS:
         origin_marks_receive_shared(bridge, note);
         break;

@@ -10,6 +10,7 @@
 #include "bridge/control/inquiry/questions.h"
 #include "bridge/control/reactions.h"
 #include "bridge/services/services.h"
+#include "bridge/siblings/sibling_notes.h"
 #include "bridge/topics/rules/interest.h"
 #include "bridge/topics/topics.h"
 #include "bridge/topics/transit/ways.h"
@@ -210,10 +211,27 @@ on_withdraw(struct bridge *bridge, struct session *session, const struct link_wi
     pace_updates(bridge, session, withdraw->route_count);
 }
 
+/*
+ * Pass a purge on to the siblings, as a u64 for each route. Their own copy may take a longer path,
+ * and arrive after we have delivered the publication that has caused it.
+ */
+static void
+share_purge(struct bridge *bridge, const struct session *session, const struct link_purge *purge)
+{
+    buf_reset(&bridge->out);
+    for (uint32_t i = 0; i < purge->route_count; i++) {
+        buf_add_u64(&bridge->out, purge->route_ids[i]);
+    }
+    (void)sibling_notes_send(bridge, SIBLING_NOTE_PURGE, link_federation(session->link));
+}
+
 static void
 on_purge(struct bridge *bridge, struct session *session, const struct link_purge *purge)
 {
     purges_receive(bridge, session, purge);
+    if (!purge->is_soft) {
+        share_purge(bridge, session, purge);
+    }
     pace_updates(bridge, session, purge->route_count);
 }
 
