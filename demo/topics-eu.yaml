@@ -3,4 +3,4 @@
 topics:
   import:
     rules:
-      - {id: orders-of-us, match: {topic: "us.orders.**"}, keep: {for: 1h}, action: accept}
+      - {id: sensors-of-us, match: {topic: "us.sensors.**"}, keep: {for: 1h}, action: accept}

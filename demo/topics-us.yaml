@@ -3,5 +3,5 @@
 topics:
   export:
     rules:
-      - {id: cards, match: {topic: "orders.secret.**"}, action: reject, reason: card data stays in us}
-      - {id: orders, match: {topic: "orders.{rest**}"}, set: {topic: "us.orders.{rest}"}, keep: {for: 1h}, action: accept}
+      - {id: doors, match: {topic: "sensors.secret.**"}, action: reject, reason: door data stays in us}
+      - {id: sensors, match: {topic: "sensors.{rest**}"}, set: {topic: "us.sensors.{rest}"}, keep: {for: 1h}, action: accept}

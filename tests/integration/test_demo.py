@@ -101,10 +101,10 @@ class DemoTest(unittest.TestCase):
         code, out, err = result
         self.assertEqual((code, err), (0, ""), out)
         for words in ("HELLO FROM US", "\n  5\n", "(1001)", "vault.open .*not for export", "demo: all of it was seen",
-                      r"orders\.secret\.card .*card data stays in us", r"eu-1 is back: \d\d+ calls were answered, and 0 failed",
+                      r"sensors\.secret\.door .*door data stays in us", r"eu-1 is back: \d\d+ calls were answered, and 0 failed",
                       "reject by rule 'not-public'"):
             self.assertRegex(out, words)
-        self.assertEqual(re.findall(r"received in eu: (\S+)", out), ["us.orders.new"])
+        self.assertEqual(re.findall(r"received in eu: (\S+)", out), ["us.sensors.new"])
         self.assertEqual(len(re.findall(r"(eu-1|us-1) +up ", out)), 2, out)
 
     def test_once_shows_everything_and_leaves_nothing(self):
