@@ -18,6 +18,7 @@ CORES = len(os.sched_getaffinity(0))
 PORT_SHARES = 16
 SAMPLE_SECONDS = 0.5
 IDLE_SHARE_MIN = 0.25
+OPENSSL_CONF = str(Path(__file__).with_name("openssl.cnf"))
 NICE, IDLE = 1, 3  # columns of /proc/stat
 
 
@@ -45,7 +46,8 @@ class IdleMeter:
 def run_child(function, task, slot, pipe):
     if own_network.enter():
         # Both save CPU time. A distribution's libcurl loads GnuTLS for LDAP, which no program here uses.
-        os.environ.update(OPENSSL_CONF=str(Path(__file__).with_name("openssl.cnf")), GNUTLS_NO_IMPLICIT_INIT="1")
+        os.environ.setdefault("OPENSSL_CONF", OPENSSL_CONF)
+        os.environ["GNUTLS_NO_IMPLICIT_INIT"] = "1"
     else:
         world.share_ports(2 * slot, PORT_SHARES)
     pipe.send(function(task))

@@ -18,6 +18,7 @@ import subprocess
 import time
 import unittest
 
+import class_pool
 from authority import DAY, Authority, stamp
 from hosts import Host, absent_node
 from test_health import set_clock
@@ -35,6 +36,12 @@ AUTHORITY = ["basicConstraints=critical,CA:TRUE", "keyUsage=keyCertSign,cRLSign"
 
 def certificates(text):
     return re.findall(r"(?s)-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----\n", text)
+
+
+def setUpModule():
+    """These tests include what the host's own OpenSSL configuration forbids."""
+    if os.environ.get("OPENSSL_CONF") == class_pool.OPENSSL_CONF:
+        del os.environ["OPENSSL_CONF"]
 
 
 class CompanyCase(unittest.TestCase):

@@ -489,7 +489,7 @@ class RefusalTest(PartnersCase):
         self.world.ctl_ok("--admin", hub.admin_url, "--token-file", self.world.path("token"), "link", "disable", "eu")
         hub.await_link("eu", "disabled")
         self.assertEqual(sorted((event["link"], event["reason"]) for event in hub.get_json("/v1/events")["events"] if event["link"]),
-                         [("eu", "down"), ("eu", "policy_rejected"), ("eu", "up")])
+                         [("eu", "accepted"), ("eu", "down"), ("eu", "policy_rejected"), ("eu", "up")])
 
     def test_a_link_keeps_its_availability_and_history_when_a_reload_pins_its_bridge(self):
         hub = self.hub(self.link("eu"))
