@@ -68,9 +68,9 @@ class Search(BalancerCase):
 
 
 class Readiness(BalancerCase):
-    def check(self):
+    def check(self, path=b"/ready"):
         with socket.create_connection(("127.0.0.1", self.port), PATIENCE_SECONDS) as peer:
-            peer.sendall(b"GET / HTTP/1.0\r\n\r\n")
+            peer.sendall(b"GET %s HTTP/1.0\r\n\r\n" % path)
             return int(peer.recv(4096)[9:12])
 
     def test_a_bridge_without_its_cluster_fails_the_check_and_another_is_dialed(self):
@@ -85,6 +85,7 @@ class Readiness(BalancerCase):
         self.second_listener(**self.member_of(self.node()))  # us-1 does not know of it
         node.kill()
         await_that("the check fails", lambda: self.check() == 503)
+        self.assertEqual(self.check(b"/"), 200)
         self.await_bridges(eu, "us-1", "us-2")
         node.start()
         await_that("the check passes again", lambda: self.check() == 200)
