@@ -2,6 +2,7 @@
 """Changed settings for dialing, client certificates, the codes of failed dials, and the record of accepted ones."""
 import os
 import re
+import socket
 from pathlib import Path
 
 import task_pages
@@ -102,6 +103,44 @@ class Codes(FrontEndCase):
         codes = re.findall(r'\[CONN_CAUSE_\w+\] = \{ "(\w+)"', Path(ROOT, "src/host/link/link_remedy.c").read_text())
         self.assertIn("name_lookup", codes)
         self.assertEqual(re.findall(r"(?m)^\| `(\w+)`", task_pages.sections(PAGE)["Error codes"]), codes)
+
+
+class Mistakes(FrontEndCase):
+    def test_an_unexpected_proxy_header_is_named(self):
+        us = self.listener()
+        for source, header in (("127.0.0.2", b"PROXY UNKNOWN\r\n"), ("127.0.0.3", b"\r\n\r\n\0\r\nQUIT\n\x20\0\0\0")):
+            with socket.create_connection(("127.0.0.1", self.port), source_address=(source, 0)) as peer:
+                peer.sendall(header + b"GET / HTTP/1.0\r\n\r\n")
+                us.await_fact("link.rejected", address=source, reason="PROXY header.*proxy_protocol_from")
+
+    def test_an_address_of_the_wrong_form_is_named(self):
+        self.listener()
+        self.nginx()
+        for address, advice in ((self.url(port=self.port), "dial HOST:PORT"), (f"localhost:{self.front_port}", "wss://")):
+            eu = self.dialer(connect=address) if "/" in address else self.partner("eu-1", connect=address)
+            await_that(advice, lambda eu=eu, advice=advice: advice in str(eu.link("us")["session"]["remedy"]))
+            eu.kill()
+
+    def test_a_route_to_a_cluster_port_is_named(self):
+        self.world.node("node", "us", self.port, []).start().await_fact("node.ready")
+        self.nginx()
+        eu = self.dialer()
+        self.await_reason(eu, "us", "exposes a cluster port")
+        await_cause(eu, "front_no_route")
+
+    def test_status_400_with_an_optional_certificate_names_both_causes(self):
+        self.nginx(("server {", f"server {{ ssl_client_certificate {self.world.path('ap-ca.pem')}; ssl_verify_client optional;"),
+                   locations="location = /bad { return 400; }")
+        self.await_reason(self.dialer(connect=self.url("bad")), "us", "or the WebSocket upgrade is missing")
+
+    def test_a_lowered_max_bridges_is_not_taken_for_a_removed_link(self):
+        bridges = self.listener(), self.second_listener()
+        self.nginx()
+        eu = self.dialer(connect=[self.url(), self.url("us-2")], max_bridges=2)
+        self.await_bridges(eu, "us-1", "us-2")
+        eu.config["links"][0]["max_bridges"] = 1
+        self.reload(eu)
+        await_that("one bridge is told", lambda: "full" in [bridge.link("eu")["session"]["last_cause"] for bridge in bridges])
 
 
 class Accepted(FrontEndCase):

@@ -69,6 +69,12 @@ class Text(ChartCase):
         sh("cat eu/authority/ca.key >>us/root.cer")
         self.assertIn("left out us/root.cer", sh(f"{CHART}/values-from us >values"))
 
+    def test_a_client_certificate_that_is_left_out_is_named(self):
+        sh("cp us/us-1.pem us/peers/eu.d/client.pem; cp us/us-1.key us/peers/eu.d/client.key")
+        with open("us/peers/eu.yaml", "a", encoding="utf-8") as link:
+            link.write("wss_cert_file: eu.d/client.pem\nwss_key_file: eu.d/client.key\n")
+        self.assertIn("left out us/peers/eu.d/client.pem", sh(f"{CHART}/values-from us >values"))
+
     def test_a_pod_that_never_starts_raises_an_alert(self):
         objects = self.render(f"{EVERYTHING} --namespace prod")
         groups = [group for (kind, _), item in objects.items() if kind == "PrometheusRule" for group in item["spec"]["groups"]]

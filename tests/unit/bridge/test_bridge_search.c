@@ -55,3 +55,44 @@ TEST_LOOP(the_report_of_a_bridge_decides_on_the_next_dial, 0, COUNT_OF(reports))
         ck_assert_uint_le(instant_between(rig.now.mono, idle->retry_at), 2 * SEC_NS);
     }
 }
+
+/* Returns the connection of eu-1. */
+static uint32_t
+start_balanced(uint32_t max_bridges)
+{
+    const struct rig_link link = { "eu", "wss://gateway/any", rig_policy(&rig, all, 1, all, 1) };
+    rig.max_bridges = max_bridges;
+    rig_add_bridge(&rig, "us", &link, 1);
+    rig_start(&rig);
+    return rig_far_join(&rig, US, "eu", "eu-1");
+}
+
+TEST(a_connected_bridge_that_cannot_serve_is_not_sought)
+{
+    report_site(start_balanced(3), (struct link_site){ 2, false });
+    report_site(rig_far_join(&rig, US, "eu", "eu-2"), (struct link_site){ 2, true });
+    ck_assert_uint_eq(bridge_count_sought(rig.bridges[US].bridge, SPAN("eu~3")), 0);
+}
+
+TEST(the_search_slows_down_in_a_long_outage)
+{
+    uint32_t conn = start_balanced(2);
+    for (uint64_t passed_ns = 0; passed_ns <= LINK_UPGRADE_NS; passed_ns += SEC_NS) {
+        report_site(conn, (struct link_site){ 1, true });
+        rig_pass(&rig, SEC_NS);
+    }
+    const struct instant due = instant_after(rig.now.mono, 10 * SEC_NS);
+    session_at(1)->retry_at = due;
+    report_site(conn, (struct link_site){ 1, true });
+    ck_assert_uint_eq(session_at(1)->retry_at.ns, due.ns);
+}
+
+TEST(alternating_reports_do_not_set_the_rate_of_dials)
+{
+    uint32_t conn = start_balanced(2);
+    uint64_t dials = session_at(1)->stats.dials;
+    for (uint64_t i = 0; i < 20; i++) {
+        report_site(conn, (struct link_site){ 1 + i % 2, false });
+    }
+    ck_assert_uint_le(session_at(1)->stats.dials - dials, 2);
+}

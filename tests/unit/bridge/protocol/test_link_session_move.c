@@ -358,3 +358,86 @@ TEST(a_connection_that_closes_after_its_greeting_is_redialed_after_a_pause)
     tick();
     ck_assert_uint_eq(count_actions(ACTION_DIAL), 0);
 }
+
+/* The link is up at `first`. Without `second`, that is its only address. */
+static void
+bring_up_at(const char *first, const char *second)
+{
+    static struct span list[2];
+    list[0] = span_from_text(first);
+    list[1] = second == NULL ? SPAN_NONE : span_from_text(second);
+    struct link_session_config config = sample_config();
+    config.resume_window_ns = 20 * SEC_NS;
+    config.resume_buffer_size = 4096;
+    config.addresses = list;
+    config.address_count = second == NULL ? 1 : 2;
+    renew(&config);
+    (void)dial_and_bring_up();
+}
+
+/* Let time pass until the next dial of a move, while the far side stays alive. */
+static void
+await_dial(void)
+{
+    for (int i = 0; i < 100 && session.dial_ticket == 0; i++) {
+        hear(&(struct link_frame){ .type = LINK_FRAME_PING, .ping = { .number = 1 } });
+        if (session.dial_ticket == 0) {
+            pass_to_deadline();
+        }
+    }
+    ck_assert_uint_ne(session.dial_ticket, 0);
+    expect_state("while it dials", LINK_UP);
+}
+
+static void
+meet_another_bridge(int times)
+{
+    for (int i = 0; i < times; i++) {
+        await_dial();
+        refuse("");
+    }
+}
+
+TEST(a_move_that_meets_another_bridge_tries_the_next_address)
+{
+    bring_up_at("wss://gateway/a", "wss://gateway/b");
+    link_session_move(&session);
+    meet_another_bridge(1);
+    await_dial();
+    ck_assert_uint_eq(session.address_dialed, 1);
+}
+
+TEST(a_move_that_keeps_meeting_other_bridges_slows_down_and_says_why)
+{
+    bring_up_at("wss://gateway/any", NULL);
+    link_session_move(&session);
+    meet_another_bridge(16);
+    ck_assert_uint_eq(instant_between(now.mono, session.move_at), CAP_NS);
+    ck_assert_str_eq(session.stats.dial_refusal, "the address leads to another bridge");
+}
+
+TEST_LOOP(a_trial_that_meets_only_other_bridges_ends, 0, 2)
+{
+    bring_up_at(_i == 0 ? "wss://gateway/a" : "eu.example:9443", "wss://gateway/b");
+    link_session_try_settings(&session);
+    meet_another_bridge(_i == 0 ? 16 : 1);
+    ck_assert_uint_eq(session.move_at.ns, INSTANT_NEVER.ns);
+}
+
+TEST(the_search_for_a_silent_bridge_behind_a_balancer_is_short)
+{
+    bring_up_at("wss://gateway/any", NULL);
+    while (session.state == LINK_UP || session.dial_ticket == 0) {
+        pass_to_deadline();
+    }
+    const struct instant began = now.mono;
+    ck_assert(link_session_redials_past(&session, SPAN("eu-2")));
+    while (link_session_redials_past(&session, SPAN("eu-2"))) {
+        if (session.dial_ticket == 0) {
+            pass_to_deadline();
+        } else {
+            refuse("");
+        }
+    }
+    ck_assert_uint_le(instant_between(began, now.mono), 16 * LINK_RESTART_PAUSE_NS);
+}
