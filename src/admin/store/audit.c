@@ -15,6 +15,7 @@
 #define REFUSAL_NS     (60 * SEC_NS)
 
 #define RECONNECTS_BURST 100
+#define RESERVED_RECORDS 16u
 #define RECONNECT_NS     (60 * REFUSAL_NS)
 
 static void
@@ -95,16 +96,33 @@ audit_admits_refusal(struct audit *audit, struct instant now)
     return is_admitted;
 }
 
+static struct token_bucket *
+reserve_of(struct audit_connections *connections, uint64_t link)
+{
+    for (size_t i = 0; i < connections->reserve_count && i < AUDIT_RESERVES_MAX; i++) {
+        if (connections->reserves[i].link == link) {
+            return &connections->reserves[i].records;
+        }
+    }
+    struct audit_reserve *reserve =
+        &connections->reserves[connections->reserve_count++ % AUDIT_RESERVES_MAX];
+    reserve->link = link;
+    token_bucket_init(&reserve->records, 1, RECONNECT_NS, RESERVED_RECORDS);
+    return &reserve->records;
+}
+
 bool
-audit_admits_connection(struct audit *audit, uint64_t source, struct instant now)
+audit_admits_connection(struct audit *audit, uint64_t link, uint64_t source, struct instant now)
 {
     struct audit_connections *connections = &audit->connections;
     bool is_known = false;
     for (size_t i = 0; i < AUDIT_SOURCES_MAX && !is_known; i++) {
         is_known = connections->sources[i] == source;
     }
-    if (!token_bucket_take(
-            is_known ? &connections->of_known_sources : &connections->of_new_sources, now)) {
+    bool is_admitted = is_known ? token_bucket_take(&connections->of_known_sources, now)
+                                : token_bucket_take(&connections->of_new_sources, now) ||
+                                      token_bucket_take(reserve_of(connections, link), now);
+    if (!is_admitted) {
         if (connections->unlisted++ == 0) {
             connections->summary_at = instant_after(now, RECONNECT_NS);
         }

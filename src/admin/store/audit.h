@@ -16,7 +16,14 @@ struct audit_hash {
     char text[SHA256_TEXT_SIZE + 1]; /* empty: there is no record yet */
 };
 
-#define AUDIT_SOURCES_MAX 2048u
+#define AUDIT_SOURCES_MAX  2048u
+#define AUDIT_RESERVES_MAX 1024u /* as many as a bridge has links */
+
+/* Records of new sources that only one link can use, so that another cannot crowd it out. */
+struct audit_reserve {
+    uint64_t link; /* a hash of its name */
+    struct token_bucket records;
+};
 
 /* Limits the records of accepted connections. A source is a certificate with an IP address. */
 struct audit_connections {
@@ -24,6 +31,8 @@ struct audit_connections {
     size_t source_count;
     struct token_bucket of_new_sources;
     struct token_bucket of_known_sources;
+    struct audit_reserve reserves[AUDIT_RESERVES_MAX]; /* a ring */
+    size_t reserve_count;
     uint64_t unlisted;
     struct instant summary_at; /* while some are unlisted */
 };
@@ -54,7 +63,8 @@ void audit_take(struct audit *audit, json_t *members, struct now now);
 bool audit_admits_refusal(struct audit *audit, struct instant now);
 
 /* Likewise for a connection. A partner that keeps reconnecting cannot hide a new source. */
-bool audit_admits_connection(struct audit *audit, uint64_t source, struct instant now);
+bool audit_admits_connection(
+    struct audit *audit, uint64_t link, uint64_t source, struct instant now);
 
 /* Add records for what was only counted, as far as the limits allow; with `is_final` regardless of the rate. */
 void audit_summarize(struct audit *audit, bool is_final, struct now now);

@@ -152,8 +152,9 @@ admin_state_note_accepted(void *self, const char *link, const struct link_peer *
     struct admin_bridge *admin = self;
     struct admin_state *state = admin->state;
     const struct now now = admin_now(admin);
+    uint64_t link_hash = hash_bytes(&(struct hash_key){ .k0 = 0 }, span_from_text(link));
     if (state == NULL || state->disk == NULL ||
-        !audit_admits_connection(&state->audit, hash_source(peer), now.mono)) {
+        !audit_admits_connection(&state->audit, link_hash, hash_source(peer), now.mono)) {
         return;
     }
     struct reason name;

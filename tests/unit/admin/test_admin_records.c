@@ -198,9 +198,13 @@ TEST(reconnects_are_counted_and_do_not_hide_a_new_source)
     token_bucket_init(&connections->of_new_sources, 1, SEC_NS, 2);
     token_bucket_init(&connections->of_known_sources, 1, SEC_NS, 3);
     for (int i = 0; i < 10; i++) {
-        ck_assert_int_eq(audit_admits_connection(&audit, 7, at), i < 4);
+        ck_assert_int_eq(audit_admits_connection(&audit, 1, 7, at), i < 4);
     }
-    ck_assert(audit_admits_connection(&audit, 8, at));
-    ck_assert(!audit_admits_connection(&audit, 9, at));
+    ck_assert(audit_admits_connection(&audit, 1, 8, at));
+    for (uint64_t i = 0; i < 16; i++) {
+        ck_assert(audit_admits_connection(&audit, 1, 100 + i, at)); /* the link's reserve */
+    }
+    ck_assert(!audit_admits_connection(&audit, 1, 9, at));
+    ck_assert(audit_admits_connection(&audit, 2, 10, at));
     ck_assert_uint_eq(connections->unlisted, 7);
 }
