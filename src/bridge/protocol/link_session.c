@@ -49,13 +49,7 @@ receive_unneeded(struct link_session *session, struct instant now)
         session->suspension.balanced_dials_left -= session->suspension.balanced_dials_left > 0;
         link_retry_init(&session->retry, &session->config.retry);
     }
-    if (session->move_at.ns != INSTANT_NEVER.ns && link_session_dials_front_end(session)) {
-        uint64_t pause_ns = prng_below(&session->jitter, LINK_UPGRADE_PAUSE_NS);
-        session->move_at = instant_earlier(session->move_at, instant_after(now, pause_ns));
-    } else if (session->is_trial) {
-        session->is_trial = false;
-        session->move_at = INSTANT_NEVER;
-    }
+    link_session_retry_move(session, now);
     link_session_arm_retry(session, now);
 }
 

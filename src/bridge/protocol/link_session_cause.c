@@ -13,6 +13,7 @@ static const struct {
     { LINK_ERROR_NOT_WANTED, CONN_CAUSE_FULL, "the link is full" },
     { LINK_ERROR_NOT_WANTED, CONN_CAUSE_RECONNECTING, "the link takes no further" },
     { LINK_ERROR_NOT_WANTED, CONN_CAUSE_WRONG_BRIDGE, "the link to this federation is for" },
+    { LINK_ERROR_DISABLED, CONN_CAUSE_FULL, "max_bridges was lowered" },
     { LINK_ERROR_DISABLED, CONN_CAUSE_NO_LINK, "removed by" },
     { LINK_ERROR_IDENTITY, CONN_CAUSE_WRONG_BRIDGE, "the certificate names another bridge" },
 };

@@ -107,11 +107,16 @@ link_session_dials_front_end(const struct link_session *session)
 }
 
 bool
+link_session_may_be_balanced(const struct link_session *session)
+{
+    return link_session_dials_front_end(session) ||
+           (session->config.address_count == 1 && session->stats.far_site.bridge_count > 1);
+}
+
+bool
 link_session_redials_past(const struct link_session *session, struct span bridge)
 {
-    bool may_be_balanced =
-        link_session_dials_front_end(session) ||
-        (session->config.address_count == 1 && session->stats.far_site.bridge_count > 1);
+    bool may_be_balanced = link_session_may_be_balanced(session);
     if (link_session_is_greeted(session)) {
         return (may_be_balanced || session->is_trial) && !span_equal(bridge, session->far.bridge);
     }

@@ -120,8 +120,11 @@ link_session_arm_retry(struct link_session *session, struct instant now)
         session->retry_at = instant_after(now, LINK_RESTART_PAUSE_NS);
         return;
     }
+    bool is_searching = session->found_no_bridge && link_session_is_suspended(session) &&
+                        session->suspension.balanced_dials_left > 0 &&
+                        link_session_may_be_balanced(session);
     /* The pause is random, or two sessions behind a round-robin balancer could keep reaching each other's bridge. */
-    if (link_session_is_reconnecting(session) && asked_ns == 0) {
+    if ((link_session_is_reconnecting(session) || is_searching) && asked_ns == 0) {
         bool is_first = session->stats.broke_at.ns == now.ns && !session->found_no_bridge;
         link_retry_init(&session->retry, &session->config.retry);
         session->retry_at = instant_after(

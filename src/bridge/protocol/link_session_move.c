@@ -70,7 +70,9 @@ static void
 dial_again(struct link_session *session, const struct link_turn *turn)
 {
     if (session->dial_ticket == 0) {
-        session->address_next = session->address_held;
+        bool tries_next = session->found_no_bridge && session->move_at.ns != INSTANT_NEVER.ns &&
+                          link_session_dials_front_end(session);
+        session->address_next = tries_next ? session->address_next : session->address_held;
         link_session_dial(session, turn->now.mono, turn->actions);
     }
 }
@@ -81,6 +83,11 @@ link_session_make_move(struct link_session *session, const struct link_turn *tur
     if (!can_move(session)) {
         session->move_at = INSTANT_NEVER;
     } else if (can_dial_again(session)) {
+        /* The first dial of a move begins a search for the bridge, as a cut does. */
+        if (session->move_at.ns == 0) {
+            session->suspension.balanced_dials_left = link_session_count_balanced_dials(session);
+            session->found_no_bridge = false;
+        }
         session->move_at = instant_after(turn->now.mono, session->config.retry.cap_ns);
         dial_again(session, turn);
     } else if (session->moves_asked < LINK_MOVE_REQUESTS ||
@@ -91,6 +98,30 @@ link_session_make_move(struct link_session *session, const struct link_turn *tur
     } else {
         link_session_break_off(session, turn, LINK_ERROR_REPLACED,
             SPAN("the certificates have changed; dial again"), SPAN_NONE);
+    }
+}
+
+void
+link_session_retry_move(struct link_session *session, struct instant now)
+{
+    bool has_begun = session->move_at.ns != 0 && session->move_at.ns != INSTANT_NEVER.ns;
+    if (!has_begun || !can_move(session) || !can_dial_again(session)) {
+        return;
+    }
+    uint32_t *left = &session->suspension.balanced_dials_left;
+    *left -= *left > 0;
+    bool is_front_end =
+        span_starts_with(session->config.addresses[session->address_dialed], SPAN("wss://"));
+    if (is_front_end && *left > 0) {
+        uint64_t pause_ns = prng_below(&session->jitter, LINK_UPGRADE_PAUSE_NS);
+        session->move_at = instant_earlier(session->move_at, instant_after(now, pause_ns));
+    } else if (session->is_trial) {
+        session->is_trial = false;
+        session->move_at = INSTANT_NEVER;
+    } else if (is_front_end) {
+        session->stats.dial_refusal_cause = CONN_CAUSE_FRONT_NO_BRIDGE;
+        link_session_compose(
+            session->stats.dial_refusal, SPAN("the address leads to another bridge"), SPAN_NONE);
     }
 }
 

@@ -59,6 +59,8 @@ void link_session_redial_if_silent(struct link_session *session, const struct li
 
 /* link_session_move.c: at `move_at`, and when a PING asks for it. Greeted only. */
 void link_session_make_move(struct link_session *session, const struct link_turn *turn);
+/* A dial of a move has met another bridge: try again, or end a trial. */
+void link_session_retry_move(struct link_session *session, struct instant now);
 void link_session_check_socket(struct link_session *session, struct instant now);
 void link_session_hear_move(struct link_session *session, struct instant now);
 
@@ -102,6 +104,12 @@ void link_session_receive(struct link_session *session, const struct link_turn *
 
 /* Greeted, and its connection has just broken: keep what it needs to go on. false: it cannot. */
 bool link_session_suspend(struct link_session *session, const struct link_turn *turn);
+
+/* Whether one address may lead to any of the partner's bridges. */
+bool link_session_may_be_balanced(const struct link_session *session);
+
+/* How many dials through a balancer may meet other bridges before the search ends. */
+uint32_t link_session_count_balanced_dials(const struct link_session *session);
 
 /* In DOWN, a newcomer is to be greeted: this session's number is drawn, or taken from the suspended one. */
 void link_session_choose_number(struct link_session *session, struct span bridge);

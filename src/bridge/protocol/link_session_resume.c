@@ -65,8 +65,8 @@ reconnect_by(const struct link_session *session, struct instant now)
 }
 
 /* A partner that reports no sibling may still have one. */
-static uint32_t
-count_balanced_dials(const struct link_session *session)
+uint32_t
+link_session_count_balanced_dials(const struct link_session *session)
 {
     uint64_t bridges = max_u64(session->stats.far_site.bridge_count, 2);
     return DIALS_PER_BALANCED_BRIDGE * (uint32_t)min_u64(bridges, LINK_SESSIONS_MAX);
@@ -95,7 +95,7 @@ link_session_suspend(struct link_session *session, const struct link_turn *turn)
         .far_boot = session->far.boot,
         .far_synced = session->far_synced,
         .dials_left = session->config.address_count - (session->config.address_count > 0),
-        .balanced_dials_left = count_balanced_dials(session),
+        .balanced_dials_left = link_session_count_balanced_dials(session),
         .bridge_size = session->far.bridge.size,
     };
     /* A dial that is under way beside a silent connection has that address already. */

@@ -76,7 +76,7 @@ link_admin_follow_capacity(struct bridge *bridge, struct link *link)
         if (fits && session->admin == LINK_ADMIN_REMOVED) {
             link_admin_apply(bridge, session);
         } else if (!fits && session->admin != LINK_ADMIN_REMOVED) {
-            close_session(bridge, session, LINK_ADMIN_REMOVED, SPAN("removed by its operator"));
+            close_session(bridge, session, LINK_ADMIN_REMOVED, SPAN("max_bridges was lowered"));
         }
     }
 }

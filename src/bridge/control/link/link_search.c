@@ -31,12 +31,14 @@ count_bridges(const struct link *link)
     return census;
 }
 
-/* A link whose bridges cannot serve misses at least one. */
+/* A link whose bridges cannot serve has no count to go by, so any number may be missing. */
 static uint32_t
 count_missing(struct census census)
 {
-    uint32_t wanted = (uint32_t)max_u64(census.reported, 1);
-    return wanted > census.serving ? wanted - census.serving : 0;
+    if (census.serving == 0) {
+        return LINK_SESSIONS_MAX;
+    }
+    return census.reported > census.connected ? census.reported - census.connected : 0;
 }
 
 uint32_t
@@ -65,17 +67,21 @@ link_search_poll(struct bridge *bridge, struct link *link)
     uint32_t missing = census.connected > 0 ? count_missing(census) : 0;
     bool is_new = missing > link->bridges_missing;
     link->bridges_missing = missing;
+    uint64_t pause_ns = LINK_UPGRADE_PAUSE_NS;
     if (is_new) {
+        /* Dial at once, unless a search has just begun: the partner must not set the rate. */
+        if (instant_between(now, link->searches_fast_until) <= LINK_UPGRADE_NS - pause_ns) {
+            pause_ns = 0;
+        }
         link->searches_fast_until = instant_after(now, LINK_UPGRADE_NS);
     }
     /* The balancer may not lead to the missing bridge at all, so the usual pauses return. */
-    bool is_urgent = census.serving == 0 || !instant_reached(link->searches_fast_until, now);
-    if (missing == 0 || !is_urgent) {
+    if (missing == 0 || instant_reached(link->searches_fast_until, now)) {
         return;
     }
     LINK_EACH_SESSION (link, session) {
         if (session_is_enabled(session) &&
-            link_session_dial_within(&session->protocol, is_new ? 0 : LINK_UPGRADE_PAUSE_NS, now)) {
+            link_session_dial_within(&session->protocol, pause_ns, now)) {
             work_scheduler_mark(bridge, session);
         }
     }
