@@ -71,7 +71,8 @@ static const struct {
         "have the front end's certificate renewed, and check this host's clock" },
     [CONN_CAUSE_FRONT_UNTRUSTED] = { "front_untrusted", UNRELATED,
         "put the authority of the front end, or of a proxy that inspects TLS, into "
-        "`wss_ca_file` of this link; the front end must send its whole chain" },
+        "`wss_ca_file` of this link; the front end must send its whole chain; if it passes "
+        "TLS on unopened, dial HOST:PORT" },
     [CONN_CAUSE_FRONT_CLIENT_CERTIFICATE] = { "front_client_certificate", UNRELATED,
         "set `wss_cert_file` and `wss_key_file` of this link to a valid client certificate that"
         " the front end trusts" },
@@ -106,7 +107,8 @@ static const struct {
         "revoked one, use another authority" },
     [CONN_CAUSE_UNTRUSTED] = { "untrusted", DISTRUST,
         "each side needs the other one's authority in the `ca_file` of its link, and its whole "
-        "chain in `cert_file`; a load balancer between them must let TLS pass unopened" },
+        "chain in `cert_file`; a load balancer between them must let TLS pass unopened, or "
+        "have a wss:// address" },
     [CONN_CAUSE_UNTRUSTED_BY_PARTNER] = { "untrusted_by_partner", DISTRUST,
         "the partner has removed this bridge, has not accepted its reply yet, or lacks its "
         "authority in `ca_file`; if it has a `crl_file`, it needs the list of each of our "

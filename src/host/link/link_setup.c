@@ -279,9 +279,25 @@ prepare_session(struct link_conn *conn)
     }
 }
 
+/* Whether the first bytes of an accepted connection are a PROXY header that nothing expects. */
+static bool
+has_stray_header(const struct link_conn *conn)
+{
+    struct link_proxy_header header;
+    return !conn->dialed && conn->tunnel == NULL && conn->setup.state != LINK_SETUP_HEADER &&
+           conn->stream.input.size > 0 && conn->stats.bytes_in == conn->stream.input.size &&
+           link_proxy_read_header(conn->stream.input, &header) == LINK_PROXY_OK;
+}
+
 void
 link_setup_step(struct link_conn *conn)
 {
+    if (has_stray_header(conn)) {
+        link_conn_drop(conn, CONN_CAUSE_NOT_A_BRIDGE,
+            "the other end does not speak TLS: it sent a PROXY header, but is not in "
+            "proxy_protocol_from");
+        return;
+    }
     if (conn->setup.state == LINK_SETUP_HEADER && !read_header(conn)) {
         return;
     }

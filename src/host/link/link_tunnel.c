@@ -229,7 +229,9 @@ explain_status(const struct link_tunnel *tunnel, unsigned status)
     }
     if (wants_certificate(tunnel) && (status == 400 || status == 495 || status == 496)) {
         return (struct meaning){ CONN_CAUSE_FRONT_CLIENT_CERTIFICATE,
-            "it wants a client certificate that it trusts" };
+            status == 400 ? "it wants a client certificate that it trusts, or the WebSocket "
+                            "upgrade is missing"
+                          : "it wants a client certificate that it trusts" };
     }
     if (status == 401 || status == 403) {
         return (struct meaning){ CONN_CAUSE_FRONT_DENIED,
@@ -324,8 +326,8 @@ read_request(struct link_tunnel *tunnel)
         buf_add_text(&tunnel->own_head, "\r\n");
     } else if ((head.method == HTTP_GET || head.method == HTTP_OPTIONS) &&
                !head.upgrade.is_wanted && head.upgrade.key.size == 0) {
-        http_reply_refuse(
-            &tunnel->own_head, tunnel->is_unready ? HTTP_REPLY_UNAVAILABLE : HTTP_REPLY_OK, "");
+        bool fails = tunnel->is_unready && span_is(head.path, "/ready");
+        http_reply_refuse(&tunnel->own_head, fails ? HTTP_REPLY_UNAVAILABLE : HTTP_REPLY_OK, "");
         end(tunnel, LINK_TUNNEL_ENDED, CONN_CAUSE_NONE, "a health check");
     } else {
         http_reply_refuse(&tunnel->own_head, status, fault);
@@ -378,6 +380,12 @@ static void
 receive_close(struct link_tunnel *tunnel, struct span payload)
 {
     struct reason reason = { "the front end closed the connection" };
+    /* The cluster port of a bridge or node gives this answer to the link's TLS. */
+    if (tunnel->is_client && payload.size > 2 && span_is(span_after(payload, 2), "not_json")) {
+        end(tunnel, LINK_TUNNEL_FAILED, CONN_CAUSE_FRONT_NO_ROUTE,
+            "the front end exposes a cluster port here, in place of the link port");
+        return;
+    }
     if (payload.size >= 2) {
         reason_add(&reason, " with code %u", (unsigned)payload.data[0] << 8 | payload.data[1]);
     }

@@ -38,7 +38,7 @@ struct link_tunnel {
     enum link_tunnel_state state;
     bool is_client;
     bool was_open;
-    bool is_unready;      /* set by the owner: a health check gets status 503 */
+    bool is_unready;      /* set by the owner: /ready gets status 503 */
     struct reason reason; /* why it has ended or failed */
     enum conn_cause cause;
     uint64_t retry_after_s; /* of an answer with status 429 or 503; 0: none */

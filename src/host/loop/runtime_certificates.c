@@ -15,7 +15,7 @@
 
 #define SETTLE_MS 1000u
 #define CLOCK_MS  1000u
-/* watch_all(): four of tls, three of each port, and six of each link. */
+/* watch_all(): four of tls, three of each port, and eight of each link. */
 #define FILES_MAX(link_count) (10u + 8u * (link_count))
 
 /* The cluster's or the admin interface's. */
