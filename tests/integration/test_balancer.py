@@ -57,6 +57,14 @@ class Search(BalancerCase):
         second.start()
         self.await_bridges(eu, "us-1", "us-2")
 
+    def test_doctor_names_a_bridge_that_the_address_does_not_lead_to(self):
+        node = self.node()
+        self.listener(**self.member_of(node))
+        self.second_listener(**self.member_of(node))
+        self.nginx()
+        eu = self.dialer(max_bridges=4)
+        await_that("the note", lambda: "reaches 1 of the partner's 2" in " ".join(self.world.ctl("doctor", eu.config_file).stdout.split()))
+
     def test_a_partner_that_reports_no_count_is_searched_on(self):
         self.listener()
         self.round_robin()

@@ -133,6 +133,13 @@ class Mistakes(FrontEndCase):
                    locations="location = /bad { return 400; }")
         self.await_reason(self.dialer(connect=self.url("bad")), "us", "or the WebSocket upgrade is missing")
 
+    def test_the_accepting_side_is_not_told_to_check_an_address(self):
+        us, front_end = self.listener(), self.haproxy()
+        self.dialer()
+        us.await_link("eu")
+        front_end.kill()
+        await_that("the remedy", lambda: "balancer still leads to this bridge" in " ".join(self.world.ctl("doctor", us.config_file).stdout.split()))
+
     def test_a_lowered_max_bridges_is_not_taken_for_a_removed_link(self):
         bridges = self.listener(), self.second_listener()
         self.nginx()
