@@ -102,6 +102,9 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     if (error[0] == '\0' && !link->dials && admin_partners_find_cover(admin, link) != NULL) {
         remedy = "the partner has not dialed this bridge since its start: if the bridge is new, "
                  "announce its address with mpregctl peer update; else check the firewall";
+    } else if (!link->dials && link->session->last_cause == CONN_CAUSE_FRONT_END) {
+        remedy = "check that the partner's bridge runs, and that your front end or balancer still "
+                 "leads to this bridge";
     }
     if (bridge_is_stopping(admin->bridge)) {
         remedy = "this bridge is stopping; look again after its next start";

@@ -265,12 +265,37 @@ check_capacity(struct doctor *doctor, const struct config_link *link)
         (unsigned)link->bridge_max);
 }
 
+/* A balancer can hide a bridge without any dial failing. */
+static void
+check_reach(struct doctor *doctor, const struct config_link *link)
+{
+    int64_t count = 0;
+    int64_t reached = 0;
+    for (size_t i = 0; i < json_array_size(doctor->links); i++) {
+        const json_t *row = json_array_get(doctor->links, i);
+        if (ctl_is(row, "link", link->name) && ctl_is(row, "state", "up")) {
+            int64_t reported = ctl_integer(row, "partner_bridges");
+            count = reported > count ? reported : count;
+            reached++;
+        }
+    }
+    if (link->bridge == NULL && link->connect_count > 0 && link->connect[0].path != NULL &&
+        reached < count && reached < link->bridge_max) {
+        doctor_find(doctor, DOCTOR_NOTE,
+            "if this lasts, have the partner check that each bridge has the link enabled, and "
+            "that its balancer leads to all of them in turn",
+            "link %s reaches %" PRId64 " of the partner's %" PRId64 " bridges", link->name, reached,
+            count);
+    }
+}
+
 void
 doctor_look_at_calls(struct doctor *doctor)
 {
     doctor_begin(doctor, "calls");
     for (size_t i = 0; doctor->config != NULL && i < doctor->config->link_count; i++) {
         check_capacity(doctor, &doctor->config->links[i]);
+        check_reach(doctor, &doctor->config->links[i]);
     }
     CTL_EACH (link, doctor->links) {
         if (!doctor_link_is_closed(link) && !ctl_flag(link, "spare")) {
