@@ -81,6 +81,39 @@ class OneBridge(StabilityCase):
         self.assertIn("there is no link 'ap'", self.us.ctl("links --stability --link ap", code=1))
 
 
+class Answers(StabilityCase):
+    def test_explain_names_our_rule_for_the_name_that_callers_lost(self):
+        self.us.ctl("unshare eu --import math.add --yes")
+        self.await_prunes(self.us, policy_rejected=1)
+        for options in ("", "--import eu"):
+            self.assertRegex(self.us.ctl(f"explain eu.math.add {options}"), r"(?s)reject by .*eu\.math\.add, import over link eu, went at")
+
+    def test_a_report_says_what_it_lacks(self):
+        self.assertIn("no function named 'eu.typo'", self.us.ctl("links --stability --function eu.typo"))
+        await_that("the function is recorded", lambda: report(self.us)["functions"])
+        self.assertNotIn("no function named", self.us.ctl("links --stability --function eu.math.add"))
+        self.assertRegex(self.us.ctl("links --stability --until 2d"), r"eu +- +- +- +0 ")
+
+    def test_a_lost_function_is_gone_in_all_views(self):
+        self.eu.ctl("unshare us --export math.add --yes")
+        await_that("the finding", lambda: "function-lost" in self.us.get("/v1/findings"))
+        with self.subTest("usage"):
+            self.assertRegex(self.us.ctl("usage --recent"), r"eu\.math\.add +gone")
+        browser = Browser()
+        self.addCleanup(browser.close)
+        with self.subTest("the function's page"):
+            browser.open(f"{self.us.admin_url}/#/function/eu/import/eu.math.add")
+            browser.await_text("Availability")
+            self.assertIn("gone", browser.text("h2.title"))
+        for view in ("links", "link/eu"):
+            with self.subTest("the bars cover the whole hour, although the charts begin later", view=view):
+                browser.open("about:blank")
+                browser.open(f"{self.us.admin_url}/#/{view}")
+                browser.await_text("Availability")
+                self.assertEqual(browser.run("""return performance.getEntriesByType("resource").map((one) => new URL(one.name))
+                    .find((url) => url.pathname === "/v1/stability").searchParams.get("since")"""), "1h")
+
+
 class Restarts(StabilityCase):
     def test_our_downtime_is_ours_and_a_loss_during_it_is_noticed(self):
         self.us.stop()
