@@ -19,7 +19,7 @@ export async function load([federation = "", direction = "", name = ""], status)
   const own = new Set(links.filter((/** @type {any} */ link) => link.federation === federation).map((/** @type {any} */ link) => link.name));
   const subject = { federation, direction, function: name || null };
   const [slots, marks, report] = await Promise.all([loadSlots(bridges, subject, range), loadMarks(bridges),
-    name === "" ? { links: [] } : loadDetails({ function: name }, { hour: "1h", day: "24h" }[range] ?? "30d")]);
+    name === "" ? { links: [] } : loadDetails({ function: name }, range)]);
   return {
     subject, status, slots, marks, report, own, hasMessages: ledger.has_messages,
     one: ledger.functions.find((/** @type {any} */ one) => one.direction === direction && (one.function ?? "") === name),
@@ -53,11 +53,12 @@ const routeRow = (route) => row(`${route.link} ${route.name} ${route.function_id
 
 /** @param {any} data @param {import("./main.js").Page} page */
 export function draw({ subject, one, slots, marks, report, own, routes, findings, hasMessages, status }, page) {
+  const state = findings.some((/** @type {any} */ finding) => finding.id === "function-lost") ? "gone" : one?.state;
   return [
     h("div", { class: "heading" },
-      h("h2", { class: "title" }, `Function ${nameOf(subject)} `, h("span", {}, partnerOf(subject)), " ", one?.state && badge(one.state, toneOfRow(one))),
+      h("h2", { class: "title" }, `Function ${nameOf(subject)} `, h("span", {}, partnerOf(subject)), " ", state && badge(state, toneOfRow({ state }))),
       choices(RANGES, range, (chosen) => { range = chosen; page.refresh(); })),
-    slots.length > 0 ? trafficCharts(slots, [one?.state], marks) : h("p", { class: "empty" }, "No bridge has a history of this function."),
+    slots.length > 0 ? trafficCharts(slots, [state], marks) : h("p", { class: "empty" }, "No bridge has a history of this function."),
     findings.length > 0 && banner(findings),
     one === undefined ? h("p", { class: "empty" }, "It was not called in the last minutes.") : [
       facts(one),

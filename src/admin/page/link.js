@@ -33,7 +33,7 @@ export async function load([name = "", sibling = ""], status) {
   ]);
   const link = links.links.find((/** @type {any} */ one) => one.name === name.split("~")[0]);
   // A link that only a sibling has reaches our record a little later, or never from before 0.8.0.
-  const report = await loadDetails({ link: name }, past.from).catch((error) => (error.status === 404 ? { links: [] } : Promise.reject(error)));
+  const report = await loadDetails({ link: name }, past.range).catch((error) => (error.status === 404 ? { links: [] } : Promise.reject(error)));
   return { link, past, report, agreement, events: events.events, records: records.services, status, sibling, findings: findings.filter((one) => one.link === link?.name) };
 }
 

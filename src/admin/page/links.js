@@ -1,5 +1,4 @@
 // links.js - the table of links, with the sums of all bridges.
-import { spanOf } from "./chart.js";
 import { h, row, table } from "./dom.js";
 import { bitRate, count, duration } from "./format.js";
 import { badge, bridgesOf, linkTo, needsAttention, stateOf } from "./parts.js";
@@ -46,7 +45,7 @@ export function linkTable(links, past, report, page) {
   }
   const sorted = [...byName.values()].sort((a, b) => Number(b.some(needsAttention)) - Number(a.some(needsAttention)));
   return [
-    table(["Links ", h("span", {}, `on all bridges, ${spanOf(past)}`), h("a", { href: "#/runbook/stability/docs/tasks/stability.md" }, "About stability and pruning")],
+    table(["Links ", h("span", {}, `on all bridges, last ${duration((Date.parse(report.until) - Date.parse(report.since)) / 1000)}`), h("a", { href: "#/runbook/stability/docs/tasks/stability.md" }, "About stability and pruning")],
       ["Link", "State", "Availability", "Flaps", "Pruned", "Round trip", "Throughput", "Calls", "Exported", "Imported"],
       sorted.slice(0, showsAll ? undefined : ROWS_MAX).map((own) => linkRow(own, past, report)), ""),
     sorted.length > ROWS_MAX && h("button", { type: "button", onclick: () => { showsAll = !showsAll; page.refresh(); } },

@@ -38,7 +38,7 @@ export async function load(_names, status) {
     loadMarks(bridges), links.some((link) => link.topics) ? loadTopicLinks(bridges) : []]);
   addRecentCalls(links, usage);
   ledger.functions = markUnreachable(ledger.functions, findings, links);
-  const [sparks, paths, report] = await Promise.all([loadSparks(bridges, ledger.functions), loadPaths(bridges, topicLinks), loadLinks(past.from)]);
+  const [sparks, paths, report] = await Promise.all([loadSparks(bridges, ledger.functions), loadPaths(bridges, topicLinks), loadLinks(past.range)]);
   return { links, past, report, marks, ledger, status, silences, sparks, paths, topics: sampleTopics(topicLinks, findings),
     bridges: [...bridges].map((one, index) => ({ ...one, transitCalls: usage[index].answer?.transit_calls })),
     findings: [...findings, ...findingsOfOlderSiblings(links, bridges)] };

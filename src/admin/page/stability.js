@@ -25,16 +25,22 @@ function monthStart(offset) {
   return new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() + offset)).toISOString().slice(0, 10);
 }
 
-/** All links, without their functions. @param {string} since @returns {Promise<Report>} */
-export const loadLinks = (since) => getKept("/v1/stability", { since, bars: BARS, limit: "0", functions: "none" });
+/**
+ * The whole length of a range of the charts. Those begin at their first sample, which would hide a downtime of our bridges before it.
+ * @param {string} range
+ */
+const lengthOf = (range) => ({ hour: "1h", day: "24h" }[range] ?? "30d");
+
+/** All links, without their functions. @param {string} range @returns {Promise<Report>} */
+export const loadLinks = (range) => getKept("/v1/stability", { since: lengthOf(range), bars: BARS, limit: "0", functions: "none" });
 
 /**
  * One link or function in the chosen period.
- * @param {Record<string, string>} filter @param {string} since where the charts begin @returns {Promise<Report>}
+ * @param {Record<string, string>} filter @param {string} range that of the charts @returns {Promise<Report>}
  */
-export const loadDetails = (filter, since) => getKept("/v1/stability", {
+export const loadDetails = (filter, range) => getKept("/v1/stability", {
   ...filter, bars: BARS, limit: String(OUTAGES_SHOWN), functions: "all", worst: FUNCTIONS_SHOWN,
-  since: { this: monthStart(0), last: monthStart(-1), all: "397d" }[period] ?? since, until: period === "last" ? monthStart(0) : "",
+  since: { this: monthStart(0), last: monthStart(-1), all: "397d" }[period] ?? lengthOf(range), until: period === "last" ? monthStart(0) : "",
 });
 
 /** The bar and its percentage. Any outage shows, however short. @param {Report} report @param {any} subject @param {string} name */
