@@ -189,6 +189,14 @@ take_option(void *owner, const struct options *line)
     return APP_OK;
 }
 
+static json_t *
+find_prunes(const struct ctl *ctl, const struct question *question)
+{
+    return strcmp(question->key, "function") == 0
+               ? ctl_stability_find_prunes(ctl, question->name, question->link, question->direction)
+               : NULL;
+}
+
 /* NULL: reported. */
 static json_t *
 ask(const struct ctl *ctl, const struct question *question)
@@ -198,6 +206,27 @@ ask(const struct ctl *ctl, const struct question *question)
         { "origin", ctl_option(ctl, "origin") }, { "path", ctl_option(ctl, "path") } };
     return ctl_get_query(ctl, "/v1/policy/explain", arguments, COUNT_OF(arguments),
         (size_t)8 * 1024, "the name of the function or of the link is too long");
+}
+
+/*
+ * Append the answers for a pruned function under its name before the rules. The name that a rule gave it
+ * is unknown to the policy once that rule no longer applies, so it comes from the stability record.
+ */
+static void
+ask_by_source_name(const struct ctl *quiet, const struct question *asked, json_t *answers)
+{
+    json_t *prunes = find_prunes(quiet, asked);
+    CTL_EACH (prune, prunes) {
+        struct question question = *asked;
+        question.link = ctl_text(prune, "link");
+        question.direction = ctl_text(prune, "direction");
+        question.name =
+            ctl_text(prune, ctl_is(prune, "direction", "import") ? "link_function" : "function");
+        if (ctl_is(prune, "version", "")) {
+            (void)json_array_append_new(answers, ask(quiet, &question));
+        }
+    }
+    json_decref(prunes);
 }
 
 static void
@@ -214,10 +243,7 @@ static int
 present(const struct ctl *ctl, const struct question *question, json_t *answer)
 {
     bool is_of_one_link = question->link != NULL;
-    json_t *prunes =
-        strcmp(question->key, "function") == 0
-            ? ctl_stability_find_prunes(ctl, question->name, question->link, question->direction)
-            : NULL;
+    json_t *prunes = find_prunes(ctl, question);
     if (ctl->json && json_array_size(prunes) > 0) {
         if (answer == NULL) {
             ctl_print_json(json_pack("{s:O}", "pruned", prunes));
@@ -234,6 +260,22 @@ present(const struct ctl *ctl, const struct question *question, json_t *answer)
     return code;
 }
 
+static int
+explain_on_link(const struct ctl *ctl, const struct question *question)
+{
+    struct ctl quiet = *ctl;
+    quiet.quiet = true;
+    json_t *answer = ask(&quiet, question);
+    if (answer == NULL) {
+        json_t *answers = json_array();
+        ask_by_source_name(&quiet, question, answers);
+        answer = json_incref(json_array_get(answers, 0));
+        json_decref(answers);
+    }
+    /* Without an answer, ask again to print the bridge's refusal. */
+    return present(ctl, question, answer != NULL ? answer : ask(ctl, question));
+}
+
 /* Ask in both directions of each link. The bridge refuses those that lack the function, so refusals are not printed. */
 static int
 explain_everywhere(const struct ctl *ctl, struct question question, const json_t *links)
@@ -246,6 +288,9 @@ explain_everywhere(const struct ctl *ctl, struct question question, const json_t
         question.link = ctl_text(json_array_get(links, i / 2), "name");
         question.direction = i % 2 == 0 ? "export" : "import";
         (void)json_array_append_new(answers, ask(&quiet, &question));
+    }
+    if (json_array_size(answers) == 0) {
+        ask_by_source_name(&quiet, &asked, answers);
     }
     if (json_array_size(answers) > 0) {
         return present(ctl, &asked, json_pack("{s:o}", "answers", answers));
@@ -280,7 +325,7 @@ ctl_explain(struct ctl *ctl)
         return options_fault(&ctl->line, "--origin and --path go with --topic or --service");
     }
     if (question.link != NULL) {
-        return present(ctl, &question, ask(ctl, &question));
+        return explain_on_link(ctl, &question);
     }
     json_t *links = ctl_get(ctl, "/v1/links", "view=partners");
     int code =

@@ -96,6 +96,29 @@ print_ledger(const json_t *answer)
     }
 }
 
+/* Give lost functions the state `gone`. Their calls fail at the callers, so their figures look well. */
+static void
+mark_gone(const struct ctl *ctl, const json_t *rows)
+{
+    struct ctl quiet = *ctl;
+    quiet.quiet = true;
+    json_t *answer = ctl_get(&quiet, "/v1/findings", NULL);
+    CTL_EACH (finding, ctl_at(answer, "findings")) {
+        if (!ctl_is(finding, "id", "function-lost") || ctl_is(finding, "function", "")) {
+            continue;
+        }
+        CTL_EACH (row, rows) {
+            if (ctl_is(row, "function", ctl_text(finding, "function")) &&
+                ctl_is(row, "direction", ctl_text(finding, "direction")) &&
+                ctl_is(row, "link", ctl_text(finding, "link")) && !ctl_ledger_deviates(row)) {
+                (void)json_object_set_new(
+                    json_array_get(rows, row_at), "state", json_string("gone"));
+            }
+        }
+    }
+    json_decref(answer);
+}
+
 int
 ctl_ledger_show(const struct ctl *ctl, const char *link, const char *limit)
 {
@@ -103,6 +126,9 @@ ctl_ledger_show(const struct ctl *ctl, const char *link, const char *limit)
         { "link", link } };
     json_t *answer = ctl_get_query(
         ctl, "/v1/ledger", arguments, COUNT_OF(arguments), 1024, "an option is too long");
+    if (answer != NULL && !ctl->json) {
+        mark_gone(ctl, ctl_at(answer, "functions"));
+    }
     bool is_whole = true;
     CTL_EACH (bridge, ctl_at(answer, "bridges")) {
         is_whole = is_whole && ctl_at(bridge, "error") == NULL;

@@ -317,6 +317,24 @@ wants_report(const struct ctl *ctl)
            ctl_option(ctl, "link") != NULL || ctl_option(ctl, "function") != NULL;
 }
 
+/* Without this warning, the link's availability would pass for that of a misspelt function. */
+static void
+warn_of_unrecorded(const struct ctl *ctl, const json_t *report)
+{
+    const char *function = ctl_option(ctl, "function");
+    if (report == NULL || function == NULL || ctl->json) {
+        return;
+    }
+    CTL_EACH (link, ctl_at(report, "links")) {
+        if (ctl_integer(link, "function_count") > 0) {
+            return;
+        }
+    }
+    ctl_warn(ctl,
+        "no function named '%s' is recorded in this period; the figures are those of the links",
+        function);
+}
+
 /* Takes `links`, an answer of /v1/links. */
 static int
 show_stability(const struct ctl *ctl, json_t *links)
@@ -332,6 +350,7 @@ show_stability(const struct ctl *ctl, json_t *links)
     json_t *report = !is_report || ctl_require_version(&asking, "0.8.0", "a report of outages")
                          ? ctl_stability_get(&asking, arguments, COUNT_OF(arguments))
                          : NULL;
+    warn_of_unrecorded(ctl, report);
     if (is_report && (report == NULL || ctl->lines)) {
         json_decref(links);
         return ctl_present(ctl, report, "links", ctl_stability_print);

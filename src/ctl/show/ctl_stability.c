@@ -38,10 +38,9 @@ time_of(const json_t *row, const char *key)
 }
 
 static struct ctl_duration
-downtime_of(const json_t *row)
+length_of(const json_t *row, const char *key)
 {
-    return ctl_real(row, "down_seconds") > 0 ? ctl_seconds(row, "down_seconds")
-                                             : (struct ctl_duration){ "" };
+    return ctl_real(row, key) > 0 ? ctl_seconds(row, key) : (struct ctl_duration){ "" };
 }
 
 static struct reason
@@ -61,7 +60,7 @@ print_links(const json_t *links)
     CTL_TABLE(&table, "LINK", "UP", "DOWN", "RECORDED", "OUTAGES", "IN USE", "THEIR UP", "PRUNED");
     CTL_EACH (link, links) {
         CTL_ROW(&table, ctl_text(link, "link"), percent_of(link, "availability").text,
-            downtime_of(link).text, ctl_seconds(link, "recorded_seconds").text,
+            length_of(link, "down_seconds").text, length_of(link, "recorded_seconds").text,
             ctl_count(link, "outage_count").text, ctl_count(link, "functions_in_use").text,
             percent_of(link, "functions_availability").text, ctl_list_counts(link, "prunes").text);
     }
@@ -87,7 +86,7 @@ print_functions(const json_t *links)
         for (const json_t **each = sorted; each != NULL && *each != NULL; each++) {
             CTL_ROW(&table, ctl_text(link, "link"), ctl_text(*each, "direction"),
                 name_of(*each).text, ctl_flag(*each, "in_use") ? "yes" : "no",
-                percent_of(*each, "availability").text, downtime_of(*each).text);
+                percent_of(*each, "availability").text, length_of(*each, "down_seconds").text);
         }
         free(sorted);
     }
