@@ -120,6 +120,13 @@ class ShareTest(HostsCase):
             os.write(master, text)
             return process.wait(PATIENCE_SECONDS)
 
+    def test_an_answer_lifts_no_later_unshare(self):
+        _, eu = self.link()
+        self.world.write(f"eu-1/{POLICY}", eu.read(POLICY).replace("function: 'orders.*'", "function: 'orders.*', tags: {any: reviewed}"))
+        eu.ctl("reload")
+        self.assertEqual(self.answer(b"y\n", lambda: eu.ctl("unshare us --export orders.delete --yes"), "share"), 1)
+        self.assertIn("unshared-orders-delete", eu.read(POLICY))
+
     def test_a_refusal_changes_nothing(self):
         _, eu = self.link()
         eu.append(POLICY, "guard: {withdraw_max: 50%}\n")

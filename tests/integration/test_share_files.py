@@ -135,6 +135,17 @@ class FilesTest(HostsCase):
             self.refuse(text, f"unshare eu {option} {local}", f"earlier name: {option} {earlier}")
             self.assertIn(f"{local} can still cross", self.us.ctl(f"unshare eu {option} {local} --force --files-only", 2))
 
+    def test_a_repeated_name_counts_once(self):
+        text = WILD.replace("'}", "', tags: {any: public}}, transit: true")
+        for names in ("--export orders.get", "--transit ap"):
+            self.assertEqual(self.edit(self.edit(text, f"unshare eu {names}"), f"share eu {names} {names}"), text)
+
+    def test_an_option_keeps_the_reach_of_other_kinds(self):
+        text = WILD.replace("'}", "', tags: {any: public}}") + "topics: {export: {rules: [{id: a, action: accept, match: {topic: a}}]}}\n"
+        command = "share eu --export 'orders.*' --export-topic a --replies"
+        self.assertEqual(self.edit(text, command), text.replace("{topic: a}", "{topic: a}, replies: true"))
+        self.refuse(self.edit(text, "unshare eu --export 'orders.*'"), command, "unshared-orders")
+
     def test_a_narrowed_transit_stays_narrow(self):
         self.add_link("ap")
         everything = "import: {rules: [{id: all, action: accept}]}"

@@ -171,6 +171,39 @@ class InUseTest(SiblingsCase):
         us.ctl("policy rollback")
         self.assertIn("rolled back", us.ctl("backup --sibling us-2 ../copy", 1))
 
+    def test_all_sends_no_draft_of_a_stopped_bridge(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        us.stop()
+        us.ctl("share eu --export stock.count --all", 2)
+        self.assertEqual(second.read(POLICY), us.read(POLICY))
+        replace(us, POLICY, "math.*", "*.*")
+        said = us.ctl("unshare eu --export math.add --yes --all", 2)
+        self.assertEqual(exported(second), set())
+        self.assertIn("no longer crosses to eu: function math.add", said)
+        self.assertIn("No files are sent", us.ctl("share eu --export-topic news --all", 2))
+        self.assertEqual(exported(second), set())
+
+    def test_a_stopped_bridge_is_not_judged_by_an_unused_file(self):
+        us = self.us
+        self.world.write("other.yaml", us.read(POLICY).replace("math.*", "*.*"))
+        us.ctl("policy apply ../other.yaml")
+        us.stop()
+        self.assertIn("has an applied", us.ctl("unshare eu --export text.upper --yes", 1))
+
+    def test_unshare_reports_what_a_sibling_did(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        us.ctl("unshare eu --export math.add --yes")
+        self.assertRegex(us.ctl("unshare eu --export math.add --yes --all"), "vanishes +math.add")
+        replace(second, POLICY, "math.*", "*.*")
+        self.assertIn("same command; see the error above", us.ctl("unshare eu --export math.sub --yes --all", 2))
+
+    def test_unshare_warns_of_a_service_without_namespace(self):
+        self.assertIn("write NAME.NAMESPACE", self.us.ctl("unshare eu --export-service db --yes"))
+
+    def test_sync_needs_no_variable_of_a_short_webhook(self):
+        self.us.append("bridge.yaml", "alerts: {webhook: '${HOOK}'}\n")
+        self.assertIn("No sibling", self.us.ctl("sync"))
+
     def test_all_completes_an_undo_and_adds_no_rule(self):
         us = self.us
         replace(us, POLICY, "'math.*'", "'math.*', tags: {any: public}")
