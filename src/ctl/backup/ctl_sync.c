@@ -179,8 +179,9 @@ describe_result(const struct sync *sync, int code)
 {
     bool has_run = code == APP_OK || code == APP_DIFFERENT;
     if (sync->words != NULL) {
-        return has_run ? "has run the same command"
-                       : "could not run the same command; see --ssh and --remote";
+        return has_run              ? "has run the same command"
+               : code == APP_FAILED ? "could not run the same command; see the error above"
+                                    : "could not run the same command; see --ssh and --remote";
     }
     if (sync->peer->is_dry) {
         return has_run             ? "was only compared"
@@ -207,6 +208,23 @@ ctl_sync_find_result(const json_t *results, const char *sibling)
     return NULL;
 }
 
+/*
+ * Whether --all shows this line of a sibling's output. The files may bring earlier changes, so it
+ * shows names that begin to cross. Without a reload here, it also shows those that stop.
+ */
+static bool
+is_news(const struct sync *sync, struct span line)
+{
+    static const char *const marks[] = { " appears ", " vanishes ", " crosses " };
+    size_t count = json_object_size(sync->peer->effect) == 0 ? COUNT_OF(marks) : 1;
+    for (size_t i = 0; i < count; i++) {
+        if (memmem(line.data, line.size, marks[i], strlen(marks[i])) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Print and record how ssh has ended. Returns APP_OK, APP_DIFFERENT or APP_FAILED. */
 static int
 report(const struct sync *sync, const char *sibling, int code, struct span said)
@@ -215,11 +233,10 @@ report(const struct sync *sync, const char *sibling, int code, struct span said)
     code = sync->words != NULL && code == APP_DIFFERENT ? APP_OK : code;
     int result = code == APP_OK || code == APP_DIFFERENT ? code : APP_FAILED;
     (void)fprintf(sync->out, "Sibling %s %s.\n", sibling, describe_result(sync, code));
-    /* The files may bring earlier changes too, so names that begin to cross there are shown. */
     bool is_shown = sync->is_verbose || code != APP_OK;
     for (struct span rest = said; !sync->peer->ctl->json && rest.size > 0;) {
         const struct span text = span_take_until(&rest, '\n');
-        if (!is_shown && memmem(text.data, text.size, " appears ", strlen(" appears ")) == NULL) {
+        if (!is_shown && !is_news(sync, text)) {
             continue;
         }
         struct buf line = ctl_buf(SIZE_MAX);

@@ -116,6 +116,9 @@ is_about_service_variable(
         (!peer->files_only && is_needed_for_access(peer->ctl, config, node))) {
         return false;
     }
+    if (node == yaml_find(yaml_find(yaml_doc_root(config->doc), "alerts"), "webhook")) {
+        return true; /* the short form of its url */
+    }
     return peer->edits_only_policies ? !is_below(node, needed_by_edits, COUNT_OF(needed_by_edits))
                                      : is_below(node, needed_by_none, COUNT_OF(needed_by_none));
 }

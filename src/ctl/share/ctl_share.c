@@ -165,12 +165,24 @@ show_use(const struct sharing *sharing, const char *period)
     (void)fflush(out);
 }
 
+/* Refuse a share whose rules have changed since its question, as it could lift a newer unshare. */
+static bool
+check_consent(const struct sharing *sharing)
+{
+    const struct share_dialog *dialog = sharing->dialog;
+    return !sharing->shares || !dialog->has_consent ||
+           (dialog->digest == sharing->digest_before &&
+               strcmp(dialog->bypassed.text, sharing->bypassed.text) == 0) ||
+           peering_fail(sharing->peer,
+               "nothing was changed: the rules for %s have changed while the question was open; "
+               "see mpregctl policy show --all before you repeat the command",
+               sharing->link->name);
+}
+
 static bool
 needs_consent(const struct sharing *sharing)
 {
-    const struct share_dialog *dialog = sharing->dialog;
-    if (ctl_option(sharing->peer->ctl, "yes") != NULL ||
-        (dialog->has_consent && strcmp(dialog->bypassed.text, sharing->bypassed.text) == 0)) {
+    if (ctl_option(sharing->peer->ctl, "yes") != NULL || sharing->dialog->has_consent) {
         return false;
     }
     return sharing->shares ? sharing->bypassed.text[0] != '\0' && isatty(STDIN_FILENO)
@@ -193,6 +205,7 @@ ask(const struct sharing *sharing)
         sharing->shares ? "Share all of" : "Stop sharing", sharing->link->name);
     (void)fflush(stderr);
     sharing->dialog->bypassed = sharing->bypassed;
+    sharing->dialog->digest = sharing->digest_before;
     sharing->dialog->has_consent =
         fgets(answer, sizeof(answer), stdin) != NULL &&
         (strcasecmp(answer, "y\n") == 0 || strcasecmp(answer, "yes\n") == 0);
@@ -277,7 +290,7 @@ apply(struct sharing *sharing, json_t *output)
     FILE *out = peer->ctl->json ? stderr : stdout;
     CHECK(buffer != NULL);
     if (peer->ctl->all) {
-        ctl_sync_all(peer, ctl_at(output, "siblings"), buffer);
+        share_siblings_send_files(sharing, ctl_at(output, "siblings"), buffer);
     }
     const struct reason lacking =
         peer->files_only ? (struct reason){ "" }
@@ -309,8 +322,8 @@ change(struct sharing *sharing)
     if (sharing->shares && ctl->all) {
         share_siblings_find_undos(sharing);
     }
-    if (!edit(sharing) || !share_files_check(sharing) || !share_live_is_current(sharing) ||
-        !share_live_check_names(sharing)) {
+    if (!edit(sharing) || !check_consent(sharing) || !share_files_check(sharing) ||
+        !share_live_is_current(sharing) || !share_live_check_names(sharing)) {
         return APP_FAILED;
     }
     struct buf diff = ctl_buf(SIZE_MAX);

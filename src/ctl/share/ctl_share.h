@@ -21,6 +21,7 @@ struct share_item {
 struct share_dialog {
     bool has_consent;
     struct reason bypassed; /* the rules that the consent covers */
+    uint64_t digest;        /* digest_before at the time of the question */
     json_t *warnings;       /* {text: whether it was printed} */
 };
 
@@ -144,6 +145,9 @@ void share_effect_preview(const struct sharing *sharing);
 
 /* For share --all: an item that only a sibling has unshared is an undo, and adds no rule here. */
 void share_siblings_find_undos(struct sharing *sharing);
+
+/* For --all: sync, unless the files of a stopped bridge could bring a draft to the siblings. */
+void share_siblings_send_files(const struct sharing *sharing, json_t *results, FILE *out);
 
 /*
  * With --all, repeat the command where sync has not brought the change. Returns one line that

@@ -114,10 +114,24 @@ find_imported(struct sharing *sharing, struct policy_scope scope, struct reason 
     return false;
 }
 
+/* Whether an earlier item of the list is equal. A second share would widen the first one's undo. */
+static bool
+is_repeated(const json_t *list, size_t at)
+{
+    for (size_t i = 0; i < at; i++) {
+        if (json_equal(json_array_get(list, i), json_array_get(list, at))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 add_item(struct sharing *sharing, const struct policy_scope *scope)
 {
     const struct peering *peer = sharing->peer;
+    bool has_option = ctl_text(peer->terms, "cache")[0] != '\0' ||
+                      ctl_text(peer->terms, "keep")[0] != '\0' || ctl_flag(peer->terms, "replies");
     struct share_item *item = &sharing->items[sharing->item_count++];
     item->scope = *scope;
     item->before = policy_edit_find_state(&sharing->edit, *scope);
@@ -129,6 +143,9 @@ add_item(struct sharing *sharing, const struct policy_scope *scope)
                      : NULL,
         .keep = peering_terms_keep(peer, scope->subject),
         .replies = peering_terms_allow_replies(peer, scope->subject, share_direction(scope)),
+        /* An option also keeps the reach of the kinds of names that it is not for. */
+        .keeps_reach = has_option && scope->pattern != NULL &&
+                       (item->before.has_rules || item->before.is_unshared),
     };
 }
 
@@ -183,6 +200,19 @@ add_transit(struct sharing *sharing, struct policy_scope scope)
     }
 }
 
+static void
+add_patterns(struct sharing *sharing, struct policy_scope scope)
+{
+    const json_t *patterns =
+        peering_terms_patterns(sharing->peer, scope.subject, share_direction(&scope));
+    CTL_EACH (pattern, patterns) {
+        scope.pattern = json_string_value(pattern);
+        if (!is_repeated(patterns, pattern_at)) {
+            add_item(sharing, &scope);
+        }
+    }
+}
+
 void
 share_items_read(struct sharing *sharing)
 {
@@ -193,14 +223,13 @@ share_items_read(struct sharing *sharing)
     CHECK(sharing->items != NULL);
     for (scope.direction = 0; scope.direction <= POLICY_IMPORT; scope.direction++) {
         for (scope.subject = 0; scope.subject < POLICY_SUBJECT_COUNT; scope.subject++) {
-            CTL_EACH (
-                pattern, peering_terms_patterns(peer, scope.subject, share_direction(&scope))) {
-                scope.pattern = json_string_value(pattern);
-                add_item(sharing, &scope);
-            }
+            add_patterns(sharing, scope);
         }
     }
     CTL_EACH (origin, ctl_at(peer->terms, "transit")) {
+        if (is_repeated(ctl_at(peer->terms, "transit"), origin_at)) {
+            continue;
+        }
         add_transit(sharing,
             (struct policy_scope){ .origin = json_string_value(origin), .since = scope.since });
     }

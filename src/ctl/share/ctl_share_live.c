@@ -30,9 +30,13 @@ share_live_is_current(const struct sharing *sharing)
     struct reason why;
     if (sharing->bridge == NULL) {
         struct reason waiting = { "" };
-        return sharing->peer->files_only ||
-               ctl_in_use_at_start(sharing->peer->config, sharing->links, &why, &waiting) ||
-               peering_fail(sharing->peer, "nothing was changed: %s", why.text);
+        /* The partner's link counts without an edit too: the output would describe its file. */
+        json_t *links = json_pack("[s]", sharing->link->name);
+        (void)json_array_extend(links, sharing->links);
+        bool is_current = sharing->peer->files_only ||
+                          ctl_in_use_at_start(sharing->peer->config, links, &why, &waiting);
+        json_decref(links);
+        return is_current || peering_fail(sharing->peer, "nothing was changed: %s", why.text);
     }
     /* A diff needs no token, unless it is empty and so claims that the bridge needs no change. */
     bool is_only_diff = sharing->peer->is_dry && json_array_size(sharing->links) > 0;
@@ -96,6 +100,10 @@ share_live_check_names(struct sharing *sharing)
         const struct policy_scope *scope = &sharing->items[i].scope;
         if (scope->subject == POLICY_FUNCTIONS && scope->pattern != NULL) {
             is_good = is_good && check_name(sharing, scope, functions);
+        } else if (scope->subject == POLICY_SERVICES && scope->pattern != NULL &&
+                   strchr(scope->pattern, '.') == NULL && strstr(scope->pattern, "**") == NULL) {
+            share_warn(sharing, "%s matches no service record; write NAME.NAMESPACE",
+                share_option(scope).text);
         }
     }
     json_decref(functions);

@@ -4,6 +4,7 @@
 
 #include "admin/common/policy_json.h"
 #include "base/shell_quote.h"
+#include "ctl/backup/ctl_in_use.h"
 #include "ctl/backup/ctl_sync.h"
 #include "ctl/common/ctl_carry.h"
 #include "ctl/common/ctl_siblings.h"
@@ -167,6 +168,28 @@ share_siblings_find_undos(struct sharing *sharing)
         policy_yaml_free(policy);
     }
     json_decref(bridges);
+}
+
+void
+share_siblings_send_files(const struct sharing *sharing, json_t *results, FILE *out)
+{
+    const struct peering *peer = sharing->peer;
+    struct reason why;
+    struct reason waiting = { "" };
+    bool is_stopped = sharing->bridge == NULL && !peer->files_only;
+    if (is_stopped && !sharing->shares) {
+        return; /* repeat_there() runs the unshare on each sibling */
+    }
+    /* The configuration was loaded before the edit, so only earlier edits count as waiting. */
+    if (is_stopped && ctl_in_use_at_start(peer->config, NULL, &why, &waiting) &&
+        waiting.text[0] != '\0') {
+        (void)fprintf(out,
+            "No files are sent, since this bridge has not used earlier edits of %s; see mpregctl "
+            "sync --dry-run.\n",
+            waiting.text);
+        return;
+    }
+    ctl_sync_all(peer, results, out);
 }
 
 /* This command as shell words for a sibling, with a NUL. */
