@@ -214,6 +214,10 @@ class InUseTest(SiblingsCase):
                 host.ctl(f"{verb} eu --export 'math.*'")
             self.assertEqual([host.read(POLICY) for host in (us, second)], [before] * 2)
 
+    def test_a_sibling_does_not_get_our_key_as_that_of_a_front_end(self):
+        self.us.append("peers/eu.yaml", "wss_cert_file: ../us-1.pem\nwss_key_file: ../us-1.key\n")
+        self.assertIn("this bridge's own key", self.us.ctl("backup --sibling us-2 ../bundle", 1))
+
     def test_sync_carries_what_the_next_start_uses(self):
         us, (second,) = self.us, self.add_siblings("us-2")
         us.append("bridge.yaml", "confine: false\n")
@@ -229,7 +233,10 @@ class InUseTest(SiblingsCase):
         self.world.write(f"us-1/{POLICY}", before)
         self.assertNotIn("not use yet", us.ctl("sync"))
         us.ctl("unshare eu --export math.add --yes", 2)
-        self.assertIn("not use yet: the policy of link eu", us.ctl("sync"))
+        self.assertIn("has not used the edits of the policy of link eu", us.ctl("sync", 1))
+        self.assertNotEqual(second.read(POLICY), us.read(POLICY))
+        us.start()
+        us.ctl("sync")
         self.assertEqual(exported(second), set())
 
     def test_a_sibling_is_not_judged_by_our_variables(self):

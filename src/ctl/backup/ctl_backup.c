@@ -120,6 +120,16 @@ add_files(struct backup *backup)
 {
     static const char *const own[] = { "authority", BUNDLE_ROOT, BUNDLE_RECORD, SIBLINGS_FOLDER };
     const struct peering *peer = backup->peer;
+    for (size_t i = 0; peer->sibling != NULL && i < peer->config->link_count; i++) {
+        const struct config_link *link = &peer->config->links[i];
+        if (link->wss_key_file != NULL &&
+            ctl_is_same_file(link->wss_key_file, peer->config->tls.key_file)) {
+            return peering_fail(backup->peer,
+                "wss_key_file of link %s is this bridge's own key, which siblings must not get; "
+                "remove it and wss_cert_file, since that is the default",
+                link->name);
+        }
+    }
     json_t *files = ctl_local_list_files(peer->config, peer->sibling == NULL);
     bool done = add(backup, BUNDLE_CONFIG, peer->config_file, NULL);
     CTL_EACH (file, files) {

@@ -81,6 +81,19 @@ ctl_in_use_check(const struct peering *source, bool allows_draft, struct reason 
     return is_in_use;
 }
 
+bool
+ctl_in_use_check_stopped(const struct peering *source, struct reason *why)
+{
+    struct ctl_local local;
+    struct reason waiting = { "" };
+    if (peering_find_bridge(source, &local) != NULL ||
+        !ctl_in_use_at_start(source->config, NULL, why, &waiting) || waiting.text[0] == '\0') {
+        return true;
+    }
+    reason_set(why, "this bridge has not used the edits of %s; start it first", waiting.text);
+    return false;
+}
+
 struct reason
 ctl_in_use_find_applied(const struct peering *source)
 {

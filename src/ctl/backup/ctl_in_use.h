@@ -12,6 +12,9 @@
 MUST_CHECK bool ctl_in_use_check(
     const struct peering *source, bool allows_draft, struct reason *why);
 
+/* false: the bridge is stopped, and has never used one of its policy files as it is now; see *why. */
+MUST_CHECK bool ctl_in_use_check_stopped(const struct peering *source, struct reason *why);
+
 /*
  * Whether a bridge would start with the policy files of these links, or with NULL of all. An
  * applied or rolled back policy stays until its file changes; an unreadable database shows none.

@@ -126,7 +126,9 @@ static bool
 check_in_use(const struct sync *sync, const struct peering *source, const char *applied_link)
 {
     struct reason why = { "" };
-    bool is_in_use = ctl_in_use_check(source, false, &why);
+    /* On a stopped bridge, --all has ruled out other drafts than the edit that it has just made. */
+    bool is_in_use = (!sync->is_verbose || ctl_in_use_check_stopped(source, &why)) &&
+                     ctl_in_use_check(source, false, &why);
     if (is_in_use && applied_link[0] != '\0') {
         reason_set(&why,
             "its link %s has an applied or rolled back policy, which a changed file replaces",
