@@ -96,24 +96,6 @@ link_session_dial_early(
 }
 
 bool
-link_session_dials_front_end(const struct link_session *session)
-{
-    for (uint32_t i = 0; i < session->config.address_count; i++) {
-        if (span_starts_with(session->config.addresses[i], SPAN("wss://"))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool
-link_session_may_be_balanced(const struct link_session *session)
-{
-    return link_session_dials_front_end(session) ||
-           (session->config.address_count == 1 && session->stats.far_site.bridge_count > 1);
-}
-
-bool
 link_session_redials_past(const struct link_session *session, struct span bridge)
 {
     bool may_be_balanced = link_session_may_be_balanced(session);

@@ -555,6 +555,20 @@ receive_greeting_frame(
 }
 
 static void
+receive_ping(
+    struct link_session *session, const struct link_turn *turn, const struct link_frame *frame)
+{
+    link_session_send_pong(session, turn, frame->ping.number);
+    session->stats.far_site = frame->ping.site;
+    if (frame->ping.move) {
+        link_session_hear_move(session, turn->now.mono);
+    }
+    if (frame->ping.has_table) {
+        deliver(turn, LINK_DELIVERS_TABLE, frame);
+    }
+}
+
+static void
 receive_greeted_frame(
     struct link_session *session, const struct link_turn *turn, const struct link_frame *frame)
 {
@@ -605,14 +619,7 @@ receive_greeted_frame(
         deliver(turn, LINK_DELIVERS_REPORT, frame);
         break;
     case LINK_FRAME_PING:
-        link_session_send_pong(session, turn, frame->ping.number);
-        session->stats.far_site = frame->ping.site;
-        if (frame->ping.move) {
-            link_session_hear_move(session, turn->now.mono);
-        }
-        if (frame->ping.has_table) {
-            deliver(turn, LINK_DELIVERS_TABLE, frame);
-        }
+        receive_ping(session, turn, frame);
         break;
     case LINK_FRAME_PONG:
         receive_pong(session, turn, frame);
