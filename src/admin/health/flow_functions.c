@@ -56,8 +56,9 @@ is_lost(const struct admin_bridge *admin, const struct used_function *used)
 {
     struct bridge *bridge = admin->bridge;
     if (used->flow.direction == POLICY_EXPORT) {
-        /* The sibling that has taken over knows whether the cluster still has the function. */
-        return (used->is_withdrawn && cluster_verdict(bridge_member(bridge)) != CLUSTER_DEFERRED) ||
+        /* A deferral begins no loss, since the sibling may still reach the provider, and ends none. */
+        return (used->is_withdrawn && (used->use->is_lost || cluster_verdict(bridge_member(
+                                                                 bridge)) != CLUSTER_DEFERRED)) ||
                (used->route_id != 0 && is_rejected_there(bridge, used->session, used->route_id));
     }
     if (used->import == NULL) {

@@ -112,6 +112,9 @@ report(struct admin_bridge *admin, const struct required_function *function,
     finding.since = absences_since(admin->record, flow_subject(admin, &flow), true);
     finding.remedy = "these callers get \"not found\": change what they ask for, or ask the "
                      "partner to offer it again; if that was intended, acknowledge the alert";
+    if (requirement->clock.left_ns > 0) {
+        absences_note_missed_version(admin->record, flow_subject(admin, &flow), &query.constraint);
+    }
     if (flow_losses_is_missed(admin, &finding, &requirement->clock, key) &&
         findings_mark(&admin->alerts.findings, finding.kind, finding.subject) &&
         findings_may_name(admin, &finding)) {

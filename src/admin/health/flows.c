@@ -63,7 +63,7 @@ merge_sibling(struct flow_round *round, const struct admin_sibling *sibling)
     (void)json_object_del(sibling->flows, "list");
 }
 
-/* A sibling's function is in use here while that sibling does not evaluate it. */
+/* A sibling's function is in use here while that sibling does not evaluate it, and until a loss of that time ends. */
 static void
 follow_function(struct flow_round *round, const struct known_flow *known)
 {
@@ -81,7 +81,7 @@ follow_function(struct flow_round *round, const struct known_flow *known)
     }
     if (!instant_reached(known->left_until, round->now)) {
         use->clock.left_ns =
-            use->calls == 0 && use->clock.state < USE_SILENCED ? 0 : use->clock.left_ns;
+            use->calls == 0 && use->clock.state == USE_SERVED ? 0 : use->clock.left_ns;
     } else if (use->clock.state < USE_SILENCED) {
         use->clock.left_ns =
             max_u64(use->clock.left_ns, instant_between(round->now, known->pace.in_use_until));

@@ -52,6 +52,25 @@ absences_since(struct record *record, const struct record_subject *subject, bool
     };
 }
 
+void
+absences_note_missed_version(struct record *record, struct record_subject *subject,
+    const struct version_constraint *constraint)
+{
+    struct record_subject *last = NULL;
+    for (struct record_subject *each = subject; each != NULL;) {
+        struct version version;
+        if (each->link == subject->link && each->key.version.size > 0 &&
+            version_parse(each->key.version, &version) && version_satisfies(version, constraint) &&
+            absences_last_loss(record, each).at_ms > absences_last_loss(record, last).at_ms) {
+            last = each;
+        }
+        each = record_next_namesake(each) == subject ? NULL : record_next_namesake(each);
+    }
+    if (last != NULL) {
+        record_note_use(record, last, (uint32_t)(record->now_ms / RECORD_DAY_MS));
+    }
+}
+
 struct habit {
     struct window window;
     int64_t up_ms;

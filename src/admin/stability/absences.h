@@ -4,6 +4,7 @@
 #define ADMIN_STABILITY_ABSENCES_H
 
 #include "admin/stability/record.h"
+#include "core/wire/version.h"
 
 /* When and why this bridge has lost it. Zeroed: it is not gone. */
 struct record_mark absences_last_loss(
@@ -15,6 +16,10 @@ bool absences_is_of_provider(struct record_state state);
 /* The start of its open outage, or with `of_version` the latest of its versions. .ns 0: none. */
 struct instant absences_since(
     struct record *record, const struct record_subject *subject, bool of_version);
+
+/* Count today as a day of use for the last lost version that callers with this constraint could get. */
+void absences_note_missed_version(struct record *record, struct record_subject *subject,
+    const struct version_constraint *constraint);
 
 /*
  * Whether it usually comes and goes, like a batch worker's: in the 4 weeks before this loss, its

@@ -142,8 +142,17 @@ TEST(a_loss_outlasts_the_sibling_that_carried_the_calls)
     restart_admin();
     admin.siblings.slots[0] =
         (struct admin_sibling){ .flows = flows, .seen_at = rig.now.mono, .entry = json_object() };
+    json_t *again = json_deep_copy(flows);
     watch(15);
     skip_hours(30);
+    ck_assert(fires("function-lost"));
+    /* Nor does the return of that sibling resolve the alert. */
+    json_decref(admin.siblings.slots[0].flows);
+    json_decref(admin.siblings.slots[0].entry);
+    admin.siblings.slots[0] = (struct admin_sibling){ .flows = again,
+        .seen_at = rig.now.mono,
+        .entry = json_pack("{s:{s:{s:{s:b}}}}", "partners", "hub", "working", "0", true) };
+    watch(5);
     ck_assert(fires("function-lost"));
 }
 
@@ -291,4 +300,11 @@ TEST(a_missed_function_stays_in_use_for_the_report)
     function->last_used_day = function->first_used_day = 1;
     watch(2);
     ck_assert_int_eq(function->last_used_day, admin.record->now_ms / RECORD_DAY_MS);
+}
+
+TEST(a_version_that_callers_miss_is_in_use_for_the_report)
+{
+    begin_loss(1);
+    const struct record_key key = { RECORD_IMPORT, SPAN("hub"), SPAN("a.f"), SPAN("1.0.0") };
+    ck_assert_uint_ne(record_find(admin.record, &key)->last_used_day, 0);
 }
