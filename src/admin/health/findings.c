@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 
+#include "admin/health/finding_groups.h"
 #include "admin/views/admin_bridge.h"
 #include "core/member/peers/roster.h"
 

@@ -311,7 +311,7 @@ bool findings_is_group_acknowledged(
 bool findings_is_acknowledged(const struct admin_bridge *admin, const struct finding *finding);
 bool findings_is_silenced(const struct admin_bridge *admin, const struct finding *finding);
 
-/* finding_groups.c: whether to report this finding about one function. If not, the second function reports it together with others, last in the round. */
+/* finding_quota.c: whether to report this finding about one function. If not, the second function reports it together with others, last in the round. */
 bool findings_may_name(struct admin_bridge *admin, const struct finding *finding);
 void findings_report_unnamed(struct admin_bridge *admin);
 
@@ -321,9 +321,7 @@ struct finding_group {
     struct reason cause;
 };
 
-void finding_group_describe(
-    const struct finding *finding, uint32_t function_count, struct finding_group *group);
-/* false: the finding's alert is its own. */
+/* finding_groups.c. false: the finding's alert is its own. */
 bool findings_find_group(
     const struct findings *findings, const struct finding *finding, struct finding_group *group);
 /* Once a round for each finding that has an alert: decide whether it shares that in the next round. */

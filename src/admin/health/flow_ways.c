@@ -352,6 +352,12 @@ flow_ways_end(struct flow_round *round)
     json_decref(round->taken);
 }
 
+struct span
+flow_ways_find_lost_origin(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    return NOTED_LAST(&admin->alerts.findings, link_notes, link->name)->lost_origin;
+}
+
 const char *
 flow_ways_find_cover(const struct admin_bridge *admin, const struct bridge_link_stats *link)
 {

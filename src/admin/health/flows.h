@@ -67,6 +67,10 @@ void flow_ways_end(struct flow_round *round);
 const char *flow_ways_find_cover(
     const struct admin_bridge *admin, const struct bridge_link_stats *link);
 
+/* A failed link's origin that another way carried, until it was cut off there too; or empty. It lives until the round ends. */
+struct span flow_ways_find_lost_origin(
+    const struct admin_bridge *admin, const struct bridge_link_stats *link);
+
 /* ---- flow_functions.c, flow_versions.c ---- */
 
 void flow_functions_check(struct flow_round *round);
