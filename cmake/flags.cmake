@@ -36,7 +36,7 @@ if(NOT DEFINED CMAKE_COMPILE_WARNING_AS_ERROR AND CMAKE_SYSTEM_PROCESSOR STREQUA
 endif()
 
 # Links live inside their items (base/list.h), and gcc 12 has been seen to keep a list's head in a register over
-# list_remove(): a loop that empties a list never ended (docs/adr/0015-no-strict-aliasing.md).
+# list_remove(): a loop that empties a list never ended (docs/internals/runtime.md#no-strict-aliasing).
 add_compile_options(-fno-strict-aliasing)
 
 # gcc clears and copies structs with `rep stos` and `rep movs`, whose start costs more than memset() of so few bytes.

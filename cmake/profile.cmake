@@ -1,4 +1,4 @@
-# profile.cmake - MPREG_PROFILE: the profile-guided build of the packages and the image (docs/adr/0029-calls-have-a-fast-path.md).
+# profile.cmake - MPREG_PROFILE: the profile-guided build of the packages and the image (docs/internals/runtime.md).
 #
 # Trained sources are compiled twice: with counters for the training program, and after its run with the counts.
 set(profile_works FALSE)

@@ -2934,7 +2934,7 @@ components:
                     section: {type: string, enum: [functions, topics, services], description: the part of the policy}
                     pattern: {type: string, description: the names}
                     origin: {type: string, description: "in place of `pattern`, the federation whose transit has ended"}
-        shares_blocks: {type: boolean, description: "whether it [exchanges blocks](../adr/0053-blocks-belong-to-the-federation.md)"}
+        shares_blocks: {type: boolean, description: "whether it [exchanges blocks](../internals/siblings.md#blocks)"}
         older_hubs: {type: array, items: {type: string}, description: links to connected hubs that cannot be told of a block}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}, description: its own findings}
         carries:

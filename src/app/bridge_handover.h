@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * bridge_handover.h - the connections of reference servers pass from one process of a bridge to the next
- * (docs/adr/0046-connections-outlive-a-restart.md).
+ * (docs/internals/membership.md#handover).
  */
 #ifndef APP_BRIDGE_HANDOVER_H
 #define APP_BRIDGE_HANDOVER_H

@@ -6,7 +6,7 @@
  * a later home. An entry sits at its home or in the unbroken run of taken slots behind it, and no entry behind it has a
  * smaller hash. So a search ends at the first hash that is larger, and a table can move to another size front first:
  * what hashes less than the last that moved is in the new table, what hashes more is still in the old one, and only
- * what hashes the same may be in either. Why so: docs/adr/0026.
+ * what hashes the same may be in either. Why so: docs/internals/runtime.md#indexes.
  */
 #include "base/map.h"
 

@@ -86,7 +86,7 @@
 #define ORIGIN_MARKS_MAX 1024u
 #define BRIDGE_MARKS_MAX 65536u
 
-/* The open questions of one session (docs/internals/inquiries.md): for one asking federation, and for all. Others get no evidence. */
+/* The open questions of one session (docs/internals/flows.md): for one asking federation, and for all. Others get no evidence. */
 #define QUESTIONS_OF_ASKER_MAX 128u
 #define QUESTIONS_MAX          512u
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* baseline.c - see baseline.h. docs/internals/ledger.md has the measurements behind the constants. */
+/* baseline.c - see baseline.h. docs/internals/flows.md has the measurements behind the constants. */
 #include "admin/ledger/baseline.h"
 
 #include <math.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * reload.h - changing the policies of a running bridge as a transaction
- * (docs/adr/0017-a-reload-is-a-transaction.md).
+ * (docs/internals/reloads.md#reloads).
  *
  *     IDLE --begin--> COMPARING --everything compared--> (only asked: IDLE)
  *       ^                 |                              (guard: IDLE, refused)

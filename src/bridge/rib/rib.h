@@ -13,7 +13,7 @@
  * may be candidates for it and rib_decide chooses one.
  *
  * Renaming keeps the origin: a call finds the far name through the entry, so no pattern is ever
- * inverted, and path and hops survive (docs/adr/0018-transit-is-inside-one-bridge.md).
+ * inverted, and path and hops survive (docs/internals/routing.md#transit).
  *
  * What came over one link leaves over another where that one's policy has a rule that says `transit`: the import that
  * was chosen for an offer then has a service for each class, with the path and the hops of where it came from. While no import works,
@@ -495,7 +495,7 @@ bool rib_unlearn(struct rib *rib, uint32_t session, uint64_t route_id, enum prun
 
 /*
  * What is known of a session is fresh, or stale: kept although nobody vouches for it right now, and less preferred
- * (docs/adr/0020-a-session-outlives-its-connection.md: a restart neither flushes nor freezes).
+ * (docs/internals/link-sending.md#a-broken-connection: a restart neither flushes nor freezes).
  *
  *   rib_mark_down     it has no connection: all of it is stale
  *   rib_mark_resumed  it is as before

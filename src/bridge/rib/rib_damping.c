@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * rib_damping.c - functions that come and go over a link: which of them are held back, and until when
- * (docs/adr/0021-damping.md).
+ * (docs/internals/routing.md#damping).
  *
  * What is remembered is kept by session and route id, apart from the import, since it must outlive it; a route id is the
  * same when the function comes back (rib_export.c). A record goes when it says nothing any more; those of functions

@@ -13,7 +13,7 @@
  *
  * Federations that pass on to each other what they chose come to rest, since whatever is passed on ranks lower than it did
  * before: it is doubted if it was, and has a hop more. Only what a policy prefers can break that
- * (docs/adr/0025-doubt-travels.md).
+ * (docs/internals/routing.md#degraded-routes).
  *
  * Imports that are equal up to step 5 are as good as each other: calls may be spread over them.
  */

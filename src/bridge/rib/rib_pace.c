@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * rib_pace.c - no route is announced twice within advertisement_interval: what changes meanwhile waits, and only what it
- * is in the end is told. Withdrawals never wait (docs/adr/0021-damping.md).
+ * is in the end is told. Withdrawals never wait (docs/internals/routing.md#damping).
  *
  * An export remembers when each session told it. What waits is in a heap by the time at which it may be told: changes come in any
  * order. An export whose withdrawal was sent stays until then, too, so that a function that comes and goes is not told

@@ -5,7 +5,7 @@
  *
  * A service carries the path it came by and our own federation behind it, and one hop less, so that no loop closes whatever
  * policies say. It also says whether somebody doubts it: two federations that take each other's way to be better than their
- * own would change places for ever (docs/adr/0025-doubt-travels.md). A choice that changes and changes back within one step
+ * own would change places for ever (docs/internals/routing.md#degraded-routes). A choice that changes and changes back within one step
  * makes no difference to anybody: what follows it waits for rib_pass_on().
  */
 #include "bridge/rib/rib_choice.h"

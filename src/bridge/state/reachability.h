@@ -12,7 +12,7 @@
  * Its offers carry the stale tag for REACHABILITY_OUTAGE_NS before they are left to a sibling (sibling_offers.h). A closed session's get the
  * tag at once. A silent session's get it only when it becomes unreachable, so that a short stall causes no gossip.
  *
- * A session that ends too often is damped (docs/adr/0021-damping.md). It stays connected and carries calls, but other routes are
+ * A session that ends too often is damped (docs/internals/routing.md#damping). It stays connected and carries calls, but other routes are
  * preferred. A break after which the session resumes does not count.
  */
 #ifndef BRIDGE_STATE_REACHABILITY_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * quick.h - calls, answers and publications, decoded in one pass without tokens (docs/adr/0029-calls-have-a-fast-path.md).
+ * quick.h - calls, answers and publications, decoded in one pass without tokens (docs/internals/runtime.md#the-fast-path).
  *
  * It reads what servers and clients usually write: `role` first, known keys, no white space outside of arguments and results,
  * names in plain ASCII. It refuses nothing: any other message, valid or not, is left to envelope_scan() and the decoders.

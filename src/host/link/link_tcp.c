@@ -86,7 +86,7 @@ set_algorithm(int descriptor, const char *name)
 
 /*
  * While the link's own window limits the rate, BBR stays in start-up, and selecting it anew has two effects
- * (docs/adr/0035-the-link-schedules-its-sending.md). It resets the timer by which BBR nearly stops sending every 10 s to empty a
+ * (docs/internals/link-sending.md#congestion-control). It resets the timer by which BBR nearly stops sending every 10 s to empty a
  * queue, which the link does itself. And BBR takes its pace from its window again, not from the little that an idle link has sent.
  * If BBR has left start-up without a loss, it has taken the link's window for the path's limit, and would grow slowly.
  */

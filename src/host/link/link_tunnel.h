@@ -2,7 +2,7 @@
 /*
  * link_tunnel.h - a byte stream inside a WebSocket, with or without outer TLS. No I/O.
  *
- * A link's own TLS passes an HTTPS front end in it (docs/adr/0063-a-link-passes-https-front-ends.md). The stream travels in binary
+ * A link's own TLS passes an HTTPS front end in it (docs/internals/link-sending.md#https-front-ends). The stream travels in binary
  * messages, whose boundaries mean nothing. The accepting side takes any path, and answers a request without an upgrade as a health check.
  */
 #ifndef HOST_LINK_LINK_TUNNEL_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * log_opener.h - a child process that opens log files for a confined parent (docs/adr/0062-the-bridge-confines-itself.md).
+ * log_opener.h - a child process that opens log files for a confined parent (docs/internals/runtime.md#confinement).
  *
  * The child does not trust its parent. It opens only paths that its own callback has approved, and remembers those.
  */

@@ -4,7 +4,7 @@
  *
  * A context holds the own certificate and key, and for each link whom it trusts: the authorities that
  * a peer's certificate must lead to (the system's are not asked), the revocations, and the name that
- * the certificate must have (docs/adr/0031-trust-belongs-to-a-link.md). One context serves both roles.
+ * the certificate must have (docs/internals/link-sending.md#trust). One context serves both roles.
  * It does not change once it is in use: a reload creates another, and sessions follow to it.
  *
  * Law: TLS 1.3 only; the peer is verified in both roles; ALPN is "mpreg-link/1" on both sides or

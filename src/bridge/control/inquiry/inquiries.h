@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* inquiries.h - finding the first obstacle on the path of a function or topic (docs/internals/inquiries.md). */
+/* inquiries.h - finding the first obstacle on the path of a function or topic (docs/internals/flows.md). */
 #ifndef BRIDGE_CONTROL_INQUIRY_INQUIRIES_H
 #define BRIDGE_CONTROL_INQUIRY_INQUIRIES_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* inquiries_view.h - why a function or topic does not arrive, for admin (docs/internals/inquiries.md). */
+/* inquiries_view.h - why a function or topic does not arrive, for admin (docs/internals/flows.md). */
 #ifndef BRIDGE_CONTROL_INQUIRY_INQUIRIES_VIEW_H
 #define BRIDGE_CONTROL_INQUIRY_INQUIRIES_VIEW_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * carriers.h - which bridge of our cluster takes a far federation's publications, and over which session (docs/adr/0049).
+ * carriers.h - which bridge of our cluster takes a far federation's publications, and over which session (docs/internals/streams.md).
  *
  * Each bridge advertises CLAIM_CARRIER for each federation (siblings/claims.h), whose flags say whether it is able to
  * carry, and whether it does. If none carries, the able bridge with the lowest URL begins. A carrier stays until it is unable

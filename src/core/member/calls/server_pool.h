@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * server_pool.h - connections for calls to one reference server (docs/adr/0037). Private to the member.
+ * server_pool.h - connections for calls to one reference server (docs/internals/membership.md). Private to the member.
  *
  * A server reads nothing more from a connection while it runs a call that came on it. So each open call has a connection
  * of its own, and the peer connection stays free for answers and gossip. Pooled calls have an empty routing path: the server

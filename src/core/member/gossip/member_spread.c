@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * member_spread.c - sending gossip, and who gets a copy of it (docs/adr/0030).
+ * member_spread.c - sending gossip, and who gets a copy of it (docs/internals/membership.md#gossip).
  *
  * Each message names the peers of its sender, and a receiver passes it on only to the others. In a full mesh that is nobody.
  */

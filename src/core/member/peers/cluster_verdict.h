@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * cluster_verdict.h - whether a bridge's cluster can use it (docs/adr/0054). Readiness, the election of carriers, the routes that
+ * cluster_verdict.h - whether a bridge's cluster can use it (docs/internals/failover.md#deferral). Readiness, the election of carriers, the routes that
  * partners get, and findings all follow this verdict.
  *
  * Each round checks all members (member_check.h). Bridges report their *coverage* to each other in STATUS: how many members

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * member_check.h - a bridge's proof that one server or node of its cluster can use it (docs/adr/0054).
+ * member_check.h - a bridge's proof that one server or node of its cluster can use it (docs/internals/failover.md#checks-of-members).
  *
  * The bridge calls the member's `echos`. The request takes the connection of the bridge's calls, and the answer takes that of the
  * member's calls and publications. Less often, it asks `rpc_list` for one of its offers, or `catalog_query` for its

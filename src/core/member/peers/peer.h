@@ -11,7 +11,7 @@
  * The first message decides and nothing slips past it (docs/concepts/security.md, "Isolation of a cluster"; the reference's
  * loopholes are in cluster-protocol.md 2). BORROWED is the one exception that real servers need: a server that has no
  * connection of its own yet opens one it never reads, calls on it, and from then on says everything
- * there (cluster-protocol.md 6.3, docs/adr/0019-a-borrowed-connection.md). It is heard in the name of one
+ * there (cluster-protocol.md 6.3, docs/internals/membership.md#borrowed-connections). It is heard in the name of one
  * node, and while that node is up on another connection; nothing is ever sent on it, so it never
  * becomes UP itself. It belongs to the instance that was up when it began, or that its STATUS has named
  * since. Its removals count while that instance is up, and a GOODBYE must name the instance.

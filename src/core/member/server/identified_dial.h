@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * identified_dial.h - dials that ask the server for its id before the connection carries anything (docs/adr/0055).
+ * identified_dial.h - dials that ask the server for its id before the connection carries anything (docs/internals/membership.md).
  *
  *     dialing ---- opened: send the query ----> asking ---- the right server ----> EVENT_OPENED for the owner
  *        ^                                        |

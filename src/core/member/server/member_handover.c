@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * member_handover.c - the connections of reference servers outlive a restart (docs/adr/0046-connections-outlive-a-restart.md).
+ * member_handover.c - the connections of reference servers outlive a restart (docs/internals/membership.md#handover).
  *
  * The old process reads them to the end, since answers come there too, and sets new calls and publications aside. The new process
  * inherits each connection with those in front, and reads it once it has a connection of its own to that server.

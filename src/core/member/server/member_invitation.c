@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * member_invitation.c - how a bridge makes a server dial it without staying its member (docs/adr/0052).
+ * member_invitation.c - how a bridge makes a server dial it without staying its member (docs/internals/membership.md#invitations).
  *
  * A server dials the nodes whose descriptors it holds, and reads only connections that it dialed this way. It also counts those
  * nodes in votes and lists them to clients. So a bridge sends its descriptor only as an *invitation*, and withdraws it when the
