@@ -30,7 +30,8 @@ struct gossip {
     struct wall created_at; /* .ns 0 when absent */
     struct text_list propagation_path;
     struct text_list seen_by;
-    struct text_list sent_to; /* nodes that need no copy from the receiver (docs/internals/membership.md#gossip) */
+    struct text_list
+        sent_to; /* nodes that need no copy from the receiver (docs/internals/membership.md#gossip) */
     struct span vector_clock; /* raw JSON, or empty */
 };
 
