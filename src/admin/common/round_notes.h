@@ -62,7 +62,7 @@ struct round_notes {
 #define NOTED_LAST(owner_, tag_, ...)                                                              \
     ((const struct tag_ *)round_notes_get(&(owner_)->notes, true, NOTE_KEY(tag_, __VA_ARGS__)))
 
-/* That of the open round if it has one, else that of the last. */
+/* The latest note: from the open round if that has one, else from the last round. */
 #define NOTED_LATELY(owner_, tag_, ...)                                                            \
     ((const struct tag_ *)round_notes_get_latest(&(owner_)->notes, NOTE_KEY(tag_, __VA_ARGS__)))
 

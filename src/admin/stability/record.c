@@ -11,10 +11,10 @@
 /* Removed links keep their past. */
 #define LINKS_MAX ((size_t)4 * RIB_LINKS_MAX)
 
-/* Of the functions that are gone longest, so many are searched for one that was never called. */
+/* How many of the longest-gone functions an eviction searches for one that was never called. */
 #define EVICTION_SEARCH 16
 
-/* Of one import and link. A daily deployment stays within it for 13 months. */
+/* The most versions recorded for one import and link: enough for 13 months of daily deployment. */
 #define VERSIONS_MAX 512u
 
 const char *

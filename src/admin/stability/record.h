@@ -128,10 +128,10 @@ struct record_subject {
     struct list in_gone;
     struct list in_unreported;
     struct list namesakes; /* a ring of the imports with this name, of any link and version */
-    /* Of prunes.c: */
+    /* Fields that prunes.c maintains: */
     int64_t reported_ms;
     bool is_reported_lost;
-    /* Of recorder.c: */
+    /* Fields that the recorder maintains: */
     struct record_state loss; /* why the engine last removed a route of it */
     uint32_t loss_session;
     int64_t loss_ms;  /* when it did; 0: never */
@@ -140,7 +140,7 @@ struct record_subject {
     struct list in_touched;
 };
 
-/* It lives as long as the record. */
+/* What is recorded about one link. This entry lives as long as the record. */
 struct record_link {
     struct span name;
     struct list in_all;
@@ -149,12 +149,12 @@ struct record_link {
     struct map sources; /* the newest import of each name before policy */
     struct list gone;   /* the functions that this bridge does not hold, the longest gone first */
     size_t size;        /* of its subjects, without their marks */
-    /* Of prunes.c, since the start of the process: */
+    /* Fields that prunes.c maintains, since the start of the process: */
     uint64_t prunes[PRUNE_REASON_COUNT];
     uint64_t returns;
     struct list
         undecided; /* by in_unreported: functions whose fate depends on who serves the link */
-    /* Of recorder.c: */
+    /* Fields that the recorder maintains: */
     uint32_t index; /* in the engine, if is_configured */
     bool is_configured;
     bool is_settled;   /* its tables are complete, so a function that they lack is gone */

@@ -8,7 +8,7 @@
 /* A function that a new session lacks is removed within this time after the link is up. */
 #define SWEEP_MS 500
 
-/* Of the removed routes that wait for their evaluation. */
+/* The most bytes for the versions of removed routes that wait for their evaluation. */
 #define VERSIONS_SIZE_MAX ((size_t)4 * 1024 * 1024)
 
 /* A version gets a subject only if it goes while its name stays. */
@@ -495,7 +495,7 @@ recorder_evaluate_next(struct recorder *recorder, int64_t touched_ms)
     if (counts) {
         evaluate(recorder, subject);
     } else if (subject->mark_count == 0) {
-        /* It arrived just before the stop, and the next process must be able to miss it. */
+        /* The function arrived just before the stop. The next process must notice its loss. */
         enum function_service service = ask_engine(recorder, subject->link, &subject->key).service;
         if (service == FUNCTION_SERVES || service == FUNCTION_STALE) {
             record_note(record, subject, RECORD_STATE(RECORD_UP, NONE), subject->touched_ms);

@@ -17,7 +17,7 @@ struct edge {
     bool ends_record;
 };
 
-/* It lasts until the next one. The masks have a bit for each witness. */
+/* A part of the timeline, which lasts until the next. The masks have a bit for each witness. */
 struct segment {
     int64_t at_ms;
     uint64_t running;

@@ -4,7 +4,7 @@
 #include "admin/store/admin_state_parts.h"
 #include "admin/views/earlier_figures.h"
 
-/* Of the items of one round. Encoding them takes about a millisecond. */
+/* The most bytes of items in one round. Encoding them takes about a millisecond. */
 #define ROUND_SIZE ((size_t)256 * 1024)
 
 /* The times in a slot of the history are rounded, and differ by less than this. */

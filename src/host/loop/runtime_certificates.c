@@ -185,7 +185,8 @@ runtime_warn_of_peer(const struct runtime *runtime, const struct link_conn *conn
 }
 
 void
-runtime_tell_refusal(const struct runtime *runtime, const struct link_failure *failure, bool dialed)
+runtime_report_refusal(
+    const struct runtime *runtime, const struct link_failure *failure, bool dialed)
 {
     if (runtime->keeper != NULL && runtime->keeper->config.on_peer_refused != NULL) {
         runtime->keeper->config.on_peer_refused(runtime->keeper->config.owner, failure, dialed);

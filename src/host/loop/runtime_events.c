@@ -63,7 +63,7 @@ dial_refused(void *owner, void *user, const struct link_failure *failure)
         .stalled = failure->stalled,
     };
     if (dial->port == PORT_LINK) {
-        runtime_tell_refusal(runtime, failure, true);
+        runtime_report_refusal(runtime, failure, true);
     }
     end_dial(runtime, dial);
     runtime_run_event(runtime, &event);
@@ -248,7 +248,7 @@ link_rejected(void *owner, const char *address, const struct link_failure *failu
     struct runtime *runtime = owner;
     LOG_WARN(runtime->config.log, "link.rejected", LOG_TEXT("address", address),
         LOG_TEXT("reason", failure->reason));
-    runtime_tell_refusal(runtime, failure, false);
+    runtime_report_refusal(runtime, failure, false);
 }
 
 static void

@@ -161,7 +161,7 @@ void runtime_keeper_free(struct runtime_keeper *keeper);
 
 /* runtime_certificates.c: log what ends soon in the chain of a new connection; call on_peer_refused. */
 void runtime_warn_of_peer(const struct runtime *runtime, const struct link_conn *conn);
-void runtime_tell_refusal(
+void runtime_report_refusal(
     const struct runtime *runtime, const struct link_failure *failure, bool dialed);
 /* Log an accepted connection of a link, and call on_peer_accepted. */
 void runtime_report_accepted(
