@@ -57,7 +57,7 @@ def measure(rig):
     rate = float(reader.stdout.readline())
     with network.at(NEAR):
         for _ in range(LIVE_COUNT):
-            time.sleep(LIVE_PAUSE_SECONDS)
+            time.sleep(LIVE_PAUSE_SECONDS)  # the rate of the orders
             server_functions.call(supplier, "orders.place", str(time.monotonic()), {"item": "nut"}, kwargs={"mpreg_caller": "acme"})
     return rate, float(reader.stdout.readline())
 

@@ -62,7 +62,7 @@ def measure(bridge: Host, command: list[str]) -> tuple[float, ...]:
                 sent = time.monotonic()
                 assert client.call("eu.math.add", 1, 2) == 3
                 calls.append(time.monotonic() - sent)
-                time.sleep(0.002)
+                time.sleep(0.002)  # the rate of the calls
         assert process.returncode == 0, command
         return time.monotonic() - began, cpu_seconds(bridge) - used, statistics.median(calls), max(calls)
 
@@ -80,7 +80,7 @@ def main() -> None:
         us.start()
         case.pair(eu, us, "--export 'math.*' --export 'orders.*'", "--import 'math.*' --import 'orders.*' --prefix eu.")
         await_that("the imports", lambda: us.link("eu")["functions"]["imported"] >= FUNCTIONS, 120)
-        time.sleep(20)
+        time.sleep(20)  # keeps the work after the start out of the measurement
         link, = us.json(REPORT)["stability"]["links"]
         print(f"{link['functions_in_use']} functions in use, {link['outage_count']} outages of the link, prunes {link['prunes']}")
         print("| command | its time, ms | CPU of it and the bridge, ms | median call, ms | longest call, ms |\n|---|--:|--:|--:|--:|")
