@@ -13,6 +13,7 @@
 #include "admin/common/admin_json.h"
 #include "base/sha256.h"
 #include "ctl/backup/ctl_bundle.h"
+#include "ctl/backup/ctl_edits.h"
 #include "ctl/common/ctl_carry.h"
 #include "ctl/common/ctl_http.h"
 #include "ctl/common/ctl_line_diff.h"
@@ -36,6 +37,7 @@ struct restore {
     json_t *old_links;      /* of the sibling, before the update */
     json_t *unchanged;      /* [NAME] that only get their permissions */
     json_t *edited;         /* [PATH] that differ from the bundle, and stay */
+    json_t *own;            /* [PATH] that were edited here, also those that the update removes */
     int lock;               /* of state_dir, or -1 */
     json_t *digests;        /* {NAME: digest} for the next record */
     json_t *changes;        /* [NAME] to write, or to remove if the bundle lacks it */
@@ -196,6 +198,9 @@ compare(struct restore *restore, const char *name)
     bool is_kept = strcmp(here, wanted) != 0 && !may_change && strcmp(wanted, last) != 0;
     if (strcmp(here, wanted) != 0 && !may_change) {
         (void)json_array_append_new(restore->edited, json_string(path.text));
+    }
+    if (!peer->force && strcmp(here, wanted) != 0 && strcmp(here, last) != 0) {
+        (void)json_array_append_new(restore->own, json_string(path.text));
     }
     if (is_kept) {
         (void)json_array_append_new(peer->kept, json_string(path.text));
@@ -548,52 +553,6 @@ report(const struct restore *restore, enum peering_reload reload)
                : APP_OK;
 }
 
-static bool
-is_policy(const struct config_bridge *config, const char *path)
-{
-    bool is_found = false;
-    for (size_t i = 0; config != NULL && i < config->policy_set.file_count; i++) {
-        const struct policy_yaml *policy = config->policy_set.files[i]->loaded;
-        is_found = is_found || ctl_is_same_file(yaml_doc_name(policy->doc), path);
-        for (size_t k = 0; k < policy->included_count; k++) {
-            is_found = is_found || ctl_is_same_file(yaml_doc_name(policy->included[k]), path);
-        }
-    }
-    return is_found;
-}
-
-/* The reload of an update must not put a policy into use that somebody is still editing here. */
-static bool
-check_no_draft(const struct restore *restore)
-{
-    struct peering present = *restore->peer;
-    struct yaml_errors errors;
-    struct ctl_local local;
-    struct reason why = { "" };
-    const char *edited = NULL;
-    if (json_array_size(restore->edited) == 0) {
-        return true;
-    }
-    yaml_errors_init(&errors);
-    present.config = config_bridge_load(
-        present.config_file, CONFIG_LOAD_LENIENTLY, &yaml_process_environment, &errors);
-    yaml_errors_destroy(&errors);
-    CTL_EACH (path, restore->edited) {
-        edited =
-            is_policy(present.config, json_string_value(path)) ? json_string_value(path) : edited;
-    }
-    bool asks = edited != NULL && present.config->bridge.name != NULL &&
-                present.config->bridge.federation != NULL;
-    const struct ctl *bridge = asks ? peering_find_bridge(&present, &local) : NULL;
-    bool is_clear = bridge == NULL || peering_has_no_draft(bridge, &why, NULL);
-    config_bridge_free(present.config);
-    return is_clear || (why.text[0] != '\0' &&
-                           peering_fail(restore->peer,
-                               "nothing was changed: %s was edited on %s, which has not reloaded "
-                               "its files; reload there, or replace the edit with --force",
-                               edited, restore->sibling));
-}
-
 /* For --dry-run. Only policies are shown as a diff, since other files may hold secrets. */
 static int
 report_plan(const struct restore *restore)
@@ -602,7 +561,7 @@ report_plan(const struct restore *restore)
     peer->config = peering_load_config(peer);
     CTL_EACH (path, restore->edited) {
         const char *text = json_string_value(path);
-        if (is_policy(peer->config, text) && !peering_has_text(peer->kept, text)) {
+        if (ctl_edits_is_policy(peer->config, text) && !peering_has_text(peer->kept, text)) {
             (void)json_array_append_new(peer->kept, json_string(text));
         }
     }
@@ -618,7 +577,7 @@ report_plan(const struct restore *restore)
         const struct ctl_path path = path_of(restore, name);
         ctl_print_line("Would %s %s",
             json_object_get(restore->bundle.files, name) == NULL ? "remove" : "write", name);
-        if (text != NULL && is_policy(peer->config, path.text)) {
+        if (text != NULL && ctl_edits_is_policy(peer->config, path.text)) {
             json_t *present = peering_read_text(peer, path.text);
             struct buf diff = ctl_buf(SIZE_MAX);
             ctl_line_diff(peering_span(present), peering_span(text), &diff);
@@ -645,6 +604,7 @@ bundle_restore(struct peering *peer)
         .changes = json_array(),
         .unchanged = json_array(),
         .edited = json_array(),
+        .own = json_array(),
         .problems = json_array(),
         .blocked = json_object(),
         .lost = json_object() };
@@ -652,13 +612,15 @@ bundle_restore(struct peering *peer)
     bool is_read = bundle_read(peer, &restore.bundle);
     peering_lock(peer);
     bool is_planned = is_read && prepare(&restore) && take_state(&restore) && plan(&restore) &&
-                      check_no_draft(&restore);
+                      ctl_edits_check_no_draft(peer, restore.sibling, restore.edited);
+    json_t *unshares = is_planned ? ctl_edits_find_unshares(peer, restore.own) : NULL;
     if (is_planned && !peer->is_dry && write_files(&restore) && make_certificate(&restore)) {
         peer->config = peering_load_config(peer);
     }
-    enum peering_reload reload = peer->config == NULL ? PEERING_REFUSED
-                                 : restore.is_update  ? peering_apply(peer)
-                                                      : PEERING_NOT_RUNNING;
+    enum peering_reload reload = peer->config == NULL || !ctl_edits_check_unshares(peer, unshares)
+                                     ? PEERING_REFUSED
+                                 : restore.is_update ? peering_apply(peer)
+                                                     : PEERING_NOT_RUNNING;
     if (is_planned && peer->is_dry) {
         code = report_plan(&restore);
     } else if (reload == PEERING_REFUSED) {
@@ -678,6 +640,8 @@ bundle_restore(struct peering *peer)
     json_decref(restore.blocked);
     json_decref(restore.unchanged);
     json_decref(restore.edited);
+    json_decref(restore.own);
+    json_decref(unshares);
     json_decref(restore.old_links);
     peer->ctl->former_token = NULL;
     return code;

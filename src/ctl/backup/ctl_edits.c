@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_edits.c - see ctl_edits.h. */
+#include "ctl/backup/ctl_edits.h"
+
+#include "policy/policy_unshared.h"
+
+/* The policy's own or included document that was read from `path`, or NULL. */
+static const struct yaml_doc *
+find_doc(const struct policy_file *file, const char *path)
+{
+    for (size_t i = 0; file != NULL && i <= file->loaded->included_count; i++) {
+        const struct policy_yaml *policy = file->loaded;
+        const struct yaml_doc *doc = i < policy->included_count ? policy->included[i] : policy->doc;
+        if (ctl_is_same_file(yaml_doc_name(doc), path)) {
+            return doc;
+        }
+    }
+    return NULL;
+}
+
+bool
+ctl_edits_is_policy(const struct config_bridge *config, const char *path)
+{
+    bool is_found = false;
+    for (size_t i = 0; !is_found && config != NULL && i < config->policy_set.file_count; i++) {
+        is_found = find_doc(config->policy_set.files[i], path) != NULL;
+    }
+    return is_found;
+}
+
+/* The configuration before the update, whatever its errors. NULL: it is unreadable, or not needed. */
+static struct config_bridge *
+load_present(const struct peering *peer, const json_t *paths)
+{
+    struct yaml_errors errors;
+    if (json_array_size(paths) == 0) {
+        return NULL;
+    }
+    yaml_errors_init(&errors);
+    struct config_bridge *config = config_bridge_load(
+        peer->config_file, CONFIG_LOAD_LENIENTLY, &yaml_process_environment, &errors);
+    yaml_errors_destroy(&errors);
+    return config;
+}
+
+bool
+ctl_edits_check_no_draft(const struct peering *peer, const char *sibling, const json_t *paths)
+{
+    struct peering present = *peer;
+    struct ctl_local local;
+    struct reason why = { "" };
+    const char *edited = NULL;
+    present.config = load_present(peer, paths);
+    CTL_EACH (path, paths) {
+        if (ctl_edits_is_policy(present.config, json_string_value(path))) {
+            edited = json_string_value(path);
+        }
+    }
+    bool asks = edited != NULL && present.config->bridge.name != NULL &&
+                present.config->bridge.federation != NULL;
+    const struct ctl *bridge = asks ? peering_find_bridge(&present, &local) : NULL;
+    bool is_clear = bridge == NULL || peering_has_no_draft(bridge, &why, NULL);
+    config_bridge_free(present.config);
+    return is_clear || (why.text[0] != '\0' &&
+                           peering_fail(peer,
+                               "nothing was changed: %s was edited on %s, which has not reloaded "
+                               "its files; reload there, or replace the edit with --force",
+                               edited, sibling));
+}
+
+static bool
+has_unshare(const struct yaml_doc *doc)
+{
+    const struct span text = doc == NULL ? SPAN("") : yaml_doc_text(doc);
+    return memmem(text.data, text.size, POLICY_UNSHARED_PREFIX, strlen(POLICY_UNSHARED_PREFIX)) !=
+           NULL;
+}
+
+json_t *
+ctl_edits_find_unshares(const struct peering *peer, const json_t *paths)
+{
+    json_t *unshares = json_array();
+    struct config_bridge *config = load_present(peer, paths);
+    const struct policy_set_bridge *bridge = config == NULL ? NULL : config->policy_set.bridge;
+    for (size_t i = 0; bridge != NULL && i < bridge->link_count; i++) {
+        CTL_EACH (path, paths) {
+            if (has_unshare(find_doc(config->policy_set.of_link[i], json_string_value(path)))) {
+                (void)json_array_append_new(
+                    unshares, json_pack("{s:s,s:O}", "link", bridge->links[i].name, "path", path));
+            }
+        }
+    }
+    config_bridge_free(config);
+    return unshares;
+}
+
+bool
+ctl_edits_check_unshares(const struct peering *peer, const json_t *unshares)
+{
+    const struct policy_set *set = &peer->config->policy_set;
+    CTL_EACH (one, unshares) {
+        for (size_t i = 0; i < set->bridge->link_count; i++) {
+            if (ctl_is(one, "link", set->bridge->links[i].name) && set->of_link[i] != NULL &&
+                find_doc(set->of_link[i], ctl_text(one, "path")) == NULL) {
+                return peering_fail(peer,
+                    "nothing was changed: %s was edited here and holds an unshare, but link %s "
+                    "would no longer use that file; repeat the unshare at the source if it "
+                    "should hold, and add --force",
+                    ctl_text(one, "path"), ctl_text(one, "link"));
+            }
+        }
+    }
+    return true;
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_edits.h - protects the policies that were edited on a sibling from an update of its files. */
+#ifndef CTL_BACKUP_CTL_EDITS_H
+#define CTL_BACKUP_CTL_EDITS_H
+
+#include "ctl/peer/ctl_peer.h"
+
+/* Whether the file is a policy of the configuration, which may be NULL, or included by one. */
+bool ctl_edits_is_policy(const struct config_bridge *config, const char *path);
+
+/* Refuse an update whose reload would put a draft among the edited `paths` into use. */
+MUST_CHECK bool ctl_edits_check_no_draft(
+    const struct peering *peer, const char *sibling, const json_t *paths);
+
+/* Before an update: [{link, path}] for each edited file that holds an unshare for that link. */
+MUST_CHECK json_t *ctl_edits_find_unshares(const struct peering *peer, const json_t *paths);
+
+/* Refuse the updated peer->config if it keeps such a link, but no longer reads that file for it. */
+MUST_CHECK bool ctl_edits_check_unshares(const struct peering *peer, const json_t *unshares);
+
+#endif
