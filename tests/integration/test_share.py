@@ -55,6 +55,7 @@ class ShareTest(HostsCase):
         self.assertEqual((eu.read(POLICY), eu.ctl("silence")), (before, "no silence\n"))
         await_that("it is offered again", lambda: listed(us, "eu", "offered") == {"orders.delete"})
         self.assertIn("give the earlier name: --import orders.get", us.ctl("unshare eu --import eu.orders.get", 1))
+        self.assertNotIn("--import '**'", us.ctl("unshare eu --import 'eu.**'", 1))
 
         self.type("tasks/cache.md", "Set it up")
         us.node.await_knows("price.get")

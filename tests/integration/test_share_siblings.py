@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A change is done when all siblings have it: sync and --all over a real sshd, and what is said while siblings differ."""
 import os
+import signal
 
 from hosts import HostsCase, printed_commands
 from sshd import Sshd
@@ -138,6 +139,57 @@ class EmergencyTest(SiblingsCase):
         for host, verb, names in ((second, "unshare", set()), (us, "share", {"math.add"}), (us, "unshare", set()), (second, "share", {"math.add"})):
             host.ctl(f"{verb} eu --export math.add --yes --all")
             await_that(f"{verb} holds on both", lambda names=names: exported(us) == exported(second) == names)
+
+    def test_unshare_leaves_the_drafts_and_errors_of_other_files_unused(self):
+        us, ap = self.us, self.first_bridge("ap").start()
+        self.pair(ap, us, "--import '**' --prefix us.")
+        us.ctl("share eu --export text.upper")
+        (second,) = self.add_siblings("us-2", partners=("ap-1", "eu-1"))
+        other, good = "peers/ap.d/policy.yaml", us.read("peers/ap.d/policy.yaml")
+        us.ctl("share ap --export 'math.*' --files-only")
+        self.assertIn("no longer crosses to eu: function math.add", us.ctl("unshare eu --export math.add --yes --all"))
+        self.assertEqual([exported(us), exported(second)], [{"text.upper"}] * 2)
+        us.append(other, "export: [\n")
+        os.rename(us.path("us-1.key"), us.path("away"))
+        self.assertIn("mpregctl link disable ap", us.ctl("unshare ap --export math.add --yes", 1))
+        self.assertIn("applied this policy alone", us.ctl("unshare eu --export text.upper --yes --all"))
+        self.assertEqual([exported(us), exported(second)], [set()] * 2)
+        os.rename(us.path("away"), us.path("us-1.key"))
+        self.world.write(f"us-1/{other}", good)
+        us.ctl("reload")
+        us.ctl("share eu --export math.add --all")
+        self.assertEqual([exported(us), exported(second)], [{"math.add"}] * 2)
+
+    def test_unshare_reaches_the_sibling_of_a_frozen_bridge(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        us.popen.send_signal(signal.SIGSTOP)
+        try:
+            self.assertIn("The bridge does not answer", us.ctl("unshare eu --export math.add --yes --all", 2))
+        finally:
+            us.popen.send_signal(signal.SIGCONT)
+        self.assertEqual(exported(second), set())
+        us.ctl("reload")
+        self.assertEqual(exported(us), set())
+
+    def test_sync_lifts_no_unshare_by_renaming_its_file(self):
+        us = self.us
+        self.world.write("us-1/peers/eu.d/old.yaml", "export:\n  rules:\n    - {id: text, match: {function: text.upper}, action: accept}\n")
+        us.append(POLICY, "include: old.yaml\n")
+        us.ctl("reload")
+        (second,) = self.add_siblings("us-2")
+        second.ctl("unshare eu --export text.upper --yes")
+        os.rename(us.path("peers/eu.d/old.yaml"), us.path("peers/eu.d/new.yaml"))
+        replace(us, POLICY, "old.yaml", "new.yaml")
+        us.ctl("reload")
+        self.assertIn("holds an unshare", us.ctl("sync", 1))
+        second.ctl("reload")
+        self.assertEqual(exported(second), {"math.add"})
+        us.ctl("sync --force")
+        self.assertEqual(exported(second), {"math.add", "text.upper"})
+
+    def test_share_says_that_the_link_is_disabled(self):
+        self.us.ctl("link disable eu")
+        self.assertIn("link eu is disabled", self.us.ctl("share eu --export text.upper"))
 
     def test_sync_shows_what_it_would_undo(self):
         us, (second,) = self.us, self.add_siblings("us-2")

@@ -164,6 +164,9 @@ report(const struct ask *ask, CURLcode code)
                 : "; it speaks plain HTTP, perhaps until its next restart; see --admin");
         break;
     case CURLE_OPERATION_TIMEDOUT:
+        if (ask->ctl->has_timed_out != NULL) {
+            *ask->ctl->has_timed_out = true;
+        }
         (void)ctl_fail(
             ask->ctl, "%s does not answer within %ld s", ask->base, timeout_ms(ask->ctl) / 1000);
         break;

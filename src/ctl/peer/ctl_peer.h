@@ -35,6 +35,8 @@ struct peering {
     bool files_only;
     bool is_dry;              /* --dry-run */
     bool edits_only_policies; /* the verb is `share` or `unshare` */
+    bool excuses_other_files; /* errors of policies, keys and tokens do not stop the command */
+    bool bridge_hangs;        /* it is treated as stopped; see peering_probe_bridge() */
     bool has_bundle;          /* the verb is `backup` or `restore` */
     uint64_t wait_ns;
     uint64_t expires_ns;
@@ -233,6 +235,9 @@ MUST_CHECK struct config_bridge *peering_load_config(const struct peering *peer)
 /* Wait for the lock on the configuration. Release it before waiting for a person or for ssh. */
 void peering_lock(const struct peering *peer);
 void peering_unlock(void);
+
+/* Set `bridge_hangs` unless the bridge answers or refuses within seconds. */
+void peering_probe_bridge(struct peering *peer);
 
 /* The running bridge, in `local`; it reports no failures. NULL as for peering_get(). */
 struct ctl *peering_find_bridge(const struct peering *peer, struct ctl_local *local);

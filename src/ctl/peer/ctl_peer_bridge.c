@@ -15,6 +15,9 @@
 #include "ctl/policy/ctl_policy_change.h"
 #include "ctl/policy/ctl_policy_differences.h"
 
+/* An emergency command must reach the siblings of a frozen bridge soon. */
+#define PROBE_TIMEOUT_MS (CTL_HTTP_TIMEOUT_MS / 6)
+
 static int lock_descriptor = -1;
 
 void
@@ -40,6 +43,19 @@ peering_unlock(void)
         (void)close(lock_descriptor);
     }
     lock_descriptor = -1;
+}
+
+void
+peering_probe_bridge(struct peering *peer)
+{
+    struct ctl_local local;
+    peer->bridge_hangs = false;
+    if (!peer->files_only && ctl_local_init(&local, peer->ctl, &peer->config->admin)) {
+        local.ctl.quiet = true;
+        local.ctl.timeout_ms = PROBE_TIMEOUT_MS;
+        local.ctl.has_timed_out = &peer->bridge_hangs;
+        json_decref(ctl_get(&local.ctl, "/v1/status", NULL));
+    }
 }
 
 struct ctl *
@@ -105,7 +121,8 @@ json_t *
 peering_get(const struct peering *peer, const char *path, const char *key, bool from_all)
 {
     struct ctl_local local;
-    if (peer->files_only || !ctl_local_init(&local, peer->ctl, &peer->config->admin)) {
+    if (peer->files_only || peer->bridge_hangs ||
+        !ctl_local_init(&local, peer->ctl, &peer->config->admin)) {
         return NULL;
     }
     local.ctl.quiet = true;
@@ -157,7 +174,8 @@ peering_apply(const struct peering *peer)
         return PEERING_REFUSED;
     }
     config_bridge_free(changed);
-    if (peer->files_only || !ctl_local_init(&local, peer->ctl, &peer->config->admin) ||
+    if (peer->files_only || peer->bridge_hangs ||
+        !ctl_local_init(&local, peer->ctl, &peer->config->admin) ||
         (peer->ctl->admin == NULL && ctl_socket_try_connect(&peer->config->admin.listen) != NULL)) {
         return PEERING_NOT_RUNNING;
     }

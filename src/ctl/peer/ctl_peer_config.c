@@ -123,6 +123,17 @@ is_about_service_variable(
                                      : is_below(node, needed_by_none, COUNT_OF(needed_by_none));
 }
 
+/* Whether `error` lies outside the files that name the bridge, its links and their policies. */
+static bool
+is_in_other_file(const struct yaml_error *error, const struct config_bridge *config)
+{
+    bool is_other = strcmp(error->place.file, yaml_doc_name(config->doc)) != 0;
+    for (size_t i = 0; is_other && i < config->peers.count; i++) {
+        is_other = strcmp(error->place.file, yaml_doc_name(config->peers.docs[i])) != 0;
+    }
+    return is_other;
+}
+
 struct config_bridge *
 peering_load_config(const struct peering *peer)
 {
@@ -141,6 +152,8 @@ peering_load_config(const struct peering *peer)
         bool may_excuse = config != NULL && has_all_names(config) && error->severity == YAML_ERROR;
         bool is_secret = may_excuse && is_about_secret(error, config);
         if ((is_secret && omits_secrets) ||
+            (may_excuse && peer->excuses_other_files &&
+                (is_secret || is_in_other_file(error, config))) ||
             (may_excuse && is_about_service_variable(peer, error, config))) {
             excused_count++;
             continue;

@@ -217,7 +217,8 @@ static enum peering_reload
 commit(struct sharing *sharing)
 {
     struct peering *peer = sharing->peer;
-    enum peering_reload result = share_files_write(sharing) ? peering_apply(peer) : PEERING_REFUSED;
+    enum peering_reload result =
+        share_files_write(sharing) ? share_apply(sharing) : PEERING_REFUSED;
     if (result == PEERING_REFUSED) {
         ctl_changes_undo(&peer->changes);
         return result;
@@ -240,7 +241,8 @@ print_result(struct sharing *sharing, const json_t *output, enum peering_reload 
         ctl_print_line("Changed %s.", json_string_value(path));
     }
     (void)fputs(json_array_size(ctl_at(output, "files")) == 0 ? "The policy says so already.\n"
-                : result == PEERING_RELOADED                  ? "The bridge has reloaded.\n"
+                : sharing->applies_alone     ? "The bridge has applied this policy alone.\n"
+                : result == PEERING_RELOADED ? "The bridge has reloaded.\n"
                                              : peering_effect_text(sharing->peer, result),
         stdout);
     if (json_is_string(ctl_at(output, "partner_command"))) {
@@ -323,7 +325,7 @@ change(struct sharing *sharing)
         share_siblings_find_undos(sharing);
     }
     if (!edit(sharing) || !check_consent(sharing) || !share_files_check(sharing) ||
-        !share_live_is_current(sharing) || !share_live_check_names(sharing)) {
+        !share_apply_check(sharing) || !share_live_check_names(sharing)) {
         return APP_FAILED;
     }
     struct buf diff = ctl_buf(SIZE_MAX);
@@ -362,14 +364,29 @@ change(struct sharing *sharing)
     return code;
 }
 
+/* An unshare that cannot read the files names the command that needs none of them. */
+static int
+fail_to_load(const struct peering *peer)
+{
+    if (peer->excuses_other_files) {
+        (void)fprintf(stderr,
+            "To stop all of the link's traffic at once: mpregctl link disable %s --all\n",
+            peer->argument);
+    }
+    return APP_FAILED;
+}
+
 static int
 list_or_change(struct sharing *sharing)
 {
     if (sharing->shares && peering_check_transit(sharing->peer) != APP_OK) {
         return APP_USAGE;
     }
-    if (!find_link(sharing) || !share_files_load(sharing)) {
+    if (!find_link(sharing)) {
         return APP_FAILED;
+    }
+    if (!share_files_load(sharing)) {
+        return fail_to_load(sharing->peer);
     }
     share_items_read(sharing);
     int code = check_terms(sharing);
@@ -387,18 +404,25 @@ attempt(struct peering *peer, struct share_dialog *dialog)
         peering_lock(peer);
     }
     config_bridge_free(peer->config);
+    bool shares = strcmp(peer->ctl->command->name, "share") == 0;
+    peer->excuses_other_files = !shares && !peer->files_only;
     peer->config = peering_load_config(peer);
     if (peer->config == NULL) {
-        return APP_FAILED;
+        return fail_to_load(peer);
+    }
+    if (!shares) {
+        peering_probe_bridge(peer);
     }
     struct sharing sharing = { .peer = peer,
         .dialog = dialog,
         .allows_others = ctl_option(peer->ctl, "shared-file") != NULL,
         .bridge = peering_find_bridge(peer, &local),
-        .shares = strcmp(peer->ctl->command->name, "share") == 0,
+        .shares = shares,
         .links = json_array(),
         .use = json_array(),
         .silences = json_object() };
+    /* Only a running bridge can take one policy while other files have errors. */
+    peer->excuses_other_files &= sharing.bridge != NULL;
     list_init(&sharing.files);
     mem_init(&sharing.mem, CTL_POLICY_MEMORY_MAX);
     arena_init(&sharing.arena, &sharing.mem);

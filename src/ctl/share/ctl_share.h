@@ -33,7 +33,10 @@ struct sharing {
     const json_t *changes;  /* share_effect_list() of the reload */
     bool allows_others;     /* --shared-file */
     bool has_backlog;       /* publications wait that unshare holds back */
-    bool shares;            /* false: the verb is unshare */
+    bool applies_alone;     /* other files have drafts, so the policy is sent without a reload */
+    bool has_broken_policy; /* a policy of another link does not load */
+    bool has_absent_sibling;
+    bool shares; /* false: the verb is unshare */
     const struct config_link *link;
     struct ctl
         *bridge; /* asks the running bridge without reporting failures; NULL: it is not asked */
@@ -95,6 +98,9 @@ MUST_CHECK bool share_files_load(struct sharing *sharing);
 /* Run the tests and asserts of each policy that the edit changes, and set `links`. Unless `allows_others`, that of another partner must not be among them. */
 MUST_CHECK bool share_files_check(struct sharing *sharing);
 
+/* Whether a policy has the same texts as the link's files before the edit. */
+bool share_files_match(const struct sharing *sharing, const struct policy_yaml *policy);
+
 /* The paths of the files that the edit changes, as a new array. */
 MUST_CHECK json_t *share_files_list(const struct sharing *sharing);
 
@@ -115,9 +121,6 @@ MUST_CHECK bool share_files_write(struct sharing *sharing);
 /* The link's rows of /v1/functions or /v1/services, as a new array. */
 MUST_CHECK json_t *share_live_list(const struct sharing *sharing, enum policy_subject subject);
 
-/* Whether the bridge uses its files, so that a reload brings no other change. */
-MUST_CHECK bool share_live_is_current(const struct sharing *sharing);
-
 /* Warn of a pattern that matches no present function, since it may be misspelt. false: unshare has got a renamed name. */
 MUST_CHECK bool share_live_check_names(struct sharing *sharing);
 
@@ -129,6 +132,14 @@ const char *share_live_find_use(struct sharing *sharing);
 
 /* After unshare: begin the `silences`. After share: end the silences of an earlier unshare. */
 void share_live_set_silences(const struct sharing *sharing);
+
+/* ---- ctl_share_apply.c ---- */
+
+/* Whether the edit can come into use without any other change. Sets `applies_alone`. */
+MUST_CHECK bool share_apply_check(struct sharing *sharing);
+
+/* Have the bridge use the written files. */
+enum peering_reload share_apply(const struct sharing *sharing);
 
 /* ---- ctl_share_effect.c ---- */
 

@@ -12,7 +12,7 @@ static const struct {
     const char *words[2];
 } changes[] = {
     { "appear", { "now crosses", "would cross" } },
-    { "vanish", { "no longer crosses", "would stop" } },
+    { "vanish", { "no longer crosses", "would stop crossing" } },
     { "rename", { "is renamed", "would be renamed" } },
     { "alter", { "crosses on other terms", "would cross on other terms" } },
 };

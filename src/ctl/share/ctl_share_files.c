@@ -60,6 +60,11 @@ share_files_load(struct sharing *sharing)
             sharing->digest_before = file->rules_hash;
         }
     }
+    if (sharing->before != NULL && sharing->peer->excuses_other_files) {
+        sharing->has_broken_policy = errors.error_count > 0;
+        yaml_errors_destroy(&errors);
+        yaml_errors_init(&errors);
+    }
     if (sharing->before != NULL) {
         const struct policy_yaml_sent texts = policy_yaml_texts(sharing->before, parts);
         sharing->edit.mem = &sharing->mem;
@@ -128,6 +133,15 @@ share_files_check(struct sharing *sharing)
     struct reason others = { "" };
     const char *shared = NULL;
     struct yaml_errors errors;
+    for (size_t i = 0; i < sharing->before->included_count; i++) {
+        if (sharing->has_broken_policy && !sharing->allows_others &&
+            changed_doc(sharing, i) != NULL) {
+            return peering_fail(sharing->peer,
+                "nothing was changed: another policy has errors, and may include %s too; "
+                "--shared-file changes it all the same",
+                yaml_doc_name(changed_doc(sharing, i)));
+        }
+    }
     yaml_errors_init(&errors);
     LIST_EACH (const struct policy_file, file, &sharing->files, link) {
         struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
@@ -156,6 +170,17 @@ share_files_check(struct sharing *sharing)
             sharing->link->name);
     }
     return end_check(sharing, &errors, failure.text);
+}
+
+bool
+share_files_match(const struct sharing *sharing, const struct policy_yaml *policy)
+{
+    bool is_same = policy->included_count == sharing->before->included_count;
+    for (size_t i = 0; is_same && i <= policy->included_count; i++) {
+        is_same =
+            span_equal(yaml_doc_text(doc_at(policy, i)), yaml_doc_text(doc_at(sharing->before, i)));
+    }
+    return is_same;
 }
 
 json_t *

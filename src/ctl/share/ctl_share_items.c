@@ -259,8 +259,14 @@ share_check_not_renamed(struct sharing *sharing, struct share_item *item, bool i
     bool has_prefix = policy_draft_find_prefix(rule, &name) &&
                       span_starts_with(span_from_text(scope->pattern), span_from_text(name.text)) &&
                       scope->pattern[strlen(name.text)] != '\0';
-    const struct span source =
+    struct span source =
         has_prefix ? span_from_text(&scope->pattern[strlen(name.text)]) : proof.in.identity.name;
+    /* Advice to unshare all names would also stop those of other rules. */
+    struct reason own_pattern;
+    if (has_prefix && span_is(source, "**") && rule->functions.count == 1) {
+        own_pattern = policy_draft_without_captures(rule->functions.items[0]);
+        source = span_from_text(own_pattern.text);
+    }
     struct policy_scope earlier = *scope;
     reason_set(&name, "%.*s", SPAN_ARGS(source));
     earlier.pattern = name.text;

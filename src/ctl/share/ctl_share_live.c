@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_share_live.c - what share and unshare ask and tell the running bridge, besides the reload. */
 #include "core/wire/pubsub.h"
-#include "ctl/backup/ctl_in_use.h"
 #include "ctl/share/ctl_share.h"
 #include "ctl/show/ctl_view.h"
 
@@ -22,33 +21,6 @@ share_live_list(const struct sharing *sharing, enum policy_subject subject)
         json_decref(answer);
     }
     return rows;
-}
-
-bool
-share_live_is_current(const struct sharing *sharing)
-{
-    struct reason why;
-    if (sharing->bridge == NULL) {
-        struct reason waiting = { "" };
-        /* The partner's link counts without an edit too: the output would describe its file. */
-        json_t *links = json_pack("[s]", sharing->link->name);
-        (void)json_array_extend(links, sharing->links);
-        bool is_current = sharing->peer->files_only ||
-                          ctl_in_use_at_start(sharing->peer->config, links, &why, &waiting);
-        json_decref(links);
-        return is_current || peering_fail(sharing->peer, "nothing was changed: %s", why.text);
-    }
-    /* A diff needs no token, unless it is empty and so claims that the bridge needs no change. */
-    bool is_only_diff = sharing->peer->is_dry && json_array_size(sharing->links) > 0;
-    if (peering_uses_policy_files(sharing->bridge, sharing->link->name, &why) &&
-        (is_only_diff || peering_has_no_draft(sharing->bridge, &why, NULL))) {
-        return true;
-    }
-    if (why.text[0] != '\0' && !sharing->shares) {
-        reason_add(&why, ". To stop all of its traffic at once: mpregctl link disable %s --all",
-            sharing->link->name);
-    }
-    return why.text[0] != '\0' && peering_fail(sharing->peer, "nothing was changed: %s", why.text);
 }
 
 /* Whether a row of /v1/functions is in the scope, and on the side of those that pass or of those that do not. */
@@ -422,6 +394,7 @@ share_live_find_use(struct sharing *sharing)
             share_warn(sharing, "the use on sibling %s is unknown: %s", ctl_text(bridge, "bridge"),
                 ctl_text(bridge, "error"));
             calls.is_complete = false;
+            sharing->has_absent_sibling = true;
         }
     }
     for (size_t i = 0; i < sharing->item_count; i++) {

@@ -177,8 +177,9 @@ share_siblings_send_files(const struct sharing *sharing, json_t *results, FILE *
     struct reason why;
     struct reason waiting = { "" };
     bool is_stopped = sharing->bridge == NULL && !peer->files_only;
-    if (is_stopped && !sharing->shares) {
-        return; /* repeat_there() runs the unshare on each sibling */
+    /* repeat_there() runs the unshare on each sibling. That sends no draft, and waits for no reload of a frozen bridge. */
+    if (!sharing->shares && (is_stopped || sharing->applies_alone || sharing->has_absent_sibling)) {
+        return;
     }
     /* The configuration was loaded before the edit, so only earlier edits count as waiting. */
     if (is_stopped && ctl_in_use_at_start(peer->config, NULL, &why, &waiting) &&
@@ -294,11 +295,15 @@ share_siblings_update(struct sharing *sharing, json_t *results, FILE *out)
         }
     }
     if (line.text[0] != '\0' && have_run) {
-        (void)fputs(
-            "The files there have the change. A stopped bridge uses it when it starts.\n", out);
+        (void)fputs("The files there have the change. A stopped bridge uses it when it starts. "
+                    "Restart or reload one that hangs.\n",
+            out);
     } else if (line.text[0] != '\0' && !sharing->shares) {
         (void)fprintf(out, "To stop it there, repeat this command %s.\n",
             peer->ctl->all ? "on that sibling" : "with --all");
+    } else if (line.text[0] != '\0' && can_sync && peer->ctl->all) {
+        (void)fputs(
+            "To see what keeps the files from that sibling: mpregctl sync --dry-run\n", out);
     } else if (line.text[0] != '\0' && can_sync) {
         ctl_carry_print_command(peer->config_file, out);
     } else if (line.text[0] != '\0') {
