@@ -23,7 +23,7 @@ paths:
       operationId: getPage
       summary: the web page
       tags: [bridge, node]
-      externalDocs: {url: "admin-api.md#web-page"}
+      externalDocs: {url: "../tasks/monitoring.md#web-page"}
       security: []
       description: A client that prefers JSON gets the list of monitoring pages, with the access rules of other reading.
       responses:
@@ -167,7 +167,7 @@ paths:
       operationId: reload
       summary: reload the configuration
       tags: [bridge, node]
-      externalDocs: {url: "configuration.md#reload"}
+      externalDocs: {url: "../tasks/configuration.md#what-a-reload-does"}
       security: [{token: [change]}]
       parameters:
         - {$ref: "#/components/parameters/turn"}
@@ -369,7 +369,7 @@ paths:
       operationId: blockPartner
       summary: block a partner on all bridges
       tags: [bridge]
-      externalDocs: {url: blocks.md}
+      externalDocs: {url: ../tasks/partners.md#block-a-partner}
       x-forwarded-by-siblings: true
       security: [{token: [change]}]
       parameters:
@@ -2100,7 +2100,7 @@ components:
                   clock_offset_seconds: {type: [number, "null"], description: how far its clock is ahead; null while unknown}
 
     Skipped:
-      description: "An [advertisement that cannot be read](../concepts/mpreg-servers.md#what-a-bridge-skips)."
+      description: "An [advertisement that cannot be read](../tasks/seeds.md#what-a-bridge-skips)."
       type: object
       required: [list, name, version, node, key, fault]
       properties:
@@ -2124,7 +2124,7 @@ components:
         config_digest:
           description: >-
             the SHA-256 of the configuration file in use; null while a policy is
-            [deferred](configuration.md#start-with-the-last-good-files)
+            [deferred](../tasks/configuration.md#start-with-the-last-good-files)
           type: [string, "null"]
         refused_digest:
           description: the SHA-256 of the configuration file of the last reload, if that was refused; null if the file did not load
@@ -2142,7 +2142,7 @@ components:
         functions_offered: {type: integer, description: imported functions in the cluster}
         functions_stale: {type: integer, description: stale imports of all links}
         blocked_partners:
-          description: the [blocks](blocks.md) in force
+          description: the [blocks](../tasks/partners.md#block-a-partner) in force
           type: array
           items:
             type: object
@@ -2152,7 +2152,7 @@ components:
               bridge: {type: string, description: the bridge on which the block was made}
               author: {type: [string, "null"], description: who made it}
         block_gaps:
-          description: "[gaps of the blocks in transit](blocks.md#older-versions)"
+          description: "[gaps of the blocks in transit](../tasks/upgrade.md#blocks-beside-older-bridges)"
           type: array
           items:
             type: object
@@ -2246,7 +2246,7 @@ components:
         link: {type: [string, "null"], description: "the link, if it concerns only one"}
 
     Certificates:
-      description: The [certificates](certificates.md) in use.
+      description: The [certificates](../tasks/certificates.md) in use.
       type: object
       required: [certificates, far_bridges, ending, refused]
       properties:
@@ -2366,7 +2366,7 @@ components:
                     $ref: "#/components/schemas/Series"
                   flaps: {$ref: "#/components/schemas/Series", description: connections that broke}
                   damped:
-                    description: "1 if the link was [damped](configuration.md#damping) at some time"
+                    description: "1 if the link was [damped](../concepts/providers.md#damping) at some time"
                     $ref: "#/components/schemas/Series"
                   doubted: {$ref: "#/components/schemas/Series", description: "1 if a probe failed at some time"}
                   rtt_seconds: {$ref: "#/components/schemas/Series", description: the mean round trip; null if no ping was answered}
@@ -2496,7 +2496,7 @@ components:
       properties:
         in_flight: {type: integer, description: open calls}
         results:
-          description: "ended calls by result: the two below, or the name of an [error](mpregctl.md#error-codes)"
+          description: "ended calls by result: the two below, or the name of an [error](../concepts/calls.md#error-codes)"
           type: object
           additionalProperties: {type: integer}
           properties:
@@ -2504,7 +2504,7 @@ components:
             failed: {type: integer, description: calls whose function failed}
 
     ResultCounts:
-      description: Counts by [result](results.md). Results that have not occurred are absent.
+      description: Counts by [result](../concepts/topics.md#why-a-publication-was-lost). Results that have not occurred are absent.
       type: object
       additionalProperties: {type: integer}
       properties:
@@ -2521,7 +2521,7 @@ components:
         misses: {type: integer, description: calls that went to the partner}
         saved_seconds: {type: number, description: the time that callers did not wait}
         not_stored:
-          description: "misses whose result was not stored, by [reason](usage.md#cached-functions)"
+          description: "misses whose result was not stored, by [reason](../tasks/cache.md#watch-it)"
           type: object
           additionalProperties: {type: integer}
 
@@ -2620,7 +2620,7 @@ components:
               description: how far the partner's clock is ahead, by the shortest of the last eight round trips
               type: [number, "null"]
         damping:
-          description: "[damping](configuration.md#damping)"
+          description: "[damping](../concepts/providers.md#damping)"
           type: object
           required: [penalty, damped, seconds_left]
           properties:
@@ -3082,9 +3082,9 @@ components:
         spec_digest: {type: [string, "null"], description: "with `origin`: the digest of its signature"}
         source_name: {type: string, description: "exported, imported: its name before renaming"}
         caveat:
-          description: "exported, imported: why it is not offered, or [what it loses](../concepts/mpreg-servers.md#what-a-bridge-skips)"
+          description: "exported, imported: why it is not offered, or [what it loses](../tasks/seeds.md#what-a-bridge-skips)"
           type: [string, "null"]
-        unenforced_rule: {type: string, description: "exported, imported: a rule that [an older bridge](providers.md#older-bridges) keeps from its effect, if any"}
+        unenforced_rule: {type: string, description: "exported, imported: a rule that [an older bridge](../tasks/upgrade.md#providers-that-differ) keeps from its effect, if any"}
         caller:
           description: "exported, denied: if a provider has the tag or the parameter of the [proven caller](../tasks/applications.md#know-who-calls)"
           type: object
@@ -3094,7 +3094,7 @@ components:
             node: {type: string, description: that provider}
             error: {type: [string, "null"], description: what is wrong with it}
         other_rules:
-          description: "imported: if further rules treat [some of its providers](providers.md) differently"
+          description: "imported: if further rules treat [some of its providers](../concepts/providers.md) differently"
           type: array
           items:
             type: object
@@ -3133,14 +3133,14 @@ components:
         remedy: {type: [string, "null"], description: what to do; null unless `doctor` warns}
 
     Outcomes:
-      description: "[What became](results.md#counts-and-gaps) of exported publications."
+      description: "[What became](../concepts/topics.md#counts-and-gaps) of exported publications."
       type: object
       required: [delivered, lost, lost_by_result, uncertain, released]
       properties:
         delivered: {type: integer, description: confirmed by the partner}
         lost: {type: integer, description: lost}
         lost_by_result:
-          description: "the lost ones by [result](results.md#publications)"
+          description: "the lost ones by [result](../concepts/topics.md#why-a-publication-was-lost)"
           type: object
           additionalProperties: {type: integer}
         uncertain: {type: integer, description: those that may or may not have arrived}
@@ -3292,7 +3292,7 @@ components:
               path: {type: array, items: {type: string}, description: "the federations passed, the origin first"}
               as: {type: [string, "null"], description: its name under the present policy}
               rule: {type: string, description: its rule in the present policy}
-              result: {type: string, description: "the last [result](results.md#publications)"}
+              result: {type: string, description: "the last [result](../concepts/topics.md#why-a-publication-was-lost)"}
               reason: {type: string, description: that result in words}
               seconds_ago: {type: number, description: its age}
 
@@ -3357,7 +3357,7 @@ components:
               port: {type: integer, description: its port}
               targets: {type: string, description: its hosts}
               rule: {type: string, description: the rule's id}
-              result: {type: string, description: "its [result](results.md)"}
+              result: {type: string, description: "its [result](../concepts/topics.md#what-became-of-a-record)"}
               reason: {type: string, description: that result in words}
         skipped: {type: array, items: {$ref: "#/components/schemas/Skipped"}, description: records that cannot be read}
 
@@ -3402,7 +3402,7 @@ components:
               at: {type: string, format: date-time, description: the call's time}
               function: {type: string, description: the function's name}
               link: {type: string, description: the link's name}
-              result: {type: string, description: "`ok`, `failed` or an [error](mpregctl.md#error-codes)"}
+              result: {type: string, description: "`ok`, `failed` or an [error](../concepts/calls.md#error-codes)"}
               hops:
                 description: the bridges passed
                 type: array
@@ -3562,7 +3562,7 @@ components:
           description: >-
             the id of the [outage](findings.md#one-event-one-alert) whose symptom it is; `new-partner` for a link that waits for its
             first connection; `covered` for one whose traffic a sibling or another path carries; `silence` during a
-            [silence](mpregctl.md#silence)
+            [silence](../tasks/planned-work.md)
           type: [string, "null"]
         uncovered:
           description: >-
@@ -3662,7 +3662,7 @@ components:
             fault: {type: [string, "null"], description: why the last message was not delivered}
 
     Silence:
-      description: "A [silence](mpregctl.md#silence)."
+      description: "A [silence](../tasks/planned-work.md)."
       type: object
       required: [id, kind, name, until, author, comment]
       properties:
@@ -4011,7 +4011,7 @@ components:
               type: object
               required: [reason, text]
               properties:
-                reason: {type: string, description: "the [reason](usage.md#cached-functions)"}
+                reason: {type: string, description: "the [reason](../tasks/cache.md#watch-it)"}
                 text: {type: string, description: that reason in words}
         state: {type: string, enum: [exported, denied, imported, rejected, absent], description: "function: its state in the bridge"}
         state_reason: {type: [string, "null"], description: "function: why it does not pass"}
@@ -4019,7 +4019,7 @@ components:
         in: {$ref: "#/components/schemas/Attributes", description: "function: before policy"}
         spec_digest: {type: [string, "null"], description: "function: the digest of this class of providers"}
         share:
-          description: "imported: its [share](providers.md#which-import-gets-a-call) of the calls that ask for no version and no resources"
+          description: "imported: its [share](../concepts/providers.md#which-import-gets-a-call) of the calls that ask for no version and no resources"
           type: object
           required: [part, weighted, lost_by, classes]
           properties:
@@ -4046,7 +4046,7 @@ components:
         link_closed: {$ref: "#/components/schemas/LinkClosed", description: why the link is closed}
         explanations: {type: array, items: {$ref: "#/components/schemas/Explanation"}, description: one for each class of providers of each advertisement of that name}
         notes:
-          description: the [limits](providers.md#limits) that apply to the function
+          description: the [limits](../concepts/providers.md#limits) that apply to the function
           type: array
           items:
             type: object
@@ -4161,7 +4161,7 @@ components:
               address: {type: [string, "null"], description: the client's address}
               via:
                 description: >-
-                  the [sibling](mpregctl.md#all-bridges) that passed the request on. The three fields above then describe its client
+                  the [sibling](../tasks/second-bridge.md#see-all-bridges) that passed the request on. The three fields above then describe its client
                 type: string
               author:
                 description: what the client said of itself, which is not verified; or `signal HUP`, `file change`

@@ -175,7 +175,7 @@ class TransitTest(SharedTest):
         return ThreeFederations()
 
     def assert_refused(self, answer, code, reason):
-        """A failure on the way is a value (docs/reference/mpregctl.md); it tells which bridge refused the call, by which rule."""
+        """A failure on the way is a value (docs/concepts/calls.md); it tells which bridge refused the call, by which rule."""
         self.assertIsInstance(answer, dict)
         self.assertEqual((answer["code"], answer["error_type"]), (code, reason))
         self.assertEqual(answer["details"], {"hop": "eu-1", "side": "far", "reason": reason, "rule": "through-to-ap"})

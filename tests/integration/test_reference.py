@@ -136,6 +136,9 @@ class MetricsAndAlertsTest(SharedTest):
         built_in = re.findall(r'mpreg_builtin_alerts_firing\{rule="([^"]+)"', self.world.us_bridge.get("/metrics"))
         self.assertEqual({NAME.search(row[0])[1] for row in rows(page["Built-in alerts"], "alert")}, set(built_in))
 
+    def test_the_address_of_a_merged_page_leads_to_its_chapter(self):
+        self.assertIn("## Block a partner", self.world.us_bridge.get("/page/docs/reference/blocks.md"))
+
     def test_each_prometheus_rule_points_to_the_runbook(self):
         """tools/check_paths.py checks that the headings exist."""
         groups = yaml.safe_load(Path(ROOT, "deploy/prometheus/alerts.yaml").read_text(encoding="utf-8"))["groups"]

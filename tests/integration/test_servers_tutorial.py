@@ -59,6 +59,6 @@ class ExistingClustersTest(TutorialTest):
         self.follow_task_pages("--cluster ap-prod --seed ws://10.3.0.1:9001 --address 10.3.0.9", retired={})
         self.assertEqual(self.executed("eu")[1:], ["orders.get [17]"] * 3)
 
-        self.follow(task_pages.sections("concepts/mpreg-servers.md")["One name in both clusters"])
+        self.follow(task_pages.sections("concepts/providers.md")["One name in both clusters"])
         self.assertEqual(self.executed("eu")[4:], ["model []"])
         self.assertEqual(self.executed("us"), ["model []"])

@@ -11,7 +11,7 @@
 #include "base/instant.h"
 #include "base/reason.h"
 
-/* docs/reference/certificates.md lists these limits. */
+/* docs/tasks/certificates.md lists these limits. */
 #define TLS_FILES_SIZE_MAX     ((size_t)8 * 1024 * 1024)
 #define TLS_FILES_CRL_SIZE_MAX ((size_t)256 * 1024 * 1024)
 #define TLS_FILES_URIS_MAX     ((size_t)256)
