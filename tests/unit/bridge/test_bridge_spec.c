@@ -83,16 +83,21 @@ tear_down(void)
 TEST_FIXTURE(set_up, tear_down)
 
 static void
-offer(const char *spec, const char *digest)
+offer_with_tag(const char *spec, const char *digest, struct span tag)
 {
-    static const struct span team = T("team-x");
     const struct rib_facts add = { .name = "math.add" };
     struct function_endpoint endpoint = rig_peer_endpoint(&rig, us_node, add);
-    endpoint.tags = (struct text_list){ &team, 1 };
+    endpoint.tags = (struct text_list){ &tag, 1 };
     endpoint.rpc_spec = span_from_text(spec);
     endpoint.spec_digest = span_from_text(digest);
     struct delta delta = { .functions = &endpoint, .function_count = 1 };
     rig_peer_gossip(&rig, us_node, &delta);
+}
+
+static void
+offer(const char *spec, const char *digest)
+{
+    offer_with_tag(spec, digest, SPAN("team-x"));
 }
 
 static void
@@ -237,6 +242,21 @@ TEST(a_server_is_asked_for_the_spec_of_what_it_exports)
     uint32_t calls = us_node->call_count;
     rig_pass(&rig, 60 * SEC_NS);
     ck_assert_uint_eq(us_node->call_count, calls);
+}
+
+TEST(a_function_that_wants_its_caller_gets_no_call_before_its_spec)
+{
+    offer_with_tag("", DIGEST, SPAN("mpreg-bridge:caller"));
+    describe(asked_to_describe(), NULL);
+    const struct span id = rig_peer_call(&rig, eu_node, "us.math.add", "[\"acme\"]");
+    const struct fabric_response *answer = rig_peer_answered(&rig, eu_node, id);
+    ck_assert_ptr_nonnull(answer);
+    expect(answer->success ? answer->result : answer->error, "\"executed\":false", true);
+    rig_pass(&rig, 11 * SEC_NS);
+    describe(asked_to_describe(),
+        "{\"parameters\":[{\"name\":\"mpreg_caller\",\"kind\":\"keyword_only\"}]}");
+    (void)rig_peer_call(&rig, eu_node, "us.math.add", "[]");
+    expect(rig_peer_called(&rig, us_node)->kwargs, "\"mpreg_caller\":\"eu\"", true);
 }
 
 TEST(a_server_that_connects_after_its_functions_are_known_is_asked)
