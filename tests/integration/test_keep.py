@@ -369,6 +369,25 @@ class KeepTest(unittest.TestCase):
             await_that("doctor names them", lambda bridge=bridge: "kept publications reached no subscriber" in bridge.get("/v1/findings"))
         self.subscribe().await_count(10)
 
+    def test_subscribe_on_a_terminal_takes_a_backlog_only_if_told(self):
+        def subscribe(*options):
+            popen = subprocess.Popen([os.path.join(programs_folder(), "mpregctl"), "subscribe", "--url", self.world.eu[0].url, "#", *options],
+                                     stdout=terminal, stderr=subprocess.PIPE, text=True)
+            self.addCleanup(lambda: (popen.kill(), popen.communicate()))
+            return popen.stderr.readline() + popen.stderr.readline()
+
+        self.begin(servers=False)
+        screen, terminal = os.openpty()
+        self.addCleanup(lambda: (os.close(screen), os.close(terminal)))
+        self.publish(range(5))
+        self.assertIn("--take-backlog", subscribe())
+        # The node announces in order, so the exporter's news of this subscriber follows the watcher.
+        self.addCleanup(pubsub.Subscriber(self.world.eu[0], "orders.test").close)
+        self.world.await_interest("orders.#")
+        self.await_backlog(waiting=5, state="no_subscriber")
+        self.assertIn("takes their backlogs", subscribe("--take-backlog"))
+        self.await_backlog(waiting=0)
+
     def test_exporters_restart_in_turn_while_the_subscriber_is_away(self):
         holder, other = self.begin_with_siblings()
         self.assertEqual(other.stop(), 0)

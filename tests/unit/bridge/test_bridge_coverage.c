@@ -187,6 +187,19 @@ TEST(a_new_server_has_a_gap_for_its_cached_routes_once_it_publishes)
     ck_assert_int_ge(gap()->until.ns, wall_after(met, 30 * SEC_NS).ns);
 }
 
+TEST(a_new_server_has_a_gap_even_if_nothing_arrives)
+{
+    open_exporter();
+    pass(30 * SEC_NS);
+    const struct wall met = rig.now.wall;
+    coverage_note_sending(us(),
+        &(struct sending_event){ .node_id = SPAN(SERVER), .is_server = true, .uptime_ns = MS_NS });
+    pass(65 * SEC_NS);
+    ck_assert_str_eq(gap()->members.text, SERVER);
+    ck_assert_int_le(gap()->from.ns, met.ns);
+    ck_assert_int_ge(gap()->until.ns, wall_after(met, 30 * SEC_NS).ns);
+}
+
 /* The server sends a STATUS each second, by a clock that is so far ahead of ours. */
 static void
 run_server(uint32_t seconds, int64_t ahead_s)

@@ -3,114 +3,10 @@
 #include "bridge/siblings/sibling_notes.h"
 #include "bridge/topics/keep/keep_gaps.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/keep_world.h"
 #include "tests/support/test.h"
-#include "tests/support/topic_world.h"
-#include "tests/support/topics_inside.h"
 
 TEST_FIXTURE(set_up, tear_down)
-
-#define RULES_OF(id, topic, keep)                                                                  \
-    "{rules: [{id: " id ", match: {topic: '" topic "'}, " keep "action: accept}]}"
-#define EXPORTS(id, topic) "topics: {export: " RULES_OF(id, topic, "keep: {for: 1h}, ") "}\n"
-#define ALL                EXPORTS("all", "a.*")
-
-static struct link_checkpoint told;
-static struct link_position told_position;
-
-static void
-open_keep(const char *policy)
-{
-    told = (struct link_checkpoint){
-        .epoch = 1, .term = 1, .state = LINK_TERM_OPEN, .positions = &told_position
-    };
-    far_features |= LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP;
-    rig.has_stores = true;
-    open_world(policy);
-    pass(2 * SEC_NS);
-}
-
-static void
-tell_checkpoint(void)
-{
-    told.revision++;
-    rig_far_send(&rig, far[TO_EU],
-        &(struct link_frame){ .type = LINK_FRAME_CHECKPOINT, .checkpoint = told });
-}
-
-/* The partner carries and consents. `pattern` NULL: it has no subscriber. */
-static void
-tell_interest(const char *pattern)
-{
-    const struct link_consent consent = { SPAN("a.#"), 3600 * SEC_NS, MS_NS };
-    const struct span wanted = span_from_text(pattern);
-    rig_far_interest(&rig, far[TO_EU],
-        (struct link_interest){ .term = told.term,
-            .imports = true,
-            .knows_subscribers = true,
-            .patterns = { &wanted, pattern != NULL },
-            .consents = &consent,
-            .consent_count = 1 });
-    pass(SEC_NS);
-}
-
-/* Each letter L is a publication on a.L. */
-static void
-publish(const char *letters)
-{
-    for (const char *letter = letters; *letter != '\0'; letter++) {
-        const char topic[] = { 'a', '.', *letter, '\0' };
-        rig_peer_publish(&rig, node,
-            (struct fabric_publication){
-                .published = { .topic = span_from_text(topic), .payload = SPAN("1") } });
-    }
-}
-
-static void
-open_with_backlog(const char *policy, const char *letters)
-{
-    open_keep(policy);
-    tell_checkpoint();
-    tell_interest(NULL);
-    publish(letters);
-    pass(SEC_NS);
-}
-
-/* The letters that the partner has got. `told_position` becomes that of the last one. */
-static const char *
-exported(void)
-{
-    static char letters[2 * LINK_KEPT_UNCONFIRMED_MAX];
-    size_t count = 0;
-    for (uint32_t i = 0; i < rig.conns[far[TO_EU]].inbox_count; i++) {
-        ck_assert_int_eq(
-            link_decode(rig.conns[far[TO_EU]].inbox[i], &rig.wire.arena, &frame), LINK_OK);
-        if (frame.type == LINK_FRAME_PUBLISH) {
-            letters[count++] = (char)frame.publish.topic.data[2];
-            told_position = frame.publish.position;
-        }
-    }
-    letters[count] = '\0';
-    return letters;
-}
-
-static void
-confirm_all(void)
-{
-    (void)exported();
-    told.position_count = 1;
-    tell_checkpoint();
-    pass(2 * SEC_NS);
-}
-
-static void
-expect_books(uint64_t delivered, uint64_t waiting, enum topic_result result, uint64_t count)
-{
-    const struct stream_books books = keep_books_of(bridge_link_topics(us(), TO_EU), SPAN("all"));
-    ck_assert_uint_eq(books.results[TOPIC_PASSED], delivered);
-    ck_assert_uint_eq(books.waiting, waiting);
-    ck_assert_uint_eq(books.results[result], count);
-    ck_assert_uint_eq(books.accepted, delivered + waiting + count);
-}
 
 TEST(a_publication_leaves_only_if_the_policy_accepted_it_then_and_now)
 {
@@ -199,12 +95,6 @@ TEST(a_drain_lasts_while_the_backlog_has_what_a_sibling_lacks)
     ck_assert(rig.conns[far[TO_EU]].closed[0] || rig.conns[far[TO_EU]].closed[1]);
 }
 
-static struct kept_stream *
-backlog(void)
-{
-    return bridge_link_topics(us(), TO_EU)->sides[POLICY_EXPORT].rules[0].kept;
-}
-
 TEST(a_consent_does_not_shorten_the_lapse_that_siblings_hear_of)
 {
     open_keep(ALL);
@@ -217,14 +107,13 @@ TEST(a_consent_does_not_shorten_the_lapse_that_siblings_hear_of)
     ck_assert_uint_eq(backlog()->last_gap.until, lapse.until);
 }
 
-/* A sibling's note: it does not send, has publications since `oldest`, and has passed over `skipped`. */
+#define NOTE_NUMBER_COUNT 9
+
 static void
-hear_sibling(uint64_t oldest, struct keep_gap skipped, bool is_unlinked)
+hear_note(const uint64_t numbers[NOTE_NUMBER_COUNT], bool is_unlinked)
 {
-    const uint64_t numbers[] = { backlog()->id, oldest, 0, 0, 0, 0, 0, skipped.from,
-        skipped.until };
     buf_reset(&rig.wire.out);
-    for (size_t i = 0; i < COUNT_OF(numbers); i++) {
+    for (size_t i = 0; i < NOTE_NUMBER_COUNT; i++) {
         buf_add_u64(&rig.wire.out, numbers[i]);
     }
     buf_add_u8(&rig.wire.out, is_unlinked);
@@ -232,6 +121,15 @@ hear_sibling(uint64_t oldest, struct keep_gap skipped, bool is_unlinked)
                                 .subject = SPAN("eu"),
                                 .sent_at = us()->now.wall,
                                 .bytes = buf_span(&rig.wire.out) });
+}
+
+/* A sibling's note: it does not send, has publications since `oldest`, and has passed over `skipped`. */
+static void
+hear_sibling(uint64_t oldest, struct keep_gap skipped, bool is_unlinked)
+{
+    const uint64_t numbers[] = { backlog()->id, oldest, 0, 0, 0, 0, 0, skipped.from,
+        skipped.until };
+    hear_note(numbers, is_unlinked);
 }
 
 static const struct {
@@ -722,4 +620,81 @@ TEST(a_disk_that_is_too_slow_loses_only_the_excess)
     ck_assert_uint_ge(books.waiting, count * 4 / 5);
     ck_assert_uint_lt(books.waiting, count);
     expect_books(0, books.waiting, TOPIC_DISK_FAILED, count - books.waiting);
+}
+
+/* Row 0: the first session resumes and repeats its own frames. Row 1: its term has changed. */
+TEST_LOOP(a_term_gets_no_publication_twice_when_the_reader_returns_to_it, 0, 2)
+{
+    rig.max_bridges = 2;
+    open_with_backlog(ALL, "x");
+    tell_interest("a.#");
+    struct session *first = backlog()->reader.session;
+    const uint32_t first_conn = far[TO_EU];
+    far[TO_EU] = rig_far_join_with(&rig, US, "eu", "eu-2", RIG_TOPIC_FEATURES | far_features);
+    told.epoch = told.term = 2;
+    tell_checkpoint();
+    tell_interest("a.#");
+    /* The rig's partner cannot resume. This flag interrupts the reader as a suspension does. */
+    first->topics.lacks_consents = true;
+    pass(SEC_NS);
+    ck_assert_ptr_ne(backlog()->reader.session, first);
+    told.term = 0;
+    tell_interest("a.#");
+    far[TO_EU] = first_conn;
+    told.epoch = 3;
+    told.term = _i == 0 ? 1 : 3;
+    tell_checkpoint();
+    tell_interest("a.#");
+    publish("y");
+    ck_assert_str_eq(exported(), _i == 0 ? "xy" : "xxy");
+    confirm_all();
+    expect_books(2, 0, TOPIC_UNCERTAIN, 0);
+}
+
+static const struct {
+    const char *name;
+    uint64_t consent_stamp;
+    bool begins_to_keep;
+    bool has_gap;
+} emptied[] = {
+    { "it has sent the backlog", 1, false, false },
+    { "a new volume, before the consent", 0, false, true },
+    { "a new volume, after the consent", 1, true, true },
+};
+
+static void
+hear_sibling_state(uint64_t oldest, uint64_t keeps_since, uint64_t consent_stamp)
+{
+    const uint64_t numbers[] = { backlog()->id, oldest, 0, keeps_since, 0, consent_stamp, 0, 0, 0 };
+    hear_note(numbers, false);
+}
+
+TEST_LOOP(a_sibling_that_returns_without_the_only_copy_leaves_a_gap, 0, COUNT_OF(emptied))
+{
+    open_keep(ALL);
+    const uint64_t oldest = keep_now(us()) - 60 * SEC_NS;
+    tell_checkpoint();
+    tell_interest(NULL);
+    const uint64_t until = backlog()->last_gap.until;
+    hear_sibling_state(oldest, oldest - SEC_NS, 1);
+    pass(10 * SEC_NS);
+    hear_sibling_state(0, emptied[_i].begins_to_keep ? keep_now(us()) : oldest - SEC_NS,
+        emptied[_i].consent_stamp);
+    const struct stream_gap *gap = newest_gap(bridge_link_topics(us(), TO_EU));
+    ck_assert_msg(((uint64_t)gap->from.ns <= oldest && (uint64_t)gap->until.ns >= until) ==
+                      emptied[_i].has_gap,
+        "%s", emptied[_i].name);
+}
+
+TEST(an_only_exporter_without_its_former_backlog_reports_a_gap_from_the_last_position)
+{
+    open_keep(ALL);
+    const uint64_t confirmed = keep_now(us()) - 600 * SEC_NS;
+    backlog()->link->topics.streams.lacks_until = 0; /* as after a handover */
+    told_position = (struct link_position){ 1, backlog()->id, 1, confirmed };
+    told.position_count = 1;
+    tell_checkpoint();
+    tell_interest(NULL);
+    pass(5 * SEC_NS);
+    ck_assert_uint_eq((uint64_t)newest_gap(bridge_link_topics(us(), TO_EU))->from.ns, confirmed);
 }
