@@ -3090,7 +3090,7 @@ components:
           type: object
           required: [state, node, error]
           properties:
-            state: {type: string, enum: [proven, missing, unsafe, untagged], description: "of the worst provider. One with the tag and without a known spec is `proven`"}
+            state: {type: string, enum: [proven, pending, missing, unsafe, untagged], description: "of the worst provider. One with the tag is `pending` until its spec is read, and `proven` if it declares none"}
             node: {type: string, description: that provider}
             error: {type: [string, "null"], description: what is wrong with it}
         other_rules:

@@ -542,6 +542,14 @@ add_caller_keyword(struct bridge *bridge, struct call *call, const struct catalo
         return refuse(bridge, CALL_REMOTE_FAILED,
             "the function must declare " CALLER_KEYWORD " as a keyword-only parameter", error);
     }
+    /* An unread signature may be positional too. The request for it may have failed. */
+    if (entry->facts->caller == CALLER_PARAMETER_PENDING) {
+        bridge->specs.wanted = true;
+        *error = bridge_call_error(bridge, CALL_REMOTE_FAILED,
+            "the partner's bridge has not read the function's signature yet; try again");
+        error->not_run = true;
+        return false;
+    }
     switch (caller_append(kwargs, &call->request->message.path, &bridge->arena)) {
     case CALLER_OK:
         return true;

@@ -62,6 +62,9 @@ caller_parameter_of(const struct function_endpoint *endpoint, struct mem *scratc
 {
     bool is_tagged = text_list_has(&endpoint->tags, SPAN(FUNCTION_TAG_CALLER));
     enum caller_parameter result = is_tagged ? CALLER_PARAMETER_PROVEN : CALLER_PARAMETER_NONE;
+    if (is_tagged && endpoint->spec_digest.size > 0) {
+        result = CALLER_PARAMETER_PENDING;
+    }
     if (endpoint->rpc_spec.size == 0 || (!is_tagged && !mentions_keyword(endpoint->rpc_spec))) {
         return result;
     }
@@ -86,6 +89,8 @@ caller_parameter_name(enum caller_parameter parameter)
         return NULL;
     case CALLER_PARAMETER_PROVEN:
         return "proven";
+    case CALLER_PARAMETER_PENDING:
+        return "pending";
     case CALLER_PARAMETER_MISSING:
         return "missing";
     case CALLER_PARAMETER_UNSAFE:
@@ -104,6 +109,9 @@ caller_parameter_error(enum caller_parameter parameter)
     case CALLER_PARAMETER_NONE:
     case CALLER_PARAMETER_PROVEN:
         return NULL;
+    case CALLER_PARAMETER_PENDING:
+        return "has the tag " FUNCTION_TAG_CALLER
+               ", and gets no call of a partner until the bridge has read its spec";
     case CALLER_PARAMETER_MISSING:
         return "has the tag " FUNCTION_TAG_CALLER " but no parameter " CALLER_KEYWORD
                ", so the calls of partners fail";

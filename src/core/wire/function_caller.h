@@ -16,7 +16,8 @@
 /* How a provider's tag and signature fit together, from harmless to worst. */
 enum caller_parameter {
     CALLER_PARAMETER_NONE = 0,   /* neither the tag nor the parameter */
-    CALLER_PARAMETER_PROVEN,     /* the tag, and a signature that is right or not known */
+    CALLER_PARAMETER_PROVEN,     /* the tag, and a signature that is right or not declared */
+    CALLER_PARAMETER_PENDING,    /* the tag, and a declared signature that we have not read */
     CALLER_PARAMETER_MISSING,    /* the tag, but the function cannot take the keyword */
     CALLER_PARAMETER_UNSAFE,     /* the tag; the parameter has a default, or a position too */
     CALLER_PARAMETER_POSITIONAL, /* the tag, but only a partner's argument can fill it */

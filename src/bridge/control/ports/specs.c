@@ -3,6 +3,7 @@
 #include "bridge/control/ports/specs.h"
 
 #include "core/json/json_write.h"
+#include "core/wire/function_caller.h"
 #include "core/wire/function_share.h"
 
 /* No call of a link has it: those are counted from 1. */
@@ -19,6 +20,10 @@ void
 specs_notice(struct bridge *bridge, const struct function_endpoint *endpoint)
 {
     bridge->specs.wanted = bridge->specs.wanted || lacks_spec(bridge, endpoint);
+    /* A tagged function refuses calls until its spec is known, so the pause does not apply. */
+    if (lacks_spec(bridge, endpoint) && text_list_has(&endpoint->tags, SPAN(FUNCTION_TAG_CALLER))) {
+        bridge->specs.next_at = bridge->now.mono;
+    }
 }
 
 void

@@ -4,7 +4,8 @@
  * (cluster-protocol.md 4.2). The bridge asks for those that a link may have, so that they go along.
  *
  * A node is asked for SPECS_ASKED_MAX at once and one question at a time. Who answers nothing new is asked again when
- * the cluster has changed, SPECS_PAUSE_NS later at the earliest. Functions do not wait for their specs.
+ * the cluster has changed, SPECS_PAUSE_NS later at the earliest. Only a function that wants its
+ * caller (function_caller.h) needs its spec for a call.
  */
 #ifndef BRIDGE_CONTROL_PORTS_SPECS_H
 #define BRIDGE_CONTROL_PORTS_SPECS_H
@@ -27,6 +28,7 @@ static inline void
 specs_note_policy(struct bridge *bridge)
 {
     bridge->specs.wanted = true;
+    bridge->specs.next_at = bridge->now.mono;
 }
 
 /* A node can be asked now. Its functions may have been known before, from other nodes. */
