@@ -293,11 +293,11 @@ is_due(const struct bridge *bridge, struct source *source)
         return false; /* most members are back by then, and one decision covers the whole time */
     } else if (source->lapse != LAPSE_OF_BREAK && source->first_published_at.ns == 0) {
         /* A server that was there before the first partner belongs to a new installation. */
-        if (source->lapse == LAPSE_OF_SERVER && is_any_promised(bridge) &&
-            instant_between(source->covered_since, bridge->now.mono) < ROUTE_CACHE_NS) {
+        is_moot = source->lapse != LAPSE_OF_SERVER || !is_any_promised(bridge);
+        /* A first publication gives the gap its cause. Without one, all may have been lost. */
+        if (!is_moot && instant_between(source->covered_since, bridge->now.mono) < ROUTE_CACHE_NS) {
             return false;
         }
-        is_moot = true;
     }
     source->lapse = is_moot ? LAPSE_NONE : source->lapse;
     return source->lapse != LAPSE_NONE;

@@ -257,6 +257,24 @@ review_yielding(const struct bridge *bridge, struct kept_stream *stream)
     }
 }
 
+/*
+ * The partner's position is from before our start, yet the disk had no backlog. So an earlier one
+ * has gone with its volume, and no sibling can say whether it was empty.
+ */
+static void
+report_lost_volume(struct bridge *bridge, struct kept_stream *stream)
+{
+    struct keep_gap *gap = &stream->gaps[0];
+    if (stream->gap_count > 0 && gap->from == 0 && stream->restored_stamp == 0 &&
+        bridge->topics.knows_cluster && !bridge->topics.has_met_sibling &&
+        stream->newest_mark != 0 &&
+        stream->newest_mark < (uint64_t)coverage_wall_of(bridge, bridge->started_at).ns) {
+        gap->from = stream->newest_mark;
+        gap->is_reported = false;
+        report(bridge, stream, gap);
+    }
+}
+
 void
 keep_gaps_review(struct bridge *bridge, struct kept_stream *stream)
 {
@@ -270,6 +288,7 @@ keep_gaps_review(struct bridge *bridge, struct kept_stream *stream)
     if (is_heard(bridge, &stream->sibling) && !sibling_has_older(stream, stream->passed.until)) {
         stream->passed = (struct keep_gap){ .until = 0 };
     }
+    report_lost_volume(bridge, stream);
     bool is_alone = stream->sibling.heard_at.ns == 0 && !keep_awaits_first_note(bridge, stream);
     for (uint32_t i = 0; i < stream->gap_count && is_alone; i++) {
         if (is_past(bridge, &stream->gaps[stream->gap_count - 1])) {
@@ -289,6 +308,7 @@ keep_gaps_admit(
     struct bridge *bridge, struct kept_stream *stream, const struct publication *publication)
 {
     uint64_t stamp = publication->stamp;
+    report_lost_volume(bridge, stream);
     while (stream->gap_count > 0 && stream->gaps[0].from < stamp) {
         struct keep_gap *gap = &stream->gaps[0];
         bool is_known = is_heard(bridge, &stream->sibling);
@@ -437,6 +457,23 @@ report_common_gaps(struct bridge *bridge, struct kept_stream *stream, struct kee
     }
 }
 
+/* A sibling that keeps anew has lost its `former` backlog, which was the only copy of our gaps. */
+static void
+report_lost_copy(struct bridge *bridge, struct kept_stream *stream,
+    const struct keep_sibling *former, bool knows_consent)
+{
+    const struct keep_gap *other = &stream->sibling.last_gap;
+    bool keeps_anew =
+        !knows_consent || (other->from == 0 && other->until > doubt_end(&former->last_gap));
+    for (uint32_t i = 0; keeps_anew && former->has_backlog && i < stream->gap_count; i++) {
+        struct keep_gap lost = { .from = max_u64(stream->gaps[i].from, former->oldest_stamp),
+            .until = stream->gaps[i].until };
+        if (lost.from < lost.until && !sibling_has_older(stream, lost.until)) {
+            report(bridge, stream, &lost);
+        }
+    }
+}
+
 /* A stamp of a note that was sent at `sent`, by our clock. 0 and 1 are no times. A large offset may be the delay of a stall, and is ignored. */
 static uint64_t
 read_stamp(const struct bridge *bridge, struct cursor *cursor, struct wall sent)
@@ -475,7 +512,9 @@ hear_of_stream(struct bridge *bridge, struct kept_stream *stream, struct cursor 
         stream->skipped = skipped;
         stream->skipping_url_digest = heard.url_digest;
     }
+    const struct keep_sibling former = stream->sibling;
     note_sibling(bridge, &stream->sibling, heard);
+    report_lost_copy(bridge, stream, &former, hearsay.consent_stamp != 0);
     /* The partner's time to change begins when the sibling has returned. */
     if (stream->yields_since.ns != 0 && patience_ns(bridge, stream) < former_patience_ns) {
         stream->yields_since = bridge->now.mono;
