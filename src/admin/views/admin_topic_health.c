@@ -237,7 +237,8 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
         [TOPIC_TOO_LARGE] = "send smaller messages, or raise limits.size (docs/concepts/topics.md)",
         [TOPIC_QUEUE_FULL] = slow,
         [TOPIC_EXPIRED] = slow,
-        [TOPIC_NODE_DOWN] = "mpregctl status shows which node is not connected",
+        [TOPIC_NODE_DOWN] = ("mpregctl status shows which node is not connected; for a kept "
+                             "topic, the importing side has to start its subscriber"),
         [TOPIC_INVALID] = "correct the publisher; the log names the topic (topic.dropped)",
         [TOPIC_LATE_REPLY] = "reply within 60 s, and at most 64 times",
         [TOPIC_NO_MEMORY] = "raise memory_max",

@@ -8,10 +8,12 @@
 #include "base/utf8.h"
 #include "bridge/topics/carrier/carriers.h"
 #include "bridge/topics/carrier/stream_receiver.h"
+#include "bridge/topics/coverage/local_readers.h"
 #include "bridge/topics/coverage/silent_subscribers.h"
 #include "bridge/topics/origins/origin_election.h"
 #include "bridge/topics/origins/origins.h"
 #include "bridge/topics/rules/interest.h"
+#include "bridge/topics/rules/pattern_set.h"
 #include "bridge/topics/rules/provenance.h"
 #include "bridge/topics/rules/topic_headers.h"
 #include "bridge/topics/topic_drops.h"
@@ -432,8 +434,10 @@ has_silent_reader(const struct bridge *bridge, struct span topic)
     return false;
 }
 
+/* `lacks_reader`: the publication is kept, and its reader has not returned in time. */
 static void
-import_frame(struct bridge *bridge, struct session *session, const struct link_publish *publish)
+import_frame(struct bridge *bridge, struct session *session, const struct link_publish *publish,
+    bool lacks_reader)
 {
     struct link_publish renamed = *publish;
     struct crossing crossing = {
@@ -462,6 +466,9 @@ import_frame(struct bridge *bridge, struct session *session, const struct link_p
         (!transit_is_used(&bridge->topics.transit) || has_silent_reader(bridge, renamed.topic))) {
         session->topics.counters[POLICY_IMPORT].passed_over++;
     }
+    if (lacks_reader && (result == TOPIC_NO_INTEREST || result == TOPIC_PASSED)) {
+        result = result == TOPIC_PASSED ? TOPIC_UNCERTAIN : TOPIC_NODE_DOWN;
+    }
     topic_count(bridge, &crossing, result);
     if (carries) {
         stream_receiver_poll(bridge, carrier);
@@ -469,6 +476,27 @@ import_frame(struct bridge *bridge, struct session *session, const struct link_p
 }
 
 /* ---- Kept publications that wait for a fence, a member or a rate ---- */
+
+/*
+ * A filter can pass a kept topic that has no reader, so the importer awaits one too. It cannot see
+ * what lies behind the publication. At a hub, a partner that takes the topic is a reader.
+ */
+static enum reader_absence
+await_reader(
+    struct bridge *bridge, const struct crossing *crossing, const struct link_publish *publish)
+{
+    struct link_topics *topics = &crossing->session->link->topics;
+    const struct unread_publication unread = {
+        .topic = crossing->verdict.out.identity.name,
+        .age_ns = min_u64(publish->age_ms, UINT64_MAX / MS_NS) * MS_NS,
+        .age_max_ns = topics->sides[POLICY_IMPORT].rules[crossing->verdict.rule].keep.for_ns,
+        .holds_others = true,
+    };
+    if (topics->is_passed_on && patterns_match(&bridge->topics.transit.demand, unread.topic)) {
+        return READER_UNKNOWN;
+    }
+    return former_readers_await(&topics->former_readers[POLICY_IMPORT], &unread, bridge->now.mono);
+}
 
 /* Whether the publication has to wait for the limits.rate of an import rule with `keep`. Other rules drop what exceeds it. */
 static bool
@@ -488,10 +516,11 @@ awaits_rate(const struct bridge *bridge, struct import_queue *queue,
 
 /*
  * Whether the carrier may take the kept publication now. If its last subscriber has left, the term ends before it, and the exporter
- * keeps it for the next subscriber.
+ * keeps it for the next subscriber. *lacks_reader is for import_frame().
  */
 static bool
-admit_kept(struct bridge *bridge, struct carrier *carrier, const struct link_publish *publish)
+admit_kept(struct bridge *bridge, struct carrier *carrier, const struct link_publish *publish,
+    bool *lacks_reader)
 {
     struct crossing crossing = {
         .session = carrier->session, .direction = POLICY_IMPORT, .topic = publish->topic
@@ -503,19 +532,27 @@ admit_kept(struct bridge *bridge, struct carrier *carrier, const struct link_pub
     if (result != TOPIC_PASSED) {
         return result == TOPIC_DENIED;
     }
-    const struct subscription *match =
-        subscriptions_match(&bridge->topics.subscribers.table, crossing.verdict.out.identity.name);
+    const struct span topic = crossing.verdict.out.identity.name;
+    const struct subscription *match = local_readers_match(bridge, topic);
     if (match == NULL && !interest_asks_for_kept(bridge, carrier->session, publish->topic)) {
         import_queue_clear(&carrier->receiver.queue, &bridge->mem);
         stream_receiver_refuse_kept(&carrier->receiver);
         return false;
     }
+    enum reader_absence absence =
+        match == NULL ? await_reader(bridge, &crossing, publish) : READER_UNKNOWN;
+    *lacks_reader = absence == READER_OVERDUE;
     /* The wait for one subscriber must not let the publication expire for the others. Without others, it need only spare those behind it. */
     const struct topic_rule *rule =
         &carrier->session->link->topics.sides[POLICY_IMPORT].rules[crossing.verdict.rule];
     uint64_t tenths = match == NULL && rule->is_awaited ? 9 : 5;
     if (publish->age_ms < rule->keep.for_ns / MS_NS / 10 * tenths &&
-        silent_subscribers_hold(bridge, crossing.verdict.out.identity.name, match)) {
+        silent_subscribers_hold(bridge, topic, match)) {
+        return false;
+    }
+    struct former_readers *former = &carrier->session->link->topics.former_readers[POLICY_IMPORT];
+    if (absence == READER_AWAITED ||
+        (match != NULL && former_readers_await_further(former, topic, bridge->now.mono))) {
         return false;
     }
     bool can_reach = match == NULL;
@@ -535,9 +572,10 @@ topic_import_poll(struct bridge *bridge, struct carrier *carrier)
     uint32_t waiting_count = 0; /* lanes in a row */
     while (waiting_count < queue->lane_count && stream_receiver_may_take_kept(&carrier->receiver)) {
         struct link_publish publish = import_queue_peek(queue, bridge->now.mono);
-        if (admit_kept(bridge, carrier, &publish) &&
+        bool lacks_reader = false;
+        if (admit_kept(bridge, carrier, &publish, &lacks_reader) &&
             import_queue_pop(queue, &bridge->mem, &bridge->arena, &publish)) {
-            import_frame(bridge, carrier->session, &publish);
+            import_frame(bridge, carrier->session, &publish, lacks_reader);
             waiting_count = 0;
         } else {
             import_queue_skip(queue);
@@ -548,7 +586,8 @@ topic_import_poll(struct bridge *bridge, struct carrier *carrier)
 
 /* false: the publication is to be imported now. Otherwise it is queued, or left for the next term. */
 static bool
-defer_kept(struct bridge *bridge, struct session *session, const struct link_publish *publish)
+defer_kept(struct bridge *bridge, struct session *session, const struct link_publish *publish,
+    bool *lacks_reader)
 {
     if (!link_position_is_kept(&publish->position) || publish->answers != 0 ||
         publish->topic.size == 0 || !carriers_take(bridge, session, publish->term)) {
@@ -558,7 +597,7 @@ defer_kept(struct bridge *bridge, struct session *session, const struct link_pub
     struct stream_receiver *receiver = &carrier->receiver;
     if (receiver->intake == KEPT_TAKEN &&
         !import_queue_has_stream(&receiver->queue, publish->position.stream) &&
-        admit_kept(bridge, carrier, publish)) {
+        admit_kept(bridge, carrier, publish, lacks_reader)) {
         return false;
     }
     size_t others = session->topics.feed.queued_size + session->link->topics.streams.log.size;
@@ -574,7 +613,8 @@ defer_kept(struct bridge *bridge, struct session *session, const struct link_pub
 void
 topic_import(struct bridge *bridge, struct session *session, const struct link_publish *publish)
 {
-    if (!defer_kept(bridge, session, publish)) {
-        import_frame(bridge, session, publish);
+    bool lacks_reader = false;
+    if (!defer_kept(bridge, session, publish, &lacks_reader)) {
+        import_frame(bridge, session, publish, lacks_reader);
     }
 }

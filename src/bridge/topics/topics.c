@@ -129,6 +129,8 @@ topics_destroy_link(struct bridge *bridge, struct link *link)
     topic_side_destroy(bridge, &topics->sides[POLICY_IMPORT]);
     arena_destroy(&topics->rule_memory);
     arena_destroy(&topics->wanted_memory);
+    former_readers_destroy(&topics->former_readers[POLICY_EXPORT], &bridge->mem);
+    former_readers_destroy(&topics->former_readers[POLICY_IMPORT], &bridge->mem);
 }
 
 static void

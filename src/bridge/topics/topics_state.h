@@ -5,6 +5,7 @@
 
 #include "bridge/state/call_limits.h"
 #include "bridge/topics/carrier/import_queue.h"
+#include "bridge/topics/coverage/former_readers.h"
 #include "bridge/topics/keep/keep.h"
 #include "bridge/topics/streams/stream_log.h"
 #include "bridge/topics/topics_view.h"
@@ -260,6 +261,7 @@ struct link_topics {
     struct carrier *carrier;           /* NULL: the link imports no topics */
     struct checkpoint *checkpoints[2]; /* by enum policy_direction; NULL: it has no such rules */
     struct link_streams streams;
+    struct former_readers former_readers[2]; /* by enum policy_direction */
     struct standby standby;
     struct link_receivers receivers;
     struct sample_pace sample_paces[2]; /* by enum policy_direction */

@@ -8,6 +8,7 @@
 #include "base/printable.h"
 #include "core/json/json_put.h"
 #include "core/wire/envelope.h"
+#include "core/wire/pubsub_watcher.h"
 #include "ctl/call/client.h"
 #include "ctl/common/ctl_ask.h"
 #include "host/loop/runtime.h"
@@ -23,6 +24,7 @@ struct pubsub {
     char reply_to[40]; /* empty without --reply */
     struct wall time;
     bool publishes;
+    bool only_watches;
     bool subscribed;
     uint64_t count; /* messages still to print */
     int exit_code;
@@ -43,13 +45,16 @@ static struct span
 write_request(struct pubsub *pubsub, bool subscribes)
 {
     struct ctl_ask *ask = &pubsub->ask;
+    char id[sizeof(PUBSUB_WATCHER_PREFIX) + sizeof(ask->u)];
+    (void)snprintf(
+        id, sizeof(id), "%s%s", pubsub->only_watches ? PUBSUB_WATCHER_PREFIX : "", ask->u);
     buf_reset(&ask->message);
     struct json_writer json = json_write_into(&ask->message);
     json_begin_object(&json);
     json_put_string(&json, "role", subscribes ? SPAN("pubsub-subscribe") : SPAN("pubsub-publish"));
     json_put_string(&json, "u", span_from_text(ask->u));
     json_put_object(&json, subscribes ? "subscription" : "message");
-    json_put_string(&json, subscribes ? "subscription_id" : "message_id", span_from_text(ask->u));
+    json_put_string(&json, subscribes ? "subscription_id" : "message_id", span_from_text(id));
     json_put_string(&json, subscribes ? "subscriber" : "publisher", SPAN("mpregctl"));
     json_put_seconds(&json, subscribes ? "created_at" : "timestamp", pubsub->time.ns);
     if (subscribes) {
@@ -144,6 +149,10 @@ hear(void *owner, struct client *client, const struct envelope *envelope)
     if (pubsub->topic == NULL) {
         client_stay(client);
         (void)fprintf(stderr, "%s: subscribed at %s\n", pubsub->ctl->program, pubsub->ask.url_text);
+        (void)fprintf(stderr, "%s: %s\n", pubsub->ctl->program,
+            pubsub->only_watches
+                ? "kept topics appear only while another subscriber reads them; see --take-backlog"
+                : "this counts as a reader of kept topics, and takes their backlogs");
     } else if (!pubsub->subscribed) {
         client_send(client, write_request(pubsub, false));
     }
@@ -219,6 +228,10 @@ take_option(void *owner, const struct options *line)
         (void)snprintf(pubsub->reply_to, sizeof(pubsub->reply_to), "reply.%s", pubsub->ask.u);
         return add_header(pubsub, line, SPAN("reply_to"), span_from_text(pubsub->reply_to));
     }
+    if (options_is(line, "take-backlog")) {
+        pubsub->only_watches = false;
+        return APP_OK;
+    }
     if (options_is(line, "count")) {
         return value_read_number(line->value, &pubsub->count) == VALUE_OK && pubsub->count > 0
                    ? APP_OK
@@ -261,7 +274,10 @@ ctl_pubsub(struct ctl *ctl)
 {
     bool publishes = strcmp(ctl->command->name, "publish") == 0;
     struct pubsub pubsub = {
-        .ctl = ctl, .publishes = publishes, .count = publishes ? 1 : UINT64_MAX
+        .ctl = ctl,
+        .publishes = publishes,
+        .only_watches = !publishes && isatty(STDOUT_FILENO),
+        .count = publishes ? 1 : UINT64_MAX,
     };
     struct ctl_ask *ask = &pubsub.ask;
     ctl_ask_init(ask);

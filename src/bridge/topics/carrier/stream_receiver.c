@@ -3,6 +3,7 @@
 #include "bridge/topics/carrier/stream_receiver.h"
 
 #include "base/cursor.h"
+#include "bridge/topics/coverage/local_readers.h"
 #include "bridge/topics/streams/checkpoints.h"
 #include "bridge/topics/streams/stream_gaps.h"
 #include "bridge/topics/topics.h"
@@ -182,7 +183,7 @@ is_still_read(struct bridge *bridge, const struct stream_receiver *receiver, uin
     for (struct cursor fed = cursor_over(buf_span(&receiver->fed_kept)); fed.rest.size > 0;) {
         bool is_of_stream = cursor_u64(&fed) == stream;
         const struct span topic = cursor_bytes(&fed, cursor_u32(&fed));
-        if (is_of_stream && subscriptions_match(&bridge->topics.subscribers.table, topic) != NULL) {
+        if (is_of_stream && local_readers_match(bridge, topic) != NULL) {
             return true;
         }
     }

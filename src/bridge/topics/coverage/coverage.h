@@ -26,7 +26,7 @@
 enum lapse_kind {
     LAPSE_NONE = 0,
     LAPSE_OF_START,  /* this process has met the source for the first time */
-    LAPSE_OF_SERVER, /* the server is new. That matters only once it publishes */
+    LAPSE_OF_SERVER, /* the server is new */
     LAPSE_ONGOING,   /* the source has ceased to send */
     LAPSE_OF_BREAK,  /* and has begun again */
 };
@@ -56,7 +56,8 @@ struct source {
     struct buf awaited_patterns; /* each is a u32 size and the text */
     struct instant awaited_since;
     struct instant awaited_until;
-    bool holds_kept; /* a kept publication has had to wait in this silence */
+    struct wall awaited_stamp; /* the newest advertised_at of those subscriptions */
+    bool holds_kept;           /* a kept publication has had to wait in this silence */
     /* lapses.c */
     struct instant decided_by; /* .ns 0: the siblings are not asked yet */
     enum lapse_answer {

@@ -4,6 +4,7 @@
 
 #include "base/cursor.h"
 #include "base/minmax.h"
+#include "bridge/topics/coverage/local_readers.h"
 
 static struct span
 node_of(const struct subscription *subscription)
@@ -36,8 +37,16 @@ silent_subscribers_await(struct bridge *bridge, struct source *source, struct in
     }
     LIST_EACH (
         const struct subscription, subscription, &bridge->topics.subscribers.table.all, link) {
-        bool is_own = span_equal(node_of(subscription), source->url);
-        for (uint32_t i = 0; is_own && i < subscription->pattern_count; i++) {
+        const struct item *item = subscription->owner;
+        if (!span_equal(node_of(subscription), source->url) ||
+            local_readers_is_watcher(subscription)) {
+            continue;
+        }
+        local_readers_note_departure(bridge, subscription);
+        if (item->is.advertised_at.ns > source->awaited_stamp.ns) {
+            source->awaited_stamp = item->is.advertised_at;
+        }
+        for (uint32_t i = 0; i < subscription->pattern_count; i++) {
             buf_add_u32(
                 &source->awaited_patterns, (uint32_t)subscription_pattern(subscription, i).size);
             buf_add(&source->awaited_patterns, subscription_pattern(subscription, i));

@@ -49,8 +49,17 @@ struct keep_reader {
     size_t unconfirmed_size;
     struct instant confirmed_at; /* or when the first unconfirmed one was sent */
     struct instant wanted_since; /* INSTANT_NEVER: the partner has no subscriber */
+    bool has_waited;             /* for a subscriber, so young records await further ones too */
+    bool holds_others;           /* the record that waits has a wanted one behind it */
     struct instant paced_until;
     uint64_t credit; /* publications that may leave without a pause: one for each new one */
+};
+
+/* The records that a session has got in a term. A resume repeats them, so the reader must not. */
+struct keep_offered {
+    uint64_t term;
+    uint32_t generation; /* of the session */
+    uint64_t end;        /* the number after the last one */
 };
 
 /* The search for a record that the partner wants. Only keep_demand.c writes it. */
@@ -113,6 +122,7 @@ struct kept_stream {
     uint64_t break_term;   /* the last break that a reader has met, and `sent_end` at that time: */
     uint64_t doubtful_end; /* the partner may have the records before it without a confirmation */
     struct keep_reader reader;
+    struct keep_offered offered[LINK_SESSIONS_MAX]; /* by session_id_number() */
     struct keep_demand demand;
     uint64_t passed_over; /* for the next struct link_publish */
     /* keep_marks.c */

@@ -18,9 +18,6 @@
 /* Each millisecond of the path's round trip lets this many more publications be unconfirmed. A stream can then carry 50,000 a second. */
 #define UNCONFIRMED_PER_MS 50u
 
-/* The subscribers of a site that restarts come one after another, and each should get the whole backlog. */
-#define SUBSCRIBERS_WAIT_NS (3 * SEC_NS)
-
 /* Old publications leave in bursts of this time, so that each does not need a step. */
 #define BURST_NS (20 * MS_NS)
 
@@ -149,8 +146,9 @@ has_predecessor(const struct kept_stream *stream, const struct spool_record *rec
         live == NULL ? NULL : live->cursors[session_id_number(stream->reader.session->id)];
     bool has_older = entry != NULL && entry->publication->stamp < record->publication.stamp;
     LINK_EACH_KEPT (stream->link, other) {
-        has_older = has_older || (other->rule == POLICY_NO_RULE && other->books.waiting > 0 &&
-                                     other->state != KEEP_NO_SUBSCRIBER);
+        has_older =
+            has_older || (other->rule == POLICY_NO_RULE && other->books.waiting > 0 &&
+                             (other->state != KEEP_NO_SUBSCRIBER || other->reader.holds_others));
     }
     return has_older;
 }
@@ -186,13 +184,15 @@ arrival_delay_ns(const struct publication *publication)
     return delay_ns > TRANSIT_AGE_MAX_NS ? 0 : delay_ns;
 }
 
-/* Whether an old publication waits for the further subscribers of a site that has returned. */
+/* Whether a publication that is old, or has waited for a subscriber, waits for further ones. */
 static bool
 awaits_subscribers(struct bridge *bridge, struct keep_reader *reader, uint64_t age_ns)
 {
     reader->wanted_since = instant_earlier(reader->wanted_since, bridge->now.mono);
     const struct instant start = instant_after(reader->wanted_since, SUBSCRIBERS_WAIT_NS);
-    if (age_ns <= PUBLICATION_WAIT_MAX_NS || instant_reached(start, bridge->now.mono)) {
+    if ((age_ns <= PUBLICATION_WAIT_MAX_NS && !reader->has_waited) ||
+        instant_reached(start, bridge->now.mono)) {
+        reader->has_waited = false;
         return false;
     }
     reader->credit = 0;
@@ -274,6 +274,25 @@ offer_record(struct bridge *bridge, const struct kept_stream *stream,
         &session->protocol, &frame, topic_class, bridge->now.mono, &bridge->actions);
 }
 
+/* The reader can leave a term and return to it, and the carrier takes all that a term brings. */
+static bool
+offer_once(struct bridge *bridge, struct kept_stream *stream, const struct crossing *crossing,
+    const struct spool_record *record, uint64_t age_ns)
+{
+    struct keep_offered *offered = &stream->offered[session_id_number(crossing->session->id)];
+    const struct keep_offered next = { stream->reader.term, session_generation(crossing->session),
+        record->number + 1 };
+    if (offered->term == next.term && offered->generation == next.generation &&
+        offered->end >= next.end) {
+        return true;
+    }
+    if (!offer_record(bridge, stream, crossing, &record->publication, age_ns)) {
+        return false;
+    }
+    *offered = next;
+    return true;
+}
+
 static void
 note_sent(struct bridge *bridge, struct kept_stream *stream, const struct spool_record *record)
 {
@@ -304,7 +323,7 @@ send_wanted(struct bridge *bridge, struct kept_stream *stream, const struct cros
     bool is_repeat = record->number < stream->sent_end;
     enum topic_result result = check_record(stream, crossing, record, consent, age_ns);
     result = result == TOPIC_PASSED ? streams_check_session(bridge, crossing) : result;
-    bool is_early = awaits_subscribers(bridge, reader, age_ns);
+    bool is_early = awaits_subscribers(bridge, reader, age_ns) && consent != NULL;
     stream->state = is_old ? KEEP_CATCHING_UP : KEEP_LIVE;
     if (result != TOPIC_PASSED) {
         keep_settle(bridge, stream, record, result);
@@ -315,7 +334,7 @@ send_wanted(struct bridge *bridge, struct kept_stream *stream, const struct cros
         !keep_gaps_admit(bridge, stream, &record->publication) ||
         (!is_repeat && !is_within_rate(bridge, crossing, published_ago_ns)) || is_early ||
         !take_turn(bridge, reader, consent, age_ns) ||
-        !offer_record(bridge, stream, crossing, &record->publication, age_ns)) {
+        !offer_once(bridge, stream, crossing, record, age_ns)) {
         return OUTCOME_WAITS;
     }
     if (!is_repeat) {
@@ -336,15 +355,27 @@ pass_over(struct bridge *bridge, struct kept_stream *stream, const struct crossi
     bool is_read = has_subscriber(
         stream, stream->rule != POLICY_NO_RULE ? stream->rule : crossing->verdict.rule);
     bool has_consent = find_consent(reader->session, crossing->verdict.out.identity.name) != NULL;
-    reader->wanted_since = is_read ? reader->wanted_since : INSTANT_NEVER;
-    if (!is_read || (has_consent && (!keep_demand_exists(bridge, stream, record->number) ||
-                                        awaits_subscribers(bridge, reader, age_ns)))) {
+    reader->holds_others =
+        is_read && (!has_consent || keep_demand_exists(bridge, stream, record->number));
+    const struct unread_publication unread = { crossing->verdict.out.identity.name, age_ns,
+        keep_age_max_ns(stream), reader->holds_others };
+    struct former_readers *former = &stream->link->topics.former_readers[POLICY_EXPORT];
+    enum reader_absence absence =
+        has_consent ? former_readers_await(former, &unread, bridge->now.mono) : READER_UNKNOWN;
+    bool awaits_first = !is_read || absence == READER_AWAITED;
+    if (awaits_first) {
+        reader->has_waited = true;
+        reader->wanted_since = INSTANT_NEVER;
+    }
+    if (awaits_first || !reader->holds_others ||
+        (has_consent && awaits_subscribers(bridge, reader, age_ns))) {
         stream->state = KEEP_NO_SUBSCRIBER;
         return OUTCOME_WAITS;
     }
     stream->passed_over += has_consent;
     reader->session->topics.counters[POLICY_EXPORT].passed_over += has_consent;
-    keep_settle(bridge, stream, record, TOPIC_NO_INTEREST);
+    keep_settle(
+        bridge, stream, record, absence == READER_OVERDUE ? TOPIC_NODE_DOWN : TOPIC_NO_INTEREST);
     return OUTCOME_SETTLED;
 }
 

@@ -6,6 +6,7 @@
 #include "bridge/cache/purges.h"
 #include "bridge/topics/carrier/stream_receiver.h"
 #include "bridge/topics/coverage/lapses.h"
+#include "bridge/topics/coverage/local_readers.h"
 #include "bridge/topics/coverage/silent_subscribers.h"
 #include "bridge/topics/rules/pattern_set.h"
 #include "bridge/topics/rules/topic_filter.h"
@@ -146,7 +147,7 @@ count_on_link(
         for (uint32_t k = 0; k < rule->resulting.count && !overlaps; k++) {
             overlaps = subscription_overlaps(subscription, rule->resulting.items[k]);
         }
-        if (!overlaps) {
+        if (!overlaps || (rule->keep.for_ns > 0 && local_readers_is_watcher(subscription))) {
             continue;
         }
         rule->subscribers = comes ? rule->subscribers + 1 : rule->subscribers - 1;
@@ -184,6 +185,10 @@ interest_notice(struct bridge *bridge, enum item_change change, const struct ite
     if (!bridge->topics.follows_subscribers ||
         (change == ITEM_REFRESHED && subscribers_find(subscribers, item) != NULL)) {
         return;
+    }
+    const struct subscription *known = subscribers_find(subscribers, item);
+    if (known != NULL && change == ITEM_GOES) {
+        local_readers_note_departure(bridge, known);
     }
     count_on_links(bridge, item, false);
     subscribers_notice(subscribers, change, item, &scratch, bridge->log);
@@ -301,6 +306,11 @@ compose_filter(const struct bridge *bridge, const struct session *session,
     }
     struct pattern_set set = { .size = 0 };
     collect_wanted(bridge, session->link, true, &set);
+    /* An empty filter would pass all topics, while the empty pattern passes none. */
+    if (set.list.count == 0) {
+        const struct span empty = SPAN("");
+        return topic_filter_encode(&(struct text_list){ &empty, 1 }, memory);
+    }
     return text_list_equal(&set.list, patterns) ? SPAN_NONE
                                                 : topic_filter_encode(&set.list, memory);
 }
@@ -425,6 +435,17 @@ copy_consents(struct session_topics *topics, const struct link_interest *fresh)
                              topics->heard.filter.size < fresh->filter.size;
 }
 
+static void
+note_readers(struct bridge *bridge, struct link *link, const struct link_interest *heard)
+{
+    struct topic_filter memory;
+    if (heard->consent_count > 0) {
+        former_readers_add_filter(&link->topics.former_readers[POLICY_EXPORT], &bridge->mem,
+            heard->filter.size > 0 ? heard->filter
+                                   : topic_filter_encode(&heard->patterns, &memory));
+    }
+}
+
 void
 interest_hear(struct bridge *bridge, struct session *session, const struct link_interest *interest)
 {
@@ -462,6 +483,7 @@ interest_hear(struct bridge *bridge, struct session *session, const struct link_
     topics->heard_age = INTEREST_CURRENT;
     copy_patterns(topics, &fresh->patterns);
     copy_consents(topics, fresh);
+    note_readers(bridge, session->link, fresh);
 }
 
 bool

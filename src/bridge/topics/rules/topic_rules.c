@@ -26,7 +26,7 @@ static const struct {
     [TOPIC_QUEUE_FULL] = { "queue_full",
         "the queue is full: the link or a subscriber is too slow" },
     [TOPIC_EXPIRED] = { "expired", "it waited too long for a slow link or subscriber" },
-    [TOPIC_NODE_DOWN] = { "node_down", "a subscriber's server or node is not connected" },
+    [TOPIC_NODE_DOWN] = { "node_down", "a subscriber, or its server or node, is not connected" },
     [TOPIC_INVALID] = { "invalid", "not a valid message, or nested too deeply" },
     [TOPIC_LATE_REPLY] = { "late_reply",
         "a reply to a request that is unknown, too old or answered too often" },

@@ -2,6 +2,7 @@
 /* wanted_topics.c - see wanted_topics.h. */
 #include "bridge/topics/rules/wanted_topics.h"
 
+#include "bridge/topics/coverage/local_readers.h"
 #include "bridge/topics/coverage/silent_subscribers.h"
 #include "bridge/topics/rules/pattern_set.h"
 
@@ -16,6 +17,9 @@ collect_subscribed(
 {
     LIST_EACH (
         const struct subscription, subscription, &bridge->topics.subscribers.table.all, link) {
+        if (local_readers_is_watcher(subscription)) {
+            continue;
+        }
         for (uint32_t i = 0; i < subscription->pattern_count && !set->is_all; i++) {
             const struct span pattern = subscription_pattern(subscription, i);
             pattern_set_add(
@@ -111,6 +115,10 @@ wanted_topics_derive(const struct bridge *bridge, struct link *link)
         struct pattern_set set = { .size = 0 };
         bool fits = narrow_rule(bridge, link, i, &set) && !set.is_all &&
                     count + set.list.count <= COUNT_MAX && size + set.size <= TOTAL_SIZE_MAX;
+        if (fits && set.list.count == 0) {
+            rule->wanted = (struct text_list){ .count = 0 };
+            continue;
+        }
         struct span *items =
             fits ? arena_take(&topics->wanted_memory, set.list.count * sizeof(*items)) : NULL;
         if (items != NULL) {
