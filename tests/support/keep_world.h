@@ -49,10 +49,14 @@ send_interest(const char *pattern)
             .consent_count = 1 });
 }
 
+/* The backlog gets one second to send, after any wait for further subscribers. */
 static inline void
 tell_interest(const char *pattern)
 {
+    const struct kept_stream *stream = LIST_FIRST(struct kept_stream, &us()->keep.streams, in_all);
+    bool has_waited = pattern != NULL && stream != NULL && stream->reader.has_waited;
     send_interest(pattern);
+    pass(has_waited ? SUBSCRIBERS_WAIT_NS : 0);
     pass(SEC_NS);
 }
 

@@ -53,6 +53,7 @@ TEST(a_backlog_waits_until_somebody_wants_a_topic_that_waits_in_it)
     publish("x");
     expect_books(0, 3, TOPIC_NO_INTEREST, 0);
     publish("yx");
+    pass(SUBSCRIBERS_WAIT_NS);
     ck_assert_uint_eq(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_PUBLISH, &frame), 1);
     ck_assert_uint_eq(frame.publish.passed_over, 3);
     confirm_all();
@@ -73,7 +74,7 @@ TEST(a_young_backlog_leaves_at_the_rate_of_the_consent_too)
             .patterns = LIST(T("a.#")),
             .consents = &consent,
             .consent_count = 1 });
-    pass(1500 * MS_NS);
+    pass(SUBSCRIBERS_WAIT_NS + 1500 * MS_NS);
     ck_assert_str_eq(exported(), "ab");
     publish("gh");
     ck_assert_str_eq(exported(), "abcd");
@@ -148,10 +149,10 @@ TEST_LOOP(a_gap_is_passed_only_after_a_wait_for_the_sibling_that_has_it, 0, COUN
     publish("y");
     tell_interest("a.#");
     for (uint32_t i = 0; i <= holders[_i].wait_s; i++) {
-        if (i == 30) {
+        if (i == 20 && holders[_i].wait_s == 300) {
             /* The rig has no room for the messages of five minutes. */
-            backlog()->yields_since.ns -= 260 * SEC_NS;
-            i += 260;
+            backlog()->yields_since.ns -= 270 * SEC_NS;
+            i += 270;
         }
         ck_assert(i + 2 > holders[_i].wait_s || backlog()->state == KEEP_YIELDING);
         if (holders[_i].is_running) {
@@ -205,8 +206,10 @@ TEST(a_long_path_has_a_larger_window)
 {
     char letters[LINK_KEPT_UNCONFIRMED_MAX + 11] = "";
     memset(letters, 'x', sizeof(letters) - 1);
-    open_with_backlog(ALL, letters);
+    open_with_backlog(ALL, "");
     tell_interest("a.#");
+    publish(letters);
+    pass(SEC_NS);
     ck_assert_str_eq(exported(), letters);
 }
 
