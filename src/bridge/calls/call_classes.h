@@ -52,7 +52,7 @@ bool call_classes_would_admit(
 MUST_CHECK bool call_classes_charge(
     struct bridge *bridge, struct call *call, struct rib_rule rule, struct call_error *error);
 
-/* Announce the export's present classes ahead of a refusal, so that the caller can name others. */
+/* Announce the export ahead of a refusal, so that the caller sees its present classes and state. */
 void call_classes_update_caller(
     struct bridge *bridge, const struct call *call, const struct rib_export *exported);
 

@@ -82,7 +82,9 @@ end(struct bridge *bridge, struct call *call, const struct call_event *event,
         call->out.session = hop->session;
         call->out.route_id = hop->import == NULL ? call->out.route_id : hop->import->route_id;
     }
-    if (hop->exported != NULL && call->request->message.classes.size > 0) {
+    /* The caller's cache covers a missing provider only once the route shows the outage. */
+    if (hop->exported != NULL &&
+        (call->request->message.classes.size > 0 || decision->error.code == CALL_NOT_FOUND)) {
         call_classes_update_caller(bridge, call, hop->exported);
     }
     finish_with_error(bridge, call, &decision->error);
