@@ -106,6 +106,7 @@ struct member {
     bool refreshes_descriptor; /* it is due only because of its age */
 
     struct instant started_at;
+    struct instant echoes_until;  /* servers may relay our last withdrawal of a function back */
     struct now before;            /* of the last step */
     struct instant paused_at;     /* the start of this process's last pause, such as a VM freeze */
     struct instant backlog_until; /* messages read before this may have arrived during that pause */

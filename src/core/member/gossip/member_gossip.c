@@ -71,7 +71,12 @@ apply_removals(struct member *member, const struct peer *peer, const struct delt
             continue;
         }
         if (is_ours(member, key->node_id)) {
-            member_count_contradiction(member);
+            /* A removal has no time, so a late echo of our own looks like a forged one. */
+            if (member->now->mono.ns < member->echoes_until.ns) {
+                member->stats.outdated_own_entries++;
+            } else {
+                member_count_contradiction(member);
+            }
             member_correct_removal(member, entry->context);
         } else if (may_take_back(member, peer, key->node_id)) {
             changed |= catalog_remove(member->catalog, key, PRUNE_WITHDRAWN) == CATALOG_OK;

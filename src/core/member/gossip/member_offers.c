@@ -269,6 +269,7 @@ member_withdraw(struct member *member, const struct function_identity *identity,
         return CATALOG_UNKNOWN;
     }
     as_function(entry->context)->context = NULL;
+    member->echoes_until = instant_after(member->now->mono, MEMBER_FORMER_LIFE_NS);
     queue_removal(member, entry->context);
     return catalog_remove(member->catalog, &key, reason);
 }

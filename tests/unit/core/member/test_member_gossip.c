@@ -429,6 +429,24 @@ TEST(what_became_of_our_former_life_is_mended_and_no_lie)
     ck_assert_uint_eq(rig_isolated(&rig, ISOLATION_FORGED_OWN_ENTRY), 0);
 }
 
+TEST(the_echo_of_a_withdrawal_is_no_lie_after_the_function_has_returned)
+{
+    const struct function_key key = rig_function_key("own.f", RIG_URL, RIG_CLUSTER);
+    outlive_former_life();
+    ck_assert_int_eq(rig_offer(&rig, "own.f", &rig), CATALOG_OK);
+    member_withdraw(rig.member, &key.identity, &key.resources, PRUNE_OPERATOR);
+    rig_flush(&rig);
+    ck_assert_int_eq(rig_offer(&rig, "own.f", &rig), CATALOG_OK);
+    for (unsigned late = 0; late < 2; late++) {
+        rig_gossip(&rig, a, A,
+            rig_text(
+                &rig, "\"function_removals\":[%s]", rig_key(&rig, "own.f", RIG_URL, RIG_CLUSTER)));
+        ck_assert_uint_eq(rig_isolated(&rig, ISOLATION_FORGED_OWN_ENTRY), late);
+        ck_assert_uint_eq(member_stats(rig.member).outdated_own_entries, 1);
+        outlive_former_life();
+    }
+}
+
 TEST(an_echo_of_our_own_news_is_no_lie)
 {
     ck_assert_int_eq(rig_offer(&rig, "own.f", &rig), CATALOG_OK);
