@@ -196,8 +196,8 @@ describe_failures(struct draft *draft, const struct ledger_status *status)
     double usual = baseline_share(baseline->usual);
     reason_add(cause, is_refused ? " were refused or timed out" : " failed");
     if (of_type > 0) {
-        reason_add(
-            cause, "%s with %s", of_type < baseline->deviation.bad ? ", mostly" : "", error->type);
+        const char *part = 2 * of_type > baseline->deviation.bad ? ", mostly" : ", some";
+        reason_add(cause, "%s with %s", of_type < baseline->deviation.bad ? part : "", error->type);
         blame_error(draft, error);
     }
     if (baseline->usual.calls > 0) {

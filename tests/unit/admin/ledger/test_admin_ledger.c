@@ -8,6 +8,14 @@
 
 TEST_FIXTURE(open_world, close_world)
 
+TEST(an_error_of_half_the_failures_is_not_called_most_of_them)
+{
+    call_each(60, 10, NULL);
+    call_each(60, 2, DATABASE_DOWN);
+    call_each(60, 2, KEY_ERROR);
+    ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), " failed, some with "));
+}
+
 TEST(a_quiet_function_is_named_by_its_third_failure_until_it_recovers)
 {
     call_each(60, 10, NULL);
