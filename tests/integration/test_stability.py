@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The stability record of real bridges: terminal, events, metrics and page, through restarts and new siblings."""
 import contextlib
+import json
 import signal
 import sqlite3
 import time
@@ -77,6 +78,7 @@ class OneBridge(StabilityCase):
     def test_a_wrong_period_is_refused(self):
         for command in ("events", "links --stability"):
             self.assertIn("since must be today, yesterday", self.us.ctl(f"{command} --since soon", code=1))
+            self.assertIn("zone", self.us.ctl(f"{command} --since 2026-12-01T08:00:00", code=1))
             self.assertIn("before until", self.us.ctl(f"{command} --since 1h --until 2h", code=1))
         self.assertIn("there is no link 'ap'", self.us.ctl("links --stability --link ap", code=1))
 
@@ -161,6 +163,49 @@ class Restarts(StabilityCase):
             self.assertEqual((link["recorded_seconds"], link["down_seconds"], causes(link)), (9 * 3600, 2 * 3600, [("unknown", None)]))
             self.assertEqual(report(self.us)["flaps"], 0)
             self.us.stop()
+
+
+class StoredPast(StabilityCase):
+    # Codes of src/admin/stability/record_codec.h.
+    UP, WITHDRAWN, RETIRED = 32 << 4, 1 << 4 | 5 << 1 | 1, 41 << 4
+
+    def store(self, **functions):
+        """An earlier bridge has recorded 100 hours of a link for each function, whose marks are (hours since the last one, code)."""
+        hour = 3_600_000
+        start = int(time.time() * 1000) - 200 * hour
+        items = [[1, start, start + 100 * hour, 1]]
+        for name, marks in functions.items():
+            link = {"kind": 0, "link": name, "witnesses": [1], "marks": [start, self.UP]}
+            items += [link, {**link, "kind": 1, "name": name, "source": name, "first_used": 1, "last_used": start // (24 * hour) + 6,
+                             "marks": link["marks"] + [number for hours, code in marks for number in (hours * hour, code)]}]
+        self.us.stop()
+        with contextlib.closing(sqlite3.connect(self.us.path("state/state.db"))) as database, database:
+            database.executemany("INSERT INTO stability VALUES(?, ?)", enumerate(map(json.dumps, items)))
+        self.us.start()
+
+    def test_usual_absences_and_retirement_are_told_from_outages(self):
+        def absences(*lengths):
+            return [mark for hours in lengths for mark in ((1, self.WITHDRAWN), (hours, self.UP))]
+        self.store(batch=absences(23, 23, 23, 23), service=absences(1, 1, 48), old=[(1, self.WITHDRAWN), (2, self.RETIRED)])
+        for name, own, together in (("batch", 0.08, 1), ("service", 0.5, 0.5)):
+            with self.subTest(name):
+                link = report(self.us, f"--link {name} --until 1d")
+                self.assertEqual((link["functions"][0]["availability"], link["functions_availability"]), (own, together))
+        with self.subTest("explain"):
+            self.assertRegex(self.us.ctl("explain old", code=1), r"It\s+was\s+retired\s+after\s+2h")
+        with self.subTest("silence"):
+            self.assertNotIn("no function named", self.us.ctl("silence --function old --for 1h"))
+            self.assertIn("no function named", self.us.ctl("silence --function typo --for 1h"))
+
+
+class WithoutCluster(StabilityCase):
+    def test_a_start_without_cluster_and_link_is_our_outage(self):
+        self.us.stop()
+        self.us.node.kill()
+        self.eu.stop()
+        self.us.start()
+        await_that("the cause", lambda: causes(report(self.us)) != [("bridge_down", "bridge")])
+        self.assertEqual(causes(report(self.us)), [("cut_off", "bridge")])
 
 
 class Siblings(StabilityCase):

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_lost_functions.c - the alert of a lost function ends only by its return or an operator. */
 #include "admin/stability/timeline.h"
+#include "core/member/member_state.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/flow_steps.h"
 #include "tests/support/test.h"
@@ -307,4 +308,73 @@ TEST(a_version_that_callers_miss_is_in_use_for_the_report)
     begin_loss(1);
     const struct record_key key = { RECORD_IMPORT, SPAN("hub"), SPAN("a.f"), SPAN("1.0.0") };
     ck_assert_uint_ne(record_find(admin.record, &key)->last_used_day, 0);
+}
+
+TEST(a_lost_version_outlasts_the_sibling_that_carried_the_calls)
+{
+    open_flows(SITE_COUNT);
+    (void)requirements_count(
+        &admin.state->requirements, SPAN("a.f"), SPAN(">=1.0.0"), &NO_TEXTS, rig.now.mono);
+    use(1);
+    lose(1);
+    json_t *flows = flows_describe(&admin, rig.now.mono);
+    restart_admin();
+    /* Other callers fail over to this bridge, which is no move to another version. */
+    (void)requirements_count(
+        &admin.state->requirements, SPAN("a.f"), SPAN(">=1.0.0"), &NO_TEXTS, rig.now.mono);
+    admin.siblings.slots[0] =
+        (struct admin_sibling){ .flows = flows, .seen_at = rig.now.mono, .entry = json_object() };
+    watch(15);
+    skip_hours(30);
+    ck_assert(fires("function-lost"));
+    expect_verdict("version <2.0.0");
+    provide("1.0.0");
+    ck_assert(!fires("function-lost"));
+}
+
+TEST(a_deferral_does_not_end_the_loss_of_an_export)
+{
+    open_flows(SITE_COUNT);
+    move_admin(AP);
+    use(0);
+    lose(0);
+    struct member *member = bridge_member(admin.bridge);
+    member->rounds.rounds_behind = 10;
+    member->rounds.is_covered = true;
+    run_round();
+    ck_assert_int_eq(cluster_verdict(member), CLUSTER_DEFERRED);
+    ck_assert(fires("function-lost"));
+}
+
+TEST(our_limit_has_the_fault_if_it_closes_the_link)
+{
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    set_policy(US, TO_HUB,
+        "import: {limits: {functions: {max: 1, action: disable}}, rules: [{id: all, action: "
+        "accept}]}\n");
+    rig_peer_offer(&rig, nodes[AP], (struct rib_facts){ .name = "a.g" });
+    for (int i = 0; i < 25; i++) {
+        (void)rig_peer_call(&rig, nodes[US], "a.f", "[]");
+        watch(1);
+    }
+    expect_verdict("The fault is in our bridge us-1");
+    ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "bridge");
+    set_policy(US, TO_HUB, PASSES("import", "a.*", ""));
+    watch(10);
+    ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "bridge");
+}
+
+/* Row 0 is an import, and row 1 an export. */
+TEST_LOOP(the_prune_by_our_policy_names_the_rule_that_rejects, 0, 2)
+{
+    open_flows(SITE_COUNT);
+    move_admin(_i == 0 ? US : AP);
+    use(0);
+    set_policy(admin_site, TO_HUB,
+        _i == 0 ? "import: {rules: [{id: oops, action: reject}]}\n"
+                : "export: {rules: [{id: oops, action: reject}]}\n");
+    watch(2);
+    ck_assert(
+        span_is(rib_newest_event(bridge_rib(admin.bridge), RIB_EVENT_PRUNED)->rule_id, "oops"));
 }

@@ -2,7 +2,9 @@
 /* test_recorder.c - what us records of a function that it reaches in ap through two hubs. */
 #include "admin/stability/recorder.h"
 
+#include "admin/federation/record_exchange.h"
 #include "admin/stability/timeline.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/support/hub_world.h"
 #include "tests/support/test.h"
 
@@ -243,4 +245,88 @@ TEST(a_function_that_the_record_has_no_capacity_for_still_counts)
     live(2);
     ck_assert_ptr_null(record_find_import(record, SPAN("a.further")));
     ck_assert_uint_eq(record_find_link(record, SPAN("hub"))->prunes[PRUNE_WITHDRAWN], 1);
+}
+
+/* End a request to the first sibling with this answer, or for NULL with an error. */
+static void
+end_request(struct record_exchange *exchange, const char *answer)
+{
+    static struct admin_siblings siblings;
+    struct record_source *source = &exchange->sources[0];
+    source->request = (struct sibling_request){ .deadline = rig.now.mono };
+    source->asked_at = rig.now.mono;
+    buf_init(&source->request.message, &rig.wire.mem, 1024);
+    buf_add(&source->request.message, span_from_text(answer));
+    reason_set(&source->request.fault, "%s", answer == NULL ? "reset" : "");
+    exchange->due.ns = 0;
+    record_exchange_poll(exchange, &siblings, &recorder, rig.now.mono);
+    live(1);
+}
+
+TEST(a_function_that_only_a_sibling_has_is_pruned_when_that_stays_away)
+{
+    static struct record_exchange exchange;
+    const struct record_mark up = { record->now_ms, record_witness(record, 7),
+        RECORD_STATE(RECORD_UP, NONE) };
+    record_merge_run(record, (struct record_run){ up.at_ms, up.at_ms + 1, .witness = up.witness });
+    record_merge_mark(record, import_over("hub", "")->link->subject, up);
+    record_merge_mark(record, import_over("hub", ""), up);
+    end_request(&exchange, "{\"witness\":7}");
+    reject_here();
+    for (int i = 0; i < 5; i++) {
+        end_request(&exchange, "{\"witness\":7}");
+        end_request(&exchange, NULL);
+        ck_assert_uint_eq(count_prunes(), 0);
+    }
+    for (int i = 0; i < 6; i++) {
+        end_request(&exchange, NULL);
+    }
+    ck_assert_uint_eq(count_prunes(), 1);
+}
+
+TEST(a_silent_cluster_is_an_outage_while_its_bridge_is_still_ready)
+{
+    const struct member *member = bridge_member(bridge_at(AP));
+    int64_t frozen_ms = record->now_ms;
+    struct period outage;
+    for (int silent_s = 0;
+         silent_s<2; silent_s += cluster_verdict_rounds(member)->silent_count> 0) {
+        rig_pass(&rig, SEC_NS);
+        for (uint32_t site = 0; site < AP; site++) {
+            serve(nodes[site]);
+        }
+        recorder_refresh(&recorder, rig.now);
+    }
+    ck_assert_int_eq(cluster_verdict(member), CLUSTER_USABLE);
+    ck_assert(timeline_find_outage(record, import_over("hub", ""), &outage));
+    ck_assert_int_eq(outage.state.party, RECORD_PARTY_PARTNER_CLUSTER);
+    ck_assert_int_le(llabs(outage.since_ms - frozen_ms), 100);
+}
+
+TEST(a_partner_can_backdate_a_loss_by_at_most_five_minutes)
+{
+    struct bridge *bridge = bridge_at(US);
+    uint64_t route_id = rib_route_over(bridge->rib, SPAN("a.f"), TO_HUB)->route_id;
+    table_receiver_withdraw(bridge, bridge_session(bridge, TO_HUB),
+        &(struct link_withdraw){ 0, &route_id, 1, LINK_LOSS_NODE_DEAD, UINT32_MAX });
+    ck_assert_int_eq(import_over("hub", "")->loss_ms - import_over("hub", "")->alive_ms, 300000);
+}
+
+TEST(the_prune_by_a_closed_link_is_no_outage_of_the_function_alone)
+{
+    const struct window always = { 0, INT64_MAX };
+    disable_here();
+    live(5);
+    command(US, TO_HUB, LINK_VERB_ENABLE);
+    live(10);
+    struct timeline_sums sums = timeline_sum(record, import_over("hub", ""), always);
+    ck_assert(sums.prunes[PRUNE_OPERATOR] == 1 && sums.returns == 1);
+    ck_assert_uint_eq(sums.own_outages, 0);
+    /* A function that does not return with its link has an outage of its own. */
+    command(US, TO_HUB, LINK_VERB_DISABLE);
+    withdraw();
+    live(5);
+    command(US, TO_HUB, LINK_VERB_ENABLE);
+    live(10);
+    ck_assert_uint_eq(timeline_sum(record, import_over("hub", ""), always).own_outages, 1);
 }
