@@ -430,6 +430,53 @@ sim_judge_bridge(struct sim_world *world, const struct sim_host *host)
 
 /* ---- Comparisons ---- */
 
+static bool
+would_close(const struct sim_host *host, uint32_t link)
+{
+    bool closes = false;
+    for (enum policy_limit_kind kind = 0; kind < POLICY_LIMIT_KIND_COUNT; kind++) {
+        const struct policy_table_limit *limit =
+            &host->reload.rules[link].import_limits.table[kind];
+        closes |= limit_ends(limit) && use_table(host, link, kind).total > limit->max;
+    }
+    return closes;
+}
+
+/* Whether the rules of both policies accept the function now. */
+static bool
+stays(const struct sight *sight)
+{
+    int64_t now = sight->host->stepped_at.ns;
+    const struct sim_rules *today = &sight->host->rules[sight->link];
+    const struct sim_rules *then = &sight->host->reload.rules[sight->link];
+    char name[SIM_TEXT_MAX];
+    return judge(sight, today, sim_rules_open(today, now, now), name) &&
+           judge(sight, then, sim_rules_open(then, now, now), name);
+}
+
+/* Whether a new limit blocks an import that stays: it and the later ones of the table exceed that. */
+static bool
+would_block(const struct sim_world *world, const struct sim_host *host,
+    const struct rib_import *import, size_t cursor)
+{
+    uint32_t link = rib_import_link(import);
+    const struct policy_table_limit *limits = host->reload.rules[link].import_limits.table;
+    uint64_t rest[POLICY_LIMIT_KIND_COUNT] = { 0 };
+    bool blocks = false;
+    for (; import != NULL; import = rib_each_import(bridge_rib(host->bridge), link, &cursor)) {
+        struct sight sight = see(host, link, POLICY_IMPORT, rib_import_in(import));
+        if (!import->blocked && !is_loop(world, host, import) && stays(&sight)) {
+            rest[POLICY_LIMIT_FUNCTIONS]++;
+            rest[POLICY_LIMIT_BYTES] += import->in_size;
+        }
+    }
+    for (enum policy_limit_kind kind = 0; kind < POLICY_LIMIT_KIND_COUNT; kind++) {
+        blocks |= limit_blocks(&limits[kind]) && rest[kind] > limits[kind].max &&
+                  use_table(host, link, kind).admitted > limits[kind].max;
+    }
+    return blocks;
+}
+
 /* Now and at each later edge of a window. The first loss of a function that passes now counts, or else any appearance. */
 static void
 compare(const struct sight *sight, struct rib_comparison *counted)
@@ -479,9 +526,19 @@ compare_all(const struct sim_world *world, const struct sim_host *host, uint32_t
     const struct rib_import *import;
     while ((import = rib_each_import(rib, link, &cursor)) != NULL) {
         struct sight sight = see(host, link, POLICY_IMPORT, rib_import_in(import));
-        if (!import->blocked && !is_loop(world, host, import)) {
+        if (import->blocked || is_loop(world, host, import)) {
+            continue;
+        }
+        if (stays(&sight) && would_block(world, host, import, cursor)) {
+            counted.accepted++;
+            counted.counts[RIB_VANISHES]++;
+        } else {
             compare(&sight, &counted);
         }
+    }
+    if (would_close(host, link)) {
+        counted.counts[RIB_VANISHES] = counted.accepted;
+        counted.counts[RIB_APPEARS] = counted.counts[RIB_RENAMED] = 0;
     }
     return counted;
 }
