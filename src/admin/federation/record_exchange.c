@@ -13,6 +13,12 @@
 #define HURRIED_ROUND_NS (500 * MS_NS)
 #define HURRY_NS         (2 * SEC_NS)
 
+/*
+ * A sibling counts as running until its requests have failed for this long. Its end prunes the
+ * functions that only it has served, and a counted prune cannot be taken back.
+ */
+#define RETRY_NS (5 * SEC_NS)
+
 /* Reading an answer of this size takes a few milliseconds. */
 #define ANSWER_SIZE ((size_t)64 * 1024)
 
@@ -66,9 +72,7 @@ get_number(const json_t *answer, const char *key)
 static void
 merge_answer(struct record_source *source, struct recorder *recorder)
 {
-    const struct sibling_request *request = &source->request;
-    json_t *answer =
-        request->fault.text[0] != '\0' ? NULL : admin_parse(buf_span(&request->message));
+    json_t *answer = admin_parse(buf_span(&source->request.message));
     const json_t *items = json_object_get(answer, "items");
     for (size_t i = 0; i < json_array_size(items); i++) {
         struct record_subject *subject = NULL;
@@ -84,8 +88,28 @@ merge_answer(struct record_source *source, struct recorder *recorder)
         source->process = get_number(answer, "process");
         source->after = get_number(answer, "after");
     }
-    recorder->due.ns = 0;
     json_decref(answer);
+}
+
+static bool
+is_retrying(const struct record_source *source, struct instant now)
+{
+    return !instant_reached(source->retries_until, now);
+}
+
+static void
+end_request(struct record_source *source, struct recorder *recorder, struct instant now)
+{
+    source->has_more = false;
+    if (source->request.fault.text[0] == '\0') {
+        source->retries_until.ns = 0;
+        merge_answer(source, recorder);
+    } else if (source->retries_until.ns == 0) {
+        source->retries_until = instant_after(now, RETRY_NS);
+    } else if (!is_retrying(source, now)) {
+        source->witness = 0;
+    }
+    recorder->due.ns = 0;
     sibling_request_end(&source->request);
 }
 
@@ -103,6 +127,8 @@ ask(struct record_source *source, struct sibling_channel *channel, const json_t 
     struct reason target;
     reason_set(&target, "/v1/stability/record?process=%" PRIu64 "&after=%" PRIu64, source->process,
         source->after);
+    /* A new process must not report losses before it knows what the sibling serves. */
+    source->has_more |= source->asked_at.ns == 0;
     source->asked_at = now;
     sibling_request_begin(
         &source->request, channel, admin_get_text(entry, "url"), span_from_text(target.text), NULL);
@@ -115,10 +141,11 @@ record_exchange_poll(struct record_exchange *exchange, struct admin_siblings *si
     if (recorder->has_news) {
         recorder->has_news = false;
         exchange->hurries_until = instant_after(now, HURRY_NS);
-    } else if (!instant_reached(exchange->due, now)) {
+    } else if (!instant_reached(exchange->due, now) &&
+               exchange->sibling_rounds == siblings->rounds_ended) {
         return;
     }
-    uint64_t round_ns = instant_reached(exchange->hurries_until, now) ? ROUND_NS : HURRIED_ROUND_NS;
+    exchange->sibling_rounds = siblings->rounds_ended;
     uint64_t live = 0;
     exchange->due = instant_reached(recorder->round_due, now) ? instant_after(now, SEC_NS)
                                                               : recorder->round_due;
@@ -126,8 +153,13 @@ record_exchange_poll(struct record_exchange *exchange, struct admin_siblings *si
     for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
         struct record_source *source = &exchange->sources[i];
         if (source->request.deadline.ns != 0 && sibling_request_is_done(&source->request, now)) {
-            merge_answer(source, recorder);
+            end_request(source, recorder, now);
         }
+        bool is_in_doubt =
+            source->witness != 0 ? source->retries_until.ns != 0 : is_retrying(source, now);
+        uint64_t round_ns = is_in_doubt || !instant_reached(exchange->hurries_until, now)
+                                ? HURRIED_ROUND_NS
+                                : ROUND_NS;
         if (source->request.deadline.ns == 0 &&
             (source->has_more || instant_between(source->asked_at, now) >= round_ns)) {
             ask(source, &siblings->channel, siblings->slots[i].entry, now);
@@ -141,7 +173,7 @@ record_exchange_poll(struct record_exchange *exchange, struct admin_siblings *si
         live |= source->witness == 0
                     ? 0
                     : UINT64_C(1) << record_witness(recorder->record, source->witness);
-        recorder->awaits_siblings |= source->has_more;
+        recorder->awaits_siblings |= source->has_more || is_in_doubt;
     }
     record_set_live(recorder->record, live);
 }

@@ -16,7 +16,8 @@ struct record_source {
     struct instant asked_at;
     uint64_t process; /* that `after` belongs to */
     uint64_t after;
-    uint64_t witness; /* 0: it has not answered the last request */
+    uint64_t witness;             /* 0: the sibling does not count as running */
+    struct instant retries_until; /* .ns 0: its last request has not failed */
     bool has_more;
 };
 
@@ -25,6 +26,7 @@ struct record_exchange {
     struct record_source sources[ADMIN_SIBLINGS_MAX];
     struct instant due;
     struct instant hurries_until;
+    uint64_t sibling_rounds; /* admin_siblings.rounds_ended at the last poll */
 };
 
 /* After each step of the bridge, and by `due`. */
