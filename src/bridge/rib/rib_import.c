@@ -74,7 +74,7 @@ rib_import_is_for_rules(const struct rib *rib, const struct rib_import *import)
     enum prune_reason reason;
     const struct advertisement in = rib_import_in(import);
     return !import->blocked && !is_refused_anyway(rib, rib_import_link(import), &in, &reason) &&
-           !rib_is_too_long(rib, rib_import_link(import), &in);
+           !rib_is_too_long(rib_link_of(rib, import->session)->policy, &in);
 }
 
 static enum prune_reason
@@ -90,7 +90,7 @@ judge(
             reason == PRUNE_OPERATOR ? SPAN("its path has a blocked partner") : SPAN_NONE;
         return reason;
     }
-    if (rib_is_too_long(rib, link, in)) {
+    if (rib_is_too_long(rib->links[link].policy, in)) {
         verdict->of.reason =
             SPAN("its name, its id or a tag is longer than import.limits.name allows");
         return PRUNE_LIMIT_EXCEEDED;
@@ -112,7 +112,7 @@ needs_slot(struct rib *rib, uint32_t session, const struct advertisement *in)
     uint32_t link = session_id_link(session);
     enum prune_reason reason;
     struct rib_verdict verdict;
-    if (is_refused_anyway(rib, link, in, &reason) || rib_is_too_long(rib, link, in)) {
+    if (is_refused_anyway(rib, link, in, &reason) || rib_is_too_long(rib->links[link].policy, in)) {
         return false;
     }
     (void)rib_evaluate_route(rib, link, in, &verdict);

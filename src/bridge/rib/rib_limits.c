@@ -140,12 +140,11 @@ rib_limit_note_state(struct rib *rib, const struct rib_import *import, bool ente
     }
 }
 
-/* How much may come before the link's policy blocks; UINT64_MAX: it does not. */
+/* How much may come before the policy blocks; UINT64_MAX: it does not. */
 static uint64_t
-blocks_above(const struct rib_link *port, enum policy_limit_kind kind)
+blocks_above(const struct policy *policy, enum policy_limit_kind kind)
 {
-    const struct policy_table_limit *limit =
-        &policy_settings(port->policy)->import_limits.table[kind];
+    const struct policy_table_limit *limit = &policy_settings(policy)->import_limits.table[kind];
     return limit->max == 0 || limit->action != POLICY_LIMIT_BLOCK ? UINT64_MAX : limit->max;
 }
 
@@ -162,7 +161,7 @@ rib_limit_has_room(const struct rib *rib, uint32_t session, const struct link_ro
         if (known != NULL && known->state == RIB_IMPORT_CANDIDATE) {
             admitted -= cost_beyond(known->in_size, twins_of(rib, known).admitted, *kind);
         }
-        if (admitted + cost_beyond(size, twin_size, *kind) > blocks_above(link, *kind)) {
+        if (admitted + cost_beyond(size, twin_size, *kind) > blocks_above(link->policy, *kind)) {
             return false;
         }
     }
@@ -175,7 +174,7 @@ rib_limit_is_exceeded(const struct rib *rib, uint32_t link, enum policy_limit_ki
 {
     for (uint32_t i = 0; i < POLICY_LIMIT_KIND_COUNT; i++) {
         *kind = (enum policy_limit_kind)i;
-        if (rib->links[link].admitted[*kind] > blocks_above(&rib->links[link], *kind)) {
+        if (rib->links[link].admitted[*kind] > blocks_above(rib->links[link].policy, *kind)) {
             return true;
         }
     }
@@ -215,4 +214,45 @@ rib_limit_has_memory(const struct rib *rib, uint32_t link, size_t in_size)
     const struct share_pool memory = { mem->cap, mem->used, rib->config.link_count };
     uint64_t held = rib->links[link].counts.table[POLICY_LIMIT_BYTES] * IMPORT_COST_FACTOR;
     return share_allows(memory, held < mem->used ? held : mem->used, in_size);
+}
+
+/* ---- The limits of a candidate ---- */
+
+static bool
+blocks_some(const struct policy *policy, const uint64_t admitted[POLICY_LIMIT_KIND_COUNT])
+{
+    return admitted[POLICY_LIMIT_FUNCTIONS] > blocks_above(policy, POLICY_LIMIT_FUNCTIONS) ||
+           admitted[POLICY_LIMIT_BYTES] > blocks_above(policy, POLICY_LIMIT_BYTES);
+}
+
+void
+rib_limit_begin_preview(struct rib_link *link, const struct policy *candidate)
+{
+    for (uint32_t kind = 0; kind < POLICY_LIMIT_KIND_COUNT; kind++) {
+        const struct policy_table_limit *limit =
+            &policy_settings(candidate)->import_limits.table[kind];
+        link->candidate.closes_link |=
+            limit->max > 0 && link->brought[kind] > limit->max &&
+            (limit->action == POLICY_LIMIT_RESTART || limit->action == POLICY_LIMIT_DISABLE);
+    }
+    link->candidate.is_measuring = blocks_some(candidate, link->admitted);
+}
+
+/* A reload visits the imports in the same order, and blocks each until the rest fits. */
+bool
+rib_limit_preview(struct rib_candidate *candidate, const struct advertisement *in)
+{
+    if (rib_is_too_long(candidate->policy, in)) {
+        return true;
+    }
+    if (candidate->is_measuring) {
+        count(candidate->admitted, rib_limit_size(in), 0, true);
+        return false;
+    }
+    bool is_blocked = blocks_some(candidate->policy, candidate->admitted);
+    for (enum policy_limit_kind kind = 0; is_blocked && kind < POLICY_LIMIT_KIND_COUNT; kind++) {
+        candidate->admitted[kind] -=
+            min_u64(candidate->admitted[kind], cost_of(rib_limit_size(in), kind));
+    }
+    return is_blocked;
 }

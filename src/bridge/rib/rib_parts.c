@@ -35,9 +35,9 @@ judge_accepted(struct policy_verdict *verdict)
 }
 
 bool
-rib_is_too_long(const struct rib *rib, uint32_t link, const struct advertisement *in)
+rib_is_too_long(const struct policy *policy, const struct advertisement *in)
 {
-    uint64_t max = policy_settings(rib->links[link].policy)->import_limits.name_size;
+    uint64_t max = policy_settings(policy)->import_limits.name_size;
     bool fits = max == 0 || (in->identity.name.size <= max && in->identity.function_id.size <= max);
     for (uint32_t i = 0; fits && i < in->tags.count; i++) {
         fits = max == 0 || in->tags.items[i].size <= max;
@@ -118,7 +118,8 @@ evaluate_others(
     while (provider_classes_next(&classes)) {
         struct rib_verdict *its = &verdicts[classes.index];
         (void)evaluate_class(rib, link, &classes.one, &its->of);
-        if (its->of.action == POLICY_ACCEPT && !rib_is_too_long(rib, link, &classes.one)) {
+        if (its->of.action == POLICY_ACCEPT &&
+            !rib_is_too_long(rib->links[link].policy, &classes.one)) {
             its->classes = UINT64_C(1) << classes.index;
         }
     }

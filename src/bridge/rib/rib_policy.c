@@ -288,6 +288,9 @@ rib_rule_use(const struct rib *rib, uint32_t link, enum policy_direction directi
 
 /* ---- The candidate ---- */
 
+/* The `rule_after` of a function that a limit removes. */
+#define BY_LIMITS SPAN("import.limits")
+
 static bool
 is_comparing(const struct rib_candidate *candidate)
 {
@@ -376,6 +379,16 @@ rib_count_difference(struct rib_comparison *counted, struct arena *kept,
     }
 }
 
+static void
+count_for_link(
+    struct rib_link *link, const struct policy_verdict *today, struct rib_difference found)
+{
+    found.rule_after = link->candidate.closes_link ? BY_LIMITS : found.rule_after;
+    if (!link->candidate.is_measuring) {
+        rib_count_difference(&link->candidate.counted, &link->candidate.arena, today, found);
+    }
+}
+
 static struct rib_difference
 find_difference(struct rib *rib, const struct rib_link *port, enum policy_direction direction,
     const struct advertisement *facts, const struct policy_verdict *today)
@@ -413,7 +426,7 @@ rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *se
         /* A next-best route counts only for a link that has it, or that may get it. */
         if (service->route == 0 || rib_slot_find(rib, next, service) != NULL ||
             (found.function.size > 0 && found.kind == RIB_APPEARS)) {
-            rib_count_difference(&port->candidate.counted, &port->candidate.arena, &today, found);
+            count_for_link(port, &today, found);
         }
         rib_service_compared(rib, next, service);
     }
@@ -456,8 +469,7 @@ compare_verdict(struct rib *rib, struct rib_link *link, enum policy_direction di
     const struct advertisement *facts, const struct policy_verdict *verdict)
 {
     if (is_comparing(&link->candidate)) {
-        rib_count_difference(&link->candidate.counted, &link->candidate.arena, verdict,
-            find_difference(rib, link, direction, facts, verdict));
+        count_for_link(link, verdict, find_difference(rib, link, direction, facts, verdict));
     }
 }
 
@@ -537,6 +549,7 @@ compare_route(struct rib *rib, struct rib_link *link, const struct advertisement
     const struct rib_comparer comparer = { link->policy, link->candidate.policy, POLICY_IMPORT,
         rib->now, &rib->candidate_scratch };
     struct policy_verdict any = { .action = POLICY_REJECT };
+    bool stays = false;
     struct class_outcomes outcomes;
     struct provider_classes classes;
     arena_reset(comparer.scratch);
@@ -548,14 +561,23 @@ compare_route(struct rib *rib, struct rib_link *link, const struct advertisement
         const struct rib_difference found = rib_find_difference(&comparer, &classes.one, &today);
         const struct span name =
             today.action == POLICY_ACCEPT ? today.out.identity.name : SPAN_NONE;
-        any.action = name.size > 0 ? POLICY_ACCEPT : any.action;
+        any = name.size > 0 ? today : any;
+        stays |= name.size > 0 && (found.kind != RIB_VANISHES || found.at.ns != 0);
         outcomes.differences[classes.index] = found;
         outcomes.before[classes.index] = name;
         outcomes.after[classes.index] = found.function.size > 0 ? found.after : name;
         outcomes.count = classes.index + 1;
     } while (provider_classes_next(&classes));
-    rib_count_difference(
-        &link->candidate.counted, &link->candidate.arena, &any, summarize_classes(&outcomes));
+    struct rib_difference summary = summarize_classes(&outcomes);
+    if (stays && rib_limit_preview(&link->candidate, in)) {
+        summary = (struct rib_difference){ .kind = RIB_VANISHES,
+            .direction = POLICY_IMPORT,
+            .function = in->identity.name,
+            .before = any.out.identity.name,
+            .rule_before = any.rule_id,
+            .rule_after = BY_LIMITS };
+    }
+    count_for_link(link, &any, summary);
 }
 
 /* One hit for each rule that decides on some class of the route. */
@@ -608,6 +630,15 @@ rib_compare_import(struct rib *rib, const struct rib_import *import)
 }
 
 void
+rib_begin_comparison(struct rib *rib, struct rib_link *link)
+{
+    link->candidate.stamp++;
+    rib_flag_set_all(link, RIB_UNCOMPARED);
+    link->candidate.left = count_known(rib, link);
+    link->comparing = (struct rib_walk){ .cursor = 0 };
+}
+
+void
 rib_compare_policy(struct rib *rib, uint32_t link, struct policy *candidate)
 {
     struct rib_link *port = &rib->links[link];
@@ -616,11 +647,10 @@ rib_compare_policy(struct rib *rib, uint32_t link, struct policy *candidate)
     policy_ref(candidate);
     rib_forget_candidate(rib, link);
     made->is_there = true;
-    made->policy = candidate;
-    made->stamp++;
-    rib_flag_set_all(port, RIB_UNCOMPARED);
-    made->left = count_known(rib, port);
-    port->comparing = (struct rib_walk){ .cursor = 0 };
+    rib_limit_begin_preview(port, candidate);
+    made->policy = made->closes_link ? NULL : policy_ref(candidate);
+    policy_unref(candidate);
+    rib_begin_comparison(rib, port);
 }
 
 void
@@ -629,6 +659,7 @@ rib_end_comparison(struct rib *rib, uint32_t link)
     struct rib_candidate *candidate = &rib->links[link].candidate;
     candidate->ended = candidate->is_there;
     candidate->left = 0;
+    candidate->is_measuring = false;
     policy_unref(candidate->policy);
     candidate->policy = NULL;
 }
@@ -649,7 +680,7 @@ rib_comparison(const struct rib *rib, uint32_t link)
     const struct rib_candidate *candidate = &rib->links[link].candidate;
     struct rib_comparison comparison = candidate->counted;
     comparison.is_there = candidate->is_there;
-    comparison.whole = candidate->is_there && candidate->left == 0;
+    comparison.whole = candidate->is_there && candidate->left == 0 && !candidate->is_measuring;
     return comparison;
 }
 

@@ -102,6 +102,10 @@ struct rib_candidate {
     uint64_t left;         /* slots and imports that were not */
     struct arena arena;    /* of counted.items and their texts */
     struct rib_comparison counted;
+    bool closes_link; /* by an import limit; `policy` is NULL then */
+    /* With a lower blocking limit, a first pass finds what the rules leave of today's imports. */
+    bool is_measuring;
+    uint64_t admitted[POLICY_LIMIT_KIND_COUNT]; /* that amount, less what was found blocked */
 };
 
 /* Where one of the two walks over the tables stands. Tables change meanwhile, so it may have to come round again. */
@@ -355,6 +359,8 @@ void rib_count_import_verdict(struct rib *rib, uint32_t session, const struct li
     const struct policy_verdict *verdict);
 /* Compare only: nothing is counted as a hit. */
 void rib_compare_import(struct rib *rib, const struct rib_import *import);
+/* Begin a pass that compares all of the link with its candidate. */
+void rib_begin_comparison(struct rib *rib, struct rib_link *link);
 /* An import was only compared; or it was judged, or goes. */
 void rib_mark_compared(struct rib *rib, struct rib_import *import);
 void rib_mark_judged(struct rib *rib, struct rib_import *import);
@@ -372,8 +378,8 @@ struct rib_verdict {
 /* rib_judge() for each class. If none is accepted, the verdict is that on the first one. */
 enum prune_reason rib_evaluate_route(
     struct rib *rib, uint32_t link, const struct advertisement *in, struct rib_verdict *verdict);
-/* Whether a name, id or tag is longer than the link's policy takes. */
-bool rib_is_too_long(const struct rib *rib, uint32_t link, const struct advertisement *in);
+/* Whether a name, id or tag is longer than the policy takes. */
+bool rib_is_too_long(const struct policy *policy, const struct advertisement *in);
 /* Give the import a part for each further verdict. false: no memory, and it may have some. */
 bool rib_parts_create(
     struct rib *rib, struct rib_import *import, const struct rib_verdict *verdict);
@@ -444,6 +450,10 @@ uint32_t rib_limit_size(const struct advertisement *in);
 bool rib_limit_has_memory(const struct rib *rib, uint32_t link, size_t in_size);
 /* There is more than a new policy allows. */
 bool rib_limit_is_exceeded(const struct rib *rib, uint32_t link, enum policy_limit_kind *kind);
+/* Set how the limits of the link's new candidate are compared. */
+void rib_limit_begin_preview(struct rib_link *link, const struct policy *candidate);
+/* Whether the candidate's limits remove an import that both policies' rules accept. Ask once a pass. */
+bool rib_limit_preview(struct rib_candidate *candidate, const struct advertisement *in);
 /* What to tell people of what it keeps out. */
 struct span rib_limit_text(enum policy_limit_kind kind);
 

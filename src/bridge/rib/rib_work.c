@@ -179,7 +179,8 @@ rib_has_work(const struct rib *rib)
     }
     for (uint32_t i = 0; i < rib->config.link_count; i++) {
         const struct rib_link *port = &rib->links[i];
-        if (port->left > 0 || port->candidate.left > 0 || has_walks(rib, i)) {
+        if (port->left > 0 || port->candidate.left > 0 || port->candidate.is_measuring ||
+            has_walks(rib, i)) {
             return true;
         }
     }
@@ -217,6 +218,11 @@ rib_work(struct rib *rib, uint32_t budget)
         }
         budget -= walk_tables(rib, i, false, budget);
         budget -= walk_tables(rib, i, true, budget);
+        if (rib->links[i].candidate.is_measuring && rib->links[i].candidate.left == 0) {
+            rib->links[i].candidate.is_measuring = false;
+            rib_begin_comparison(rib, &rib->links[i]);
+            budget -= walk_tables(rib, i, true, budget);
+        }
     }
     bool has_work = rib_has_work(rib);
     rib->idle_at = has_work ? rib->idle_at : rib->changes;
