@@ -42,8 +42,10 @@ cluster_health_tick(struct bridge *bridge)
     struct cluster_health health = { .verdict = cluster_verdict(bridge->member) };
     health.defers = health.verdict == CLUSTER_DEFERRED || health.verdict == CLUSTER_ISOLATED;
     health.is_cut_off = health.defers && rounds->answering_count == 0;
-    health.is_unreachable =
-        health.verdict == CLUSTER_SILENT || (health.defers && rounds->silent_count > 0);
+    /* Callers wait for a silent cluster as for a silent link, so partners learn of both as soon. */
+    bool is_silent = rounds->answering_count == 0 &&
+                     instant_between(rounds->usable_at, bridge->now.mono) >= REACHABILITY_OUTAGE_NS;
+    health.is_unreachable = rounds->silent_count > 0 && (is_silent || health.defers);
     if (health.verdict != before.verdict) {
         log_change(bridge, health.verdict);
     }
