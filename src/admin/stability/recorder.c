@@ -46,7 +46,9 @@ state_of(enum link_service service, struct record_state before, bool is_starting
     case LINK_OVER_LIMIT:
         return RECORD_STATE(PRUNE_LIMIT_EXCEEDED, BRIDGE);
     case LINK_CUT_OFF:
-        return RECORD_STATE(RECORD_CUT_OFF, BRIDGE);
+        return is_starting && before.reason == RECORD_BRIDGE_DOWN
+                   ? before
+                   : RECORD_STATE(RECORD_CUT_OFF, BRIDGE);
     case LINK_STOPS_HERE:
         break;
     }

@@ -58,8 +58,9 @@ bridge_link_availability(const struct bridge *bridge, uint32_t index)
     found.service = service_of(bridge, last);
     /* A bridge that reaches neither the partner nor its own cluster cannot blame the path. */
     const struct cluster_rounds *rounds = cluster_verdict_rounds(bridge->member);
-    if ((found.service == LINK_STALLS || found.service == LINK_BROKEN) && rounds->had_member &&
-        rounds->answering_count == 0) {
+    bool has_never_joined = !member_ready(bridge->member) && last->reachability.worked_at.ns == 0;
+    if ((found.service == LINK_STALLS || found.service == LINK_BROKEN) &&
+        (rounds->had_member ? rounds->answering_count == 0 : has_never_joined)) {
         found.service = LINK_CUT_OFF;
     }
     if (last->reachability.state != REACHABILITY_WORKING && found.service != LINK_CLOSED_HERE) {
