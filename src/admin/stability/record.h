@@ -115,7 +115,7 @@ struct record_subject {
     struct record_key key;
     struct record_link *link;
     struct span source;        /* the function's name before policy */
-    struct span rule;          /* that had let it through before its last loss */
+    struct span rule;          /* that caused its last loss, or else had let it through */
     struct span renamed_to;    /* by its last loss; or empty */
     struct record_mark *marks; /* ordered by time */
     uint32_t mark_count;

@@ -19,6 +19,9 @@ struct recorder {
     size_t versions_size;
     struct list
         postponed; /* by in_unreported: subjects with a mark of a sibling whose clock is ahead */
+    /* The callers' name of a function that our policy has just removed. Its rejection follows. */
+    uint8_t rejected[NAME_SIZE_MAX];
+    size_t rejected_size;
     struct instant due;
     struct instant round_due;
     struct instant expiry_due;

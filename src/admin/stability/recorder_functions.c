@@ -141,6 +141,7 @@ note_rejection(struct recorder *recorder, const struct rib_event *event, struct 
         subject->loss = gone_for(event->reason, RECORD_PARTY_BRIDGE);
         subject->loss_ms = subject->alive_ms = step_ms(recorder);
         record_set_text(recorder->record, subject, &subject->renamed_to, renamed_to);
+        record_set_text(recorder->record, subject, &subject->rule, event->rule_id);
         recorder_touch(recorder, subject);
     }
 }
@@ -229,15 +230,39 @@ note_removal(struct recorder *recorder, const struct rib_event *event)
     record_set_text(record, subject, &subject->renamed_to, event->renamed_to);
     recorder_touch(recorder, subject);
     queue_version(recorder, subject, event);
+    if (event->reason == PRUNE_POLICY_REJECTED && key.name.size <= sizeof(recorder->rejected)) {
+        memcpy(recorder->rejected, key.name.data, key.name.size);
+        recorder->rejected_size = key.name.size;
+    }
+}
+
+/* A removal names the rule that had accepted the function, and only its rejection the new one. */
+static void
+note_rejecting_rule(struct recorder *recorder, const struct rib_event *event)
+{
+    if (recorder->rejected_size == 0) {
+        return;
+    }
+    const struct record_key key = key_of(recorder, session_id_link(event->session),
+        event->direction, span_from(recorder->rejected, recorder->rejected_size));
+    struct record_subject *subject = record_find(recorder->record, &key);
+    recorder->rejected_size = 0;
+    if (subject != NULL && !list_empty(&subject->in_touched) &&
+        span_equal(subject->source, event->function)) {
+        record_set_text(recorder->record, subject, &subject->rule, event->rule_id);
+    }
 }
 
 static void
 on_removed(void *recorder, const struct rib_event *event)
 {
-    if (event->kind == RIB_EVENT_REJECTED) {
-        note_rejection(recorder, event, SPAN_NONE);
-    } else {
+    if (event->kind != RIB_EVENT_REJECTED) {
         note_removal(recorder, event);
+        return;
+    }
+    note_rejecting_rule(recorder, event);
+    if (event->direction == POLICY_IMPORT) {
+        note_rejection(recorder, event, SPAN_NONE);
     }
 }
 

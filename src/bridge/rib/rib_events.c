@@ -69,8 +69,7 @@ rib_note_event(struct rib *rib, const struct rib_event *event)
     struct rib_event told = *event;
     count_event(&rib_link_of(rib, event->session)->counts, event);
     count_event(&rib_session_at(rib, event->session)->counts, event);
-    if ((event->kind == RIB_EVENT_REMOVED || event->direction == POLICY_IMPORT) &&
-        rib->observer.removed != NULL) {
+    if (rib->observer.removed != NULL) {
         rib->observer.removed(rib->observer.owner, event);
     }
     told.number = number_of(rib, event);
