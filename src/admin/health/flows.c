@@ -41,8 +41,9 @@ flows_describe(const struct admin_bridge *admin, struct instant now)
         }
     }
     list_called_functions(admin, list, now);
-    return json_pack("{s:o,s:O*,s:O*,s:O*}", "list", list, "origins", table->origins, "taken",
-        table->taken, "acknowledged", admin->alerts.findings.shown.acknowledged);
+    return json_pack("{s:o,s:O*,s:O*,s:O*,s:o*}", "list", list, "origins", table->origins, "taken",
+        table->taken, "acknowledged", admin->alerts.findings.shown.acknowledged, "requirements",
+        stored_uses_list_missed(admin->state));
 }
 
 /* A sibling evaluates its flows while it has a working link to their partner. Each of its lists is read once. */
@@ -60,7 +61,10 @@ merge_sibling(struct flow_round *round, const struct admin_sibling *sibling)
             known->left_until = instant_after(round->now, FINDINGS_PRESENT_S * SEC_NS);
         }
     }
+    stored_uses_merge_missed(
+        round->admin->state, json_object_get(sibling->flows, "requirements"), round->now);
     (void)json_object_del(sibling->flows, "list");
+    (void)json_object_del(sibling->flows, "requirements");
 }
 
 /* A sibling's function is in use here while that sibling does not evaluate it, and until a loss of that time ends. */

@@ -65,6 +65,20 @@ is_same(const struct requirement *known, struct span constraint, const struct te
     return same;
 }
 
+struct requirement *
+requirements_find(const struct requirements *requirements, struct span function,
+    struct span constraint, const struct text_list *resources)
+{
+    struct required_function *required =
+        map_find(&requirements->by_name, hash_bytes(&requirements->hash_key, function), &function);
+    for (size_t i = 0; required != NULL && i < COUNT_OF(required->slots); i++) {
+        if (is_same(&required->slots[i], constraint, resources)) {
+            return &required->slots[i];
+        }
+    }
+    return NULL;
+}
+
 static bool
 is_recordable(struct span constraint, const struct text_list *resources)
 {

@@ -62,6 +62,10 @@ void requirements_destroy(struct requirements *requirements);
 struct requirement *requirements_count(struct requirements *requirements, struct span function,
     struct span constraint, const struct text_list *resources, struct instant now);
 
+/* NULL: it is not recorded. */
+struct requirement *requirements_find(const struct requirements *requirements, struct span function,
+    struct span constraint, const struct text_list *resources);
+
 /* Advance the clocks, note the new calls, and forget old requirements. true: one has come into use. */
 bool requirements_update(struct requirements *requirements, struct now now);
 

@@ -9,6 +9,9 @@
 #include "admin/store/admin_state_parts.h"
 #include "core/json/json_put.h"
 
+/* Siblings learn the missed versions of at most so many functions. */
+#define MISSED_FUNCTIONS_MAX 512u
+
 static void
 write_function(struct json_writer *json, const struct function_use *use)
 {
@@ -131,14 +134,24 @@ restore_requirement(
     const struct use_clock clock = clock_of(item, age_ns);
     /* After a reboot the monotonic clock may not reach back so far. The time 0 marks a free slot. */
     const struct instant last_at = { now.ns - min_u64(clock.idle_ns, now.ns - 1) };
-    struct requirement *slot = requirements_count(
+    const struct instant first_at = { last_at.ns -
+                                      min_u64(number_at(item, 2), last_at.ns / MS_NS) * MS_NS };
+    struct requirement *slot =
+        requirements_find(&state->requirements, text_at(item, 3), text_at(item, 4), &resources);
+    if (slot != NULL && (use_clock_is_watched(&slot->clock) || slot->calls > slot->clocked_calls)) {
+        /* Callers that come over from a sibling must not look as if they had changed versions. */
+        slot->first_at = instant_earlier(slot->first_at, first_at);
+        return;
+    }
+    slot = requirements_count(
         &state->requirements, text_at(item, 3), text_at(item, 4), &resources, last_at);
     if (slot != NULL) {
         slot->clock = clock;
         slot->is_unmet = clock.state != USE_SERVED;
         slot->unmet_since = last_at;
         slot->calls = slot->clocked_calls = max_u64(number_at(item, 1), 1);
-        slot->first_at.ns -= min_u64(number_at(item, 2), slot->first_at.ns / MS_NS) * MS_NS;
+        slot->first_at = first_at;
+        slot->checked_changes = 0;
     }
 }
 
@@ -154,4 +167,45 @@ stored_uses_restore(struct admin_state *state, const json_t *stored, struct now 
     for (size_t i = 0; i < json_array_size(requirements); i++) {
         restore_requirement(state, json_array_get(requirements, i), age_ns, now.mono);
     }
+}
+
+/* ---- Siblings ---- */
+
+static bool
+has_missed_version(const struct required_function *function)
+{
+    bool is_found = false;
+    for (size_t i = 0; i < COUNT_OF(function->slots); i++) {
+        is_found |= function->slots[i].clock.state == USE_MISSED;
+    }
+    return is_found;
+}
+
+json_t *
+stored_uses_list_missed(struct admin_state *state)
+{
+    struct buf text;
+    uint32_t count = 0;
+    buf_init(&text, &state->mem, SIZE_MAX);
+    struct json_writer json = json_write_into(&text);
+    json_begin_array(&json);
+    LIST_EACH (const struct required_function, function, &state->requirements.all, in_all) {
+        if (has_missed_version(function) && count++ < MISSED_FUNCTIONS_MAX) {
+            write_requirements(&json, function);
+        }
+    }
+    json_end_array(&json);
+    json_t *list = count == 0 || text.overflowed ? NULL : admin_parse(buf_span(&text));
+    buf_destroy(&text);
+    return list;
+}
+
+void
+stored_uses_merge_missed(struct admin_state *state, const json_t *list, struct instant now)
+{
+    size_t count_before = state->requirements.by_name.count;
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        restore_requirement(state, json_array_get(list, i), 0, now);
+    }
+    state->uses.has_news |= state->requirements.by_name.count > count_before;
 }
