@@ -3001,6 +3001,7 @@ components:
             origins: {description: the known origins}
             taken: {description: the routes in use}
             acknowledged: {description: "by lost function or version: for how many ms it has been acknowledged or retired"}
+            requirements: {type: array, items: {}, description: what callers ask of the functions that have lost a version}
         former_urls:
           description: "by URL: when a sibling has moved or was forgotten"
           x-siblings-only: true
@@ -3523,6 +3524,7 @@ components:
         reason: {type: string, description: "its [reason](../tasks/stability.md#reasons)"}
         party: {anyOf: [{$ref: "#/components/schemas/Party"}, {type: "null"}], description: who caused it}
         pruned_at: {type: [string, "null"], format: date-time, description: "when the function was removed, if it was"}
+        retired: {type: boolean, description: "true if an operator has ended it by retiring the function; else absent"}
 
     StabilityRecord:
       description: A part of the stability record. Its items are for bridges only.

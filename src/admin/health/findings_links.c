@@ -69,7 +69,7 @@ static enum finding_party
 party_of_end(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
     enum conn_cause cause = link->session->last_cause;
-    if (is_ended_by_stop(admin, link) ||
+    if (is_ended_by_stop(admin, link) || link->held ||
         findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
         return PARTY_BRIDGE;
     }

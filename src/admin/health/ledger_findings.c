@@ -115,14 +115,6 @@ ask_path(struct draft *draft, const struct ledger_error *error)
     struct obstacle_notes {
         uint64_t error_at_ns; /* of the last error behind an obstacle; a further one voids it */
     };
-    /* An import that went with its link's file has no path to ask. */
-    const struct record *record = draft->admin->record;
-    if (draft->flow.remote_name.size == 0 &&
-        absences_last_loss(record, record_find_import(record, finding->function.name))
-                .state.party == RECORD_PARTY_BRIDGE) {
-        finding->party = PARTY_BRIDGE;
-        finding->party_federation = SPAN_NONE;
-    }
     if (draft->flow.remote_name.size == 0 || finding->has_ended) {
         return;
     }
@@ -140,6 +132,17 @@ ask_path(struct draft *draft, const struct ledger_error *error)
     }
 }
 
+/* An import that went with its link's file has no link, so only its name finds it. */
+static bool
+is_by_our_setting(const struct draft *draft, const struct ledger_error *error)
+{
+    const struct record *record = draft->admin->record;
+    const struct record_subject *subject =
+        draft->finding.link.size > 0 ? flow_subject(draft->admin, &draft->flow)
+                                     : record_find_import(record, draft->finding.function.name);
+    return absences_was_by_setting(record, subject, stored_time(error->last_at.wall));
+}
+
 static void
 blame_error(struct draft *draft, const struct ledger_error *error)
 {
@@ -149,7 +152,11 @@ blame_error(struct draft *draft, const struct ledger_error *error)
     switch (error->place) {
     case LEDGER_BEYOND_LINK:
         ask_path(draft, error);
-        return;
+        if (!is_by_our_setting(draft, error)) {
+            return;
+        }
+        finding->party = PARTY_BRIDGE;
+        break;
     case LEDGER_AT_PROVIDER:
     case LEDGER_AT_ORIGIN_BRIDGE:
         if (finding->origin.size > 0 && finding->party_federation.size == 0) {
@@ -166,7 +173,7 @@ blame_error(struct draft *draft, const struct ledger_error *error)
         }
         break;
     case LEDGER_AT_PATH:
-        finding->party = PARTY_PATH;
+        finding->party = is_by_our_setting(draft, error) ? PARTY_BRIDGE : PARTY_PATH;
         break;
     case LEDGER_AT_PARTNER_BRIDGE:
         if (error->hub[0] != '\0' && finding->link.size > 0) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stability_route.c - /v1/stability: availability, outages and prunes of any past period. */
+#include "admin/stability/absences.h"
 #include "admin/stability/report.h"
 #include "admin/views/admin_bridge.h"
 
@@ -108,9 +109,11 @@ scan_function(struct request *request)
         bool is_whole = used.since_ms == window.since_ms && used.until_ms == window.until_ms;
         const struct timeline_sums part =
             is_whole ? sums : timeline_sum(request->record, function, used);
+        int64_t usual_ms =
+            part.own_outages == 0 ? 0 : absences_usual_ms(request->record, function, used);
         totals->in_use++;
-        totals->recorded_ms += part.recorded_ms;
-        totals->down_ms += part.down_ms;
+        totals->recorded_ms += part.recorded_ms - usual_ms;
+        totals->down_ms += part.down_ms - usual_ms;
     }
     if (request->listed[LISTED_NONE] || (sums.recorded_ms == 0 && sums.outages == 0) ||
         !(request->listed[LISTED_ALL] || is_in_use || (was_there && sums.own_outages > 0))) {

@@ -2,7 +2,6 @@
 /* absences.c - see absences.h. */
 #include "admin/stability/absences.h"
 
-#include "admin/stability/timeline.h"
 #include "base/minmax.h"
 
 #define HABIT_MS (28 * RECORD_DAY_MS)
@@ -75,7 +74,9 @@ struct habit {
     struct window window;
     int64_t up_ms;
     int64_t away_ms;
-    uint32_t returns;
+    int64_t longest_ms;
+    uint32_t count;
+    bool includes_open; /* an absence that has not ended counts too */
 };
 
 static void
@@ -85,11 +86,19 @@ add_period(void *owner, const struct period *period)
     int64_t length_ms = window_overlap_ms(habit->window, period);
     if (period->state.reason == RECORD_UP) {
         habit->up_ms += length_ms;
-    } else if (period->has_returned && absences_is_of_provider(period->state) &&
+    } else if ((period->has_returned || habit->includes_open) &&
+               absences_is_of_provider(period->state) &&
                length_ms >= (is_crash(period->state) ? CRASHED_MIN_MS : LEFT_MIN_MS)) {
         habit->away_ms += length_ms;
-        habit->returns++;
+        habit->longest_ms = later_ms(habit->longest_ms, length_ms);
+        habit->count++;
     }
+}
+
+static bool
+is_habit(uint32_t count, int64_t away_ms, int64_t up_ms)
+{
+    return count >= 2 && 2 * away_ms >= up_ms;
 }
 
 bool
@@ -100,7 +109,60 @@ absences_are_usual(struct record *record, const struct record_subject *subject)
     if (absences_is_of_provider(loss.state)) {
         timeline_walk(record, subject, habit.window, add_period, &habit);
     }
-    return habit.returns >= 2 && 2 * habit.away_ms >= habit.up_ms;
+    return is_habit(habit.count, habit.away_ms, habit.up_ms);
+}
+
+/* Whether some bridge has lost the function twice in the window. Most functions then need no walk. */
+static bool
+has_repeated_loss(const struct record_subject *subject, struct window window)
+{
+    uint64_t once = 0;
+    uint64_t twice = 0;
+    for (uint32_t i = 0; i < subject->mark_count && twice == 0; i++) {
+        const struct record_mark *mark = &subject->marks[i];
+        uint64_t bit = (uint64_t)(mark->state.is_gone && window_has(window, mark->at_ms))
+                       << mark->witness;
+        twice |= once & bit;
+        once |= bit;
+    }
+    return twice != 0;
+}
+
+int64_t
+absences_usual_ms(struct record *record, const struct record_subject *subject, struct window window)
+{
+    struct habit within = { .window = window, .includes_open = true };
+    struct habit habit = within;
+    habit.window.since_ms = earlier_ms(window.since_ms, window.until_ms - HABIT_MS);
+    if (has_repeated_loss(subject, habit.window)) {
+        timeline_walk(record, subject, habit.window, add_period, &habit);
+    }
+    if (habit.count > 0 &&
+        is_habit(habit.count - 1, habit.away_ms - habit.longest_ms, habit.up_ms)) {
+        timeline_walk(record, subject, window, add_period, &within);
+    }
+    return within.away_ms;
+}
+
+static bool
+has_setting_mark(const struct record *record, const struct record_subject *subject, int64_t at_ms)
+{
+    for (uint32_t i = subject->mark_count; i-- > 0;) {
+        const struct record_mark *mark = &subject->marks[i];
+        if (mark->witness == record->self && mark->at_ms <= at_ms &&
+            mark->state.reason != RECORD_RETIRED) {
+            return mark->state.party == RECORD_PARTY_BRIDGE && mark->state.reason < RECORD_UP;
+        }
+    }
+    return false;
+}
+
+bool
+absences_was_by_setting(
+    const struct record *record, const struct record_subject *subject, int64_t at_ms)
+{
+    return subject != NULL && (has_setting_mark(record, subject, at_ms) ||
+                                  has_setting_mark(record, subject->link->subject, at_ms));
 }
 
 static bool

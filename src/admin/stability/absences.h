@@ -3,7 +3,7 @@
 #ifndef ADMIN_STABILITY_ABSENCES_H
 #define ADMIN_STABILITY_ABSENCES_H
 
-#include "admin/stability/record.h"
+#include "admin/stability/timeline.h"
 #include "core/wire/version.h"
 
 /* When and why this bridge has lost it. Zeroed: it is not gone. */
@@ -26,6 +26,17 @@ void absences_note_missed_version(struct record *record, struct record_subject *
  * provider has left and returned at least twice, and was away for a third of the time.
  */
 bool absences_are_usual(struct record *record, const struct record_subject *subject);
+
+/*
+ * The time in the window for which the provider was away, if it usually comes and goes; else 0.
+ * The window, extended back to 4 weeks, must show that habit without its longest absence.
+ */
+int64_t absences_usual_ms(
+    struct record *record, const struct record_subject *subject, struct window window);
+
+/* Whether a setting or command of this bridge had taken the function or its link away at that time. */
+bool absences_was_by_setting(
+    const struct record *record, const struct record_subject *subject, int64_t at_ms);
 
 /* Whether a local function has displaced the import, unless that had only stood in for one. */
 bool absences_is_displaced(const struct record *record, const struct record_subject *subject);

@@ -27,8 +27,8 @@ read_time(const struct admin_call *call, const char *name, int64_t *at_ms)
         return true;
     }
     reason_set(&error,
-        "%s must be today, yesterday, a duration such as 7d, or a time such as "
-        "2026-12-01 or 2026-12-01T08:00:00Z",
+        "%s must be today, yesterday, a duration such as 7d, a date such as 2026-12-01, or a "
+        "time with its zone, such as 2026-12-01T08:00:00Z or 2026-12-01T08:00:00+01:00",
         name);
     return admin_reply_error(call->response, 400, error.text);
 }
@@ -151,6 +151,9 @@ list_outage(void *owner, const struct period *period)
     json_put_text(json, "reason", record_reason_name(period->state.reason));
     json_put_optional(json, "party", span_from_text(record_party_name(period->state.party)));
     report_put_time(json, "pruned_at", period->pruned_ms);
+    if (period->state.is_gone && !period->is_open && !period->has_returned) {
+        json_put_bool(json, "retired", true);
+    }
     json_end_object(json);
 }
 

@@ -9,6 +9,9 @@
 
 #include <stdlib.h>
 
+/* A function that goes and returns with its link does so within this time of it. */
+#define WITH_LINK_MS 1000
+
 /* The start or end of a run. */
 struct edge {
     int64_t at_ms;
@@ -191,6 +194,7 @@ struct walk {
     int64_t served_ms;           /* the end of the last time in which it was served */
     int64_t stretch_ms;
     int64_t longest_ms;
+    int64_t alone_ms; /* the part of the outage in which the link had none */
 };
 
 /* The state of a function that nobody serves. */
@@ -247,6 +251,14 @@ is_outage(struct record_state state)
     return state.reason != RECORD_UP && state.reason != RECORD_ABSENT;
 }
 
+static bool
+may_follow_link(struct record_state state)
+{
+    return !state.is_gone || state.reason == PRUNE_LINK_DOWN ||
+           state.reason == PRUNE_STALE_TIMEOUT || state.reason == PRUNE_OPERATOR ||
+           state.reason == PRUNE_LIMIT_EXCEEDED;
+}
+
 /* The silence before a break belongs to the break. */
 static void
 extend_outage(struct walk *walk, struct record_state state, int64_t length_ms)
@@ -283,15 +295,17 @@ add_time(struct walk *walk, const struct segment *segment, int64_t since_ms, int
     if (state.reason != period->state.reason && !(is_outage(state) && is_outage(period->state))) {
         period->has_returned = period->state.is_gone && is_back;
         end_period(walk, since_ms);
-        *period = (struct period){ .since_ms = since_ms, .state = state, .is_of_link = true };
-        walk->stretch_ms = walk->longest_ms = 0;
+        *period = (struct period){ .since_ms = since_ms, .state = state };
+        walk->stretch_ms = walk->longest_ms = walk->alone_ms = 0;
     }
     if (is_outage(state)) {
         if (state.is_gone && period->pruned_ms == 0) {
             period->pruned_ms = since_ms;
             period->held_ms = since_ms - held_since_ms;
         }
-        period->is_of_link = period->is_of_link && segment->serving == 0 && !state.is_gone;
+        walk->alone_ms += is_outage(segment->state) ? 0 : until_ms - since_ms;
+        period->is_of_link = (period->is_of_link || is_outage(segment->state)) &&
+                             walk->alone_ms < WITH_LINK_MS && may_follow_link(state);
         extend_outage(walk, state, until_ms - since_ms);
     }
 }

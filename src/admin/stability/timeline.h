@@ -25,7 +25,7 @@ struct period {
     int64_t held_ms;   /* for how long the function was in the tables before its prune */
     bool is_open;      /* it lasts until now */
     bool has_returned; /* a pruned function was served again at its end */
-    bool is_of_link;   /* the link was down for all of it, and nothing was pruned */
+    bool is_of_link;   /* an outage of the link explains its time, and its prune if it has one */
 };
 
 typedef void timeline_visit(void *owner, const struct period *period);

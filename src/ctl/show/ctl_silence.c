@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "core/wire/pubsub.h"
+#include "ctl/show/ctl_stability.h"
 #include "ctl/show/ctl_view.h"
 
 static void
@@ -81,6 +82,19 @@ has_item(const json_t *answer, const char *list, const char *key, const char *na
     return false;
 }
 
+/* A lost function gets no calls, so only the stability record still has it. */
+static bool
+was_pruned(const struct ctl *ctl, const char *function)
+{
+    json_t *prunes = ctl_stability_find_prunes(ctl, function, NULL, NULL);
+    bool is_found = false;
+    CTL_EACH (prune, prunes) {
+        is_found |= ctl_is(prune, "function", function);
+    }
+    json_decref(prunes);
+    return is_found;
+}
+
 /* The name may be that of a function or bridge that is yet to come, so an unknown one is no error. */
 static void
 warn_of_unknown(const struct ctl *ctl, const char *function, const char *bridge)
@@ -93,7 +107,7 @@ warn_of_unknown(const struct ctl *ctl, const char *function, const char *bridge)
             ctl, "no bridge of this federation is named %s now; see mpregctl links --all", bridge);
     } else if (answer != NULL && function != NULL &&
                json_array_size(ctl_at(answer, "functions")) < 1000 &&
-               !has_item(answer, "functions", "function", function)) {
+               !has_item(answer, "functions", "function", function) && !was_pruned(ctl, function)) {
         ctl_warn(ctl,
             "no function named %s has been called lately; mpregctl usage --recent lists "
             "the names that functions have in our cluster",

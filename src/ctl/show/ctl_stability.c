@@ -193,7 +193,9 @@ ctl_stability_print_prunes(const json_t *prunes)
         ctl_print_wrapped(2, "%s, %s over link %s, went at %s: %s (%s). It %s %s.",
             name_of(prune).text, ctl_text(prune, "direction"), ctl_text(prune, "link"),
             time_of(outage, "since").text, ctl_text(outage, "reason"), ctl_text(outage, "party"),
-            ctl_is(outage, "until", "") ? "has been missing for" : "was missing for",
+            ctl_is(outage, "until", "")   ? "has been missing for"
+            : ctl_flag(outage, "retired") ? "was retired after"
+                                          : "was missing for",
             ctl_seconds(outage, "seconds").text);
     }
 }
