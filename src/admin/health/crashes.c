@@ -39,28 +39,14 @@ check_own(struct admin_bridge *admin, const struct crashes *crashes)
             .since = { started.ns > crashes->period_ns ? started.ns - crashes->period_ns : 0 } });
 }
 
-/* What the sibling says of its own crashes; empty: nothing. */
-static const char *
-find_cause(const json_t *sibling)
-{
-    const json_t *list = json_object_get(sibling, "findings");
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *item = json_array_get(list, i);
-        if (span_equal(admin_get_span(item, "subject"), admin_get_span(sibling, "bridge")) &&
-            finding_kind_of(item) == FINDING_BRIDGE_CRASHING) {
-            return admin_get_text(item, "cause");
-        }
-    }
-    return "";
-}
-
 /* Repeat a sibling's finding, also while that sibling is down. Its processes may be too short-lived to send an alert or be scraped. */
 static void
 check_sibling(struct admin_bridge *admin, const json_t *sibling)
 {
     struct findings *findings = &admin->alerts.findings;
     const char *name = admin_get_text(sibling, "bridge");
-    const char *reported = find_cause(sibling);
+    const char *reported = admin_get_text(
+        findings_find_at_sibling(sibling, FINDING_BRIDGE_CRASHING, span_from_text(name)), "cause");
     struct reason cause;
     if (reported[0] != '\0') {
         /* The text after a semicolon is the remark on a silence, which findings_report() adds again. */
@@ -83,9 +69,7 @@ void
 crashes_check(struct admin_bridge *admin, const struct crashes *own)
 {
     check_own(admin, own);
-    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
-        if (admin->siblings.slots[i].entry != NULL) {
-            check_sibling(admin, admin->siblings.slots[i].entry);
-        }
+    SIBLINGS_EACH (i, &admin->siblings) {
+        check_sibling(admin, admin->siblings.slots[i].entry);
     }
 }

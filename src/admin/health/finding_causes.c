@@ -9,8 +9,8 @@
  * hides other events.
  */
 #include "admin/health/findings.h"
+#include "admin/health/verdict.h"
 #include "admin/views/admin_bridge.h"
-#include "config/value/value.h"
 
 /* A symptom can appear this long after its outage. */
 #define OUTAGE_NEW_S 120u
@@ -263,15 +263,6 @@ subject_in_id(struct span id, struct span rule)
                                    : SPAN("");
 }
 
-/* The sibling's start counts, since this bridge may see an old outage for the first time. */
-static bool
-has_begun_lately(const json_t *item, struct wall now)
-{
-    struct wall since = { 0 };
-    return value_read_time(admin_get_text(item, "since"), &since) == VALUE_OK &&
-           since.ns > now.ns - (int64_t)(OUTAGE_NEW_S * SEC_NS);
-}
-
 /* One sibling may carry a link's calls and another its topics, and only the first notices lost functions. */
 static void
 note_sibling_outage(struct admin_alerts *alerts, const json_t *sibling, const json_t *item)
@@ -296,7 +287,9 @@ note_sibling_outage(struct admin_alerts *alerts, const json_t *sibling, const js
     /* These kinds fail when their alert fires. One whose harm has stopped is a warning only if its alert fires. */
     bool is_firing =
         severity == FINDING_SEVERITY_FAILED || json_is_true(json_object_get(item, "stopped"));
-    bool is_new = has_begun_lately(item, alerts->findings.now.wall);
+    /* The sibling's start counts, since this bridge may see an old outage for the first time. */
+    bool is_new =
+        wall_between(verdict_since_of(item), alerts->findings.now.wall) < OUTAGE_NEW_S * SEC_NS;
     /* An outage hides nothing if our webhook does not hear of it, or if it is acknowledged here. */
     bool is_unheard =
         (is_firing || !is_new) && admin_alerts_misses_webhook(alerts, sibling, &fault);

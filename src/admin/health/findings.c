@@ -297,13 +297,14 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
 }
 
 void
-findings_report_error(
-    struct admin_bridge *admin, enum finding_kind kind, const char *what, const char *error)
+findings_report_error(struct admin_bridge *admin, enum finding_kind kind, const char *what,
+    const char *error, const char *remedy)
 {
     struct reason cause;
     if (error != NULL && error[0] != '\0') {
         reason_set(&cause, "%s: %s", what, error);
-        findings_report(admin, &(struct finding){ .kind = kind, .cause = cause.text });
+        findings_report(
+            admin, &(struct finding){ .kind = kind, .cause = cause.text, .remedy = remedy });
     }
 }
 

@@ -327,9 +327,9 @@ bool findings_find_group(
 /* Once a round for each finding that has an alert: decide whether it shares that in the next round. */
 void findings_join_group(struct findings *findings, const struct finding *finding, bool may_join);
 
-/* Report "WHAT: ERROR" about this bridge, unless `error` is NULL or empty. */
-void findings_report_error(
-    struct admin_bridge *admin, enum finding_kind kind, const char *what, const char *error);
+/* Report "WHAT: ERROR" about this bridge, unless `error` is NULL or empty. `remedy` may be NULL. */
+void findings_report_error(struct admin_bridge *admin, enum finding_kind kind, const char *what,
+    const char *error, const char *remedy);
 
 /*
  * Whether a reload has added this federation and link name, and the link has not been up yet. One side of a peering has its link first, and may
@@ -424,8 +424,9 @@ void findings_serve(void *self, const struct admin_call *call);
 /* findings_merge.c: copies of the findings of this bridge and its siblings, causes first. */
 json_t *findings_merge(const struct admin_bridge *admin);
 
-bool findings_has_sibling_finding(
-    const struct admin_bridge *admin, enum finding_kind kind, struct span subject);
+/* An item of the findings in a sibling's entry; or NULL. */
+const json_t *findings_find_at_sibling(
+    const json_t *entry, enum finding_kind kind, struct span subject);
 
 /* verdict_describe() for those findings. Error messages need `token`, which may be NULL. */
 json_t *findings_describe_verdict(

@@ -106,7 +106,7 @@ findings_check_certificates(struct admin_bridge *admin)
     for (enum runtime_certificate_use use = 0; use < RUNTIME_CERTIFICATE_USE_COUNT; use++) {
         findings_report_error(admin, FINDING_CERTIFICATE_REFUSED,
             "New certificate files are refused",
-            runtime == NULL ? NULL : runtime_certificates_fault(runtime, use));
+            runtime == NULL ? NULL : runtime_certificates_fault(runtime, use), NULL);
         if (source->list_expiries != NULL) {
             source->list_expiries(source->owner, use, check_expiry, admin);
         }

@@ -93,21 +93,18 @@ findings_merge(const struct admin_bridge *admin)
     return all;
 }
 
-bool
-findings_has_sibling_finding(
-    const struct admin_bridge *admin, enum finding_kind kind, struct span subject)
+const json_t *
+findings_find_at_sibling(const json_t *entry, enum finding_kind kind, struct span subject)
 {
-    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
-        const json_t *list = json_object_get(admin->siblings.slots[i].entry, "findings");
-        for (size_t at = 0; at < json_array_size(list); at++) {
-            const json_t *finding = json_array_get(list, at);
-            if (span_equal(admin_get_span(finding, "subject"), subject) &&
-                finding_kind_of(finding) == kind) {
-                return true;
-            }
+    const json_t *list = json_object_get(entry, "findings");
+    for (size_t at = 0; at < json_array_size(list); at++) {
+        const json_t *finding = json_array_get(list, at);
+        if (span_equal(admin_get_span(finding, "subject"), subject) &&
+            finding_kind_of(finding) == kind) {
+            return finding;
         }
     }
-    return false;
+    return NULL;
 }
 
 /* A server sends its calls to one bridge, so the last error is often a sibling's. */

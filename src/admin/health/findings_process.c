@@ -11,11 +11,11 @@ check_reloads(struct admin_bridge *admin)
     const struct admin *base = &admin->admin;
     const char *of_policies =
         admin->policies == NULL ? "" : policy_store_status(admin->policies)->refusal.text;
-    findings_report_error(
-        admin, FINDING_RELOAD_REFUSED, "The last reload of the policies was refused", of_policies);
+    findings_report_error(admin, FINDING_RELOAD_REFUSED,
+        "The last reload of the policies was refused", of_policies, NULL);
     if (of_policies[0] == '\0' && base->reloader != NULL) {
         findings_report_error(admin, FINDING_RELOAD_REFUSED, "The last reload was refused",
-            reloader_status(base->reloader)->refusal.text);
+            reloader_status(base->reloader)->refusal.text, NULL);
     }
 }
 
@@ -28,5 +28,5 @@ findings_check_process(struct admin_bridge *admin)
         crashes_check(admin, &admin->state->crashes);
     }
     findings_report_error(admin, FINDING_WEBHOOK_FAILING, "alerts do not reach the webhook",
-        sender->target.url == NULL ? NULL : sender->fault.text);
+        sender->target.url == NULL ? NULL : sender->fault.text, NULL);
 }

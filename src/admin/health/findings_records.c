@@ -6,32 +6,18 @@
 static void
 check_database(struct admin_bridge *admin, const char *error)
 {
-    struct reason cause;
-    struct finding finding = { .kind = FINDING_STATE_NOT_STORED, .cause = cause.text };
-    if (error[0] == '\0') {
-        return;
-    }
-    reason_set(&cause, "Changes and records are not stored: %s", error);
-    if (strstr(error, " is damaged") != NULL) {
-        finding.remedy = "stop the bridge, restore a backup or move state.db* away, and start it";
-    }
-    findings_report(admin, &finding);
+    const char *remedy = "stop the bridge, restore a backup or move state.db* away, and start it";
+    findings_report_error(admin, FINDING_STATE_NOT_STORED, "Changes and records are not stored",
+        error, strstr(error, " is damaged") != NULL ? remedy : NULL);
 }
 
 static void
 check_access_log(struct admin_bridge *admin)
 {
     const struct line_file_status log = access_log_status(&admin->state->access_log);
-    struct reason cause;
-    struct finding finding = { .kind = FINDING_ACCESS_LOG_FAILING, .cause = cause.text };
-    if (log.fault.text[0] == '\0') {
-        return;
-    }
-    reason_set(&cause, "The access log is not written: %s", log.fault.text);
-    if (log.has_lost_opener) {
-        finding.remedy = "restart the bridge; it cannot open a log without that process";
-    }
-    findings_report(admin, &finding);
+    const char *remedy = "restart the bridge; it cannot open a log without that process";
+    findings_report_error(admin, FINDING_ACCESS_LOG_FAILING, "The access log is not written",
+        log.fault.text, log.has_lost_opener ? remedy : NULL);
 }
 
 static void
@@ -66,7 +52,7 @@ findings_check_records(struct admin_bridge *admin, struct now now)
     check_access_log(admin);
     findings_report_error(admin, FINDING_STATE_ON_NETWORK,
         "state_dir is on a network file system, which can damage its database",
-        state->is_remote ? state->directory : NULL);
+        state->is_remote ? state->directory : NULL, NULL);
     check_policies(admin);
     flows_check(admin);
     ledger_findings_evaluate(state, now);

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 
 #include "admin/health/flow_still_shared.h"
-#include "admin/stability/timeline.h"
 #include "admin/store/admin_state_parts.h"
+#include "bridge/state/availability_view.h"
 
 struct used_function {
     struct flow flow;
@@ -74,16 +74,9 @@ is_lost(const struct admin_bridge *admin, const struct used_function *used)
 static bool
 has_other_link(const struct flow_round *round, const struct flow *flow)
 {
-    const struct rib *rib = bridge_rib(round->admin->bridge);
-    const struct catalog_query query = { .function = flow->name };
-    for (const struct rib_offer *offer = NULL;
-         (offer = rib_next_fitting_offer(rib, &query, true, offer)) != NULL;) {
-        if (offer->chosen != NULL && round->links[rib_import_link(offer->chosen)].is_up &&
-            !rib_import_is_lost(rib, offer->chosen)) {
-            return true;
-        }
-    }
-    return false;
+    const struct rib_crossing any = { RIB_LINKS_MAX, POLICY_IMPORT, flow->name, SPAN_NONE };
+    enum function_service best = bridge_function_availability(round->admin->bridge, &any).service;
+    return best > FUNCTION_STALE && best != FUNCTION_UNREACHABLE;
 }
 
 /* ---- Why ---- */
@@ -389,10 +382,6 @@ check_function(struct flow_round *round, const struct used_function *used)
     if (!is_missed && link->is_up &&
         !(used->loss.state.is_gone && used->use->clock.state == USE_ACKNOWLEDGED)) {
         flow_losses_set_state(admin, &used->use->clock, USE_SERVED);
-    } else if (is_stranded && used->use->clock.state == USE_SERVED && !used->use->is_usual &&
-               !bridge_link_stats(admin->bridge, used->flow.link).disabled) {
-        /* No call can show its use until the link returns, perhaps without the function. */
-        flow_losses_set_state(admin, &used->use->clock, USE_MISSED);
     }
     update_record(admin, used, is_missed);
     if (used->use->clock.left_ns == 0) {

@@ -133,12 +133,17 @@ check_unmet(
     add_description(&key, slot->constraint, query_of(function, slot).resources);
     const struct finding left = { FINDING_VERSION_LEFT, span_from_text(key.text),
         .cause = cause.text };
+    bool has_left = false;
+    SIBLINGS_EACH (i, &admin->siblings) {
+        has_left |= findings_find_at_sibling(
+                        admin->siblings.slots[i].entry, left.kind, left.subject) != NULL;
+    }
     /* A server sends its calls to one bridge, so only that one sees the callers move on. Its note tells the siblings. */
     if (requirement_is_replaced(function, slot)) {
         reason_set(&cause, "%s is no longer offered, and its callers have moved on", key.text);
         findings_report(admin, &left);
         flow_losses_set_state(admin, &slot->clock, USE_SERVED);
-    } else if (findings_has_sibling_finding(admin, left.kind, left.subject)) {
+    } else if (has_left) {
         *slot = (struct requirement){ .calls = 0 };
         admin->state->uses.has_news = true;
     } else if (!report(admin, function, slot, key.text) && slot->clock.state < USE_SILENCED) {

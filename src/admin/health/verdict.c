@@ -61,9 +61,8 @@ party_of(const json_t *finding)
     return kind == FINDING_KIND_COUNT ? PARTY_BRIDGE : finding_row(kind)->party;
 }
 
-/* .ns is 0 if the finding does not say. */
-static struct wall
-since_of(const json_t *finding)
+struct wall
+verdict_since_of(const json_t *finding)
 {
     struct wall since = { 0 };
     return value_read_time(admin_get_text(finding, "since"), &since) == VALUE_OK && since.ns > 0
@@ -132,13 +131,13 @@ struct extent {
 static struct extent
 measure(const json_t *findings, const json_t *lead)
 {
-    struct extent extent = { .since = since_of(lead) };
+    struct extent extent = { .since = verdict_since_of(lead) };
     json_t *names = json_object();
     bool has_flows = !has_text(lead, "direction", "") || !has_text(lead, "topic", "");
     for (size_t i = 0; i < json_array_size(findings) && has_flows; i++) {
         const json_t *finding = json_array_get(findings, i);
         if (weigh(finding) >= FINDING_SEVERITY_WARNING && is_same_event(finding, lead)) {
-            const struct wall since = since_of(finding);
+            const struct wall since = verdict_since_of(finding);
             extent.since = since.ns != 0 && since.ns < extent.since.ns ? since : extent.since;
             extent.function_count = max_u64(extent.function_count,
                 (uint64_t)json_integer_value(json_object_get(finding, "function_count")));
@@ -440,9 +439,9 @@ leads_before(const json_t *finding, const json_t *lead)
     if (!have_same(finding, lead, "id") || has_text(finding, "function", "")) {
         return false;
     }
-    int64_t since_ns = since_of(finding).ns;
-    return since_ns != since_of(lead).ns
-               ? since_ns != 0 && since_ns < since_of(lead).ns
+    int64_t since_ns = verdict_since_of(finding).ns;
+    return since_ns != verdict_since_of(lead).ns
+               ? since_ns != 0 && since_ns < verdict_since_of(lead).ns
                : strcmp(admin_get_text(finding, "subject"), admin_get_text(lead, "subject")) < 0;
 }
 

@@ -15,4 +15,7 @@
  */
 json_t *verdict_describe(const json_t *findings, const json_t *messages, struct wall now);
 
+/* The start of an item of /v1/findings. .ns is 0 if the item does not say. */
+struct wall verdict_since_of(const json_t *finding);
+
 #endif
