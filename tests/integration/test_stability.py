@@ -198,16 +198,6 @@ class StoredPast(StabilityCase):
             self.assertIn("no function named", self.us.ctl("silence --function typo --for 1h"))
 
 
-class WithoutCluster(StabilityCase):
-    def test_a_start_without_cluster_and_link_is_our_outage(self):
-        self.us.stop()
-        self.us.node.kill()
-        self.eu.stop()
-        self.us.start()
-        await_that("the cause", lambda: causes(report(self.us)) != [("bridge_down", "bridge")])
-        self.assertEqual(causes(report(self.us)), [("cut_off", "bridge")])
-
-
 class Siblings(StabilityCase):
     def test_siblings_share_one_past(self):
         second = self.second_bridge(self.us).start()

@@ -730,7 +730,7 @@ struct rib_observer {
     void (*passed)(void *owner, const struct rib_crossing *crossing, struct span source);
     /* The imports with this name may have become usable or unusable. */
     void (*reviewed)(void *owner, struct span name);
-    /* One route went, or an import was rejected. The observer decides what callers have lost. */
+    /* One route went, or was rejected. The observer decides what callers have lost. */
     void (*removed)(void *owner, const struct rib_event *event);
 };
 void rib_observe(struct rib *rib, struct rib_observer observer);

@@ -5,6 +5,7 @@
 #include "admin/federation/record_exchange.h"
 #include "admin/stability/timeline.h"
 #include "bridge/state/bridge_state.h"
+#include "core/member/member_state.h"
 #include "tests/support/hub_world.h"
 #include "tests/support/test.h"
 
@@ -329,4 +330,25 @@ TEST(the_prune_by_a_closed_link_is_no_outage_of_the_function_alone)
     command(US, TO_HUB, LINK_VERB_ENABLE);
     live(10);
     ck_assert_uint_eq(timeline_sum(record, import_over("hub", ""), always).own_outages, 1);
+}
+
+static const struct text_list seeds = LIST(T("ws://absent:1"));
+
+/* Row 0: the bridge has a seed that it has not reached. Row 1: it needs no cluster, like a hub. */
+TEST_LOOP(a_start_without_cluster_and_link_is_our_outage, 0, 2)
+{
+    close_record();
+    set_up();
+    rig_add_bridge(&rig, "us", &(struct rig_link){ "hub", NULL, NULL }, 1);
+    rig_start(&rig);
+    bridge_member(bridge_at(US))->config.seeds = _i == 0 ? seeds : NO_TEXTS;
+    record = record_create(SPAN("us-1"), 1 << 20, (struct hash_key){ 1, 2 });
+    recorder_start(&recorder, record, bridge_at(US), rig.now);
+    for (int i = 0; i < 60; i++) {
+        rig_pass(&rig, SEC_NS);
+        recorder_refresh(&recorder, rig.now);
+    }
+    ck_assert_int_eq(
+        record_own_mark(record, record_find_link(record, SPAN("hub"))->subject).state.party,
+        _i == 0 ? RECORD_PARTY_BRIDGE : RECORD_PARTY_PATH);
 }
