@@ -188,8 +188,9 @@ struct walk {
     struct window window;
     timeline_visit *visit;
     void *owner;
-    bool is_absent;              /* or retired: outages of its link do not count for it */
-    struct period period;        /* the present one; its reason is RECORD_ABSENT if there is none */
+    bool has_crossed;     /* a witness has had it, even if unreachable, with a working link */
+    bool is_absent;       /* or retired: outages of its link do not count for it */
+    struct period period; /* the present one; its reason is RECORD_ABSENT if there is none */
     struct record_state stretch; /* the present state within an outage */
     int64_t served_ms;           /* the end of the last time in which it was served */
     int64_t stretch_ms;
@@ -291,7 +292,8 @@ add_time(struct walk *walk, const struct segment *segment, int64_t since_ms, int
         state.reason == RECORD_UP || (state.reason == RECORD_RETIRED && !walk->reader.is_retired);
     walk->is_absent = state.reason == RECORD_RETIRED ||
                       (walk->is_absent && state.reason != RECORD_UP && !state.is_gone);
-    state = walk->served_ms != 0 && !walk->is_absent ? state : RECORD_STATE(RECORD_ABSENT, NONE);
+    walk->has_crossed |= (segment->serving & walk->reader.held) != 0;
+    state = walk->has_crossed && !walk->is_absent ? state : RECORD_STATE(RECORD_ABSENT, NONE);
     if (state.reason != period->state.reason && !(is_outage(state) && is_outage(period->state))) {
         period->has_returned = period->state.is_gone && is_back;
         end_period(walk, since_ms);
