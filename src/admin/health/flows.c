@@ -2,6 +2,7 @@
 /* flows.c - see flows.h. */
 #include "admin/health/flows.h"
 
+#include "admin/ledger/requirements_codec.h"
 #include "admin/store/admin_state_parts.h"
 
 static void
@@ -43,7 +44,7 @@ flows_describe(const struct admin_bridge *admin, struct instant now)
     list_called_functions(admin, list, now);
     return json_pack("{s:o,s:O*,s:O*,s:O*,s:o*}", "list", list, "origins", table->origins, "taken",
         table->taken, "acknowledged", admin->alerts.findings.shown.acknowledged, "requirements",
-        stored_uses_list_missed(admin->state));
+        requirements_list_missed(&admin->state->requirements, &admin->state->mem));
 }
 
 /* A sibling evaluates its flows while it has a working link to their partner. Each of its lists is read once. */
@@ -61,8 +62,8 @@ merge_sibling(struct flow_round *round, const struct admin_sibling *sibling)
             known->left_until = instant_after(round->now, FINDINGS_PRESENT_S * SEC_NS);
         }
     }
-    stored_uses_merge_missed(
-        round->admin->state, json_object_get(sibling->flows, "requirements"), round->now);
+    round->admin->state->uses.has_news |= requirements_merge(&round->admin->state->requirements,
+        json_object_get(sibling->flows, "requirements"), 0, round->now);
     (void)json_object_del(sibling->flows, "list");
     (void)json_object_del(sibling->flows, "requirements");
 }

@@ -162,10 +162,6 @@ void stored_uses_write(const struct admin_state *state, struct buf *out, struct 
 void stored_uses_save(struct admin_state *state, struct state_batch *batch, struct now now);
 /* `stored` is the setting; it may be NULL or damaged. */
 void stored_uses_restore(struct admin_state *state, const json_t *stored, struct now now);
-/* For siblings: the stored requirements of the functions whose callers miss a version. May be NULL. */
-json_t *stored_uses_list_missed(struct admin_state *state);
-/* Add the requirements in such a list that are not in use here. The list may be NULL or damaged. */
-void stored_uses_merge_missed(struct admin_state *state, const json_t *list, struct instant now);
 /* After stored_uses_restore(). */
 void stored_usage_restore(struct admin_state *state);
 

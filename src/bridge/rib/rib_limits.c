@@ -28,6 +28,17 @@ rib_limit_size(const struct advertisement *in)
         uint32_t)(provider_classes_count(in) * sizeof(struct rib_import) + advertisement_size(in));
 }
 
+bool
+rib_is_too_long(const struct policy *policy, const struct advertisement *in)
+{
+    uint64_t max = policy_settings(policy)->import_limits.name_size;
+    bool fits = max == 0 || (in->identity.name.size <= max && in->identity.function_id.size <= max);
+    for (uint32_t i = 0; fits && i < in->tags.count; i++) {
+        fits = max == 0 || in->tags.items[i].size <= max;
+    }
+    return !fits;
+}
+
 /* All bridges give a function the same route id, but a faulty one may give that id to another function. */
 struct rib_import *
 rib_limit_twin(const struct rib *rib, const struct rib_session *other, uint64_t route_id,
@@ -181,43 +192,6 @@ rib_limit_is_exceeded(const struct rib *rib, uint32_t link, enum policy_limit_ki
     return false;
 }
 
-uint64_t
-rib_limit_total(const struct rib *rib, uint32_t link, enum policy_limit_kind kind)
-{
-    return rib->links[link].brought[kind];
-}
-
-bool
-rib_over_limit(const struct rib *rib, uint32_t link, enum policy_limit_kind kind)
-{
-    uint64_t max = policy_settings(rib->links[link].policy)->import_limits.table[kind].max;
-    return max > 0 && rib_limit_total(rib, link, kind) > max;
-}
-
-struct span
-rib_limit_text(enum policy_limit_kind kind)
-{
-    switch (kind) {
-    case POLICY_LIMIT_FUNCTIONS:
-        return SPAN("this link announces more functions than import.limits.functions allows");
-    case POLICY_LIMIT_BYTES:
-        return SPAN(
-            "the announcements of this link need more memory than import.limits.bytes allows");
-    }
-    return SPAN_NONE;
-}
-
-bool
-rib_limit_has_memory(const struct rib *rib, uint32_t link, size_t in_size)
-{
-    const struct mem *mem = rib->config.mem;
-    const struct share_pool memory = { mem->cap, mem->used, rib->config.link_count };
-    uint64_t held = rib->links[link].counts.table[POLICY_LIMIT_BYTES] * IMPORT_COST_FACTOR;
-    return share_allows(memory, held < mem->used ? held : mem->used, in_size);
-}
-
-/* ---- The limits of a candidate ---- */
-
 static bool
 blocks_some(const struct policy *policy, const uint64_t admitted[POLICY_LIMIT_KIND_COUNT])
 {
@@ -255,4 +229,39 @@ rib_limit_preview(struct rib_candidate *candidate, const struct advertisement *i
             min_u64(candidate->admitted[kind], cost_of(rib_limit_size(in), kind));
     }
     return is_blocked;
+}
+
+uint64_t
+rib_limit_total(const struct rib *rib, uint32_t link, enum policy_limit_kind kind)
+{
+    return rib->links[link].brought[kind];
+}
+
+bool
+rib_over_limit(const struct rib *rib, uint32_t link, enum policy_limit_kind kind)
+{
+    uint64_t max = policy_settings(rib->links[link].policy)->import_limits.table[kind].max;
+    return max > 0 && rib_limit_total(rib, link, kind) > max;
+}
+
+struct span
+rib_limit_text(enum policy_limit_kind kind)
+{
+    switch (kind) {
+    case POLICY_LIMIT_FUNCTIONS:
+        return SPAN("this link announces more functions than import.limits.functions allows");
+    case POLICY_LIMIT_BYTES:
+        return SPAN(
+            "the announcements of this link need more memory than import.limits.bytes allows");
+    }
+    return SPAN_NONE;
+}
+
+bool
+rib_limit_has_memory(const struct rib *rib, uint32_t link, size_t in_size)
+{
+    const struct mem *mem = rib->config.mem;
+    const struct share_pool memory = { mem->cap, mem->used, rib->config.link_count };
+    uint64_t held = rib->links[link].counts.table[POLICY_LIMIT_BYTES] * IMPORT_COST_FACTOR;
+    return share_allows(memory, held < mem->used ? held : mem->used, in_size);
 }

@@ -34,17 +34,6 @@ judge_accepted(struct policy_verdict *verdict)
     return PRUNE_LIMIT_EXCEEDED;
 }
 
-bool
-rib_is_too_long(const struct policy *policy, const struct advertisement *in)
-{
-    uint64_t max = policy_settings(policy)->import_limits.name_size;
-    bool fits = max == 0 || (in->identity.name.size <= max && in->identity.function_id.size <= max);
-    for (uint32_t i = 0; fits && i < in->tags.count; i++) {
-        fits = max == 0 || in->tags.items[i].size <= max;
-    }
-    return !fits;
-}
-
 static enum prune_reason
 evaluate_class(
     struct rib *rib, uint32_t link, const struct advertisement *one, struct policy_verdict *verdict)

@@ -378,8 +378,6 @@ struct rib_verdict {
 /* rib_judge() for each class. If none is accepted, the verdict is that on the first one. */
 enum prune_reason rib_evaluate_route(
     struct rib *rib, uint32_t link, const struct advertisement *in, struct rib_verdict *verdict);
-/* Whether a name, id or tag is longer than the policy takes. */
-bool rib_is_too_long(const struct policy *policy, const struct advertisement *in);
 /* Give the import a part for each further verdict. false: no memory, and it may have some. */
 bool rib_parts_create(
     struct rib *rib, struct rib_import *import, const struct rib_verdict *verdict);
@@ -448,6 +446,8 @@ bool rib_limit_has_room(const struct rib *rib, uint32_t session, const struct li
 uint32_t rib_limit_size(const struct advertisement *in);
 /* Whether the link's share of the memory has room for one more advertisement of this size. */
 bool rib_limit_has_memory(const struct rib *rib, uint32_t link, size_t in_size);
+/* Whether a name, id or tag is longer than the policy takes. */
+bool rib_is_too_long(const struct policy *policy, const struct advertisement *in);
 /* There is more than a new policy allows. */
 bool rib_limit_is_exceeded(const struct rib *rib, uint32_t link, enum policy_limit_kind *kind);
 /* Set how the limits of the link's new candidate are compared. */
