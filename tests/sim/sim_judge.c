@@ -454,7 +454,7 @@ stays(const struct sight *sight)
            judge(sight, then, sim_rules_open(then, now, now), name);
 }
 
-/* Whether a new limit blocks an import that stays: it and the later ones of the table exceed that. */
+/* Whether a new limit blocks an import that stays: it and the later ones exceed the limit. */
 static bool
 would_block(const struct sim_world *world, const struct sim_host *host,
     const struct rib_import *import, size_t cursor)

@@ -76,7 +76,7 @@ merge_item(
     }
     struct use_clock clock = use_clock_read(json_array_get(item, 0));
     use_clock_advance(&clock, age_ns);
-    /* After a reboot the monotonic clock may not reach back so far. The time 0 marks a free slot. */
+    /* After a reboot the monotonic clock may not reach back so far. Time 0 marks a free slot. */
     const struct instant last_at = { now.ns - min_u64(clock.idle_ns, now.ns - 1) };
     const struct instant first_at = {
         last_at.ns - min_u64(json_item_number(item, 2), last_at.ns / MS_NS) * MS_NS

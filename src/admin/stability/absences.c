@@ -112,7 +112,7 @@ absences_are_usual(struct record *record, const struct record_subject *subject)
     return is_habit(habit.count, habit.away_ms, habit.up_ms);
 }
 
-/* Whether some bridge has lost the function twice in the window. Most functions then need no walk. */
+/* Whether some bridge has lost the function twice in the window. This saves most walks. */
 static bool
 has_repeated_loss(const struct record_subject *subject, struct window window)
 {

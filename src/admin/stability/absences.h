@@ -34,7 +34,7 @@ bool absences_are_usual(struct record *record, const struct record_subject *subj
 int64_t absences_usual_ms(
     struct record *record, const struct record_subject *subject, struct window window);
 
-/* Whether a setting or command of this bridge had taken the function or its link away at that time. */
+/* Whether a setting or command of this bridge withheld the function or its link at that time. */
 bool absences_was_by_setting(
     const struct record *record, const struct record_subject *subject, int64_t at_ms);
 

@@ -452,7 +452,7 @@ bool rib_is_too_long(const struct policy *policy, const struct advertisement *in
 bool rib_limit_is_exceeded(const struct rib *rib, uint32_t link, enum policy_limit_kind *kind);
 /* Set how the limits of the link's new candidate are compared. */
 void rib_limit_begin_preview(struct rib_link *link, const struct policy *candidate);
-/* Whether the candidate's limits remove an import that both policies' rules accept. Ask once a pass. */
+/* Whether the candidate's limits remove an import that the rules keep. Ask once a pass. */
 bool rib_limit_preview(struct rib_candidate *candidate, const struct advertisement *in);
 /* What to tell people of what it keeps out. */
 struct span rib_limit_text(enum policy_limit_kind kind);
