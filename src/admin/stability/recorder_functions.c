@@ -324,7 +324,9 @@ note_gone(struct recorder *recorder, struct record_subject *subject, struct reco
     const struct record_mark link_mark = record_own_mark(record, link->subject);
     int64_t at_ms = earlier_ms(later_ms(subject->touched_ms, subject->loss_ms), record->now_ms);
     at_ms = later_ms(at_ms, link_mark.at_ms);
-    if (state.party == RECORD_PARTY_NONE) {
+    if (state.party == RECORD_PARTY_NONE && link_mark.state.reason == PRUNE_LIMIT_EXCEEDED) {
+        state = gone_for(PRUNE_LIMIT_EXCEEDED, RECORD_PARTY_BRIDGE);
+    } else if (state.party == RECORD_PARTY_NONE) {
         state.party =
             link_mark.state.party == RECORD_PARTY_NONE ? RECORD_PARTY_PATH : link_mark.state.party;
     }

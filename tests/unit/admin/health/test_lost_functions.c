@@ -360,6 +360,8 @@ TEST(our_limit_has_the_fault_if_it_closes_the_link)
     }
     expect_verdict("The fault is in our bridge us-1");
     ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "bridge");
+    ck_assert_uint_eq(record_find_link(admin.record, SPAN("hub"))->prunes[PRUNE_LINK_DOWN], 0);
+    ck_assert_uint_gt(record_find_link(admin.record, SPAN("hub"))->prunes[PRUNE_LIMIT_EXCEEDED], 0);
     set_policy(US, TO_HUB, PASSES("import", "a.*", ""));
     watch(10);
     ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "bridge");
