@@ -187,7 +187,8 @@ class EmergencyTest(SiblingsCase):
         us.ctl("sync --force")
         self.assertEqual(exported(second), {"math.add", "text.upper"})
 
-    def test_share_says_that_the_link_is_disabled(self):
+    def test_share_says_what_it_cannot_promise(self):
+        self.assertIn("records that are new to this link are not listed", self.us.ctl("share eu --export-service '*.shop'"))
         self.us.ctl("link disable eu")
         self.assertIn("link eu is disabled", self.us.ctl("share eu --export text.upper"))
 

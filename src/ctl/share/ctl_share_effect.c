@@ -63,8 +63,20 @@ print_change(const json_t *row, const char *words, FILE *out)
         escaped(row, "at").text);
 }
 
+/* Whether topics or records can begin to cross that the bridge has not evaluated for this link. */
+static bool
+may_miss_names(const struct sharing *sharing)
+{
+    bool may = false;
+    for (size_t i = 0; sharing->shares && i < sharing->item_count; i++) {
+        const struct share_item *item = &sharing->items[i];
+        may = may || (item->scope.subject != POLICY_FUNCTIONS && !item->terms.keeps_reach);
+    }
+    return may;
+}
+
 static void
-print_changes(const json_t *differences, bool is_preview, FILE *out)
+print_changes(const struct sharing *sharing, const json_t *differences, bool is_preview, FILE *out)
 {
     json_t *rows = share_effect_list(differences);
     for (size_t i = 0; i < COUNT_OF(changes); i++) {
@@ -82,7 +94,11 @@ print_changes(const json_t *differences, bool is_preview, FILE *out)
             (void)fprintf(out, "    ... and more, %" JSON_INTEGER_FORMAT " in all\n", total);
         }
     }
-    if (json_array_size(rows) == 0) {
+    if (may_miss_names(sharing)) {
+        (void)fputs("    topics and records that are new to this link are not listed; see mpregctl "
+                    "topics and services\n",
+            out);
+    } else if (json_array_size(rows) == 0) {
         (void)fputs(json_object_size(differences) == 0
                         ? "    the bridge has not said which names that affects\n"
                         : "    no name that the bridge knows now begins or stops crossing\n",
@@ -96,7 +112,7 @@ share_effect_print(struct sharing *sharing, const json_t *functions)
 {
     size_t count = 0;
     if (json_array_size(sharing->links) > 0) {
-        print_changes(sharing->peer->effect, false, stdout);
+        print_changes(sharing, sharing->peer->effect, false, stdout);
     }
     for (size_t i = 0; sharing->shares && i < sharing->item_count; i++) {
         const struct policy_scope *scope = &sharing->items[i].scope;
@@ -127,7 +143,7 @@ share_effect_preview(const struct sharing *sharing)
                               : NULL;
     (void)ctl_end_change(sharing->bridge, APP_FAILED);
     (void)fputs("With this edit:\n", stderr);
-    print_changes(differences, true, stderr);
+    print_changes(sharing, differences, true, stderr);
     json_decref(differences);
     json_decref(policy);
 }
