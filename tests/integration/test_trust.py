@@ -86,6 +86,17 @@ class TrustOfLinks(PartnersCase):
         self.world.write("all.crl", stale + self.ca["eu"].make_list())
         self.await_reason(hub, "eu", "certificate revoked")
 
+    def test_the_outage_of_a_refusal_belongs_to_the_bridge_that_refuses(self):
+        hub, eu = self.hub(self.link("eu")), self.partner("eu-1")
+
+        def report(bridge):
+            return bridge.get_json("/v1/stability?since=1h")["links"][0]
+        await_that("the link is recorded", lambda: all(report(one)["availability"] for one in (hub, eu)))
+        hub.config["links"][0]["ca_file"] = "ap-ca.pem"
+        self.reload(hub)
+        for bridge, party in ((hub, "bridge"), (eu, "partner_bridge")):
+            await_that(party, lambda bridge=bridge, party=party: [one["party"] for one in report(bridge)["outages"]] == [party])
+
     def test_a_reload_changes_one_of_1024_links(self):
         others = [self.link(f"p{i}", federation=f"p{i}", ca_file=self.world.write(f"p{i}.pem", self.ca["ap"].text())) for i in range(1022)]
         hub = self.hub(self.link("eu"), self.link("ap"), *others)

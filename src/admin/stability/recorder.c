@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "admin/stability/prunes.h"
+#include "host/link/link_remedy.h"
 
 /* The steps of one change, such as the withdrawals of a function's versions, end within this time. */
 #define DELAY_MS 100
@@ -24,10 +25,22 @@ touch_functions(struct recorder *recorder, const struct record_link *link)
     }
 }
 
+/* A refused certificate counts against the bridge that refuses it, and any other break against the path. */
 static struct record_state
-state_of(enum link_service service, struct record_state before, bool is_starting)
+state_of_break(const struct link_availability *seen)
 {
-    switch (service) {
+    if (!conn_cause_is_distrust(seen->cause)) {
+        return RECORD_STATE(PRUNE_LINK_DOWN, PATH);
+    }
+    return seen->ended_far || seen->cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER
+               ? RECORD_STATE(PRUNE_LINK_DOWN, PARTNER_BRIDGE)
+               : RECORD_STATE(PRUNE_LINK_DOWN, BRIDGE);
+}
+
+static struct record_state
+state_of(const struct link_availability *seen, struct record_state before, bool is_starting)
+{
+    switch (seen->service) {
     case LINK_SERVES:
         return RECORD_STATE(RECORD_UP, NONE);
     case LINK_SYNCS:
@@ -36,7 +49,7 @@ state_of(enum link_service service, struct record_state before, bool is_starting
         return RECORD_STATE(RECORD_STALLED, PATH);
     case LINK_BROKEN:
         /* The time until the next dial belongs to the start, or to the command that has ended. */
-        return is_starting ? before : RECORD_STATE(PRUNE_LINK_DOWN, PATH);
+        return is_starting ? before : state_of_break(seen);
     case LINK_PARTNER_STOPPED:
         return RECORD_STATE(RECORD_PARTNER_STOPPED, PARTNER_BRIDGE);
     case LINK_PARTNER_CLOSED:
@@ -69,8 +82,7 @@ poll_link(struct recorder *recorder, struct record_link *link, const struct link
                            (int64_t)(BRIDGE_STARTUP_NS / MS_NS);
     /* After a host's network has returned, its links work before the cluster's connections do. */
     bool stays_cut_off = before.reason == RECORD_CUT_OFF && recorder->is_cluster_unreachable;
-    const struct record_state state =
-        stays_cut_off ? before : state_of(seen->service, before, is_starting);
+    const struct record_state state = stays_cut_off ? before : state_of(seen, before, is_starting);
     bool was_up = before.reason == RECORD_UP;
     bool is_up = state.reason == RECORD_UP;
     record_note(record, link->subject, state,

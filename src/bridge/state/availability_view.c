@@ -56,6 +56,8 @@ bridge_link_availability(const struct bridge *bridge, uint32_t index)
             session->reachability.worked_at.ns > last->reachability.worked_at.ns ? session : last;
     }
     found.service = service_of(bridge, last);
+    found.cause = last->protocol.stats.last_cause;
+    found.ended_far = last->protocol.stats.ended_far;
     /* A bridge that reaches neither the partner nor its own cluster cannot blame the path. */
     const struct cluster_rounds *rounds = cluster_verdict_rounds(bridge->member);
     bool has_never_joined = !member_ready(bridge->member) && last->reachability.worked_at.ns == 0;

@@ -4,6 +4,7 @@
 #define BRIDGE_STATE_AVAILABILITY_VIEW_H
 
 #include "bridge/bridge.h"
+#include "core/conn_cause.h"
 
 enum link_service {
     LINK_SERVES = 0,
@@ -21,7 +22,9 @@ enum link_service {
 struct link_availability {
     struct span name;
     enum link_service service;
-    uint64_t lost_ns; /* unless it serves: since its last sign of life */
+    enum conn_cause cause; /* BROKEN: of the last end or failed dial */
+    bool ended_far;        /* BROKEN: the partner has sent that cause */
+    uint64_t lost_ns;      /* unless it serves: since its last sign of life */
 };
 struct link_availability bridge_link_availability(const struct bridge *bridge, uint32_t index);
 
