@@ -29,7 +29,7 @@ static const struct {
     { "it is alone", { 1, false }, 0, false },
     { "it reports no count", { 0, false }, 1, false },
     { "it has a sibling", { 2, false }, 2, true },
-    { "it cannot serve", { 1, true }, 1, true },
+    { "it cannot serve", { 1, true }, 2, true },
     { "it exaggerates", { UINT64_MAX, false }, LINK_SESSIONS_MAX, true },
 };
 
