@@ -137,6 +137,12 @@ class BackupOfFiles(BackupCase):
         self.restore("--force")
         self.assertEqual((self.new.read("token.~1~"), self.new.read("token")), ("mine", self.us.read("token")))
 
+    def test_an_outside_file_with_two_uses_is_named_once(self):
+        self.world.write("both.pem", self.us.read("us-1.pem") + self.us.read("us-1.key"))
+        config = self.us.read("bridge.yaml")
+        Path(self.us.config_file).write_text(config.replace("us-1.pem", "../both.pem").replace("us-1.key", "../both.pem"))
+        self.assertEqual(self.us.json("backup ../backup", 2)["outside"], [self.us.path("../both.pem")])
+
     def test_absolute_paths_follow_the_folder_and_others_are_named(self):
         outside = shutil.move(self.us.path("us-eu.yaml"), self.world.folder)
         config = self.us.read("bridge.yaml").replace("[us-eu.yaml]", "[../us-eu.yaml]")

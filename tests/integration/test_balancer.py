@@ -22,6 +22,11 @@ class BalancerCase(FrontEndCase):
         servers = "".join(f"server 127.0.0.1:{port} max_fails=0;" for port in (self.port, self.second_port))
         self.nginx(("server {", f"upstream any {{ {servers} }} server {{"), locations="location = /any { proxy_pass http://any; }")
 
+    def tcp_balancer(self):
+        """Returns the address of a balancer without health checks, which passes TLS on unopened."""
+        self.haproxy(("mode http", "mode tcp"), ("ssl crt", "#"), (" check inter 1s", ""), title="HAProxy with one address")
+        return f"localhost:{self.front_port}"
+
     @staticmethod
     def await_rounds(dialer):
         """Wait for ten more chances to dial. The dialer counts those that it skips too."""
@@ -43,10 +48,20 @@ class BalancerCase(FrontEndCase):
 
 class Search(BalancerCase):
     def test_a_later_sibling_is_found_and_ends_the_search(self):
+        self.round_robin()
+        self.check_search(self.dialer(connect=self.url("any"), max_bridges=4))
+
+    def test_a_tcp_balancer_is_searched_too(self):
+        self.check_search(self.partner("eu-1", connect=self.tcp_balancer(), max_bridges=4))
+
+    def test_two_addresses_that_have_led_to_one_bridge_are_searched(self):
+        port = free_port()
+        self.world.helpers.append(Proxy(port, self.front_port))
+        self.check_search(self.partner("eu-1", connect=[self.tcp_balancer(), f"127.0.0.1:{port}"], max_bridges=4))
+
+    def check_search(self, eu):
         node = self.node()
         first = self.listener(**self.member_of(node))
-        self.round_robin()
-        eu = self.dialer(connect=self.url("any"), max_bridges=4)
         self.await_bridges(eu, "us-1")
         self.await_end_of_search(eu, first)
         second = self.second_listener(**self.member_of(node))
@@ -62,8 +77,10 @@ class Search(BalancerCase):
         self.listener(**self.member_of(node))
         self.second_listener(**self.member_of(node))
         self.nginx()
-        eu = self.dialer(max_bridges=4)
-        await_that("the note", lambda: "reaches 1 of the partner's 2" in " ".join(self.world.ctl("doctor", eu.config_file).stdout.split()))
+        for start in (self.dialer, self.partner):
+            eu = start("eu-1", max_bridges=4)
+            await_that("the note", lambda eu=eu: "reaches 1 of the partner's 2" in " ".join(self.world.ctl("doctor", eu.config_file).stdout.split()))
+            eu.kill()
 
     def test_a_partner_that_reports_no_count_is_searched_on(self):
         self.listener()
@@ -129,3 +146,30 @@ class Cuts(BalancerCase):
         way.cut()
         eu.await_fact("link.resumed")
         self.assertEqual(eu.link("us")["session"]["count"], 1)
+
+
+class Crashes(BalancerCase):
+    def test_the_session_of_a_crashed_bridge_ends_before_the_resume_window(self):
+        node = self.node()
+        first = self.listener(**self.member_of(node))
+        self.second_listener(**self.member_of(node))
+        self.round_robin()
+        link = self.link("us", accept=None, connect=self.url("any"), wss_ca_file="gateway-ca.pem", max_bridges=4)
+        eu = self.bridge("eu-1", [link], resume_window="10m", stale_time="10m")
+        await_that("both report two bridges", lambda: [one["partner_bridges"] for one in eu.get_json("/v1/links")["links"]].count(2) == 2)
+        first.kill()
+        eu.await_fact("link.session_over")
+        self.await_bridges(eu, "us-2")
+
+    def test_a_link_is_as_old_as_its_oldest_session(self):
+        bridges = self.listener(), self.second_listener()
+        self.nginx()
+        eu = self.dialer(connect=[self.url(), self.url("us-2")], max_bridges=2)
+        self.await_bridges(eu, "us-1", "us-2")
+        for bridge, other in zip(bridges, ("us-2", "us-1")):
+            bridge.kill()
+            self.await_bridges(eu, other)
+            bridge.start()
+            self.await_bridges(eu, "us-1", "us-2")
+            link = eu.get_json("/v1/links?view=partners")["links"][0]
+            self.assertEqual(link["session"]["uptime_seconds"], max(one["session"]["uptime_seconds"] for one in link["bridges"]))

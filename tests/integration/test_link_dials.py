@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Changed settings for dialing, client certificates, the codes of failed dials, and the record of accepted ones."""
+import json
 import os
 import re
 import socket
@@ -112,6 +113,41 @@ class Mistakes(FrontEndCase):
             with socket.create_connection(("127.0.0.1", self.port), source_address=(source, 0)) as peer:
                 peer.sendall(header + b"GET / HTTP/1.0\r\n\r\n")
                 us.await_fact("link.rejected", address=source, reason="PROXY header.*proxy_protocol_from")
+
+    def test_doctor_names_a_missing_proxy_header(self):
+        us = self.listener(proxy_protocol_from="127.0.0.1")
+        self.partner("eu-1")
+        await_that("the note", lambda: "sent no valid PROXY header" in " ".join(self.world.ctl("doctor", us.config_file).stdout.split()))
+
+    def test_a_denial_does_not_ask_for_a_certificate_that_was_shown(self):
+        self.nginx(("server {", f"server {{ ssl_client_certificate {self.world.path('eu-ca.pem')}; ssl_verify_client optional;"),
+                   locations="location = /denied { return 403; }")
+        for name, is_missing in (("eu-1", False), ("ap-1", True)):
+            dialer = self.dialer(name, connect=self.url("denied"))
+            await_cause(dialer, "front_denied")
+            self.assertEqual("client certificate" in dialer.link("us")["session"]["last_reason"], is_missing)
+
+    def test_an_expired_client_certificate_is_not_left_to_cert_renew(self):
+        Authority(self.world, "clients").sign("client", ["extendedKeyUsage=clientAuth"], -2 * DAY, -DAY)
+        eu = self.dialer(wss_cert_file="client.pem", wss_key_file="client.key")
+        self.await_reason(eu, "us", "has expired")
+        self.assertNotIn("cert renew", eu.link("us")["session"]["last_reason"])
+
+    def test_a_wrong_setting_is_tried_at_once_and_reported_once(self):
+        self.listener()
+        self.second_listener()
+        self.nginx()
+        eu = self.dialer(connect=[self.url(), self.url("us-2")], max_bridges=2)
+        self.await_bridges(eu, "us-1", "us-2")
+        eu.config["links"][0]["wss_ca_file"] = "ap-ca.pem"
+        self.world.write(f"{eu.name}.yaml", json.dumps(eu.config))
+        told = self.world.ctl("reload", "--config", eu.config_file).stdout
+        await_that("both sessions fail", lambda: all(one["redial_error"] for one in eu.get_json("/v1/links")["links"]))
+
+        def count_findings():
+            return " ".join(self.world.ctl("doctor", eu.config_file).stdout.split()).count("cannot replace its connection")
+        await_that("the finding", count_findings)
+        self.assertEqual((count_findings(), "tried at once" in told, "next connection" in told), (1, True, False))
 
     def test_an_address_of_the_wrong_form_is_named(self):
         self.listener()

@@ -33,9 +33,10 @@ static const struct {
     { "it exaggerates", { UINT64_MAX, false }, LINK_SESSIONS_MAX, true },
 };
 
-TEST_LOOP(the_report_of_a_bridge_decides_on_the_next_dial, 0, COUNT_OF(reports))
+TEST_LOOP(the_report_of_a_bridge_decides_on_the_next_dial, 0, 2 * COUNT_OF(reports))
 {
-    const struct rig_link links[] = { { "eu", "wss://gateway/any",
+    const int row = _i / 2;
+    const struct rig_link links[] = { { "eu", _i % 2 == 0 ? "wss://gateway/any" : "balancer:9443",
         rig_policy(&rig, all, 1, all, 1) } };
     rig.max_bridges = 2;
     rig_add_bridge(&rig, "us", links, COUNT_OF(links));
@@ -44,14 +45,14 @@ TEST_LOOP(the_report_of_a_bridge_decides_on_the_next_dial, 0, COUNT_OF(reports))
     report_site(conn, (struct link_site){ .bridge_count = 1 });
     struct link_session *idle = session_at(1);
     uint64_t dials = idle->stats.dials;
-    report_site(conn, reports[_i].site);
+    report_site(conn, reports[row].site);
     ck_assert_msg(
-        idle->stats.dials - dials == (reports[_i].is_urgent ? 1 : 0), "%s", reports[_i].name);
+        idle->stats.dials - dials == (reports[row].is_urgent ? 1 : 0), "%s", reports[row].name);
     ck_assert_uint_eq(
-        bridge_count_sought(rig.bridges[US].bridge, SPAN("eu~2")), reports[_i].sought);
-    for (int second = 0; reports[_i].is_urgent && second < 60; second++) {
+        bridge_count_sought(rig.bridges[US].bridge, SPAN("eu~2")), reports[row].sought);
+    for (int second = 0; reports[row].is_urgent && second < 60; second++) {
         rig_pass(&rig, SEC_NS);
-        report_site(conn, reports[_i].site);
+        report_site(conn, reports[row].site);
         ck_assert_uint_le(instant_between(rig.now.mono, idle->retry_at), 2 * SEC_NS);
     }
 }
@@ -95,4 +96,51 @@ TEST(alternating_reports_do_not_set_the_rate_of_dials)
         report_site(conn, (struct link_site){ 1 + i % 2, false });
     }
     ck_assert_uint_le(session_at(1)->stats.dials - dials, 2);
+}
+
+/* Let dials for the first session's bridge meet other bridges. */
+static void
+miss_bridge(uint32_t dial_count)
+{
+    for (uint32_t i = 0; i < dial_count; i++) {
+        session_at(0)->dial_ticket = 1;
+        rig_step(
+            &rig, US, &(struct event){ .kind = EVENT_REFUSED, .port = PORT_LINK, .ticket = 1 });
+    }
+}
+
+static const struct {
+    const char *name;
+    uint64_t count_before;
+    struct link_site after;
+    uint32_t misses;
+    bool ends;
+} losses[] = {
+    { "the balancer and the sibling have lost it", 2, { 1, false }, 16, true },
+    { "the search goes on", 2, { 1, false }, 15, false },
+    { "the sibling sees it", 2, { 2, false }, 16, false },
+    { "the sibling never saw it", 1, { 1, false }, 16, false },
+    { "the sibling is cut off", 2, { 1, true }, 16, false },
+    { "the sibling reports no count", 2, { 0, false }, 16, false },
+};
+
+TEST_LOOP(a_call_to_a_lost_bridge_fails_early_and_is_not_repeated, 0, COUNT_OF(losses))
+{
+    rig.resume_window_ns = WINDOW_NS;
+    uint32_t lost = start_balanced(3);
+    uint32_t sibling = rig_far_join(&rig, US, "eu", "eu-2");
+    const struct rib_route route = { .route_id = 1, .name = "f" };
+    node = rig_peer_join(&rig, US, "ws://us-node:1");
+    report_site(lost, (struct link_site){ losses[_i].count_before, false });
+    rig_far_announce(&rig, lost, 2, "eu", route);
+    struct span call = rig_peer_call(&rig, node, "f", "[]");
+    (void)far_called(lost);
+    rig_far_announce(&rig, sibling, 2, "eu", route);
+    congest(lost, EVENT_CLOSED);
+    miss_bridge(losses[_i].misses);
+    report_site(sibling, losses[_i].after);
+    const struct fabric_response *answer = rig_peer_answered(&rig, node, call);
+    ck_assert_msg((answer != NULL) == losses[_i].ends, "%s", losses[_i].name);
+    ck_assert(answer == NULL || !answer->success);
+    ck_assert_uint_eq(rig_far_heard(&rig, sibling, LINK_FRAME_CALL, &frame), 0);
 }
