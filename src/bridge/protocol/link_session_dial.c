@@ -67,14 +67,14 @@ link_session_pass_dial(struct link_session *session, struct link_session *other,
 }
 
 /*
- * A link's only wss:// address may be a round-robin balancer. An early dial after each of the finder's would take every turn that
+ * A link's only address may be a round-robin balancer. An early dial after each of the finder's would take every turn that
  * leads to the finder's bridge, so one that has found nothing is not repeated at once.
  */
 static bool
 yields_turn(const struct link_session *session, const struct link_session *finder)
 {
     return session->found_no_bridge && session->yielded_dial == finder->stats.dials &&
-           session->config.address_count == 1 && link_session_dials_front_end(session);
+           session->config.address_count == 1 && link_session_may_be_balanced(finder);
 }
 
 bool

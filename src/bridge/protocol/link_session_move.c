@@ -110,15 +110,17 @@ link_session_retry_move(struct link_session *session, struct instant now)
     }
     uint32_t *left = &session->suspension.balanced_dials_left;
     *left -= *left > 0;
-    bool is_front_end =
-        span_starts_with(session->config.addresses[session->address_dialed], SPAN("wss://"));
-    if (is_front_end && *left > 0) {
+    bool may_be_balanced =
+        session->config.address_count == 1
+            ? link_session_may_be_balanced(session)
+            : span_starts_with(session->config.addresses[session->address_dialed], SPAN("wss://"));
+    if (may_be_balanced && *left > 0) {
         uint64_t pause_ns = prng_below(&session->jitter, LINK_UPGRADE_PAUSE_NS);
         session->move_at = instant_earlier(session->move_at, instant_after(now, pause_ns));
     } else if (session->is_trial) {
         session->is_trial = false;
         session->move_at = INSTANT_NEVER;
-    } else if (is_front_end) {
+    } else if (may_be_balanced) {
         session->stats.dial_refusal_cause = CONN_CAUSE_FRONT_NO_BRIDGE;
         link_session_compose(
             session->stats.dial_refusal, SPAN("the address leads to another bridge"), SPAN_NONE);

@@ -279,11 +279,12 @@ check_reach(struct doctor *doctor, const struct config_link *link)
             reached++;
         }
     }
-    if (link->bridge == NULL && link->connect_count > 0 && link->connect[0].path != NULL &&
+    if (link->bridge == NULL && link->connect_count > 0 &&
+        (link->connect[0].path != NULL || (int64_t)link->connect_count < count) &&
         reached < count && reached < link->bridge_max) {
         doctor_find(doctor, DOCTOR_NOTE,
             "if this lasts, have the partner check that each bridge has the link enabled, and "
-            "that its balancer leads to all of them in turn",
+            "that its addresses or its balancer lead to all of them",
             "link %s reaches %" PRId64 " of the partner's %" PRId64 " bridges", link->name, reached,
             count);
     }

@@ -6,12 +6,14 @@
  * others are connected to. Two addresses may still lead to one bridge, or that bridge may have dialed us. The handshake shows
  * it, and the second connection ends before READY: after that the far side would let it replace the first.
  *
- * An address that has led to several bridges is a balancer. A wss:// address may be one.
+ * An address that has led to several bridges is a balancer. A wss:// address may be one, and so
+ * may any other if the partner has more bridges than addresses.
  * Any session may dial such an address while the engine seeks a further bridge.
  */
 
 #include <string.h>
 
+#include "base/minmax.h"
 #include "host/link/link_conn.h"
 
 /* Addresses that are remembered. Beyond that, all are forgotten. */
@@ -115,6 +117,19 @@ is_held_by_other_session(const struct link_conn *conn, uint64_t bridge)
     return false;
 }
 
+/* The link's addresses. The name being dialed counts once for each IP address of one family. */
+static size_t
+count_addresses(const struct link_conn *conn, const struct link_options *link)
+{
+    size_t v4 = 0;
+    for (size_t i = 0; i < conn->place_count; i++) {
+        v4 += conn->places[i].any.sa_family == AF_INET;
+    }
+    bool is_of_proxy = conn->setup.state == LINK_SETUP_RESPONSE;
+    size_t of_name = is_of_proxy ? 1 : (size_t)max_u64(v4, conn->place_count - v4);
+    return link->address_count + (of_name > 1 ? of_name - 1 : 0);
+}
+
 /* Whether an address may lead to a bridge for this dial, although `holder` is connected there. */
 static bool
 may_lead_elsewhere(const struct link_conn *conn, const struct link_conn *holder, uint64_t id)
@@ -133,10 +148,16 @@ may_lead_elsewhere(const struct link_conn *conn, const struct link_conn *holder,
     }
     const struct link_options *link =
         link_host_options(conn->host, span_from_text(conn->setup.link));
-    /* If each bridge seems to have a path of its own, only the free paths are dialed. */
-    return conn->setup.path[0] != '\0' && link != NULL &&
-           (link->address_count == 1 || link->address_count < sought ||
-               holder->setup.alias_count > 0);
+    if (link == NULL) {
+        return false;
+    }
+    /* If each bridge seems to have an address of its own, only the free ones are dialed. */
+    if (conn->setup.path[0] == '\0') {
+        return sought > 1 &&
+               (count_addresses(conn, link) < sought || holder->setup.has_two_addresses);
+    }
+    return link->address_count == 1 || link->address_count < sought ||
+           holder->setup.alias_count > 0;
 }
 
 /* ---- Redials ---- */
@@ -243,6 +264,8 @@ is_needed(const struct link_conn *conn)
         if (conn->dialed) {
             struct link_setup *holder = &other->setup;
             holder->aliases[holder->alias_count++ % COUNT_OF(holder->aliases)] = conn->setup.place;
+            holder->has_two_addresses |= other->dialed && holder->place != conn->setup.place &&
+                                         (conn->address[0] == '[') == (other->address[0] == '[');
             return false;
         }
         if (other->state == LINK_CONN_ADMITTING && ours_survives) {

@@ -149,7 +149,8 @@ struct link_setup {
     uint64_t place;      /* a hash of the address that is dialed */
     uint64_t aliases[4]; /* other addresses that have led to the same bridge */
     size_t alias_count;
-    bool has_skipped; /* this dial has left an address to another session */
+    bool has_two_addresses; /* two dialed addresses of one family have led to this bridge */
+    bool has_skipped;       /* this dial has left an address to another session */
     bool
         is_stranded; /* open, but the link's last dial found neither its address nor a working one */
     struct instant

@@ -8,6 +8,7 @@
 struct census {
     uint32_t connected;
     uint32_t serving;
+    uint32_t unready;
     uint32_t reported; /* the highest count that a serving bridge reports; 0: none does */
 };
 
@@ -22,6 +23,7 @@ count_bridges(const struct link *link)
             continue;
         }
         census.connected++;
+        census.unready += site->is_unready;
         if (!site->is_unready && !protocol->far_drains) {
             census.serving++;
             census.reported =
@@ -41,6 +43,14 @@ count_missing(struct census census)
     return census.reported > census.connected ? census.reported - census.connected : 0;
 }
 
+/* How many bridges the link wants in all. If each is unready, that is one more than it has. */
+static uint32_t
+count_wanted(struct census census)
+{
+    return census.unready == census.connected ? census.connected + 1
+                                              : (uint32_t)max_u64(census.reported, 1);
+}
+
 uint32_t
 bridge_count_sought(const struct bridge *bridge, struct span name)
 {
@@ -53,18 +63,21 @@ bridge_count_sought(const struct bridge *bridge, struct span name)
     bool seeks_own_bridge =
         session_is_established(session) || session_awaits_restart(session, bridge->now.mono);
     bool has_all = census.reported > 0 && count_missing(census) == 0;
-    return has_all && !seeks_own_bridge ? 0 : (uint32_t)max_u64(census.reported, 1);
+    return has_all && !seeks_own_bridge ? 0 : count_wanted(census);
 }
 
 void
 link_search_poll(struct bridge *bridge, struct link *link)
 {
-    if (link->session_count == 1 || !link_session_dials_front_end(&link->sessions[0]->protocol)) {
+    const struct link_session *first = &link->sessions[0]->protocol;
+    if (link->session_count == 1 || first->config.address_count == 0) {
         return;
     }
     const struct instant now = bridge->now.mono;
     const struct census census = count_bridges(link);
-    uint32_t missing = census.connected > 0 ? count_missing(census) : 0;
+    bool may_be_balanced =
+        link_session_dials_front_end(first) || first->config.address_count < count_wanted(census);
+    uint32_t missing = may_be_balanced && census.connected > 0 ? count_missing(census) : 0;
     bool is_new = missing > link->bridges_missing;
     link->bridges_missing = missing;
     uint64_t pause_ns = LINK_UPGRADE_PAUSE_NS;
