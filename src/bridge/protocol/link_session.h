@@ -425,6 +425,13 @@ bool link_session_dial_early(
 /* Whether one of the addresses is an HTTPS front end, which may lead to any of several bridges. */
 bool link_session_dials_front_end(const struct link_session *session);
 
+/*
+ * Another bridge of the partner reports `bridge_count`. If that shows that a suspended session's
+ * bridge is gone, the session ends at the next tick, and the result is true.
+ */
+bool link_session_expire_if_lost(
+    struct link_session *session, uint32_t bridge_count, struct instant now);
+
 /* Whether a dial that a balancer has led to `bridge` is repeated, to reach the session's own. */
 bool link_session_redials_past(const struct link_session *session, struct span bridge);
 

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/minmax.h"
 #include "bridge/protocol/link_session_parts.h"
+#include "core/session_id.h"
 
 /* A dial is delayed by this much if a preferred session is due too, so that that session claims the address first. */
 #define HEAD_START_NS (10 * MS_NS)
@@ -105,6 +106,25 @@ link_session_redials_past(const struct link_session *session, struct span bridge
     return may_be_balanced && link_session_is_suspended(session) &&
            session->suspension.balanced_dials_left > 0 &&
            !link_session_is_suspended_with(session, bridge);
+}
+
+/*
+ * A bridge counts as gone when both the balancer and its siblings have lost it. Either alone may
+ * be a short fault, which the open calls would survive.
+ */
+bool
+link_session_expire_if_lost(struct link_session *session, uint32_t bridge_count, struct instant now)
+{
+    struct link_suspension *suspension = &session->suspension;
+    bool waits = session->state == LINK_DOWN && link_session_is_suspended(session) &&
+                 !instant_reached(suspension->until, now);
+    bool is_lost = waits && session->found_no_bridge && suspension->balanced_dials_left == 0 &&
+                   link_session_may_be_balanced(session) &&
+                   bridge_count < min_u64(session->stats.far_site.bridge_count, LINK_SESSIONS_MAX);
+    if (is_lost) {
+        suspension->until = now;
+    }
+    return is_lost;
 }
 
 bool

@@ -66,6 +66,16 @@ bridge_count_sought(const struct bridge *bridge, struct span name)
     return has_all && !seeks_own_bridge ? 0 : count_wanted(census);
 }
 
+static void
+expire_lost_sessions(struct bridge *bridge, struct link *link, uint32_t bridge_count)
+{
+    LINK_EACH_SESSION (link, session) {
+        if (link_session_expire_if_lost(&session->protocol, bridge_count, bridge->now.mono)) {
+            work_scheduler_mark(bridge, session);
+        }
+    }
+}
+
 void
 link_search_poll(struct bridge *bridge, struct link *link)
 {
@@ -75,6 +85,9 @@ link_search_poll(struct bridge *bridge, struct link *link)
     }
     const struct instant now = bridge->now.mono;
     const struct census census = count_bridges(link);
+    if (census.reported > 0) {
+        expire_lost_sessions(bridge, link, census.reported);
+    }
     bool may_be_balanced =
         link_session_dials_front_end(first) || first->config.address_count < count_wanted(census);
     uint32_t missing = may_be_balanced && census.connected > 0 ? count_missing(census) : 0;

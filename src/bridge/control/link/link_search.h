@@ -11,7 +11,7 @@
 
 #include "bridge/state/bridge_state.h"
 
-/* Once a step: dial at once, and then often, when a bridge is found to be missing. */
+/* Once a step: dial for a missing bridge at once and then often, and give up one that is gone. */
 void link_search_poll(struct bridge *bridge, struct link *link);
 
 #endif
