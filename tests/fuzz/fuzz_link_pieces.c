@@ -42,6 +42,7 @@ check_refusal(struct span payload)
     CHECK(size <= sizeof(written));
     struct link_refusal again = link_refusal_read(span_from(written, size));
     CHECK(again.retry_after_ns == refusal.retry_after_ns);
+    CHECK(again.cause == refusal.cause);
     CHECK(span_starts_with(refusal.text, again.text));
 }
 

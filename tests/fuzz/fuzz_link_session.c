@@ -728,8 +728,8 @@ command(struct world *world, uint8_t pick)
         link_session_start(&world->session, world->now, &world->actions);
         break;
     case 1:
-        link_session_stop(
-            &world->session, LINK_ERROR_SHUTDOWN, SPAN("stopped by this side"), &world->actions);
+        link_session_stop(&world->session, LINK_ERROR_SHUTDOWN, CONN_CAUSE_SHUTDOWN,
+            SPAN("stopped by this side"), &world->actions);
         world->greeted = false;
         world->suspended = false;
         world->moving = false;

@@ -426,6 +426,7 @@ draw_error(struct world *world, struct link_error *error)
 {
     error->code = (uint16_t)draw_number(world);
     error->text = draw_text(world, 0);
+    error->cause = draw_number(world);
     error->retry_after_ns = prng_chance(&world->prng, 500) ? draw_number(world) : 0;
 }
 

@@ -379,6 +379,7 @@ expect_told(const char *name, struct conn_id conn, enum link_error_code code)
     ck_assert_msg(error->error.code == (uint16_t)code, "%s: told %u, want %s", name,
         error->error.code, link_error_code_name(code));
     ck_assert_msg(error->error.text.size > 0, "%s: an ERROR without a text", name);
+    ck_assert_msg(error->error.cause > 0, "%s: an ERROR without a cause", name);
     ck_assert_msg(closes(conn), "%s: not closed", name);
 }
 

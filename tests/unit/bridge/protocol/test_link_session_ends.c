@@ -151,6 +151,37 @@ TEST_LOOP(error_of_the_far_side_ends_the_session, 0, LINK_ERROR_LIMIT + 2)
     ck_assert(span_is(delivery.reason, "the far side says: maintenance"));
 }
 
+static const struct {
+    const char *name;
+    uint64_t number;
+    enum conn_cause cause;
+} told_causes[] = {
+    { "an older bridge", 0, CONN_CAUSE_FULL },
+    { "a code", 7, CONN_CAUSE_WRONG_BRIDGE },
+    { "a later code", UINT64_MAX, CONN_CAUSE_NO_LINK },
+};
+
+TEST_LOOP(the_text_of_an_error_gives_the_cause_only_without_a_code, 0, COUNT_OF(told_causes))
+{
+    bring_up();
+    hear(&(struct link_frame){ .type = LINK_FRAME_ERROR,
+        .error = { .code = LINK_ERROR_NOT_WANTED,
+            .text = SPAN("the link is full"),
+            .cause = told_causes[_i].number } });
+    ck_assert_msg(session.stats.last_cause == told_causes[_i].cause, "%s", told_causes[_i].name);
+}
+
+TEST(a_stopped_session_tells_each_bridge_its_cause)
+{
+    bring_up();
+    struct conn_id conn = session.conn;
+    begin_step();
+    link_session_stop(&session, LINK_ERROR_DISABLED, CONN_CAUSE_FULL, SPAN("any words"), &actions);
+    ck_assert_uint_eq(sent(LINK_FRAME_ERROR, conn)->error.cause, 17);
+    conn = accept();
+    ck_assert_uint_eq(sent(LINK_FRAME_ERROR, conn)->error.cause, 17);
+}
+
 TEST(error_without_a_text_is_told_by_its_name)
 {
     const struct link_frame error = { .type = LINK_FRAME_ERROR,
@@ -199,7 +230,8 @@ TEST(stop_says_goodbye_and_dials_no_more)
     bring_up();
     struct conn_id conn = session.conn;
     begin_step();
-    link_session_stop(&session, LINK_ERROR_SHUTDOWN, SPAN("stopped by this side"), &actions);
+    link_session_stop(
+        &session, LINK_ERROR_SHUTDOWN, CONN_CAUSE_SHUTDOWN, SPAN("stopped by this side"), &actions);
     expect_told("stop", conn, LINK_ERROR_SHUTDOWN);
     expect_state("stop", LINK_DOWN);
     ck_assert_uint_eq(link_session_deadline(&session).ns, INSTANT_NEVER.ns);
@@ -219,12 +251,14 @@ TEST(stop_outlives_the_dial_under_way)
 {
     start();
     begin_step();
-    link_session_stop(&session, LINK_ERROR_SHUTDOWN, SPAN("stopped by this side"), &actions);
+    link_session_stop(
+        &session, LINK_ERROR_SHUTDOWN, CONN_CAUSE_SHUTDOWN, SPAN("stopped by this side"), &actions);
     ck_assert_uint_eq(actions.count, 0);
     start();
     ck_assert_uint_eq(actions.count, 0);
     begin_step();
-    link_session_stop(&session, LINK_ERROR_SHUTDOWN, SPAN("stopped by this side"), &actions);
+    link_session_stop(
+        &session, LINK_ERROR_SHUTDOWN, CONN_CAUSE_SHUTDOWN, SPAN("stopped by this side"), &actions);
     struct conn_id conn = open_to(SPAN("eu"), SPAN("eu-1"));
     expect_told("opened too late", conn, LINK_ERROR_SHUTDOWN);
     ck_assert_uint_eq(link_session_deadline(&session).ns, INSTANT_NEVER.ns);
@@ -234,7 +268,8 @@ TEST(a_dial_that_fails_later_is_not_why_it_was_stopped)
 {
     start();
     begin_step();
-    link_session_stop(&session, LINK_ERROR_DISABLED, SPAN("stopped by this side"), &actions);
+    link_session_stop(
+        &session, LINK_ERROR_DISABLED, CONN_CAUSE_DISABLED, SPAN("stopped by this side"), &actions);
     refuse("connection refused");
     ck_assert_str_eq(session.stats.last_reason, "stopped by this side");
     ck_assert_uint_eq(link_session_deadline(&session).ns, INSTANT_NEVER.ns);

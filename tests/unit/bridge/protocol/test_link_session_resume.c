@@ -392,6 +392,7 @@ TEST(overflow_while_an_offer_is_out_ends_the_session)
 TEST(stop_forgets_a_suspended_session)
 {
     bring_up_and_cut();
-    link_session_stop(&session, LINK_ERROR_SHUTDOWN, SPAN("stopped"), &actions);
+    link_session_stop(
+        &session, LINK_ERROR_SHUTDOWN, CONN_CAUSE_SHUTDOWN, SPAN("stopped"), &actions);
     ck_assert(!link_session_is_suspended(&session));
 }

@@ -72,3 +72,23 @@ TEST_LOOP(any_bytes_are_read, 0, COUNT_OF(payload_cases))
     ck_assert_msg(read.retry_after_ns == c->retry_after_ns, "%s: %lu ns", c->name,
         (unsigned long)read.retry_after_ns);
 }
+
+static const struct {
+    const char *name;
+    struct span payload;
+    enum conn_cause cause;
+} cause_cases[] = {
+    { "an older bridge", BYTES("it has expired"), CONN_CAUSE_EXPIRED },
+    { "an older bridge without a text", BYTES(""), CONN_CAUSE_OTHER },
+    { "a code", BYTES("it has expired\0\2\0\0\0\x08\0\0\0\0\0\0\0\6"), CONN_CAUSE_NO_ACCEPT },
+    { "a later code", BYTES("it has expired\0\2\0\0\0\x08\1\0\0\0\0\0\0\6"), CONN_CAUSE_OTHER },
+};
+
+TEST_LOOP(the_text_gives_the_cause_only_without_a_code, 0, COUNT_OF(cause_cases))
+{
+    uint8_t place[LINK_REFUSAL_MAX];
+    const struct link_refusal read = link_refusal_read(cause_cases[_i].payload);
+    ck_assert_msg(link_refusal_cause(&read) == cause_cases[_i].cause, "%s", cause_cases[_i].name);
+    ck_assert(
+        span_equal(span_from(place, link_refusal_write(place, &read)), cause_cases[_i].payload));
+}

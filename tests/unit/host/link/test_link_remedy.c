@@ -4,6 +4,7 @@
 
 #include "base/span.h"
 #include "bridge/protocol/link_session.h"
+#include "host/link/link_conn.h"
 #include "host/link/link_remedy.h"
 #include "host/tls/tls_cause.h"
 #include "tests/support/test.h"
@@ -122,4 +123,25 @@ TEST_LOOP(each_cause_has_a_code_and_advice, CONN_CAUSE_OTHER, CONN_CAUSE_COUNT)
 TEST(no_reason_needs_no_advice)
 {
     ck_assert_ptr_null(link_remedy(conn_cause_of_text("")));
+}
+
+TEST(a_seed_of_another_cluster_names_the_right_id)
+{
+    const struct reason remedy =
+        link_remedy_of_seed("Connection rejected: cluster_id mismatch. Local: us, Remote: xx.");
+    ck_assert_ptr_nonnull(strstr(remedy.text, "cluster_id to us,"));
+}
+
+TEST(a_reset_connection_points_at_the_other_side)
+{
+    const struct reason remedy =
+        link_remedy_of_seed("the connection closed: connection reset by peer");
+    ck_assert_ptr_nonnull(strstr(remedy.text, "log of the other side"));
+    expect_advice(conn_cause_of_status(UV_ECONNRESET), "log of the other side");
+}
+
+TEST_LOOP(each_cause_of_a_refusal_crosses_the_wire, CONN_CAUSE_NO_WSS_ACCEPT, CONN_CAUSE_COUNT)
+{
+    const uint64_t number = conn_cause_to_wire((enum conn_cause)_i);
+    ck_assert_int_eq(conn_cause_from_wire(number, CONN_CAUSE_NONE), _i);
 }
