@@ -86,26 +86,17 @@ is_of_other_cluster(const char *error)
     return strstr(error, "belongs to another federation") != NULL;
 }
 
-/* A seed of another cluster names its id in its refusal. */
 static struct reason
 seed_remedy(const char *error, bool has_joined)
 {
-    static const char label[] = "cluster_id mismatch. Local: ";
-    const char *found = strstr(error, label);
-    const char *usual = link_remedy(conn_cause_of_text(error));
-    struct reason remedy;
+    struct reason remedy = link_remedy_of_seed(error);
     if (has_joined) {
         reason_set(&remedy, "start that server or node, or replace it in cluster.seeds: "
                             "docs/tasks/seeds.md#replace-a-seed");
-    } else if (found != NULL) {
-        const char *id = found + strlen(label);
-        reason_set(&remedy, "set cluster.cluster_id to %.*s, and restart the bridge",
-            (int)strcspn(id, ","), id);
     } else if (is_of_other_cluster(error)) {
         reason_set(&remedy, "correct cluster.cluster_id or cluster.seeds, and restart the bridge");
-    } else {
-        reason_set(
-            &remedy, "%s", usual != NULL ? usual : finding_row(FINDING_SEED_NOT_JOINED)->remedy);
+    } else if (error[0] == '\0') {
+        reason_set(&remedy, "%s", finding_row(FINDING_SEED_NOT_JOINED)->remedy);
     }
     return remedy;
 }

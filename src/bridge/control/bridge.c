@@ -29,6 +29,7 @@
 #include "bridge/state/bridge_state.h"
 #include "bridge/state/link_block.h"
 #include "bridge/topics/topics.h"
+#include "core/conn_cause_wire.h"
 #include "core/limits.h"
 
 /* What we compose in one piece: a batch of announcements with long names, or the head of a call. */
@@ -245,26 +246,29 @@ accept_bridge(struct bridge *bridge, const struct link_identity *identity)
 
 /* Why a link of the right federation has no session for a bridge. */
 static const char *
-describe_refusal(const struct link *link)
+describe_refusal(const struct link *link, enum conn_cause *cause)
 {
     if (link->config.max_bridges <= 1) {
+        *cause = CONN_CAUSE_WRONG_BRIDGE;
         return "the link to this federation is for another bridge";
     }
-    return link->session_count >= link->config.max_bridges
-               ? "the link is full: all places of max_bridges are taken"
-               : "the link takes no further bridge at present: it drains, is being changed, or "
-                 "memory is short";
+    bool is_full = link->session_count >= link->config.max_bridges;
+    *cause = is_full ? CONN_CAUSE_FULL : CONN_CAUSE_RECONNECTING;
+    return is_full ? "the link is full: all places of max_bridges are taken"
+                   : "the link takes no further bridge at present: it drains, is being changed, or "
+                     "memory is short";
 }
 
 static void
 refuse_link(struct bridge *bridge, const struct event *event)
 {
+    enum conn_cause cause = CONN_CAUSE_NO_LINK;
     const char *text = "no link is configured for your federation";
     const char *advice = "no link is configured for this federation; add one or tell its owner";
     BRIDGE_EACH_LINK (bridge, link) {
         if (!link_is_removed(link) &&
             span_equal(link_federation(link), event->identity.federation)) {
-            text = advice = describe_refusal(link);
+            text = advice = describe_refusal(link, &cause);
         }
     }
     bridge->counters.links_refused++;
@@ -275,6 +279,7 @@ refuse_link(struct bridge *bridge, const struct event *event)
         .code = LINK_ERROR_NOT_WANTED,
         .text = span_from_text(text),
         .retry_after_ns = NOT_WANTED_PAUSE_NS,
+        .cause = conn_cause_to_wire(cause),
     };
     buf_reset(&bridge->out);
     link_encode_error(&bridge->out, &error);

@@ -169,7 +169,7 @@ leave(struct bridge *bridge)
         instant_after(bridge->now.mono, awaits_servers ? BRIDGE_DRAIN_NS : FAREWELL_NS));
     BRIDGE_EACH_SESSION (bridge, session) {
         retry_session_ended(bridge, session);
-        link_session_stop(&session->protocol, LINK_ERROR_SHUTDOWN,
+        link_session_stop(&session->protocol, LINK_ERROR_SHUTDOWN, CONN_CAUSE_SHUTDOWN,
             SPAN("the bridge is shutting down"), &bridge->actions);
     }
     member_leave(bridge->member);

@@ -306,6 +306,7 @@ struct link_error {
     uint16_t code;           /* enum link_error_code of link_session.h */
     struct span text;        /* for people */
     uint64_t retry_after_ns; /* how long a dialer is to wait at least; 0: the sender does not say */
+    uint64_t cause;          /* conn_cause_to_wire(); 0 from a bridge up to 0.7.0 */
 };
 
 /* So many routes were kept out for one reason. */

@@ -341,10 +341,11 @@ static enum link_result
 decode_error(struct span payload, struct link_error *error)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_ERROR_RETRY_AFTER), 0);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_ERROR_CAUSE), 0);
     error->code = (uint16_t)take_number(&fields, LINK_TAG_ERROR_CODE, sizeof(uint16_t));
     error->text = optional_text(&fields, LINK_TAG_ERROR_TEXT, LINK_TEXT_ANY);
     error->retry_after_ns = optional_u64(&fields, LINK_TAG_ERROR_RETRY_AFTER);
+    error->cause = optional_u64(&fields, LINK_TAG_ERROR_CAUSE);
     return fields.result;
 }
 

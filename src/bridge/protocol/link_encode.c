@@ -338,6 +338,7 @@ link_encode_error(struct buf *out, const struct link_error *error)
     buf_add_u16(out, error->code);
     add_text(out, LINK_TAG_ERROR_TEXT, error->text);
     add_optional_u64(out, LINK_TAG_ERROR_RETRY_AFTER, error->retry_after_ns);
+    add_optional_u64(out, LINK_TAG_ERROR_CAUSE, error->cause);
     end_frame(out, start, 0);
 }
 

@@ -441,17 +441,19 @@ link_session_drain(struct link_session *session, struct actions *actions)
 }
 
 void
-link_session_stop(struct link_session *session, enum link_error_code error, struct span reason,
-    struct actions *actions)
+link_session_stop(struct link_session *session, enum link_error_code error, enum conn_cause cause,
+    struct span reason, struct actions *actions)
 {
     session->stopping = true;
     session->stopped_for = error;
+    session->stopped_cause = cause;
     link_session_note_end(session, error, reason, SPAN_NONE);
     if (link_session_is_greeted(session)) {
         link_session_keep_end(session);
     }
     if (session->state != LINK_DOWN) {
-        link_session_send_error(session, session->conn, error, session->stats.last_reason, actions);
+        link_session_send_error(
+            session, session->conn, error, cause, session->stats.last_reason, actions);
         LOG_INFO(session->log, "link.down", LOG_SPAN("link", session->config.name),
             LOG_SPAN("bridge", session->far.bridge), LOG_TEXT("error", link_error_code_name(error)),
             LOG_TEXT("reason", session->stats.last_reason));

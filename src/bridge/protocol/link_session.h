@@ -328,12 +328,13 @@ struct link_session {
     enum link_state state;
     bool stopping;
     enum link_error_code stopped_for; /* while `stopping`: what whoever comes is told */
-    bool dialed;                      /* by us; of conn */
-    bool drains;                      /* we said DRAIN */
-    bool far_drains;                  /* the far side said DRAIN */
-    bool far_synced;                  /* its END_OF_SYNC was seen in this session */
-    struct conn_id conn;              /* CONN_NONE in DOWN */
-    uint64_t dial_ticket;             /* of the dial under way; 0: none */
+    enum conn_cause stopped_cause;
+    bool dialed;          /* by us; of conn */
+    bool drains;          /* we said DRAIN */
+    bool far_drains;      /* the far side said DRAIN */
+    bool far_synced;      /* its END_OF_SYNC was seen in this session */
+    struct conn_id conn;  /* CONN_NONE in DOWN */
+    uint64_t dial_ticket; /* of the dial under way; 0: none */
     uint64_t
         yielded_dial; /* the number of the finder's dial after the one that made this session dial early */
     bool found_no_bridge;    /* the last dial reached only bridges that other sessions have */
@@ -617,14 +618,14 @@ void link_session_announce_restart(struct link_session *session, uint64_t grace_
 void link_session_drain(struct link_session *session, struct actions *actions);
 
 /* Say the error, close, dial no more, refuse whoever comes. No DOWN is delivered: the caller knows. */
-void link_session_stop(struct link_session *session, enum link_error_code error, struct span reason,
-    struct actions *actions);
+void link_session_stop(struct link_session *session, enum link_error_code error,
+    enum conn_cause cause, struct span reason, struct actions *actions);
 
 /* End the session because of something session.c found; a new one follows unless stopped. */
 void link_session_fail(struct link_session *session, enum link_error_code error, struct span reason,
     struct now now, struct actions *actions, struct link_delivery *delivery);
 
-/* The cause of an error. `far_text` is that of the partner's ERROR frame, or empty for our own. */
+/* The cause of an error. `far_text` is that of an ERROR frame without a cause, or else empty. */
 enum conn_cause conn_cause_of_error(enum link_error_code error, struct span far_text);
 
 const char *link_state_name(enum link_state state);

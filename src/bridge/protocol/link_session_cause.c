@@ -2,7 +2,7 @@
 /* link_session_cause.c - the cause that an error of the link protocol stands for. */
 #include "bridge/protocol/link_session.h"
 
-/* Some codes on the wire have several causes, which a partner tells apart only in its text. */
+/* Some codes have several causes, which a bridge up to 0.7.0 tells apart only in its text. */
 static const struct {
     enum link_error_code error;
     enum conn_cause cause;
@@ -13,7 +13,6 @@ static const struct {
     { LINK_ERROR_NOT_WANTED, CONN_CAUSE_FULL, "the link is full" },
     { LINK_ERROR_NOT_WANTED, CONN_CAUSE_RECONNECTING, "the link takes no further" },
     { LINK_ERROR_NOT_WANTED, CONN_CAUSE_WRONG_BRIDGE, "the link to this federation is for" },
-    { LINK_ERROR_DISABLED, CONN_CAUSE_FULL, "max_bridges was lowered" },
     { LINK_ERROR_DISABLED, CONN_CAUSE_NO_LINK, "removed by" },
     { LINK_ERROR_IDENTITY, CONN_CAUSE_WRONG_BRIDGE, "the certificate names another bridge" },
 };

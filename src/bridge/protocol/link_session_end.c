@@ -286,8 +286,8 @@ link_session_break_off(struct link_session *session, const struct link_turn *tur
     enum link_error_code error, struct span what, struct span detail)
 {
     link_session_note_end(session, error, what, detail);
-    link_session_send_error(
-        session, session->conn, error, session->stats.last_reason, turn->actions);
+    link_session_send_error(session, session->conn, error, session->stats.last_cause,
+        session->stats.last_reason, turn->actions);
     link_session_fall(session, turn);
 }
 

@@ -9,6 +9,7 @@
 #include "bridge/protocol/link_flow.h"
 #include "bridge/protocol/link_scheduler.h"
 #include "bridge/protocol/link_session_parts.h"
+#include "core/conn_cause_wire.h"
 
 /* Missed intervals that are death. */
 #define HOLD_FACTOR 3u
@@ -71,7 +72,9 @@ receive_error(
     if (text.size == 0) {
         text = span_from_text(link_error_code_name(code));
     }
-    enum conn_cause cause = known ? conn_cause_of_error(code, text) : CONN_CAUSE_OTHER;
+    const struct span older_text = error->cause == 0 ? text : SPAN_NONE;
+    enum conn_cause cause = conn_cause_from_wire(
+        error->cause, known ? conn_cause_of_error(code, older_text) : CONN_CAUSE_OTHER);
     if (cause == CONN_CAUSE_REPLACED && link_session_is_greeted(session) && session->dialed &&
         session->dial_ticket == 0) {
         note_displaced(session, turn->now.mono);

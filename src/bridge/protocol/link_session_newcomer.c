@@ -17,12 +17,12 @@
 /* A connection that does not become ours: say why, close. What we hold is not touched. */
 static void
 refuse_newcomer(struct link_session *session, const struct link_turn *turn,
-    enum link_error_code error, struct span what, struct span detail)
+    enum link_error_code error, enum conn_cause cause, struct span what, struct span detail)
 {
     const struct event *event = turn->event;
     char text[LINK_REASON_SIZE];
     link_session_compose(text, what, detail);
-    link_session_send_error(session, event->conn, error, text, turn->actions);
+    link_session_send_error(session, event->conn, error, cause, text, turn->actions);
     LOG_WARN(session->log, "link.refused", LOG_SPAN("link", session->config.name),
         LOG_SPAN("bridge", event->identity.bridge), LOG_SPAN("address", event->address),
         LOG_TEXT("error", link_error_code_name(error)), LOG_TEXT("reason", text));
@@ -30,6 +30,7 @@ refuse_newcomer(struct link_session *session, const struct link_turn *turn,
         return;
     }
     link_session_note_end(session, error, what, detail);
+    session->stats.last_cause = cause;
     if (event->kind == EVENT_OPENED) {
         link_session_arm_retry(session, turn->now.mono);
     }
@@ -41,7 +42,8 @@ refuse_while_stopped(struct link_session *session, const struct link_turn *turn)
 {
     char reason[LINK_REASON_SIZE];
     memcpy(reason, session->stats.last_reason, sizeof(reason));
-    refuse_newcomer(session, turn, session->stopped_for, span_from_text(reason), SPAN_NONE);
+    refuse_newcomer(session, turn, session->stopped_for, session->stopped_cause,
+        span_from_text(reason), SPAN_NONE);
 }
 
 static struct link_endpoint
@@ -120,26 +122,23 @@ link_session_admit(struct link_session *session, const struct link_turn *turn)
     if (session->stopping) {
         refuse_while_stopped(session, turn);
     } else if (span_equal(far->federation, config->own_federation)) {
-        refuse_newcomer(session, turn, LINK_ERROR_IDENTITY,
+        refuse_newcomer(session, turn, LINK_ERROR_IDENTITY, CONN_CAUSE_WRONG_IDENTITY,
             SPAN("the certificate names our own federation"), far->federation);
     } else if (!span_equal(far->federation, config->federation)) {
-        refuse_newcomer(session, turn, LINK_ERROR_IDENTITY,
+        refuse_newcomer(session, turn, LINK_ERROR_IDENTITY, CONN_CAUSE_WRONG_IDENTITY,
             SPAN("the certificate names another federation"), far->federation);
     } else if (config->bridge.size > 0 && !span_equal(far->bridge, config->bridge)) {
-        refuse_newcomer(session, turn, LINK_ERROR_IDENTITY,
+        refuse_newcomer(session, turn, LINK_ERROR_IDENTITY, CONN_CAUSE_WRONG_BRIDGE,
             SPAN("the certificate names another bridge than the link does"), far->bridge);
-        if (session->state == LINK_DOWN) {
-            session->stats.last_cause = CONN_CAUSE_WRONG_BRIDGE;
-        }
     } else if (far->bridge.size == 0 || far->bridge.size > LINK_BRIDGE_NAME_MAX) {
-        refuse_newcomer(session, turn, LINK_ERROR_IDENTITY,
+        refuse_newcomer(session, turn, LINK_ERROR_IDENTITY, CONN_CAUSE_WRONG_IDENTITY,
             SPAN("the certificate's name of the bridge is empty or too long"), far->bridge);
     } else if (session->state == LINK_DOWN && turn->event->kind == EVENT_OPENED &&
                suspension->dials_left > 0 &&
                !link_session_is_suspended_with(session, far->bridge)) {
         /* The session's bridge has dialed us, or has another address now. */
         suspension->dials_left--;
-        refuse_newcomer(session, turn, LINK_ERROR_REPLACED,
+        refuse_newcomer(session, turn, LINK_ERROR_REPLACED, CONN_CAUSE_RECONNECTING,
             SPAN("the link tries to resume with bridge"),
             span_from(suspension->bridge, suspension->bridge_size));
     } else if (session->state == LINK_DOWN) {
@@ -148,14 +147,17 @@ link_session_admit(struct link_session *session, const struct link_turn *turn)
         LOG_INFO(session->log, "link.replaced", LOG_SPAN("link", session->config.name),
             LOG_SPAN("bridge", far->bridge), LOG_SPAN("address", turn->event->address),
             LOG_TEXT("state", link_state_name(session->state)));
-        link_session_break_off(session, turn, LINK_ERROR_REPLACED,
+        link_session_note_end(session, LINK_ERROR_REPLACED,
             SPAN("replaced by a newer connection of bridge"), far->bridge);
+        link_session_send_error(session, session->conn, LINK_ERROR_REPLACED, CONN_CAUSE_REPLACED,
+            session->stats.last_reason, turn->actions);
+        link_session_fall(session, turn);
         greet_newcomer(session, turn);
     } else if (span_equal(far->bridge, session->far.bridge)) {
-        refuse_newcomer(session, turn, LINK_ERROR_REPLACED,
+        refuse_newcomer(session, turn, LINK_ERROR_REPLACED, CONN_CAUSE_RECONNECTING,
             SPAN("both ends dialed and the other connection survives"), SPAN_NONE);
     } else {
-        refuse_newcomer(session, turn, LINK_ERROR_REPLACED, SPAN("link already held by bridge"),
-            session->far.bridge);
+        refuse_newcomer(session, turn, LINK_ERROR_REPLACED, CONN_CAUSE_FULL,
+            SPAN("link already held by bridge"), session->far.bridge);
     }
 }

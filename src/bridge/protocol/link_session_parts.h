@@ -140,6 +140,6 @@ void link_session_send_drain(struct link_session *session, struct actions *actio
 
 /* ERROR on any connection, and close it. */
 void link_session_send_error(struct link_session *session, struct conn_id conn,
-    enum link_error_code code, const char *text, struct actions *actions);
+    enum link_error_code code, enum conn_cause cause, const char *text, struct actions *actions);
 
 #endif

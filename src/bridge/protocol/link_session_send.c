@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "bridge/protocol/link_flow.h"
 #include "bridge/protocol/link_session_parts.h"
+#include "core/conn_cause_wire.h"
 
 /* The frame in scratch. It is copied: one step may send several, and scratch moves as it grows. */
 static void
@@ -22,12 +23,13 @@ send_scratch(struct link_session *session, struct conn_id conn, struct actions *
 
 void
 link_session_send_error(struct link_session *session, struct conn_id conn,
-    enum link_error_code code, const char *text, struct actions *actions)
+    enum link_error_code code, enum conn_cause cause, const char *text, struct actions *actions)
 {
     const struct link_error error = {
         .code = (uint16_t)code,
         .text = span_from_text(text),
         .retry_after_ns = code == LINK_ERROR_DISABLED ? LINK_DISABLED_PAUSE_NS : 0,
+        .cause = conn_cause_to_wire(cause),
     };
     buf_reset(&session->scratch);
     link_encode_error(&session->scratch, &error);

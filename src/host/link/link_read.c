@@ -6,8 +6,8 @@
  * frames in `in`. Nothing more is read meanwhile, so that the peer feels it.
  */
 #include "base/minmax.h"
+#include "core/conn_cause_wire.h"
 #include "host/link/link_conn.h"
-#include "host/link/link_remedy.h"
 
 #define IDLE_MS 100u
 
@@ -50,7 +50,7 @@ on_verdict(struct link_conn *conn, const struct link_piece *frame)
         conn->was_refused = true;
         conn->retry_after_ns = refusal.retry_after_ns;
         reason_set(&reason, "the other end refused: %s", reason_escape(refusal.text).text);
-        link_conn_fail(conn, conn_cause_of_text(reason.text), reason.text);
+        link_conn_fail(conn, link_refusal_cause(&refusal), reason.text);
     } else if (frame->payload.size > 0) {
         link_conn_fail(conn, CONN_CAUSE_PROTOCOL, "the other end sent READY with a payload");
     } else {
@@ -146,12 +146,13 @@ deliver(struct link_conn *conn)
 
 /* Only another certificate or configuration can help, so the peer need not ask often. */
 static void
-say_refused(struct link_conn *conn, const struct reason *reason)
+say_refused(struct link_conn *conn, enum conn_cause cause, const struct reason *reason)
 {
     uint8_t payload[LINK_REFUSAL_MAX];
     const struct link_refusal refusal = {
         .text = span_from_text(reason->text),
         .retry_after_ns = LINK_REFUSAL_PAUSE_NS,
+        .cause = conn_cause_to_wire(cause),
     };
     link_write_own(
         conn, LINK_FLAGS_REFUSED, span_from(payload, link_refusal_write(payload, &refusal)));
@@ -165,10 +166,10 @@ on_handshaken(struct link_conn *conn)
     bool is_identified =
         tls_session_identify(conn->tls, conn->stream.ssl, expected, &conn->identity, &reason);
     if (!is_identified || !link_front_is_allowed(conn, &reason)) {
-        say_refused(conn, &reason);
-        link_conn_fail(conn,
-            is_identified ? CONN_CAUSE_NO_WSS_ACCEPT : tls_session_cause(conn->stream.ssl),
-            reason.text);
+        enum conn_cause cause =
+            is_identified ? CONN_CAUSE_NO_WSS_ACCEPT : tls_session_cause(conn->stream.ssl);
+        say_refused(conn, cause, &reason);
+        link_conn_fail(conn, cause, reason.text);
         return;
     }
     if (!link_claim_admit(conn)) {

@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 
+#include "base/reason.h"
 #include "core/conn_cause.h"
 
 /* The code of the admin interface, such as "name_lookup". NULL for CONN_CAUSE_NONE. */
@@ -19,7 +20,10 @@ bool conn_cause_is_distrust(enum conn_cause cause);
 /* Whether that is because a certificate has expired, is not valid yet, or is revoked. */
 bool conn_cause_is_invalid_certificate(enum conn_cause cause);
 
-/* Only for errors that come without a code: a partner's REFUSED frame, and those of seeds. */
+/* Only for errors that come without a code: REFUSED up to 0.7.0, and those of seeds. */
 enum conn_cause conn_cause_of_text(const char *text);
+
+/* The advice for a seed's error; empty without one. A seed of another cluster names its id. */
+struct reason link_remedy_of_seed(const char *error);
 
 #endif

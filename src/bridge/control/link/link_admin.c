@@ -28,7 +28,11 @@ close_session(
     struct bridge *bridge, struct session *session, enum link_admin_state state, struct span reason)
 {
     set_state(session, state);
-    session_stop(bridge, session, LINK_ERROR_DISABLED, reason);
+    /* A session is removed with its link, or because max_bridges was lowered. */
+    enum conn_cause cause = state != LINK_ADMIN_REMOVED      ? CONN_CAUSE_DISABLED
+                            : link_is_removed(session->link) ? CONN_CAUSE_NO_LINK
+                                                             : CONN_CAUSE_FULL;
+    session_stop(bridge, session, LINK_ERROR_DISABLED, cause, reason);
     table_receiver_clear(bridge, session, PRUNE_OPERATOR);
 }
 
@@ -44,8 +48,8 @@ static void
 start_session(struct bridge *bridge, struct session *session)
 {
     if (session->link->table_limits.is_held) {
-        session_stop(
-            bridge, session, LINK_ERROR_LIMIT, SPAN("the link has exceeded import.limits"));
+        session_stop(bridge, session, LINK_ERROR_LIMIT, CONN_CAUSE_IMPORT_LIMIT,
+            SPAN("the link has exceeded import.limits"));
     } else {
         link_session_start(&session->protocol, bridge->now, &bridge->actions);
     }
@@ -112,8 +116,8 @@ link_admin_start(struct bridge *bridge, struct link *link)
     link->admin.block = link_block_find(bridge, link);
     if (bridge->stopping && link_admin_is_enabled(&link->admin)) {
         link_admin_inherit(link->sessions[0]);
-        session_stop(
-            bridge, link->sessions[0], LINK_ERROR_SHUTDOWN, SPAN("the bridge is shutting down"));
+        session_stop(bridge, link->sessions[0], LINK_ERROR_SHUTDOWN, CONN_CAUSE_SHUTDOWN,
+            SPAN("the bridge is shutting down"));
     } else {
         link_admin_apply(bridge, link->sessions[0]);
     }

@@ -27,7 +27,8 @@ hold(struct bridge *bridge, struct link *link, enum policy_limit_kind kind, stru
     link->table_limits.held_until = until;
     LINK_EACH_SESSION (link, session) {
         if (link_admin_is_open(session->admin)) {
-            session_stop(bridge, session, LINK_ERROR_LIMIT, describe_limit(kind));
+            session_stop(
+                bridge, session, LINK_ERROR_LIMIT, CONN_CAUSE_IMPORT_LIMIT, describe_limit(kind));
         }
     }
 }

@@ -452,9 +452,9 @@ session_break_off(
 }
 
 void
-session_stop(
-    struct bridge *bridge, struct session *session, enum link_error_code error, struct span reason)
+session_stop(struct bridge *bridge, struct session *session, enum link_error_code error,
+    enum conn_cause cause, struct span reason)
 {
-    link_session_stop(&session->protocol, error, reason, &bridge->actions);
+    link_session_stop(&session->protocol, error, cause, reason, &bridge->actions);
     on_ended(bridge, session, error);
 }

@@ -25,7 +25,7 @@ struct instant session_deadline(const struct bridge *bridge, const struct sessio
 void session_break_off(
     struct bridge *bridge, struct session *session, enum link_error_code error, struct span reason);
 /* End the session, send the reason to the remote bridge, and refuse connections until link_session_start(). */
-void session_stop(
-    struct bridge *bridge, struct session *session, enum link_error_code error, struct span reason);
+void session_stop(struct bridge *bridge, struct session *session, enum link_error_code error,
+    enum conn_cause cause, struct span reason);
 
 #endif

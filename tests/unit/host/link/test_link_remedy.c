@@ -4,6 +4,7 @@
 
 #include "base/span.h"
 #include "bridge/protocol/link_session.h"
+#include "core/conn_cause_wire.h"
 #include "host/link/link_conn.h"
 #include "host/link/link_remedy.h"
 #include "host/tls/tls_cause.h"
