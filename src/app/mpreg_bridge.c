@@ -200,6 +200,9 @@ on_peer_refused(void *owner, const struct link_failure *failure, bool dialed)
     if (dialed) {
         return;
     }
+    bool is_before_tls =
+        failure->cause == CONN_CAUSE_PROXY || failure->cause == CONN_CAUSE_NOT_A_BRIDGE;
+    reason_set(&admin->last_rejection, "%s", is_before_tls ? failure->reason : "");
     if (failure->is_alert || (named != NULL && is_distrust)) {
         reason_set(&admin->last_alert, "%s", failure->reason);
         admin->last_alert_at = admin_now(admin).mono;

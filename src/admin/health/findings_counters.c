@@ -25,6 +25,9 @@ check_counter(struct admin_bridge *admin, const struct counter *counter)
     if (growth.age_ns < counter->lasts_ns) {
         reason_set(&cause, "%s: %" PRIu64 ", the last %" PRIu64 " s ago", counter->what,
             growth.burst, growth.age_ns / SEC_NS);
+        if (counter->kind == FINDING_HANDSHAKES_FAILED && admin->last_rejection.text[0] != '\0') {
+            reason_add(&cause, ": %s", admin->last_rejection.text);
+        }
         findings_report(admin, &(struct finding){ .kind = counter->kind,
                                    .cause = cause.text,
                                    .value_billionths = (int64_t)(growth.burst * SEC_NS) });

@@ -42,6 +42,7 @@ struct admin_bridge {
     struct reason
         last_alert; /* the last TLS alert from a far bridge that dialed; its link is unknown */
     struct instant last_alert_at;
+    struct reason last_rejection; /* why the last refused dialer did not begin TLS; or empty */
     struct instant distrusted_until;
     struct admin_state *state; /* or NULL */
     struct record *record;     /* of links and functions; NULL without `state` */

@@ -9,6 +9,13 @@ known_if(bool is_known, uint64_t value)
     return is_known ? (int64_t)value : ADMIN_STAT_UNKNOWN;
 }
 
+static int64_t
+uptime_of(const struct bridge_link_stats *stats, struct instant now)
+{
+    bool greeted = stats->state != LINK_DOWN && stats->state != LINK_GREETING;
+    return known_if(greeted, instant_between(stats->session->began_at, now));
+}
+
 static struct admin_link
 derive(const struct admin_bridge *admin, struct bridge_link_stats stats, struct now now)
 {
@@ -16,7 +23,6 @@ derive(const struct admin_bridge *admin, struct bridge_link_stats stats, struct 
     const struct record_link *counts = admin_state_link_counts(admin, stats.name);
     int64_t offset_ns = 0;
     bool has_clock = link_health_clock_offset(&session->health, &offset_ns);
-    bool greeted = stats.state != LINK_DOWN && stats.state != LINK_GREETING;
     return (struct admin_link){
         .admin = admin,
         .now = now,
@@ -29,7 +35,7 @@ derive(const struct admin_bridge *admin, struct bridge_link_stats stats, struct 
         .penalty = stats.penalty,
         .bridges_up = stats.bridges_up,
         .in_flight = stats.counters.to_link.in_flight + stats.counters.from_link.in_flight,
-        .uptime_ns = known_if(greeted, instant_between(session->began_at, now.mono)),
+        .uptime_ns = uptime_of(&stats, now.mono),
         .silence_ns =
             known_if(session->heard_at.ns != 0, instant_between(session->heard_at, now.mono)),
         .suspended_ns = known_if(stats.suspended, stats.suspended_for_ns),
@@ -48,6 +54,12 @@ admin_link_read(const struct admin_bridge *admin, uint32_t link, struct now now)
 {
     struct admin_link read = derive(admin, bridge_link_stats(admin->bridge, link), now);
     read.is_sum = true;
+    /* A link is as old as its oldest session. */
+    ADMIN_EACH_PART (&read, id) {
+        const struct bridge_link_stats part = bridge_session_stats(admin->bridge, id);
+        int64_t age_ns = uptime_of(&part, now.mono);
+        read.uptime_ns = age_ns > read.uptime_ns ? age_ns : read.uptime_ns;
+    }
     return read;
 }
 

@@ -99,6 +99,11 @@ add_tree(struct backup *backup, const char *path)
         }
     }
     if (!is_inside) {
+        CTL_EACH (named, backup->outside) {
+            if (strcmp(json_string_value(named), path) == 0) {
+                return done;
+            }
+        }
         ctl_warn(backup->peer->ctl, "%s is outside of %s, and is left out", path, backup->folder);
         (void)json_array_append_new(backup->outside, json_string(path));
         return done;

@@ -51,11 +51,20 @@ static bool
 awaits_connection(const char *key)
 {
     static const char *const of_link[] = { "].keepalive", "].frame_max", "].congestion_control",
-        "].mss", "].server_name", "].proxy", "].connect", "].wss_accept", "].wss_ca_file",
-        "].wss_headers_file", "].wss_cert_file", "].wss_key_file" };
+        "].mss", "].wss_accept" };
     const char *rest = strrchr(key, ']');
     return rest == NULL ? strcmp(key, "keepalive") == 0
                         : span_is_one_of(span_from_text(rest), of_link, COUNT_OF(of_link));
+}
+
+/* Whether a link tries a change of this key with a dial beside its working connection. */
+static bool
+is_tried(const char *key)
+{
+    static const char *const of_link[] = { "].server_name", "].proxy", "].connect", "].wss_ca_file",
+        "].wss_headers_file", "].wss_cert_file", "].wss_key_file" };
+    const char *rest = strrchr(key, ']');
+    return rest != NULL && span_is_one_of(span_from_text(rest), of_link, COUNT_OF(of_link));
 }
 
 struct end {
@@ -136,6 +145,7 @@ print_changes(const json_t *changes)
             ctl_text(change, "after"),
             ctl_flag(change, "needs_restart")            ? "after a restart"
             : awaits_connection(ctl_text(change, "key")) ? "with the next connection"
+            : is_tried(ctl_text(change, "key"))          ? "tried at once"
                                                          : "at once");
     }
     ctl_table_show_rows(&table);

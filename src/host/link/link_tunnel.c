@@ -235,8 +235,9 @@ explain_status(const struct link_tunnel *tunnel, unsigned status)
     }
     if (status == 401 || status == 403) {
         return (struct meaning){ CONN_CAUSE_FRONT_DENIED,
-            wants_certificate(tunnel) ? "access is denied; it also asks for a client certificate"
-                                      : "access is denied" };
+            wants_certificate(tunnel) && !tls_front_has_certificate(tunnel->outer.ssl)
+                ? "access is denied; it also asks for a client certificate"
+                : "access is denied" };
     }
     if (status == 404 || status == 421) {
         return (

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "host/system/address.h"
 #include "host/system/headers_file.h"
+#include "host/tls/tls_files.h"
 #include "host/tls/tls_peer.h"
 #include "host/tls/tls_state.h"
 
@@ -69,6 +70,24 @@ has_same_files(const struct tls_link_settings *a, const struct tls_link_settings
            tls_same_text(a->wss_key_file, b->wss_key_file);
 }
 
+/* tls_peer_check() would advise `cert renew`, which does not renew a front end's certificates. */
+static bool
+check_client_certificate(const struct tls_peer_files *files, struct wall now, struct reason *reason)
+{
+    SSL_CTX *ssl = tls_peer_context_create(files, reason);
+    if (ssl == NULL) {
+        return false;
+    }
+    const struct wall end = tls_files_time(X509_get0_notAfter(SSL_CTX_get0_certificate(ssl)));
+    SSL_CTX_free(ssl);
+    if (end.ns <= now.ns) {
+        char text[32];
+        reason_set(reason, "certificate %s has expired on %s; get a new one from its issuer",
+            files->cert_file, tls_files_show_time(end, text));
+    }
+    return end.ns > now.ns;
+}
+
 /* Links with the same files share them, since the system's authorities take a megabyte. */
 static void
 read_certificates(const struct tls_context *context, const struct tls_link *link)
@@ -86,7 +105,7 @@ read_certificates(const struct tls_context *context, const struct tls_link *link
     struct reason reason;
     struct tls_peer_files files = { .cert_file = settings->wss_cert_file,
         .key_file = settings->wss_key_file };
-    if (files.cert_file != NULL && !tls_peer_check(&files, context->read_at, &reason)) {
+    if (files.cert_file != NULL && !check_client_certificate(&files, context->read_at, &reason)) {
         reason_set(&front->fault, "wss_cert_file: %s", reason.text);
         return;
     }
@@ -228,6 +247,12 @@ bool
 tls_front_wants_certificate(const SSL *ssl)
 {
     return SSL_get_app_data(ssl) != NULL;
+}
+
+bool
+tls_front_has_certificate(const SSL *ssl)
+{
+    return SSL_get_certificate(ssl) != NULL;
 }
 
 SSL *

@@ -20,6 +20,9 @@ MUST_CHECK struct ssl_st *tls_front_create_client(
 /* Whether the front end has asked this session for a client certificate. */
 bool tls_front_wants_certificate(const struct ssl_st *ssl);
 
+/* Whether a front end that wants a certificate has got one. */
+bool tls_front_has_certificate(const struct ssl_st *ssl);
+
 /* Whether a link's authorities, client certificate and headers for front ends are equal in both. */
 bool tls_front_same(const struct tls_context *a, const struct tls_context *b, struct span link);
 
