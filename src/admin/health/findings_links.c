@@ -147,6 +147,21 @@ check_addresses(struct admin_bridge *admin, const struct bridge_link_stats *link
     }
 }
 
+/* Whether an earlier session of the link fails to move with the same code. */
+static bool
+repeats_move(const struct admin_bridge *admin, const struct bridge_link_stats *session)
+{
+    for (uint32_t id = session->index; id != SESSION_NONE && id != session->session_id;
+         id = admin_bridge_session_after(admin, id)) {
+        const struct bridge_link_stats earlier = bridge_session_stats(admin->bridge, id);
+        if (earlier.moves &&
+            earlier.session->dial_refusal_cause == session->session->dial_refusal_cause) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A session that cannot replace its connection works only until that connection breaks. */
 static void
 report_move(struct admin_bridge *admin, const struct bridge_link_stats *session)
@@ -296,7 +311,7 @@ check_session(struct admin_bridge *admin, const struct bridge_link_stats *sessio
             &cause, "The functions of link %s differ from the partner's exports", label.text);
         report(admin, FINDING_TABLE_DIVERGED, session, cause.text, NULL);
     }
-    if (session->moves) {
+    if (session->moves && !repeats_move(admin, session)) {
         report_move(admin, session);
     }
     for (uint32_t i = 0; i < session->probe_count && !session->is_vacant; i++) {
