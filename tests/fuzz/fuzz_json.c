@@ -14,6 +14,7 @@
 #include <jansson.h>
 
 #include "base/utf8.h"
+#include "core/json/json_plain.h"
 #include "core/json/json_scan.h"
 #include "core/json/json_text.h"
 #include "core/json/json_write.h"
@@ -315,6 +316,8 @@ check_vectors_against_portable_code(struct span text)
     for (size_t at = 0; at < text.size; at++) {
         const uint8_t *stop = json_text_end(&text.data[at], &text.data[text.size]);
         CHECK(stop == json_text_end_portable(&text.data[at], &text.data[text.size]));
+        CHECK(json_ascii_end(&text.data[at], &text.data[text.size]) ==
+              json_plain_end(&text.data[at], &text.data[text.size]));
         at = (size_t)(stop - text.data);
     }
 }

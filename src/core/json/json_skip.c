@@ -75,7 +75,7 @@ skip_string(const uint8_t *at, const uint8_t *end)
             return skip_string_rest(at, end);
         }
     }
-    at = json_plain_end(at, end);
+    at = json_ascii_end(at, end);
     return LIKELY(peek(at, end) == '"') ? at + 1 : skip_string_rest(at, end);
 }
 
@@ -180,6 +180,15 @@ skip_key(const uint8_t *at, const uint8_t *end)
                 return at + i + 2;
             }
             break;
+        }
+    } else if (end - at > 2 && *at == '"') {
+        /* The last key of a text has no whole block behind it. */
+        const uint8_t *stop = at + 1;
+        while (stop < end - 2 && (int8_t)*stop >= '_') {
+            stop++;
+        }
+        if (stop[0] == '"' && stop[1] == ':') {
+            return stop + 2;
         }
     }
     at = skip_mark(&at, end, '"') ? skip_string(at, end) : NULL;

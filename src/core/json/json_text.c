@@ -26,6 +26,23 @@ find_specials(__m256i block)
         _mm256_cmpeq_epi8(block, _mm256_set1_epi8('\\')));
 }
 
+/* As signed bytes, all that are not ASCII lie below the control bytes. */
+UTF8_AVX2 static const uint8_t *
+ascii_end_avx2(const uint8_t *at, const uint8_t *end)
+{
+    const uint8_t *tail = end - (size_t)(end - at) % UTF8_BLOCK_SIZE;
+    for (; at != tail; at += UTF8_BLOCK_SIZE) {
+        __m256i block = _mm256_loadu_si256((const void *)at);
+        uint32_t others = (uint32_t)_mm256_movemask_epi8(
+            _mm256_cmpgt_epi8(_mm256_set1_epi8(0x21), block ^ _mm256_set1_epi8(2)) |
+            _mm256_cmpeq_epi8(block, _mm256_set1_epi8('\\')));
+        if (others != 0) {
+            return at + __builtin_ctz(others);
+        }
+    }
+    return json_plain_long_end(at, end);
+}
+
 /* The portable code locates an error, and reads the last bytes. */
 UTF8_AVX2 static const uint8_t *
 text_end_avx2(const uint8_t *start, const uint8_t *end)
@@ -57,4 +74,15 @@ json_text_end(const uint8_t *at, const uint8_t *end)
     }
 #endif
     return json_text_end_portable(at, end);
+}
+
+const uint8_t *
+json_ascii_end(const uint8_t *at, const uint8_t *end)
+{
+#ifdef UTF8_AVX2
+    if (utf8_has_avx2()) {
+        return ascii_end_avx2(at, end);
+    }
+#endif
+    return json_plain_end(at, end);
 }

@@ -15,4 +15,7 @@ const uint8_t *json_text_end(const uint8_t *at, const uint8_t *end);
 /* The same without AVX2. */
 const uint8_t *json_text_end_portable(const uint8_t *at, const uint8_t *end);
 
+/* json_plain_end() with the widest vectors, for a string that has outlasted its first block. */
+const uint8_t *json_ascii_end(const uint8_t *at, const uint8_t *end);
+
 #endif

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/utf8.h"
+#include "core/json/json_plain.h"
 #include "core/json/json_text.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/test.h"
@@ -19,6 +20,8 @@ compare(struct span text)
     }
     CHECK(json_text_end(text.data, &text.data[text.size]) == &text.data[at]);
     CHECK(json_text_end_portable(text.data, &text.data[text.size]) == &text.data[at]);
+    CHECK(json_ascii_end(text.data, &text.data[text.size]) ==
+          json_plain_end(text.data, &text.data[text.size]));
     CHECK(utf8_valid(text) == utf8_valid_portable(text));
 }
 
