@@ -129,6 +129,7 @@ class Mistakes(FrontEndCase):
 
     def test_an_expired_client_certificate_is_not_left_to_cert_renew(self):
         Authority(self.world, "clients").sign("client", ["extendedKeyUsage=clientAuth"], -2 * DAY, -DAY)
+        self.nginx()
         eu = self.dialer(wss_cert_file="client.pem", wss_key_file="client.key")
         self.await_reason(eu, "us", "has expired")
         self.assertNotIn("cert renew", eu.link("us")["session"]["last_reason"])
