@@ -113,11 +113,11 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
                  "backlog waits for";
     }
     const struct span name = session_name_link(link->name);
-    findings_report(
-        admin, &(struct finding){ FINDING_LINK_DOWN, name, .cause = cause.text, .remedy = remedy,
-                   .link = name, .party = party_of_end(admin, link), .is_mild = cover != NULL,
-                   .origin = flow_ways_find_lost_origin(admin, link),
-                   .is_of_new_partner = findings_is_new_partner(&admin->alerts.findings, link) });
+    findings_report(admin,
+        &(struct finding){ FINDING_LINK_DOWN, name, .cause = cause.text, .remedy = remedy,
+            .link = name, .party = party_of_end(admin, link), .is_mild = cover != NULL,
+            .origin = NOTED_LAST(&admin->alerts.findings, link_notes, link->name)->lost_origin,
+            .is_of_new_partner = findings_is_new_partner(&admin->alerts.findings, link) });
 }
 
 /*

@@ -221,11 +221,11 @@ static void
 note_broken_path(struct flow_round *round, const struct used_function *used)
 {
     const struct rib_import *import = used->import;
-    if (import == NULL ? flow_ways_is_cut_off(round, used->flow.origin) &&
+    if (import == NULL ? flow_conditions_has(round, FLOW_CUT_OFF, used->flow.origin) &&
                              !flow_ways_is_offered(round, used->flow.origin)
                        : kept_attributes(&import->in)->unreachable &&
                              !may_lack_provider(bridge_rib(round->admin->bridge), import)) {
-        flow_ways_note_break(round, used->flow.origin);
+        flow_conditions_note(round, FLOW_CUT_OFF, used->flow.origin);
     }
 }
 
@@ -234,7 +234,7 @@ find_fault(struct flow_round *round, const struct used_function *used)
 {
     struct flow_fault fault = flow_find_fault(round->admin, &used->flow);
     if ((fault.cause == LINK_CAUSE_UNKNOWN || fault.cause == LINK_CAUSE_BEYOND) &&
-        used->is_withdrawn && flow_ways_is_cut_off(round, used->flow.origin)) {
+        used->is_withdrawn && flow_conditions_has(round, FLOW_CUT_OFF, used->flow.origin)) {
         fault = (struct flow_fault){ .party = PARTY_PATH,
             .remedy = "ask the partner to run mpregctl doctor" };
         reason_set(&fault.federation, "%.*s", SPAN_ARGS(used->flow.origin));

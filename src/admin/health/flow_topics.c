@@ -327,7 +327,7 @@ check_idle(struct flow_round *round, struct known_flow *known, const struct topi
         return;
     }
     if (fault.cause == LINK_CAUSE_DOWN && !fault.is_own_link && known->is.origin.size > 0) {
-        flow_ways_note_break(round, known->is.origin);
+        flow_conditions_note(round, FLOW_CUT_OFF, known->is.origin);
     }
     if (fault.party != PARTY_OF_ROW) {
         if (known->stopped_since.ns == 0 && fault.party == PARTY_PATH && !fault.is_own_link &&

@@ -155,12 +155,6 @@ find_working_link(const struct flow_round *round, const char *partner, uint32_t 
     return link != NULL && round->links[*index].is_up;
 }
 
-void
-flow_ways_note_break(struct flow_round *round, struct span origin)
-{
-    flow_conditions_note(round, FLOW_CUT_OFF, origin);
-}
-
 bool
 flow_ways_is_offered(const struct flow_round *round, struct span origin)
 {
@@ -174,12 +168,6 @@ flow_ways_is_offered(const struct flow_round *round, struct span origin)
         }
     }
     return false;
-}
-
-bool
-flow_ways_is_cut_off(const struct flow_round *round, struct span origin)
-{
-    return flow_conditions_has(round, FLOW_CUT_OFF, origin);
 }
 
 /* Whether the link's partner has wanted a publication lately. */
@@ -245,7 +233,7 @@ static void
 add_partners_of(const struct flow_round *round, struct span origin, json_t *partners)
 {
     const char *taken = json_string_value(get(round->taken, origin));
-    if (flow_ways_is_cut_off(round, origin)) {
+    if (flow_conditions_has(round, FLOW_CUT_OFF, origin)) {
         return;
     }
     (void)json_object_update(partners, get(round->table->routes, origin));
@@ -307,7 +295,7 @@ note_lost_origin(struct flow_round *round, const struct bridge_link_stats *link)
     const json_t *value = NULL;
     json_object_foreach(get(round->table->origins, link->federation), origin, value)
     {
-        if (flow_ways_is_cut_off(round, span_from_text(origin))) {
+        if (flow_conditions_has(round, FLOW_CUT_OFF, span_from_text(origin))) {
             struct findings *findings = &round->admin->alerts.findings;
             NOTE(findings, link_notes, link->name)->lost_origin =
                 round_notes_copy(&findings->notes, span_from_text(origin));
@@ -350,12 +338,6 @@ flow_ways_end(struct flow_round *round)
     }
     json_decref(round->partners);
     json_decref(round->taken);
-}
-
-struct span
-flow_ways_find_lost_origin(const struct admin_bridge *admin, const struct bridge_link_stats *link)
-{
-    return NOTED_LAST(&admin->alerts.findings, link_notes, link->name)->lost_origin;
 }
 
 const char *

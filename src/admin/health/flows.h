@@ -35,7 +35,7 @@ json_t *flows_describe(const struct admin_bridge *admin, struct instant now);
 
 /* A condition is one of these, or the kind of a finding. */
 enum {
-    FLOW_CUT_OFF = FINDING_KIND_COUNT, /* of an origin */
+    FLOW_CUT_OFF = FINDING_KIND_COUNT, /* of an origin behind a hub's broken link */
     FLOW_WAS_COVERED,                  /* of a link that has had another way since it went down */
     FLOW_FLAPPING,                     /* of a topic whose path has broken twice in a short time */
     FLOW_BLAMES_CLUSTER, /* of a link whose partner has named its own cluster as the cause */
@@ -55,9 +55,6 @@ void flow_conditions_expire(struct flow_round *round);
 void flow_ways_begin(struct flow_round *round);
 /* Set the link over which the flow must come now. false: its partner is not configured. */
 bool flow_ways_place(const struct flow_round *round, struct known_flow *known);
-/* A flow is harmed by a broken link between a hub and its origin. The origin is *cut off* while each round notes that. */
-void flow_ways_note_break(struct flow_round *round, struct span origin);
-bool flow_ways_is_cut_off(const struct flow_round *round, struct span origin);
 /* Whether a partner whose link is up has a route to a function of the origin. */
 bool flow_ways_is_offered(const struct flow_round *round, struct span origin);
 /* After all flows: note the failed links whose flows have another way. */
@@ -65,10 +62,6 @@ void flow_ways_end(struct flow_round *round);
 
 /* The replacement of a link that is down: a sibling's name, or another way. NULL: nothing. It lives until the round ends. */
 const char *flow_ways_find_cover(
-    const struct admin_bridge *admin, const struct bridge_link_stats *link);
-
-/* A failed link's origin that another way carried, until it was cut off there too; or empty. It lives until the round ends. */
-struct span flow_ways_find_lost_origin(
     const struct admin_bridge *admin, const struct bridge_link_stats *link);
 
 /* ---- flow_functions.c, flow_versions.c ---- */

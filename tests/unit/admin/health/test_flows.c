@@ -188,8 +188,8 @@ TEST(the_stored_conditions_of_release_0_7_open_whole)
     flow_table_restore(&admin.state->flows, stored, rig.now);
     json_t *saved = flow_conditions_save(&admin.state->flows, rig.now.mono);
     ck_assert(json_equal(saved, json_object_get(stored, "conditions")));
-    ck_assert(
-        flow_ways_is_cut_off(&(struct flow_round){ .table = &admin.state->flows }, SPAN("ap")));
+    ck_assert(flow_conditions_has(
+        &(struct flow_round){ .table = &admin.state->flows }, FLOW_CUT_OFF, SPAN("ap")));
     json_decref(saved);
     json_decref(stored);
 }
