@@ -187,8 +187,33 @@ class EmergencyTest(SiblingsCase):
         us.ctl("sync --force")
         self.assertEqual(exported(second), {"math.add", "text.upper"})
 
+    def test_sync_lifts_no_unshare_by_renaming_its_link(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        second.ctl("unshare eu --export math.add --yes")
+        replace(us, POLICY, "links: eu", "links: europe")
+        os.rename(us.path(POLICY), us.path("peers/eu.d/europe.yaml"))
+        replace(us, "peers/eu.yaml", "name: eu", "name: europe")
+        replace(us, "peers/eu.yaml", "policy.yaml", "europe.yaml")
+        us.ctl("reload")
+        self.assertIn("holds an unshare", us.ctl("sync", 1))
+        self.assertEqual(exported(second), set())
+        os.remove(us.path("peers/eu.yaml"))
+        us.ctl("reload")
+        us.ctl("sync")
+        self.assertEqual(second.get_json("/v1/links")["links"], [])
+
+    def test_share_warns_of_a_link_that_its_limit_has_closed(self):
+        eu = self.eu
+        replace(eu, "peers/us.d/policy.yaml", "import:\n", "import:\n  limits: {bytes: {max: 1B, action: disable}}\n")
+        eu.ctl("reload")
+        await_that("the limit closes the link", lambda: eu.get_json("/v1/links")["links"][0]["state"] == "held")
+        self.assertIn("link us has exceeded import.limits", eu.ctl("share us --export text.upper"))
+
     def test_share_says_what_it_cannot_promise(self):
         self.assertIn("records that are new to this link are not listed", self.us.ctl("share eu --export-service '*.shop'"))
+        self.us.ctl("link drain eu")
+        await_that("the drain ends", lambda: self.us.get_json("/v1/links")["links"][0]["state"] == "drained")
+        self.assertIn("link eu is drained", self.us.ctl("share eu --export-topic news"))
         self.us.ctl("link disable eu")
         self.assertIn("link eu is disabled", self.us.ctl("share eu --export text.upper"))
 
