@@ -94,13 +94,17 @@ apply_alone(const struct sharing *sharing)
 }
 
 static void
-warn_of_disabled_link(const struct sharing *sharing)
+warn_of_closed_link(const struct sharing *sharing)
 {
     const char *name = sharing->link->name;
     json_t *links = peering_get(sharing->peer, "/v1/links?view=partners", "links", false);
-    if (ctl_is(ctl_local_link(links, name), "state", "disabled")) {
+    const json_t *link = ctl_local_link(links, name);
+    if (ctl_is(link, "state", "disabled") || ctl_is(link, "state", "drained")) {
+        share_warn(sharing, "link %s is %s, so nothing crosses before mpregctl link enable", name,
+            ctl_text(link, "state"));
+    } else if (ctl_is(link, "state", "held")) {
         share_warn(
-            sharing, "link %s is disabled, so nothing crosses before mpregctl link enable", name);
+            sharing, "link %s has exceeded import.limits, so nothing crosses while it does", name);
     }
     json_decref(links);
 }
@@ -109,7 +113,7 @@ enum peering_reload
 share_apply(const struct sharing *sharing)
 {
     if (sharing->shares) {
-        warn_of_disabled_link(sharing);
+        warn_of_closed_link(sharing);
     }
     return sharing->applies_alone ? apply_alone(sharing) : peering_apply(sharing->peer);
 }
