@@ -123,13 +123,17 @@ sim_probes_judge(struct sim_world *world, const struct sim_host *host, uint32_t 
     uint32_t enough = probe->failing ? config->ok_after : config->fail_after;
     /* A probe that the bridge's own limit refuses reads as failed, but leaves the count alone. */
     const uint64_t *results = stats.counters.to_link.by_result;
-    bool may_be_throttled =
-        probe->last == PROBE_FAILED && results[call_result_index(CALL_RATE_LIMITED)] +
-                                               results[call_result_index(CALL_OVERLOADED)] >
-                                           0;
+    uint64_t refusals =
+        results[call_result_index(CALL_RATE_LIMITED)] + results[call_result_index(CALL_OVERLOADED)];
+    struct sim_probe *seen = &world->hosts[host->index].probes[link];
+    if (probe_count(probe) != seen->judged_results) {
+        seen->was_throttled = probe->last == PROBE_FAILED && refusals != seen->judged_refusals;
+    }
+    seen->judged_results = probe_count(probe);
+    seen->judged_refusals = refusals;
     if (probe_count(probe) > 0 &&
         (probe->in_a_row >= enough ||
-            (!may_be_throttled && speaks_against != (probe->in_a_row > 0)))) {
+            (!seen->was_throttled && speaks_against != (probe->in_a_row > 0)))) {
         sim_world_fail(world, "%s: the probe of link %u is%s failing after %u in a row, last %s",
             host->name, link, probe->failing ? "" : " not", probe->in_a_row,
             probe_result_name(probe->last));

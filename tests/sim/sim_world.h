@@ -216,6 +216,9 @@ struct sim_probe {
     char name[SIM_TEXT_MAX];
     char args[32];
     struct probe_config config;
+    uint64_t judged_results;  /* the probe's results when it was last judged */
+    uint64_t judged_refusals; /* the link's throttled calls at that time */
+    bool was_throttled;       /* the link counted such a call together with the last result */
 };
 
 struct sim_host {
