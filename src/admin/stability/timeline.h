@@ -3,7 +3,8 @@
  * timeline.h - the federation's intervals of a link or function, derived from all witnesses.
  *
  * A witness serves a link while it runs and has the link up, and a function while it also has that
- * up. An outage is an unbroken time in which no witness serves. Time counts once one has it.
+ * up. An outage is an unbroken time in which no witness serves.
+ * The record of a link or function begins when the first witness has it.
  */
 #ifndef ADMIN_STABILITY_TIMELINE_H
 #define ADMIN_STABILITY_TIMELINE_H
