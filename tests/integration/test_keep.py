@@ -369,6 +369,36 @@ class KeepTest(unittest.TestCase):
             await_that("doctor names them", lambda bridge=bridge: "kept publications reached no subscriber" in bridge.get("/v1/findings"))
         self.subscribe().await_count(10)
 
+        def ended():
+            return [one for one in self.near.get_json("/v1/findings")["findings"] if one["stopped"] and "reached no subscriber" in json.dumps(one)]
+        await_that("the skipping has stopped", ended)
+        self.assertEqual(ended()[0]["severity"], "warning")
+
+    def test_an_exporter_that_restarts_still_awaits_the_reader_that_is_away(self):
+        self.begin(servers=False)
+        staying = self.subscribe()
+        with pubsub.Subscriber(self.world.eu[0], "orders.paid") as leaving:
+            pubsub.publish(self.world.us[0], "orders.paid", 0)
+            leaving.await_count(1)
+            self.await_backlog(waiting=0)
+        self.restart()
+        self.world.await_whole()
+        pubsub.publish(self.world.us[0], "orders.paid", 1)
+        self.publish([2])
+        await_that("the 3 s for further readers are over", lambda: staying.messages or (self.backlog()["oldest_seconds"] or 0) > 4)
+        self.expect_books(waiting=2, released=0)
+        self.enterContext(pubsub.Subscriber(self.world.eu[0], "orders.paid")).await_payload(1)
+        staying.await_count(1)
+
+    def test_a_discard_names_the_sibling_that_still_has_the_backlog(self):
+        bridges = self.begin_with_siblings()
+        self.publish(range(5))
+        for self.near in bridges:
+            self.await_backlog(waiting=5)
+        self.assertIn("sibling us-1 can still send 5 publications", self.ctl("link", "discard", "eu", "--rule", "orders").stderr)
+        self.near = bridges[0]
+        self.assertEqual(self.ctl("link", "discard", "eu", "--rule", "orders").stderr, "")
+
     def test_subscribe_on_a_terminal_takes_a_backlog_only_if_told(self):
         def subscribe(*options):
             popen = subprocess.Popen([os.path.join(programs_folder(), "mpregctl"), "subscribe", "--url", self.world.eu[0].url, "#", *options],

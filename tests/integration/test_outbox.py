@@ -73,6 +73,26 @@ class OutboxTest(unittest.TestCase):
         self.assertEqual(([self.reader.apply(*self.fetch()) for _ in range(2)], self.handled()), ([False, True], [1, 3]))
         self.assertEqual(self.service.execute("SELECT number, event FROM outbox_failed").fetchall(), [(2, "2")])
 
+    def test_an_async_handler_skips_no_event(self):
+        async def handle(event):
+            self.handle(event)
+
+        self.add(1)
+        self.reader = outbox.Reader(self.service, "events", handle, attempts=1)
+        self.assertRaisesRegex(TypeError, "async", self.reader.apply, *self.fetch())
+        self.assertEqual(self.reader.cursor(), 0)
+
+    def test_a_handler_that_commits_doubles_no_event(self):
+        def handle(event):
+            with self.service:
+                self.handle(event)
+
+        self.add(1, 2)
+        self.reader.handle = handle
+        self.assertEqual(([self.reader.apply(*self.fetch()) for _ in range(2)], self.handled()), ([False] * 2, []))
+        self.reader.handle = self.handle
+        self.assertEqual((self.reader.apply(*self.fetch()), self.handled()), (True, [1, 2]))
+
     def test_a_reader_behind_the_retention_or_ahead_of_the_supplier_stops(self):
         self.add(1, 2, 3)
         self.supplier.execute("UPDATE outbox SET at = 0 WHERE number != 2")

@@ -253,6 +253,7 @@ class ShareTest(HostsCase):
         said = eu.ctl("unshare us --export-topic orders.old --dry-run")
         self.assertIn("publications wait in the backlog", said)
         self.assertNotIn("No call or publication", said)
-        eu.ctl("share us --export-topic 'orders.*' --keep off")
+        self.assertNotIn("are lost", eu.ctl("share us --export-topic 'orders.*' --keep 7h --dry-run"))
+        self.assertIn("those older than 30s are lost", eu.ctl("share us --export-topic 'orders.*' --keep off"))
         await_that("the time is gone", lambda: not backlogs("for_seconds"))
         self.assertIn("export-1 (former backlog)", eu.ctl("topics"))

@@ -380,6 +380,23 @@ TEST_LOOP(an_export_outlives_its_provider_as_unreachable, 0, END_COUNT)
     ck_assert_int_eq(is_withdrawn(), _i != IS_PROVIDED_AGAIN);
 }
 
+/* The policy holds the other version back in row 0, and exports it in row 1. */
+TEST_LOOP(another_version_replaces_a_lost_provider_only_if_it_is_exported, 0, 2)
+{
+    static const struct policy_rule_source rules[] = { { .id = T("all"),
+        .version = T("<2.0.0"),
+        .cache = { .terms = { 1000, 40000, true, 0 } },
+        .action = POLICY_ACCEPT } };
+    open_owner(rules);
+    const struct rig_peer *provider = rig_peer_join(&rig, US, "ws://us-other:1");
+    rig_peer_offer(&rig, provider, provided);
+    rig_peer_offer(
+        &rig, node, (struct rib_facts){ .name = "p", .version = _i == 0 ? "2.0.0" : "1.1.0" });
+    rig_peer_leave(&rig, provider);
+    pass_linked(10);
+    ck_assert_int_eq(is_withdrawn(), _i == 1);
+}
+
 TEST_LOOP(a_function_is_withdrawn_if_its_member_removes_it_or_nobody_may_cache_it, 0, 2)
 {
     open_owner(_i == 0 ? caching : all);

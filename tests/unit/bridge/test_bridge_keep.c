@@ -46,6 +46,20 @@ TEST(a_rule_with_an_empty_backlog_that_is_renamed_during_an_outage_goes_on_keepi
     expect_books(0, 1, TOPIC_LINK_DOWN, 0);
 }
 
+/* The partner's last checkpoint is still fresh. Only row 1 has a backlog under the former id. */
+TEST_LOOP(a_rule_that_is_renamed_just_after_an_outage_began_keeps_at_once, 0, 2)
+{
+    open_with_backlog(EXPORTS("former", "a.*"), _i == 0 ? "" : "w");
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
+    rig_pass(&rig, SEC_NS);
+    reload(ALL);
+    publish("x");
+    rig_pass(&rig, SEC_NS);
+    publish("y");
+    rig_pass(&rig, 40 * SEC_NS);
+    expect_books(0, 2, TOPIC_LINK_DOWN, 0);
+}
+
 TEST(a_backlog_waits_until_somebody_wants_a_topic_that_waits_in_it)
 {
     open_with_backlog(ALL, "xx");
