@@ -256,4 +256,4 @@ class ShareTest(HostsCase):
         self.assertNotIn("are lost", eu.ctl("share us --export-topic 'orders.*' --keep 7h --dry-run"))
         self.assertIn("those older than 30s are lost", eu.ctl("share us --export-topic 'orders.*' --keep off"))
         await_that("the time is gone", lambda: not backlogs("for_seconds"))
-        self.assertIn("export-1 (former backlog)", eu.ctl("topics"))
+        self.assertRegex(eu.ctl("topics"), r"RELEASED\nus +export-1 +\d.*\n(?!us +export-1)")
