@@ -60,6 +60,18 @@ TEST_LOOP(a_rule_that_is_renamed_just_after_an_outage_began_keeps_at_once, 0, 2)
     expect_books(0, 2, TOPIC_LINK_DOWN, 0);
 }
 
+TEST(a_rule_that_gets_its_former_id_back_during_an_outage_goes_on_keeping)
+{
+    open_with_backlog(ALL, "");
+    reload(EXPORTS("other", "a.*"));
+    pass(2 * SEC_NS);
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
+    rig_pass(&rig, 12 * SEC_NS);
+    reload(ALL);
+    publish("x");
+    expect_books(0, 1, TOPIC_LINK_DOWN, 0);
+}
+
 TEST(a_backlog_waits_until_somebody_wants_a_topic_that_waits_in_it)
 {
     open_with_backlog(ALL, "xx");
