@@ -143,6 +143,8 @@ remove_stream(struct bridge *bridge, struct kept_stream *stream)
         list_push(&link->topics.former_kept, &stream->in_link);
     }
     stream->consent_ns = stream->heard_consent_ns = 0;
+    /* A rule that returns learns or presumes its consent like a new one. */
+    stream->consent_stamp = stream->hearsay.consent_stamp = 0;
     stream->is_removed = true;
 }
 

@@ -164,10 +164,12 @@ keep_consent_follow(struct bridge *bridge, struct kept_stream *stream)
     if (consent_ns == 0 && stream->books.waiting > 0 && !is_wanted(stream)) {
         consent_ns = stream->consent_ns;
     }
+    /* A presumed consent shows an outage, in which a recent checkpoint proves no sender. */
+    bool awaits_sender = stream->consent_ns == 0 && stream->consent_stamp != 1;
     /* A backlog without a rule only drains, also beside siblings that do not have it. */
     bool is_sent_live =
         consent_ns > 0 && stream->rule != POLICY_NO_RULE &&
-        measure_live_term(bridge, stream) > (stream->consent_ns == 0 ? 0 : LIVE_TERM_NS);
+        measure_live_term(bridge, stream) > (awaits_sender ? 0 : LIVE_TERM_NS);
     consent_ns = is_sent_live ? 0 : consent_ns;
     if (consent_ns != stream->consent_ns) {
         if (stream->consent_ns == 0) {
