@@ -3,7 +3,7 @@
  * lost_providers.h - exports with `cache` that outlive their last provider, so that partners can serve stale answers.
  *
  * A stand-in of the RIB keeps such an export, and announces it as unreachable. It ends when no answer can be young enough, when the
- * name has a provider again, or when the member runs without the function.
+ * name has an exported provider again, or when the member runs without the function.
  */
 #ifndef BRIDGE_CACHE_LOST_PROVIDERS_H
 #define BRIDGE_CACHE_LOST_PROVIDERS_H

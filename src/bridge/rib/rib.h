@@ -462,7 +462,7 @@ enum link_loss rib_cause_of(enum prune_reason reason);
  */
 MUST_CHECK struct rib_service *rib_add_stand_in(
     struct rib *rib, const struct function_endpoint *endpoint);
-/* The greatest age of an answer that its exports allow. 0: its name has a provider, or another function waits for an exported name. */
+/* The greatest age of an answer that its exports allow. 0: one of its links exports a provider of its name, or another function waits for an exported name. */
 uint64_t rib_stand_in_lifetime_ns(const struct rib *rib, const struct rib_service *stand_in);
 void rib_remove_stand_in(struct rib *rib, struct rib_service *stand_in);
 

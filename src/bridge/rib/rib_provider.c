@@ -119,14 +119,27 @@ is_name_wanted(const struct rib *rib, const struct rib_export *exported)
     return false;
 }
 
+/* Whether the link exports a running provider of the stand-in's name. */
+static bool
+is_replaced(const struct rib *rib, const struct rib_service *stand_in, uint32_t link)
+{
+    for (const struct rib_service *other = stand_in->name->services; other != NULL;
+         other = other->next_of_name) {
+        if (rib_service_export(rib, link, other) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 uint64_t
 rib_stand_in_lifetime_ns(const struct rib *rib, const struct rib_service *stand_in)
 {
     uint64_t lifetime_ns = 0;
-    for (uint32_t link = 0; stand_in->name->providers == 0 && link < rib->config.link_count;
-         link++) {
+    for (uint32_t link = 0; link < rib->config.link_count; link++) {
         const struct rib_export *exported = rib_service_export(rib, link, stand_in);
-        if (exported != NULL && is_name_wanted(rib, exported)) {
+        if (exported != NULL &&
+            (is_replaced(rib, stand_in, link) || is_name_wanted(rib, exported))) {
             return 0;
         }
         lifetime_ns = max_u64(lifetime_ns, answer_lifetime_ns(exported));
