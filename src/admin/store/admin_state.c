@@ -109,6 +109,7 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
         stored_books_restore(state, settings);
         stored_gaps_restore(state, settings, now);
         stored_checkpoints_restore(state, settings, now);
+        stored_readers_restore(state, settings);
         stored_losses_restore(state, settings);
         stored_uses_restore(state, json_object_get(settings, "in_use"), now);
         stored_usage_restore(state);

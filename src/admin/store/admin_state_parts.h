@@ -28,6 +28,7 @@ struct admin_state {
     uint64_t backlogs_noted_ms; /* likewise: when the previous process last noted their lengths */
     json_t *gaps;               /* stored_gaps.c: as they were last saved */
     bool has_checkpoints;       /* stored_checkpoints.c: the last save had some */
+    bool has_readers[2];        /* stored_readers.c: likewise, by enum policy_direction */
     json_t *losses;             /* stored_losses.c; NULL: none */
     struct flow_table flows;
     struct access_log access_log;
@@ -92,6 +93,11 @@ stored_wall(int64_t time_ms)
 /* A member; 0 if there is none of this type. */
 int64_t stored_number(const json_t *object, const char *key);
 
+/* Set a member to the bytes in hexadecimal. Without memory, the member is left out. */
+void stored_set_hex(json_t *object, struct span key, struct span bytes, struct mem *mem);
+/* false: the text is not hexadecimal, or there is no memory. */
+MUST_CHECK bool stored_read_hex(const json_t *text, struct buf *bytes);
+
 /* While restoring: the index of the link with a stored name. false: it is not configured. */
 MUST_CHECK bool stored_link(const struct admin_state *state, struct span name, uint32_t *link);
 /* The same for a name such as "eu~2". The link may not have made that session. */
@@ -129,6 +135,11 @@ void stored_books_restore(struct admin_state *state, const json_t *settings);
 void stored_record_submit(struct admin_state *state);
 /* After stored_history_restore(), and before the recorder starts. */
 void stored_record_restore(struct admin_state *state, struct now now);
+
+/* ---- stored_readers.c ---- */
+
+void stored_readers_save(struct admin_state *state, struct state_batch *batch);
+void stored_readers_restore(struct admin_state *state, const json_t *settings);
 
 /* ---- stored_checkpoints.c ---- */
 

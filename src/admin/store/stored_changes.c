@@ -406,6 +406,7 @@ stored_statistics_submit(struct admin_state *state, struct now now)
         stored_books_save(state, batch);
         stored_gaps_save(state, batch);
         stored_checkpoints_save(state, batch);
+        stored_readers_save(state, batch);
         bool is_due = instant_reached(state->ledger_due, now.mono);
         if (state->flows.has_news || (is_due && state->flows.by_key.count > 0)) {
             stored_put(batch, STATE_PUT_SETTING, "flows", flow_table_save(&state->flows, now));

@@ -6,24 +6,8 @@
  * The setting "checkpoints" is {"at_ms", "frames": {FEDERATION: the CHECKPOINT frame in hexadecimal}}.
  */
 #include "admin/store/admin_state_parts.h"
-#include "base/ascii.h"
 #include "base/minmax.h"
 #include "bridge/topics/topics_view.h"
-
-static void
-add_frame(json_t *frames, struct span federation, struct span frame, struct mem *mem)
-{
-    char *text = mem_take(mem, 2 * frame.size);
-    if (text == NULL) {
-        return;
-    }
-    for (size_t i = 0; i < frame.size; i++) {
-        ascii_write_hex(&text[2 * i], frame.data[i], 2);
-    }
-    (void)json_object_setn_new(
-        frames, (const char *)federation.data, federation.size, json_stringn(text, 2 * frame.size));
-    mem_give(mem, text, 2 * frame.size);
-}
 
 void
 stored_checkpoints_save(struct admin_state *state, struct state_batch *batch)
@@ -36,7 +20,7 @@ stored_checkpoints_save(struct admin_state *state, struct state_batch *batch)
     for (uint32_t link = 0; admin_bridge_seek_link(state->admin, &link); link++) {
         buf_reset(&frame);
         if (bridge_encode_unsent_checkpoint(bridge, link, now.mono, &frame)) {
-            add_frame(
+            stored_set_hex(
                 frames, bridge_link_stats(bridge, link).federation, buf_span(&frame), &state->mem);
         }
     }
@@ -47,20 +31,6 @@ stored_checkpoints_save(struct admin_state *state, struct state_batch *batch)
     }
     state->has_checkpoints = json_object_size(frames) > 0;
     json_decref(frames);
-}
-
-/* false: the text is not hexadecimal, or there is no memory. */
-static bool
-read_frame(const json_t *text, struct buf *frame)
-{
-    const struct span digits = span_from(json_string_value(text), json_string_length(text));
-    uint64_t byte;
-    buf_reset(frame);
-    for (size_t at = 0; at + 1 < digits.size && ascii_read_hex(span_part(digits, at, 2), &byte);
-         at += 2) {
-        buf_add_u8(frame, (uint8_t)byte);
-    }
-    return 2 * frame->size == digits.size;
 }
 
 void
@@ -82,7 +52,7 @@ stored_checkpoints_restore(struct admin_state *state, const json_t *settings, st
     for (uint32_t link = 0; admin_bridge_seek_link(state->admin, &link); link++) {
         const struct span name = bridge_link_stats(bridge, link).federation;
         const json_t *text = json_object_getn(frames, (const char *)name.data, name.size);
-        if (json_is_string(text) && read_frame(text, &frame)) {
+        if (json_is_string(text) && stored_read_hex(text, &frame)) {
             bridge_restore_checkpoint(bridge, link, buf_span(&frame), saved_at);
         }
     }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "admin/store/admin_state_parts.h"
+#include "base/ascii.h"
 
 int64_t
 stored_number(const json_t *object, const char *key)
@@ -72,4 +73,32 @@ stored_add_link(json_t *links, const char *name, const char *federation)
     }
     return json_object_set_new(links, name,
                federation[0] == '\0' ? json_true() : json_pack("{s:b}", federation, true)) == 0;
+}
+
+void
+stored_set_hex(json_t *object, struct span key, struct span bytes, struct mem *mem)
+{
+    char *text = mem_take(mem, 2 * bytes.size);
+    if (text == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < bytes.size; i++) {
+        ascii_write_hex(&text[2 * i], bytes.data[i], 2);
+    }
+    (void)json_object_setn_new(
+        object, (const char *)key.data, key.size, json_stringn(text, 2 * bytes.size));
+    mem_give(mem, text, 2 * bytes.size);
+}
+
+bool
+stored_read_hex(const json_t *text, struct buf *bytes)
+{
+    const struct span digits = span_from(json_string_value(text), json_string_length(text));
+    uint64_t byte;
+    buf_reset(bytes);
+    for (size_t at = 0; at + 1 < digits.size && ascii_read_hex(span_part(digits, at, 2), &byte);
+         at += 2) {
+        buf_add_u8(bytes, (uint8_t)byte);
+    }
+    return 2 * bytes->size == digits.size;
 }

@@ -200,3 +200,19 @@ bridge_report_new_partner(struct bridge *bridge, uint32_t link)
 {
     bridge_link(bridge, link)->topics.is_new_partner = true;
 }
+
+void
+bridge_encode_readers(
+    const struct bridge *bridge, uint32_t link, enum policy_direction direction, struct buf *filter)
+{
+    former_readers_encode(
+        &bridge_link(bridge, link)->topics.former_readers[direction], bridge->now.mono, filter);
+}
+
+void
+bridge_restore_readers(
+    struct bridge *bridge, uint32_t link, enum policy_direction direction, struct span filter)
+{
+    former_readers_add_filter(
+        &bridge_link(bridge, link)->topics.former_readers[direction], &bridge->mem, filter);
+}

@@ -195,6 +195,14 @@ void bridge_restore_gap(struct bridge *bridge, uint32_t link, struct stream_gap 
 void bridge_restore_checkpoint(
     struct bridge *bridge, uint32_t link, struct span frame, struct instant encoded_at);
 
+/* Append the patterns of kept topics whose readers the link would await, as a filter. */
+void bridge_encode_readers(const struct bridge *bridge, uint32_t link,
+    enum policy_direction direction, struct buf *filter);
+
+/* Before the first step: a filter of bridge_encode_readers(). Each reader gets a new wait. */
+void bridge_restore_readers(
+    struct bridge *bridge, uint32_t link, enum policy_direction direction, struct span filter);
+
 /* Let the partner know whether its publications are lost or stopped here, which it cannot see itself. */
 void bridge_report_export_fault(struct bridge *bridge, uint32_t link, bool fails);
 

@@ -77,6 +77,17 @@ former_readers_add_pattern(struct former_readers *readers, struct mem *mem, stru
     add_entry(readers, mem, topic_filter_encode(&(struct text_list){ &pattern, 1 }, &memory).data);
 }
 
+void
+former_readers_encode(const struct former_readers *readers, struct instant now, struct buf *filter)
+{
+    for (uint32_t i = 0; i < readers->count; i++) {
+        const struct former_reader *reader = &readers->items[i];
+        if (instant_between(reader->awaited_since, now) < ABSENCE_MAX_NS) {
+            buf_add(filter, span_from(reader->entry, sizeof(reader->entry)));
+        }
+    }
+}
+
 static bool
 has_read(const struct former_reader *reader, struct span topic)
 {

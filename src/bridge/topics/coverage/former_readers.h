@@ -45,6 +45,10 @@ void former_readers_add_filter(struct former_readers *readers, struct mem *mem, 
 void former_readers_add_pattern(
     struct former_readers *readers, struct mem *mem, struct span pattern);
 
+/* Append the entries whose wait has not run out, as a filter. */
+void former_readers_encode(
+    const struct former_readers *readers, struct instant now, struct buf *filter);
+
 /* Whether the publication waits. The first one that holds up others begins its pattern's wait. */
 enum reader_absence former_readers_await(
     struct former_readers *readers, const struct unread_publication *unread, struct instant now);
