@@ -86,7 +86,7 @@ check_passed_over(
                                .cause = cause.text, .link = link->stats.name,
                                .remedy = "give each subscriber's topics an export rule of their "
                                          "own, and export with keep only what is read",
-                               .has_ended = age_ns > UNDER_WAY_NS });
+                               .has_ended = age_ns > UNDER_WAY_NS, .needs_repair = true });
 }
 
 void
