@@ -7,6 +7,7 @@ of its own work. So each event takes effect once and in order, whichever process
 import asyncio
 import contextlib
 import dataclasses
+import inspect
 import json
 import logging
 import sqlite3
@@ -88,12 +89,22 @@ def trim(db: sqlite3.Connection, stream: str, seconds: float) -> None:
 
 # ---- A service
 
+@contextlib.contextmanager
+def refuse_commits(db: sqlite3.Connection) -> Iterator[None]:
+    """Make COMMIT and ROLLBACK fail. A handler that commits would store its work without the cursor, and repeat it."""
+    db.set_authorizer(lambda action, *_: sqlite3.SQLITE_DENY if action == sqlite3.SQLITE_TRANSACTION else sqlite3.SQLITE_OK)
+    try:
+        yield
+    finally:
+        db.set_authorizer(None)
+
+
 @dataclasses.dataclass
 class Reader:
     """Each service has its own database. Several processes of one service may share it."""
     db: sqlite3.Connection
     function: str  # the supplier's events(after, size), by its name in this cluster
-    handle: Callable[[Any], None]  # writes to `db`, and neither commits nor rolls back
+    handle: Callable[[Any], object]  # a plain function that writes to `db`, and neither commits nor rolls back
     attempts: int | None = None  # after so many failures an event moves to outbox_failed. None: later events wait for it
     failed: tuple[int, str] | None = None  # the last event that failed
     failure_count: int = 0
@@ -108,7 +119,7 @@ class Reader:
         """False: the event has failed, and must be tried again."""
         self.db.execute("SAVEPOINT event")
         try:
-            self.handle(json.loads(line))
+            result = self.handle(json.loads(line))
         except Exception as error:  # noqa: BLE001 - any error of the handler leaves the event unprocessed
             self.db.execute("ROLLBACK TO event")
             self.failure_count = self.failure_count + 1 if self.failed == (number, line) else 1
@@ -117,12 +128,16 @@ class Reader:
             if self.attempts is None or self.failure_count < self.attempts:
                 return False
             self.db.execute("INSERT INTO outbox_failed VALUES (?, ?, ?, ?)", [self.function, number, line, repr(error)])
+        else:
+            if inspect.iscoroutine(result):  # the work has not run, so the cursor must stay
+                result.close()
+                raise TypeError("handle must not be async, since it runs inside a transaction")
         self.db.execute("RELEASE event")
         return True
 
     def apply(self, after: int, batch: Batch) -> bool:
         """Process the answer to events(after) in one transaction. False: it stopped at an event that failed."""
-        with transaction(self.db):
+        with transaction(self.db), refuse_commits(self.db):
             if self.cursor() != after:
                 return True  # another process of this service was faster
             if batch["first"] != after + 1:

@@ -28,7 +28,7 @@ async def rebuild(reader: outbox.Reader) -> None:
     lost_cursor = reader.cursor()
     async with make_client() as client:
         state = await asyncio.wait_for(client.call("orders.list"), outbox.CALL_SECONDS)
-    with outbox.transaction(db):
+    with outbox.transaction(db), outbox.refuse_commits(db):
         if reader.cursor() != lost_cursor:
             return  # another process of this service has rebuilt meanwhile
         known = {key for key, in db.execute("SELECT key FROM handled UNION SELECT json_extract(event, '$.key') FROM outbox_failed")}
