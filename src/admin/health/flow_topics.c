@@ -376,7 +376,7 @@ check_unread(struct flow_round *round, struct known_flow *known, const struct to
     reason_set(&subject, "%.*s:%s", SPAN_ARGS(finding.link), topic.text);
     reason_set(&cause,
         "link %.*s: the kept topic %s has lost its last subscriber; its publications wait only "
-        "until the partner's backlog is full",
+        "until the partner's backlog is full, and at most 5 minutes if they hold up other topics",
         SPAN_ARGS(finding.link), topic.text);
     flow_blame(round->admin, &known->is, &finding, PARTY_CLUSTER, SPAN_NONE);
     finding.subject = span_from_text(subject.text);

@@ -93,6 +93,8 @@ TEST_LOOP(a_kept_topic_without_a_subscriber_warns_within_five_minutes, 0, 2)
     expect_verdict("no problem");
     watch(150);
     ck_assert(fires("topic-unread") == (_i == 0));
+    ck_assert(_i != 0 ||
+              strstr(admin_get_text(find_finding("topic-unread"), "cause"), "5 minutes") != NULL);
     subscribe_to("a.#");
     watch(1);
     ck_assert(!fires("topic-unread"));
