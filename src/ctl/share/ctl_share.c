@@ -331,6 +331,7 @@ change(struct sharing *sharing)
     struct buf diff = ctl_buf(SIZE_MAX);
     share_files_diff(sharing, &diff);
     warn_of_other_links(sharing);
+    share_live_check_keep(sharing);
     bool stops = diff.size > 0 && !sharing->shares && !sharing->peer->files_only;
     const char *period = stops ? share_live_find_use(sharing) : NULL;
     if (diff.size > 0 && !is_dry && needs_consent(sharing)) {

@@ -130,6 +130,9 @@ bool share_live_has_renamed(struct sharing *sharing, const struct policy_scope *
 /* Fill `use` and `silences`. Returns the period that they cover, as words; NULL: there is no bridge. */
 const char *share_live_find_use(struct sharing *sharing);
 
+/* Warn if --keep shortens the time of publications that are waiting. */
+void share_live_check_keep(struct sharing *sharing);
+
 /* After unshare: begin the `silences`. After share: end the silences of an earlier unshare. */
 void share_live_set_silences(const struct sharing *sharing);
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_share_live.c - what share and unshare ask and tell the running bridge, besides the reload. */
+#include "config/value/value.h"
+#include "core/limits.h"
 #include "core/wire/pubsub.h"
 #include "ctl/share/ctl_share.h"
 #include "ctl/show/ctl_view.h"
@@ -284,10 +286,11 @@ add_topics(struct sharing *sharing, const struct policy_scope *scope, const json
     }
 }
 
-/* Publications that wait for the partner are judged by the policy when their turn comes. */
-static void
-warn_of_backlogs(struct sharing *sharing, const struct policy_scope *scope, const json_t *link)
+/* The link's backlogs that are not empty, and whose rule decides a topic of the scope. */
+static json_t *
+list_backlogs(struct sharing *sharing, const struct policy_scope *scope, const json_t *link)
 {
+    json_t *backlogs = json_array();
     const struct policy_scope_rules rules = policy_scope_rules(scope, sharing->before);
     const bool *decides = policy_scope_find_deciders(scope, sharing->before, &sharing->arena);
     CTL_EACH (backlog, decides == NULL ? NULL : ctl_at(link, "streams.backlogs")) {
@@ -296,13 +299,61 @@ warn_of_backlogs(struct sharing *sharing, const struct policy_scope *scope, cons
             i++;
         }
         if (i < rules.count && decides[i] && ctl_integer(backlog, "waiting") > 0) {
-            sharing->has_backlog = true;
+            (void)json_array_append_new(backlogs, json_deep_copy(backlog));
+        }
+    }
+    return backlogs;
+}
+
+/* Publications that wait for the partner are judged by the policy when their turn comes. */
+static void
+warn_of_backlogs(struct sharing *sharing, const struct policy_scope *scope, const json_t *link)
+{
+    json_t *backlogs = list_backlogs(sharing, scope, link);
+    CTL_EACH (backlog, backlogs) {
+        sharing->has_backlog = true;
+        share_warn(sharing,
+            "%" JSON_INTEGER_FORMAT " publications wait in the backlog of rule %s; those of %s "
+            "are not sent. They are dropped when their turn comes or they expire, and until "
+            "then a share releases them; mpregctl link discard drops the backlog now",
+            ctl_integer(backlog, "waiting"), ctl_text(backlog, "rule"), share_option(scope).text);
+    }
+    json_decref(backlogs);
+}
+
+static void
+warn_of_shorter_keep(struct sharing *sharing, const struct share_item *item, const json_t *links)
+{
+    uint64_t for_ns;
+    bool is_off = value_read_duration(item->terms.keep, &for_ns) != VALUE_OK;
+    double seconds = (double)(is_off ? PUBLICATION_WAIT_MAX_NS : for_ns) / (double)SEC_NS;
+    const json_t *link = NULL;
+    CTL_EACH (one, links) {
+        link =
+            span_is(ctl_link_name(one, "name"), sharing->link->name) && link == NULL ? one : link;
+    }
+    json_t *backlogs = list_backlogs(sharing, &item->scope, link);
+    CTL_EACH (backlog, backlogs) {
+        if (seconds < ctl_real(backlog, "for_seconds")) {
             share_warn(sharing,
-                "%" JSON_INTEGER_FORMAT " publications wait in the backlog of rule %s; those of %s "
-                "are not sent. They are dropped when their turn comes or they expire, and until "
-                "then a share releases them; mpregctl link discard drops the backlog now",
+                "%" JSON_INTEGER_FORMAT " publications wait in the backlog of rule %s; for %s, "
+                "those older than %s are lost",
                 ctl_integer(backlog, "waiting"), ctl_text(backlog, "rule"),
-                share_option(scope).text);
+                share_option(&item->scope).text, is_off ? "30s" : item->terms.keep);
+        }
+    }
+    json_decref(backlogs);
+}
+
+void
+share_live_check_keep(struct sharing *sharing)
+{
+    for (size_t i = 0; sharing->bridge != NULL && i < sharing->item_count; i++) {
+        const struct share_item *item = &sharing->items[i];
+        if (item->terms.keep != NULL && item->scope.direction == POLICY_EXPORT) {
+            json_t *topics = ctl_get(sharing->bridge, "/v1/topics", NULL);
+            warn_of_shorter_keep(sharing, item, ctl_at(topics, "links"));
+            json_decref(topics);
         }
     }
 }

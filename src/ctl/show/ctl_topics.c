@@ -280,15 +280,15 @@ has_stream(const json_t *link, const char *rule_id)
     return false;
 }
 
-/* A row for each item of the list that has books. `suffix` follows the name of a present stream. */
+/* A row for each item of the list that has books. A rule's books include its former backlog. */
 static void
-add_stream_rows(json_t *rows, const json_t *link, const char *list, const char *suffix)
+add_stream_rows(json_t *rows, const json_t *link, const char *list, bool is_former)
 {
     CTL_EACH (rule, ctl_at(link, list)) {
-        if (json_is_object(ctl_at(rule, "stream"))) {
-            json_t *row = json_pack("{s:O*,s:s,s:s+}", "bridge", ctl_at(link, "bridge"), "link",
-                ctl_text(link, "name"), "rule", ctl_text(rule, "rule"),
-                has_stream(link, ctl_text(rule, "rule")) ? suffix : "");
+        if (json_is_object(ctl_at(rule, "stream")) &&
+            !(is_former && has_stream(link, ctl_text(rule, "rule")))) {
+            json_t *row = json_pack("{s:O*,s:s,s:s}", "bridge", ctl_at(link, "bridge"), "link",
+                ctl_text(link, "name"), "rule", ctl_text(rule, "rule"));
             (void)json_object_update(row, ctl_at(rule, "stream"));
             (void)json_array_append_new(rows, ctl_keys_watch_copy(row, ctl_at(rule, "stream")));
         }
@@ -315,8 +315,8 @@ print_streams(const json_t *links)
     json_t *rows = json_array();
     CTL_EACH (link, links) {
         if (is_shown(links, link_at, 0)) {
-            add_stream_rows(rows, link, "export.rules", "");
-            add_stream_rows(rows, link, "streams.backlogs", " (former backlog)");
+            add_stream_rows(rows, link, "export.rules", false);
+            add_stream_rows(rows, link, "streams.backlogs", true);
         }
     }
     ctl_print_rows(rows, stream_columns, true);

@@ -167,9 +167,8 @@ keep_consent_follow(struct bridge *bridge, struct kept_stream *stream)
     /* A presumed consent shows an outage, in which a recent checkpoint proves no sender. */
     bool awaits_sender = stream->consent_ns == 0 && stream->consent_stamp != 1;
     /* A backlog without a rule only drains, also beside siblings that do not have it. */
-    bool is_sent_live =
-        consent_ns > 0 && stream->rule != POLICY_NO_RULE &&
-        measure_live_term(bridge, stream) > (awaits_sender ? 0 : LIVE_TERM_NS);
+    bool is_sent_live = consent_ns > 0 && stream->rule != POLICY_NO_RULE &&
+                        measure_live_term(bridge, stream) > (awaits_sender ? 0 : LIVE_TERM_NS);
     consent_ns = is_sent_live ? 0 : consent_ns;
     if (consent_ns != stream->consent_ns) {
         if (stream->consent_ns == 0) {
