@@ -92,7 +92,7 @@ class ShareTest(HostsCase):
         await_that("a publication arrives", lambda: (pubsub.publish(eu.node, "orders.new", 1), subscriber.messages)[1])
         for host in (us, eu):
             findings(host)
-        self.assertRegex(eu.ctl("unshare us --export-topic 'orders.*' --yes"), r"orders.new: \d+ publication")
+        self.assertRegex(eu.ctl("unshare us --export-topic 'orders.*' --yes"), r"orders.new: \d+ publications? .*since their starts")
         self.await_silenced(eu, "topics-stopped")
         us.ctl("unshare eu --import-topic 'orders.*' --yes")
         self.assertEqual([(one["kind"], one["name"]) for one in us.json("silence")["silences"]], [("topic", "eu.orders.*")])
@@ -252,7 +252,7 @@ class ShareTest(HostsCase):
         self.assertIn("may use its cached answers", eu.ctl("unshare us --export orders.get --yes"))
         said = eu.ctl("unshare us --export-topic orders.old --dry-run")
         self.assertIn("publications wait in the backlog", said)
-        self.assertNotIn("No call or publication", said)
+        self.assertNotIn("No recent publication", said)
         self.assertNotIn("are lost", eu.ctl("share us --export-topic 'orders.*' --keep 7h --dry-run"))
         self.assertIn("those older than 30s are lost", eu.ctl("share us --export-topic 'orders.*' --keep off"))
         await_that("the time is gone", lambda: not backlogs("for_seconds"))

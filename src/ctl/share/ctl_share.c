@@ -149,13 +149,15 @@ show_use(const struct sharing *sharing, const char *period)
     (void)fprintf(out, "%s in %s%s\n",
         json_array_size(sharing->use) > 0 ? "In use"
         : sharing->has_backlog ? "Publications wait for the partner, but none has crossed"
-                               : "No call or publication",
+                               : "No recent publication, and no call",
         period, json_array_size(sharing->use) > 0 ? ":" : ".");
     CTL_EACH (row, sharing->use) {
         json_int_t count = ctl_integer(row, "count");
-        (void)fprintf(out, "    %s: %" JSON_INTEGER_FORMAT " %s%s\n",
+        bool is_topic = ctl_is(row, "kind", "topic");
+        (void)fprintf(out, "    %s: %" JSON_INTEGER_FORMAT " %s%s%s\n",
             reason_escape(span_from_text(ctl_text(row, "name"))).text, count,
-            ctl_is(row, "kind", "topic") ? "publication" : "call", count == 1 ? "" : "s");
+            is_topic ? "publication" : "call", count == 1 ? "" : "s",
+            is_topic ? " (the sum of the bridges since their starts)" : "");
     }
     if (json_array_size(sharing->use) > 0 && ctl_option(ctl, "yes") == NULL) {
         (void)fprintf(out,

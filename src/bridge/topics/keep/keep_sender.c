@@ -274,7 +274,10 @@ offer_record(struct bridge *bridge, const struct kept_stream *stream,
         &session->protocol, &frame, topic_class, bridge->now.mono, &bridge->actions);
 }
 
-/* The reader can leave a term and return to it, and the carrier takes all that a term brings. */
+/*
+ * Offer a record unless this session has got it in the present term. The backlog can move to
+ * another session and back within one term, and the partner would deliver a repeat again.
+ */
 static bool
 offer_once(struct bridge *bridge, struct kept_stream *stream, const struct crossing *crossing,
     const struct spool_record *record, uint64_t age_ns)
