@@ -317,6 +317,13 @@ link_frames_same_reply(const struct link_reply *a, const struct link_reply *b)
 }
 
 static inline bool
+link_frames_same_error(const struct link_frame *a, const struct link_frame *b)
+{
+    return a->error.code == b->error.code && span_equal(a->error.text, b->error.text) &&
+           a->error.retry_after_ns == b->error.retry_after_ns && a->error.cause == b->error.cause;
+}
+
+static inline bool
 link_frames_same(const struct link_frame *a, const struct link_frame *b)
 {
     if (a->type != b->type) {
@@ -384,9 +391,7 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
     case LINK_FRAME_PONG:
         return a->pong.number == b->pong.number && a->pong.clock.ns == b->pong.clock.ns;
     case LINK_FRAME_ERROR:
-        return a->error.code == b->error.code && span_equal(a->error.text, b->error.text) &&
-               a->error.retry_after_ns == b->error.retry_after_ns &&
-               a->error.cause == b->error.cause;
+        return link_frames_same_error(a, b);
     }
     return false;
 }

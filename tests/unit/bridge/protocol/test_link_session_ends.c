@@ -384,17 +384,23 @@ TEST(own_events_are_known)
     expect_state("congested", LINK_GREETING);
 }
 
+static void
+check_distinct(const char *a, const char *b)
+{
+    ck_assert_str_ne(a, b);
+}
+
 TEST(names_are_distinct)
 {
     for (int a = LINK_DOWN; a <= LINK_DRAINING; a++) {
         for (int b = a + 1; b <= LINK_DRAINING; b++) {
-            ck_assert_str_ne(
+            check_distinct(
                 link_state_name((enum link_state)a), link_state_name((enum link_state)b));
         }
     }
     for (int a = LINK_ERROR_NONE; a <= LINK_ERROR_LIMIT; a++) {
         for (int b = a + 1; b <= LINK_ERROR_LIMIT; b++) {
-            ck_assert_str_ne(link_error_code_name((enum link_error_code)a),
+            check_distinct(link_error_code_name((enum link_error_code)a),
                 link_error_code_name((enum link_error_code)b));
         }
     }
