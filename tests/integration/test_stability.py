@@ -199,6 +199,21 @@ class StoredPast(StabilityCase):
 
 
 class Siblings(StabilityCase):
+    def test_an_alert_counts_the_prunes_from_before_the_start_of_its_bridge(self):
+        self.us.append("bridge.yaml", "alerts: {rules: [{name: lost, when: prunes, limit: 0, for: 0s}]}\n")
+        self.us.ctl("reload")
+        self.eu.node.kill()
+        self.await_prunes(self.us, node_dead=1)
+        second = self.second_bridge(self.us).start()
+
+        def alerts(bridge):
+            return "removed in the last 5m: 1," in bridge.get("/v1/alerts")
+        await_that("both siblings alert", lambda: alerts(self.us) and alerts(second))
+        self.us.stop()
+        second.stop()
+        second.start()
+        await_that("the stored record raises the alert", lambda: alerts(second))
+
     def test_siblings_share_one_past(self):
         second = self.second_bridge(self.us).start()
         second.await_link("eu")
