@@ -9,6 +9,7 @@
 
 #include "admin/health/flows.h"
 #include "admin/ledger/baseline.h"
+#include "admin/stability/prunes.h"
 #include "admin/views/admin_topics.h"
 #include "admin/views/earlier_figures.h"
 #include "base/printable.h"
@@ -159,13 +160,16 @@ static void
 judge_prunes(const struct round *round, const struct bridge_link_stats *link)
 {
     struct reason message;
-    const struct admin_link_past past = admin_bridge_link_past(
-        round->admin, link->index, round->rule->window_value, round->now.mono);
+    struct record *record = round->admin->record;
+    struct record_link *recorded = record_find_link(record, link->name);
+    if (recorded == NULL) {
+        return;
+    }
+    const uint64_t *prunes = prunes_count_recent(record, recorded, round->rule->window_value);
     uint64_t count = 0;
     for (uint32_t i = 0; i < PRUNE_REASON_COUNT; i++) {
         struct span reason = span_from_text(prune_reason_name((enum prune_reason)i));
-        count +=
-            is_listed(round->rule->reasons, round->rule->reason_count, reason) ? past.prunes[i] : 0;
+        count += is_listed(round->rule->reasons, round->rule->reason_count, reason) ? prunes[i] : 0;
     }
     if (count <= round->rule->limit_value) {
         return;

@@ -97,6 +97,9 @@ prunes_report(struct record *record, struct record_subject *subject, struct brid
         (subject->mark_count == 1 && !subject->is_reported_lost)) {
         return;
     }
+    for (size_t i = 0; i < LINK_WINDOW_COUNT; i++) {
+        subject->link->recent[i].expires_ms = 0;
+    }
     /* A time in the future is from before the clock was set back. */
     subject->reported_ms = subject->reported_ms > record->now_ms
                                ? record->run_since_ms
@@ -107,4 +110,44 @@ prunes_report(struct record *record, struct record_subject *subject, struct brid
     if (is_undecided(record, subject)) {
         list_push(&subject->link->undecided, &subject->in_unreported);
     }
+}
+
+struct counting {
+    struct recent_prunes *recent;
+    struct window window;
+    int64_t length_ms;
+};
+
+static void
+count_period(void *owner, const struct period *period)
+{
+    const struct counting *counting = owner;
+    struct recent_prunes *recent = counting->recent;
+    if (period->state.is_gone && window_has(counting->window, period->pruned_ms)) {
+        recent->counts[period->state.reason]++;
+        recent->expires_ms =
+            earlier_ms(recent->expires_ms, period->pruned_ms + counting->length_ms);
+    }
+}
+
+const uint64_t *
+prunes_count_recent(struct record *record, struct record_link *link, enum link_window window)
+{
+    struct recent_prunes *recent = &link->recent[window];
+    if (window_has((struct window){ recent->counted_ms, recent->expires_ms }, record->now_ms)) {
+        return recent->counts;
+    }
+    *recent = (struct recent_prunes){ .counted_ms = record->now_ms, .expires_ms = INT64_MAX };
+    int64_t length_ms = (int64_t)(link_window_ns(window) / MS_NS);
+    struct counting counting = { recent, { record->now_ms - length_ms, 0 }, length_ms };
+    uint64_t cursor = 0;
+    const struct record_subject *function;
+    while ((function = map_scan(&link->functions, &cursor)) != NULL) {
+        /* A prune counts once it is reported, since a sibling may still serve the function. */
+        counting.window.until_ms = earlier_ms(function->reported_ms, record->now_ms) + 1;
+        if (counting.window.until_ms > counting.window.since_ms) {
+            timeline_walk(record, function, counting.window, count_period, &counting);
+        }
+    }
+    return recent->counts;
 }

@@ -13,4 +13,11 @@ struct rib_event prunes_describe(
 /* Report what is new in a subject of record.unreported, which leaves that list. */
 void prunes_report(struct record *record, struct record_subject *subject, struct bridge *bridge);
 
+/*
+ * The federation's prunes of a link in the window that ends now, by enum prune_reason.
+ * They are counted again only after a report, or when one of them leaves the window.
+ */
+const uint64_t *prunes_count_recent(
+    struct record *record, struct record_link *link, enum link_window window);
+
 #endif

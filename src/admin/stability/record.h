@@ -16,6 +16,7 @@
 #include "base/instant.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "bridge/protocol/link_health.h"
 #include "core/member/prune.h"
 
 #define RECORD_DAY_MS  INT64_C(86400000)
@@ -140,6 +141,13 @@ struct record_subject {
     struct list in_touched;
 };
 
+/* A link's prunes in a window that ends now. The counts are valid between the two times. */
+struct recent_prunes {
+    uint64_t counts[PRUNE_REASON_COUNT];
+    int64_t counted_ms;
+    int64_t expires_ms;
+};
+
 /* What is recorded about one link. This entry lives as long as the record. */
 struct record_link {
     struct span name;
@@ -149,6 +157,7 @@ struct record_link {
     struct map sources; /* the newest import of each name before policy */
     struct list gone;   /* the functions that this bridge does not hold, the longest gone first */
     size_t size;        /* of its subjects, without their marks */
+    struct recent_prunes recent[LINK_WINDOW_COUNT]; /* the cache of prunes_count_recent() */
     /* Fields that prunes.c maintains, since the start of the process: */
     uint64_t prunes[PRUNE_REASON_COUNT];
     uint64_t returns;

@@ -180,7 +180,6 @@ admin_bridge_link_past(
     struct admin_link_past past = { .lost = sum[COLUMN_TO_LOST] + sum[COLUMN_FROM_LOST] };
     past.calls = past.lost + sum[COLUMN_TO_OK] + sum[COLUMN_TO_FAILED] + sum[COLUMN_FROM_OK] +
                  sum[COLUMN_FROM_FAILED];
-    memcpy(past.prunes, &sum[COLUMN_PRUNES], sizeof(past.prunes));
     return past;
 }
 

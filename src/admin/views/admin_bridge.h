@@ -159,7 +159,6 @@ void admin_bridge_begin_monitor(struct admin_bridge *admin);
 struct admin_link_past {
     uint64_t calls; /* of both directions */
     uint64_t lost;  /* of them: they did not reach their function, or its answer did not come */
-    uint64_t prunes[PRUNE_REASON_COUNT];
 };
 struct admin_link_past admin_bridge_link_past(
     const struct admin_bridge *admin, uint32_t link, enum link_window window, struct instant now);

@@ -569,6 +569,30 @@ TEST(functions_that_vanish_are_counted_by_reason)
     admin_state_stop(&admin_us);
 }
 
+TEST(a_prune_stops_counting_when_it_leaves_the_window)
+{
+    static const struct config_bridge without_disk;
+    struct reason error;
+    begin(CONDITION_PRUNES, 0, LINK_WINDOW_5_MINUTES);
+    ck_assert(admin_state_start(&admin_us, &without_disk, NULL, &error));
+    admin_us.alerts.judge_state = NULL; /* that check needs a policy store */
+    join_both();
+    admin_state_refresh(&admin_us);
+    judge();
+    admin_state_refresh(&admin_us);
+    cut_off_eu();
+    for (uint32_t minute = 1; minute <= 7; minute++) {
+        pass_with_node(60);
+        admin_state_refresh(&admin_us);
+        judge();
+        if (minute <= 4) {
+            expect_state("firing", "removed in the last 5m: ");
+        }
+    }
+    expect_state("resolved", "removed in the last 5m: ");
+    admin_state_stop(&admin_us);
+}
+
 static struct tls_expiry expiry;
 
 static void
