@@ -30,6 +30,7 @@ class Leftovers(HostsCase):
 
     def test_a_renamed_bridge_forgets_its_former_name(self):
         self.second_bridge(self.us)
+        self.assertIn("there is no sibling", self.us.ctl("status --forget us-1", code=1))
         self.us.ctl("peer remove eu")
         self.us.stop()
         self.us.ctl(f"init --federation am --cluster us --force --out . --address {self.us.address} --seed {self.us.node.url}")

@@ -492,7 +492,8 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
             ? ""
             : "Blocks and removals of partners after that time are missing. Repeat them.\nA block "
               "that was made with --all returns by itself if a sibling knows it.\nUsage and the "
-              "counts of publications return to that time too.\n",
+              "counts of publications return to that time too.\nThe policies are those of that "
+              "time. Repeat each later unshare with --files-only, before a start or sync.\n",
         json_array_size(restore->problems) == 0
             ? "Start the bridge."
             : "Correct what cannot work before you start the bridge.");

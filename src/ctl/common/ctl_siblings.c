@@ -80,19 +80,22 @@ ctl_siblings_forget(const struct ctl *ctl, const char *name)
             is_known = true;
         }
     }
-    if (bridges != NULL && !is_known) {
-        (void)ctl_fail(ctl, "there is no sibling '%s'; see mpregctl status --all", name);
-    }
-    /* A sibling that was never met has only a name. The bridge does not know it if its file is newer than the start. */
-    bool is_unmet = is_known && passed.sibling == NULL;
-    passed.sibling = is_unmet ? name : passed.sibling;
-    passed.quiet = is_unmet;
-    json_t *answer = is_known ? ctl_post(&passed, "/forget", json_object()) : NULL;
-    bool done = answer != NULL || is_unmet;
     const struct ctl_path file =
         ctl_path_beside(ctl_local_config_file(ctl), ctl_path(SIBLINGS_FOLDER "/%s", name).text);
-    if (done && strchr(name, '/') == NULL && access(file.text, F_OK) == 0 &&
-        unlink(file.text) != 0) {
+    bool has_file = strchr(name, '/') == NULL && access(file.text, F_OK) == 0;
+    /* A sibling that was never met has only a name. The bridge does not know it if its file is newer than the start. */
+    bool is_unmet = passed.sibling == NULL;
+    passed.sibling = is_unmet ? name : passed.sibling;
+    passed.quiet = is_unmet;
+    /* A renamed bridge waits for the names in its folder, although the list leaves them out. */
+    bool asks = is_known || (bridges != NULL && has_file &&
+                                !ctl_is(json_array_get(bridges, 0), "bridge", name));
+    json_t *answer = asks ? ctl_post(&passed, "/forget", json_object()) : NULL;
+    bool done = answer != NULL || (is_known && is_unmet);
+    if (bridges != NULL && !is_known && !done) {
+        (void)ctl_fail(ctl, "there is no sibling '%s'; see mpregctl status --all", name);
+    }
+    if (done && has_file && unlink(file.text) != 0) {
         done = ctl_fail(ctl, "cannot remove '%s': %s", file.text, strerror(errno)) == APP_OK;
     }
     json_decref(answer);

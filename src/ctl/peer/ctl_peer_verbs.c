@@ -161,7 +161,12 @@ peering_invite(struct peering *peer)
     } else {
         peering_print_trust(peer->own);
         peering_print_addresses(peer->own);
-        peering_terms_print(peer, name);
+        if (peering_policy_is_edited(peer, name)) {
+            (void)printf("The edited policy %s will decide what is shared, not these options.\n",
+                peering_path(peer, name, PEERING_POLICY).text);
+        } else {
+            peering_terms_print(peer, name);
+        }
         (void)printf("Code of the invitation: %s\nExpires: %s\n"
                      "Send %s to the operator of %s, for mpregctl peer accept.\n",
             code.text, expires == NULL ? "never" : expires, file.text, name);
