@@ -17,6 +17,7 @@ struct sight {
     char name[SIM_TEXT_MAX];
     bool is_public;
     bool passes;
+    struct advertisement facts;
 };
 
 static struct sight
@@ -29,6 +30,7 @@ see(const struct sim_host *host, uint32_t link, enum policy_direction direction,
         .direction = direction,
         .is_public = text_list_has(&facts.tags, SPAN("public")),
         .passes = facts.path.count > 1,
+        .facts = facts,
     };
     snprintf(sight.name, sizeof(sight.name), "%.*s", SPAN_ARGS(facts.identity.name));
     return sight;
@@ -477,6 +479,27 @@ would_block(const struct sim_world *world, const struct sim_host *host,
     return blocks;
 }
 
+/* Whether the new rules export some provider of the same function as `name` at that time. */
+static bool
+remains_exported(const struct sight *sight, const char *name, int64_t at)
+{
+    const struct sim_rules *then = &sight->host->reload.rules[sight->link];
+    struct rib_service_view view;
+    size_t cursor = 0;
+    char after[SIM_TEXT_MAX];
+    while (sight->direction == POLICY_EXPORT &&
+           rib_each_service(bridge_rib(sight->host->bridge), sight->link, &cursor, &view)) {
+        const struct sight other = see(sight->host, sight->link, POLICY_EXPORT, view.facts);
+        if (strcmp(other.name, sight->name) == 0 &&
+            version_compare(view.facts.identity.version, sight->facts.identity.version) == 0 &&
+            text_list_equal(&view.facts.resources, &sight->facts.resources) &&
+            judge(&other, then, sim_rules_open(then, at, at), after) && strcmp(after, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Now and at each later edge of a window. The first loss of a function that passes now counts, or else any appearance. */
 static void
 compare(const struct sight *sight, struct rib_comparison *counted)
@@ -503,7 +526,9 @@ compare(const struct sight *sight, struct rib_comparison *counted)
         appears = appears || (!accepted && accepts);
         if (passes && accepted && (!accepts || strcmp(before, after) != 0) && at < lost_at) {
             lost_at = at;
-            loss = accepts ? RIB_RENAMED : RIB_VANISHES;
+            loss = accepts                               ? RIB_RENAMED
+                   : remains_exported(sight, before, at) ? RIB_ALTERED
+                                                         : RIB_VANISHES;
         }
     }
     counted->accepted += passes;

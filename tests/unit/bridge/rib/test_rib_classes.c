@@ -208,6 +208,28 @@ TEST_LOOP(a_rejected_class_vanishes_in_a_comparison_only_if_its_name_does, 0, 2)
     ck_assert_uint_eq(comparison.counts[_i == 0 ? RIB_VANISHES : RIB_ALTERED], 1);
 }
 
+TEST_LOOP(a_rejected_class_of_an_export_vanishes_only_if_its_function_does, 0, 4)
+{
+    const struct policy_rule_source wanted[] = { { .id = T("no"), .tags.any = LIST(T("t")) },
+        rules[2] };
+    const struct rib_facts others[] = {
+        { .name = "f" },
+        { .name = "f", .version = "7.0.0" },
+        { .name = "f", .resources = LIST(T("gpu")) },
+        { .name = "f", .tags = LIST(T("t"), T("u")) },
+    };
+    const uint64_t vanished[] = { 0, 1, 1, 2 };
+    struct policy *candidate = rib_rig_policy(&rig.mem, wanted, 2, NULL, 0);
+    rib_rig_add(&rig, (struct rib_facts){ .name = "f", .tags = LIST(T("t")) });
+    rib_rig_add(&rig, others[_i]);
+    rib_compare_policy(rig.rib, 0, candidate);
+    policy_unref(candidate);
+    rib_rig_work(&rig);
+    const struct rib_comparison comparison = rib_comparison(rig.rib, 0);
+    ck_assert_uint_eq(comparison.counts[RIB_VANISHES], vanished[_i]);
+    ck_assert_uint_eq(comparison.counts[RIB_ALTERED], _i == 0);
+}
+
 TEST(a_class_that_leaves_a_name_to_another_one_counts_as_a_new_name)
 {
     struct policy *candidate = rib_rig_policy(&rig.mem, NULL, 0, &rules[1], 2);
