@@ -389,6 +389,32 @@ count_for_link(
     }
 }
 
+/* Whether the candidate exports another class of this function of our cluster under the lost name. */
+static bool
+remains_exported(const struct rib *rib, const struct rib_comparer *comparer,
+    const struct advertisement *facts, const struct rib_difference *loss)
+{
+    const struct rib_name *name = rib_name_find(rib, facts->identity.name);
+    if (name == NULL || !policy_settings(comparer->wanted)->tests_classes[POLICY_EXPORT]) {
+        return false;
+    }
+    for (const struct rib_service *one = name->services; one != NULL; one = one->next_of_name) {
+        const struct advertisement other = kept_view(&one->facts);
+        struct policy_verdict then;
+        if (rib_is_stand_in(one) || !text_list_equal(&other.path, &facts->path) ||
+            version_compare(other.identity.version, facts->identity.version) != 0 ||
+            !text_list_equal(&other.resources, &facts->resources)) {
+            continue;
+        }
+        (void)evaluate(loss->at.ns == 0 ? comparer->now : loss->at, comparer->wanted, POLICY_EXPORT,
+            &other, comparer->scratch, &then);
+        if (then.action == POLICY_ACCEPT && span_equal(then.out.identity.name, loss->before)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct rib_difference
 find_difference(struct rib *rib, const struct rib_link *port, enum policy_direction direction,
     const struct advertisement *facts, const struct policy_verdict *today)
@@ -396,7 +422,12 @@ find_difference(struct rib *rib, const struct rib_link *port, enum policy_direct
     const struct rib_comparer comparer = { port->policy, port->candidate.policy, direction,
         rib->now, &rib->candidate_scratch };
     arena_reset(&rib->candidate_scratch);
-    return rib_find_difference(&comparer, facts, today);
+    struct rib_difference found = rib_find_difference(&comparer, facts, today);
+    if (found.kind == RIB_VANISHES && remains_exported(rib, &comparer, facts, &found)) {
+        found.kind = RIB_ALTERED;
+        found.after = found.before;
+    }
+    return found;
 }
 
 static void
