@@ -7,6 +7,9 @@
 
 #include "core/wire/envelope.h"
 
+/* A subscription whose id begins like this is no reader of kept topics, and takes no backlog. */
+#define PUBSUB_WATCHER_PREFIX "mpregctl-watch-"
+
 struct pubsub_publish {
     struct span u;
     struct span topic;

@@ -8,7 +8,7 @@
 #include "base/printable.h"
 #include "core/json/json_put.h"
 #include "core/wire/envelope.h"
-#include "core/wire/pubsub_watcher.h"
+#include "core/wire/pubsub.h"
 #include "ctl/call/client.h"
 #include "ctl/common/ctl_ask.h"
 #include "host/loop/runtime.h"

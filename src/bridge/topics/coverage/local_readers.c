@@ -4,7 +4,7 @@
 
 #include "bridge/topics/coverage/coverage.h"
 #include "bridge/topics/rules/pattern_set.h"
-#include "core/wire/pubsub_watcher.h"
+#include "core/wire/pubsub.h"
 
 bool
 local_readers_is_watcher(const struct subscription *subscription)
