@@ -164,9 +164,11 @@ class EmergencyTest(SiblingsCase):
         us, (second,) = self.us, self.add_siblings("us-2")
         us.popen.send_signal(signal.SIGSTOP)
         try:
-            self.assertIn("The bridge does not answer", us.ctl("unshare eu --export math.add --yes --all", 2))
+            said = us.ctl("unshare eu --export math.add --yes --all", 2)
         finally:
             us.popen.send_signal(signal.SIGCONT)
+        self.assertIn("The bridge does not answer", said)
+        self.assertNotIn("may still share", said)
         self.assertEqual(exported(second), set())
         us.ctl("reload")
         self.assertEqual(exported(us), set())

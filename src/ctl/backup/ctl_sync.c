@@ -275,7 +275,7 @@ carry_to(const struct sync *sync, const char *sibling)
     return result;
 }
 
-void
+int
 ctl_sync_run_there(
     const struct peering *peer, const char *sibling, const char *words, json_t *results, FILE *out)
 {
@@ -286,6 +286,7 @@ ctl_sync_run_there(
                                                     : APP_FAILED;
     (void)report(&sync, sibling, code, buf_span(&said));
     buf_destroy(&said);
+    return code;
 }
 
 /* Name the siblings that differ although they have got the files, and those that get none from here. Returns their number. */

@@ -15,8 +15,8 @@ int ctl_sync(struct ctl *ctl);
  */
 void ctl_sync_all(const struct peering *peer, json_t *results, FILE *out);
 
-/* Run mpregctl on a sibling with these shell words, and report in the same way. */
-void ctl_sync_run_there(
+/* Run mpregctl on a sibling with these shell words, and report likewise. Returns its exit code. */
+int ctl_sync_run_there(
     const struct peering *peer, const char *sibling, const char *words, json_t *results, FILE *out);
 
 /* The item of `results` for a sibling, or NULL. */

@@ -224,10 +224,12 @@ write_command(const struct sharing *sharing, struct buf *words)
 /*
  * Run the command on each sibling that the files have not changed. A share runs only where the
  * rules were equal to ours, since it could get around conditions that the operator has not seen.
+ * Returns an object whose keys are the siblings that have put the change into effect.
  */
-static void
+static json_t *
 repeat_there(struct sharing *sharing, json_t *results, FILE *out)
 {
+    json_t *confirmed = json_object();
     json_t *bridges = list_bridges(sharing);
     json_t *expected = expected_siblings_read(sharing->peer->config_file);
     struct buf words = ctl_buf(SIZE_MAX);
@@ -238,13 +240,16 @@ repeat_there(struct sharing *sharing, json_t *results, FILE *out)
         /* Any member of the cluster can claim a name, so ssh gets only authenticated or stored ones. */
         bool is_trusted = standing != SIBLING_AWAY || json_object_get(expected, name) != NULL;
         if (is_trusted &&
-            (sharing->shares ? standing == SIBLING_BEHIND : standing > SIBLING_CLOSED)) {
-            ctl_sync_run_there(sharing->peer, name, (const char *)words.data, results, out);
+            (sharing->shares ? standing == SIBLING_BEHIND : standing > SIBLING_CLOSED) &&
+            ctl_sync_run_there(sharing->peer, name, (const char *)words.data, results, out) ==
+                APP_OK) {
+            (void)json_object_set_new(confirmed, name, json_true());
         }
     }
     buf_destroy(&words);
     json_decref(expected);
     json_decref(bridges);
+    return confirmed;
 }
 
 static const char *
@@ -265,15 +270,14 @@ share_siblings_update(struct sharing *sharing, json_t *results, FILE *out)
     struct reason line = { "" };
     bool can_sync = true;
     bool have_run = true; /* all that lack the change have run the command, and do not answer */
-    if (peer->ctl->all) {
-        repeat_there(sharing, results, out);
-    }
+    json_t *confirmed = peer->ctl->all ? repeat_there(sharing, results, out) : NULL;
     json_t *bridges = list_bridges(sharing);
     CTL_EACH (bridge, bridges) {
         const char *name = ctl_text(bridge, "bridge");
         enum standing standing = bridge_at == 0 ? SIBLING_DONE : evaluate(sharing, bridges, bridge);
         json_t *result = ctl_sync_find_result(results, name);
-        if (standing == SIBLING_DONE) {
+        if (standing == SIBLING_DONE ||
+            (standing == SIBLING_AWAY && json_object_get(confirmed, name) != NULL)) {
             continue;
         }
         if (standing == SIBLING_CLOSED) {
@@ -310,6 +314,7 @@ share_siblings_update(struct sharing *sharing, json_t *results, FILE *out)
         (void)fputs(
             "Make the same change on each sibling that does not get its files from here.\n", out);
     }
+    json_decref(confirmed);
     json_decref(bridges);
     return line;
 }
