@@ -197,6 +197,37 @@ class KeepTest(unittest.TestCase):
         self.assertNotIn("keep", self.ctl("link", "enable", "eu", "--all").stderr)
         self.subscribe().await_count(5)
 
+    def test_a_block_counts_its_losses_without_a_subscriber_and_after_a_restart(self):
+        self.begin(servers=False)
+        self.ctl("link", "disable", "eu", "--all")
+        self.publish(range(5))
+        await_that("all are lost", lambda: topics(self.near)["streams"]["lost"] == 5)
+        self.restart()
+
+        def is_counted():
+            self.publish([5])
+            return topics(self.near)["streams"]["accepted"] > 5
+        await_that("the new process gets publications", is_counted)
+        self.expect_books(released=0, waiting=0)
+
+    def test_a_former_rule_still_shows_what_passed_before_it_kept(self):
+        self.begin(servers=False)
+        self.world.write_policies(RULES.replace("keep: {for: 1h}, ", ""))
+        self.world.reload(self.near)
+        self.subscribe()
+        self.world.await_interest("orders.#")
+        self.publish(range(7))
+        await_that("all are confirmed", lambda: topics(self.near)["streams"]["delivered"] == 7)
+        self.world.write_policies(RULES)
+        self.world.reload(self.near)
+        self.await_backlog(state="live")
+        self.assertEqual(self.far.stop(), 0)
+        self.publish(range(10))
+        self.await_backlog(waiting=10)
+        self.world.write_policies(RULES.replace("id: orders", "id: renamed"))
+        self.world.reload(self.near)
+        self.assertRegex(self.ctl("topics").stdout, r"eu +orders +17 +7 +10 ")
+
     def test_the_books_of_a_renamed_rule_are_stored_once(self):
         self.begin(servers=False)
         self.publish(range(20))
@@ -279,6 +310,10 @@ class KeepTest(unittest.TestCase):
         self.subscribe()
         self.await_backlog(waiting=0, state="live")
         self.assertRegex(self.ctl("topics").stdout, r"queue_full +raise that limit")
+        self.world.write_policies(RULES.replace("keep: {for: 1h}, ", ""))
+        self.world.reload(self.near)
+        await_that("the backlog is gone", lambda: not topics(self.near)["streams"]["backlogs"])
+        self.assertIn("the former backlog of rule orders has reached keep.size", self.ctl("topics", "-o", "json").stdout)
 
     def test_a_backlog_outlasts_a_kill_and_another_far_bridge_but_not_its_link(self):
         self.begin(servers=False)

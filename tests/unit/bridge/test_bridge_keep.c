@@ -628,6 +628,32 @@ TEST(a_backlog_catches_up_until_its_old_publications_are_confirmed)
     ck_assert_int_eq(view.state, KEEP_LIVE);
 }
 
+TEST(what_the_disk_has_lost_takes_no_part_of_the_size)
+{
+    static char payload[256 * 1024];
+    const uint32_t count = 200;
+    open_with_backlog(
+        "topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1h, size: 40MiB}, ") "}\n", "");
+    rig.store_hangs = true;
+    memset(payload, '1', sizeof(payload));
+    payload[0] = payload[sizeof(payload) - 1] = '"';
+    for (uint32_t i = 0; i < count; i++) {
+        rig_peer_publish(&rig, node,
+            (struct fabric_publication){ .published = { .topic = SPAN("a.x"),
+                                             .payload = span_from(payload, sizeof(payload)) } });
+    }
+    pass(2 * SEC_NS);
+    uint64_t waiting = backlog()->books.waiting;
+    expect_books(0, waiting, TOPIC_DISK_FAILED, count - waiting);
+    ck_assert_uint_eq(spool_size(&backlog()->spool) / sizeof(payload), waiting);
+
+    /* A lower limit drops records on both sides of the lost ones. */
+    backlog()->size_max = 4 * sizeof(payload);
+    pass(10 * SEC_NS);
+    ck_assert_uint_eq(backlog()->books.waiting, 3);
+    ck_assert_uint_eq(spool_size(&backlog()->spool) / sizeof(payload), 3);
+}
+
 /* The disk takes 4 MiB while 5 MiB arrive. */
 TEST(a_disk_that_is_too_slow_loses_only_the_excess)
 {
