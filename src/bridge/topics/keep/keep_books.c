@@ -178,7 +178,7 @@ keep_trim(struct bridge *bridge, struct kept_stream *stream)
     struct spool_cursor cursor = spares_sent ? spool->sending : spool->head;
     struct spool_record record;
     while (spool_peek(spool, &cursor, &record)) {
-        bool is_full = spool->next.offset - cursor.place.offset > stream->size_max;
+        bool is_full = spool_size_from(spool, cursor.place) > stream->size_max;
         if (!is_full && keep_age_of(stream, &record, bridge->now) <= age_max_ns) {
             break;
         }

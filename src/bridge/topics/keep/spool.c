@@ -44,6 +44,12 @@ is_lost(const struct spool_block *block)
     return block->bytes.size == 0;
 }
 
+static uint64_t
+lost_size_of(const struct spool_block *block)
+{
+    return is_lost(block) ? block->end.offset - block->start.offset : 0;
+}
+
 static struct spool_block *
 first_of(const struct list *blocks)
 {
@@ -109,6 +115,20 @@ spool_clear(struct spool *spool)
     spool->sending = spool->searched = spool->head;
     spool->window_size = 0;
     spool->tail_size = 0;
+    spool->lost_size = 0;
+}
+
+uint64_t
+spool_size_from(const struct spool *spool, struct spool_place from)
+{
+    uint64_t lost_size = spool->lost_size;
+    LIST_EACH (const struct spool_block, block, &spool->window, in_order) {
+        if (lost_size == 0 || block->end.number > from.number) {
+            break;
+        }
+        lost_size -= lost_size_of(block);
+    }
+    return spool->next.offset - from.offset - lost_size;
 }
 
 /* ---- Records ---- */
@@ -344,6 +364,7 @@ free_settled(struct spool *spool)
             break;
         }
         spool->window_size -= memory_of(block);
+        spool->lost_size -= lost_size_of(block);
         free_block(spool, block);
     }
 }
@@ -442,6 +463,7 @@ add_lost(struct spool *spool, struct spool_place end)
         return 0;
     }
     add_to_window(spool, block);
+    spool->lost_size += lost_size_of(block);
     return end.number - start.number;
 }
 
@@ -528,6 +550,7 @@ spool_give_up_tail(struct spool *spool, uint64_t from)
             continue;
         }
         const struct spool_loss loss = loss_of(block);
+        spool->lost_size += block->end.offset - block->start.offset;
         spool->tail_size -= memory_of(block);
         if (before != NULL && before->end.number == block->start.number) {
             before->end = block->end;

@@ -66,6 +66,7 @@ struct spool {
     struct spool_place next;
     uint64_t newest_stamp;
     uint64_t window_stamp; /* of the window's last record */
+    uint64_t lost_size;    /* the bytes that the records of the lost blocks had */
     size_t window_size;    /* bytes of memory */
     size_t tail_size;
     size_t window_size_max; /* set by the owner */
@@ -78,10 +79,13 @@ void spool_init(
 /* Forget all records. */
 void spool_clear(struct spool *spool);
 
+/* The bytes of the records from a place in the window on, without those known to be lost. */
+uint64_t spool_size_from(const struct spool *spool, struct spool_place from);
+
 static inline uint64_t
 spool_size(const struct spool *spool)
 {
-    return spool->next.offset - spool->head.place.offset;
+    return spool_size_from(spool, spool->head.place);
 }
 
 /* Whether the block may still grow. */
