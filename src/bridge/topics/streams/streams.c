@@ -422,12 +422,26 @@ check_demand(const struct bridge *bridge, const struct link *link, enum interest
                : TOPIC_PASSED;
 }
 
+/* Whether a backlog would have taken the publication but for a block. It needs no subscriber. */
+static bool
+is_blocked_from_backlog(const struct bridge *bridge, const struct crossing *crossing)
+{
+    const struct link *link = crossing->session->link;
+    const struct kept_stream *kept =
+        link->topics.sides[POLICY_EXPORT].rules[crossing->verdict.rule].kept;
+    return kept != NULL && kept->consent_ns > 0 && kept->heard_consent_ns > 0 &&
+           link_block_find(bridge, link) != LINK_BLOCK_NONE && streams_is_disabled(link);
+}
+
 bool
 streams_accept(
     struct bridge *bridge, struct stream_arrival *arrival, const struct crossing *crossing)
 {
     struct link *link = crossing->session->link;
-    enum interest interest = interest_of_link(bridge, link, crossing->verdict.out.identity.name);
+    enum interest interest =
+        is_blocked_from_backlog(bridge, crossing)
+            ? INTEREST_WANTED
+            : interest_of_link(bridge, link, crossing->verdict.out.identity.name);
     enum topic_result result = check_demand(bridge, link, interest);
     struct stream *stream =
         result == TOPIC_PASSED ? ensure_stream(link, crossing->verdict.rule) : NULL;
