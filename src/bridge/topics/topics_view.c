@@ -67,7 +67,6 @@ bridge_tally_streams(
     const struct bridge *bridge, uint32_t link, struct span rule_id, struct now now)
 {
     const struct link_topics *topics = &bridge_link(bridge, link)->topics;
-    const struct topic_side *side = &topics->sides[POLICY_EXPORT];
     const struct stream_log *log = &topics->streams.log;
     struct stream_tally tally = { .books = keep_books_of(topics, rule_id) };
     LIST_EACH (const struct kept_stream, stream, &topics->kept, in_link) {
@@ -81,9 +80,8 @@ bridge_tally_streams(
             LIST_FIRST(struct stream_entry, &log->entries, in_log), now.mono);
         return tally;
     }
-    for (uint32_t i = 0; i < side->rule_count; i++) {
-        const struct stream *stream = side->rules[i].stream;
-        if (stream != NULL && span_equal(side->rules[i].id, rule_id)) {
+    LIST_EACH (const struct stream, stream, &log->streams, in_all) {
+        if (span_equal(stream->rule_id, rule_id)) {
             add_log(&tally, &stream->books, stream->size,
                 LIST_FIRST(struct stream_entry, &stream->entries, in_stream), now.mono);
         }
