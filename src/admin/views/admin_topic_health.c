@@ -198,28 +198,45 @@ admin_topics_rule_age(const struct admin_link *link, enum policy_direction direc
         rule->use.passed + rule->use.dropped);
 }
 
+static void
+add_full_backlog(struct reason *text, const struct backlog_view *stream, enum topic_result result)
+{
+    if (stream->books.results[result] == 0) {
+        return;
+    }
+    const char *limit = result == TOPIC_QUEUE_FULL ? "keep.size"
+                        : stream->has_rule         ? "keep.for"
+                                                   : "keep.for, or 30 s if keep was removed";
+    reason_add(text, "%sthe %sbacklog of rule %.*s has reached %s",
+        text->text[0] == '\0' ? "" : "; ", stream->has_rule ? "" : "former ",
+        SPAN_ARGS(stream->rule_id), limit);
+}
+
 /*
  * The rules whose backlogs have dropped publications with this result at their limit, and that limit. Empty: there are none.
- * One that is live again is named only if backlogs account for all `count` losses of the link.
+ * One that is live again or gone is named only if backlogs account for all `count` losses of the link.
  */
 static struct reason
 describe_full_backlogs(const struct admin_link *link, enum topic_result result, uint64_t count)
 {
-    struct reason text = { "" };
+    struct reason all = { "" };
+    struct reason waiting = { "" };
     uint64_t of_backlogs = 0;
-    EACH_BACKLOG (link, stream) {
-        of_backlogs += stream.books.results[result];
+    if (result != TOPIC_QUEUE_FULL && result != TOPIC_EXPIRED) {
+        return all;
     }
-    EACH_BACKLOG (link, stream) {
-        if ((result == TOPIC_QUEUE_FULL || result == TOPIC_EXPIRED) &&
-            stream.books.results[result] > 0 &&
-            (stream.state != KEEP_LIVE || of_backlogs >= count)) {
-            reason_add(&text, "%sthe backlog of rule %.*s has reached %s",
-                text.text[0] == '\0' ? "" : "; ", SPAN_ARGS(stream.rule_id),
-                result == TOPIC_EXPIRED ? "keep.for" : "keep.size");
+    for (enum backlog_list which = BACKLOGS_PRESENT; which <= BACKLOGS_REMOVED; which++) {
+        struct backlog_view stream = { .cursor = NULL };
+        while (bridge_next_backlog(
+            link->admin->bridge, link->stats.index, which, link->now, &stream)) {
+            of_backlogs += stream.books.results[result];
+            add_full_backlog(&all, &stream, result);
+            if (which == BACKLOGS_PRESENT && stream.state != KEEP_LIVE) {
+                add_full_backlog(&waiting, &stream, result);
+            }
         }
     }
-    return text;
+    return of_backlogs >= count ? all : waiting;
 }
 
 json_t *
