@@ -242,8 +242,9 @@ class SiblingMistakes(SetupCase):
         for command in ("peer invite ap --files-only", "peer accept ../reply --files-only --export 'math.*'",
                         "peer update eu --files-only --address new.example:2", f"peer accept ../update --files-only --code {code}",
                         "cert renew --force", for_link, "peer remove eu --files-only",
-                        f"init --federation us --out . --address {us.address} --force", "restore ../saved --force"):
+                        f"init --federation us --out . --address {us.address} --force"):
             self.assertIn(f"Sibling us-2 now differs.\nTo carry the change over: {CARRY}\n", us.ctl(command), command)
+        self.assertIn(f"Sibling us-2 cannot be asked, and may differ.\nTo carry the change over: {CARRY}\n", us.ctl("restore ../saved --force"))
         us.shell("mv authority old && mpregctl cert ca --out authority")
         self.assertIn(CARRY, us.ctl(issue))
 
