@@ -67,7 +67,7 @@ class SiblingsTest(SiblingsCase):
         us.ctl("reload")
         self.assertIn("was edited here and stays", us.ctl("sync us-2", 2))
         us.ctl("sync us-3")
-        self.assertIn("guard", us.ctl("sync us-2 --force", 1))
+        self.assertRegex(us.ctl("sync us-2 --force", 1), "guard.*--files-only.*reload --force on us-2")
         us.ctl("sync us-2 --force --files-only")
         us.ctl("unshare eu --export 'math.*' --yes --force --all")
         self.assertEqual([exported(host) for host in (us, second, third)], [set()] * 3)

@@ -75,6 +75,12 @@ class OneBridge(StabilityCase):
         self.us.start()
         self.assertEqual(events(self.us, "--since 1h --link eu"), [("pruned", "math.add", "operator")])
 
+    def test_peering_again_is_no_downtime_of_the_bridge(self):
+        self.us.ctl("peer remove eu")
+        self.eu.ctl("peer remove us")
+        self.pair(self.eu, self.us, "--export 'math.*'", "--import 'math.*' --prefix eu.")
+        self.assertEqual(causes(report(self.us)), [("operator", "bridge")])
+
     def test_a_wrong_period_is_refused(self):
         for command in ("events", "links --stability"):
             self.assertIn("since must be today, yesterday", self.us.ctl(f"{command} --since soon", code=1))
