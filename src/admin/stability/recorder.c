@@ -69,12 +69,13 @@ state_of(const struct link_availability *seen, struct record_state before, bool 
 }
 
 static void
-poll_link(struct recorder *recorder, struct record_link *link, const struct link_availability *seen)
+poll_link(struct recorder *recorder, struct record_link *link, const struct link_availability *seen,
+    struct record_state if_new)
 {
     struct record *record = recorder->record;
     const struct record_state last = record_own_mark(record, link->subject).state;
     bool is_new = last.reason == RECORD_ABSENT;
-    const struct record_state before = is_new ? RECORD_STATE(RECORD_BRIDGE_DOWN, BRIDGE) : last;
+    const struct record_state before = is_new ? if_new : last;
     link->opened_ms =
         is_new || seen->service == LINK_CLOSED_HERE ? record->now_ms : link->opened_ms;
     bool is_starting = before.party == RECORD_PARTY_BRIDGE &&
@@ -98,8 +99,9 @@ poll_link(struct recorder *recorder, struct record_link *link, const struct link
     }
 }
 
+/* `if_new` explains the time until a new link connects: a start, or the reload that added it. */
 static void
-poll_links(struct recorder *recorder)
+poll_links(struct recorder *recorder, struct record_state if_new)
 {
     struct record *record = recorder->record;
     const struct bridge *bridge = recorder->bridge;
@@ -120,7 +122,7 @@ poll_links(struct recorder *recorder)
         if (subject != NULL) {
             subject->link->is_configured = true;
             subject->link->index = i;
-            poll_link(recorder, subject->link, &seen);
+            poll_link(recorder, subject->link, &seen, if_new);
         }
     }
     LIST_EACH (struct record_link, link, &record->links, in_all) {
@@ -163,7 +165,7 @@ work(struct recorder *recorder, struct now now, int64_t delay_ms)
     bool is_round = instant_reached(recorder->round_due, now.mono);
     record_set_time(record, now);
     if (is_round || recorder->link_changes != bridge_link_changes(recorder->bridge)) {
-        poll_links(recorder);
+        poll_links(recorder, RECORD_STATE(PRUNE_OPERATOR, BRIDGE));
     }
     if (is_round) {
         recorder->round_due = instant_after(now.mono, SEC_NS);
@@ -214,7 +216,7 @@ recorder_start(
                 record, link->subject, RECORD_STATE(RECORD_BRIDGE_DOWN, BRIDGE), record->now_ms);
         }
     }
-    poll_links(recorder);
+    poll_links(recorder, RECORD_STATE(RECORD_BRIDGE_DOWN, BRIDGE));
     bridge_observe_functions(bridge, recorder_observer(recorder));
 }
 
