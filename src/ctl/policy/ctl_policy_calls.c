@@ -3,6 +3,7 @@
 #include "ctl/policy/ctl_policy_calls.h"
 
 #include "admin/common/admin_json.h"
+#include "ctl/common/ctl_siblings.h"
 #include "host/loop/log_sink.h"
 
 bool
@@ -15,9 +16,22 @@ ctl_policy_calls_fetch(
     calls->at = log_sink_now().wall;
     mem_init(&calls->mem, CTL_POLICY_MEMORY_MAX);
     arena_init(&calls->arena, &calls->mem);
-    calls->usage = ctl_records_get(ctl, "/v1/usage", &query);
+    struct ctl all = *ctl;
+    all.quiet = true;
+    json_t *bridges = ctl_siblings_list(&all);
+    all.quiet = ctl->quiet;
+    all.bridges = json_array_size(bridges) > 1 ? bridges : NULL;
+    calls->usage = ctl_records_get(&all, "/v1/usage", &query);
     calls->rows = ctl_at(calls->usage, "functions");
     calls->incomplete = ctl_records_gaps(calls->usage);
+    CTL_EACH (bridge, all.bridges) {
+        if (ctl_at(bridge, "error") != NULL) {
+            (void)json_array_append_new(
+                calls->incomplete, json_sprintf("the calls of sibling %s are unknown: %s",
+                                       ctl_text(bridge, "bridge"), ctl_text(bridge, "error")));
+        }
+    }
+    json_decref(bridges);
     return calls->usage != NULL;
 }
 

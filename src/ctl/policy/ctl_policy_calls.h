@@ -12,7 +12,7 @@ struct ctl_policy_calls {
     struct arena arena;
     struct wall at;           /* the time that functions are judged at */
     struct wall next_change;  /* judging lowers it to policy_next_change() */
-    json_t *usage;            /* the answer of /v1/usage?details=1 */
+    json_t *usage;            /* /v1/usage?details=1 of all siblings */
     const json_t *rows;       /* its "functions" */
     json_t *incomplete;       /* sentences */
     struct facts_lists lists; /* of the function that was judged last */

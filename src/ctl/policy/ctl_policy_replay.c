@@ -114,8 +114,9 @@ check_limits(struct replay *replay, const struct policy *policy, json_t *row,
     check_limit(replay, row, rule, "limits.timeout", ctl_real(row, slowest) * (double)SEC_NS,
         (double)limits->timeout_ns);
     if (limits->rate > 0 || limits->in_flight > 0) {
-        reason_set(
-            &key, "%s %s %u", ctl_text(row, "link"), ctl_text(row, "direction"), verdict->rule);
+        /* Each sibling counts its limits by itself. */
+        reason_set(&key, "%s %s %s %u", ctl_text(row, "bridge"), ctl_text(row, "link"),
+            ctl_text(row, "direction"), verdict->rule);
         if (json_object_get(replay->by_rule, key.text) == NULL) {
             (void)json_object_set_new(replay->by_rule, key.text,
                 json_pack("{s:I,s:[]}", "rule", (json_int_t)verdict->rule, "rows"));
@@ -171,6 +172,32 @@ replay_row(struct replay *replay, const struct policy *policy, json_t *row)
                 : json_sprintf("%s from %s", why.text, value_write_time(calls->at).text));
     }
     calls->at = now;
+}
+
+/* Add up the rows that read alike: usage has one for each sibling, route and version. */
+static void
+join_refused(struct replay *replay)
+{
+    json_t *by_text = json_object();
+    json_t *joined = json_array();
+    for (size_t i = 0; i < json_array_size(replay->refused); i++) {
+        json_t *row = json_array_get(replay->refused, i);
+        json_t *text = json_sprintf("%s\n%s\n%s\n%s\n%s\n%s\n%s", ctl_text(row, "link"),
+            ctl_text(row, "direction"), ctl_text(row, "caller"), ctl_text(row, "function"),
+            ctl_text(row, "called_as"), ctl_text(row, "rule"), ctl_text(row, "why"));
+        json_t *first = json_object_get(by_text, json_string_value(text));
+        if (first == NULL) {
+            (void)json_object_set(by_text, json_string_value(text), row);
+            (void)json_array_append(joined, row);
+        } else {
+            (void)json_integer_set(
+                ctl_at(first, "calls"), ctl_integer(first, "calls") + ctl_integer(row, "calls"));
+        }
+        json_decref(text);
+    }
+    json_decref(by_text);
+    json_decref(replay->refused);
+    replay->refused = joined;
 }
 
 /* ---- The verb ---- */
@@ -265,6 +292,7 @@ ctl_policy_replay(const struct ctl *ctl, const struct ctl_policy_change *change)
     for (size_t i = 0; done && i < change->argument_count; i++) {
         done = replay_file(&replay, ctl, change->arguments[i]);
     }
+    join_refused(&replay);
     int code = done ? tell(ctl, &replay, differences) : APP_FAILED;
     ctl_policy_calls_destroy(&replay.calls);
     json_decref(replay.refused);
