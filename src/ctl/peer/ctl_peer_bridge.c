@@ -208,6 +208,12 @@ peering_apply(const struct peering *peer)
             "%s: the files are as before; if the bridge has read the change, mpregctl reload "
             "undoes it\n",
             peer->ctl->program);
+    } else if (peer->has_bundle && strstr(ctl_text(answer, "reason"), "withdraw_max") != NULL) {
+        /* The bridge advises --force, but that of `sync` and `restore` only replaces files. */
+        (void)ctl_fail(peer->ctl,
+            "nothing was changed: more names would vanish than guard.withdraw_max allows; if that "
+            "is intended, repeat it with --files-only, and run mpregctl reload --force on %s",
+            peer->config->bridge.name);
     } else if (!applied) {
         const char *reason = ctl_text(answer, "reason");
         ctl_policy_change_print_faults(ctl_at(answer, "faults.errors"), "");
