@@ -544,7 +544,7 @@ report(const struct restore *restore, enum peering_reload reload)
         print_result(restore, links, reload);
     }
     if (restore->sibling[0] == '\0' && has_changed_files(restore)) {
-        ctl_carry_print(peer->ctl, peer->config_file, peer->config->bridge.name, NULL);
+        ctl_carry_print_unasked(peer->ctl, peer->config_file, peer->config->bridge.name);
     }
     json_decref(links);
     return restore->needs_signing || json_array_size(restore->problems) > 0 ||

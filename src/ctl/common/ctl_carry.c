@@ -100,6 +100,18 @@ ctl_carry_print(
     json_decref(names);
 }
 
+void
+ctl_carry_print_unasked(const struct ctl *ctl, const char *config_file, const char *own)
+{
+    json_t *names = expected_siblings_read(config_file);
+    (void)json_object_del(names, own);
+    for (void *at = json_object_iter(names); at != NULL; at = json_object_iter_next(names, at)) {
+        (void)json_object_iter_set_new(names, at, json_false());
+    }
+    ctl_carry_print_differing(ctl, config_file, names);
+    json_decref(names);
+}
+
 /* Whether `backup --sibling` has made a sibling's files under an earlier authority than that in authority/. */
 static bool
 has_new_authority(const char *config_file)

@@ -27,4 +27,7 @@ void ctl_carry_print(
 /* The same after `file` was written, if `backup --sibling` copies it, or if the authority of the siblings has been replaced. */
 void ctl_carry_print_for_file(const struct ctl *ctl, const char *config_file, const char *file);
 
+/* Name the siblings in the folder as possibly different, for files that they may have already. */
+void ctl_carry_print_unasked(const struct ctl *ctl, const char *config_file, const char *own);
+
 #endif
