@@ -2,9 +2,10 @@
 """What the tools and the page of us-1 show of partners that have several bridges, have lost one, or are blocked."""
 import re
 
+import pubsub
 from browser import Browser
 from hosts import HostsCase
-from world import await_that
+from world import await_that, free_port
 
 
 class PartnerViews(HostsCase):
@@ -70,6 +71,58 @@ class PartnerViews(HostsCase):
                          r"^eu~2 .* standby: link eu by |^eu .* first of 2 by round_trip")
         self.stop_bridge(first)
         self.assertRegex(only_row("imported"), r"^eu +imported +eu\.math\.add .*  -$")
+
+    def test_the_overview_counts_a_publication_once_and_names_a_missing_sibling(self):
+        eu, sibling = self.add_partner("eu", 2, "--export-topic 'news.*'", "--import-topic 'news.*'")
+        subscriber = pubsub.Subscriber(eu.node, "us.news.#")
+        self.addCleanup(subscriber.close)
+        self.us.node.await_dialed(self.us)
+        def passed():
+            return sum(seen["passed"] for seen in self.us.get_json("/v1/topics")["links"][0]["export"]["topics"])
+        await_that("a publication passes", lambda: self.us.ctl("publish news.first 1") is not None and passed())
+        for _ in range(3):
+            self.us.ctl("publish news.counted 1")
+        await_that("all three pass", lambda: re.search(r"news\.counted +\S+ +3 ", self.us.ctl("topics")))
+        browser = Browser()
+        self.addCleanup(browser.close)
+        browser.open(self.us.admin_url)
+        browser.await_text("news.counted")
+        with self.subTest("count"):
+            self.assertRegex(browser.text("main"), r"news\.counted for eu\s+no losses\s+\S+\s+3\s+0\s")
+        with self.subTest("an accepted connection is no outage"):
+            marks = browser.run('return import("/page/traffic.js").then(({ loadMarks }) => loadMarks([{ bridge: "us-1" }]))')
+            self.assertEqual([mark["tone"] for mark in marks if ": link " in mark["text"]], ["off", "off"])
+        await_that("the sibling is known", lambda: len(eu.get_json("/v1/siblings")["bridges"]) == 2)
+        sibling.kill()
+        browser.open(eu.admin_url)
+        browser.await_text("Traffic without eu-2")
+        self.assertNotIn("on all bridges", browser.text("main"))
+
+    def test_the_page_shows_the_rules_of_all_providers_of_an_import(self):
+        eu, _ = self.add_partner("eu", 2, "", "--export 'math.*'")
+        for tag in ("canary", "staging"):
+            self.world.node(tag, "eu", free_port(), [eu.node.url], [("math.add", tag)]).start()
+        self.world.write("us-1/peers/eu.d/policy.yaml", """{policy: eu, links: eu, import: {rules: [
+            {id: no-staging, match: {tags: {any: staging}}, action: reject},
+            {id: canary, match: {function: math.add, tags: {any: canary}}, set: {function: new.add}, action: accept},
+            {id: stable, match: {function: math.add}, set: {function: eu.add}, action: accept}]}}""")
+        self.us.ctl("reload --force")
+        await_that("all classes", lambda: all(
+            rule["hits"] for rule in self.us.get_json("/v1/policy/rules?link=eu")["rules"] if rule["rule"] != "default"))
+        await_that("both tables", lambda: 2 == sum("other_rules" in one for one in self.us.get_json("/v1/functions")["functions"]))
+        browser = Browser()
+        self.addCleanup(browser.close)
+        for view, heading, patterns in (
+                ("rules", "no-staging", ["→ new.add", "→ eu.add", r"staging\s+reject\s+\d+\s+no whole function now"]),
+                ("functions", "was math.add", ["other providers as (new.add by rule canary|eu.add by rule stable)"]),
+                ("function/eu/import/new.add", "Function new.add", [r"math\.add\s+1\.0\.0\s+eu\s+canary"]),
+                ("function/eu/import/eu.add", "Function eu.add", [r"math\.add\s+1\.0\.0\s+eu\s+stable"])):
+            with self.subTest(view):
+                browser.open(f"{self.us.admin_url}/#/{view}")
+                browser.await_text(heading, "main")
+                for pattern in patterns:
+                    self.assertRegex(browser.text("main"), pattern)
+                self.assertNotIn("standby", browser.text("main"))
 
     def test_more_skips_pages_that_only_repeat_a_function_and_keeps_its_healthiest_copy(self):
         def imported(name, link, stale):

@@ -23,6 +23,10 @@ for line in sys.stdin:
     if what != "keep":
         print(json.dumps({"id": call["id"], "value" if what == "typo" else "result": call}), flush=True)
 """
+ANSWERS_AS_TOLD = """import json, sys
+for call in map(json.loads, sys.stdin):
+    print(json.dumps({"id": call["id"], **call["kwargs"]}), flush=True)
+"""
 TRACEPARENT = f"01-{'ab' * 16}-{'cd' * 8}-01"
 
 
@@ -83,6 +87,19 @@ class WorkerCallsTest(unittest.TestCase):
         node = self.provider()
         self.assertIsNone(self.entry.call("f", "typo"))
         node.await_fact("worker.no_result")
+
+    def test_error_that_is_no_object_ends_its_call(self):
+        node = self.provider(code=ANSWERS_AS_TOLD)
+        for error, shown in (("no funds", "Error: no funds"), (402, "Error: 402"), (["late"], "late")):
+            with self.assertRaisesRegex(mpreg.CallError, shown):
+                node.call("f", error=error)
+        self.assertEqual(node.call("f", result=5, error=False), 5)
+
+    def test_misspelt_key_of_a_registration_warns(self):
+        line = json.dumps({"register": [{"name": "good", "tags": ["internal"]}, {"name": "typo", "tag": ["internal"]}]})
+        node = self.provider(code=f"print({line!r}, flush=True)\n{WORKER}")
+        node.await_fact("function.unknown_key", function="typo", key="tag")
+        self.assertEqual(len(node.facts("function.unknown_key")), 1)
 
     def test_node_whose_worker_crashes_gets_no_calls(self):
         broken = self.provider(name="broken", code="raise SystemExit(1)")
