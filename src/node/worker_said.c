@@ -271,6 +271,35 @@ hear_described(const struct hearing *hearing, uint32_t item)
     show_spec(hearing->node, &key);
 }
 
+/* The token of the object's first key that is none of `fields`, or 0. */
+static uint32_t
+find_unknown_key(
+    const struct json_doc *doc, uint32_t object, const struct field *fields, size_t field_count)
+{
+    JSON_EACH_MEMBER (doc, object, key, value) {
+        size_t i = 0;
+        while (i < field_count && !json_text_is(doc, key, span_from_text(fields[i].key))) {
+            i++;
+        }
+        if (i == field_count) {
+            return key;
+        }
+    }
+    return 0;
+}
+
+/* Warn unless `key` is 0, since policies do not see tags under a misspelt key. */
+static void
+warn_of_unknown_key(const struct hearing *hearing, struct span name, uint32_t key)
+{
+    if (key == 0) {
+        return;
+    }
+    LOG_WARN(hearing->node->log, "function.unknown_key", LOG_SPAN("function", name),
+        LOG_SPAN("key", json_read_text(hearing->reader->doc, key, hearing->reader->arena)),
+        LOG_TEXT("advice", "the function is offered without this key; check its spelling"));
+}
+
 static void
 hear_registered(const struct hearing *hearing, uint32_t item)
 {
@@ -308,7 +337,10 @@ hear_registered(const struct hearing *hearing, uint32_t item)
     fault = fault == NULL ? register_function(hearing->node, &function) : fault;
     if (fault != NULL) {
         refuse(hearing, identity->name, fault, key);
+        return;
     }
+    uint32_t unknown = find_unknown_key(hearing->reader->doc, item, fields, COUNT_OF(fields));
+    warn_of_unknown_key(hearing, identity->name, unknown);
 }
 
 /* All of this name that the worker registered; with a version, that one. */

@@ -24,6 +24,13 @@ read_error(struct worker_reader *reader, const struct json_doc *doc, uint32_t er
         { SPAN("type"), &type },
         { SPAN("message"), &message },
     };
+    if (json_kind_of(doc, error) != JSON_KIND_OBJECT) {
+        result->error_type = SPAN("Error");
+        result->message = json_kind_of(doc, error) == JSON_KIND_STRING
+                              ? text_member(reader, doc, error, "the worker gave no message")
+                              : json_raw(doc, error);
+        return true;
+    }
     if (json_pick(doc, error, wants, COUNT_OF(wants), NULL) != JSON_PICK_OK) {
         return false;
     }
@@ -98,8 +105,9 @@ worker_message_read_answer(
     if (value == 0 && error == 0 && is_echo(&doc)) {
         return WORKER_MESSAGE_ECHO;
     }
-    if (error != 0 && json_kind_of(&doc, error) == JSON_KIND_NULL) {
-        error = 0; /* as JSON-RPC 1.0 says that there is none */
+    if (error != 0 &&
+        (json_kind_of(&doc, error) == JSON_KIND_NULL || span_is(json_raw(&doc, error), "false"))) {
+        error = 0; /* both say that there is none, null as in JSON-RPC 1.0 */
     }
     result->ticket = (uint64_t)number;
     if (fault != JSON_OK) {
