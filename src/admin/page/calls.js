@@ -1,6 +1,7 @@
 // calls.js - the view of all functions in use, the worst first.
 import { get } from "./api.js";
 import { h } from "./dom.js";
+import { coverageOf } from "./federation.js";
 import { functionTable, loadSparks } from "./ledger.js";
 
 const ROWS_MAX = 200;
@@ -10,11 +11,11 @@ const SPARKS_MAX = 20;
 
 export async function load() {
   const [ledger, { bridges }] = await Promise.all([get("/v1/ledger", { limit: ROWS_MAX }), get("/v1/siblings")]);
-  return { ledger, sparks: await loadSparks(bridges, ledger.functions.slice(0, SPARKS_MAX)) };
+  return { ledger, bridges, sparks: await loadSparks(bridges, ledger.functions.slice(0, SPARKS_MAX)) };
 }
 
 /** @param {any} data */
-export const draw = ({ ledger, sparks }) => [
-  functionTable(ledger, sparks, h("span", {}, `; only the first ${ROWS_MAX}`)),
+export const draw = ({ ledger, bridges, sparks }) => [
+  functionTable(ledger, sparks, coverageOf(bridges), h("span", {}, `; only the first ${ROWS_MAX}`)),
   h("p", { class: "hint" }, "The numbers are of the last 2.5 to 5 minutes, and the lines of the last hour. The line of latency shows the mean."),
 ];

@@ -24,3 +24,9 @@ export async function gather(path, query = {}) {
 /** The items of one list of all answers. Those of siblings have `sibling`. @param {any[]} bridges @param {string} list @returns {any[]} */
 export const itemsOf = (bridges, list) => bridges.flatMap((one, index) =>
   (one.answer?.[list] ?? []).map((/** @type {any} */ item) => ({ ...item, from: index, sibling: index > 0 && one.bridge })));
+
+/** The bridges that a figure covers, for its heading. Each sibling keeps its own counts. @param {any[]} bridges */
+export function coverageOf(bridges) {
+  const absent = bridges.filter((one) => one.error).map((one) => one.bridge);
+  return absent.length === 0 ? "on all bridges" : `without ${absent.join(", ")}, which cannot be asked`;
+}

@@ -4,7 +4,7 @@ import { h, row, table } from "./dom.js";
 import { banner, openFindings } from "./findings.js";
 import { count, duration, percent, time } from "./format.js";
 import { loadSlots, nameOf, partnerOf, toneOfRow } from "./ledger.js";
-import { badge, choices, linkTo, RANGES } from "./parts.js";
+import { badge, byRule, choices, isBesideChosen, linkTo, RANGES } from "./parts.js";
 import { functionStability, loadDetails } from "./stability.js";
 import { loadMarks, trafficCharts } from "./traffic.js";
 
@@ -24,7 +24,7 @@ export async function load([federation = "", direction = "", name = ""], status)
     subject, status, slots, marks, report, own, hasMessages: ledger.has_messages,
     one: ledger.functions.find((/** @type {any} */ one) => one.direction === direction && (one.function ?? "") === name),
     // The ledger has the name in our cluster, which for an export is the one before renaming.
-    routes: found.functions.filter((/** @type {any} */ route) => own.has(route.link.split("~")[0]) &&
+    routes: found.functions.flatMap(byRule).filter((/** @type {any} */ route) => own.has(route.link.split("~")[0]) &&
       (side === "exported" ? route.source_name : route.name) === name),
     findings: findings.filter((/** @type {any} */ finding) => finding.function === name && finding.direction === direction &&
       (finding.link === null || own.has(finding.link))),
@@ -49,7 +49,7 @@ const errorRow = (error) => row(`${error.refused} ${error.type}`, [[h("code", {}
 /** @param {any} route */
 const routeRow = (route) => row(`${route.link} ${route.name} ${route.function_id} ${route.version}`, [
   linkTo(route.link), route.side === "exported" ? route.name : route.source_name, route.version,
-  route.path.join(" → ") || "–", [h("code", {}, route.rule), route.offer && h("small", {}, route.offer.replaceAll("_", " "))]]);
+  route.path.join(" → ") || "–", [h("code", {}, route.rule), route.offer && !isBesideChosen(route) && h("small", {}, route.offer.replaceAll("_", " "))]]);
 
 /** @param {any} data @param {import("./main.js").Page} page */
 export function draw({ subject, one, slots, marks, report, own, routes, findings, hasMessages, status }, page) {

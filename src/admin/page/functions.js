@@ -2,7 +2,7 @@
 import { get } from "./api.js";
 import { h, row, table } from "./dom.js";
 import { explanation } from "./explanation.js";
-import { linkTo } from "./parts.js";
+import { isBesideChosen, linkTo } from "./parts.js";
 
 const PAGE = 100;
 /** Empty pages of a long search, before the operator is asked whether to go on. */
@@ -77,7 +77,7 @@ function whyOf(one) {
   if (one.side === "imported") {
     const lost = one.chosen_link !== null && one.chosen_link !== one.link;
     // The partner's chosen import may be on a page that is not loaded yet.
-    const is_served = one.offer === "offered" || (lost && one.chosen_link.split("~")[0] === one.partner);
+    const is_served = one.offer === "offered" || isBesideChosen(one);
     return is_served ? "" : one.offer === "standby"
       ? `standby${lost ? `: link ${one.chosen_link} by ${one.decided_by}` : ""}` : one.offer.replaceAll("_", " ");
   }
@@ -99,7 +99,8 @@ function functionRows(one, page) {
     }
   }) }, one.name);
   const was = one.source_name !== undefined && one.source_name !== one.name && h("small", {}, `was ${one.source_name}`);
-  const why = [whyOf(one), one.bridges > 1 && `${one.bridges} bridges`].filter(Boolean).join("; ");
+  const others = (one.other_rules ?? []).map((/** @type {any} */ other) => `other providers as ${other.name} by rule ${other.rule}`);
+  const why = [whyOf(one), ...others, one.bridges > 1 && `${one.bridges} bridges`].filter(Boolean).join("; ");
   const rows = [row(key, [[name, was], linkTo(one.partner), sides[one.side], one.version, h("code", {}, one.rule ?? "–"), why])];
   if (is_open) {
     rows.push(h("tr", { "data-key": `why ${key}` }, h("td", { colspan: 6 }, explanation(open?.answer))));

@@ -64,9 +64,9 @@ function functionRow(one, slots) {
     error ? [h("code", {}, error.type), error.message && h("small", {}, error.message)] : ""]);
 }
 
-/** @param {any} ledger @param {import("./traffic.js").Slot[][]} sparks @param {import("./dom.js").Child} more */
-export function functionTable(ledger, sparks, more) {
-  const element = table(["Functions ", h("span", {}, "on all bridges, the worst first"), ledger.more && more],
+/** @param {any} ledger @param {import("./traffic.js").Slot[][]} sparks @param {string} coverage @param {import("./dom.js").Child} more */
+export function functionTable(ledger, sparks, coverage, more) {
+  const element = table(["Functions ", h("span", {}, `${coverage}, the worst first`), ledger.more && more],
     ["Function", "State", "Success", "Rate", "p50", "p95", "Last error"],
     ledger.functions.map((/** @type {any} */ one, /** @type {number} */ index) => functionRow(one, sparks[index] ?? [])),
     "No function was called over a link in the last minutes.");

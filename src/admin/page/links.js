@@ -35,9 +35,10 @@ function linkRow(own, past, report) {
 
 /**
  * Links that need attention come first.
- * @param {any[]} links of all bridges @param {import("./past.js").Past} past @param {import("./stability.js").Report} report @param {import("./main.js").Page} page
+ * @param {any[]} links of all bridges @param {import("./past.js").Past} past @param {import("./stability.js").Report} report
+ * @param {string} coverage @param {import("./main.js").Page} page
  */
-export function linkTable(links, past, report, page) {
+export function linkTable(links, past, report, coverage, page) {
   /** @type {Map<string, any[]>} */
   const byName = new Map();
   for (const link of links) {
@@ -45,7 +46,7 @@ export function linkTable(links, past, report, page) {
   }
   const sorted = [...byName.values()].sort((a, b) => Number(b.some(needsAttention)) - Number(a.some(needsAttention)));
   return [
-    table(["Links ", h("span", {}, `on all bridges, last ${duration((Date.parse(report.until) - Date.parse(report.since)) / 1000)}`), h("a", { href: "#/runbook/stability/docs/tasks/stability.md" }, "About stability and pruning")],
+    table(["Links ", h("span", {}, `${coverage}, last ${duration((Date.parse(report.until) - Date.parse(report.since)) / 1000)}`), h("a", { href: "#/runbook/stability/docs/tasks/stability.md" }, "About stability and pruning")],
       ["Link", "State", "Availability", "Flaps", "Pruned", "Round trip", "Throughput", "Calls", "Exported", "Imported"],
       sorted.slice(0, showsAll ? undefined : ROWS_MAX).map((own) => linkRow(own, past, report)), ""),
     sorted.length > ROWS_MAX && h("button", { type: "button", onclick: () => { showsAll = !showsAll; page.refresh(); } },

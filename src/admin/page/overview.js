@@ -1,7 +1,7 @@
 // overview.js - the first screen: whether the federation is well, whose fault it is if not, and what callers get.
 import { get } from "./api.js";
 import { h } from "./dom.js";
-import { askEach, gather, itemsOf } from "./federation.js";
+import { askEach, coverageOf, gather, itemsOf } from "./federation.js";
 import { banner, openFindings } from "./findings.js";
 import { some, time } from "./format.js";
 import { sign } from "./icons.js";
@@ -84,12 +84,6 @@ const plannedWork = (silences) => silences.length > 0 && h("p", { class: "hint" 
   silences.slice(0, SILENCES_SHOWN).map((one) => `${one.kind} ${one.name} until ${time(one.until)} UTC${one.comment ? ` (${one.comment})` : ""}`).join("; "),
   silences.length > SILENCES_SHOWN && [", and ", h("a", { href: "#/findings" }, `${silences.length - SILENCES_SHOWN} more`)], ".");
 
-/** A sibling keeps its own past, so the charts lack that of one that is away. @param {any[]} bridges */
-function chartedBridges(bridges) {
-  const absent = bridges.filter((one) => one.error).map((one) => one.bridge);
-  return absent.length === 0 ? "on all bridges" : `without ${absent.join(", ")}, which cannot be asked`;
-}
-
 /** A blocked federation behind a hub has no link, so the table would not show it. @param {any} status */
 function blockedFederations(status) {
   const names = (status.blocked_partners ?? []).map((/** @type {any} */ block) => block.federation);
@@ -101,6 +95,7 @@ function blockedFederations(status) {
 /** @param {any} data @param {import("./main.js").Page} page */
 export function draw(data, page) {
   const { status, links, findings, past, ledger } = data;
+  const coverage = coverageOf(data.bridges);
   // Each part keeps its place, so that a finding that comes or goes leaves the focus where it is.
   return [
     findings.length === 0 && !(status.verdict?.count > 0) && summary(data),
@@ -108,13 +103,13 @@ export function draw(data, page) {
     blockedFederations(status),
     links.length > 0 && picture(status, data.bridges, links, findings, data.paths),
     links.length > 0 && [
-      h("div", { class: "heading" }, h("h2", {}, "Traffic ", h("span", {}, chartedBridges(data.bridges))), choices(RANGES, past.range, (one) => { range = one; page.refresh(); })),
+      h("div", { class: "heading" }, h("h2", {}, "Traffic ", h("span", {}, coverage)), choices(RANGES, past.range, (one) => { range = one; page.refresh(); })),
       h("div", {}, uncounted(ledger.functions)),
       trafficCharts(slotsOf(past, [...past.series.values()]), ledger.functions.map((/** @type {any} */ one) => one.state), data.marks,
         publicationCharts(past, past.series.get(TRAFFIC) ?? {}, links, data.marks))],
     findings.length > 0 && banner(findings),
-    links.length > 0 && (ledger.functions.length > 0 || data.topics.length === 0) && functionTable(ledger, data.sparks, h("a", { href: "#/calls" }, "All functions")),
-    topicTable(data.topics),
-    links.length > 0 && linkTable(links, past, data.report, page),
+    links.length > 0 && (ledger.functions.length > 0 || data.topics.length === 0) && functionTable(ledger, data.sparks, coverage, h("a", { href: "#/calls" }, "All functions")),
+    topicTable(data.topics, coverage),
+    links.length > 0 && linkTable(links, past, data.report, coverage, page),
   ].map((part) => h("div", {}, part));
 }

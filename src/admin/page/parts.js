@@ -93,3 +93,9 @@ export const choices = (labels, chosen, choose) => h("p", { class: "choices" }, 
 /** @param {any} status @returns {string | false} */
 export const policyDiffers = ({ state }) => state?.policy_differs.length > 0 &&
   `The policy in use differs from the files for ${state.policy_differs.join(", ")}.`;
+
+/** An item of /v1/functions, and one more for each further rule that accepts some of its providers. @param {any} one @returns {any[]} */
+export const byRule = (one) => [one, ...(one.other_rules ?? []).map((/** @type {any} */ other) => ({ ...one, ...other, offer: undefined }))];
+
+/** Whether an import is on standby only for another one of its own partner, with which it may share the calls. @param {any} one */
+export const isBesideChosen = (one) => one.offer === "standby" && one.chosen_link !== one.link && one.chosen_link?.split("~")[0] === one.link.split("~")[0];

@@ -3,7 +3,7 @@ import { get } from "./api.js";
 import { h, row, table } from "./dom.js";
 import { explanation } from "./explanation.js";
 import { count } from "./format.js";
-import { addressOfRules, badge, policyDiffers } from "./parts.js";
+import { addressOfRules, badge, byRule, policyDiffers } from "./parts.js";
 import { getKept } from "./past.js";
 
 /** The most functions or service records that are fetched for one direction of a link. */
@@ -30,7 +30,7 @@ async function loadDecided(link) {
     link.topics ? getKept("/v1/topics", {}) : { links: [] }, link.services ? getKept("/v1/services", query) : { services: [] }]);
   /** @type {Decided[]} */
   const decided = [
-    ...sides.flatMap((side) => side.functions.map(ofFunction)),
+    ...sides.flatMap((side) => side.functions.flatMap(byRule).map(ofFunction)),
     ...topics.links.filter((/** @type {any} */ one) => one.name.split("~")[0] === link.name).flatMap((/** @type {any} */ one) =>
       DIRECTIONS.flatMap((direction) => one[direction].topics.map((/** @type {any} */ seen) => ({ ...seen, section: "topics", direction, name: seen.topic })))),
     ...services.map((/** @type {any} */ one) => ({ ...one, section: "services", name: one.service, obstacle: one.result !== "passed" && one.reason }))];
@@ -54,7 +54,10 @@ function effectOf(rule, decided) {
   const label = (one) => (one.version && elsewhere.has(one.name) ? `${one.name} ${one.version}` : one.name);
   const lines = [...new Set(own.map((one) => (accepts && one.obstacle ? `${label(one)} (held back: ${one.obstacle.replaceAll("_", " ")})`
     : one.as && one.as !== one.name ? `${label(one)} → ${one.as}` : label(one))))].sort().map((text) => h("div", {}, text));
-  return lines.length === 0 ? h("span", { class: "hint" }, rule.hits === null ? "not recorded" : "nothing now") : [lines.slice(0, NAMES_SHOWN),
+  // /v1/functions does not list the rejected providers of an import that has accepted ones.
+  const mayRejectProviders = !accepts && rule.section === "functions" && rule.direction === "import" && rule.hits > 0;
+  const none = mayRejectProviders ? "no whole function now; Explain shows single providers" : "nothing now";
+  return lines.length === 0 ? h("span", { class: "hint" }, rule.hits === null ? "not recorded" : none) : [lines.slice(0, NAMES_SHOWN),
     lines.length > NAMES_SHOWN && h("details", {}, h("summary", {}, `${count(lines.length - NAMES_SHOWN)} more`), lines.slice(NAMES_SHOWN))];
 }
 

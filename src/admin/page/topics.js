@@ -46,13 +46,18 @@ export const loadTopicLinks = async (bridges) => itemsOf(await askEach(bridges, 
 /** @param {any[]} links of loadTopicLinks() @param {any[]} findings */
 export function sampleTopics(links, findings) {
   const sums = new Map();
+  const counted = new Set();
   for (const link of links) {
     for (const direction of ["import", "export"]) {
       for (const seen of link[direction].topics) {
         const key = JSON.stringify([link.federation, direction, seen.topic]);
         const sum = sums.get(key) ?? { key, federation: link.federation, direction, link, linkNames: [], topic: seen.topic, origin: seen.origin, passed: 0, dropped: 0, seconds_ago: Infinity };
         const loss = link[direction].losses.find((/** @type {any} */ one) => one.result === seen.result);
-        sums.set(key, { ...sum, name: (direction === "import" && seen.as) || seen.topic, passed: sum.passed + seen.passed, dropped: sum.dropped + seen.dropped,
+        // Each connection of a link (eu, eu~2) repeats the counts of the whole link.
+        const source = JSON.stringify([link.from, link.name.split("~")[0], key, seen.path]);
+        const { passed, dropped } = counted.has(source) ? { passed: 0, dropped: 0 } : seen;
+        counted.add(source);
+        sums.set(key, { ...sum, name: (direction === "import" && seen.as) || seen.topic, passed: sum.passed + passed, dropped: sum.dropped + dropped,
           seconds_ago: Math.min(sum.seconds_ago, seen.seconds_ago), loss: sum.loss ?? loss, linkNames: [...sum.linkNames, link.name.split("~")[0]] });
       }
     }
@@ -87,6 +92,6 @@ function topicRow(one) {
     count(one.passed), count(one.dropped), one.seconds_ago < 10 ? "just now" : `${duration(one.seconds_ago)} ago`]);
 }
 
-/** @param {any[]} topics */
-export const topicTable = (topics) => topics.length > 0 &&
-  table(["Topics ", h("span", {}, "on all bridges, the worst first")], ["Topic", "State", "Rate", "Passed", "Dropped", "Last"], topics.map(topicRow), "");
+/** @param {any[]} topics @param {string} coverage */
+export const topicTable = (topics, coverage) => topics.length > 0 &&
+  table(["Topics ", h("span", {}, `${coverage}, the worst first`)], ["Topic", "State", "Rate", "Passed", "Dropped", "Last"], topics.map(topicRow), "");

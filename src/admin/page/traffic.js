@@ -52,10 +52,10 @@ export function pointsOf(slots, measure, most = POINTS_MAX) {
 const withoutZeros = (points) => points.map((point, index) =>
   (point.value || points[index - 1]?.value || points[index + 1]?.value ? point : { ...point, value: null }));
 
-/** The reloads and link events of all bridges. @param {any[]} bridges @returns {Promise<import("./trend.js").Mark[]>} */
+/** The reloads of all bridges, and the changes of their links' states. @param {any[]} bridges @returns {Promise<import("./trend.js").Mark[]>} */
 export async function loadMarks(bridges) {
   const lists = await Promise.all(["reload", "link"].map((kind) => askEach(bridges, "/v1/events", { kind, limit: MARKS_MAX }, getKept)));
-  return lists.flatMap((list) => itemsOf(list, "events")).map((event) => ({
+  return lists.flatMap((list) => itemsOf(list, "events")).filter((event) => event.kind === "reload" || event.reason !== "accepted").map((event) => ({
     at: Date.parse(event.at), tone: event.kind === "reload" ? "series-2" : event.reason === "up" ? "off" : "bad",
     text: `${bridges[event.from].bridge}: ${event.kind === "reload" ? "reload" : `link ${event.link}`} ${event.reason}`,
   }));

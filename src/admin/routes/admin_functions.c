@@ -306,6 +306,18 @@ describe_parts(const struct rib *rib, const struct rib_import *import, json_t *j
     (void)json_object_set_new(json, "other_rules", parts);
 }
 
+/* The name that the search finds among those of the route's further classes, or else `first`. */
+static struct span
+searched_name(const struct question *question, const struct rib_import *import, struct span first)
+{
+    while ((import = import->next_part) != NULL && question->search.size > 0) {
+        if (admin_contains(identity_name(import->out.identity), question->search)) {
+            return identity_name(import->out.identity);
+        }
+    }
+    return first;
+}
+
 static void
 list_import(struct question *question, const struct rib_import *import)
 {
@@ -314,8 +326,9 @@ list_import(struct question *question, const struct rib_import *import)
     enum side side = rejected ? SIDE_REJECTED : SIDE_IMPORTED;
     const struct advertisement shown = rejected ? rib_import_in(import) : rib_import_out(import);
     question->seen += !question->sides[side];
-    if (!question->sides[side] ||
-        !wants(question, shown.identity.name, identity_name(import->in.identity))) {
+    struct span name =
+        rejected ? shown.identity.name : searched_name(question, import, shown.identity.name);
+    if (!question->sides[side] || !wants(question, name, identity_name(import->in.identity))) {
         return;
     }
     json_t *json = describe_identity(question, import->session, side, &shown.identity);
