@@ -217,6 +217,7 @@ class CacheTest(unittest.TestCase):
         await_that("the link is not up", lambda: self.caller.link("us")["state"] != "up")
         self.assertEqual(self.read(1), 2)
         await_that("the verdict says so", lambda: "Stale answers of us are being served, up to " in self.caller.get_json("/v1/findings")["verdict"]["text"])
+        self.assertIn("ask the owner to start the provider", self.caller.get("/v1/findings"))
 
         def age():
             return re.search(r"up to (\S+) old", self.caller.get_json("/v1/findings")["verdict"]["text"])[1]

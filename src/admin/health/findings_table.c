@@ -102,7 +102,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
     [FINDING_IMPORT_DISPLACED] = { "import-displaced", "alerts", FINDING_WARNING, "a-function-is-not-found", PARTY_CLUSTER, HARM_NONE,
         REMEDY("stop or rename the local function; if it is meant to take over: mpregctl silence --function NAME --for 2h") },
     [FINDING_STALE_ANSWERS] = { "stale-answers", "network", FINDING_WARNING, "calls-fail", PARTY_PATH, HARM_NONE,
-        REMEDY("end the outage that mpregctl links shows, here or at the hub; calls without a stored answer fail meanwhile") },
+        REMEDY("see mpregctl links, here and at any hub; if they are up, ask the owner to start the provider; calls without a stored answer fail meanwhile") },
     [FINDING_LINK_OVERLOADED] = { "link-overloaded", "network", FINDING_WARNING, SLOW, PARTY_PATH, HARM_CALLS,
         REMEDY("send less, or give the link more bandwidth; mpregctl links --wide shows its throughput"),
         SYMPTOM },
