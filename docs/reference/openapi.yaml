@@ -2934,7 +2934,7 @@ components:
                     section: {type: string, enum: [functions, topics, services], description: the part of the policy}
                     pattern: {type: string, description: the names}
                     origin: {type: string, description: "in place of `pattern`, the federation whose transit has ended"}
-        shares_blocks: {type: boolean, description: "whether it [exchanges blocks](../internals/siblings.md#blocks)"}
+        shares_blocks: {type: boolean, description: "whether it [exchanges blocks](../internals/failover.md#blocks)"}
         older_hubs: {type: array, items: {type: string}, description: links to connected hubs that cannot be told of a block}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}, description: its own findings}
         carries:
@@ -3200,7 +3200,7 @@ components:
         carrying: {type: boolean, description: whether this link takes the partner's publications}
         carrier: {type: [string, "null"], description: the URL of the bridge that does}
         transit: {type: boolean, description: whether an export rule has `transit`}
-        held: {type: integer, description: "publications held on [standby](../internals/transit.md#standby)"}
+        held: {type: integer, description: "publications held on [standby](../internals/streams.md#standby)"}
         partner:
           description: what the partner's bridge has said
           type: object

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * bridge_fallback.h - a start evaluates the files as a reload does
- * (docs/internals/reloads.md#fallback-at-a-start).
+ * (docs/internals/runtime.md#fallback-at-a-start).
  *
  *     the files have errors         start from the snapshot of the last good files, and reload at once, which reports the errors
  *     a test or assert fails        start with the stored policy if any, and reload at once

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * reloader.h - the configuration of a running program, read again as a whole: it is in use afterwards, or nothing has
- * changed and the reason is known (docs/internals/reloads.md#reloads).
+ * changed and the reason is known (docs/internals/runtime.md#reloads).
  *
  *     IDLE --begin--> LOADING --no errors--> PREPARING --reloader_prepared()--> IDLE
  *                        |

@@ -270,7 +270,7 @@ replace_server_connection(struct script *script)
     sim_books_expect_no_loss(&script->books, script->pubsub);
 }
 
-/* The limits of transit.md. */
+/* The limits of transit in streams.md. */
 
 /* The direct route denies a topic for longer than the new one repeats. */
 static void

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * reconfigure.h - other settings for a bridge that runs, and links that come, change and go one by one
- * (docs/internals/reloads.md#reloads).
+ * (docs/internals/runtime.md#reloads).
  *
  * A link keeps its index for life, since calls, tables and events know it by that. What is gone leaves a free index behind,
  * which another link gets; when none is free, the tables grow by one.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * reload.h - changing the policies of a running bridge as a transaction
- * (docs/internals/reloads.md#reloads).
+ * (docs/internals/runtime.md#reloads).
  *
  *     IDLE --begin--> COMPARING --everything compared--> (only asked: IDLE)
  *       ^                 |                              (guard: IDLE, refused)

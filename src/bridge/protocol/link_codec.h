@@ -289,7 +289,7 @@ struct link_hop {
 struct link_reply {
     uint64_t call_id;
     enum link_reply_status status;
-    uint16_t code;    /* LINK_REPLY_ERROR: one of the "Error codes" of docs/reference/mpregctl.md */
+    uint16_t code;    /* LINK_REPLY_ERROR: one of the "Error codes" of docs/concepts/calls.md */
     struct span rule; /* LINK_REPLY_ERROR: the rule's id, or empty */
     struct span hops; /* of a traced call: see struct link_hop; or empty */
     bool not_run;     /* LINK_REPLY_ERROR: the function did not run, so the call may go elsewhere */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * call_error.h - why a call did not reach a function: the codes callers see (docs/reference/mpregctl.md, "Error codes"), and the
+ * call_error.h - why a call did not reach a function: the codes callers see (docs/concepts/calls.md, "Error codes"), and the
  * object that carries them through a cluster.
  */
 #ifndef BRIDGE_STATE_CALL_ERROR_H
