@@ -43,7 +43,7 @@ inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct
     }
     work_scheduler_note_call(&bridge->scheduler);
     struct span target = asked->headers.target_federation;
-    bool from_sibling = (bridge->siblings.offers > 0 || target.size > 0) &&
+    bool from_sibling = (!list_empty(&bridge->siblings.table) || target.size > 0) &&
                         member_is_bridge(bridge->member, incoming->from_url);
     bool is_store_query = from_sibling && store_queries_unwrap(&target);
     const struct call_request request = {

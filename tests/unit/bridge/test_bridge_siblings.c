@@ -357,6 +357,18 @@ TEST(call_of_a_sibling_is_not_handed_back)
     ck_assert_ptr_null(rig_peer_called(&rig, sibling));
 }
 
+TEST(call_that_goes_back_to_a_sibling_without_offers_is_counted_only_there)
+{
+    add_sibling(open_lasting());
+    rig_peer_retract(&rig, sibling, fresh);
+    command(LINK_VERB_DISABLE);
+    const uint32_t not_found = call_result_index(CALL_NOT_FOUND);
+    rig_peer_call(&rig, node, "f", "[1]");
+    rig_peer_call(&rig, sibling, "f", "[1]");
+    rig_pass(&rig, 5 * SEC_NS);
+    ck_assert_uint_eq(link_stats().counters.to_link.by_result[not_found], 1);
+}
+
 TEST(sibling_with_a_target_is_told_that_a_way_is_expected)
 {
     cut(add_sibling(open_lasting()));
