@@ -486,9 +486,25 @@ class KeepTest(unittest.TestCase):
         self.world.await_whole()
         self.near = sender
 
-    def restart_on_faulty_disk(self):
+    def restart_on_faulty_disk(self, part="keep"):
         self.restart(env={**os.environ, "LD_PRELOAD": os.path.join(programs_folder(), "tests", "faulty_disk.so"),
-                          "MPREG_FAULTY_DISK": os.path.realpath(self.world.path(f"{self.near.name}-state/keep"))})
+                          "MPREG_FAULTY_DISK": os.path.realpath(self.world.path(f"{self.near.name}-state/{part}"))})
+
+    def test_the_counts_of_a_disk_fault_are_stored_after_its_repair(self):
+        self.begin(servers=False)
+        self.restart_on_faulty_disk("state.db")
+        self.world.await_whole()
+        subscriber, marker = self.subscribe(), pathlib.Path(self.world.path("us-1-state/state.db.full"))
+        marker.touch()
+        await_that("the fault is known", lambda: self.near.metric("mpreg_state_failing") == 1)
+        self.publish(range(20))
+        subscriber.await_count(20)
+        self.await_backlog(waiting=0)
+        self.ctl("usage")  # A query makes the bridge write its counts.
+        marker.unlink()
+        await_that("the disk works", lambda: self.near.metric("mpreg_state_failing") == 0)
+        self.restart()
+        self.expect_books(accepted=20, delivered=20)
 
     def overflow_full_disks(self, full_count):
         """Returns the numbers that arrive, without copies. The sending bridge has the first full disk."""

@@ -32,6 +32,13 @@ add_usage(const struct admin_state *state, struct state_batch *batch, struct spa
         STATE_TEXT(admin_topics_outcome(result)), STATE_NUMBER(count));
 }
 
+/* A batch of statistics gets one attempt, so new counts wait while the disk is known to fail. */
+static bool
+can_store(const struct admin_state *state)
+{
+    return state->is_stopping || state_status(state->disk).fault.text[0] == '\0';
+}
+
 static void
 save_rule(struct admin_state *state, struct state_batch *batch, struct span link, struct span rule,
     enum source source, const struct stream_books *now)
@@ -48,7 +55,7 @@ save_rule(struct admin_state *state, struct state_batch *batch, struct span link
         }
     }
     for (enum topic_result i = 0; i < TOPIC_RESULT_COUNT; i++) {
-        if (now->results[i] > saved[i]) {
+        if (now->results[i] > saved[i] && can_store(state)) {
             add_usage(state, batch, link, rule, i, now->results[i] - saved[i]);
             saved[i] = now->results[i];
         }
@@ -80,7 +87,7 @@ save_missing(struct admin_state *state, struct state_batch *batch, struct span k
     add_earlier(state, link, rule, result, count);
     reason_set(&cause, "publications of the backlog of rule %.*s that %s", SPAN_ARGS(rule),
         result == TOPIC_DISCARDED ? "were discarded with their link"
-                                  : "the start has not found in the folder keep of state_dir");
+                                  : "the start could not open, or has not found in the folder keep of state_dir");
     stored_losses_add(state, batch, link, cause.text, count);
 }
 
