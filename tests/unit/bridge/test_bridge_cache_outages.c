@@ -469,7 +469,8 @@ TEST_LOOP(the_consent_ends_with_the_last_rule_that_gives_it_or_as_the_origin_say
     const bool continues = _i % 2 == 1;
     const uint32_t of_origin = _i < 2 ? 0 : end + 30;
     struct policy_rule_source rules[] = { { .id = T("first"), .cache.terms = TERMS },
-        { .id = T("second"), .cache.terms.is_allowed = continues } };
+        { .id = T("second"), .cache.terms = TERMS } };
+    rules[1].cache.terms.is_allowed = continues;
     for (uint32_t i = 0; i < COUNT_OF(rules); i++) {
         rules[i].action = POLICY_ACCEPT;
         rules[i].transit = rules[i].has_valid_until = true;
