@@ -261,15 +261,19 @@ accept(struct judge *judge, struct policy_verdict *verdict)
     return POLICY_EVALUATED;
 }
 
+/* Whether the rule that decides at that time allows answers as old as `terms` does. */
 static bool
-allows_cache(const struct policy_rules *rules, const struct judge *judge, struct wall at)
+allows_cache(const struct policy_rules *rules, const struct judge *judge, struct wall at,
+    const struct cache_terms *terms)
 {
     struct policy_search search;
     policy_index_begin(&search, rules, judge->in);
     for (uint32_t index; (index = policy_index_next(&search)) != POLICY_NO_RULE;) {
         const struct policy_rule *rule = rules->items[index];
         if (rule_matches(rule, judge->direction, judge->in, at)) {
-            return rule->action == POLICY_ACCEPT && rule->actions->cache.terms.is_allowed;
+            return rule->action == POLICY_ACCEPT && rule->actions->cache.terms.is_allowed &&
+                   rule->actions->cache.terms.for_ms >= terms->for_ms &&
+                   rule->actions->cache.terms.stale_ms >= terms->stale_ms;
         }
     }
     return false;
@@ -286,7 +290,7 @@ limit_cache_period(const struct policy *policy, const struct judge *judge, struc
     do {
         at = policy_next_change(policy, judge->direction, judge->in, at);
     } while (at.ns != POLICY_VALID_FOR_EVER.ns &&
-             allows_cache(&policy->rules[judge->direction], judge, at));
+             allows_cache(&policy->rules[judge->direction], judge, at, terms));
     uint64_t seconds = max_u64((uint64_t)at.ns / SEC_NS, 1);
     if (seconds < (terms->until_seconds == 0 ? UINT32_MAX : terms->until_seconds)) {
         terms->until_seconds = (uint32_t)seconds;

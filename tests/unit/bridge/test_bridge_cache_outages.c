@@ -493,6 +493,35 @@ TEST_LOOP(the_consent_ends_with_the_last_rule_that_gives_it_or_as_the_origin_say
 
 /* Periods. */
 
+static const struct cache_terms narrower_terms[] = {
+    { .for_ms = 999, .stale_ms = 5000, .is_allowed = true },
+    { .for_ms = 1000, .stale_ms = 0, .is_allowed = true },
+};
+
+TEST_LOOP(
+    a_later_rule_with_shorter_times_does_not_continue_the_consent, 0, COUNT_OF(narrower_terms))
+{
+    const uint32_t end = 4000000000u;
+    const struct policy_rule_source rules[] = {
+        { .id = T("first"),
+            .action = POLICY_ACCEPT,
+            .cache.terms = { .for_ms = 1000, .stale_ms = 5000, .is_allowed = true },
+            .has_valid_until = true,
+            .valid_until.ns = (int64_t)(end * SEC_NS) },
+        { .id = T("second"), .action = POLICY_ACCEPT, .cache.terms = narrower_terms[_i] },
+    };
+    const struct advertisement in = { .identity = { .name = T("g"), .function_id = T("g") },
+        .path = LIST(T("us")) };
+    struct policy_verdict verdict;
+    struct arena arena;
+    arena_init(&arena, &rig.wire.mem);
+    ck_assert_int_eq(policy_evaluate(rig_policy(&rig, rules, 2, all, 1), POLICY_EXPORT, &in,
+                         (struct wall){ 0 }, &arena, &verdict),
+        POLICY_EVALUATED);
+    ck_assert_uint_eq(verdict.out.cache.until_seconds, end);
+    arena_destroy(&arena);
+}
+
 TEST(the_owner_announces_the_end_of_its_period)
 {
     struct policy_rule_source limited = caching[0];
