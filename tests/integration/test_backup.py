@@ -32,6 +32,13 @@ class BackupCase(HostsCase):
 
 
 class BackupOfState(BackupCase):
+    def test_a_database_that_is_not_found_is_named(self):
+        self.us.start()
+        os.rename(self.us.path("state"), self.us.path("elsewhere"))
+        self.assertIn("the backup lacks", self.us.ctl("backup ../running", 2))
+        self.us.kill()
+        self.assertIn("the backup lacks", self.us.ctl("backup ../stopped"))
+
     def test_a_running_bridge_moves_to_a_new_host_with_its_block_and_audit(self):
         self.us.start().ctl("link disable eu")
         new = self.new_host("us-3")

@@ -283,6 +283,26 @@ put_setting(struct state_db *db, const char *name, const json_t *value)
     return done;
 }
 
+/* A bridge that has not run yet has no database. That of a running one counts as left out. */
+static void
+warn_of_missing_state(struct backup *backup)
+{
+    struct peering *peer = backup->peer;
+    struct ctl_local local;
+    const char *folder = peer->config->state_dir;
+    if (folder == NULL || peer->sibling != NULL) {
+        return;
+    }
+    ctl_warn(peer->ctl,
+        "%s has no database, so the backup lacks blocks, disabled links and records; if the bridge "
+        "has run, check state_dir and its variables",
+        folder);
+    if (peering_find_bridge(peer, &local) != NULL) {
+        (void)json_array_append_new(
+            backup->outside, json_string(ctl_path("%s" BUNDLE_STATE, folder).text));
+    }
+}
+
 /* A sibling starts with our disabled links and blocks, and with no other state. */
 static bool
 add_state(struct backup *backup)
@@ -291,6 +311,7 @@ add_state(struct backup *backup)
     struct state_db db = { .directory = peer->config->state_dir };
     json_t *blocks = ctl_at(backup->bundle.head, "blocks");
     if (db.directory == NULL || !state_db_exists(&db)) {
+        warn_of_missing_state(backup);
         return true;
     }
     bool done = bundle_read_blocks(&db, blocks);
