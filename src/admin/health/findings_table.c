@@ -155,7 +155,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY("ask the partner whether its publisher has stopped, or the topic or its export rule has changed"),
         SYMPTOM },
     [FINDING_FAILURES] = { "failures", "alerts", FINDING_WARNING, "calls-fail", PARTY_PATH, HARM_CALLS,
-        REMEDY("mpregctl events --kind call names the errors"),
+        REMEDY("mpregctl events --kind call names the errors; mpregctl usage --recent also has the callers that gave up, as timed_out"),
         SYMPTOM },
     [FINDING_RULE] = { "rule", "alerts", FINDING_WARNING, "calls-fail", PARTY_PATH, HARM_NONE,
         REMEDY("mpregctl links --wide and mpregctl events show the link's state and past") },

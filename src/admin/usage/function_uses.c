@@ -94,9 +94,14 @@ follow_row(struct function_uses *uses, struct usage_row *row, struct now now)
         uint64_t age_ns = now.mono.ns - row->parent->since_ns;
         bool is_restored =
             age_ns > instant_between(uses->usage->admin->admin.started.mono, now.mono);
+        if (!use->is_in_run) {
+            use->is_in_run = true;
+            use->calls = 0;
+            use->run_began_at.ns = is_restored ? 0 : now.wall.ns - (int64_t)age_ns;
+        }
+        /* Each bridge of the partner has rows of its own. */
+        use->calls += row->total.calls - row->followed_calls;
         row->followed_calls = row->total.calls;
-        use->calls = row->parent->total.calls;
-        use->run_began_at.ns = is_restored ? 0 : now.wall.ns - (int64_t)age_ns;
         use->session = row->last_session;
         use_clock_note_call(&use->clock, 0, now.wall);
     }
@@ -130,6 +135,7 @@ function_uses_update(struct function_uses *uses, struct now now)
         }
     }
     LIST_EACH (struct function_use, use, &uses->all, in_all) {
+        use->is_in_run = use->is_in_run && use->row != NULL;
         follow_link(uses->usage->admin->bridge, use);
         /* Unused functions go first, and those of rare jobs only when the table is nearly full. */
         size_t eighths = use->clock.left_ns == 0 ? 6 : 7;
