@@ -234,7 +234,54 @@ class EmergencyTest(SiblingsCase):
         self.assertRegex(us.ctl("unshare eu --export math.add --yes --all", 2), "has run the same command.\nThe files there have the change")
 
 
+class OtherSettingsTest(SiblingsCase):
+    def test_a_variable_with_a_default_needs_the_value_of_the_bridge(self):
+        us = self.us
+        self.world.write(f"us-1/{POLICY}", "policy: eu\nlinks: eu\nexport:\n  rules:\n"
+                                           "    - {id: v, match: {function: '${NAMES:-text.*}'}, action: accept}\n")
+        us.stop()
+        self.assertIn("default of NAMES", us.ctl("unshare eu --export text.upper --dry-run"))
+        us.environment = {"NAMES": "math.*"}
+        us.start()
+        await_that("the variable applies", lambda: exported(us) == {"math.add"})
+        for us.environment in ({}, {"NAMES": "stock.*"}):
+            self.assertRegex(us.ctl("unshare eu --export math.add --yes", 1), "other values.*NAMES")
+        us.environment = {"NAMES": "math.*"}
+        us.ctl("unshare eu --export math.add --yes")
+        self.assertEqual(exported(us), set())
+
+    def test_sync_leaves_the_drafted_link_file_of_a_sibling_unused(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        self.world.write("us-2/peers/eu.d/next.yaml", second.read(POLICY).replace("math.*", "*.*"))
+        replace(second, "peers/eu.yaml", "eu.d/policy.yaml", "eu.d/next.yaml")
+        self.assertIn("has not reloaded", us.ctl("unshare eu --export math.sub --yes --all", 2))
+        self.assertNotIn("text.upper", exported(second))
+
+    def test_a_sibling_is_checked_for_each_partner_of_a_shared_file(self):
+        us, ap = self.us, self.first_bridge("ap").start()
+        self.pair(ap, us, "--import '**' --prefix us.")
+        rules = "export:\n  rules:\n    - {id: math, match: {function: 'math.*'}, action: accept}\n"
+        self.world.write("us-1/peers/eu.d/common.yaml", rules)
+        self.world.write(f"us-1/{POLICY}", "policy: eu\nlinks: eu\ninclude: common.yaml\n")
+        self.world.write("us-1/peers/eu.d/ap.yaml", "policy: ap\nlinks: ap\ninclude: common.yaml\n")
+        replace(us, "peers/ap.yaml", "ap.d/policy.yaml", "eu.d/ap.yaml")
+        us.ctl("reload")
+        (second,) = self.add_siblings("us-2", partners=("ap-1", "eu-1"))
+        self.world.write("us-2/peers/eu.d/ap.yaml", f"policy: ap\nlinks: ap\n{rules}")
+        second.ctl("reload")
+        self.assertRegex(us.ctl("unshare eu --export math.add --yes --all --shared-file", 2), "^Sibling us-2 still shares this")
+
+
 class InUseTest(SiblingsCase):
+    def test_the_partner_counts_its_calls_of_a_lost_function_over_all_siblings(self):
+        self.add_siblings("us-2")
+        await_that("eu has both routes", lambda: len(self.eu.get_json("/v1/functions?side=imported")["functions"]) == 2)
+        for _ in range(10):
+            self.eu.ctl("call us.math.add 1 2")
+        self.us.ctl("unshare eu --export math.add --yes --all")
+        [lost] = await_that("eu misses it", lambda: [one for one in findings(self.eu) if one["id"] == "function-lost"])
+        self.assertIn("gone after 10 calls", lost["cause"])
+
     def test_the_draft_or_rollback_of_a_sibling_stays(self):
         us, (second,) = self.us, self.add_siblings("us-2")
         replace(second, POLICY, "math.*", "*.*")

@@ -52,11 +52,12 @@ ctl_edits_check_no_draft(const struct peering *peer, const char *sibling, const 
     const char *edited = NULL;
     present.config = load_present(peer, paths);
     CTL_EACH (path, paths) {
-        if (ctl_edits_is_policy(present.config, json_string_value(path))) {
+        /* The file of a link, or of the bridge, can name another policy. */
+        if (edited == NULL || ctl_edits_is_policy(present.config, json_string_value(path))) {
             edited = json_string_value(path);
         }
     }
-    bool asks = edited != NULL && present.config->bridge.name != NULL &&
+    bool asks = present.config != NULL && present.config->bridge.name != NULL &&
                 present.config->bridge.federation != NULL;
     const struct ctl *bridge = asks ? peering_find_bridge(&present, &local) : NULL;
     bool is_clear = bridge == NULL || peering_has_no_draft(bridge, &why, NULL);

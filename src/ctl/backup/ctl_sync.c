@@ -309,7 +309,8 @@ name_remaining(const struct sync *sync, json_t *expected)
         bool differs = running != NULL && json_is_true(is_known);
         if (differs && ctl_is(result, "result", "done")) {
             (void)fprintf(peer->ctl->json ? stderr : stdout,
-                "Sibling %s still differs: it has an edited file, or an applied policy. To see "
+                "Sibling %s still differs: it has an edited file, an applied policy, or other "
+                "values of variables. To see "
                 "what --force would replace: mpregctl sync --force --dry-run\n",
                 name);
             (void)json_object_set_new(result, "result", json_string("differs"));

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_share_apply.c - puts an edit into use, and no draft of another file with it. */
+#include <inttypes.h>
+
 #include "ctl/backup/ctl_in_use.h"
 #include "ctl/policy/ctl_policy_change.h"
 #include "ctl/share/ctl_share.h"
@@ -40,8 +42,8 @@ can_apply_alone(struct sharing *sharing)
     return can;
 }
 
-bool
-share_apply_check(struct sharing *sharing)
+static bool
+check_texts(struct sharing *sharing)
 {
     struct reason why;
     if (sharing->bridge == NULL) {
@@ -68,6 +70,71 @@ share_apply_check(struct sharing *sharing)
             sharing->link->name);
     }
     return peering_fail(sharing->peer, "nothing was changed: %s", why.text);
+}
+
+/* One of a policy's variables, for messages. One that this shell lacks is preferred. */
+struct variable {
+    struct reason name; /* empty: the policy has none */
+    bool is_unset;
+};
+
+static const char *
+note_variable(void *owner, const char *name)
+{
+    struct variable *variable = owner;
+    const char *value = yaml_process_environment.lookup(yaml_process_environment.host, name);
+    if (!variable->is_unset) {
+        reason_set(&variable->name, "%s", name);
+        variable->is_unset = value == NULL;
+    }
+    return value;
+}
+
+static struct variable
+find_variable(struct sharing *sharing)
+{
+    struct variable variable = { .is_unset = false };
+    const struct yaml_environment noting = { .lookup = note_variable, .host = &variable };
+    struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
+    const struct policy_yaml_sent texts = policy_yaml_texts(sharing->before, parts);
+    struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    policy_yaml_free(policy_yaml_load_sent(&texts, &noting, &sharing->mem, &errors));
+    yaml_errors_destroy(&errors);
+    return variable;
+}
+
+/* The edit is proved with this shell's variables, so the bridge must have made the same rules of them. */
+static bool
+check_variables(struct sharing *sharing)
+{
+    const struct variable variable = find_variable(sharing);
+    if (sharing->bridge == NULL && variable.is_unset) {
+        share_warn(sharing,
+            "this edit assumes the default of %s; if the bridge has another value, set it and "
+            "repeat this command",
+            variable.name.text);
+    }
+    if (sharing->bridge == NULL || variable.name.text[0] == '\0') {
+        return true;
+    }
+    json_t *bridges = peering_get(sharing->peer, "/v1/siblings", "bridges", false);
+    const json_t *partner =
+        json_object_get(ctl_at(json_array_get(bridges, 0), "partners"), sharing->link->federation);
+    bool is_same =
+        partner == NULL || json_object_get(ctl_at(partner, "policy"),
+                               ctl_path("%016" PRIx64, sharing->digest_before).text) != NULL;
+    json_decref(bridges);
+    return is_same || peering_fail(sharing->peer,
+                          "nothing was changed: the bridge uses other values for the policy's "
+                          "variables, such as %s; set them in this shell as the service does",
+                          variable.name.text);
+}
+
+bool
+share_apply_check(struct sharing *sharing)
+{
+    return check_texts(sharing) && check_variables(sharing);
 }
 
 static enum peering_reload

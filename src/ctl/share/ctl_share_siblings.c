@@ -78,14 +78,13 @@ only_undoes(struct sharing *sharing, struct policy_yaml *policy)
     return undoes;
 }
 
-/* `bridges` is from list_bridges(). */
 static enum standing
-evaluate(struct sharing *sharing, const json_t *bridges, const json_t *sibling)
+evaluate_partner(
+    struct sharing *sharing, const json_t *bridges, const json_t *sibling, const char *federation)
 {
     if (sharing->bridge == NULL || ctl_at(sibling, "error") != NULL) {
         return SIBLING_AWAY;
     }
-    const char *federation = sharing->link->federation;
     const json_t *ours =
         json_object_get(ctl_at(json_array_get(bridges, 0), "partners"), federation);
     const json_t *theirs = json_object_get(ctl_at(sibling, "partners"), federation);
@@ -114,6 +113,22 @@ evaluate(struct sharing *sharing, const json_t *bridges, const json_t *sibling)
         policy_yaml_free(policy);
     }
     return standing;
+}
+
+/* An unshare must hold for each partner whose policy it edits. `bridges` is from list_bridges(). */
+static enum standing
+evaluate(struct sharing *sharing, const json_t *bridges, const json_t *sibling)
+{
+    const struct config_bridge *config = sharing->peer->config;
+    enum standing worst = evaluate_partner(sharing, bridges, sibling, sharing->link->federation);
+    for (size_t i = 0; !sharing->shares && worst <= SIBLING_CLOSED && i < config->link_count; i++) {
+        const struct config_link *link = &config->links[i];
+        if (link != sharing->link && peering_has_text(sharing->links, link->name)) {
+            enum standing other = evaluate_partner(sharing, bridges, sibling, link->federation);
+            worst = other > worst ? other : worst;
+        }
+    }
+    return worst;
 }
 
 /* This bridge, and then its siblings. Without a running bridge, those that its folder names. */
