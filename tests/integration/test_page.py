@@ -178,6 +178,14 @@ class PageTest(SharedTest):
           ).map((one) => `${one.function}: ${one.state}`))""")
         self.assertEqual(states, ["lost: gone", "far: cut off", "well: usual"])
 
+    def test_a_draining_link_shows_no_earlier_fault(self):
+        self.show()
+        link = self.world.us_bridge.get_json("/v1/links")["links"][0]
+        link["session"]["last_reason"] = "an earlier fault"
+        for state in ("down", "draining"):
+            notes = self.browser.run('return import("/page/parts.js").then((parts) => parts.remarks(arguments[0]))', {**link, "state": state})
+            self.assertEqual("an earlier fault" in notes, state == "down")
+
     def test_a_finding_marks_only_its_topics(self):
         self.show()
         self.browser.await_text("Availability")
@@ -223,6 +231,7 @@ class PageTest(SharedTest):
     def test_a_policy_is_compared_applied_and_confirmed(self):
         policy = ("policy: p\nlinks: ap\nexport:\n  rules:\n"
                   "    - {id: a, match: {function: math.add}, set: {function: %s}, action: accept}\n")
+        topics = "topics: {export: {rules: [{id: t, match: {topic: '**'}, action: accept}]}}\n"
         bridge = self.start_another_bridge("us-2", [self.world.us_node_1.url], ["{name: ap, federation: ap, accept: true}"],
                                            policies=[self.world.write("before.yaml", policy % "us.add")])
         self.world.us_node_1.await_connected([bridge])
@@ -230,9 +239,11 @@ class PageTest(SharedTest):
         self.show("policy", bridge)
         self.sign_in()
         self.browser.await_text("Compare other policy files")
-        self.browser.choose_file("[type=file]", self.world.write("after.yaml", policy % "us.sum"))
+        self.browser.choose_file("[type=file]", self.world.write("after.yaml", policy % "us.sum" + topics))
         self.browser.await_text("What after.yaml would change")
+        self.assertRegex(self.browser.text(), r"(?s)\+ topics.*only on this bridge")
         self.click("Apply, and go back after 2 min unless confirmed")
+        self.browser.await_text("after going back")
         self.click("Confirm")
         await_that("the change is kept", lambda: bridge.get_json("/v1/policy")["author"] == "web page")
         self.browser.await_text("+ export.rules[a].set.function: us.sum")
@@ -402,6 +413,7 @@ class PageTest(SharedTest):
                              "form.requestSubmit()", kind, name)
             self.browser.await_text(verdict)
             self.assertEqual("Nobody offers" in self.browser.text(), name == "eu.not.yet")
+            self.assertEqual("before any rename" in self.browser.text(), kind == "topic")
 
     def test_flaps_and_damping_are_those_of_all_siblings(self):
         self.show()
@@ -411,6 +423,7 @@ class PageTest(SharedTest):
             h("p", {}, flapsOf([{ damping: { damped: false } }, { damping: { damped: true, seconds_left: 120 } }], { flaps: 5 })).textContent)"""))
 
     def test_changes_need_the_token(self):
+        self.world.eu_node_1.call("us.math.add", 1, 2)
         self.show("link/eu")
         self.browser.await_text("Sign in with the admin token")
         self.assertNotIn("Disable", self.browser.text())
@@ -420,6 +433,8 @@ class PageTest(SharedTest):
         self.browser.run("window.confirm = () => true")
         self.click("Disable")
         self.browser.await_text("disabled", "main h2")
+        self.assertEqual({"cut off"}, set(self.browser.run("""return import("/page/calls.js").then(({ load }) => load())
+            .then(({ ledger }) => ledger.functions.filter((one) => one.federation === "eu").map((one) => one.state))""")))
         self.click("Enable")
         self.browser.await_text("up", "main h2")
         self.click("Sign out")

@@ -236,6 +236,7 @@ class ConfirmTest(LiveCase):
                                       r"\(in \d+m\d+s\) unless somebody confirms it: mpregctl policy confirm\n$")
         self.assertIn("another change", self.tell(1, "apply", "--force", self.candidate()).stderr)
         self.assertIn("unless somebody confirms it", self.tell(0, "show").stdout)
+        self.assertIn("is in use instead", self.tell(0, "versions").stdout)
         self.assertEqual(self.tell(0, "confirm").stdout, f"version {version + 1} is in use\n")
         self.await_names("america", "us")
         self.assertIn("no change waits for confirmation", self.tell(1, "confirm").stderr)

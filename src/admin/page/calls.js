@@ -1,8 +1,9 @@
 // calls.js - the view of all functions in use, the worst first.
 import { get } from "./api.js";
 import { h } from "./dom.js";
-import { coverageOf } from "./federation.js";
-import { functionTable, loadSparks } from "./ledger.js";
+import { coverageOf, gather, itemsOf } from "./federation.js";
+import { openFindings } from "./findings.js";
+import { functionTable, loadSparks, markUnreachable } from "./ledger.js";
 
 const ROWS_MAX = 200;
 
@@ -10,7 +11,9 @@ const ROWS_MAX = 200;
 const SPARKS_MAX = 20;
 
 export async function load() {
-  const [ledger, { bridges }] = await Promise.all([get("/v1/ledger", { limit: ROWS_MAX }), get("/v1/siblings")]);
+  const [ledger, { bridges }, findings] = await Promise.all([
+    get("/v1/ledger", { limit: ROWS_MAX }), gather("/v1/links", { view: "partners" }), openFindings()]);
+  ledger.functions = markUnreachable(ledger.functions, findings, itemsOf(bridges, "links").filter((link) => !link.spare));
   return { ledger, bridges, sparks: await loadSparks(bridges, ledger.functions.slice(0, SPARKS_MAX)) };
 }
 

@@ -46,7 +46,7 @@ function action(verb, link, page) {
     refresh: ["Request the functions again", ""],
   })[verb] ?? [verb, ""];
   return h("button", { type: "button", onclick: () => page.act(async () => {
-    if (question === "" || confirm(`${label} link ${link.name}? ${question}`)) {
+    if (question === "" || confirm(`${label} link ${link.name} on this bridge? ${question} Siblings keep their links.`)) {
       await post(`/v1/links/${encodeURIComponent(link.name)}/${verb}`);
     }
   }) }, label);

@@ -33,7 +33,7 @@ export function remarks(link) {
     link.doubted && "a probe fails",
     link.table.diverged_seconds !== null && `imports have differed from the partner's exports for ${duration(link.table.diverged_seconds)}`,
     link.table.stale > 0 && some(link.table.stale, "stale function"),
-    !["up", "disabled", "drained"].includes(link.state) && link.session.last_reason,
+    !["up", "disabled", "draining", "drained"].includes(link.state) && link.session.last_reason,
     link.topics?.export.losses.length + link.topics?.import.losses.length > 0 && "publications are lost",
   ].filter((text) => typeof text === "string");
 }

@@ -89,10 +89,13 @@ function comparison(page) {
   return [
     h("h3", {}, "Compare other policy files"),
     h("p", {}, h("label", {}, "Policy files ", h("input", { type: "file", multiple: true, accept: ".yaml,.yml",
-      onchange: (event) => page.act(() => compare(event)) })), " Nothing changes. Files that include others: ",
+      onchange: (event) => page.act(() => compare(event)) })), " Choosing files only compares them. For files that include others, and for warnings of likely mistakes: ",
       h("code", {}, "mpregctl policy diff")),
     differences !== null && table(`What ${files.map((file) => file.path).join(", ")} would change`,
-      ["Function", "Link", "Direction", "Change", "Rule"], rows, "No function would change."),
+      ["Function", "Link", "Direction", "Change", "Rule"], rows, "No present function would change."),
+    differences !== null && h("div", {}, h("h3", {}, "Changed keys"), changesOf(differences.keys),
+      differences.discards.map((/** @type {any} */ one) => h("p", { class: "worries" }, `The backlog of rule ${one.rule} for ${one.link} would lose publications.`)),
+      h("p", { class: "hint" }, "The policy is applied only on this bridge. Its siblings keep theirs.")),
     differences !== null && h("p", { class: "actions" }, h("button", { type: "button", onclick: () => page.act(async () => {
       await change("/v1/policy/apply", { files, author: "web page", confirm_within_seconds: CONFIRM_SECONDS });
       differences = null;
@@ -111,6 +114,8 @@ function waiting(policy, page) {
 
 /** @param {any} data @param {import("./main.js").Page} page */
 export function draw({ policy, versions, status }, page) {
+  // A change becomes a version only when it is confirmed, although it is in use before.
+  const inUse = policy.reload.state === "confirming" ? "after going back" : "yes";
   return [
     h("h2", {}, "Policy"),
     waiting(policy, page),
@@ -120,7 +125,7 @@ export function draw({ policy, versions, status }, page) {
       `${one.rules.export} export, ${one.rules.import} import`])),
     "No link has a policy: nothing passes."),
     table("Versions", ["Version", "Applied (UTC)", "Author", "Origin", "In use", "Changes"], versions.map((/** @type {any} */ one) => row(String(one.version), [
-      String(one.version), time(one.applied_at), one.author || "–", one.origin, one.current ? "yes" : "no", changesOf(one.keys)])), "None."),
+      String(one.version), time(one.applied_at), one.author || "–", one.origin, one.current ? inUse : "no", changesOf(one.keys)])), "None."),
     token.get() === null ? h("p", { class: "hint" }, "Sign in with the admin token to compare and apply other policies.")
       : comparison(page),
   ];

@@ -120,7 +120,8 @@ export function draw(data, page) {
     policyDiffers(status) && h("p", { class: "worries" }, policyDiffers(status)),
     explainForm(data, page),
     h("div", { "aria-live": "polite" }, explained?.link === link.name && explained?.answers.map((answer) => [
-      h("h3", {}, `${answer.function ?? answer.topic ?? answer.service} as an ${answer.direction}`), explanation(answer)])),
+      h("h3", {}, `${answer.function ?? answer.topic ?? answer.service} as an ${answer.direction}`), explanation(answer),
+      !answer.function && h("p", { class: "hint" }, "This judges the name as it is before any rename or prefix.")])),
     h("div", { class: "rules" }, ["functions", "topics", "services"].map((section) => DIRECTIONS.map((direction) => ruleTable(data, section, direction)))),
     data.isCut && h("p", { class: "hint" }, "This link has more names than are shown. mpregctl functions and mpregctl services list them."),
   ].map((part) => h("div", {}, part));

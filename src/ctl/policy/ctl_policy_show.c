@@ -150,9 +150,17 @@ print_versions(const json_t *answer)
 int
 ctl_policy_versions(struct ctl *ctl)
 {
-    return ctl_read(ctl, NULL, NULL)
-               ? ctl_present(ctl, ctl_get(ctl, "/v1/policy/versions", NULL), NULL, print_versions)
-               : ctl->exit_code;
+    if (!ctl_read(ctl, NULL, NULL)) {
+        return ctl->exit_code;
+    }
+    int code = ctl_present(ctl, ctl_get(ctl, "/v1/policy/versions", NULL), NULL, print_versions);
+    json_t *policy = code != APP_OK || ctl->json ? NULL : ctl_get(ctl, "/v1/policy", NULL);
+    if (ctl_is(policy, "reload.state", "confirming")) {
+        ctl_print_line("A change that waits for mpregctl policy confirm is in use instead. It has "
+                       "no version yet.");
+    }
+    json_decref(policy);
+    return code;
 }
 
 /* ---- stats ---- */

@@ -69,7 +69,7 @@ traffic_in(const json_t *link, const char *name, double factor, int decimals)
 static bool
 has_reason_to_show(const json_t *link)
 {
-    return strcmp(ctl_link_state(link), "up") != 0 &&
+    return strcmp(ctl_link_state(link), "up") != 0 && !ctl_is(link, "state", "draining") &&
            ctl_text(link, "session.last_reason")[0] != '\0';
 }
 
