@@ -153,6 +153,7 @@ class Scripts(ChartCase):
         for spoil, options, words in ((f"sed -i s/accept/acept/ {policy}", "", policy), ("echo 'kepalive: 1s' >>us/bridge.yaml", "", "kepalive"),
                                       (f"echo 'tests: [{{name: a, export: {{function: example.a}}, expect: {{action: reject}}}}]' >>{policy}", "", "1 failed"),
                                       (f"echo 'assert: [{{never: {{export: {{function: example.a}}}}}}]' >>{policy}", "", "1 broken"),
+                                      ("sed -i s,eu.d/policy,$PWD/us/peers/eu.d/policy, us/peers/eu.yaml", "", "no pod has"),
                                       ("echo >us/peers/eu.d/ca.pem", "", "ca.pem"), ("true", "--set config.keepalive=soon", "soon"),
                                       ("true", "--set node.config.functons=1", "functons"), ("true", "--set replica=3", "replica")):
             with self.subTest(words):
