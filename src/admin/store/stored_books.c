@@ -86,8 +86,9 @@ save_missing(struct admin_state *state, struct state_batch *batch, struct span k
     add_usage(state, batch, link, rule, result, count);
     add_earlier(state, link, rule, result, count);
     reason_set(&cause, "publications of the backlog of rule %.*s that %s", SPAN_ARGS(rule),
-        result == TOPIC_DISCARDED ? "were discarded with their link"
-                                  : "the start could not open, or has not found in the folder keep of state_dir");
+        result == TOPIC_DISCARDED
+            ? "were discarded with their link"
+            : "the start could not open, or has not found in the folder keep of state_dir");
     stored_losses_add(state, batch, link, cause.text, count);
 }
 
