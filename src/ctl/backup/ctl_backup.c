@@ -283,26 +283,6 @@ put_setting(struct state_db *db, const char *name, const json_t *value)
     return done;
 }
 
-/* A bridge that has not run yet has no database. That of a running one counts as left out. */
-static void
-warn_of_missing_state(struct backup *backup)
-{
-    struct peering *peer = backup->peer;
-    struct ctl_local local;
-    const char *folder = peer->config->state_dir;
-    if (folder == NULL || peer->sibling != NULL) {
-        return;
-    }
-    ctl_warn(peer->ctl,
-        "%s has no database, so the backup lacks blocks, disabled links and records; if the bridge "
-        "has run, check state_dir and its variables",
-        folder);
-    if (peering_find_bridge(peer, &local) != NULL) {
-        (void)json_array_append_new(
-            backup->outside, json_string(ctl_path("%s" BUNDLE_STATE, folder).text));
-    }
-}
-
 /* A sibling starts with our disabled links and blocks, and with no other state. */
 static bool
 add_state(struct backup *backup)
@@ -311,7 +291,6 @@ add_state(struct backup *backup)
     struct state_db db = { .directory = peer->config->state_dir };
     json_t *blocks = ctl_at(backup->bundle.head, "blocks");
     if (db.directory == NULL || !state_db_exists(&db)) {
-        warn_of_missing_state(backup);
         return true;
     }
     bool done = bundle_read_blocks(&db, blocks);
@@ -339,6 +318,27 @@ add_state(struct backup *backup)
            add(backup, BUNDLE_STATE, path.text, peering_string(&peer->text));
 }
 
+/* A missing database is a problem if the bridge runs. A stopped one may never have started. */
+static void
+check_state(const struct peering *peer, json_t *problems)
+{
+    struct state_db db = { .directory = peer->config->state_dir };
+    struct ctl_local local;
+    struct reason text;
+    if (db.directory == NULL || peer->sibling != NULL || state_db_exists(&db)) {
+        return;
+    }
+    reason_set(&text,
+        "%s has no database, so the backup lacks blocks, disabled links and records; if the bridge "
+        "has run, check state_dir and its variables",
+        db.directory);
+    if (peering_find_bridge(peer, &local) != NULL) {
+        (void)json_array_append_new(problems, json_string(text.text));
+    } else {
+        ctl_warn(peer->ctl, "%s", text.text);
+    }
+}
+
 /* The backup is written even if the bridge cannot work with it: it may be the only copy of the other files. */
 static int
 report(const struct backup *backup, bool is_piped, bool is_new_sibling)
@@ -346,6 +346,7 @@ report(const struct backup *backup, bool is_piped, bool is_new_sibling)
     const struct peering *peer = backup->peer;
     json_t *problems = json_array();
     tls_context_unref(ctl_problems_add_certificates(problems, peer->config));
+    check_state(peer, problems);
     if (is_new_sibling) {
         ctl_problems_add_sibling(problems, peer->config, peer->sibling);
     }
