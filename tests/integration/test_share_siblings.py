@@ -249,6 +249,8 @@ class OtherSettingsTest(SiblingsCase):
         us.environment = {"NAMES": "math.*"}
         us.ctl("unshare eu --export math.add --yes")
         self.assertEqual(exported(us), set())
+        us.append(POLICY, "    - {id: draft, match: {function: a.b}, action: accept}\n")
+        self.assertIn("text.upper", us.ctl("share eu --export text.upper --dry-run"))
 
     def test_sync_leaves_the_drafted_link_file_of_a_sibling_unused(self):
         us, (second,) = self.us, self.add_siblings("us-2")
@@ -256,6 +258,16 @@ class OtherSettingsTest(SiblingsCase):
         replace(second, "peers/eu.yaml", "eu.d/policy.yaml", "eu.d/next.yaml")
         self.assertIn("has not reloaded", us.ctl("unshare eu --export math.sub --yes --all", 2))
         self.assertNotIn("text.upper", exported(second))
+
+    def test_sync_leaves_a_drafted_partner_of_a_sibling_unused(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        self.world.write("us-2/peers/ap.yaml", "name: ap\nfederation: ap\naccept: true\nca_file: eu.d/ca.pem\n")
+        us.ctl("unshare eu --export math.add --yes --all")
+        self.assertEqual(exported(second), set())
+        self.assertIn("ap.yaml exists only on us-2", us.ctl("sync --force", 1))
+        self.assertNotIn("ap", [link["name"] for link in second.get_json("/v1/links")["links"]])
+        second.ctl("reload")
+        self.assertIn("us-2 has the files", us.ctl("sync", 2))
 
     def test_a_sibling_is_checked_for_each_partner_of_a_shared_file(self):
         us, ap = self.us, self.first_bridge("ap").start()

@@ -28,14 +28,11 @@ ctl_edits_is_policy(const struct config_bridge *config, const char *path)
     return is_found;
 }
 
-/* The configuration before the update, whatever its errors. NULL: it is unreadable, or not needed. */
+/* The configuration before the update, whatever its errors. NULL: it is unreadable. */
 static struct config_bridge *
-load_present(const struct peering *peer, const json_t *paths)
+load_present(const struct peering *peer)
 {
     struct yaml_errors errors;
-    if (json_array_size(paths) == 0) {
-        return NULL;
-    }
     yaml_errors_init(&errors);
     struct config_bridge *config = config_bridge_load(
         peer->config_file, CONFIG_LOAD_LENIENTLY, &yaml_process_environment, &errors);
@@ -43,30 +40,52 @@ load_present(const struct peering *peer, const json_t *paths)
     return config;
 }
 
+/* A link's file that is none of the `synced` paths, or NULL. It lives as long as `config`. */
+static const char *
+find_own_link(const struct config_bridge *config, const json_t *synced)
+{
+    for (size_t i = 0; config != NULL && i < config->peers.count; i++) {
+        const char *name = yaml_doc_name(config->peers.docs[i]);
+        bool is_synced = peering_has_text(synced, name);
+        CTL_EACH (path, synced) {
+            is_synced = is_synced || ctl_is_same_file(name, json_string_value(path));
+        }
+        if (!is_synced) {
+            return name;
+        }
+    }
+    return NULL;
+}
+
 bool
-ctl_edits_check_no_draft(const struct peering *peer, const char *sibling, const json_t *paths)
+ctl_edits_check_no_draft(
+    const struct peering *peer, const char *sibling, const json_t *paths, const json_t *synced)
 {
     struct peering present = *peer;
     struct ctl_local local;
     struct reason why = { "" };
     const char *edited = NULL;
-    present.config = load_present(peer, paths);
+    present.config = load_present(peer);
     CTL_EACH (path, paths) {
         /* The file of a link, or of the bridge, can name another policy. */
         if (edited == NULL || ctl_edits_is_policy(present.config, json_string_value(path))) {
             edited = json_string_value(path);
         }
     }
-    bool asks = present.config != NULL && present.config->bridge.name != NULL &&
-                present.config->bridge.federation != NULL;
+    const char *own = find_own_link(present.config, synced);
+    bool asks = (edited != NULL || own != NULL) && present.config != NULL &&
+                present.config->bridge.name != NULL && present.config->bridge.federation != NULL;
     const struct ctl *bridge = asks ? peering_find_bridge(&present, &local) : NULL;
     bool is_clear = bridge == NULL || peering_has_no_draft(bridge, &why, NULL);
+    if (!is_clear && why.text[0] != '\0') {
+        (void)peering_fail(peer,
+            "nothing was changed: %s %s on %s, which has not reloaded its files; reload there, or "
+            "%s",
+            own != NULL ? own : edited, own != NULL ? "exists only" : "was edited", sibling,
+            own != NULL ? "undo the changes there" : "replace the edit with --force");
+    }
     config_bridge_free(present.config);
-    return is_clear || (why.text[0] != '\0' &&
-                           peering_fail(peer,
-                               "nothing was changed: %s was edited on %s, which has not reloaded "
-                               "its files; reload there, or replace the edit with --force",
-                               edited, sibling));
+    return is_clear;
 }
 
 static bool
@@ -81,7 +100,7 @@ json_t *
 ctl_edits_find_unshares(const struct peering *peer, const json_t *paths)
 {
     json_t *unshares = json_array();
-    struct config_bridge *config = load_present(peer, paths);
+    struct config_bridge *config = json_array_size(paths) == 0 ? NULL : load_present(peer);
     const struct policy_set_bridge *bridge = config == NULL ? NULL : config->policy_set.bridge;
     json_t *names = json_array();
     for (size_t i = 0; bridge != NULL && i < bridge->link_count; i++) {

@@ -8,9 +8,12 @@
 /* Whether the file is a policy of the configuration, which may be NULL, or included by one. */
 bool ctl_edits_is_policy(const struct config_bridge *config, const char *path);
 
-/* Refuse an update whose reload would put a draft among the edited `paths` into use. */
+/*
+ * Refuse an update whose reload would put a draft into use: one of the edited `paths`, or a link
+ * whose file is none of the `synced` paths.
+ */
 MUST_CHECK bool ctl_edits_check_no_draft(
-    const struct peering *peer, const char *sibling, const json_t *paths);
+    const struct peering *peer, const char *sibling, const json_t *paths, const json_t *synced);
 
 /* Before an update: list the edited `paths` that hold an unshare, with the links that use them. */
 MUST_CHECK json_t *ctl_edits_find_unshares(const struct peering *peer, const json_t *paths);

@@ -37,6 +37,7 @@ struct restore {
     json_t *old_links;      /* of the sibling, before the update */
     json_t *unchanged;      /* [NAME] that only get their permissions */
     json_t *edited;         /* [PATH] that differ from the bundle, and stay */
+    json_t *synced;         /* [PATH] of the files that the source has, or had at the last update */
     json_t *own;            /* [PATH] that were edited here, also those that the update removes */
     int lock;               /* of state_dir, or -1 */
     json_t *digests;        /* {NAME: digest} for the next record */
@@ -185,6 +186,7 @@ compare(struct restore *restore, const char *name)
     const char *last =
         restore->is_update ? admin_get_text(ctl_at(peer->record, "files"), name) : "";
     const json_t *text = json_object_get(restore->bundle.texts, name);
+    (void)json_array_append_new(restore->synced, json_string(path.text));
     if (text != NULL) {
         sha256_write(peering_span(text), wanted);
     }
@@ -606,6 +608,7 @@ bundle_restore(struct peering *peer)
         .unchanged = json_array(),
         .edited = json_array(),
         .own = json_array(),
+        .synced = json_array(),
         .problems = json_array(),
         .blocked = json_object(),
         .lost = json_object() };
@@ -613,7 +616,8 @@ bundle_restore(struct peering *peer)
     bool is_read = bundle_read(peer, &restore.bundle);
     peering_lock(peer);
     bool is_planned = is_read && prepare(&restore) && take_state(&restore) && plan(&restore) &&
-                      ctl_edits_check_no_draft(peer, restore.sibling, restore.edited);
+                      (!restore.is_update || ctl_edits_check_no_draft(peer, restore.sibling,
+                                                 restore.edited, restore.synced));
     json_t *unshares = is_planned ? ctl_edits_find_unshares(peer, restore.own) : NULL;
     if (is_planned && !peer->is_dry && write_files(&restore) && make_certificate(&restore)) {
         peer->config = peering_load_config(peer);
@@ -642,6 +646,7 @@ bundle_restore(struct peering *peer)
     json_decref(restore.unchanged);
     json_decref(restore.edited);
     json_decref(restore.own);
+    json_decref(restore.synced);
     json_decref(unshares);
     json_decref(restore.old_links);
     peer->ctl->former_token = NULL;

@@ -125,10 +125,12 @@ check_variables(struct sharing *sharing)
         partner == NULL || json_object_get(ctl_at(partner, "policy"),
                                ctl_path("%016" PRIx64, sharing->digest_before).text) != NULL;
     json_decref(bridges);
-    return is_same || peering_fail(sharing->peer,
-                          "nothing was changed: the bridge uses other values for the policy's "
-                          "variables, such as %s; set them in this shell as the service does",
-                          variable.name.text);
+    /* A dry run may be of a draft, whose rules differ anyway. */
+    return is_same || (sharing->peer->is_dry && !uses_same_texts(sharing, sharing->link->name)) ||
+           peering_fail(sharing->peer,
+               "nothing was changed: the bridge uses other values for the policy's "
+               "variables, such as %s; set them in this shell as the service does",
+               variable.name.text);
 }
 
 bool
