@@ -233,3 +233,26 @@ TEST(an_import_keeps_a_bounded_number_of_versions)
     ck_assert_uint_eq(record_find_link(record, SPAN("eu"))->functions.count, 512 + 1);
     ck_assert_uint_eq(sums_of("steady").prunes[PRUNE_NODE_DEAD], 1);
 }
+
+TEST(a_sibling_mark_from_before_a_return_does_not_explain_the_next_prune)
+{
+    const struct record_state rejected = { PRUNE_POLICY_REJECTED, RECORD_PARTY_BRIDGE, true };
+    const uint8_t sibling = record_witness(record, 7);
+    const struct record_mark up = { record->now_ms, sibling, UP };
+    struct period outage;
+    record_merge_run(record, (struct record_run){ up.at_ms, up.at_ms + 1, .witness = sibling });
+    record_set_live(record, UINT64_C(1) << sibling);
+    record_merge_mark(record, subject("eu", ""), up);
+    record_merge_mark(record, subject("eu", "f"), up);
+    note("", UP);
+    note("f", UP);
+    record_merge_mark(
+        record, subject("eu", "f"), (struct record_mark){ record->now_ms, sibling, GONE });
+    note("f", GONE);
+    note("f", UP);
+    note("f", rejected);
+    ck_assert(timeline_find_outage(record, subject("eu", "f"), &outage));
+    ck_assert_int_eq(outage.state.reason, PRUNE_POLICY_REJECTED);
+    ck_assert_int_eq(outage.state.party, RECORD_PARTY_BRIDGE);
+    ck_assert_int_eq(outage.held_ms, 1000);
+}
