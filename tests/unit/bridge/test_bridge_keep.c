@@ -17,7 +17,7 @@ TEST(a_publication_leaves_only_if_the_policy_accepted_it_then_and_now)
     tell_interest("a.#");
     ck_assert_str_eq(exported(), "y");
     confirm_all();
-    expect_books(1, 0, TOPIC_DENIED, 3);
+    expect_books(1, 0, TOPIC_DISCARDED, 3);
 }
 
 TEST(a_renamed_rule_drains_past_an_unwanted_topic_and_keeps_its_books)
