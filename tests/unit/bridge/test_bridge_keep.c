@@ -753,3 +753,45 @@ TEST(an_only_exporter_without_its_former_backlog_reports_a_gap_from_the_last_pos
     pass(5 * SEC_NS);
     ck_assert_uint_eq((uint64_t)newest_gap(bridge_link_topics(us(), TO_EU))->from.ns, confirmed);
 }
+
+static const struct {
+    const char *policy;
+    bool sends;    /* the sibling */
+    bool has_them; /* in its backlog */
+    bool has_missed_them;
+    uint64_t waiting;
+    enum topic_result result;
+} withheld[] = {
+    { EXPORTS("all", "a.y"), true, false, false, 0, TOPIC_DENIED },
+    { EXPORTS("other", "a.y"), true, false, false, 0, TOPIC_DENIED },
+    { EXPORTS("all", "a.y"), true, false, true, 0, TOPIC_DISCARDED },
+    { EXPORTS("all", "a.y"), true, true, false, 2, TOPIC_DENIED },
+    { EXPORTS("all", "a.y"), false, false, false, 2, TOPIC_DENIED },
+    { ALL, true, false, false, 2, TOPIC_DENIED },
+};
+
+TEST_LOOP(denied_copies_go_when_the_sending_sibling_has_passed_them, 0, COUNT_OF(withheld))
+{
+    open_with_backlog(ALL, "xx");
+    const uint64_t numbers[] = { backlog()->id, withheld[_i].has_them, 0,
+        withheld[_i].has_missed_them ? keep_now(us()) : 0, 0, 0, withheld[_i].sends, 0, 0 };
+    told.term = 0;
+    tell_interest("a.#");
+    reload(withheld[_i].policy);
+    hear_note(numbers, false);
+    pass(2 * SEC_NS);
+    expect_books(0, withheld[_i].waiting, withheld[_i].result, 2 - withheld[_i].waiting);
+}
+
+TEST(a_shrinking_backlog_is_not_shown_as_stuck_when_it_stops_being_live)
+{
+    open_with_backlog(LIMITED("1/s"), "abcdefghijklmnopqrstuvwxyzabcdefghijklmnopqrstuvwxyz");
+    tell_interest("a.#");
+    while (keep_oldest_age_ns(backlog(), rig.now) < 27 * SEC_NS) {
+        confirm_all();
+    }
+    while (backlog()->state == KEEP_LIVE) {
+        pass(100 * MS_NS);
+    }
+    ck_assert(!is_shown_as_stuck());
+}
