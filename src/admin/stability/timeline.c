@@ -99,6 +99,30 @@ best_witness(const struct reader *reader, uint64_t witnesses)
     return best;
 }
 
+static uint64_t
+marked_since(const struct reader *reader, uint64_t witnesses, int64_t since_ms)
+{
+    for (uint64_t rest = witnesses; rest != 0; rest &= rest - 1) {
+        uint8_t witness = (uint8_t)__builtin_ctzll(rest);
+        witnesses = with_bit(witnesses, witness, reader->marked_ms[witness] >= since_ms);
+    }
+    return witnesses;
+}
+
+/*
+ * The witnesses that have a mark since the last of them got the function. An older mark is about
+ * an earlier loss, as that of a sibling whose newer marks are still under way.
+ */
+static uint64_t
+witnesses_of_last_loss(const struct reader *reader, uint64_t witnesses)
+{
+    int64_t returned_ms = 0;
+    for (uint64_t rest = witnesses; rest != 0; rest &= rest - 1) {
+        returned_ms = later_ms(returned_ms, reader->held_since_ms[__builtin_ctzll(rest)]);
+    }
+    return marked_since(reader, witnesses, returned_ms);
+}
+
 /* ---- Segments ---- */
 
 static int
@@ -215,10 +239,8 @@ evaluate_function(const struct walk *walk, const struct segment *segment, int64_
     }
     if (witnesses != 0 && (witnesses & reader->held) == 0) {
         /* Without the link, a mark counts only if nobody has served the function since. */
-        for (uint64_t rest = is_current ? 0 : witnesses; rest != 0; rest &= rest - 1) {
-            uint8_t witness = (uint8_t)__builtin_ctzll(rest);
-            witnesses = with_bit(witnesses, witness, reader->marked_ms[witness] >= walk->served_ms);
-        }
+        witnesses = is_current ? witnesses_of_last_loss(reader, witnesses)
+                               : marked_since(reader, witnesses, walk->served_ms);
         if (witnesses != 0) {
             int best = best_witness(reader, witnesses);
             *held_since_ms = reader->held_since_ms[best];
