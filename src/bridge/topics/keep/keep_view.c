@@ -5,6 +5,16 @@
 #include "bridge/state/bridge_state.h"
 #include "bridge/topics/keep/keep_gaps.h"
 
+/* Progress is measured only while a backlog has a subscriber and is not live, and takes seconds. */
+static bool
+is_stuck(const struct kept_stream *stream, struct now now)
+{
+    const uint64_t measure_ns = 2 * SIBLINGS_HEARD_NS;
+    return stream->drain_rate == 0 && stream->books.waiting >= stream->peak_waiting &&
+           instant_between(stream->reader.wanted_since, now.mono) > measure_ns &&
+           keep_oldest_age_ns(stream, now) > PUBLICATION_WAIT_MAX_NS + measure_ns;
+}
+
 bool
 bridge_next_backlog(const struct bridge *bridge, uint32_t link, enum backlog_list which,
     struct now now, struct backlog_view *view)
@@ -25,8 +35,7 @@ bridge_next_backlog(const struct bridge *bridge, uint32_t link, enum backlog_lis
         .keeps = stream->consent_ns > 0,
         .has_answer = stream->consent_stamp != 0,
         .has_consent = stream->heard_consent_ns > 0,
-        .is_stuck = stream->drain_rate == 0 && stream->books.waiting >= stream->peak_waiting &&
-                    instant_between(stream->reader.wanted_since, now.mono) > 2 * SIBLINGS_HEARD_NS,
+        .is_stuck = is_stuck(stream, now),
         .is_only_copy = keep_gaps_is_only_copy(bridge, stream),
         .books = stream->books,
         .size = spool_size(&stream->spool),
