@@ -259,7 +259,8 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
         [TOPIC_INVALID] = "correct the publisher; the log names the topic (topic.dropped)",
         [TOPIC_LATE_REPLY] = "reply within 60 s, and at most 64 times",
         [TOPIC_NO_MEMORY] = "raise memory_max",
-        [TOPIC_DISCARDED] = "the log says why (keep.discarded)",
+        [TOPIC_DISCARDED] = ("the log says why (keep.discarded); if not, an export rule has "
+                             "changed, or its valid has ended"),
         [TOPIC_DISK_FAILED] =
             "check the free space, the speed and the health of the disk of state_dir",
         [TOPIC_UNCERTAIN] = ("look for a bridge that was killed or stalled, or a server that was "

@@ -331,14 +331,19 @@ review(struct bridge *bridge)
             keep_store_review(bridge, stream);
             measure_progress(stream, elapsed_ns);
             yields = yields || stream->yields_since.ns != 0;
+        }
+        link->topics.yields = yields;
+    }
+    /* Siblings hear that a backlog is empty before it goes, and can then settle their copies. */
+    keep_gaps_notify_siblings(bridge);
+    BRIDGE_EACH_LINK (bridge, link) {
+        LINK_EACH_KEPT (link, stream) {
             if (stream->rule == POLICY_NO_RULE && stream->books.waiting == 0) {
                 remove_stream(bridge, stream);
                 bridge->keep.stream_count--;
             }
         }
-        link->topics.yields = yields;
     }
-    keep_gaps_notify_siblings(bridge);
 }
 
 void

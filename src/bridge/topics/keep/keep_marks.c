@@ -280,6 +280,23 @@ is_sent_under_new_rule(
                max_u64(successor->kept_elsewhere_since, stream->sibling.last_gap.until);
 }
 
+/*
+ * Whether the policy denies a record that the sending sibling no longer had at its last note.
+ * No position follows a denied record, and one after a change of policy would call it delivered.
+ */
+static bool
+is_withheld(
+    struct bridge *bridge, const struct kept_stream *stream, const struct spool_record *record)
+{
+    const struct keep_sibling *sibling = &stream->sibling;
+    return stream->reader.session == NULL && record->number >= stream->sent_end &&
+           !instant_reached(stream->kept_elsewhere_until, sibling->heard_at) &&
+           (sibling->oldest_stamp == 0 || sibling->oldest_stamp > record->publication.stamp) &&
+           keep_age_of(stream, record, bridge->now) >
+               instant_between(sibling->heard_at, bridge->now.mono) &&
+           guess_result(bridge, stream, record) == TOPIC_DENIED;
+}
+
 /* Settle the head by the stamps. true: it has moved. */
 static bool
 settle_head(struct bridge *bridge, struct kept_stream *stream)
@@ -295,6 +312,12 @@ settle_head(struct bridge *bridge, struct kept_stream *stream)
     } else if (coverage == KEEP_NOT_COVERED && is_passed_over(bridge, stream, &record)) {
         enum topic_result result = guess_result(bridge, stream, &record);
         keep_settle(bridge, stream, &record, result == TOPIC_PASSED ? TOPIC_UNCERTAIN : result);
+    } else if (is_withheld(bridge, stream, &record)) {
+        /* The sibling has counted the loss, unless it never had the record. */
+        const struct keep_gap *gap = &stream->sibling.last_gap;
+        uint64_t stamp = record.publication.stamp;
+        keep_settle(bridge, stream, &record,
+            gap->from < stamp && stamp <= gap->until ? TOPIC_DISCARDED : TOPIC_DENIED);
     } else {
         return false;
     }
@@ -340,7 +363,8 @@ keep_marks_follow(struct bridge *bridge, struct kept_stream *stream)
         }
     } while ((stream->missing_count > 0 &&
                  spool->searched.place.number < spool_window_end(spool).number) ||
-             ((stream->mark_count > 0 || stream->rule == POLICY_NO_RULE) &&
+             ((stream->mark_count > 0 || stream->rule == POLICY_NO_RULE ||
+                  stream->reader.session == NULL) &&
                  settle_head(bridge, stream)));
     if (search.visited > FREE_SEARCH_COUNT) {
         stream->search_at = instant_after(bridge->now.mono, search.visited * SEARCH_PAUSE_NS);

@@ -417,7 +417,9 @@ send_record(struct bridge *bridge, struct kept_stream *stream, const struct spoo
                    ? send_wanted(bridge, stream, &crossing, record)
                    : pass_over(bridge, stream, &crossing, record);
     }
-    keep_settle(bridge, stream, record, result);
+    /* The policy had accepted the record, so its denial is a loss, unless it has left before. */
+    keep_settle(
+        bridge, stream, record, record->number < stream->sent_end ? result : TOPIC_DISCARDED);
     return OUTCOME_SETTLED;
 }
 

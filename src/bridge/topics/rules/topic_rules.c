@@ -31,8 +31,9 @@ static const struct {
     [TOPIC_LATE_REPLY] = { "late_reply",
         "a reply to a request that is unknown, too old or answered too often" },
     [TOPIC_NO_MEMORY] = { "no_memory", "the bridge has reached memory_max" },
-    [TOPIC_DISCARDED] = { "discarded", "its backlog was discarded: by an operator, or since the "
-                                       "partner has withdrawn its consent" },
+    [TOPIC_DISCARDED] = { "discarded", "its backlog was discarded: by an operator, since the "
+                                       "export policy now denies it, or since the partner has "
+                                       "withdrawn its consent" },
     [TOPIC_DISK_FAILED] = { "disk_failed",
         "the disk of its backlog was full, too slow, failing or damaged" },
     [TOPIC_UNCERTAIN] = { "uncertain",
