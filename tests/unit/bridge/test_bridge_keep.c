@@ -795,3 +795,32 @@ TEST(a_shrinking_backlog_is_not_shown_as_stuck_when_it_stops_being_live)
     }
     ck_assert(!is_shown_as_stuck());
 }
+
+TEST(a_denied_copy_stays_while_the_sibling_has_it_with_a_slightly_later_stamp)
+{
+    open_with_backlog(ALL, "x");
+    const uint64_t numbers[] = { backlog()->id, backlog()->spool.newest_stamp + MS_NS, 0, 0, 0, 0,
+        true, 0, 0 };
+    told.term = 0;
+    tell_interest("a.#");
+    reload(EXPORTS("all", "a.y"));
+    hear_note(numbers, false);
+    pass(2 * SEC_NS);
+    expect_books(0, 1, TOPIC_DENIED, 0);
+}
+
+/* Row 0: this bridge serves the next term. Row 1: a sibling does. */
+TEST_LOOP(an_unconfirmed_publication_whose_repeat_is_denied_is_uncertain, 0, 2)
+{
+    open_with_backlog(ALL, "x");
+    const uint64_t numbers[] = { backlog()->id, 0, 0, 0, 0, 0, _i == 1, 0, 0 };
+    tell_interest("a.#");
+    reload(EXPORTS("all", "a.y"));
+    told.term++;
+    tell_checkpoint();
+    told.term = _i == 0 ? told.term : 0;
+    hear_note(numbers, false);
+    tell_interest("a.#");
+    ck_assert_str_eq(exported(), "x");
+    expect_books(0, 0, TOPIC_UNCERTAIN, 1);
+}
