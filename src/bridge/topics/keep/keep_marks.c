@@ -289,9 +289,10 @@ is_withheld(
     struct bridge *bridge, const struct kept_stream *stream, const struct spool_record *record)
 {
     const struct keep_sibling *sibling = &stream->sibling;
-    return stream->reader.session == NULL && record->number >= stream->sent_end &&
+    return stream->reader.session == NULL &&
            !instant_reached(stream->kept_elsewhere_until, sibling->heard_at) &&
-           (sibling->oldest_stamp == 0 || sibling->oldest_stamp > record->publication.stamp) &&
+           (sibling->oldest_stamp == 0 ||
+               sibling->oldest_stamp > record->publication.stamp + STAMP_MARGIN_NS) &&
            keep_age_of(stream, record, bridge->now) >
                instant_between(sibling->heard_at, bridge->now.mono) &&
            guess_result(bridge, stream, record) == TOPIC_DENIED;
@@ -317,7 +318,9 @@ settle_head(struct bridge *bridge, struct kept_stream *stream)
         const struct keep_gap *gap = &stream->sibling.last_gap;
         uint64_t stamp = record.publication.stamp;
         keep_settle(bridge, stream, &record,
-            gap->from < stamp && stamp <= gap->until ? TOPIC_DISCARDED : TOPIC_DENIED);
+            record.number < stream->sent_end           ? TOPIC_UNCERTAIN
+            : gap->from < stamp && stamp <= gap->until ? TOPIC_DISCARDED
+                                                       : TOPIC_DENIED);
     } else {
         return false;
     }

@@ -417,9 +417,9 @@ send_record(struct bridge *bridge, struct kept_stream *stream, const struct spoo
                    ? send_wanted(bridge, stream, &crossing, record)
                    : pass_over(bridge, stream, &crossing, record);
     }
-    /* The policy had accepted the record, so its denial is a loss, unless it has left before. */
-    keep_settle(
-        bridge, stream, record, record->number < stream->sent_end ? result : TOPIC_DISCARDED);
+    /* The policy had accepted the record, so its denial is a loss. */
+    keep_settle(bridge, stream, record,
+        record->number < stream->sent_end ? TOPIC_UNCERTAIN : TOPIC_DISCARDED);
     return OUTCOME_SETTLED;
 }
 
