@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * bridge_settings.h - the configuration that a running bridge obeys, and how another one takes its place: policies first,
- * since their guard may refuse them, then everything else at once (docs/internals/runtime.md#reloads).
+ * since their guard may refuse them, then everything else at once
+ * (docs/internals/runtime.md#reloads).
  */
 #ifndef APP_BRIDGE_SETTINGS_H
 #define APP_BRIDGE_SETTINGS_H

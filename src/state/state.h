@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * state.h - the database in state_dir, as the event loop uses it (docs/internals/runtime.md#storing-a-change).
+ * state.h - the database in state_dir, as the event loop uses it
+ * (docs/internals/runtime.md#storing-a-change).
  *
  * At startup the bridge opens and reads it. From state_start() on, threads do all disk access, and the loop polls for their
  * results. A *change* is written durably, and retried until that succeeds. *Statistics* get one attempt.

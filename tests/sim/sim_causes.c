@@ -7,7 +7,10 @@
 #include "base/minmax.h"
 #include "tests/sim/sim_routes.h"
 
-/* A new route repeats 10 s (docs/internals/streams.md#publications-through-hubs), by clocks that may differ by 1 s. */
+/*
+ * A new route repeats 10 s (docs/internals/streams.md#publications-through-hubs), by clocks that
+ * may differ by 1 s.
+ */
 #define OVERLAP_NS (11 * SEC_NS)
 
 /* Ordered pairs of federations. */

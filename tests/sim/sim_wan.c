@@ -223,7 +223,10 @@ overload(struct wan *wan)
                            ? BRIEF_TIMEOUT_NS
                            : SIM_CALL_TIMEOUT_NS;
     uint64_t lasted_ns = wan->world->now_ns - begin_ns;
-    /* By docs/internals/routing.md#breakers-and-admission, a full queue counts as a surge for a while, and is then worked off. */
+    /*
+     * By docs/internals/routing.md#breakers-and-admission, a full queue counts as a surge for a
+     * while, and is then worked off.
+     */
     bool *had_surge = &wan->had_surge[request.from->federation ^ (request.result_size > 0)];
     uint64_t full_ns = queue_full_ns(percent, time_ns);
     uint64_t cleared_ns = full_ns + (*had_surge ? time_ns * 3 / 2 : time_ns / 4) + time_ns;

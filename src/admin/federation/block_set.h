@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * block_set.h - the decisions to block partners, which siblings exchange (docs/internals/failover.md#blocks).
+ * block_set.h - the decisions to block partners, which siblings exchange
+ * (docs/internals/failover.md#blocks).
  *
  * The set is one JSON object, in the same form in memory, in state_dir and on the sibling channel:
  *

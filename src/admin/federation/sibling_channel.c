@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sibling_channel.c - admin requests between the bridges of a federation (docs/internals/failover.md#the-sibling-channel).
+ * sibling_channel.c - admin requests between the bridges of a federation
+ * (docs/internals/failover.md#the-sibling-channel).
  *
  * Each request has a connection of its own. The request is one JSON message, and the answer is one message with the body
  * of the route. Each request also carries the sender's blocks and silences. The user pointer of a dialed connection is its request, that of an accepted one its answer.

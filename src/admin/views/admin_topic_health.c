@@ -214,7 +214,8 @@ add_full_backlog(struct reason *text, const struct backlog_view *stream, enum to
 
 /*
  * The rules whose backlogs have dropped publications with this result at their limit, and that limit. Empty: there are none.
- * One that is live again or gone is named only if backlogs account for all `count` losses of the link.
+ * One that is live again or gone is named only if backlogs account for all `count` losses of the
+ * link.
  */
 static struct reason
 describe_full_backlogs(const struct admin_link *link, enum topic_result result, uint64_t count)

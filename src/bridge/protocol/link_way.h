@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* link_way.h - the ways of publications through hubs, and the origins of a CHECKPOINT, in their wire form (docs/internals/streams.md#publications-through-hubs). */
+/*
+ * link_way.h - the ways of publications through hubs, and the origins of a CHECKPOINT, in their
+ * wire form (docs/internals/streams.md#publications-through-hubs).
+ */
 #ifndef BRIDGE_PROTOCOL_LINK_WAY_H
 #define BRIDGE_PROTOCOL_LINK_WAY_H
 

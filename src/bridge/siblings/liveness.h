@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * liveness.h - whether a sibling is alive (docs/internals/failover.md#siblings). Only liveness.c writes this state.
+ * liveness.h - whether a sibling is alive (docs/internals/failover.md#siblings). Only liveness.c
+ * writes this state.
  *
  * A sibling *responds* if it is connected, has missed fewer than three STATUS messages, and does not ignore our calls.
  *

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * siblings.h - the table of the other bridges of our cluster (docs/internals/failover.md#siblings). Only siblings.c writes it.
+ * siblings.h - the table of the other bridges of our cluster (docs/internals/failover.md#siblings).
+ * Only siblings.c writes it.
  *
  *   siblings.c        the table, and its changes             liveness.c  the state of one sibling
  *   sibling_offers.c  which offers are left to siblings      claims.c    the form of claims, and our own

@@ -104,7 +104,10 @@ find_variable(struct sharing *sharing)
     return variable;
 }
 
-/* The edit is proved with this shell's variables, so the bridge must have made the same rules of them. */
+/*
+ * The edit is proved with this shell's variables, so the bridge must have made the same rules of
+ * them.
+ */
 static bool
 check_variables(struct sharing *sharing)
 {

@@ -164,7 +164,10 @@ keep_consent_follow(struct bridge *bridge, struct kept_stream *stream)
     if (consent_ns == 0 && stream->books.waiting > 0 && !is_wanted(stream)) {
         consent_ns = stream->consent_ns;
     }
-    /* A presumed consent shows an outage, in which a recent checkpoint proves no sender. */
+    /*
+     * The stamp 1 marks a consent that was restored or presumed, and not heard. The link is down
+     * then, so a recent checkpoint does not prove that a sibling sends.
+     */
     bool awaits_sender = stream->consent_ns == 0 && stream->consent_stamp != 1;
     /* A backlog without a rule only drains, also beside siblings that do not have it. */
     bool is_sent_live = consent_ns > 0 && stream->rule != POLICY_NO_RULE &&

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * receivers.h - whether the federations behind a failed link get its publications by another way (docs/internals/streams.md#publications-through-hubs).
+ * receivers.h - whether the federations behind a failed link get its publications by another way
+ * (docs/internals/streams.md#publications-through-hubs).
  *
  * A hub names to an origin the *receivers* that want its publications, and says which of them take this way. The origin tells the hub
  * which of its unreached receivers take another one. Only the books depend on this.

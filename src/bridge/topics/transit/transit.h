@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * transit.h - publications through hubs (docs/internals/streams.md#publications-through-hubs): the state.
+ * transit.h - publications through hubs (docs/internals/streams.md#publications-through-hubs): the
+ * state.
  *
  *   provenance.c       a publication's way: where it may come from and go
  *
