@@ -132,6 +132,17 @@ class StateKeptTest(StateTest):
             self.crash()
             check()
 
+    def test_an_unconfirmed_edit_of_the_links_own_file_stays_rolled_back(self):
+        self.start()
+        self.ctl("policy", "apply", self.world.write("us.yaml", BLOCK), "--confirm-within", "1h")
+        self.crash()
+        self.await_exports("math.square")
+        self.ctl("policy", "rollback")
+        for event in (self.hang_up, self.crash):
+            event()
+            self.assertEqual(self.state()["policy_differs"], ["eu"])
+            self.await_exports("math.add", "math.square")
+
     def test_a_confirmation_that_expired_meanwhile_is_rolled_back(self):
         self.start()
         self.apply(BLOCK, "--confirm-within", "1h")
