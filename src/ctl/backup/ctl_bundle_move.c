@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/sha256.h"
 #include "config/yaml/yaml_edit.h"
 #include "ctl/backup/ctl_bundle.h"
 #include "host/ws/http_host.h"
@@ -158,6 +159,31 @@ move_seed(const struct peering *peer, const json_t *head, json_t *text)
     return !is_replaced || set(peer, text, "cluster", "seeds", url);
 }
 
+/*
+ * Give the BUNDLE_RECORD of a moved sibling its new address and seed, which later updates apply.
+ * The move is no edit of the configuration, whose digest was `before`.
+ */
+static void
+move_record(const struct peering *peer, const struct bundle *bundle, const char *before)
+{
+    json_t *text = json_object_get(bundle->texts, BUNDLE_RECORD);
+    json_t *record = text == NULL ? NULL : json_loads(json_string_value(text), 0, NULL);
+    json_t *digest = json_object_get(json_object_get(record, "files"), BUNDLE_CONFIG);
+    if (json_is_string(digest) && strcmp(json_string_value(digest), before) == 0) {
+        char after[SHA256_TEXT_SIZE + 1] = "";
+        sha256_write(peering_span(json_object_get(bundle->texts, BUNDLE_CONFIG)), after);
+        (void)json_string_set(digest, after);
+    }
+    (void)json_object_update_new(
+        record, json_pack("{s:s*,s:s*}", "address", peer->host, "seed", peer->seed));
+    char *moved = record == NULL ? NULL : json_dumps(record, JSON_INDENT(2));
+    if (moved != NULL) {
+        (void)json_string_set(text, moved);
+    }
+    free(moved);
+    json_decref(record);
+}
+
 bool
 bundle_move(const struct peering *peer, const struct bundle *bundle, const char *folder,
     struct ctl_path *state_dir)
@@ -167,6 +193,8 @@ bundle_move(const struct peering *peer, const struct bundle *bundle, const char 
     const char *sibling = ctl_text(bundle->head, "sibling");
     const char *name = NULL;
     json_t *text = NULL;
+    char before[SHA256_TEXT_SIZE + 1] = "";
+    sha256_write(peering_span(json_object_get(bundle->texts, BUNDLE_CONFIG)), before);
     json_object_foreach(bundle->texts, name, text)
     {
         const char *suffix = strrchr(name, '.');
@@ -180,6 +208,9 @@ bundle_move(const struct peering *peer, const struct bundle *bundle, const char 
                 move_seed(peer, bundle->head, text);
     for (size_t i = 0; peer->host != NULL && i < COUNT_OF(addresses); i++) {
         done = done && move_address(peer, text, addresses[i][0], addresses[i][1]);
+    }
+    if (peer->host != NULL || peer->seed != NULL) {
+        move_record(peer, bundle, before);
     }
     *state_dir = find(text, NULL, "state_dir", &yaml_process_environment).text;
     if (state_dir->text[0] != '\0' && state_dir->text[0] != '/') {
