@@ -27,7 +27,7 @@ function partyOf({ party, party_federation, party_link, link }) {
 /** With a capital and a full stop. A name or command at the start keeps its spelling. @param {string} text @param {Finding} finding */
 function sentence(text, finding) {
   const [word = ""] = text.split(/[ :,]/);
-  const isName = !/^[a-z]+$/.test(word) || ["mpregctl", finding.link, finding.function, finding.bridge, finding.subject].includes(word);
+  const isName = !/^[a-z]+$/.test(word) || ["mpregctl", "journalctl", "systemctl", finding.link, finding.function, finding.bridge, finding.subject].includes(word);
   return `${isName ? text : text.charAt(0).toUpperCase() + text.slice(1)}${/[.?]$/.test(text) ? "" : "."}`;
 }
 
