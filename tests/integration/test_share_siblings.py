@@ -3,6 +3,7 @@
 import os
 import signal
 
+import pubsub
 from hosts import HostsCase, printed_commands
 from sshd import Sshd
 from test_findings import findings, replace
@@ -268,6 +269,36 @@ class OtherSettingsTest(SiblingsCase):
         self.assertNotIn("ap", [link["name"] for link in second.get_json("/v1/links")["links"]])
         second.ctl("reload")
         self.assertIn("us-2 has the files", us.ctl("sync", 2))
+
+    def test_the_list_of_topics_follows_periods_and_names_a_default(self):
+        self.us.append(POLICY, "topics: {export: {rules: [{id: later, valid: {from: 2200-01-01}, match: {topic: a}, action: accept},"
+                               " {id: present, match: {topic: '${TOPIC:-b}'}, action: accept}]}}\n")
+        self.us.ctl("reload")
+        self.assertEqual([row["rule"] for row in self.us.json("share eu")["names"] if row["kind"] == "topic"], ["present"])
+        self.assertIn("default of TOPIC", self.us.ctl("share eu"))
+
+    def test_unshare_counts_a_publication_once_beside_two_bridges_of_the_partner(self):
+        us, eu = self.us, self.eu
+        us.ctl("share eu --export-topic news")
+        eu.ctl("share us --import-topic news")
+        self.add_siblings("us-2")
+        subscriber = pubsub.Subscriber(eu.node, "news")
+        self.addCleanup(subscriber.close)
+        await_that("a publication arrives", lambda: (pubsub.publish(us.node, "news", "early"), subscriber.messages)[1])
+        pubsub.publish(us.node, "news", "last")
+        await_that("the last one arrives", lambda: "last" in subscriber.payloads())
+        self.assertIn(f"news: {len(subscriber.messages)} publications", eu.ctl("unshare us --import-topic news --yes"))
+
+    def test_sync_keeps_the_address_of_a_sibling_that_has_moved(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        second.stop()
+        second.ctl("backup ../moved")
+        second.ctl("restore ../moved --address 127.0.0.77 --force")
+        us.append("bridge.yaml", "breaker: {failures: 7}\n")
+        us.ctl("reload")
+        us.ctl("backup --sibling us-2 ../update")
+        second.ctl("restore ../update --files-only")
+        self.assertRegex(second.read("bridge.yaml"), r"(?s)127\.0\.0\.77.*failures: 7")
 
     def test_a_sibling_is_checked_for_each_partner_of_a_shared_file(self):
         us, ap = self.us, self.first_bridge("ap").start()

@@ -141,6 +141,9 @@ void share_live_set_silences(const struct sharing *sharing);
 /* Whether the edit can come into use without any other change. Sets `applies_alone`. */
 MUST_CHECK bool share_apply_check(struct sharing *sharing);
 
+/* Warn if the policy has a variable that this shell lacks, since the bridge may have it. */
+void share_warn_of_default(struct sharing *sharing);
+
 /* Have the bridge use the written files. */
 enum peering_reload share_apply(const struct sharing *sharing);
 

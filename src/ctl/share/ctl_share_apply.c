@@ -104,6 +104,18 @@ find_variable(struct sharing *sharing)
     return variable;
 }
 
+void
+share_warn_of_default(struct sharing *sharing)
+{
+    const struct variable variable = find_variable(sharing);
+    if (variable.is_unset) {
+        share_warn(sharing,
+            "this command assumes the default of %s; if the bridge has another value, set it and "
+            "repeat the command",
+            variable.name.text);
+    }
+}
+
 /*
  * The edit is proved with this shell's variables, so the bridge must have made the same rules of
  * them.
@@ -111,14 +123,12 @@ find_variable(struct sharing *sharing)
 static bool
 check_variables(struct sharing *sharing)
 {
-    const struct variable variable = find_variable(sharing);
-    if (sharing->bridge == NULL && variable.is_unset) {
-        share_warn(sharing,
-            "this edit assumes the default of %s; if the bridge has another value, set it and "
-            "repeat this command",
-            variable.name.text);
+    if (sharing->bridge == NULL) {
+        share_warn_of_default(sharing);
+        return true;
     }
-    if (sharing->bridge == NULL || variable.name.text[0] == '\0') {
+    const struct variable variable = find_variable(sharing);
+    if (variable.name.text[0] == '\0') {
         return true;
     }
     json_t *bridges = peering_get(sharing->peer, "/v1/siblings", "bridges", false);

@@ -98,6 +98,7 @@ add_rules(struct sharing *sharing, struct policy_scope side, json_t *rows)
     for (uint32_t i = 0; i < rules.count; i++) {
         const struct policy_rule_source *rule = &rules.items[i];
         if ((rule->has_valid_until && rule->valid_until.ns <= log_sink_now().wall.ns) ||
+            (rule->has_valid_from && rule->valid_from.ns > log_sink_now().wall.ns) ||
             (rule->action == POLICY_ACCEPT && is_unshared(sharing, &side, i))) {
             continue;
         }
@@ -248,6 +249,8 @@ int
 share_list(struct sharing *sharing)
 {
     const struct ctl *ctl = sharing->peer->ctl;
+    share_warn_of_default(sharing);
+    share_print_warnings(sharing);
     if (ctl->all) {
         return sharing->bridge == NULL
                    ? ctl_fail(ctl, "--all needs the running bridge, which does not answer")

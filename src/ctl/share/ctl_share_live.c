@@ -362,7 +362,8 @@ static void
 add_topics_of_links(struct sharing *sharing, const struct policy_scope *scope, const json_t *links)
 {
     CTL_EACH (link, links) {
-        if (is_affected(sharing, ctl_link_name(link, "name"))) {
+        /* The further sessions of a link, such as eu~2, repeat its counts. */
+        if (is_affected(sharing, span_from_text(ctl_text(link, "name")))) {
             add_topics(sharing, scope, link);
         }
         if (scope->direction == POLICY_EXPORT && ctl_is(link, "name", sharing->link->name)) {
