@@ -24,7 +24,7 @@ struct job {
     struct list files;
     struct wall now;
     bool is_compared;
-    bool may_read_sent; /* see read_sent_files() */
+    bool may_read_sent; /* a link's file counts as read if it has the sent text */
     bool resumes;       /* it changes only `deferred_link` */
     size_t deferred_link;
 };
@@ -597,45 +597,6 @@ load_file(struct policy_store *store, const char *path)
     return file;
 }
 
-/*
- * A link's file counts as read if it has the text that was sent. Otherwise the next reload or start
- * would take it for a new edit, and put a change into use that was not confirmed.
- */
-static void
-read_sent_files(struct policy_store *store)
-{
-    struct job *job = &store->job;
-    const struct policy_set *sent = &job->version.set;
-    for (size_t i = 0; i < store->configured.bridge->link_count; i++) {
-        const struct policy_file *before = store->configured.of_link[i];
-        struct policy_file *wanted = NULL;
-        const struct policy_set *read = job->read.bridge == NULL ? &store->configured : &job->read;
-        if (before == NULL || !policy_set_find(sent, read->bridge, i, &wanted) || wanted == NULL ||
-            policy_set_agrees(sent, read, i)) {
-            continue;
-        }
-        struct yaml_errors ignored;
-        yaml_errors_init(&ignored);
-        struct policy_file *file = policy_file_load(yaml_doc_name(before->loaded->doc), NULL,
-            &yaml_process_environment, &job->files, &ignored);
-        yaml_errors_destroy(&ignored);
-        policy_file_compact(file, POLICY_FILE_COMPACT_MAX);
-        if (strcmp(policy_digest(file), policy_digest(wanted)) != 0) {
-            continue;
-        }
-        struct policy_set next;
-        policy_set_init(&next, read->bridge);
-        for (size_t k = 0; k < read->bridge->link_count; k++) {
-            struct policy_file *other = NULL;
-            bool is_same = read->of_link[k] == before &&
-                           policy_set_find(sent, read->bridge, k, &other) && other == wanted;
-            policy_set_assign(&next, k, is_same ? file : read->of_link[k]);
-        }
-        policy_set_destroy(&job->read);
-        job->read = next;
-    }
-}
-
 static void
 load_files(struct policy_store *store)
 {
@@ -657,8 +618,9 @@ load_files(struct policy_store *store)
     for (size_t i = 0; are_valid && i < set->file_count; i++) {
         policy_file_prove(set->files[i], job->now, errors);
     }
+    /* A sent text that stayed unread on disk would come into use at the next reload, unconfirmed. */
     if (is_sent && job->may_read_sent) {
-        read_sent_files(store);
+        policy_set_reread(&job->read, &store->configured, set, &job->files);
     }
     if (is_sent) {
         policy_set_inherit(set, &store->versions[0].set);

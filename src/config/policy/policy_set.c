@@ -245,3 +245,47 @@ policy_set_policies(const struct policy_set *set, struct policy **policies)
         policies[i] = file == NULL ? NULL : file->loaded->policy;
     }
 }
+
+/* The file of `before` as it is on disk, if that has the text of `wanted`; else NULL. */
+static struct policy_file *
+load_if_equal(
+    const struct policy_file *before, const struct policy_file *wanted, struct list *files)
+{
+    struct yaml_errors ignored;
+    yaml_errors_init(&ignored);
+    struct policy_file *file = policy_file_load(
+        yaml_doc_name(before->loaded->doc), NULL, &yaml_process_environment, files, &ignored);
+    yaml_errors_destroy(&ignored);
+    policy_file_compact(file, POLICY_FILE_COMPACT_MAX);
+    return strcmp(policy_digest(file), policy_digest(wanted)) == 0 ? file : NULL;
+}
+
+void
+policy_set_reread(struct policy_set *result, const struct policy_set *known,
+    const struct policy_set *wanted, struct list *files)
+{
+    const size_t count = known->bridge->link_count;
+    struct policy_file *sent[RIB_LINKS_MAX] = { NULL };
+    struct policy_file *fresh[RIB_LINKS_MAX] = { NULL };
+    bool has_any = false;
+    for (size_t i = 0; i < count; i++) {
+        if (known->of_link[i] == NULL || policy_set_agrees(wanted, known, i) ||
+            !policy_set_find(wanted, known->bridge, i, &sent[i]) || sent[i] == NULL) {
+            continue;
+        }
+        /* Links that share a file load it once. */
+        size_t first = 0;
+        while (known->of_link[first] != known->of_link[i] || sent[first] != sent[i]) {
+            first++;
+        }
+        fresh[i] = first < i ? fresh[first] : load_if_equal(known->of_link[i], sent[i], files);
+        has_any = has_any || fresh[i] != NULL;
+    }
+    if (!has_any) {
+        return;
+    }
+    policy_set_init(result, known->bridge);
+    for (size_t i = 0; i < count; i++) {
+        policy_set_assign(result, i, fresh[i] != NULL ? fresh[i] : known->of_link[i]);
+    }
+}

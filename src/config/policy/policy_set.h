@@ -59,6 +59,13 @@ bool policy_set_find(const struct policy_set *set, const struct policy_set_bridg
 /* Whether `other` has this link of `set` too, with a policy of the same text. True of an unused index. */
 bool policy_set_agrees(const struct policy_set *other, const struct policy_set *set, size_t link);
 
+/*
+ * Set the empty *result to `known`, but with the files from disk that now have the text which
+ * `wanted` has for their links. It stays empty if there is none. Loaded files go into `files`.
+ */
+void policy_set_reread(struct policy_set *result, const struct policy_set *known,
+    const struct policy_set *wanted, struct list *files);
+
 /* The memory of its files. */
 size_t policy_set_size(const struct policy_set *set);
 
