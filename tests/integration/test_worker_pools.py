@@ -175,15 +175,15 @@ class ChangedCodeTest(PoolCase):
     def test_a_script_is_found_behind_wrappers_and_options(self):
         python = sys.executable
         commands = [["env", "A=1", *COMMAND], [python, "-W", "ignore", "f.py"], [python, "-B", "-m", "f"],
-                    [python, "-B", "-m", "app.jobs"], ["sh", "-c", f"{python} f.py; exit"]]
+                    [python, "-B", "-m", "app.jobs"], [python, "-Bum", "f"], ["sh", "-c", f"{python} f.py; exit"]]
         os.makedirs(self.world.path("app/jobs"))
         os.symlink("../../f.py", self.world.path("app/jobs/__main__.py"))
         functions = [{"name": f"f{i}", "exec": command} for i, command in enumerate(commands)]
         self.start(functions=functions)
-        self.assertEqual([self.node.call(f["name"], "code") for f in functions], ["old"] * 5)
+        self.assertEqual([self.node.call(f["name"], "code") for f in functions], ["old"] * len(commands))
         self.write_code("newer")
         self.ctl(0, "reload")
-        self.assertEqual([self.node.call(f["name"], "code") for f in functions], ["newer"] * 5)
+        self.assertEqual([self.node.call(f["name"], "code") for f in functions], ["newer"] * len(commands))
 
     def test_a_link_to_another_release_is_a_change_although_the_script_is_shared(self):
         for release in "ab":

@@ -277,6 +277,13 @@ stamp_scripts(const char *argument, const char *directory)
     return stamp;
 }
 
+/* Whether the argument is Python's -m, also behind other short options, as in -um. */
+static bool
+is_module_option(const char *argument)
+{
+    return argument[0] == '-' && strcmp(argument + 1 + strspn(argument + 1, "bBEIOqsSu"), "m") == 0;
+}
+
 /* Stamp the file that `python -m a.b` runs: a/b.py or a/b/__main__.py. */
 static uint64_t
 stamp_module(const char *module, const char *directory)
@@ -308,7 +315,7 @@ program_stamp(const char *const *arguments, const char *directory)
     for (size_t i = 1; arguments[i] != NULL; i++) {
         if (arguments[i] == script) {
             stamp += stamp_name(script, directory);
-        } else if (strcmp(arguments[i - 1], "-m") == 0) {
+        } else if (is_module_option(arguments[i - 1])) {
             stamp += stamp_module(arguments[i], directory);
         } else {
             stamp += stamp_scripts(arguments[i], directory);
