@@ -168,7 +168,7 @@ move_record(const struct peering *peer, const struct bundle *bundle, const char 
 {
     json_t *text = json_object_get(bundle->texts, BUNDLE_RECORD);
     json_t *record = text == NULL ? NULL : json_loads(json_string_value(text), 0, NULL);
-    json_t *digest = json_object_get(json_object_get(record, "files"), BUNDLE_CONFIG);
+    json_t *digest = json_object_get(ctl_at(record, "files"), BUNDLE_CONFIG);
     if (json_is_string(digest) && strcmp(json_string_value(digest), before) == 0) {
         char after[SHA256_TEXT_SIZE + 1] = "";
         sha256_write(peering_span(json_object_get(bundle->texts, BUNDLE_CONFIG)), after);
