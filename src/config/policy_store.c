@@ -24,8 +24,7 @@ struct job {
     struct list files;
     struct wall now;
     bool is_compared;
-    bool may_read_sent; /* a link's file counts as read if it has the sent text */
-    bool resumes;       /* it changes only `deferred_link` */
+    bool resumes; /* it changes only `deferred_link` */
     size_t deferred_link;
 };
 
@@ -322,7 +321,8 @@ adopt_files(struct policy_store *store)
     if (job->resumes) {
         store->status.deferred_count--;
         store->status.is_deferred[job->deferred_link] = false;
-    } else {
+    } else if (job->version.origin != POLICY_ORIGIN_APPLY) {
+        /* A job of sent files has read only those, so it ends no refusal or deferral. */
         store->status.refusal = (struct reason){ "" };
         store->status.files_revision++;
         store->status.deferred_count = 0;
@@ -619,7 +619,7 @@ load_files(struct policy_store *store)
         policy_file_prove(set->files[i], job->now, errors);
     }
     /* A sent text that stayed unread on disk would come into use at the next reload, unconfirmed. */
-    if (is_sent && job->may_read_sent) {
+    if (is_sent && job->change.confirm_within_ns > 0) {
         policy_set_reread(&job->read, &store->configured, set, &job->files);
     }
     if (is_sent) {
@@ -723,9 +723,6 @@ begin(struct policy_store *store, const struct job *begun, const struct policy_c
     job->resumes = begun->resumes;
     job->deferred_link = begun->deferred_link;
     job->now = now;
-    /* Files that count as read end deferrals and refusals, which only a reload of all may do. */
-    job->may_read_sent = change->confirm_within_ns > 0 && store->status.deferred_count == 0 &&
-                         store->status.refusal.text[0] == '\0';
     job->version = (struct policy_version){ .origin = begun->version.origin };
     set_author(&job->version, change->author);
     policy_set_init(&job->version.set, &job->config->policy_bridge);

@@ -134,6 +134,8 @@ class StateKeptTest(StateTest):
 
     def test_an_unconfirmed_edit_of_the_links_own_file_stays_rolled_back(self):
         self.start()
+        self.world.write("us.yaml", "export: [")
+        self.ctl("policy", "reload", code=1)
         self.ctl("policy", "apply", self.world.write("us.yaml", BLOCK), "--confirm-within", "1h")
         self.crash()
         self.await_exports("math.square")

@@ -82,7 +82,8 @@ ctl_edits_check_no_draft(
             "nothing was changed: %s %s on %s, which has not reloaded its files; reload there, or "
             "%s",
             own != NULL ? own : edited, own != NULL ? "exists only" : "was edited", sibling,
-            own != NULL ? "undo the changes there" : "replace the edit with --force");
+            own != NULL ? "undo what mpregctl reload --dry-run lists there"
+                        : "replace the edit with --force");
     }
     config_bridge_free(present.config);
     return is_clear;
