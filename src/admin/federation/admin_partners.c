@@ -120,9 +120,12 @@ admin_partners_describe(const struct admin_bridge *admin)
 }
 
 const char *
-admin_partners_find_with_policy(
-    const struct admin_bridge *admin, struct span federation, const struct policy_file *file)
+admin_partners_find_cover(const struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
+    const struct span federation = link->federation;
+    const struct policy_file *file =
+        admin->policies == NULL ? NULL
+                                : policy_store_in_use(admin->policies)->set.of_link[link->index];
     for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
         const json_t *entry = admin->siblings.slots[i].entry;
         const json_t *partner = json_object_getn(
@@ -133,14 +136,6 @@ admin_partners_find_with_policy(
         }
     }
     return NULL;
-}
-
-const char *
-admin_partners_find_cover(const struct admin_bridge *admin, const struct bridge_link_stats *link)
-{
-    return admin_partners_find_with_policy(admin, link->federation,
-        admin->policies == NULL ? NULL
-                                : policy_store_in_use(admin->policies)->set.of_link[link->index]);
 }
 
 static void

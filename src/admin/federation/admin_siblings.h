@@ -139,9 +139,6 @@ void admin_partners_compare(json_t *differences, const json_t *a, const json_t *
  */
 const char *admin_partners_find_cover(
     const struct admin_bridge *admin, const struct bridge_link_stats *link);
-/* The same for a sibling that has this policy, or none for NULL. */
-const char *admin_partners_find_with_policy(
-    const struct admin_bridge *admin, struct span federation, const struct policy_file *file);
 
 /* /v1/partners, /v1/siblings, and /v1/siblings/ADDRESS/...; `self` is a struct admin_bridge. */
 void admin_partners_serve(void *self, const struct admin_call *call);

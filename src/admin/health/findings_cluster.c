@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* findings_cluster.c - findings about the members of the cluster, and about siblings. */
 #include "admin/health/findings.h"
-#include "admin/health/flow_still_shared.h"
 #include "admin/views/admin_bridge.h"
 #include "base/shell_quote.h"
 #include "host/link/link_remedy.h"
@@ -423,14 +422,4 @@ findings_check_cluster(struct admin_bridge *admin)
     }
     check_block_gaps(admin);
     findings_check_unshared(admin);
-    for (size_t i = 0; i < json_array_size(admin->siblings.differences); i++) {
-        const json_t *difference = json_array_get(admin->siblings.differences, i);
-        const struct span partner = admin_get_span(difference, "partner");
-        const struct span remark =
-            NOTED_LAST(&admin->alerts.findings, still_shared, partner)->remark;
-        struct reason cause;
-        reason_set(&cause, "%s%.*s", admin_get_text(difference, "message"), SPAN_ARGS(remark));
-        findings_report(
-            admin, &(struct finding){ FINDING_SIBLINGS_DIFFER, partner, .cause = cause.text });
-    }
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* findings_unshared.c - finds a bridge that exports what one of its siblings has unshared. */
+/* findings_unshared.c - findings about siblings that differ, and above all about a bridge that exports what another has stopped sharing. */
 #include <inttypes.h>
 
+#include "admin/common/facts_json.h"
+#include "admin/health/flows.h"
 #include "admin/views/admin_bridge.h"
 #include "config/policy/policy_scope.h"
 #include "config/policy_store.h"
@@ -115,22 +117,22 @@ check_pair(struct admin_bridge *admin, const struct pair *pair)
 }
 
 static bool
-has_policy(const json_t *partner, const struct policy_file *file)
+has_policy(const json_t *digests, const struct policy_file *file)
 {
     struct reason digest;
     reason_set(&digest, "%016" PRIx64, file == NULL ? 0 : file->rules_hash);
-    return json_object_get(json_object_get(partner, "policy"), digest.text) != NULL;
+    return json_object_get(digests, digest.text) != NULL;
 }
 
-/* A sibling reports only a digest. If an earlier version of ours has it, the rules are known. */
+/* A sibling reports only digests. If a version of our policy has one of them, the rules are known. */
 static const struct policy_file *
-find_earlier_policy(const struct policy_store *store, uint32_t link, const json_t *partner)
+find_known_policy(const struct policy_store *store, uint32_t link, const json_t *digests)
 {
     const struct policy_version *version = NULL;
     for (uint32_t back = 0; (version = policy_store_version(store, back)) != NULL; back++) {
         struct policy_file *file = NULL;
         if (policy_set_find(&version->set, policy_store_in_use(store)->set.bridge, link, &file) &&
-            has_policy(partner, file)) {
+            has_policy(digests, file)) {
             return file;
         }
     }
@@ -144,14 +146,15 @@ check_sibling(struct admin_bridge *admin, uint32_t link, const json_t *entry)
     const struct policy_set *set = &policy_store_in_use(admin->policies)->set;
     const char *name = set->bridge->links[link].federation;
     const json_t *partner = json_object_get(json_object_get(entry, "partners"), name);
-    if (partner == NULL || has_policy(partner, set->of_link[link])) {
+    const json_t *digests = json_object_get(partner, "policy");
+    if (partner == NULL || has_policy(digests, set->of_link[link])) {
         return false;
     }
     const struct span sibling = admin_get_span(entry, "bridge");
     json_t *unshared = admin_partners_list_unshared(set->of_link[link]);
     const struct pair here = { name, admin->name, set->of_link[link], sibling,
         json_object_get(partner, "unshared") };
-    const struct pair there = { name, sibling, find_earlier_policy(admin->policies, link, partner),
+    const struct pair there = { name, sibling, find_known_policy(admin->policies, link, digests),
         admin->name, unshared };
     bool is_found =
         (!bridge_link_stats(admin->bridge, link).disabled && check_pair(admin, &here)) ||
@@ -160,17 +163,80 @@ check_sibling(struct admin_bridge *admin, uint32_t link, const json_t *entry)
     return is_found;
 }
 
+/* Whether the policy exports the function under the name that the partner has called. `file` may be NULL. */
+static bool
+exports_row(struct flow_round *round, const struct policy_file *file, const struct usage_row *row)
+{
+    json_t *key = admin_parse(row->key.text);
+    struct facts_lists lists;
+    struct advertisement facts;
+    struct policy_verdict verdict;
+    struct arena arena;
+    arena_init(&arena, &round->table->mem);
+    bool accepts =
+        file != NULL &&
+        facts_json_read(json_array_get(json_object_get(key, "facts"), 0), &lists, &facts) &&
+        policy_evaluate(file->loaded->policy, POLICY_EXPORT, &facts,
+            round->admin->alerts.findings.now.wall, &arena, &verdict) == POLICY_EVALUATED &&
+        verdict.action == POLICY_ACCEPT &&
+        span_equal(verdict.out.identity.name, row->key.link_function);
+    arena_destroy(&arena);
+    json_decref(key);
+    return accepts;
+}
+
+/* The note of a partner. */
+struct still_shared {
+    struct span remark; /* for the end of the cause of `siblings-differ` */
+};
+
+bool
+flow_note_still_shared(struct flow_round *round, uint32_t link, const struct usage_row *row)
+{
+    struct admin_bridge *admin = round->admin;
+    if (admin->policies == NULL) {
+        return false;
+    }
+    const struct policy_set *set = &policy_store_in_use(admin->policies)->set;
+    const char *name = set->bridge->links[link].federation;
+    SIBLINGS_EACH (i, &admin->siblings) {
+        const json_t *entry = admin->siblings.slots[i].entry;
+        const json_t *digests =
+            json_object_get(json_object_get(json_object_get(entry, "partners"), name), "working");
+        if (exports_row(round, find_known_policy(admin->policies, link, digests), row) &&
+            !exports_row(round, set->of_link[link], row)) {
+            struct reason remark;
+            reason_set(&remark, "; %.*s has stopped exporting %.*s, but it is still shared by %s",
+                SPAN_ARGS(admin->name), SPAN_ARGS(row->key.function),
+                admin_get_text(entry, "bridge"));
+            NOTE(&admin->alerts.findings, still_shared, span_from_text(name))->remark =
+                round_notes_copy(&admin->alerts.findings.notes, span_from_text(remark.text));
+            return true;
+        }
+    }
+    return false;
+}
+
 void
 findings_check_unshared(struct admin_bridge *admin)
 {
-    if (admin->policies == NULL || json_array_size(admin->siblings.differences) == 0) {
-        return;
-    }
-    for (uint32_t link = 0; admin_bridge_seek_link(admin, &link); link++) {
-        for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+    const json_t *differences = admin->siblings.differences;
+    for (uint32_t link = 0; admin->policies != NULL && json_array_size(differences) > 0 &&
+                            admin_bridge_seek_link(admin, &link);
+         link++) {
+        SIBLINGS_EACH (i, &admin->siblings) {
             if (check_sibling(admin, link, admin->siblings.slots[i].entry)) {
                 break;
             }
         }
+    }
+    for (size_t i = 0; i < json_array_size(differences); i++) {
+        const json_t *difference = json_array_get(differences, i);
+        const struct span partner = admin_get_span(difference, "partner");
+        struct reason cause;
+        reason_set(&cause, "%s%.*s", admin_get_text(difference, "message"),
+            SPAN_ARGS(NOTED_LAST(&admin->alerts.findings, still_shared, partner)->remark));
+        findings_report(
+            admin, &(struct finding){ FINDING_SIBLINGS_DIFFER, partner, .cause = cause.text });
     }
 }

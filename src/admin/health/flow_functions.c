@@ -7,7 +7,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "admin/health/flow_still_shared.h"
+#include "admin/health/flows.h"
 #include "admin/store/admin_state_parts.h"
 #include "bridge/state/availability_view.h"
 
@@ -271,7 +271,7 @@ report(struct flow_round *round, const struct used_function *used)
     const struct flow *flow = &used->flow;
     struct findings *findings = &admin->alerts.findings;
     if (flow->direction == POLICY_EXPORT && used->use->row != NULL && used->is_withdrawn &&
-        flow_note_still_shared(round, flow, used->use->row)) {
+        flow_note_still_shared(round, flow->link, used->use->row)) {
         return;
     }
     struct finding finding = flow_begin_finding(admin, flow, FINDING_FUNCTION_LOST);

@@ -80,6 +80,14 @@ void flow_losses_set_state(
 bool flow_losses_is_missed(
     struct admin_bridge *admin, struct finding *finding, struct use_clock *clock, const char *key);
 
+/* ---- findings_unshared.c ---- */
+
+/*
+ * Whether a sibling with an earlier policy still exports the function of `row`, which our policy has
+ * ended. The function is then not lost, and the next round names it in `siblings-differ`.
+ */
+bool flow_note_still_shared(struct flow_round *round, uint32_t link, const struct usage_row *row);
+
 /* ---- flow_topics.c ---- */
 
 void flow_topics_note_arrivals(struct flow_round *round, uint32_t link);
