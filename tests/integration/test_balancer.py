@@ -59,6 +59,17 @@ class Search(BalancerCase):
         self.world.helpers.append(Proxy(port, self.front_port))
         self.check_search(self.partner("eu-1", connect=[self.tcp_balancer(), f"127.0.0.1:{port}"], max_bridges=4))
 
+    def test_a_raised_max_bridges_begins_the_search(self):
+        node = self.node()
+        self.listener(**self.member_of(node))
+        self.second_listener(**self.member_of(node))
+        self.round_robin()
+        eu = self.dialer(connect=self.url("any"))
+        eu.await_link("us")
+        eu.config["links"][0]["max_bridges"] = 2
+        self.reload(eu)
+        self.await_bridges(eu, "us-1", "us-2")
+
     def check_search(self, eu):
         node = self.node()
         first = self.listener(**self.member_of(node))

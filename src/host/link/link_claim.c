@@ -138,10 +138,12 @@ may_lead_elsewhere(const struct link_conn *conn, const struct link_conn *holder,
     uint32_t sought =
         config->count_sought == NULL ? 1 : config->count_sought(config->engine, conn->setup.member);
     const struct place *place = find_place(conn->host, id);
-    if (place == NULL || sought == 0) {
+    /* An identified holder may have no record: its link took one bridge, or the table was reset. */
+    if (sought == 0 || (place == NULL && !link_conn_is_identified(holder))) {
         return false;
     }
-    for (size_t i = 0; place->bridge_count > 1 && i < COUNT_OF(place->bridges); i++) {
+    bool is_balancer = place != NULL && place->bridge_count > 1;
+    for (size_t i = 0; is_balancer && i < COUNT_OF(place->bridges); i++) {
         if (place->bridges[i] != 0 && !is_held_by_other_session(conn, place->bridges[i])) {
             return true;
         }
