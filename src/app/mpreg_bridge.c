@@ -136,6 +136,17 @@ try_settings(void *owner, const char *session)
     bridge_try_settings(admin->bridge, span_from_text(session));
 }
 
+static void
+retry_link(void *owner, const char *link)
+{
+    struct admin_bridge *admin = owner;
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        if (span_is(bridge_link_stats(admin->bridge, i).name, link)) {
+            bridge_retry_link(admin->bridge, i);
+        }
+    }
+}
+
 static bool
 open_links(struct daemon *daemon, const struct config_bridge *config, struct tls_context *tls,
     struct admin_bridge *admin)
@@ -153,6 +164,7 @@ open_links(struct daemon *daemon, const struct config_bridge *config, struct tls
     port.transport.count_sought = count_sought;
     port.transport.can_serve = can_serve;
     port.transport.try_settings = try_settings;
+    port.transport.retry_link = retry_link;
     port.transport.engine = admin;
     return daemon_check(daemon, runtime_open_links(daemon->runtime, tls, &port, &reason), &reason);
 }

@@ -334,6 +334,8 @@ void bridge_note_refusal(
 
 /* The session with this name has dialed with settings that have changed since. It dials again. */
 void bridge_try_settings(struct bridge *bridge, struct span name);
+/* The link's settings for dialing have changed. Its sessions that wait for their next dial make it now. */
+void bridge_retry_link(struct bridge *bridge, uint32_t link);
 
 /* What a rule's limits have counted on this link; NULL: it has none. Until the link's policy is replaced. */
 const struct call_limit *bridge_call_limit(const struct bridge *bridge, uint32_t link,

@@ -39,6 +39,19 @@ class Changes(FrontEndCase):
         self.assertIsNone(eu.link("us")["redial_error"])
         self.assert_undisturbed(eu, "us")
 
+    def test_a_link_that_is_down_tries_a_change_without_its_pause(self):
+        self.listener()
+        self.nginx()
+        link = self.link("us", accept=None, connect=self.url(), wss_ca_file="ap-ca.pem", proxy=f"http://127.0.0.1:{free_port()}")
+        eu = self.bridge("eu-1", [link], retry={"base": "1h", "cap": "1h"})
+        await_cause(eu, "proxy")
+        del link["proxy"]
+        self.reload(eu)
+        await_cause(eu, "front_untrusted")
+        link["wss_ca_file"] = "gateway-ca.pem"
+        self.reload(eu)
+        eu.await_link("us")
+
     def test_a_direct_address_is_tried_too(self):
         self.listener()
         eu, port = self.partner("eu-1"), free_port()

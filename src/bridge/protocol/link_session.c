@@ -266,9 +266,15 @@ link_session_reconfigure(struct link_session *session, const struct link_session
         return;
     }
     session->address_next = link_session_is_suspended(session) ? session->address_held : 0;
-    bool idle = session->state == LINK_DOWN && session->dial_ticket == 0 && !session->stopping;
-    if (idle) {
-        session->retry_at = config->address_count > 0 ? (struct instant){ .ns = 0 } : INSTANT_NEVER;
+    link_session_retry_now(session);
+}
+
+void
+link_session_retry_now(struct link_session *session)
+{
+    if (session->state == LINK_DOWN && session->dial_ticket == 0 && !session->stopping) {
+        session->retry_at =
+            session->config.address_count > 0 ? (struct instant){ .ns = 0 } : INSTANT_NEVER;
     }
 }
 

@@ -605,6 +605,8 @@ void link_session_pause(
 void link_session_move(struct link_session *session);
 /* Move, to test new settings for dialing. A direct dial that finds another bridge ends the test. */
 void link_session_try_settings(struct link_session *session);
+/* End the pause before the next dial, since the settings that failed have changed. Does nothing if there is no pause. */
+void link_session_retry_now(struct link_session *session);
 /* A session that asks the far side to dial again goes on asking, but keeps its connection until then. */
 void link_session_postpone_move(struct link_session *session, struct instant until);
 

@@ -200,7 +200,9 @@ struct link_config {
     bool (*can_serve)(void *owner);
     /* A session was dialed with settings that have changed since. May be NULL. */
     void (*try_settings)(void *owner, const char *session);
-    void *engine; /* the owner of these four */
+    /* The proxy, server name or a wss_ file of a link has changed, so a failed dial may work now. May be NULL. */
+    void (*retry_link)(void *owner, const char *link);
+    void *engine; /* the owner of these five */
 };
 
 /* Whom to dial. The texts are copied. */
@@ -254,7 +256,7 @@ void link_host_set_tls(struct link_host *host, struct tls_context *tls);
 /* For the handshakes that begin from now on. */
 void link_host_set_handshake_timeout(struct link_host *host, uint64_t timeout_ns);
 
-/* Take `links` and `front_ends` from this configuration. */
+/* Take `links` and `front_ends` from this configuration. The present `links` must still be valid. */
 void link_host_set_options(struct link_host *host, const struct link_config *config);
 /* NULL: there is no such link. */
 const struct link_options *link_host_options(const struct link_host *host, struct span name);

@@ -3,9 +3,24 @@
 #include "host/link/link_conn.h"
 #include "host/tls/tls_front.h"
 
+static void
+report_changed_settings(const struct link_host *host, const char *link)
+{
+    if (host->config.retry_link != NULL) {
+        host->config.retry_link(host->config.engine, link);
+    }
+}
+
 void
 link_host_set_options(struct link_host *host, const struct link_config *config)
 {
+    for (size_t i = 0; i < config->link_count; i++) {
+        const struct link_options *link = &config->links[i];
+        const struct link_options *before = link_host_options(host, span_from_text(link->name));
+        if (before != NULL && link_setup_hash_route(before) != link_setup_hash_route(link)) {
+            report_changed_settings(host, link->name);
+        }
+    }
     host->config.links = config->links;
     host->config.link_count = config->link_count;
     host->config.front_ends = config->front_ends;
@@ -48,6 +63,12 @@ link_host_set_tls(struct link_host *host, struct tls_context *tls)
     struct tls_context *before = host->tls;
     struct reason reason;
     host->tls = tls_context_ref(tls);
+    for (size_t i = 0; i < host->config.link_count; i++) {
+        const char *link = host->config.links[i].name;
+        if (!tls_front_same(tls, before, span_from_text(link))) {
+            report_changed_settings(host, link);
+        }
+    }
     tls_context_unref(before);
     LIST_EACH (struct link_conn, conn, &host->conns, link) {
         if (conn->stream.ssl == NULL || conn->state == LINK_CONN_CLOSING ||

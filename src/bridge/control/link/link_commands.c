@@ -111,3 +111,12 @@ bridge_try_settings(struct bridge *bridge, struct span name)
         link_session_try_settings(&bridge_session(bridge, id)->protocol);
     }
 }
+
+void
+bridge_retry_link(struct bridge *bridge, uint32_t link)
+{
+    work_scheduler_request_full_pass(&bridge->scheduler);
+    LINK_EACH_SESSION (bridge_link(bridge, link), session) {
+        link_session_retry_now(&session->protocol);
+    }
+}
