@@ -280,10 +280,13 @@ read_answer(struct link_tunnel *tunnel)
             "the front end sent no valid HTTP/1.1 response");
         return 0;
     }
-    if (head.status == 101 && ws_handshake_answer_fault(&head, tunnel->accept) == NULL) {
-        return head.size;
+    struct meaning meaning = explain_status(tunnel, head.status);
+    if (head.status == 101) {
+        meaning.text = ws_handshake_answer_fault(&head, tunnel->accept);
+        if (meaning.text == NULL) {
+            return head.size;
+        }
     }
-    const struct meaning meaning = explain_status(tunnel, head.status);
     reason_set(&reason, "the front end answered %u: %s", (unsigned)head.status, meaning.text);
     if (head.location.size > 0) {
         /* The query of a login page may hold a token. */

@@ -420,9 +420,10 @@ http_answer_retry_after_s(const struct http_answer_head *head)
     if (ascii_read_decimal(head->retry_after, UINT64_MAX, &seconds)) {
         return seconds;
     }
-    time_t from = read_date(head->date);
+    time_t sent = read_date(head->date);
+    time_t from = sent > 0 ? sent : time(NULL);
     time_t until = read_date(head->retry_after);
-    return from > 0 && until > from ? (uint64_t)(until - from) : 0;
+    return until > from ? (uint64_t)(until - from) : 0;
 }
 
 void

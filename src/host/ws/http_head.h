@@ -88,7 +88,7 @@ MUST_CHECK enum http_head_result http_head_read(struct span bytes, struct http_h
 MUST_CHECK enum http_head_result http_answer_head_read(
     struct span bytes, struct http_answer_head *head);
 
-/* The seconds that Retry-After asks for. A time counts from the answer's Date. 0: none. */
+/* The seconds that Retry-After asks for. A time counts from the answer's Date, or else from now. 0: none. */
 uint64_t http_answer_retry_after_s(const struct http_answer_head *head);
 
 /* Append the values of all lines with this name in a request's head, as one list (RFC 9110 5.3). */

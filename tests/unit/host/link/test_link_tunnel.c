@@ -171,6 +171,9 @@ static const struct {
         "HTTP/1.1 503 X\r\nDate: Sun, 06 Nov 1994 08:49:57 GMT\r\n"
         "Retry-After: Sun, 06 Nov 1994 08:50:06 GMT\r\n\r\n",
         CONN_CAUSE_FRONT_NO_BRIDGE, 9 },
+    { "a past time without Date",
+        "HTTP/1.1 503 X\r\nRetry-After: Sun, 06 Nov 1994 08:50:06 GMT\r\n\r\n",
+        CONN_CAUSE_FRONT_NO_BRIDGE, 0 },
     { "no number", "HTTP/1.1 503 X\r\nRetry-After: soon\r\n\r\n", CONN_CAUSE_FRONT_NO_BRIDGE, 0 },
     { "another status", "HTTP/1.1 403 X\r\nRetry-After: 7\r\n\r\n", CONN_CAUSE_FRONT_DENIED, 0 },
     { "a fold without a field", "HTTP/1.1 503 X\r\n a\r\n\r\n", CONN_CAUSE_FRONT_END, 0 },
@@ -183,6 +186,28 @@ TEST_LOOP(a_refusal_has_its_cause_and_pause, 0, COUNT_OF(refusals))
     link_tunnel_receive(pair.client, span_from_text(refusals[_i].head));
     ck_assert_msg(pair.client->cause == refusals[_i].cause, "%s", refusals[_i].name);
     ck_assert_uint_eq(pair.client->retry_after_s, refusals[_i].retry_after_s);
+    finish(&pair);
+}
+
+TEST(a_time_to_retry_counts_from_now_if_the_answer_has_no_date)
+{
+    struct pair pair;
+    begin(&pair, SPAN_NONE);
+    link_tunnel_receive(
+        pair.client, SPAN("HTTP/1.1 503 X\r\nRetry-After: Fri, 31 Dec 9999 23:59:59 GMT\r\n\r\n"));
+    ck_assert_uint_gt(pair.client->retry_after_s, 0);
+    finish(&pair);
+}
+
+TEST(an_invalid_upgrade_is_not_reported_as_a_missing_one)
+{
+    struct pair pair;
+    begin(&pair, SPAN_NONE);
+    link_tunnel_receive(
+        pair.client, SPAN("HTTP/1.1 101 X\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+                          "Sec-WebSocket-Accept: another\r\n\r\n"));
+    ck_assert_int_eq(pair.client->cause, CONN_CAUSE_FRONT_NO_UPGRADE);
+    ck_assert_ptr_nonnull(strstr(pair.client->reason.text, "not the one to our request"));
     finish(&pair);
 }
 
