@@ -384,6 +384,16 @@ class InUseTest(SiblingsCase):
                 host.ctl(f"{verb} eu --export 'math.*'")
             self.assertEqual([host.read(POLICY) for host in (us, second)], [before] * 2)
 
+    def test_an_undo_shares_nothing_that_the_unshare_found_closed(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        before = us.read(POLICY)
+        options = "--export 'math.*' --export text.upper --export-service '**' --transit ap"
+        for host in (us, second):
+            host.ctl(f"unshare eu {options} --yes")
+            said = us.ctl(f"share eu {options} --all")
+            self.assertEqual([one.read(POLICY) for one in (us, second)], [before] * 2)
+            self.assertIn("--export-service '**' is left out", said)
+
     def test_a_sibling_does_not_get_our_key_as_that_of_a_front_end(self):
         self.us.append("peers/eu.yaml", "wss_cert_file: ../us-1.pem\nwss_key_file: ../us-1.key\n")
         self.assertIn("this bridge's own key", self.us.ctl("backup --sibling us-2 ../bundle", 1))

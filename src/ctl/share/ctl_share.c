@@ -326,6 +326,9 @@ change(struct sharing *sharing)
     if (sharing->shares && ctl->all) {
         share_siblings_find_undos(sharing);
     }
+    if (sharing->shares) {
+        share_items_limit_to_undo(sharing);
+    }
     if (!edit(sharing) || !check_consent(sharing) || !share_files_check(sharing) ||
         !share_apply_check(sharing) || !share_live_check_names(sharing)) {
         return APP_FAILED;

@@ -61,6 +61,12 @@ void share_print_warnings(const struct sharing *sharing);
 /* Set the items from the options. */
 void share_items_read(struct sharing *sharing);
 
+/*
+ * For a share that undoes an unshare: drop the items that no rule accepts. An unshare leaves no
+ * rule for those, so the same options would otherwise share more than before it.
+ */
+void share_items_limit_to_undo(struct sharing *sharing);
+
 /* "export" or "import". */
 const char *share_direction(const struct policy_scope *scope);
 

@@ -126,12 +126,17 @@ is_repeated(const json_t *list, size_t at)
     return false;
 }
 
+static bool
+has_any_option(const struct peering *peer)
+{
+    return ctl_text(peer->terms, "cache")[0] != '\0' || ctl_text(peer->terms, "keep")[0] != '\0' ||
+           ctl_flag(peer->terms, "replies");
+}
+
 static void
 add_item(struct sharing *sharing, const struct policy_scope *scope)
 {
     const struct peering *peer = sharing->peer;
-    bool has_option = ctl_text(peer->terms, "cache")[0] != '\0' ||
-                      ctl_text(peer->terms, "keep")[0] != '\0' || ctl_flag(peer->terms, "replies");
     struct share_item *item = &sharing->items[sharing->item_count++];
     item->scope = *scope;
     item->before = policy_edit_find_state(&sharing->edit, *scope);
@@ -144,7 +149,7 @@ add_item(struct sharing *sharing, const struct policy_scope *scope)
         .keep = peering_terms_keep(peer, scope->subject),
         .replies = peering_terms_allow_replies(peer, scope->subject, share_direction(scope)),
         /* An option also keeps the reach of the kinds of names that it is not for. */
-        .keeps_reach = has_option && scope->pattern != NULL &&
+        .keeps_reach = has_any_option(peer) && scope->pattern != NULL &&
                        (item->before.has_rules || item->before.is_unshared),
     };
 }
@@ -233,6 +238,33 @@ share_items_read(struct sharing *sharing)
         add_transit(sharing,
             (struct policy_scope){ .origin = json_string_value(origin), .since = scope.since });
     }
+}
+
+void
+share_items_limit_to_undo(struct sharing *sharing)
+{
+    bool undoes = false;
+    size_t count = 0;
+    for (size_t i = 0; !has_any_option(sharing->peer) && i < sharing->item_count; i++) {
+        const struct share_item *item = &sharing->items[i];
+        /* Without an option, keeps_reach marks the undo of a sibling's unshare. */
+        undoes = undoes ||
+                 (item->before.has_rules && (item->before.is_unshared || item->terms.keeps_reach));
+    }
+    for (size_t i = 0; i < sharing->item_count; i++) {
+        const struct share_item *item = &sharing->items[i];
+        if (undoes && !item->before.has_rules && !item->before.is_unshared) {
+            share_warn(sharing,
+                "%s is left out, since this share undoes an unshare and no rule accepts these %s; "
+                "another share, with only these names, would add one",
+                share_option(&item->scope).text, policy_subject_name(item->scope.subject));
+            continue;
+        }
+        struct share_item *kept = &sharing->items[count++];
+        *kept = *item;
+        kept->terms.prefix = kept->terms.prefix == NULL ? NULL : kept->prefix.text;
+    }
+    sharing->item_count = count;
 }
 
 bool
