@@ -174,6 +174,23 @@ class EmergencyTest(SiblingsCase):
         us.ctl("reload")
         self.assertEqual(exported(us), set())
 
+    def test_unshare_applies_the_unshares_that_the_bridge_has_not_read(self):
+        us = self.us
+        us.ctl("share eu --export text.upper")
+        us.ctl("unshare eu --export math.add --files-only")
+        good = us.read(POLICY)
+        replace(us, POLICY, "math.*", "*.*")
+        self.assertIn("other changes", us.ctl("unshare eu --export math.add --yes", 1))
+        self.world.write(f"us-1/{POLICY}", good)
+        self.assertRegex(us.ctl("unshare eu --export math.add --yes"), "^No longer exported.*\n +no longer crosses to eu: function math.add\nThe bridge has applied")
+        self.assertEqual(exported(us), {"text.upper"})
+        self.assertIn("the same as its file; run mpregctl reload", us.ctl("share eu --export math.add", 1))
+        us.ctl("reload")
+        us.ctl("unshare eu --export text.upper --yes")
+        us.ctl("policy rollback")
+        self.assertIn("rolled back", us.ctl("unshare eu --export math.sub --yes", 1))
+        self.assertEqual(exported(us), {"text.upper"})
+
     def test_sync_lifts_no_unshare_by_renaming_its_file(self):
         us = self.us
         self.world.write("us-1/peers/eu.d/old.yaml", "export:\n  rules:\n    - {id: text, match: {function: text.upper}, action: accept}\n")

@@ -242,10 +242,10 @@ print_result(struct sharing *sharing, const json_t *output, enum peering_reload 
     CTL_EACH (path, ctl_at(output, "files")) {
         ctl_print_line("Changed %s.", json_string_value(path));
     }
-    (void)fputs(json_array_size(ctl_at(output, "files")) == 0 ? "The policy says so already.\n"
-                : sharing->applies_alone     ? "The bridge has applied this policy alone.\n"
-                : result == PEERING_RELOADED ? "The bridge has reloaded.\n"
-                                             : peering_effect_text(sharing->peer, result),
+    (void)fputs(json_array_size(sharing->links) == 0 ? "The policy says so already.\n"
+                : sharing->applies_alone             ? "The bridge has applied this policy alone.\n"
+                : result == PEERING_RELOADED         ? "The bridge has reloaded.\n"
+                                                     : peering_effect_text(sharing->peer, result),
         stdout);
     if (json_is_string(ctl_at(output, "partner_command"))) {
         ctl_print_line(
@@ -273,7 +273,7 @@ static int
 apply(struct sharing *sharing, json_t *output)
 {
     const struct peering *peer = sharing->peer;
-    bool has_changed = json_array_size(ctl_at(output, "files")) > 0;
+    bool has_changed = json_array_size(sharing->links) > 0;
     enum peering_reload result = has_changed               ? commit(sharing)
                                  : sharing->bridge != NULL ? PEERING_RELOADED
                                                            : PEERING_NOT_RUNNING;
@@ -337,9 +337,10 @@ change(struct sharing *sharing)
     share_files_diff(sharing, &diff);
     warn_of_other_links(sharing);
     share_live_check_keep(sharing);
-    bool stops = diff.size > 0 && !sharing->shares && !sharing->peer->files_only;
+    bool has_effect = json_array_size(sharing->links) > 0;
+    bool stops = has_effect && !sharing->shares && !sharing->peer->files_only;
     const char *period = stops ? share_live_find_use(sharing) : NULL;
-    if (diff.size > 0 && !is_dry && needs_consent(sharing)) {
+    if (has_effect && !is_dry && needs_consent(sharing)) {
         buf_destroy(&diff);
         if (stops) {
             show_use(sharing, period);
@@ -352,10 +353,10 @@ change(struct sharing *sharing)
     int code = is_dry ? APP_OK : apply(sharing, output);
     if (is_dry && !ctl->json) {
         (void)fputs(ctl_text(output, "diff"), stdout);
-        (void)fputs(diff.size == 0 ? "The policy says so already.\n" : "", stderr);
+        (void)fputs(has_effect ? "" : "The policy says so already.\n", stderr);
     }
     (void)fflush(stdout);
-    if (is_dry && diff.size > 0) {
+    if (is_dry && has_effect) {
         share_effect_preview(sharing);
     }
     if (stops && code != APP_FAILED && !sharing->dialog->has_consent) {

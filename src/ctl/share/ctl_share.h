@@ -28,13 +28,14 @@ struct share_dialog {
 struct sharing {
     struct peering *peer;
     struct share_dialog *dialog;
-    struct reason bypassed; /* the rules that the edit gets around or lifts */
-    uint64_t digest_before; /* rules_hash of `before` */
-    const json_t *changes;  /* share_effect_list() of the reload */
-    bool allows_others;     /* --shared-file */
-    bool has_backlog;       /* publications wait that unshare holds back */
-    bool applies_alone;     /* other files have drafts, so the policy is sent without a reload */
-    bool has_broken_policy; /* a policy of another link does not load */
+    struct reason bypassed;  /* the rules that the edit gets around or lifts */
+    uint64_t digest_before;  /* rules_hash of `before` */
+    const json_t *changes;   /* share_effect_list() of the reload */
+    bool allows_others;      /* --shared-file */
+    bool has_backlog;        /* publications wait that unshare holds back */
+    bool applies_alone;      /* other files have drafts, so the policy is sent without a reload */
+    bool has_unread_unshare; /* the link's files have an unshare that the bridge does not use */
+    bool has_broken_policy;  /* a policy of another link does not load */
     bool has_absent_sibling;
     bool shares; /* false: the verb is unshare */
     const struct config_link *link;
@@ -104,8 +105,8 @@ MUST_CHECK bool share_files_load(struct sharing *sharing);
 /* Run the tests and asserts of each policy that the edit changes, and set `links`. Unless `allows_others`, that of another partner must not be among them. */
 MUST_CHECK bool share_files_check(struct sharing *sharing);
 
-/* Whether a policy has the same texts as the link's files before the edit. */
-bool share_files_match(const struct sharing *sharing, const struct policy_yaml *policy);
+/* Whether two policies have the same texts. */
+bool share_files_match(const struct policy_yaml *a, const struct policy_yaml *b);
 
 /* The paths of the files that the edit changes, as a new array. */
 MUST_CHECK json_t *share_files_list(const struct sharing *sharing);
@@ -144,7 +145,7 @@ void share_live_set_silences(const struct sharing *sharing);
 
 /* ---- ctl_share_apply.c ---- */
 
-/* Whether the edit can come into use without any other change. Sets `applies_alone`. */
+/* Whether the edit can come into use without any other change. Sets `applies_alone` and `has_unread_unshare`. */
 MUST_CHECK bool share_apply_check(struct sharing *sharing);
 
 /* Warn if the policy has a variable that this shell lacks, since the bridge may have it. */

@@ -6,6 +6,7 @@
 #include "ctl/policy/ctl_policy_change.h"
 #include "ctl/share/ctl_share.h"
 #include "host/loop/log_sink.h"
+#include "policy/policy_unshared.h"
 
 static bool
 check_stopped(const struct sharing *sharing)
@@ -26,50 +27,9 @@ uses_same_texts(struct sharing *sharing, const char *link)
 {
     struct policy_yaml *used =
         share_fetch_policy(sharing, sharing->bridge, link, &yaml_process_environment);
-    bool is_same = used != NULL && share_files_match(sharing, used);
+    bool is_same = used != NULL && share_files_match(sharing->before, used);
     policy_yaml_free(used);
     return is_same;
-}
-
-/* Whether each link that the edit concerns uses the partner's policy files as they were before it. */
-static bool
-can_apply_alone(struct sharing *sharing)
-{
-    bool can = uses_same_texts(sharing, sharing->link->name);
-    CTL_EACH (link, sharing->links) {
-        can = can && uses_same_texts(sharing, json_string_value(link));
-    }
-    return can;
-}
-
-static bool
-check_texts(struct sharing *sharing)
-{
-    struct reason why;
-    if (sharing->bridge == NULL) {
-        return check_stopped(sharing);
-    }
-    /* A diff needs no token, unless it is empty and so claims that the bridge needs no change. */
-    bool is_only_diff = sharing->peer->is_dry && json_array_size(sharing->links) > 0;
-    if (peering_uses_policy_files(sharing->bridge, sharing->link->name, &why) &&
-        (is_only_diff || peering_has_no_draft(sharing->bridge, &why, NULL))) {
-        return true;
-    }
-    if (why.text[0] == '\0') {
-        return false;
-    }
-    sharing->applies_alone = !sharing->shares && can_apply_alone(sharing);
-    if (sharing->applies_alone) {
-        share_warn(sharing,
-            "the files have changes or errors that the bridge has not read; see mpregctl reload "
-            "--dry-run. This policy counts as applied until the next reload");
-        return true;
-    }
-    if (!sharing->shares) {
-        reason_add(&why, ". To stop all of its traffic at once: mpregctl link disable %s --all",
-            sharing->link->name);
-    }
-    return peering_fail(sharing->peer, "nothing was changed: %s", why.text);
 }
 
 /* One of a policy's variables, for messages. One that this shell lacks is preferred. */
@@ -102,6 +62,127 @@ find_variable(struct sharing *sharing)
     policy_yaml_free(policy_yaml_load_sent(&texts, &noting, &sharing->mem, &errors));
     yaml_errors_destroy(&errors);
     return variable;
+}
+
+/* Undo, in `edit`, the unshares of one section and direction that the link's files have and `used` lacks. */
+static bool
+undo_unread(const struct sharing *sharing, struct policy_scope scope,
+    const struct policy_yaml *used, struct policy_edit *edit)
+{
+    const struct policy_scope_rules written = policy_scope_rules(&scope, sharing->before);
+    const struct policy_scope_rules known = policy_scope_rules(&scope, used);
+    bool is_undone = true;
+    for (uint32_t i = 0; is_undone && i < written.count; i++) {
+        const struct policy_rule_source *rule = &written.items[i];
+        bool is_unread =
+            policy_rule_is_unshared(rule) && rule->functions.count + rule->origins.count == 1;
+        for (uint32_t k = 0; is_unread && k < known.count; k++) {
+            is_unread = !span_equal(known.items[k].id, rule->id);
+        }
+        if (is_unread) {
+            bool is_transit = rule->origins.count == 1;
+            struct reason name;
+            reason_set(&name, "%.*s",
+                SPAN_ARGS(is_transit ? rule->origins.items[0] : rule->functions.items[0]));
+            scope.origin = is_transit ? name.text : NULL;
+            scope.pattern = is_transit ? NULL : name.text;
+            is_undone = policy_edit_share(edit, scope, (struct policy_edit_terms){ 0 });
+        }
+    }
+    return is_undone;
+}
+
+/* Whether the link's files differ from the policy in use only by unshares, as after one on a frozen bridge. */
+static bool
+lacks_only_unshares(struct sharing *sharing, const char *link)
+{
+    struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
+    const struct policy_yaml_sent texts = policy_yaml_texts(sharing->before, parts);
+    struct policy_scope scope = { .since = log_sink_now().wall };
+    struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    struct policy_edit edit = { .mem = &sharing->mem,
+        .loaded =
+            policy_yaml_load_sent(&texts, &yaml_process_environment, &sharing->mem, &errors) };
+    struct policy_yaml *used =
+        share_fetch_policy(sharing, sharing->bridge, link, &yaml_process_environment);
+    bool lacks = used != NULL && edit.loaded != NULL;
+    for (scope.direction = 0; scope.direction <= POLICY_IMPORT; scope.direction++) {
+        for (scope.subject = 0; scope.subject < POLICY_SUBJECT_COUNT; scope.subject++) {
+            lacks = lacks && undo_unread(sharing, scope, used, &edit);
+        }
+    }
+    lacks = lacks && share_files_match(edit.loaded, used);
+    policy_yaml_free(used);
+    policy_yaml_free(edit.loaded);
+    yaml_errors_destroy(&errors);
+    return lacks;
+}
+
+/* Whether sending the partner's edited policy brings nothing but unshares to this link. */
+static bool
+can_apply_to(struct sharing *sharing, const char *link)
+{
+    struct reason why;
+    if (uses_same_texts(sharing, link)) {
+        return true;
+    }
+    /*
+     * A rolled back unshare must stay out of use. Other partners would not get an unread one, and
+     * check_variables() needs the rules that are in use.
+     */
+    bool can = peering_uses_policy_files(sharing->bridge, link, &why) && !sharing->allows_others &&
+               find_variable(sharing).name.text[0] == '\0' && lacks_only_unshares(sharing, link);
+    sharing->has_unread_unshare = sharing->has_unread_unshare || can;
+    return can;
+}
+
+static bool
+can_apply_alone(struct sharing *sharing)
+{
+    bool can = can_apply_to(sharing, sharing->link->name);
+    CTL_EACH (link, sharing->links) {
+        can = can && can_apply_to(sharing, json_string_value(link));
+    }
+    return can;
+}
+
+static bool
+check_texts(struct sharing *sharing)
+{
+    const char *link = sharing->link->name;
+    struct reason why;
+    if (sharing->bridge == NULL) {
+        return check_stopped(sharing);
+    }
+    /* A diff needs no token, unless it is empty and so claims that the bridge needs no change. */
+    bool is_only_diff = sharing->peer->is_dry && json_array_size(sharing->links) > 0;
+    bool uses_files = peering_uses_policy_files(sharing->bridge, link, &why);
+    if (uses_files && (is_only_diff || peering_has_no_draft(sharing->bridge, &why, NULL))) {
+        return true;
+    }
+    if (why.text[0] == '\0') {
+        return false;
+    }
+    sharing->applies_alone = !sharing->shares && can_apply_alone(sharing);
+    if (sharing->applies_alone) {
+        if (sharing->has_unread_unshare && json_array_size(sharing->links) == 0) {
+            (void)json_array_append_new(sharing->links, json_string(link));
+        }
+        share_warn(sharing,
+            "the files have changes or errors that the bridge has not read; see mpregctl reload "
+            "--dry-run. This policy counts as applied until the next reload");
+        return true;
+    }
+    if (!sharing->shares) {
+        reason_add(
+            &why, ". To stop all of its traffic at once: mpregctl link disable %s --all", link);
+    } else if (!uses_files && uses_same_texts(sharing, link)) {
+        reason_set(&why,
+            "link %s has an applied policy that is the same as its file; run mpregctl reload first",
+            link);
+    }
+    return peering_fail(sharing->peer, "nothing was changed: %s", why.text);
 }
 
 void

@@ -173,12 +173,11 @@ share_files_check(struct sharing *sharing)
 }
 
 bool
-share_files_match(const struct sharing *sharing, const struct policy_yaml *policy)
+share_files_match(const struct policy_yaml *a, const struct policy_yaml *b)
 {
-    bool is_same = policy->included_count == sharing->before->included_count;
-    for (size_t i = 0; is_same && i <= policy->included_count; i++) {
-        is_same =
-            span_equal(yaml_doc_text(doc_at(policy, i)), yaml_doc_text(doc_at(sharing->before, i)));
+    bool is_same = a->included_count == b->included_count;
+    for (size_t i = 0; is_same && i <= a->included_count; i++) {
+        is_same = span_equal(yaml_doc_text(doc_at(a, i)), yaml_doc_text(doc_at(b, i)));
     }
     return is_same;
 }

@@ -480,8 +480,9 @@ share_items_print(struct sharing *sharing)
         reason_add(&what, "%s", item->terms.replies ? ", with replies" : "");
         add_time(&what, "kept", item->terms.keep);
         add_time(&what, "cached", item->terms.cache);
+        bool stops = passes || (sharing->has_unread_unshare && item->before.is_unshared);
         ctl_print_line("%s %s %s: %s",
-            sharing->shares ? (passes ? "Now" : "Still not") : (passes ? "No longer" : "Was not"),
+            sharing->shares ? (passes ? "Now" : "Still not") : (stops ? "No longer" : "Was not"),
             scope->direction == POLICY_EXPORT ? "exported to" : "imported from",
             sharing->link->name, what.text);
     }
