@@ -382,7 +382,9 @@ class InUseTest(SiblingsCase):
         us.ctl("unshare eu --export math.add --yes")
         self.assertRegex(us.ctl("unshare eu --export math.add --yes --all"), "vanishes +math.add")
         replace(second, POLICY, "math.*", "*.*")
-        self.assertIn("same command; see the error above", us.ctl("unshare eu --export math.sub --yes --all", 2))
+        said = us.ctl("unshare eu --export math.sub --yes --all", 2)
+        self.assertIn("same command; see the error above", said)
+        self.assertRegex(said, "(?s)^Sibling us-2 still shares this.*\nus-2: mpregctl unshare: nothing was changed.*see the error above")
 
     def test_unshare_warns_of_a_service_without_namespace(self):
         self.assertIn("write NAME.NAMESPACE", self.us.ctl("unshare eu --export-service db --yes"))

@@ -71,17 +71,18 @@ write_remote_line(const struct sync *sync, struct buf *line)
     buf_add_u8(line, '\0');
 }
 
-/* Run a shell with these descriptors as its standard input and output. Returns its exit code, or -1 with errno. */
+/* Run a shell with `count` files as its descriptors from 0 on. Returns its exit code, or -1 with errno. */
 static int
-run_shell(char *const *arguments, int input, int output)
+run_shell(char *const *arguments, const int *files, int count)
 {
     posix_spawn_file_actions_t actions;
     pid_t child = 0;
     int status = 0;
     (void)fflush(NULL);
     CHECK(posix_spawn_file_actions_init(&actions) == 0);
-    CHECK(posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO) == 0);
-    CHECK(posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO) == 0);
+    for (int i = 0; i < count; i++) {
+        CHECK(posix_spawn_file_actions_adddup2(&actions, files[i], i) == 0);
+    }
     int error = posix_spawn(&child, "/bin/sh", &actions, NULL, arguments, environ);
     (void)posix_spawn_file_actions_destroy(&actions);
     errno = error;
@@ -89,6 +90,32 @@ run_shell(char *const *arguments, int input, int output)
         return -1;
     }
     return WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_OF_SSH;
+}
+
+static void
+print_line(const struct sync *sync, const char *prefix, struct span text)
+{
+    struct buf line = ctl_buf(SIZE_MAX);
+    printable_add(&line, text, 0);
+    (void)fprintf(sync->out, "%s%.*s\n", prefix, SPAN_ARGS(buf_span(&line)));
+    buf_destroy(&line);
+}
+
+/* Print a sibling's standard error under its name, since the lines would read as this command's own. */
+static void
+print_errors(const struct sync *sync, const char *sibling, int file)
+{
+    struct buf errors = ctl_buf(CTL_HTTP_BODY_MAX);
+    if (lseek(file, 0, SEEK_SET) != 0 || !whole_file_read_from(file, &errors)) {
+        ctl_warn(sync->peer->ctl, "cannot read the errors of ssh: %s", strerror(errno));
+    }
+    for (struct span rest = buf_span(&errors); rest.size > 0;) {
+        struct span text = span_take_until(&rest, '\n');
+        /* ssh ends its own messages with CR LF. */
+        text.size -= text.size > 0 && text.data[text.size - 1] == '\r';
+        print_line(sync, ctl_path("%s: ", sibling).text, text);
+    }
+    buf_destroy(&errors);
 }
 
 /* Returns the exit code of ssh. The bundle holds keys, so its file exists only in memory. */
@@ -104,13 +131,18 @@ run_ssh(const struct sync *sync, const char *sibling, struct span bundle, struct
     write_remote_line(sync, &line);
     char *const arguments[] = { shell, option, script.text, shell, host.text, (char *)line.data,
         NULL };
-    const int files[] = { memfd_create("bundle", MFD_CLOEXEC),
-        memfd_create("output", MFD_CLOEXEC) };
+    const int files[] = { memfd_create("bundle", MFD_CLOEXEC), memfd_create("output", MFD_CLOEXEC),
+        memfd_create("errors", MFD_CLOEXEC) };
     bool is_ready = script.text[0] != '\0' && !line.overflowed && files[0] >= 0 && files[1] >= 0 &&
-                    whole_file_write_to(files[0], bundle) && lseek(files[0], 0, SEEK_SET) == 0;
-    int code = is_ready ? run_shell(arguments, files[0], files[1]) : -1;
+                    files[2] >= 0 && whole_file_write_to(files[0], bundle) &&
+                    lseek(files[0], 0, SEEK_SET) == 0;
+    /* `sync` reports each sibling at once, so it leaves standard error as it is. */
+    int code = is_ready ? run_shell(arguments, files, sync->is_verbose ? 2 : 3) : -1;
     if (code < 0 || lseek(files[1], 0, SEEK_SET) != 0 || !whole_file_read_from(files[1], said)) {
         ctl_warn(sync->peer->ctl, "cannot run ssh, or read its output: %s", strerror(errno));
+    }
+    if (is_ready) {
+        print_errors(sync, sibling, files[2]);
     }
     for (size_t i = 0; i < COUNT_OF(files); i++) {
         if (files[i] >= 0) {
@@ -238,13 +270,9 @@ report(const struct sync *sync, const char *sibling, int code, struct span said)
     bool is_shown = sync->is_verbose || code != APP_OK;
     for (struct span rest = said; !sync->peer->ctl->json && rest.size > 0;) {
         const struct span text = span_take_until(&rest, '\n');
-        if (!is_shown && !is_news(sync, text)) {
-            continue;
+        if (is_shown || is_news(sync, text)) {
+            print_line(sync, "    ", text);
         }
-        struct buf line = ctl_buf(SIZE_MAX);
-        printable_add(&line, text, 0);
-        (void)fprintf(sync->out, "    %.*s\n", SPAN_ARGS(buf_span(&line)));
-        buf_destroy(&line);
     }
     json_t *earlier = ctl_sync_find_result(sync->results, sibling);
     json_t *item = json_pack("{s:s,s:s,s:o}", "bridge", sibling, "result",
