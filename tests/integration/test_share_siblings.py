@@ -386,6 +386,14 @@ class InUseTest(SiblingsCase):
         self.assertIn("same command; see the error above", said)
         self.assertRegex(said, "(?s)^Sibling us-2 still shares this.*\nus-2: mpregctl unshare: nothing was changed.*see the error above")
 
+    def test_an_unshared_name_is_reported_with_its_rule(self):
+        us = self.us
+        replace(us, POLICY, "'math.*'", "['math.*', text.upper]")
+        us.ctl("reload")
+        us.ctl("unshare eu --export text.upper --yes")
+        self.assertEqual([row["state"] for row in us.json("share eu --files-only")["names"] if row["name"] == "text.upper"], ["not exported"])
+        self.assertRegex(us.ctl("share eu --export 'text.*'"), "still held back: function text.upper .*rule 'unshared-text-upper'")
+
     def test_unshare_warns_of_a_service_without_namespace(self):
         self.assertIn("write NAME.NAMESPACE", self.us.ctl("unshare eu --export-service db --yes"))
 

@@ -107,6 +107,18 @@ print_changes(const struct sharing *sharing, const json_t *differences, bool is_
     json_decref(rows);
 }
 
+static struct reason
+describe_hold(const char *rule)
+{
+    struct reason why = { "see mpregctl explain" };
+    if (strcmp(rule, "default") == 0) {
+        reason_set(&why, "no rule accepts it");
+    } else if (rule[0] != '\0') {
+        reason_set(&why, "rule '%s' has decided it; see mpregctl explain", rule);
+    }
+    return why;
+}
+
 void
 share_effect_print(struct sharing *sharing, const json_t *functions)
 {
@@ -120,8 +132,7 @@ share_effect_print(struct sharing *sharing, const json_t *functions)
             if (ctl_is(row, "side", scope->direction == POLICY_EXPORT ? "denied" : "rejected") &&
                 share_covers(sharing, scope, ctl_text(row, "name"), "") && count++ < SHOWN_MAX) {
                 ctl_print_line("    still held back: function %s %s (%s)", ctl_text(row, "name"),
-                    ctl_text(row, "version"),
-                    ctl_is(row, "rule", "default") ? "no rule accepts it" : "see mpregctl explain");
+                    ctl_text(row, "version"), describe_hold(ctl_text(row, "rule")).text);
             }
         }
     }

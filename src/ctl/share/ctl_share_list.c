@@ -89,14 +89,30 @@ is_unshared(struct sharing *sharing, const struct policy_scope *side, uint32_t r
         side->direction, rule, &sharing->mem);
 }
 
+/* Whether the policy accepts nothing of a pattern, as when it is one of a rule's several and unshared. */
+static bool
+is_closed(struct sharing *sharing, struct policy_scope scope, const char *pattern)
+{
+    struct arena arena;
+    arena_init(&arena, &sharing->mem);
+    scope.pattern = pattern;
+    scope.since = log_sink_now().wall;
+    bool is_proved =
+        policy_scope_prove_closed(&scope, sharing->before, &arena).result == PROVE_HOLDS;
+    arena_destroy(&arena);
+    return is_proved;
+}
+
 static void
 add_rules(struct sharing *sharing, struct policy_scope side, json_t *rows)
 {
     static const char *const states[2][2] = { { "not exported", "exported" },
         { "not imported", "imported" } };
     const struct policy_scope_rules rules = policy_scope_rules(&side, sharing->before);
+    bool has_unshare = false;
     for (uint32_t i = 0; i < rules.count; i++) {
         const struct policy_rule_source *rule = &rules.items[i];
+        has_unshare = has_unshare || policy_rule_is_unshared(rule);
         if ((rule->has_valid_until && rule->valid_until.ns <= log_sink_now().wall.ns) ||
             (rule->has_valid_from && rule->valid_from.ns > log_sink_now().wall.ns) ||
             (rule->action == POLICY_ACCEPT && is_unshared(sharing, &side, i))) {
@@ -105,6 +121,10 @@ add_rules(struct sharing *sharing, struct policy_scope side, json_t *rows)
         for (uint32_t k = 0; k == 0 || k < rule->functions.count; k++) {
             const struct reason name = policy_draft_without_captures(
                 rule->functions.count == 0 ? SPAN("**") : rule->functions.items[k]);
+            if (rule->action == POLICY_ACCEPT && has_unshare && rule->functions.count > 1 &&
+                is_closed(sharing, side, name.text)) {
+                continue;
+            }
             struct reason as;
             bool has_prefix = policy_draft_find_prefix(rule, &as);
             reason_add(&as, "%s", name.text);
