@@ -394,6 +394,15 @@ class InUseTest(SiblingsCase):
         self.assertEqual([row["state"] for row in us.json("share eu --files-only")["names"] if row["name"] == "text.upper"], ["not exported"])
         self.assertRegex(us.ctl("share eu --export 'text.*'"), "still held back: function text.upper .*rule 'unshared-text-upper'")
 
+    def test_an_unconfirmed_edit_is_synced_after_its_confirmation(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        replace(us, POLICY, "math.*", "text.*")
+        us.ctl(f"policy apply {POLICY} --confirm-within 1h")
+        self.assertIn("waits for mpregctl policy confirm", us.ctl("sync", 1))
+        self.assertIn("To carry the change over: mpregctl sync", us.ctl("policy confirm"))
+        us.ctl("sync")
+        self.assertEqual(second.read(POLICY), us.read(POLICY))
+
     def test_unshare_warns_of_a_service_without_namespace(self):
         self.assertIn("write NAME.NAMESPACE", self.us.ctl("unshare eu --export-service db --yes"))
 

@@ -107,10 +107,13 @@ peering_has_no_draft(const struct ctl *bridge, struct reason *why, struct reason
         differs = differs || (!ctl_flag(change, "needs_restart") &&
                                  !ctl_is(change, "after", ctl_text(change, "before")));
     }
+    bool is_unconfirmed = strstr(ctl_text(trial, "reason"), "waits for its confirmation") != NULL;
     reason_set(why, "%s",
-        trial == NULL ? ""
-                      : "the files have other changes that are not in use; see mpregctl reload "
-                        "--dry-run, and first undo or reload them");
+        trial == NULL    ? ""
+        : is_unconfirmed ? "a change of the policies is under way, or waits for mpregctl policy "
+                           "confirm or rollback"
+                         : "the files have other changes that are not in use; see mpregctl reload "
+                           "--dry-run, and first undo or reload them");
     (void)ctl_end_change(&loud, APP_FAILED);
     json_decref(differences);
     json_decref(trial);

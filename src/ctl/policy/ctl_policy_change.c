@@ -268,8 +268,12 @@ ctl_policy_change_run(const struct ctl *ctl, json_t *body)
     }
     if (code == APP_OK) {
         json_t *siblings = ctl_carry_find_differing(ctl);
-        ctl_carry_print_differing(
-            ctl, strcmp(verb, "reload") == 0 ? ctl_local_config_file(ctl) : NULL, siblings);
+        json_t *status = json_object_size(siblings) == 0 ? NULL : ctl_get(ctl, "/v1/status", NULL);
+        const json_t *differing = ctl_at(status, "state.policy_differs");
+        bool is_in_files = strcmp(verb, "reload") == 0 ||
+                           (json_is_array(differing) && json_array_size(differing) == 0);
+        ctl_carry_print_differing(ctl, is_in_files ? ctl_local_config_file(ctl) : NULL, siblings);
+        json_decref(status);
         json_decref(siblings);
     }
     json_decref(differences);
