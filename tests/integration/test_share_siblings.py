@@ -394,6 +394,15 @@ class InUseTest(SiblingsCase):
         self.assertEqual([row["state"] for row in us.json("share eu --files-only")["names"] if row["name"] == "text.upper"], ["not exported"])
         self.assertRegex(us.ctl("share eu --export 'text.*'"), "still held back: function text.upper .*rule 'unshared-text-upper'")
 
+    def test_a_sibling_keeps_ten_copies_of_a_policy(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        for number in range(1, 11):
+            self.world.write(f"us-2/{POLICY}.~{number}~", f"# copy {number}\n")
+        before = second.read(POLICY)
+        us.ctl("share eu --export text.upper --all")
+        self.assertEqual([second.read(f"{POLICY}.~{number}~") for number in (1, 10)], ["# copy 2\n", before])
+        self.assertRaises(FileNotFoundError, second.read, f"{POLICY}.~11~")
+
     def test_an_unconfirmed_edit_is_synced_after_its_confirmation(self):
         us, (second,) = self.us, self.add_siblings("us-2")
         replace(us, POLICY, "math.*", "text.*")

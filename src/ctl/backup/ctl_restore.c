@@ -556,6 +556,18 @@ report(const struct restore *restore, enum peering_reload reload)
                : APP_OK;
 }
 
+/* Each `share --all` replaces a policy on the siblings, so its copies are bounded as at the source. */
+static void
+bound_policy_copies(const struct restore *restore)
+{
+    CTL_EACH (change, restore->peer->changes.log) {
+        if (restore->is_update &&
+            ctl_edits_is_policy(restore->peer->config, ctl_text(change, "path"))) {
+            ctl_changes_bound_copies(change);
+        }
+    }
+}
+
 /* For --dry-run. Only policies are shown as a diff, since other files may hold secrets. */
 static int
 report_plan(const struct restore *restore)
@@ -631,6 +643,7 @@ bundle_restore(struct peering *peer)
     } else if (reload == PEERING_REFUSED) {
         ctl_changes_undo(&peer->changes);
     } else if (finish(&restore)) {
+        bound_policy_copies(&restore);
         code = report(&restore, reload);
     }
     if (restore.lock >= 0) {

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <fcntl.h>
@@ -12,6 +13,9 @@
 
 #include "host/system/whole_file.h"
 #include "host/tls/tls_issue.h"
+
+/* With this many numbered copies of a file, a new one displaces the oldest. */
+#define COPIES_MAX 10u
 
 bool
 ctl_fail_path(struct ctl *ctl, const char *action, const char *path)
@@ -120,5 +124,20 @@ ctl_changes_undo(const struct ctl_changes *changes)
             (void)ctl_fail(changes->ctl, "cannot move '%s' back: %s", old, strerror(errno));
             return;
         }
+    }
+}
+
+/* The other copies are renumbered, since a new copy takes the first free number. */
+void
+ctl_changes_bound_copies(const json_t *change)
+{
+    const char *path = ctl_text(change, "path");
+    const char *newest = ctl_text(change, "old");
+    size_t number_at = strlen(path) + strlen(".~");
+    unsigned long count = strlen(newest) > number_at ? strtoul(&newest[number_at], NULL, 10) : 0;
+    bool goes_on = count > COPIES_MAX;
+    for (unsigned long i = 1; goes_on && i < count; i++) {
+        goes_on =
+            rename(ctl_path("%s.~%lu~", path, i + 1).text, ctl_path("%s.~%lu~", path, i).text) == 0;
     }
 }

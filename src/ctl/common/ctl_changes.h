@@ -34,6 +34,9 @@ MUST_CHECK bool ctl_changes_move(
 bool ctl_changes_set_permissions(
     const struct ctl_changes *changes, const char *path, uid_t user, gid_t group, mode_t mode);
 
+/* For an item of the log: drop the oldest of over ten copies. The change cannot be undone afterwards. */
+void ctl_changes_bound_copies(const json_t *change);
+
 /* Undo all changes, the last one first. Failures are reported. */
 void ctl_changes_undo(const struct ctl_changes *changes);
 

@@ -13,9 +13,6 @@
 #include "host/loop/log_sink.h"
 #include "host/system/whole_file.h"
 
-/* With this many numbered copies of a file, a new one displaces the oldest. */
-#define COPIES_MAX 10u
-
 /* A policy has included_count + 1 documents. The last is its own file. */
 static const struct yaml_doc *
 doc_at(const struct policy_yaml *policy, size_t at)
@@ -259,28 +256,14 @@ share_files_describe(const struct sharing *sharing)
     return json_pack("{s:[o]}", "files", file);
 }
 
-/* Drop the oldest copy by renumbering the others, since a new copy takes the first free number. */
-static void
-bound_copies(const char *path, const char *newest)
-{
-    unsigned long count = strtoul(&newest[strlen(path) + strlen(".~")], NULL, 10);
-    bool goes_on = count > COPIES_MAX;
-    for (unsigned long i = 1; goes_on && i < count; i++) {
-        goes_on =
-            rename(ctl_path("%s.~%lu~", path, i + 1).text, ctl_path("%s.~%lu~", path, i).text) == 0;
-    }
-}
-
 void
 share_files_tidy(const struct sharing *sharing)
 {
     CTL_EACH (change, sharing->peer->changes.log) {
-        const char *path = ctl_text(change, "path");
-        const char *copy = ctl_text(change, "old");
         if (sharing->peer->files_only) {
-            (void)unlink(copy); /* a repository has its own history */
-        } else if (strlen(copy) > strlen(path) + strlen(".~")) {
-            bound_copies(path, copy);
+            (void)unlink(ctl_text(change, "old")); /* a repository has its own history */
+        } else {
+            ctl_changes_bound_copies(change);
         }
     }
 }
