@@ -120,7 +120,9 @@ class Reader:
         self.db.execute("SAVEPOINT event")
         try:
             result = self.handle(json.loads(line))
-        except Exception as error:  # noqa: BLE001 - any error of the handler leaves the event unprocessed
+        except Exception as error:
+            if not self.db.in_transaction:  # SQLite has rolled the whole batch back, as for a full disk
+                raise
             self.db.execute("ROLLBACK TO event")
             self.failure_count = self.failure_count + 1 if self.failed == (number, line) else 1
             self.failed = number, line
@@ -129,9 +131,10 @@ class Reader:
                 return False
             self.db.execute("INSERT INTO outbox_failed VALUES (?, ?, ?, ?)", [self.function, number, line, repr(error)])
         else:
-            if inspect.iscoroutine(result):  # the work has not run, so the cursor must stay
+            if inspect.iscoroutine(result):
                 result.close()
-                raise TypeError("handle must not be async, since it runs inside a transaction")
+            if inspect.isawaitable(result) or inspect.isgenerator(result) or inspect.isasyncgen(result):  # the work has not run
+                raise TypeError("handle must not be async or a generator, since it runs inside a transaction")
         self.db.execute("RELEASE event")
         return True
 

@@ -3,6 +3,7 @@
 import importlib
 import os
 import random
+import sqlite3
 import subprocess
 import sys
 import unittest
@@ -77,10 +78,24 @@ class OutboxTest(unittest.TestCase):
         async def handle(event):
             self.handle(event)
 
+        async def async_generator(event):
+            yield self.handle(event)
+
+        def generator(event):
+            yield self.handle(event)
+
         self.add(1)
-        self.reader = outbox.Reader(self.service, "events", handle, attempts=1)
-        self.assertRaisesRegex(TypeError, "async", self.reader.apply, *self.fetch())
-        self.assertEqual(self.reader.cursor(), 0)
+        for handler in handle, async_generator, generator:
+            self.reader = outbox.Reader(self.service, "events", handler, attempts=1)
+            self.assertRaisesRegex(TypeError, "async", self.reader.apply, *self.fetch())
+            self.assertEqual(self.reader.cursor(), 0)
+
+    def test_an_error_that_ends_the_transaction_is_reported_by_its_name(self):
+        self.service.execute("CREATE TABLE stock(item NOT NULL ON CONFLICT ROLLBACK)")
+        self.add(1, 2)
+        self.error_of = lambda event: event == 2 and self.service.execute("INSERT INTO stock VALUES (NULL)")
+        self.assertRaises(sqlite3.IntegrityError, self.reader.apply, *self.fetch())
+        self.assertEqual((self.reader.cursor(), self.handled()), (0, []))
 
     def test_a_handler_that_commits_doubles_no_event(self):
         def handle(event):
