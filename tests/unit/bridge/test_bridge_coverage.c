@@ -187,14 +187,22 @@ TEST(a_new_server_has_a_gap_for_its_cached_routes_once_it_publishes)
     ck_assert_int_ge(gap()->until.ns, wall_after(met, 30 * SEC_NS).ns);
 }
 
-TEST(a_new_server_has_a_gap_even_if_nothing_arrives)
+/* Row 1: it stops or crashes within its first minute. */
+TEST_LOOP(a_new_server_has_a_gap_even_if_nothing_arrives, 0, 2)
 {
     open_exporter();
     pass(30 * SEC_NS);
     const struct wall met = rig.now.wall;
     coverage_note_sending(us(),
         &(struct sending_event){ .node_id = SPAN(SERVER), .is_server = true, .uptime_ns = MS_NS });
-    pass(65 * SEC_NS);
+    pass(8 * SEC_NS);
+    if (_i == 1) {
+        coverage_note_sending(us(), &(struct sending_event){ .change = SENDING_BREAKS,
+                                        .node_id = SPAN(SERVER),
+                                        .is_server = true,
+                                        .proved_at = rig.now.mono });
+    }
+    pass(57 * SEC_NS);
     ck_assert_str_eq(gap()->members.text, SERVER);
     ck_assert_int_le(gap()->from.ns, met.ns);
     ck_assert_int_ge(gap()->until.ns, wall_after(met, 30 * SEC_NS).ns);

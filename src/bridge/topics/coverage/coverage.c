@@ -169,7 +169,10 @@ note_break(struct source *source, const struct sending_event *event)
         source->lapsed_at = event->proved_at;
         source->lapsed_digest = source->last_digest;
     }
-    source->lapse = source->lapse == LAPSE_OF_START ? LAPSE_OF_START : LAPSE_ONGOING;
+    /* The break of a member without publications is no gap, so it must not replace the lapse of a new server. */
+    bool stays = source->lapse == LAPSE_OF_START ||
+                 (source->lapse == LAPSE_OF_SERVER && source->first_published_at.ns == 0);
+    source->lapse = stays ? source->lapse : LAPSE_ONGOING;
 }
 
 /* Only a topic that was published in that moment has a cached route without us. So this is a gap, but no reason to prefer a sibling. */
