@@ -21,6 +21,7 @@ static const char *const cause_names[] = {
     [GAP_BESIDE_SIBLING] = "beside_sibling",
     [GAP_NEW_WAY] = "new_way",
     [GAP_NEW_TOPICS] = "new_topics",
+    [GAP_LOST_BACKLOG] = "lost_backlog",
     [GAP_REFUSED_WAY] = "refused_way",
     [GAP_SUBSCRIBERS_APART] = "subscribers_apart",
     [GAP_MEMBER_DOWN] = "member_down",

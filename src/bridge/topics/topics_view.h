@@ -36,6 +36,7 @@ enum gap_cause {
     GAP_BESIDE_SIBLING, /* a sibling may have had the publications, but has not sent them */
     GAP_NEW_WAY,        /* the link's standby did not reach back to the partner's former way */
     GAP_NEW_TOPICS,     /* the servers' cached routes lacked topics that a policy had added */
+    GAP_LOST_BACKLOG,   /* the only copy of a backlog has gone with a bridge's volume */
     GAP_REFUSED_WAY,    /* of imports: the hub has changed to a path that our policy refuses */
     GAP_SUBSCRIBERS_APART, /* of imports: a member with subscribers ran without a connection to the bridge */
     GAP_MEMBER_DOWN,   /* a publishing member has failed or started */

@@ -739,6 +739,8 @@ TEST_LOOP(a_sibling_that_returns_without_the_only_copy_leaves_a_gap, 0, COUNT_OF
     ck_assert_msg(((uint64_t)gap->from.ns <= oldest && (uint64_t)gap->until.ns >= until) ==
                       emptied[_i].has_gap,
         "%s", emptied[_i].name);
+    ck_assert_int_eq(
+        strstr(stream_gap_text(gap).text, "without its backlog") != NULL, emptied[_i].has_gap);
 }
 
 TEST(an_only_exporter_without_its_former_backlog_reports_a_gap_from_the_last_position)
@@ -751,7 +753,9 @@ TEST(an_only_exporter_without_its_former_backlog_reports_a_gap_from_the_last_pos
     tell_checkpoint();
     tell_interest(NULL);
     pass(5 * SEC_NS);
-    ck_assert_uint_eq((uint64_t)newest_gap(bridge_link_topics(us(), TO_EU))->from.ns, confirmed);
+    const struct stream_gap *gap = newest_gap(bridge_link_topics(us(), TO_EU));
+    ck_assert_uint_eq((uint64_t)gap->from.ns, confirmed);
+    ck_assert(strstr(stream_gap_text(gap).text, "without its backlog") != NULL);
 }
 
 static const struct {

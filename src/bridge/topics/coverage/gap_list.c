@@ -13,6 +13,7 @@ static const struct {
     [GAP_BESIDE_SIBLING] = { 3, "this bridge was away, and no sibling has sent in its place" },
     [GAP_NEW_WAY] = { 3, "the partner has changed to this way after its standby had run out" },
     [GAP_NEW_TOPICS] = { 0, "the servers' cached routes lacked topics that a policy had added" },
+    [GAP_LOST_BACKLOG] = { 4, "an exporting bridge has returned without its backlog" },
     [GAP_REFUSED_WAY] = { 3, "the hub has changed to a path that the import policy refuses" },
     [GAP_SUBSCRIBERS_APART] = { 1,
         "it and its subscribers were cut off from the importing bridge" },

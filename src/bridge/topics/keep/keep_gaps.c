@@ -46,6 +46,13 @@ report(struct bridge *bridge, const struct kept_stream *stream, struct keep_gap 
     }
 }
 
+static void
+report_lost_backlog(struct bridge *bridge, const struct kept_stream *stream, struct keep_gap gap)
+{
+    stream_gaps_report(bridge, stream->link, (struct wall){ (int64_t)gap.from },
+        (struct wall){ (int64_t)gap.until }, GAP_LOST_BACKLOG);
+}
+
 static bool
 is_heard(const struct bridge *bridge, const struct keep_sibling *sibling)
 {
@@ -270,8 +277,8 @@ report_lost_volume(struct bridge *bridge, struct kept_stream *stream)
         stream->newest_mark != 0 &&
         stream->newest_mark < (uint64_t)coverage_wall_of(bridge, bridge->started_at).ns) {
         gap->from = stream->newest_mark;
-        gap->is_reported = false;
-        report(bridge, stream, gap);
+        gap->is_reported = true;
+        report_lost_backlog(bridge, stream, *gap);
     }
 }
 
@@ -469,7 +476,7 @@ report_lost_copy(struct bridge *bridge, struct kept_stream *stream,
         struct keep_gap lost = { .from = max_u64(stream->gaps[i].from, former->oldest_stamp),
             .until = stream->gaps[i].until };
         if (lost.from < lost.until && !sibling_has_older(stream, lost.until)) {
-            report(bridge, stream, &lost);
+            report_lost_backlog(bridge, stream, lost);
         }
     }
 }
