@@ -492,7 +492,8 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
         list_links(restore->lost, NULL).text,
         restore->sibling[0] != '\0'
             ? ""
-            : "Blocks and removals of partners after that time are missing. Repeat them.\nA block "
+            : "Blocks and removals of partners after that time are missing. Repeat them before the "
+              "start.\nA block "
               "that was made with --all returns by itself if a sibling knows it.\nUsage and the "
               "counts of publications return to that time too.\nThe policies are those of that "
               "time. Repeat each later unshare with --files-only, before a start or sync.\n",
