@@ -45,7 +45,9 @@ cluster_health_tick(struct bridge *bridge)
     /* Callers wait for a silent cluster as for a silent link, so partners learn of both as soon. */
     bool is_silent = rounds->answering_count == 0 &&
                      instant_between(rounds->usable_at, bridge->now.mono) >= REACHABILITY_OUTAGE_NS;
-    health.is_unreachable = rounds->silent_count > 0 && (is_silent || health.defers);
+    /* When a silent member's connection times out, its functions stay until a dial has failed. */
+    bool stays = before.is_unreachable && rounds->answering_count == 0 && rounds->lost_count > 0;
+    health.is_unreachable = (rounds->silent_count > 0 && (is_silent || health.defers)) || stays;
     if (health.verdict != before.verdict) {
         log_change(bridge, health.verdict);
     }

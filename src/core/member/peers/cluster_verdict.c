@@ -110,6 +110,7 @@ check_members(struct member *member, bool sends)
     uint32_t passed_count = 0;
     rounds->answering_count = 0;
     rounds->slow_count = 0;
+    rounds->lost_count = 0;
     LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
         member_check_round(member, node, sends);
         enum member_check_result result = member_check_result(member, node);
@@ -117,6 +118,7 @@ check_members(struct member *member, bool sends)
         rounds->answering_count += result > MEMBER_CHECK_SILENT;
         rounds->slow_count += result > MEMBER_CHECK_SILENT &&
                               !instant_reached(node->check.slow_until, member->now->mono);
+        rounds->lost_count += node->presence.state == PRESENCE_LOST;
         usable_count += result >= MEMBER_CHECK_NOT_DIALED;
         passed_count += result == MEMBER_CHECK_PASSED;
         /* A bridge before 0.5.0 looks like a node until its descriptor has come. */

@@ -32,6 +32,7 @@ struct cluster_rounds {
     uint32_t rounds_behind;   /* in a row, in which a sibling covered more */
     struct instant usable_at; /* the last round with a usable member, or without any */
     uint32_t silent_count;    /* of members */
+    uint32_t lost_count;      /* of members and siblings without a connection, and not yet dead */
     bool is_covered;          /* that sibling is present */
     bool is_unusable;
     bool had_member;

@@ -285,20 +285,46 @@ TEST(a_function_that_only_a_sibling_has_is_pruned_when_that_stays_away)
     ck_assert_uint_eq(count_prunes(), 1);
 }
 
-TEST(a_silent_cluster_is_an_outage_while_its_bridge_is_still_ready)
+static void
+pass_second_with_silent_origin(void)
 {
-    const struct member *member = bridge_member(bridge_at(AP));
+    rig_pass(&rig, SEC_NS);
+    for (uint32_t site = 0; site < AP; site++) {
+        serve(nodes[site]);
+    }
+    recorder_refresh(&recorder, rig.now);
+}
+
+static void
+freeze_origin(void)
+{
+    while (cluster_verdict_rounds(bridge_member(bridge_at(AP)))->silent_count == 0) {
+        pass_second_with_silent_origin();
+    }
+    pass_second_with_silent_origin();
+}
+
+TEST(an_outage_goes_on_between_the_timeout_of_a_silent_server_and_its_death)
+{
     int64_t frozen_ms = record->now_ms;
     struct period outage;
-    for (int silent_s = 0;
-         silent_s<2; silent_s += cluster_verdict_rounds(member)->silent_count> 0) {
-        rig_pass(&rig, SEC_NS);
-        for (uint32_t site = 0; site < AP; site++) {
-            serve(nodes[site]);
-        }
-        recorder_refresh(&recorder, rig.now);
+    freeze_origin();
+    rig.dials_wait = true;
+    rig_disconnect(&rig, nodes[AP]->conn, SPAN("timeout"));
+    for (int i = 0; i < 3; i++) {
+        pass_second_with_silent_origin();
     }
-    ck_assert_int_eq(cluster_verdict(member), CLUSTER_USABLE);
+    ck_assert_uint_eq(count_prunes(), 0);
+    ck_assert(timeline_find_outage(record, import_over("hub", ""), &outage));
+    ck_assert_int_le(llabs(outage.since_ms - frozen_ms), 100);
+}
+
+TEST(a_silent_cluster_is_an_outage_while_its_bridge_is_still_ready)
+{
+    int64_t frozen_ms = record->now_ms;
+    struct period outage;
+    freeze_origin();
+    ck_assert_int_eq(cluster_verdict(bridge_member(bridge_at(AP))), CLUSTER_USABLE);
     ck_assert(timeline_find_outage(record, import_over("hub", ""), &outage));
     ck_assert_int_eq(outage.state.party, RECORD_PARTY_PARTNER_CLUSTER);
     ck_assert_int_le(llabs(outage.since_ms - frozen_ms), 100);
