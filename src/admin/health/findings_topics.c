@@ -219,7 +219,7 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
             : gap.cause == GAP_REFUSED_WAY
                 ? "have them published again; mend the hub's link to the origin, or admit the path"
             : gap.cause == GAP_LOST_BACKLOG
-                ? "have them published again; let a backlog empty before its volume is replaced"
+                ? "unless the backlog was empty when its volume went, have them published again"
             : gap.cause == GAP_NEW_WAY
                 ? "have them published again; the former path was slow, or passes other topics"
             : gap.cause == GAP_BESIDE_SIBLING
