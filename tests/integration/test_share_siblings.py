@@ -191,6 +191,18 @@ class EmergencyTest(SiblingsCase):
         self.assertIn("rolled back", us.ctl("unshare eu --export math.sub --yes", 1))
         self.assertEqual(exported(us), {"text.upper"})
 
+    def test_an_unread_unshare_replaces_no_policy_of_another_link(self):
+        us, ap = self.us, self.first_bridge("ap").start()
+        self.pair(ap, us, "--import '**' --prefix us.")
+        self.world.write(f"us-1/{POLICY}", "policy: both\nlinks: [eu, ap]\nexport: {rules: [{id: all, match: {function: '*.*'}, action: accept}]}\n")
+        replace(us, "peers/ap.yaml", "ap.d/policy.yaml", "eu.d/policy.yaml")
+        us.ctl("reload")
+        self.world.write("strict.yaml", "policy: strict\nlinks: ap\n")
+        us.ctl("policy apply ../strict.yaml")
+        us.ctl("unshare eu --export math.add --shared-file --files-only")
+        self.assertIn("nothing was changed", us.ctl("unshare eu --export math.add --yes", 1))
+        self.assertEqual({one["link"] for one in us.get_json("/v1/functions?side=exported")["functions"]}, {"eu"})
+
     def test_sync_lifts_no_unshare_by_renaming_its_file(self):
         us = self.us
         self.world.write("us-1/peers/eu.d/old.yaml", "export:\n  rules:\n    - {id: text, match: {function: text.upper}, action: accept}\n")
@@ -385,6 +397,7 @@ class InUseTest(SiblingsCase):
         said = us.ctl("unshare eu --export math.sub --yes --all", 2)
         self.assertIn("same command; see the error above", said)
         self.assertRegex(said, "(?s)^Sibling us-2 still shares this.*\nus-2: mpregctl unshare: nothing was changed.*see the error above")
+        self.assertIn("us-2: mpregctl unshare: nothing was changed", us.shell("mpregctl unshare eu --export math.sub --yes --all >/dev/null", 2))
 
     def test_an_unshared_name_is_reported_with_its_rule(self):
         us = self.us
@@ -432,12 +445,15 @@ class InUseTest(SiblingsCase):
     def test_an_undo_shares_nothing_that_the_unshare_found_closed(self):
         us, (second,) = self.us, self.add_siblings("us-2")
         before = us.read(POLICY)
-        options = "--export 'math.*' --export text.upper --export-service '**' --transit ap"
+        options = "--export 'math.*' --export-service '**' --transit ap"
         for host in (us, second):
             host.ctl(f"unshare eu {options} --yes")
             said = us.ctl(f"share eu {options} --all")
             self.assertEqual([one.read(POLICY) for one in (us, second)], [before] * 2)
             self.assertIn("--export-service '**' is left out", said)
+        us.ctl("unshare eu --export 'math.*' --yes")
+        self.assertIn("--export text.upper undoes nothing", us.ctl("share eu --export 'math.*' --export text.upper"))
+        self.assertIn("text.upper", exported(us))
 
     def test_a_sibling_does_not_get_our_key_as_that_of_a_front_end(self):
         self.us.append("peers/eu.yaml", "wss_cert_file: ../us-1.pem\nwss_key_file: ../us-1.key\n")

@@ -93,11 +93,11 @@ run_shell(char *const *arguments, const int *files, int count)
 }
 
 static void
-print_line(const struct sync *sync, const char *prefix, struct span text)
+print_line(FILE *out, const char *prefix, struct span text)
 {
     struct buf line = ctl_buf(SIZE_MAX);
     printable_add(&line, text, 0);
-    (void)fprintf(sync->out, "%s%.*s\n", prefix, SPAN_ARGS(buf_span(&line)));
+    (void)fprintf(out, "%s%.*s\n", prefix, SPAN_ARGS(buf_span(&line)));
     buf_destroy(&line);
 }
 
@@ -113,7 +113,7 @@ print_errors(const struct sync *sync, const char *sibling, int file)
         struct span text = span_take_until(&rest, '\n');
         /* ssh ends its own messages with CR LF. */
         text.size -= text.size > 0 && text.data[text.size - 1] == '\r';
-        print_line(sync, ctl_path("%s: ", sibling).text, text);
+        print_line(sync->peer->sibling_errors, ctl_path("%s: ", sibling).text, text);
     }
     buf_destroy(&errors);
 }
@@ -136,12 +136,12 @@ run_ssh(const struct sync *sync, const char *sibling, struct span bundle, struct
     bool is_ready = script.text[0] != '\0' && !line.overflowed && files[0] >= 0 && files[1] >= 0 &&
                     files[2] >= 0 && whole_file_write_to(files[0], bundle) &&
                     lseek(files[0], 0, SEEK_SET) == 0;
-    /* `sync` reports each sibling at once, so it leaves standard error as it is. */
-    int code = is_ready ? run_shell(arguments, files, sync->is_verbose ? 2 : 3) : -1;
+    bool keeps_errors = sync->peer->sibling_errors != NULL;
+    int code = is_ready ? run_shell(arguments, files, keeps_errors ? 3 : 2) : -1;
     if (code < 0 || lseek(files[1], 0, SEEK_SET) != 0 || !whole_file_read_from(files[1], said)) {
         ctl_warn(sync->peer->ctl, "cannot run ssh, or read its output: %s", strerror(errno));
     }
-    if (is_ready) {
+    if (is_ready && keeps_errors) {
         print_errors(sync, sibling, files[2]);
     }
     for (size_t i = 0; i < COUNT_OF(files); i++) {
@@ -271,7 +271,7 @@ report(const struct sync *sync, const char *sibling, int code, struct span said)
     for (struct span rest = said; !sync->peer->ctl->json && rest.size > 0;) {
         const struct span text = span_take_until(&rest, '\n');
         if (is_shown || is_news(sync, text)) {
-            print_line(sync, "    ", text);
+            print_line(sync->out, "    ", text);
         }
     }
     json_t *earlier = ctl_sync_find_result(sync->results, sibling);

@@ -38,6 +38,7 @@ struct peering {
     bool excuses_other_files; /* errors of policies, keys and tokens do not stop the command */
     bool bridge_hangs;        /* it is treated as stopped; see peering_probe_bridge() */
     bool has_bundle;          /* the verb is `backup` or `restore` */
+    FILE *sibling_errors;     /* gets the siblings' standard error; NULL: they inherit ours */
     uint64_t wait_ns;
     uint64_t expires_ns;
     unsigned bridge_max; /* max_bridges of a new link */

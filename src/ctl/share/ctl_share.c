@@ -272,7 +272,7 @@ is_incomplete(const struct sharing *sharing, const struct reason *lacking, const
 static int
 apply(struct sharing *sharing, json_t *output)
 {
-    const struct peering *peer = sharing->peer;
+    struct peering *peer = sharing->peer;
     bool has_changed = json_array_size(sharing->links) > 0;
     enum peering_reload result = has_changed               ? commit(sharing)
                                  : sharing->bridge != NULL ? PEERING_RELOADED
@@ -289,28 +289,34 @@ apply(struct sharing *sharing, json_t *output)
             share_partner_command(sharing, functions), "changes", changes));
     /* The siblings that lack the change come first, so the details about them are buffered. */
     char *details = NULL;
-    size_t size = 0;
-    FILE *buffer = open_memstream(&details, &size);
+    char *errors = NULL;
+    size_t sizes[2] = { 0 };
+    FILE *buffer = open_memstream(&details, &sizes[0]);
     FILE *out = peer->ctl->json ? stderr : stdout;
-    CHECK(buffer != NULL);
+    peer->sibling_errors = open_memstream(&errors, &sizes[1]);
+    CHECK(buffer != NULL && peer->sibling_errors != NULL);
     if (peer->ctl->all) {
         share_siblings_send_files(sharing, ctl_at(output, "siblings"), buffer);
     }
     const struct reason lacking =
         peer->files_only ? (struct reason){ "" }
                          : share_siblings_update(sharing, ctl_at(output, "siblings"), buffer);
-    CHECK(fclose(buffer) == 0);
+    CHECK(fclose(buffer) == 0 && fclose(peer->sibling_errors) == 0);
+    peer->sibling_errors = NULL;
     if (lacking.text[0] != '\0') {
         (void)fprintf(out, "%s On %s:\n", lacking.text, peer->config->bridge.name);
     }
     if (!peer->ctl->json) {
         print_result(sharing, output, result, functions);
     }
+    (void)fflush(stdout);
+    (void)fputs(errors, stderr);
     (void)fputs(details, out);
     if (peer->files_only && has_changed) {
         ctl_carry_print(peer->ctl, peer->config_file, peer->config->bridge.name, NULL);
     }
     free(details);
+    free(errors);
     json_decref(functions);
     return is_incomplete(sharing, &lacking, ctl_at(output, "siblings")) ||
                    (result != PEERING_RELOADED && !peer->files_only)

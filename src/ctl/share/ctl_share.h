@@ -63,8 +63,9 @@ void share_print_warnings(const struct sharing *sharing);
 void share_items_read(struct sharing *sharing);
 
 /*
- * For a share that undoes an unshare: drop the items that no rule accepts. An unshare leaves no
- * rule for those, so the same options would otherwise share more than before it.
+ * For a share that undoes an unshare: of the items that no rule accepts, drop those that cover
+ * everything, and ask for consent to the others. An unshare leaves no rule for such items, so the
+ * same options would share more than before it.
  */
 void share_items_limit_to_undo(struct sharing *sharing);
 

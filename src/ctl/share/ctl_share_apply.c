@@ -128,11 +128,13 @@ can_apply_to(struct sharing *sharing, const char *link)
         return true;
     }
     /*
-     * A rolled back unshare must stay out of use. Other partners would not get an unread one, and
-     * check_variables() needs the rules that are in use.
+     * A rolled back unshare must stay out of use. Other partners would not get an unread one, the
+     * file would replace the policy of each of its links, and check_variables() needs the rules
+     * that are in use.
      */
     bool can = peering_uses_policy_files(sharing->bridge, link, &why) && !sharing->allows_others &&
-               find_variable(sharing).name.text[0] == '\0' && lacks_only_unshares(sharing, link);
+               sharing->before->links.count == 1 && find_variable(sharing).name.text[0] == '\0' &&
+               lacks_only_unshares(sharing, link);
     sharing->has_unread_unshare = sharing->has_unread_unshare || can;
     return can;
 }

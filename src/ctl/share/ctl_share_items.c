@@ -253,12 +253,18 @@ share_items_limit_to_undo(struct sharing *sharing)
     }
     for (size_t i = 0; i < sharing->item_count; i++) {
         const struct share_item *item = &sharing->items[i];
-        if (undoes && !item->before.has_rules && !item->before.is_unshared) {
+        bool is_new = undoes && !item->before.has_rules && !item->before.is_unshared;
+        if (is_new && (item->scope.pattern == NULL || strcmp(item->scope.pattern, "**") == 0)) {
             share_warn(sharing,
                 "%s is left out, since this share undoes an unshare and no rule accepts these %s; "
                 "another share, with only these names, would add one",
                 share_option(&item->scope).text, policy_subject_name(item->scope.subject));
             continue;
+        }
+        if (is_new) {
+            reason_add(&sharing->bypassed, "%s", share_option(&item->scope).text);
+            share_warn(sharing, "%s undoes nothing: it shares names that no rule has accepted",
+                share_option(&item->scope).text);
         }
         struct share_item *kept = &sharing->items[count++];
         *kept = *item;
