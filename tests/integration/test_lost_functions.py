@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Lost functions in the real programs: what is in use after a start, and who has taken it away."""
+import hashlib
+
 from hosts import HostsCase
 from state_world import BLOCK, StateTest
 from test_health import set_clock
@@ -31,6 +33,23 @@ class LostFunctionsTest(StateTest):
         self.bridge.stop()
         self.start(**set_clock(self.world, 20 * 86400))
         self.assertEqual(list(await_that("it is still missed", self.findings)), ["math.add"])
+
+    def test_after_a_start_an_earlier_acknowledgement_of_the_link_s_alert_covers_no_later_loss(self):
+        def firing():
+            return [alert for alert in self.bridge.get_json("/v1/alerts")["alerts"] if (alert["rule"], alert["state"]) == ("function-lost", "firing")]
+
+        self.start()
+        self.await_whole()
+        self.world.eu_node.call("us.math.add", 1)
+        self.world.eu_node.call("us.math.square", 1)
+        self.apply(BLOCK.replace("function: math.add", "function: 'math.*'"))
+        await_that("both are missed", lambda: {"math.add", "math.square"} <= set(self.findings()))
+        self.bridge.stop()
+        # The alert that other exports had shared was acknowledged before these two went.
+        name, value = "acknowledged_alerts", f'{{"function-lost:eu:export": {DAY_MS}}}'
+        self.sql(f"REPLACE INTO settings VALUES('{name}', '{value}', '{hashlib.sha256((name + value).encode()).hexdigest()}')")
+        self.start()
+        self.assertEqual([alert["id"] for alert in await_that("they alert", firing) if alert["acknowledged_at"]], [])
 
 
 class LostOnSiblingsTest(HostsCase):

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "admin/health/finding_groups.h"
+#include "admin/store/admin_state_parts.h"
 #include "admin/views/admin_bridge.h"
 #include "core/member/peers/roster.h"
 
@@ -225,11 +226,21 @@ find_group_firing(const struct admin_bridge *admin, const struct finding *findin
         admin, &(struct finding){ finding->kind, span_from_text(group.subject.text), .cause = "" });
 }
 
+/* After a start, the group's alert gets its stored acknowledgement back as soon as it begins. */
 bool
 findings_is_group_acknowledged(const struct admin_bridge *admin, const struct finding *finding)
 {
     const struct alert *alert = find_group_firing(admin, finding);
-    return alert != NULL && alert->acknowledged_at.ns != 0;
+    const struct finding_row *row = finding_row(finding->kind);
+    struct finding_group group;
+    struct reason key;
+    if (alert != NULL || finding->function.direction == NULL || admin->state == NULL) {
+        return alert != NULL && alert->acknowledged_at.ns != 0;
+    }
+    finding_group_describe(finding, 0, &group);
+    reason_set(&key, "%s:%s", row->alert != NULL ? row->alert : row->id, group.subject.text);
+    return json_object_get(admin->state->awaited_alerts, key.text) != NULL ||
+           json_object_get(admin->state->acknowledged, key.text) != NULL;
 }
 
 /*
