@@ -367,7 +367,17 @@ update_record(struct admin_bridge *admin, const struct used_function *used, bool
     }
 }
 
-/* A link that is down or disabled explains its losses. */
+/* Whether the function was lost well before its link broke, and so for another reason. */
+static bool
+precedes_break(const struct admin_bridge *admin, const struct used_function *used)
+{
+    uint64_t age_ns = wall_between(stored_wall(used->loss.at_ms), admin->alerts.findings.now.wall);
+    return used->use->is_lost && used->loss.state.is_gone &&
+           age_ns >= FINDINGS_TOGETHER_S * SEC_NS &&
+           !bridge_link_stats(admin->bridge, used->flow.link).disabled;
+}
+
+/* A link that is down or disabled explains the losses that it has caused. */
 static void
 check_function(struct flow_round *round, const struct used_function *used)
 {
@@ -376,7 +386,8 @@ check_function(struct flow_round *round, const struct used_function *used)
     bool is_import = used->flow.direction == POLICY_IMPORT;
     bool is_stranded = is_import && !link->is_up && !has_other_link(round, &used->flow);
     bool is_missed = !used->use->is_usual && is_lost(admin, used) &&
-                     (link->is_up || (is_import && is_drained(admin, used->flow.link)));
+                     (link->is_up || (is_import && is_drained(admin, used->flow.link)) ||
+                         precedes_break(admin, used));
     used->use->is_lost = is_missed;
     /* An acknowledgement outlasts a time in which a sibling hides the loss. */
     if (!is_missed && link->is_up &&

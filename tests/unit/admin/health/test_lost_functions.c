@@ -103,6 +103,17 @@ TEST_LOOP(a_loss_outlasts_weeks_and_a_restart_and_ends_with_the_return, 0, 2)
     ck_assert(fires("function-lost"));
 }
 
+/* The rules for Prometheus read the findings, and would resolve the alert without one. */
+TEST(the_finding_of_a_loss_outlasts_a_break_of_its_link)
+{
+    begin_loss(0);
+    watch(20);
+    cut(US, HUB);
+    watch(15);
+    ck_assert_ptr_nonnull(find_finding("link-down"));
+    ck_assert_ptr_nonnull(find_finding("function-lost"));
+}
+
 TEST_LOOP(an_acknowledged_loss_ends_within_an_hour_and_covers_no_later_one, 0, 2)
 {
     begin_loss(_i);
