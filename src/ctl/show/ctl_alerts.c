@@ -118,8 +118,10 @@ ctl_alerts(struct ctl *ctl)
     json_t *body = json_pack("{s:s}", "alert_id", ctl_option(ctl, "acknowledge"));
     int code =
         ctl_present(ctl, ctl_post(ctl, "/alerts/acknowledge", body), NULL, print_acknowledged);
-    if (code == APP_OK) {
-        warn_of_siblings(ctl, ctl_option(ctl, "acknowledge"));
+    /* Siblings pass on the acknowledgement of a lost function themselves. */
+    const char *id = ctl_option(ctl, "acknowledge");
+    if (code == APP_OK && !span_starts_with(span_from_text(id), SPAN("function-lost:"))) {
+        warn_of_siblings(ctl, id);
     }
     return code;
 }
