@@ -144,6 +144,16 @@ class BackupOfFiles(BackupCase):
         self.restore("--force")
         self.assertEqual((self.new.read("token.~1~"), self.new.read("token")), ("mine", self.us.read("token")))
 
+    def test_a_link_that_the_backup_lacks_does_not_stay(self):
+        self.us.ctl("backup ../backup")
+        self.us.append("peers/ap.yaml", "{name: ap, federation: ap, accept: true, ca_file: ../authority/ca.pem}\n")
+        self.assertIn("peers/ap.yaml", self.us.ctl("restore ../backup", 1))
+        self.assertTrue(os.path.exists(self.us.path("peers/ap.yaml")))
+        said = self.us.ctl("restore ../backup --force")
+        self.assertIn("Links: eu\n", said)
+        self.assertIn("Removed peers/ap.yaml", said)
+        self.assertEqual(os.listdir(self.us.path("peers")), ["ap.yaml.~1~"])
+
     def test_an_outside_file_with_two_uses_is_named_once(self):
         self.world.write("both.pem", self.us.read("us-1.pem") + self.us.read("us-1.key"))
         config = self.us.read("bridge.yaml")

@@ -45,6 +45,9 @@ MUST_CHECK bool bundle_read_setting(struct state_db *db, const char *name, json_
 MUST_CHECK bool bundle_move(const struct peering *peer, const struct bundle *bundle,
     const char *folder, struct ctl_path *state_dir);
 
+/* The peers_dir of the configuration in the bundle, after bundle_move() to `folder`. Empty if it has none. */
+struct ctl_path bundle_peers_dir(const struct bundle *bundle, const char *folder);
+
 /* Each verb returns the exit code. */
 int bundle_backup(struct peering *peer);
 int bundle_restore(struct peering *peer);

@@ -218,3 +218,12 @@ bundle_move(const struct peering *peer, const struct bundle *bundle, const char 
     }
     return done;
 }
+
+struct ctl_path
+bundle_peers_dir(const struct bundle *bundle, const char *folder)
+{
+    const json_t *text = json_object_get(bundle->texts, BUNDLE_CONFIG);
+    const struct ctl_path path = find(text, NULL, "peers_dir", &yaml_process_environment).text;
+    return path.text[0] == '\0' || path.text[0] == '/' ? path
+                                                       : ctl_path("%s/%s", folder, path.text);
+}

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <dirent.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <grp.h>
 #include <pwd.h>
 #include <sys/file.h>
@@ -235,6 +237,39 @@ list_links(json_t *links, const json_t *except)
     return list;
 }
 
+/*
+ * A link in peers_dir that the bundle lacks is a file that differs. If it stayed, it would serve a removed partner, or use the
+ * restored policy and authority of an earlier partnership. A peers_dir that is not in the bundle is left alone.
+ */
+static void
+plan_other_links(struct restore *restore)
+{
+    struct ctl_path real = { "" };
+    struct dirent **entries = NULL;
+    const struct ctl_path inside = ctl_path("%s/", restore->folder.text);
+    if (realpath(bundle_peers_dir(&restore->bundle, restore->folder.text).text, real.text) ==
+            NULL ||
+        !span_starts_with(span_from_text(real.text), span_from_text(inside.text))) {
+        return;
+    }
+    const char *folder = &real.text[strlen(inside.text)];
+    int count = json_object_get(restore->bundle.files, folder) == NULL
+                    ? 0
+                    : scandir(real.text, &entries, NULL, alphasort);
+    for (int i = 0; i < count; i++) {
+        const struct ctl_path name = ctl_path("%s/%s", folder, entries[i]->d_name);
+        bool is_link = fnmatch("*.yaml", entries[i]->d_name, FNM_PERIOD) == 0 ||
+                       fnmatch("*.yml", entries[i]->d_name, FNM_PERIOD) == 0;
+        if (is_link && json_object_get(restore->bundle.files, name.text) == NULL) {
+            (void)json_array_append_new(
+                restore->peer->force ? restore->changes : restore->peer->kept,
+                json_string(restore->peer->force ? name.text : path_of(restore, name.text).text));
+        }
+        free(entries[i]);
+    }
+    free(entries);
+}
+
 static bool
 plan(struct restore *restore)
 {
@@ -265,6 +300,9 @@ plan(struct restore *restore)
             name[0] != '/') {
             compare(restore, name);
         }
+    }
+    if (!restore->is_update) {
+        plan_other_links(restore);
     }
     const char *fault = restore->is_update && !peer->force ? check_source(restore) : NULL;
     if (fault != NULL) {
@@ -486,6 +524,12 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
                                                : peering_effect_text(peer, reload),
             stdout);
         return;
+    }
+    CTL_EACH (name, restore->changes) {
+        if (json_object_get(restore->bundle.files, json_string_value(name)) == NULL) {
+            ctl_print_line(
+                "Removed %s, which these files lack; a copy is kept.", json_string_value(name));
+        }
     }
     (void)printf("Disabled links: %s\nLinks that are enabled again: %s\n%s%s\n",
         list_links(ctl_at(restore->bundle.head, "blocks"), NULL).text,
