@@ -215,6 +215,13 @@ class PeersAgain(PeerCase):
         eu.node.await_knows("us.text.upper")
         self.assertIn("accept: true", self.file("us-peers/eu.yaml").read_text())
 
+    def test_an_open_invitation_keeps_its_options_when_it_is_repeated_without_any(self):
+        us, _ = self.sides()
+        self.send(us, "invite", "eu", "--export", "text.*")
+        before = self.files()
+        self.send(us, "invite", "eu")
+        self.assertEqual(self.files(), before)
+
     def test_a_repeated_script_changes_nothing(self):
         us, eu = self.sides()
         options = ["--export", "text.*"], ["--import", "text.*"]

@@ -119,6 +119,10 @@ make_invitation(struct peering *peer, const char *name, bool is_partner)
         return false;
     }
     bool is_reused = (is_partner || !peering_card_expired(card)) && peering_card_reuse(peer, card);
+    /* A repeat without options, as after the expiry, must not drop what the open invitation shares. */
+    if (!is_partner && peering_terms_are_empty(peer->terms)) {
+        (void)json_object_update(peer->terms, peer->pending);
+    }
     (void)json_object_set(peer->terms, "invitation", peer->own);
     if (is_partner) {
         return json_equal(peer->terms, earlier) ||
