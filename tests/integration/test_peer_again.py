@@ -222,6 +222,15 @@ class PeersAgain(PeerCase):
         self.send(us, "invite", "eu")
         self.assertEqual(self.files(), before)
 
+    def test_a_refusal_by_a_guard_advises_options_that_override_it(self):
+        us, eu = self.side("us", serves=True), self.side("eu", serves=True)
+        self.pair(us, eu, ["--export", "text.*"], ["--import", "text.*", "--prefix", "us."])
+        eu.node.await_knows("us.text.upper")
+        self.change("us-peers/eu.d/policy.yaml", "links: eu\n", "links: eu\nguard: {withdraw_max: 0%}\n")
+        self.world.ctl("reload", "--config", us.config_file)
+        self.change("us-peers/eu.d/policy.yaml", "text.*", "none.*")
+        self.assertIn("reload --force", self.peer(us, "accept", self.world.path("eu.card"), code=1)["error"])
+
     def test_a_repeated_script_changes_nothing(self):
         us, eu = self.sides()
         options = ["--export", "text.*"], ["--import", "text.*"]

@@ -211,8 +211,9 @@ peering_apply(const struct peering *peer)
             "%s: the files are as before; if the bridge has read the change, mpregctl reload "
             "undoes it\n",
             peer->ctl->program);
-    } else if (peer->has_bundle && strstr(ctl_text(answer, "reason"), "withdraw_max") != NULL) {
-        /* The bridge advises --force, but that of `sync` and `restore` only replaces files. */
+    } else if ((peer->has_bundle || peer->author == NULL) &&
+               strstr(ctl_text(answer, "reason"), "withdraw_max") != NULL) {
+        /* The bridge advises --force, but only that of `share` and `unshare`, which set an author, overrides the guard. */
         (void)ctl_fail(peer->ctl,
             "nothing was changed: more names would vanish than guard.withdraw_max allows; if that "
             "is intended, repeat it with --files-only, and run mpregctl reload --force on %s",
