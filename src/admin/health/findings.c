@@ -226,7 +226,10 @@ find_group_firing(const struct admin_bridge *admin, const struct finding *findin
         admin, &(struct finding){ finding->kind, span_from_text(group.subject.text), .cause = "" });
 }
 
-/* After a start, the group's alert gets its stored acknowledgement back as soon as it begins. */
+/*
+ * After a start, the group's alert gets its stored acknowledgement back as soon as it begins. Lost
+ * functions store their own, so that of the group must not cover them.
+ */
 bool
 findings_is_group_acknowledged(const struct admin_bridge *admin, const struct finding *finding)
 {
@@ -234,7 +237,8 @@ findings_is_group_acknowledged(const struct admin_bridge *admin, const struct fi
     const struct finding_row *row = finding_row(finding->kind);
     struct finding_group group;
     struct reason key;
-    if (alert != NULL || finding->function.direction == NULL || admin->state == NULL) {
+    if (alert != NULL || finding->kind != FINDING_FUNCTION_LOST ||
+        finding->function.direction == NULL || admin->state == NULL) {
         return alert != NULL && alert->acknowledged_at.ns != 0;
     }
     finding_group_describe(finding, 0, &group);
