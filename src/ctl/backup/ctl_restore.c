@@ -347,7 +347,8 @@ remove_symbolic_link(const struct peering *peer, const char *name, const char *p
     if (!peer->force || name[0] == '/' || lstat(path, &status) != 0 || !S_ISLNK(status.st_mode)) {
         return true;
     }
-    ctl_warn(peer->ctl, "the symbolic link %s is replaced by a file, and kept as a copy", path);
+    ctl_warn(
+        peer->ctl, "the symbolic link %s is kept as a copy, and its target is not changed", path);
     return ctl_changes_remove(&peer->changes, path);
 }
 

@@ -216,8 +216,8 @@ peering_apply(const struct peering *peer)
         /* The bridge advises --force, but only that of `share` and `unshare`, which set an author, overrides the guard. */
         (void)ctl_fail(peer->ctl,
             "nothing was changed: more names would vanish than guard.withdraw_max allows; if that "
-            "is intended, repeat it with --files-only, and run mpregctl reload --force on %s",
-            peer->config->bridge.name);
+            "is intended, repeat it with --files-only%s, and run mpregctl reload --force on %s",
+            peer->ctl->all ? " in place of --all" : "", peer->config->bridge.name);
     } else if (!applied) {
         const char *reason = ctl_text(answer, "reason");
         ctl_policy_change_print_faults(ctl_at(answer, "faults.errors"), "");
