@@ -12,8 +12,8 @@ import json
 import logging
 import sqlite3
 import time
-from collections.abc import Callable, Iterator
-from typing import Any, TypedDict
+from collections.abc import Awaitable, Callable, Iterator
+from typing import Any, TypedDict, cast
 
 BATCH_MIN, BATCH_MAX = 64_000, 4_000_000  # bytes. Escaping can double them, and a result may have 16 MiB
 POLL_SECONDS = 5  # covers a lost wake-up, and keeps the server from closing an idle connection
@@ -99,6 +99,13 @@ def refuse_commits(db: sqlite3.Connection) -> Iterator[None]:
         db.set_authorizer(None)
 
 
+async def receive(call: Awaitable[Any]) -> Batch:
+    batch = await asyncio.wait_for(call, CALL_SECONDS)
+    if "error" in batch:  # MPREG returns a failure as a value
+        raise ConnectionError(batch["error"])
+    return cast(Batch, batch)
+
+
 @dataclasses.dataclass
 class Reader:
     """Each service has its own database. Several processes of one service may share it."""
@@ -108,6 +115,7 @@ class Reader:
     attempts: int | None = None  # after so many failures an event moves to outbox_failed. None: later events wait for it
     failed: tuple[int, str] | None = None  # the last event that failed
     failure_count: int = 0
+    size: int = BATCH_MIN  # of the next batch. It doubles during a backlog, so a slow link still makes progress
 
     def cursor(self) -> int:
         return int(self.db.execute("SELECT coalesce(max(number), 0) FROM outbox_cursors WHERE function = ?", [self.function]).fetchone()[0])
@@ -151,24 +159,34 @@ class Reader:
                 self.seek(number)
         return True
 
+    async def catch_up(self, client: Any) -> bool:
+        """Process all events that the supplier has. The next batch travels meanwhile. False: it stopped at an event that failed."""
+        after = self.cursor()
+        batch = await receive(client.call(self.function, after, self.size))
+        while (end := after + len(batch["lines"].splitlines())) < batch["last"]:
+            self.size = min(2 * self.size, BATCH_MAX)
+            following = asyncio.create_task(client.call(self.function, end, self.size))
+            try:
+                await asyncio.sleep(0)  # lets the task send its call
+                if not self.apply(after, batch):
+                    return False
+                after = self.cursor()  # differs from `end` if another process of this service was faster
+                batch = await receive(following if after == end else client.call(self.function, after, self.size))
+            finally:
+                following.cancel()
+        return self.apply(after, batch)
+
     async def follow(self, client: Any, topic: str) -> None:
-        """Batches begin small and double, so a slow link still makes progress."""
-        woken, size = asyncio.Event(), BATCH_MIN
+        woken, self.size = asyncio.Event(), BATCH_MIN
         await asyncio.wait_for(client.subscribe([topic], lambda _: woken.set(), get_backlog=False), CALL_SECONDS)
         while True:
             woken.clear()
-            after = self.cursor()
-            batch = await asyncio.wait_for(client.call(self.function, after, size), CALL_SECONDS)
-            if "error" in batch:  # MPREG returns a failure as a value
-                raise ConnectionError(batch["error"])
-            if not self.apply(after, batch):
-                size = BATCH_MIN
-                await asyncio.sleep(RETRY_SECONDS)
-            elif self.cursor() < batch["last"]:
-                size = min(2 * size, BATCH_MAX)
-            else:
+            if await self.catch_up(client):
                 with contextlib.suppress(TimeoutError):
                     await asyncio.wait_for(woken.wait(), POLL_SECONDS)
+            else:
+                self.size = BATCH_MIN
+                await asyncio.sleep(RETRY_SECONDS)
 
     async def run(self, make_client: Callable[[], Any], topic: str) -> None:
         """Ends only with CursorLost. make_client() returns a new MPREGPubSubExtendedClient, since that does not reconnect."""

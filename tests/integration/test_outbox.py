@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """examples/orders: the outbox by itself, and the whole application on real servers."""
+import asyncio
 import importlib
 import os
 import random
 import sqlite3
 import subprocess
 import sys
+import types
 import unittest
 
 from servers import REFERENCE, reference_script
@@ -23,7 +25,7 @@ class OutboxTest(unittest.TestCase):
     def setUp(self):
         self.supplier, self.service = outbox.open_database(":memory:"), outbox.open_database(":memory:")
         self.service.execute("CREATE TABLE handled(event)")
-        self.error_of = lambda event: None
+        self.error_of, self.calls = lambda event: None, []
         self.reader = outbox.Reader(self.service, "events", self.handle)
         outbox.log.disabled = True
 
@@ -118,6 +120,33 @@ class OutboxTest(unittest.TestCase):
             self.reader.seek(lost)
             self.assertRaises(outbox.CursorLost, self.reader.apply, *self.fetch())
         self.assertEqual(self.handled(), [2, 3])
+
+    async def call(self, _, after, __):
+        """Stands in for the client, with two events in a batch."""
+        self.calls.append((after, self.reader.cursor()))
+        return outbox.read(self.supplier, "acme", after, 4)
+
+    def test_the_next_batch_is_requested_before_this_one_is_processed(self):
+        self.add(*range(1, 7))
+        self.assertTrue(asyncio.run(self.reader.catch_up(self)))
+        self.assertEqual((self.calls, self.handled()), ([(0, 0), (2, 0), (4, 2)], [1, 2, 3, 4, 5, 6]))
+
+    def test_the_batch_after_a_failed_event_is_not_processed(self):
+        self.add(*range(1, 7))
+        self.error_of = lambda event: event == 2 and OSError
+        self.assertEqual((asyncio.run(self.reader.catch_up(self)), self.handled()), (False, [1]))
+        self.error_of = lambda event: None
+        self.assertEqual((asyncio.run(self.reader.catch_up(self)), self.handled()), (True, [1, 2, 3, 4, 5, 6]))
+
+    def test_catching_up_continues_where_another_process_has_stopped(self):
+        async def call(*arguments):
+            if not self.calls:
+                self.reader.apply(*self.fetch(6))
+            return await self.call(*arguments)
+
+        self.add(*range(1, 7))
+        self.assertTrue(asyncio.run(self.reader.catch_up(types.SimpleNamespace(call=call))))
+        self.assertEqual(self.handled(), [1, 2, 3, 4, 5, 6])
 
 
 @unittest.skipUnless(REFERENCE, "the example needs real servers")
