@@ -240,15 +240,41 @@ live_month(void)
     }
 }
 
+struct own_outages {
+    struct window window;
+    int64_t digest;
+};
+
+static void
+digest_own_outage(void *owner, const struct period *period)
+{
+    struct own_outages *own = owner;
+    if (!period->is_of_link && window_has_outage(own->window, period)) {
+        own->digest += period->since_ms + 3 * period->until_ms + period->state.reason;
+    }
+}
+
+/* Whether a walk of the sums' `own` finds the same own outages as one of the whole window. */
+static bool
+has_own_outages(struct record *record, int index, struct window window, struct window own)
+{
+    struct own_outages whole = { .window = window };
+    struct own_outages part = whole;
+    timeline_walk(record, subject_of(record, index), window, digest_own_outage, &whole);
+    timeline_walk(record, subject_of(record, index), own, digest_own_outage, &part);
+    return part.digest == whole.digest;
+}
+
 static bool
 agrees(struct record *record, int index, int since, int until)
 {
     const struct timeline_sums want = sum_table(world.table[index], since, until);
-    const struct timeline_sums got = timeline_sum(record, subject_of(record, index),
-        (struct window){ START_MS + since * MINUTE_MS, START_MS + until * MINUTE_MS });
+    const struct window window = { START_MS + since * MINUTE_MS, START_MS + until * MINUTE_MS };
+    const struct timeline_sums got = timeline_sum(record, subject_of(record, index), window);
     bool same = got.recorded_ms == want.recorded_ms && got.down_ms == want.down_ms &&
                 got.outages == want.outages && got.returns == want.returns &&
-                memcmp(got.prunes, want.prunes, sizeof(got.prunes)) == 0;
+                memcmp(got.prunes, want.prunes, sizeof(got.prunes)) == 0 &&
+                has_own_outages(record, index, window, got.own);
     if (!same) {
         printf("subject %d, minutes %d to %d: down %" PRId64 " for %" PRId64
                " ms, %u for %u outages, %u for %u returns\n",

@@ -195,7 +195,8 @@ report_put_figures(struct json_writer *json, struct record *record,
     json_put_u64(json, "outage_count", count);
     json_put_array(json, "outages");
     if (count > listing.skipped) {
-        timeline_walk(record, subject, options->window, list_outage, &listing);
+        const struct window walked = options->is_own_only ? sums->own : options->window;
+        timeline_walk(record, subject, walked, list_outage, &listing);
     }
     json_end_array(json);
     if (options->bars > 0) {

@@ -430,7 +430,12 @@ add_period(void *owner, const struct period *period)
     }
     sums->down_ms += length_ms;
     sums->outages++;
-    sums->own_outages += !period->is_of_link;
+    if (!period->is_of_link) {
+        int64_t at_ms = later_ms(period->since_ms, summing->window.since_ms);
+        sums->own =
+            (struct window){ sums->own_outages == 0 ? at_ms : sums->own.since_ms, at_ms + 1 };
+        sums->own_outages++;
+    }
     sums->flaps += period->state.reason == PRUNE_LINK_DOWN;
     sums->stalls += period->state.reason == RECORD_STALLED;
     if (period->state.is_gone && window_has(summing->window, period->pruned_ms)) {

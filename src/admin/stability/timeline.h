@@ -48,6 +48,7 @@ struct timeline_sums {
     uint32_t stalls;
     uint32_t returns;
     uint32_t prunes[PRUNE_REASON_COUNT];
+    struct window own; /* a part of the window that touches each of the own outages */
 };
 struct timeline_sums timeline_sum(
     struct record *record, const struct record_subject *subject, struct window window);

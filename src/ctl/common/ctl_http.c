@@ -17,6 +17,7 @@
 #include "base/redact.h"
 #include "ctl/common/ctl_keys.h"
 #include "ctl/common/ctl_local.h"
+#include "ctl/common/ctl_tree.h"
 #include "host/http/http_curl.h"
 #include "host/loop/runtime.h"
 #include "host/tls/tls_export.h"
@@ -338,7 +339,7 @@ advise(const struct ask *ask, const json_t *answer)
 static json_t *
 read_answer(struct ask *ask)
 {
-    json_t *json = admin_parse(buf_span(&ask->body));
+    json_t *json = ctl_tree_parse(buf_span(&ask->body));
     if (json == NULL && ask->status == HTTP_UPGRADE_REQUIRED) {
         (void)ctl_fail(ask->ctl, "%s is a port for nodes and clients; see --admin", ask->base);
         return NULL;

@@ -67,72 +67,105 @@ print_links(const json_t *links)
     ctl_table_show(&table);
 }
 
+/* A row of a table with its sort keys, since looking them up at each comparison is slow. */
+struct row {
+    double rank;
+    const char *text;
+    size_t position; /* keeps equal rows in the bridge's order */
+    const json_t *link;
+    const json_t *function; /* NULL: an outage of the link */
+    const json_t *outage;
+};
+
 static int
-compare_functions(const void *left, const void *right)
+compare_rows(const void *left, const void *right)
 {
-    const json_t *a = *(const json_t *const *)left;
-    const json_t *b = *(const json_t *const *)right;
-    double more = ctl_real(b, "down_seconds") - ctl_real(a, "down_seconds");
-    return more > 0 ? 1 : more < 0 ? -1 : strcmp(ctl_text(a, "function"), ctl_text(b, "function"));
+    const struct row *a = left;
+    const struct row *b = right;
+    int order = (a->rank > b->rank) - (a->rank < b->rank);
+    order = order != 0 ? order : strcmp(a->text, b->text);
+    return order != 0 ? order : (a->position > b->position) - (a->position < b->position);
 }
 
 static void
-print_functions(const json_t *links)
+add_row(struct buf *rows, struct row row)
+{
+    row.position = rows->size;
+    buf_add(rows, span_from(&row, sizeof(row)));
+}
+
+/* Returns the number of rows. */
+static size_t
+sort_rows(struct buf *rows)
+{
+    size_t count = rows->size / sizeof(struct row);
+    if (count > 0) {
+        qsort(rows->data, count, sizeof(struct row), compare_rows);
+    }
+    return count;
+}
+
+static void
+print_functions(const json_t *links, struct buf *rows)
 {
     struct ctl_table table;
     CTL_TABLE(&table, "LINK", "DIRECTION", "FUNCTION", "IN USE", "UP", "DOWN");
     CTL_EACH (link, links) {
-        const json_t **sorted = ctl_sorted(ctl_at(link, "functions"), compare_functions);
-        for (const json_t **each = sorted; each != NULL && *each != NULL; each++) {
-            CTL_ROW(&table, ctl_text(link, "link"), ctl_text(*each, "direction"),
-                name_of(*each).text, ctl_flag(*each, "in_use") ? "yes" : "no",
-                percent_of(*each, "availability").text, length_of(*each, "down_seconds").text);
+        buf_reset(rows);
+        CTL_EACH (function, ctl_at(link, "functions")) {
+            add_row(rows, (struct row){ .rank = -ctl_real(function, "down_seconds"),
+                              .text = ctl_text(function, "function"),
+                              .function = function });
         }
-        free(sorted);
+        const struct row *sorted = (const void *)rows->data;
+        for (size_t i = 0, count = sort_rows(rows); i < count; i++) {
+            const json_t *function = sorted[i].function;
+            CTL_ROW(&table, ctl_text(link, "link"), ctl_text(function, "direction"),
+                name_of(function).text, ctl_flag(function, "in_use") ? "yes" : "no",
+                percent_of(function, "availability").text,
+                length_of(function, "down_seconds").text);
+        }
     }
     ctl_table_show_below(&table);
 }
 
-/* Append [outage, link, name] for each. Returns the number of those that the bridge has left out. */
+/* Add the outages of a function, or with NULL of the link. Returns the number of those that the bridge has left out. */
 static json_int_t
-collect_outages(json_t *rows, const json_t *link, const json_t *subject, const char *name)
+collect_outages(struct buf *rows, const json_t *link, const json_t *function)
 {
+    const json_t *subject = function != NULL ? function : link;
     const json_t *outages = ctl_at(subject, "outages");
     CTL_EACH (outage, outages) {
-        (void)json_array_append_new(
-            rows, json_pack("[O,s,s]", outage, ctl_text(link, "link"), name));
+        add_row(rows, (struct row){ .text = ctl_text(outage, "since"),
+                          .link = link,
+                          .function = function,
+                          .outage = outage });
     }
     return ctl_integer(subject, "outage_count") - (json_int_t)json_array_size(outages);
 }
 
-static int
-compare_outages(const void *a, const void *b)
-{
-    return strcmp(ctl_text(json_array_get(*(const json_t *const *)a, 0), "since"),
-        ctl_text(json_array_get(*(const json_t *const *)b, 0), "since"));
-}
-
 static void
-print_outages(const json_t *links)
+print_outages(const json_t *links, struct buf *rows)
 {
     struct ctl_table table;
-    json_t *rows = json_array();
     json_int_t omitted = 0;
+    buf_reset(rows);
     CTL_EACH (link, links) {
-        omitted += collect_outages(rows, link, link, "(link)");
+        omitted += collect_outages(rows, link, NULL);
         CTL_EACH (function, ctl_at(link, "functions")) {
-            omitted += collect_outages(rows, link, function, name_of(function).text);
+            omitted += collect_outages(rows, link, function);
         }
     }
     CTL_TABLE(&table, "OUTAGE", "LENGTH", "LINK", "OF", "REASON", "PARTY");
-    const json_t **sorted = ctl_sorted(rows, compare_outages);
-    for (const json_t **row = sorted; row != NULL && *row != NULL; row++) {
-        const json_t *outage = json_array_get(*row, 0);
+    const struct row *sorted = (const void *)rows->data;
+    for (size_t i = 0, count = sort_rows(rows); i < count; i++) {
+        const json_t *outage = sorted[i].outage;
         CTL_ROW(&table, time_of(outage, "since").text,
             ctl_cell("%s%s", ctl_seconds(outage, "seconds").text,
                 ctl_is(outage, "until", "") ? ", open" : "")
                 .text,
-            json_string_value(json_array_get(*row, 1)), json_string_value(json_array_get(*row, 2)),
+            ctl_text(sorted[i].link, "link"),
+            sorted[i].function == NULL ? "(link)" : name_of(sorted[i].function).text,
             ctl_text(outage, "reason"), ctl_text(outage, "party"));
     }
     ctl_table_show_below(&table);
@@ -141,17 +174,17 @@ print_outages(const json_t *links)
                        " earlier outages count, but are not listed; ask for a shorter period",
             omitted);
     }
-    free(sorted);
-    json_decref(rows);
 }
 
 void
 ctl_stability_print(const json_t *report)
 {
+    struct buf rows = ctl_buf(SIZE_MAX / 2);
     ctl_print_line("From %s to %s", time_of(report, "since").text, time_of(report, "until").text);
     print_links(ctl_at(report, "links"));
-    print_functions(ctl_at(report, "links"));
-    print_outages(ctl_at(report, "links"));
+    print_functions(ctl_at(report, "links"), &rows);
+    print_outages(ctl_at(report, "links"), &rows);
+    buf_destroy(&rows);
 }
 
 /* ---- The last prune of a function ---- */
