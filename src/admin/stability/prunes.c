@@ -100,7 +100,11 @@ prunes_report(struct record *record, struct record_subject *subject, struct brid
     for (size_t i = 0; i < LINK_WINDOW_COUNT; i++) {
         subject->link->recent[i].expires_ms = 0;
     }
-    /* A time in the future is from before the clock was set back. */
+    /* A time in the future is from before the clock was set back. A loss that lasts is not reported again. */
+    if (subject->reported_ms > record->now_ms && subject->is_reported_lost &&
+        record_own_mark(record, subject).state.is_gone) {
+        return;
+    }
     subject->reported_ms = subject->reported_ms > record->now_ms
                                ? record->run_since_ms
                                : later_ms(subject->reported_ms, record->resumed_ms);

@@ -11,23 +11,32 @@
 
 static struct record *record;
 static struct recorder recorder;
+static int64_t clock_error_s;
 
 static const struct rib_facts one = { .name = "a.f", .version = "1.0.0" };
 static const struct rib_facts two = { .name = "a.f", .version = "2.0.0" };
+
+static struct now
+recorded_now(void)
+{
+    return (struct now){ .mono = rig.now.mono,
+        .wall.ns = rig.now.wall.ns + clock_error_s * (int64_t)SEC_NS };
+}
 
 static void
 live(uint32_t seconds)
 {
     for (uint32_t i = 0; i < seconds; i++) {
-        recorder_poll(&recorder, rig.now);
+        recorder_poll(&recorder, recorded_now());
         wait_seconds(1);
     }
-    recorder_refresh(&recorder, rig.now);
+    recorder_refresh(&recorder, recorded_now());
 }
 
 static void
 open_record(void)
 {
+    clock_error_s = 0;
     set_up();
     open_hubs(SITE_COUNT);
     record = record_create(SPAN("us-1"), 1 << 20, (struct hash_key){ 1, 2 });
@@ -201,6 +210,33 @@ TEST(a_version_that_goes_is_pruned_while_its_name_stays_up)
     ck_assert_uint_eq(count_prunes(), 1);
     ck_assert(timeline_find_outage(record, import_over("hub", "1.0.0"), &outage));
     ck_assert(!timeline_find_outage(record, import_over("hub", ""), &outage));
+}
+
+static const struct {
+    const char *name;
+    int64_t error_at_loss_s;
+    int64_t error_after_s;
+} clock_steps[] = {
+    { "back into the recorded time", 0, -15 },
+    { "back to before the record", 0, -60 },
+    { "forward, and back again", 60, 0 },
+    { "forward, and back into the skipped time", 60, 30 },
+};
+
+TEST_LOOP(a_clock_that_is_set_back_counts_no_prune_again, 0, COUNT_OF(clock_steps))
+{
+    struct period outage;
+    clock_error_s = clock_steps[_i].error_at_loss_s;
+    live(4);
+    withdraw();
+    live(4);
+    clock_error_s = clock_steps[_i].error_after_s;
+    live(80);
+    ck_assert_msg(count_prunes() == 1, "%s", clock_steps[_i].name);
+    ck_assert(timeline_find_outage(record, import_over("hub", ""), &outage));
+    rig_peer_offer(&rig, nodes[AP], one);
+    live(2);
+    ck_assert_uint_eq(record_find_link(record, SPAN("hub"))->returns, 1);
 }
 
 TEST(versions_that_go_together_are_one_prune)
