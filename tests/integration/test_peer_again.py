@@ -231,6 +231,18 @@ class PeersAgain(PeerCase):
         self.change("us-peers/eu.d/policy.yaml", "text.*", "none.*")
         self.assertIn("reload --force", self.peer(us, "accept", self.world.path("eu.card"), code=1)["error"])
 
+    def test_a_draft_of_another_partners_policy_stays_out_of_use(self):
+        us, eu, ap = self.side("us", serves=True), self.side("eu"), self.side("ap", starts=False)
+        self.pair(us, eu, ["--export", "none.*"], ["--import", "**"])
+        reply = self.send(ap, "accept", self.send(us, "invite", "ap")["file"], OFFLINE)["file"]
+        for command, before, after in (("accept", reply), "invited", "down"), (("remove", "ap"), "down", None):
+            self.change("us-peers/eu.d/policy.yaml", "none.*", "text.*")
+            self.assertIn("policy of link eu", self.peer(us, *command, code=1)["error"])
+            self.assertEqual((us.link("eu")["functions"]["exported"], self.states(us)["ap"]), (0, before))
+            self.change("us-peers/eu.d/policy.yaml", "text.*", "none.*")
+            self.world.ctl("peer", *command, "--config", us.config_file, *(["--wait", "1ms"] if after else []))
+            self.assertEqual(self.states(us).get("ap"), after)
+
     def test_a_repeated_script_changes_nothing(self):
         us, eu = self.sides()
         options = ["--export", "text.*"], ["--import", "text.*"]

@@ -682,7 +682,7 @@ bundle_restore(struct peering *peer)
     }
     enum peering_reload reload = peer->config == NULL || !ctl_edits_check_unshares(peer, unshares)
                                      ? PEERING_REFUSED
-                                 : restore.is_update ? peering_apply(peer)
+                                 : restore.is_update ? peering_apply(peer, NULL)
                                                      : PEERING_NOT_RUNNING;
     if (is_planned && peer->is_dry) {
         code = report_plan(&restore);

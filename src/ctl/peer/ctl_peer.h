@@ -267,8 +267,11 @@ enum peering_reload {
     PEERING_REFUSED, /* by the check of the files, or by the bridge; reported */
 };
 
-/* Check the files, and reload the bridge unless --files-only is given. */
-MUST_CHECK enum peering_reload peering_apply(const struct peering *peer);
+/*
+ * Check the files, and reload the bridge unless --files-only is given. Only the policy of `partner` may change by that, so that no
+ * draft for another one comes into use. NULL: the caller has checked for drafts.
+ */
+MUST_CHECK enum peering_reload peering_apply(const struct peering *peer, const char *partner);
 
 /* The running bridge and its siblings, asked anew. NULL as for peering_get(). */
 MUST_CHECK json_t *peering_list_siblings(const struct peering *peer);

@@ -265,7 +265,7 @@ peering_accept(struct peering *peer)
     const struct ctl_path reply = peering_card_path(peer, "reply");
     if ((!is_reply(peer) && !peering_write_json(peer, reply.text, peer->own)) ||
         !(is_repeat ? repeat_accept(peer, name) : write_partner(peer, name)) ||
-        peering_apply(peer) == PEERING_REFUSED) {
+        peering_apply(peer, name) == PEERING_REFUSED) {
         ctl_changes_undo(&peer->changes);
         return APP_FAILED;
     }

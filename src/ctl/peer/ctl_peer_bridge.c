@@ -168,8 +168,49 @@ peering_print_siblings(const struct peering *peer)
     }
 }
 
+/* A link's name may differ from its federation. */
+static bool
+is_link_of(const struct peering *peer, const char *link, const char *partner)
+{
+    bool is_its = strcmp(link, partner) == 0;
+    for (size_t i = 0; !is_its && i < peer->config->link_count; i++) {
+        const struct config_link *one = &peer->config->links[i];
+        is_its = strcmp(one->name, link) == 0 && strcmp(one->federation, partner) == 0;
+    }
+    return is_its;
+}
+
+/* Refuse if a reload would change another partner's policy. Files that cannot be compared are left to the reload to refuse. */
+static bool
+check_other_policies(const struct peering *peer, const struct ctl *bridge, const char *partner)
+{
+    struct ctl quiet = *bridge;
+    struct reason link = { .text = "" };
+    quiet.quiet = true;
+    json_t *trial = ctl_reload_run(
+        &quiet, &(struct ctl_reload_request){ .author = peer->ctl->program, .dry_run = true });
+    json_t *differences = ctl_is(trial, "outcome", "compared")
+                              ? ctl_get(&quiet, "/v1/policy/differences", NULL)
+                              : NULL;
+    CTL_EACH (group, ctl_at(differences, "keys")) {
+        CTL_EACH (name, ctl_at(group, "links")) {
+            if (json_is_string(name) && !is_link_of(peer, json_string_value(name), partner)) {
+                reason_set(&link, "%s", json_string_value(name));
+            }
+        }
+    }
+    (void)ctl_end_change(&quiet, APP_FAILED);
+    json_decref(differences);
+    json_decref(trial);
+    return link.text[0] == '\0' ||
+           peering_fail(peer,
+               "nothing was changed: the reload would also change the policy of link %s; see "
+               "mpregctl reload --dry-run, and first undo or reload that change",
+               link.text);
+}
+
 enum peering_reload
-peering_apply(const struct peering *peer)
+peering_apply(const struct peering *peer, const char *partner)
 {
     struct ctl_local local;
     struct config_bridge *changed = peering_load_config(peer);
@@ -194,6 +235,9 @@ peering_apply(const struct peering *peer)
     json_decref(status);
     if (!runs) {
         return PEERING_NOT_RUNNING;
+    }
+    if (partner != NULL && !check_other_policies(peer, &local.ctl, partner)) {
+        return PEERING_REFUSED;
     }
     const struct ctl_reload_request request = { .author = peer->author != NULL ? peer->author
                                                                                : peer->ctl->program,

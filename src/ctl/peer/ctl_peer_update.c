@@ -58,7 +58,7 @@ peering_update(struct peering *peer)
         }
     }
     if (!done || !peering_write_json(peer, peering_card_path(peer, "update").text, peer->own) ||
-        (is_opened && peering_apply(peer) == PEERING_REFUSED)) {
+        (is_opened && peering_apply(peer, name) == PEERING_REFUSED)) {
         ctl_changes_undo(&peer->changes);
         return APP_FAILED;
     }
@@ -239,7 +239,7 @@ peering_accept_update(struct peering *peer)
             (!sets_authority ||
                 (check_connected(peer, name) && peering_write_authority(peer, name))) &&
             peering_write_json(peer, peering_path(peer, name, PEERING_RECORD).text, peer->record));
-    enum peering_reload result = is_written ? peering_apply(peer) : PEERING_REFUSED;
+    enum peering_reload result = is_written ? peering_apply(peer, name) : PEERING_REFUSED;
     if (result == PEERING_REFUSED) {
         ctl_changes_undo(&peer->changes);
         return APP_FAILED;

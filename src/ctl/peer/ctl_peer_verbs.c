@@ -143,7 +143,8 @@ peering_invite(struct peering *peer)
     bool done = make_invitation(peer, name, is_partner);
     bool is_corrected = is_partner && json_array_size(peer->changes.log) > 0;
     done = done && peering_write_json(peer, peering_card_path(peer, "invitation").text, peer->own);
-    enum peering_reload result = done && is_corrected ? peering_apply(peer) : PEERING_RELOADED;
+    enum peering_reload result =
+        done && is_corrected ? peering_apply(peer, name) : PEERING_RELOADED;
     if (!done || result == PEERING_REFUSED) {
         ctl_changes_undo(&peer->changes);
         return APP_FAILED;
@@ -252,7 +253,7 @@ remove_link(const struct peering *peer, const struct config_link *link)
     }
     bool is_moved = peering_make_folders(peer, link->name) &&
                     ctl_changes_move(&peer->changes, file, aside.text);
-    enum peering_reload result = is_moved ? peering_apply(peer) : PEERING_REFUSED;
+    enum peering_reload result = is_moved ? peering_apply(peer, link->name) : PEERING_REFUSED;
     if (result == PEERING_REFUSED) {
         ctl_changes_undo(&peer->changes);
     }
@@ -371,7 +372,7 @@ peering_remove(struct peering *peer)
         read_removed_federation(peer, name, &block.federation);
     }
     enum peering_reload result = link != NULL ? remove_link_and_backlogs(peer, link)
-                                 : is_repeat  ? peering_apply(peer)
+                                 : is_repeat  ? peering_apply(peer, name)
                                               : PEERING_RELOADED;
     if (result == PEERING_REFUSED) {
         (void)fprintf(stderr, "%s: to block it at once: mpregctl link disable %s --all\n",

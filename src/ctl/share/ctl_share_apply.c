@@ -280,5 +280,5 @@ share_apply(const struct sharing *sharing)
     if (sharing->shares) {
         warn_of_closed_link(sharing);
     }
-    return sharing->applies_alone ? apply_alone(sharing) : peering_apply(sharing->peer);
+    return sharing->applies_alone ? apply_alone(sharing) : peering_apply(sharing->peer, NULL);
 }
