@@ -138,6 +138,7 @@ class BackupOfFiles(BackupCase):
         self.us.ctl("backup ../backup")
         self.assertIn("--force", self.us.ctl("backup ../backup", 1))
         self.us.ctl("backup ../backup --force")
+        self.assertIn("one of the files to back up", self.us.ctl("backup bridge.yaml --force", 1))
         self.new.append("token", "mine")
         self.assertIn("--force", self.restore(code=1))
         self.assertEqual(list(self.new.files()), ["token"])

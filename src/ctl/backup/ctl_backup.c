@@ -43,6 +43,15 @@ describe(const char *path)
         group == NULL ? json_integer(status.st_gid) : json_string(group->gr_name));
 }
 
+/* Whether the backup would be written over this file. */
+static bool
+is_target(const struct peering *peer, const struct stat *file)
+{
+    struct stat target;
+    return peer->argument != NULL && S_ISREG(file->st_mode) && stat(peer->argument, &target) == 0 &&
+           target.st_dev == file->st_dev && target.st_ino == file->st_ino;
+}
+
 /* Add `name` with the permissions of `path`. Takes `text`; NULL: the contents of `path`, if that is a file. An absent path is skipped. */
 static bool
 add(struct backup *backup, const char *name, const char *path, json_t *text)
@@ -55,6 +64,11 @@ add(struct backup *backup, const char *name, const char *path, json_t *text)
     }
     json_t *file = describe(path);
     bool done = json_object_set_new(backup->bundle.files, name, file) == 0;
+    if (done && is_target(backup->peer, &status)) {
+        json_decref(text);
+        return peering_fail(backup->peer,
+            "nothing was written: %s is one of the files to back up; name another one", path);
+    }
     if (done && !S_ISDIR(status.st_mode)) {
         errno = EINVAL;
         text =
