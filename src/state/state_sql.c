@@ -132,7 +132,8 @@ static const char query_verify[] =
     "   'records at the end are missing or were replaced'),"
     "  iif(?1 = '' OR ?1 IN (SELECT hash FROM audit), NULL,"
     "   'the last record that this process stored is missing or was replaced'),"
-    "  iif(?2 = '' OR ?2 IN (SELECT hash FROM audit), NULL, 'no record has the given hash')))"
+    "  iif(?2 = '' OR lower(?2) IN (SELECT hash FROM audit), NULL, 'no record has the given "
+    "hash')))"
     "SELECT json_object('problem', (SELECT problem FROM verdict), 'records', count(*),"
     " 'first', min(number + 0), 'last', max(number + 0),"
     " 'hash', (SELECT CAST(hash AS TEXT) FROM audit ORDER BY number DESC)) FROM audit";

@@ -60,6 +60,8 @@ class AuditTest(StateTest):
             self.ctl("link", verb, "ap")
         last = self.ask("audit", "verify")["hash"]
         self.ctl("audit", "verify", "--hash", last)
+        self.ctl("audit", "verify", "--hash", last.upper())
+        self.assertIn("64 digits", self.ctl("audit", "verify", "--hash", last[:12], code=1))
         previous = ""
         for record, stored in self.sql("CREATE TABLE copy AS SELECT * FROM audit", "SELECT record, hash FROM audit"):
             previous = hashlib.sha256((previous + record).encode()).hexdigest()

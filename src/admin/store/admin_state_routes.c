@@ -211,8 +211,12 @@ admin_state_serve_verify(void *self, const struct admin_call *call)
 {
     const struct admin_bridge *admin = self;
     struct span hash = SPAN_NONE;
-    struct state_batch *batch = begin_query(admin, call);
     (void)admin_query(call, "hash", &hash);
+    if (hash.size > 0 && hash.size != sizeof(admin->state->audit.stored.text) - 1) {
+        (void)admin_reply_error(call->response, 400, "hash must have all of its 64 digits");
+        return;
+    }
+    struct state_batch *batch = begin_query(admin, call);
     if (batch != NULL) {
         STATE_ADD(batch, STATE_QUERY_VERIFY, STATE_TEXT(admin->state->audit.stored.text),
             STATE_SPAN(hash));
