@@ -42,21 +42,24 @@ static const struct {
     [ISOLATION_FOREIGN_CALL] = { "foreign_call", "call of another cluster; use a bridge" },
 };
 
+/* A cluster's entries in `bridges` take precedence over `allowed_clusters`, which would void their lists of nodes. */
 static enum isolation_reason
 judge_bridging(const struct isolation_rules *rules, struct span cluster_id, struct span node_url)
 {
-    if (text_list_has(&rules->allowed_clusters, cluster_id)) {
-        return ISOLATION_NONE;
-    }
+    bool has_entry = false;
     for (uint32_t i = 0; i < rules->bridge_count; i++) {
         const struct isolation_bridge *bridge = &rules->bridges[i];
-        bool named =
-            bridge->allowed_nodes.count == 0 || text_list_has(&bridge->allowed_nodes, node_url);
-        if (named && span_equal(bridge->cluster_id, cluster_id)) {
+        if (!span_equal(bridge->cluster_id, cluster_id)) {
+            continue;
+        }
+        if (bridge->allowed_nodes.count == 0 || text_list_has(&bridge->allowed_nodes, node_url)) {
             return ISOLATION_NONE;
         }
+        has_entry = true;
     }
-    return ISOLATION_NOT_ALLOWED;
+    return !has_entry && text_list_has(&rules->allowed_clusters, cluster_id)
+               ? ISOLATION_NONE
+               : ISOLATION_NOT_ALLOWED;
 }
 
 enum isolation_reason

@@ -8,12 +8,15 @@
 #include "tests/support/test.h"
 
 static const struct span listed_nodes[] = { { (const uint8_t *)"ws://eu:1", 9 } };
-static const struct span listed_clusters[] = { { (const uint8_t *)"ally", 4 } };
+static const struct span listed_clusters[] = { { (const uint8_t *)"ally", 4 },
+    { (const uint8_t *)"af", 2 } };
 
 static const struct isolation_bridge bridges[] = {
     { .cluster_id = { (const uint8_t *)"eu", 2 },
         .allowed_nodes = { .items = listed_nodes, .count = 1 } },
     { .cluster_id = { (const uint8_t *)"ap", 2 } },
+    { .cluster_id = { (const uint8_t *)"af", 2 },
+        .allowed_nodes = { .items = listed_nodes, .count = 1 } },
 };
 
 static struct isolation_rules
@@ -22,7 +25,7 @@ rules_of(enum isolation_mode mode)
     return (struct isolation_rules){
         .mode = mode,
         .cluster_id = SPAN("us"),
-        .allowed_clusters = { .items = listed_clusters, .count = 1 },
+        .allowed_clusters = { .items = listed_clusters, .count = COUNT_OF(listed_clusters) },
         .bridges = bridges,
         .bridge_count = COUNT_OF(bridges),
     };
@@ -49,6 +52,10 @@ TEST(each_mode_admits_whom_it_says)
         { "bridging, bridge to the node", ISOLATION_BRIDGING, "eu", "ws://eu:1", ISOLATION_NONE },
         { "bridging, another node", ISOLATION_BRIDGING, "eu", "ws://eu:2", ISOLATION_NOT_ALLOWED },
         { "bridging, any node", ISOLATION_BRIDGING, "ap", "ws://ap:7", ISOLATION_NONE },
+        { "bridging, in both lists, the node", ISOLATION_BRIDGING, "af", "ws://eu:1",
+            ISOLATION_NONE },
+        { "bridging, in both lists, another node", ISOLATION_BRIDGING, "af", "ws://eu:2",
+            ISOLATION_NOT_ALLOWED },
         { "bridging, stranger", ISOLATION_BRIDGING, "zz", "ws://eu:1", ISOLATION_NOT_ALLOWED },
         { "bridging, no name", ISOLATION_BRIDGING, "", "ws://eu:1", ISOLATION_NOT_ALLOWED },
         { "open, stranger", ISOLATION_OPEN, "zz", "ws://x:1", ISOLATION_NONE },
