@@ -51,6 +51,33 @@ class RevocationLists(PartnersCase):
                 self.use(content)
                 self.assertFalse(self.admits())
 
+    def use_expired_list_of_issuer(self):
+        """The root's list stays valid. Returns the issuer of the certificate `below`."""
+        issuing = Authority(self.world, "issuing", self.root)
+        issuing.issue("eu-1", "below")
+        self.use(self.root.make_list() + issuing.make_list(-120, -60))
+        return issuing
+
+    def test_a_valid_list_of_the_root_does_not_hide_an_expired_one_of_the_issuer(self):
+        def ending():
+            return [(one["kind"], one["name"]) for one in self.us.get_json("/v1/certificates")["ending"]]
+        issuing = self.use_expired_list_of_issuer()
+        self.assertEqual(ending(), [("revocations", "CN=issuing")])
+        shown = self.world.ctl("--admin", self.us.admin_url, "cert", "show")
+        self.assertEqual(shown.returncode, 2)
+        self.assertIn("link eu: revocations CN=issuing expired at", shown.stdout)
+
+        successor = Authority(self.world, "successor", self.root)
+        self.use(self.root.make_list() + issuing.make_list(-120, -60) + successor.make_list())
+        self.assertEqual(ending(), [])
+        self.use(self.root.make_list(-120, -60) + successor.make_list())
+        self.assertEqual(ending(), [("revocations", "CN=eu-ca")])
+
+    def test_an_expired_list_is_not_reported_to_the_partner_as_its_expired_certificate(self):
+        self.use_expired_list_of_issuer()
+        self.await_reason(self.partner("eu-1", "below"), "us", "TLS alert 48")
+        self.assertIn("CRL has expired (link eu)", self.us.await_fact("link.rejected")["reason"])
+
     def test_lists_in_der_count_unless_they_are_cut(self):
         empty, foreign = der(self.root.make_list()), der(self.ca["ap"].make_list())
         self.root.revoke("eu-1")

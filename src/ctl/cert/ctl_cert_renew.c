@@ -76,7 +76,8 @@ write_request(struct renewing *renewing, const struct tls_renewal *renewal)
         report(renewing, file, "failed", APP_FAILED, text.text);
     } else {
         reason_set(&text,
-            "expires at %s; have your authority sign %s, and replace this file with the result",
+            "%s at %s; have your authority sign %s, and replace this file with the result",
+            renewal->end.ns <= renewal->now.ns ? "expired" : "expires",
             value_write_time(renewal->end).text, path.text);
         if (access(renewal->ca_key_file, F_OK) == 0) {
             reason_add(

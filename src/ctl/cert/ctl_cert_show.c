@@ -90,8 +90,12 @@ print_table(const json_t *answer)
     ctl_table_show(&table);
     ctl_print_rows(ctl_at(answer, "far_bridges"), far_columns, true);
     CTL_EACH (item, ctl_at(answer, "ending")) {
-        ctl_print_line("%s: %s %s expires at %s", place_of(item).text, ctl_text(item, "kind"),
-            ctl_text(item, "name"), ctl_text(item, "not_after"));
+        struct wall end;
+        bool has_expired = value_read_time(ctl_text(item, "not_after"), &end) == VALUE_OK &&
+                           end.ns <= log_sink_now().wall.ns;
+        ctl_print_line("%s: %s %s %s at %s", place_of(item).text, ctl_text(item, "kind"),
+            ctl_text(item, "name"), has_expired ? "expired" : "expires",
+            ctl_text(item, "not_after"));
     }
     CTL_EACH (item, ctl_at(answer, "refused")) {
         ctl_print_line(

@@ -37,24 +37,32 @@ say_end(struct wall end)
     return words;
 }
 
+static const char *
+remedy_of(const struct tls_expiry *item)
+{
+    if (item->kind == TLS_ITEM_REVOCATIONS) {
+        return "fetch the authority's new list into `crl_file`; the bridge takes it by itself";
+    }
+    return item->of_peer ? "tell the partner"
+                         : "run mpregctl cert renew, or write a new one over it: a running "
+                           "bridge takes it by itself (docs/tasks/certificates.md)";
+}
+
 static void
 look_at_expiry(void *owner, const struct tls_expiry *item)
 {
     struct doctor *doctor = owner;
     struct reason link = { "" };
     bool soon = tls_ends_soon(item->start, item->end, log_sink_now().wall, TLS_WARNING_NS);
-    const char *help = item->of_peer
-                           ? "tell the partner"
-                           : "run mpregctl cert renew, or write a new one over it: a running "
-                             "bridge takes it by itself (docs/tasks/certificates.md)";
     if (soon && doctor->has_findings) {
         return;
     }
     if (item->link != NULL) {
         reason_set(&link, "link %s: ", item->link);
     }
-    doctor_find(doctor, soon ? DOCTOR_WARNING : DOCTOR_OK, soon ? help : NULL, "%s%s %s %s",
-        link.text, tls_item_kind_name(item->kind), item->name, say_end(item->end).text);
+    doctor_find(doctor, soon ? DOCTOR_WARNING : DOCTOR_OK, soon ? remedy_of(item) : NULL,
+        "%s%s %s %s", link.text, tls_item_kind_name(item->kind), item->name,
+        say_end(item->end).text);
 }
 
 static void

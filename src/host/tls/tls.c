@@ -169,25 +169,40 @@ tls_context_list_link(const struct tls_context *context, size_t link, tls_visit 
     list_files(context->links[link].own, context->links[link].bundle, visit, owner);
 }
 
+/* What a link without a connection depends on. */
+static struct tls_expiries
+find_needed(const struct tls_bundle *bundle)
+{
+    struct tls_expiries needed = bundle->last;
+    needed.of[TLS_ITEM_REVOCATIONS] = bundle->needed_list;
+    return needed;
+}
+
 void
 tls_context_list_expiries(
     const struct tls_context *context, const bool *connected, tls_visit_expiry visit, void *owner)
 {
     bool shares = context->settings.link_count == 0;
+    bool is_sharing_link_down = false;
     struct tls_expiries shared = context->own.expiries;
     for (size_t i = 0; i < context->settings.link_count; i++) {
         const struct tls_link *link = &context->links[i];
+        bool is_down = connected == NULL || !connected[i];
         shares = shares || link->bundle == NULL;
+        is_sharing_link_down = is_sharing_link_down || (link->bundle == NULL && is_down);
         if (link->own != NULL) {
             tls_expiries_list(&link->own->expiries, link->settings->name, false, visit, owner);
         }
-        if (link->bundle != NULL && (connected == NULL || !connected[i])) {
-            tls_expiries_list(&link->bundle->last, link->settings->name, true, visit, owner);
+        if (link->bundle != NULL && is_down) {
+            const struct tls_expiries needed = find_needed(link->bundle);
+            tls_expiries_list(&needed, link->settings->name, true, visit, owner);
         }
     }
     for (size_t kind = TLS_ITEM_AUTHORITY;
          shares && context->bundle != NULL && kind < COUNT_OF(shared.of); kind++) {
-        const struct tls_expiry *last = &context->bundle->last.of[kind];
+        const struct tls_expiry *last = kind == TLS_ITEM_REVOCATIONS && is_sharing_link_down
+                                            ? &context->bundle->needed_list
+                                            : &context->bundle->last.of[kind];
         if (shared.of[kind].end.ns == 0 ||
             (last->end.ns != 0 && last->end.ns < shared.of[kind].end.ns)) {
             shared.of[kind] = *last;

@@ -214,6 +214,48 @@ summarize(void *owner, const struct tls_item *item)
     }
 }
 
+static bool
+is_list_of_root(const struct tls_bundle *bundle, int index)
+{
+    const X509_NAME *issuer = X509_CRL_get_issuer(sk_X509_CRL_value(bundle->crls, index));
+    for (int i = 0; i < sk_X509_num(bundle->authorities); i++) {
+        X509 *authority = sk_X509_value(bundle->authorities, i);
+        if (X509_NAME_cmp(X509_get_subject_name(authority), issuer) == 0 &&
+            X509_self_signed(authority, 0) == 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The last list of each level counts, since the file may still have the expired list of a replaced authority. */
+static struct tls_expiry
+find_needed_list(const struct tls_bundle *bundle)
+{
+    struct tls_expiries roots = { 0 };
+    struct tls_expiries issuers = { 0 };
+    for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
+        tls_expiries_keep_last(
+            is_list_of_root(bundle, i) ? &roots : &issuers, &bundle->summaries[i].item);
+    }
+    const struct tls_expiries *first =
+        tls_expiries_end(&issuers).ns < tls_expiries_end(&roots).ns ? &issuers : &roots;
+    struct tls_expiry list = first->of[TLS_ITEM_REVOCATIONS];
+    list.of_authority_file = true;
+    return list;
+}
+
+/* Fill in the digest and the dates. Returns whether a certificate is not an authority's. */
+static bool
+summarize_all(struct tls_bundle *bundle, struct wall now)
+{
+    struct summary summary = { .bundle = bundle, .now = now };
+    memset(bundle->digest, 0, sizeof(bundle->digest));
+    tls_bundle_list(bundle, summarize, &summary);
+    bundle->needed_list = find_needed_list(bundle);
+    return summary.has_leaf;
+}
+
 static void
 build_store(struct tls_bundle *bundle)
 {
@@ -260,10 +302,9 @@ tls_bundle_read(const char *ca_file, const char *crl_file, struct wall now)
     if (bundle->fault.text[0] != '\0') {
         return bundle;
     }
-    struct summary summary = { .bundle = bundle, .now = now };
-    tls_bundle_list(bundle, summarize, &summary);
+    bool has_leaf = summarize_all(bundle, now);
     struct wall lists_end = bundle->last.of[TLS_ITEM_REVOCATIONS].end;
-    if (summary.has_leaf) {
+    if (has_leaf) {
         bundle->cause = CONN_CAUSE_AUTHORITY_FILE;
         reason_set(&bundle->fault,
             "authority file %s has a certificate that is not an authority's "
@@ -409,8 +450,7 @@ tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous,
         changed |= older >= 0 && replace_crl(bundle, i, previous, older);
     }
     if (changed) {
-        memset(bundle->digest, 0, sizeof(bundle->digest));
-        tls_bundle_list(bundle, summarize, &(struct summary){ .bundle = bundle, .now = now });
+        (void)summarize_all(bundle, now);
         build_store(bundle);
     }
     ERR_clear_error();

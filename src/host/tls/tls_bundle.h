@@ -26,6 +26,8 @@ struct tls_bundle {
     uint8_t digest[SHA256_DIGEST_LENGTH]; /* of what is in the store */
     struct wall next_start;   /* of the items that were not valid yet; .ns == INT64_MAX: none */
     struct tls_expiries last; /* when these end, no peer can be verified any more */
+    /* The last list of a root or the last of an issuing authority, whichever ends first. A chain through both needs both. */
+    struct tls_expiry needed_list;
 };
 
 /*

@@ -29,6 +29,8 @@ struct session {
     bool is_verified;
     bool is_sibling;
     bool lacks_link;
+    bool
+        has_expired_list; /* the peer was refused for that; OpenSSL's verify result says "no list" */
     enum conn_cause cause;
     struct reason_escaped sibling_issuer;     /* of the certificate that a sibling has presented */
     struct reason_escaped sibling_federation; /* that it names, unverified; empty: ours, or none */
@@ -318,7 +320,10 @@ verify_peer(X509_STORE_CTX *check, void *unused)
         verdict = tls_sibling_verify(session->context, check, &session->claim);
     }
     session->is_verified = verdict == X509_V_OK;
-    X509_STORE_CTX_set_error(check, verdict);
+    /* For an expired list, OpenSSL would tell the peer that its certificate has expired. Send the alert of a missing list instead. */
+    session->has_expired_list = verdict == X509_V_ERR_CRL_HAS_EXPIRED;
+    X509_STORE_CTX_set_error(
+        check, session->has_expired_list ? X509_V_ERR_UNABLE_TO_GET_CRL : verdict);
     return session->is_verified;
 }
 
@@ -736,7 +741,9 @@ enum conn_cause
 tls_session_explain(const struct ssl_st *ssl, struct reason *reason)
 {
     unsigned long error = ERR_peek_last_error();
-    long verdict = SSL_get_verify_result(ssl);
+    long verdict = session_of(ssl) != NULL && session_of(ssl)->has_expired_list
+                       ? X509_V_ERR_CRL_HAS_EXPIRED
+                       : SSL_get_verify_result(ssl);
     int code = ERR_GET_REASON(error);
     enum conn_cause cause = CONN_CAUSE_OTHER;
     const char *text = ERR_reason_error_string(error);
