@@ -133,18 +133,24 @@ TEST(refusals_speak_the_references_words)
     ck_assert_uint_eq(mem.used, 0);
 }
 
+static void
+check_reason(int index)
+{
+    const char *name = isolation_reason_name((enum isolation_reason)index);
+    const char *hint = isolation_hint((enum isolation_reason)index);
+    ck_assert_str_ne(name, "unknown");
+    ck_assert_str_ne(hint, "rejected");
+    ck_assert_msg(strlen(hint) <= 123, "%s: %zu bytes", name, strlen(hint));
+    for (int j = 0; j < index; j++) {
+        ck_assert_str_ne(name, isolation_reason_name((enum isolation_reason)j));
+        ck_assert_str_ne(hint, isolation_hint((enum isolation_reason)j));
+    }
+}
+
 TEST(every_reason_has_its_own_name_and_a_hint_that_fits_a_close_frame)
 {
     for (int i = 0; i < ISOLATION_REASON_COUNT; i++) {
-        const char *name = isolation_reason_name((enum isolation_reason)i);
-        const char *hint = isolation_hint((enum isolation_reason)i);
-        ck_assert_str_ne(name, "unknown");
-        ck_assert_str_ne(hint, "rejected");
-        ck_assert_msg(strlen(hint) <= 123, "%s: %zu bytes", name, strlen(hint));
-        for (int j = 0; j < i; j++) {
-            ck_assert_str_ne(name, isolation_reason_name((enum isolation_reason)j));
-            ck_assert_str_ne(hint, isolation_hint((enum isolation_reason)j));
-        }
+        check_reason(i);
     }
 }
 
