@@ -6,6 +6,7 @@ from pathlib import Path
 import tls_peer
 from authority import Authority
 from partners import PartnersCase
+from world import await_that
 
 URL = "URI:http://ca.example/root.crl"
 
@@ -72,6 +73,14 @@ class RevocationLists(PartnersCase):
         self.assertEqual(ending(), [])
         self.use(self.root.make_list(-120, -60) + successor.make_list())
         self.assertEqual(ending(), [("revocations", "CN=eu-ca")])
+
+    def test_an_expired_list_is_a_fault_of_this_bridge(self):
+        def findings():
+            return {one["id"]: one for one in self.us.get_json("/v1/findings")["findings"]}
+        self.use_expired_list_of_issuer()
+        await_that("the link's finding names us", lambda: findings().get("link-down", {}).get("party") == "bridge")
+        found, = (one for one in findings().values() if "revocation list of CN=issuing" in one["cause"])
+        self.assertEqual((found["party"], "crl_file" in found["remedy"]), ("bridge", True))
 
     def test_an_expired_list_is_not_reported_to_the_partner_as_its_expired_certificate(self):
         self.use_expired_list_of_issuer()

@@ -51,7 +51,12 @@ check_expiry(void *owner, const struct tls_expiry *item)
     if (item->end.ns == INT64_MAX || !tls_ends_soon(item->start, item->end, now, TLS_WARNING_NS)) {
         return;
     }
-    reason_set(&cause, "The %s %s", tls_item_kind_name(item->kind), item->name);
+    /* Our operator keeps `crl_file` current, although its lists are the partner's. */
+    bool is_list = item->kind == TLS_ITEM_REVOCATIONS;
+    NOTE(&admin->alerts.findings, link_notes, span_from_text(item->link))->has_expired_list |=
+        is_list && item->end.ns < now.ns;
+    reason_set(&cause, "The %s %s", is_list ? "revocation list of" : tls_item_kind_name(item->kind),
+        item->name);
     if (item->link != NULL) {
         reason_add(&cause, " (link %s)", item->link);
     }
@@ -63,9 +68,11 @@ check_expiry(void *owner, const struct tls_expiry *item)
                     : FINDING_CERTIFICATE_ENDING,
         .subject = span_from_text(item->name),
         .cause = cause.text,
-        .remedy = item->of_peer ? "tell the partner" : NULL,
+        .remedy = is_list         ? "fetch the authority's new list into `crl_file`"
+                  : item->of_peer ? "tell the partner"
+                                  : NULL,
         .link = span_from_text(item->link),
-        .party = item->of_peer ? PARTY_PARTNER_BRIDGE : PARTY_BRIDGE,
+        .party = item->of_peer && !is_list ? PARTY_PARTNER_BRIDGE : PARTY_BRIDGE,
     };
     findings_report(admin, &finding);
 }

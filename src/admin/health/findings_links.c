@@ -70,7 +70,8 @@ party_of_end(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
     enum conn_cause cause = link->session->last_cause;
     if (is_ended_by_stop(admin, link) || link->held ||
-        findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
+        findings_has_expired_certificate(&admin->alerts.findings, link->name) ||
+        NOTED_LAST(&admin->alerts.findings, link_notes, link->name)->has_expired_list) {
         return PARTY_BRIDGE;
     }
     if (link->session->ended_far || cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER) {
