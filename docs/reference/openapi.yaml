@@ -3060,6 +3060,18 @@ components:
         chosen_link: {type: [string, "null"], description: the link in use}
         decided_by: {type: [string, "null"], description: the step of the selection that decided}
         candidates: {type: [integer, "null"], description: the number of routes; null unless this is the chosen one}
+        share:
+          description: "its [share](../concepts/providers.md#which-import-gets-a-call) of the calls that ask for no version and no resources. `/v1/functions` has it only if the name has 2 to 64 routes"
+          type: object
+          required: [part, weighted, lost_by, classes]
+          properties:
+            part: {type: number, description: "from 0 to 1, over all bridges of the link"}
+            weighted: {type: boolean, description: whether weights split the calls}
+            lost_by:
+              description: the step that leaves it none
+              type: [string, "null"]
+              enum: [overlap, function_id, catalog, idempotent, health, preference, weight, version, resources, hops, cost, round_trip, bridge, link, route, null]
+            classes: {type: integer, description: how many classes of providers get that part together}
 
     Function:
       description: A function on one link, or in a node's catalog.
@@ -4020,18 +4032,6 @@ components:
         state_text: {type: [string, "null"], description: "function: that reason in words"}
         in: {$ref: "#/components/schemas/Attributes", description: "function: before policy"}
         spec_digest: {type: [string, "null"], description: "function: the digest of this class of providers"}
-        share:
-          description: "imported: its [share](../concepts/providers.md#which-import-gets-a-call) of the calls that ask for no version and no resources"
-          type: object
-          required: [part, weighted, lost_by, classes]
-          properties:
-            part: {type: number, description: "from 0 to 1, over all bridges of the link"}
-            weighted: {type: boolean, description: whether weights split the calls}
-            lost_by:
-              description: the step that leaves it none
-              type: [string, "null"]
-              enum: [overlap, function_id, catalog, idempotent, health, preference, weight, version, resources, hops, cost, round_trip, bridge, link, route, null]
-            classes: {type: integer, description: how many classes of providers get that part together}
         origin: {type: string, description: "topic, service: its origin"}
         path: {type: array, items: {type: string}, description: "topic, service: its path"}
 

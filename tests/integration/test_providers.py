@@ -202,6 +202,7 @@ class ExplainTest(unittest.TestCase):
         world.set_policy(BORDERS[3], [NO_STAGING, {**canary, "set": {"weight": 25}}, ALL])
         for words in ("policy_rejected\n  providers    in eu with tags [staging]", "20 % by weight", "80 % by weight"):
             self.await_words("shop", "f", words)
+        self.assertRegex(world.say("shop", "functions"), r"1\.0\.1 .* 20 % of the calls by weight")
         served = world.tally("f", 50)
         self.assertEqual(set(served), {"eu1", "eu2"})
         self.assertAlmostEqual(served["eu2"], 10, delta=2)

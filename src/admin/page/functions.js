@@ -75,6 +75,14 @@ async function explain(one) {
 /** @param {any} one */
 function whyOf(one) {
   if (one.side === "imported") {
+    const is_ranked = one.offer === "offered" || (one.offer === "standby" && one.chosen_link !== null);
+    // Weights and equal ranks give calls to an import that is not the first.
+    if (is_ranked && one.share?.part > 0 && (one.share.weighted || (one.offer === "standby" && !isBesideChosen(one)))) {
+      return `${Number((100 * one.share.part).toPrecision(3))} % of the calls${one.share.weighted ? " by weight" : ""}`;
+    }
+    if (is_ranked && one.share?.lost_by === "weight") {
+      return "standby: loses by weight";
+    }
     const lost = one.chosen_link !== null && one.chosen_link !== one.link;
     // The partner's chosen import may be on a page that is not loaded yet.
     const is_served = one.offer === "offered" || isBesideChosen(one);

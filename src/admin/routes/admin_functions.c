@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "admin/views/admin_bridge.h"
+#include "bridge/calls/calls_view.h"
 #include "bridge/rib/rib_decide.h"
 #include "core/member/catalog/facts.h"
 #include "core/wire/function_share.h"
@@ -267,6 +268,37 @@ admin_bridge_describe_choice(
         wins ? admin_u64(rib_offer_candidate_count(import->offer)) : json_null());
 }
 
+void
+admin_bridge_describe_share(const struct admin_bridge *admin, const struct rib_import *import,
+    uint64_t classes, json_t *json)
+{
+    struct bridge_call_share share;
+    bridge_call_share(admin->bridge, import, &share);
+    if (share.lost_by == NULL && (share.classes & classes) == 0) {
+        share.part = 0;
+        share.lost_by = "idempotent";
+    }
+    (void)json_object_set_new(json, "share",
+        json_pack("{s:f,s:b,s:s?,s:i}", "part", share.part, "weighted", share.is_weighted,
+            "lost_by", share.lost_by, "classes", __builtin_popcountll(share.classes)));
+}
+
+/* The most routes of a name whose shares are listed, since each share visits all of them. */
+#define SHARE_ROUTES_MAX 64u
+
+static bool
+lists_share(const struct rib *rib, struct span name)
+{
+    const struct rib_crossing crossing = { RIB_LINKS_MAX, POLICY_IMPORT, name, SPAN_NONE };
+    const struct rib_import *route = NULL;
+    uint32_t count = 0;
+    while (
+        count <= SHARE_ROUTES_MAX && (route = rib_next_candidate(rib, &crossing, route)) != NULL) {
+        count++;
+    }
+    return count > 1 && count <= SHARE_ROUTES_MAX;
+}
+
 static json_t *
 damped_for(const struct question *question, const struct rib_import *import)
 {
@@ -346,6 +378,9 @@ list_import(struct question *question, const struct rib_import *import)
         describe_unenforced(question, rib_import_link(import), POLICY_IMPORT, &in, json);
         describe_parts(rib, import, json);
         admin_bridge_describe_choice(question->admin, import, json);
+        if (import->offer != NULL && lists_share(rib, shown.identity.name)) {
+            admin_bridge_describe_share(question->admin, import, UINT64_MAX, json);
+        }
         describe_caveat(json, import_caveat(question->admin->bridge, import));
     }
     admin_stream_add(&question->stream, json);

@@ -4,7 +4,6 @@
 #include "admin/views/admin_bridge.h"
 #include "base/reason.h"
 #include "bridge/cache/cache_view.h"
-#include "bridge/calls/calls_view.h"
 #include "bridge/rib/rib_classes.h"
 #include "core/limits.h"
 #include "policy/pattern.h"
@@ -172,19 +171,6 @@ note_transit(struct question *question, const struct rib_import *import)
     }
 }
 
-static json_t *
-describe_share(const struct question *question, const struct subject *subject)
-{
-    struct bridge_call_share share;
-    bridge_call_share(question->admin->bridge, subject->import, &share);
-    if (share.lost_by == NULL && (share.classes >> subject->class_index & 1) == 0) {
-        share.part = 0;
-        share.lost_by = "idempotent";
-    }
-    return json_pack("{s:f,s:b,s:s?,s:i}", "part", share.part, "weighted", share.is_weighted,
-        "lost_by", share.lost_by, "classes", __builtin_popcountll(share.classes));
-}
-
 static void
 explain(struct question *question, const struct subject *subject)
 {
@@ -215,7 +201,8 @@ explain(struct question *question, const struct subject *subject)
     }
     if (subject->import != NULL) {
         admin_bridge_describe_choice(question->admin, subject->import, json);
-        (void)json_object_set_new(json, "share", describe_share(question, subject));
+        admin_bridge_describe_share(
+            question->admin, subject->import, UINT64_C(1) << subject->class_index, json);
         note_transit(question, subject->import);
     }
     (void)json_array_append_new(question->list, json);

@@ -273,6 +273,30 @@ ctl_explanation_print(const json_t *explanation)
 
 /* ---- The choice among imports ---- */
 
+/* Describe the import's share, if its rank would mislead about its calls. false: it would not. */
+static bool
+write_share(const json_t *import, size_t shown_count, struct reason *words)
+{
+    const json_t *share = ctl_at(import, "share");
+    bool is_first = ctl_is(import, "offer", "offered");
+    bool is_standby =
+        ctl_is(import, "offer", "standby") && ctl_text(import, "chosen_link")[0] != '\0';
+    if (share == NULL || (!is_first && !is_standby)) {
+        return false;
+    }
+    const char *lost_by = ctl_text(share, "lost_by");
+    bool is_weighted = ctl_flag(share, "weighted");
+    if (lost_by[0] != '\0') {
+        reason_set(words, "standby: loses by %s", lost_by);
+        return is_first ? ctl_integer(import, "candidates") > (json_int_t)shown_count : is_weighted;
+    }
+    reason_set(words, "%.3g %% of the calls%s", 100 * json_number_value(ctl_at(share, "part")),
+        is_weighted ? " by weight" : "");
+    /* A share covers all bridges of a link, so it says nothing of their ranks. */
+    return is_weighted || (is_standby && !span_equal(ctl_link_name(import, "link"),
+                                             ctl_link_name(import, "chosen_link")));
+}
+
 void
 ctl_choice_write(const json_t *import, size_t shown_count, char *text, size_t size)
 {
@@ -290,6 +314,8 @@ ctl_choice_write(const json_t *import, size_t shown_count, char *text, size_t si
         reason_add(&words, "%sfirst of %" JSON_INTEGER_FORMAT " by %s",
             words.text[0] == '\0' ? "" : ", ", candidates, by);
     }
+    struct reason share;
+    words = write_share(import, shown_count, &share) ? share : words;
     const char *but = ctl_flag(import, "stale")     ? "stale"
                       : ctl_flag(import, "doubted") ? "doubted"
                                                     : "";

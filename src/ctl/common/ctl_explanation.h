@@ -18,6 +18,7 @@ void ctl_explanation_print(const json_t *explanation);
  * Of an import that policy accepted, whether it serves its name and why: `offer`, `stale`, `doubted`, `chosen_link`, `decided_by`
  * and `candidates` of /v1/functions and /v1/policy/explain, in a few words.
  * "first of 3 by hops", "standby: link ap by round_trip, stale"; empty when it is offered and the only one.
+ * Where `share` contradicts that rank, it replaces it: "20 % of the calls by weight", "standby: loses by health".
  * The text stands for `shown_count` imports, which are no rivals of each other.
  */
 void ctl_choice_write(const json_t *import, size_t shown_count, char *text, size_t size);

@@ -30,6 +30,23 @@ static const struct choice {
     { "{'offer':'offered','chosen_link':'ap','decided_by':'only','candidates':1,'doubted':true}",
         "doubted" },
     { "{'offer':'standby','chosen_link':null,'decided_by':null}", "standby" },
+    { "{'offer':'standby','link':'ap','chosen_link':'eu','decided_by':'round_trip','share':{'part':"
+      "0.8,'weighted':true}}",
+        "80 % of the calls by weight" },
+    { "{'offer':'standby','link':'ap','chosen_link':'eu','decided_by':'bridge','doubted':true,"
+      "'share':{'part':0.5}}",
+        "50 % of the calls, doubted" },
+    { "{'offer':'standby','link':'eu~2','chosen_link':'eu','decided_by':'bridge','share':{'part':1}"
+      "}",
+        "standby: link eu by bridge" },
+    { "{'offer':'standby','link':'ap','chosen_link':'eu','decided_by':'bridge','share':{'weighted':"
+      "true,'lost_by':'weight'}}",
+        "standby: loses by weight" },
+    { "{'offer':'offered','decided_by':'preference','candidates':2,'share':{'lost_by':'health'}}",
+        "standby: loses by health" },
+    { "{'offer':'offered','decided_by':'only','candidates':1,'share':{'lost_by':'version'}}", "" },
+    { "{'offer':'conflict','candidates':1,'share':{'weighted':true,'lost_by':'function_id'}}",
+        "conflict" },
     { "{}", "" },
 };
 
