@@ -23,6 +23,9 @@ react(struct bridge *bridge, struct change change)
         services_review(bridge);
         break;
     case CHANGE_BLOCKS:
+        topics_wake(bridge);
+        services_review(bridge);
+        break;
     case CHANGE_STOP_PLAN:
         services_review(bridge);
         break;

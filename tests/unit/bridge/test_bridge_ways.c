@@ -385,3 +385,62 @@ TEST_LOOP(a_hub_passes_on_only_what_its_way_allows, 0, 5)
     ck_assert_str_eq(exported(TO_EU), "");
     ck_assert_str_eq(delivered(), "");
 }
+
+/* ---- The end of a block ---- */
+
+static bool is_af_blocked;
+
+static bool
+blocks_af(const void *owner, struct span federation)
+{
+    (void)owner;
+    return is_af_blocked && span_is(federation, "af");
+}
+
+static uint32_t
+list_af(const void *owner, struct span *items, uint32_t capacity)
+{
+    (void)owner;
+    ck_assert_uint_gt(capacity, 0);
+    items[0] = SPAN("af");
+    return is_af_blocked;
+}
+
+/* Each change gets much less time than TOPICS_REVIEW_NS, so the periodic review cannot announce them all. */
+TEST(an_origin_announces_each_change_of_its_blocks_at_once)
+{
+    is_af_blocked = false;
+    open_ways(EXPORTS);
+    bridge_use_block_list(us(), (struct block_list){ .has = blocks_af, .list = list_af });
+    for (uint32_t i = 0; i < 4; i++) {
+        is_af_blocked = !is_af_blocked;
+        bridge_note_blocks(us());
+        rig_pass(&rig, MS_NS);
+        ck_assert_uint_gt(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_WAYS, &frame), 0);
+        ck_assert_int_eq(frame.ways.size > 0, is_af_blocked);
+    }
+}
+
+/* The receiver's checkpoint lists the origin throughout, so no frame of that partner starts a review. */
+TEST(a_hub_asks_again_at_once_when_the_origin_unblocks_a_receiver)
+{
+    static const struct span af = T("af");
+    static const struct span ap = T("ap");
+    open_ways(HUB);
+    rig_far_interest(
+        &rig, far[TO_EU], (struct link_interest){ .exports = true, .knows_subscribers = true });
+    announce(TO_EU, "af");
+    tell_use(TO_AP, "af", LINK_ORIGIN_TAKEN, 0);
+    for (uint32_t i = 0; i < 2; i++) {
+        buf_reset(&rig.wire.out);
+        link_way_encode(&rig.wire.out, &(struct link_way){ { &af, 1 }, { &ap, 1 }, 4 });
+        rig_far_send(&rig, far[TO_EU],
+            &(struct link_frame){
+                .type = LINK_FRAME_WAYS, .ways = rig_keep(&rig, buf_span(&rig.wire.out)) });
+        wait_ms(2500);
+        ck_assert_uint_eq(listed(TO_EU, "af").distance, LINK_DISTANCE_NONE);
+        announce(TO_EU, "af");
+        rig_pass(&rig, 10 * MS_NS);
+        ck_assert_uint_eq(listed(TO_EU, "af").distance, 1);
+    }
+}

@@ -72,6 +72,10 @@ static void
 set_way(struct bridge *bridge, struct origin *origin, struct span way)
 {
     if (!span_equal(origin->way, way)) {
+        /* This review has computed the demand from the old way, which may have excluded a receiver. */
+        if (origin->way.size > 0) {
+            topics_wake(bridge);
+        }
         mem_give_copy(&bridge->mem, origin->way);
         origin->way = mem_copy(&bridge->mem, way);
         bridge->topics.transit.has_new_ways = true;
