@@ -9,8 +9,9 @@ topics:
   export:
     rules:
       # The first rule that matches decides, so the exception comes first.
+      # orders.secret.** does not match orders.secret itself, so the rule names both.
       - id: cards
-        match: {topic: "orders.secret.**"}
+        match: {topic: [orders.secret, "orders.secret.**"]}
         action: reject
         reason: card data stays here
       - id: orders
@@ -40,6 +41,6 @@ tests:
   - {name: the database is listed, export: {service: db.orders}, expect: {action: accept}}
 
 assert:
-  - {name: no card data leaves, never: {export: {topic: "orders.secret.**"}}}
+  - {name: no card data leaves, never: {export: {topic: [orders.secret, "orders.secret.**"]}}}
   - {name: the depot cannot publish an order, never: {import: {as: {topic: "orders.**"}}}}
   - {only: depot}
