@@ -408,6 +408,18 @@ note_missing(struct recorder *recorder, struct record_subject *subject, bool is_
     }
 }
 
+/* The link has the import, but the cluster is not offered it. That is no loss while another link serves the name. */
+static void
+note_hidden(struct recorder *recorder, struct record_subject *subject, struct record_state state)
+{
+    if (is_covered(recorder, subject, false)) {
+        record_note(
+            recorder->record, subject, RECORD_STATE(RECORD_ABSENT, NONE), subject->touched_ms);
+    } else {
+        note_gone(recorder, subject, state, INT64_MAX);
+    }
+}
+
 static void
 evaluate(struct recorder *recorder, struct record_subject *subject)
 {
@@ -437,15 +449,13 @@ evaluate(struct recorder *recorder, struct record_subject *subject)
         }
         break;
     case FUNCTION_DISPLACED:
-        note_gone(recorder, subject, gone_for(PRUNE_SUPERSEDED, RECORD_PARTY_CLUSTER), INT64_MAX);
+        note_hidden(recorder, subject, gone_for(PRUNE_SUPERSEDED, RECORD_PARTY_CLUSTER));
         break;
     case FUNCTION_CONFLICTS:
-        note_gone(recorder, subject, gone_for(PRUNE_FUNCTION_ID_CONFLICT, RECORD_PARTY_CLUSTER),
-            INT64_MAX);
+        note_hidden(recorder, subject, gone_for(PRUNE_FUNCTION_ID_CONFLICT, RECORD_PARTY_CLUSTER));
         break;
     case FUNCTION_OVER_LIMIT:
-        note_gone(
-            recorder, subject, gone_for(PRUNE_LIMIT_EXCEEDED, RECORD_PARTY_BRIDGE), INT64_MAX);
+        note_hidden(recorder, subject, gone_for(PRUNE_LIMIT_EXCEEDED, RECORD_PARTY_BRIDGE));
         break;
     case FUNCTION_STALE:
     case FUNCTION_ABSENT:

@@ -166,6 +166,24 @@ TEST(a_function_that_another_link_brings_is_not_pruned)
     ck_assert_uint_eq(record_find_link(record, SPAN("spare"))->prunes[PRUNE_WITHDRAWN], 1);
 }
 
+TEST(a_conflict_between_two_links_prunes_nothing_while_one_serves)
+{
+    struct period outage;
+    set_policy(AP, TO_SPARE, PASSES("export", "b.*", ""));
+    set_policy(SPARE, DOWNSTREAM, PASSES("export", "a.*", ""));
+    live(20);
+    rig_peer_offer(&rig, nodes[SPARE], (struct rib_facts){ .name = "a.f", .id = "other" });
+    live(20);
+    const struct rib_crossing crossing = { TO_SPARE, POLICY_IMPORT, SPAN("a.f"), SPAN_NONE };
+    ck_assert_int_eq(
+        bridge_function_availability(bridge_at(US), &crossing).service, FUNCTION_CONFLICTS);
+    ck_assert_uint_eq(count_prunes(), 0);
+    withdraw();
+    live(40);
+    ck_assert(!timeline_find_outage(record, import_over("hub", ""), &outage));
+    ck_assert(!timeline_find_outage(record, import_over("spare", ""), &outage));
+}
+
 TEST(a_function_that_goes_right_after_its_arrival_is_pruned)
 {
     const struct rib_facts brief = { .name = "a.brief" };
