@@ -110,8 +110,10 @@ report(struct admin_bridge *admin, const struct required_function *function,
     finding.subject = span_from_text(subject.text);
     finding.cause = cause.text;
     finding.since = absences_since(admin->record, flow_subject(admin, &flow), true);
-    finding.remedy = "these callers get \"not found\": change what they ask for, or ask the "
-                     "partner to offer it again; if that was intended, acknowledge the alert";
+    finding.remedy =
+        "these callers get \"not found\": change what they ask for, or undo the change "
+        "in our import rule or at the partner; if it was intended, acknowledge the "
+        "alert";
     if (requirement->clock.left_ns > 0) {
         absences_note_missed_version(admin->record, flow_subject(admin, &flow), &query.constraint);
     }
