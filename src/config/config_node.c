@@ -169,6 +169,45 @@ check_foreign(const struct config_node *config, const struct yaml_node *node,
     }
 }
 
+static bool
+admits_all(const struct config_foreign_bridge *bridge)
+{
+    return yaml_find(bridge->yaml, "allowed_nodes") == NULL;
+}
+
+static bool
+admits_none(const struct config_foreign_bridge *bridge)
+{
+    const struct yaml_node *nodes = yaml_find(bridge->yaml, "allowed_nodes");
+    return nodes != NULL && nodes->kind == YAML_SEQUENCE && nodes->count == 0;
+}
+
+/* Warn of a list of nodes that admits none, or that another entry for its cluster voids. */
+static void
+check_allowed_nodes(const struct config_federation *federation,
+    const struct config_foreign_bridge *bridge, struct yaml_errors *errors)
+{
+    const struct yaml_node *nodes = yaml_find(bridge->yaml, "allowed_nodes");
+    if (nodes == NULL || bridge->cluster_id == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < federation->bridge_count; i++) {
+        const struct config_foreign_bridge *other = &federation->bridges[i];
+        if (admits_all(other) && config_both_equal(other->cluster_id, bridge->cluster_id)) {
+            YAML_WARN(errors, nodes,
+                "%s has no effect: the entry in line %u admits all nodes of '%s'",
+                yaml_path(nodes).text, yaml_place(other->yaml).line, bridge->cluster_id);
+            yaml_errors_hint(errors, "remove one of the two entries");
+            return;
+        }
+    }
+    if (admits_none(bridge)) {
+        YAML_WARN(errors, nodes, "%s is empty, so this entry admits no node of '%s'",
+            yaml_path(nodes).text, bridge->cluster_id);
+        yaml_errors_hint(errors, "to admit all its nodes, leave the key out");
+    }
+}
+
 static void
 check_federation(const struct config_node *config, struct yaml_errors *errors)
 {
@@ -207,7 +246,51 @@ check_federation(const struct config_node *config, struct yaml_errors *errors)
     for (size_t i = 0; i < federation->bridge_count; i++) {
         const struct config_foreign_bridge *bridge = &federation->bridges[i];
         check_foreign(config, yaml_find(bridge->yaml, "cluster_id"), bridge->cluster_id, errors);
+        check_allowed_nodes(federation, bridge, errors);
     }
+}
+
+static bool
+has_empty_entry(const struct config_federation *federation, const char *cluster_id)
+{
+    for (size_t i = 0; i < federation->bridge_count; i++) {
+        const struct config_foreign_bridge *bridge = &federation->bridges[i];
+        if (admits_none(bridge) && strcmp(bridge->cluster_id, cluster_id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Remove each entry with an empty `allowed_nodes`, and remove its cluster from `allowed_foreign_cluster_ids`, over which
+ * an entry takes precedence. The engine, --check and a reload would take the empty list for an absent one, which admits
+ * every node.
+ */
+static void
+remove_empty_entries(struct config_node *config, struct yaml_errors *errors)
+{
+    struct config_federation *federation = &config->federation;
+    const char **allowed =
+        config_take(config->doc, (federation->allowed_count + 1) * sizeof(*allowed), errors);
+    if (allowed == NULL) {
+        return;
+    }
+    size_t count = 0;
+    for (size_t i = 0; i < federation->allowed_count; i++) {
+        if (!has_empty_entry(federation, federation->allowed[i])) {
+            allowed[count++] = federation->allowed[i];
+        }
+    }
+    federation->allowed = allowed;
+    federation->allowed_count = count;
+    count = 0;
+    for (size_t i = 0; i < federation->bridge_count; i++) {
+        if (!admits_none(&federation->bridges[i])) {
+            federation->bridges[count++] = federation->bridges[i];
+        }
+    }
+    federation->bridge_count = count;
 }
 
 /* The same set; each list names a text once, which is checked apart. */
@@ -525,6 +608,7 @@ config_node_load_file(
     config_admin_check(&config->admin, folder, errors);
     config_monitoring_check(&config->monitoring, errors);
     if (errors->error_count == error_count) {
+        remove_empty_entries(config, errors);
         find_workers(config, errors);
     }
     if (errors->error_count > error_count) {

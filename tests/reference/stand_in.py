@@ -124,6 +124,11 @@ def describe(registration: RpcRegistration) -> Json:
                      "check_types": False}}
 
 
+def foreign_bridge(cluster_id: str, nodes: frozenset[str]) -> Json:
+    """Leave an empty list out: in MPREG it admits every node, and in node.yaml none."""
+    return {"cluster_id": cluster_id, **({"allowed_nodes": sorted(nodes)} if nodes else {})}
+
+
 def federation(settings: MPREGSettings) -> Json:
     config = settings.federation_config
     modes = {"strict_isolation": "strict", "explicit_bridging": "bridging", "permissive_bridging": "open"}
@@ -131,8 +136,7 @@ def federation(settings: MPREGSettings) -> Json:
     if made["mode"] == "bridging":
         made["transit"] = True
         made["allowed_foreign_cluster_ids"] = sorted(config.allowed_foreign_cluster_ids)
-        made["bridges"] = [{"cluster_id": bridge.remote_cluster_id, "allowed_nodes": sorted(bridge.allowed_remote_nodes)}
-                           for bridge in config.explicit_bridges]
+        made["bridges"] = [foreign_bridge(bridge.remote_cluster_id, bridge.allowed_remote_nodes) for bridge in config.explicit_bridges]
     return made
 
 

@@ -520,6 +520,15 @@ static const struct wrong warned[] = {
     { "open", NODE "federation: {mode: open}",
         "n.yaml:2:20: warning: federation.mode: open admits nodes of every cluster; all their "
         "functions share one catalog; use a bridge between federations\n" },
+    { "an empty list of nodes",
+        NODE "federation: {mode: bridging, bridges: [{cluster_id: eu, allowed_nodes: []}]}",
+        "n.yaml:2:72: warning: federation.bridges[0].allowed_nodes is empty, so this entry admits "
+        "no node of 'eu'; to admit all its nodes, leave the key out\n" },
+    { "a list of nodes that another entry voids",
+        NODE "federation: {mode: bridging, bridges: [{cluster_id: eu, allowed_nodes: ws://a:1}, "
+             "{cluster_id: eu}]}",
+        "n.yaml:2:72: warning: federation.bridges[0].allowed_nodes has no effect: the entry in "
+        "line 2 admits all nodes of 'eu'; remove one of the two entries\n" },
     { "admin for everybody", NODE "admin: {listen: '0.0.0.0:9181'}",
         "n.yaml:2:17: warning: admin.listen: whoever reaches '0.0.0.0' can read the names of "
         "functions, nodes and links; listen on 127.0.0.1, or restrict access with a firewall\n" },
@@ -535,6 +544,40 @@ TEST_LOOP(odd_files_are_warned_of, 0, COUNT_OF(warned))
     yaml_support_expect(&errors, warned[_i].name, warned[_i].want);
     ck_assert_msg(config != NULL, "%s", warned[_i].name);
     config_node_free(config);
+}
+
+static bool
+admits(const struct config_node *config, const char *cluster_id, const char *url)
+{
+    struct node_config engine;
+    ck_assert_ptr_nonnull(config);
+    ck_assert(config_node_engine(config, NULL, &engine));
+    return isolation_judge(&engine.member.isolation, span_from_text(cluster_id),
+               span_from_text(url)) == ISOLATION_NONE;
+}
+
+TEST(an_empty_list_of_nodes_admits_none_also_when_printed_and_loaded_again)
+{
+    struct config_node *configs[2] = { loaded(
+        NODE "federation:\n"
+             "  mode: bridging\n"
+             "  allowed_foreign_cluster_ids: [both, listed]\n"
+             "  bridges: [{cluster_id: eu, allowed_nodes: []}, {cluster_id: any},\n"
+             "    {cluster_id: both, allowed_nodes: []}, {cluster_id: two, allowed_nodes: []},\n"
+             "    {cluster_id: two, allowed_nodes: ws://a:1}]\n") };
+    ck_assert_ptr_nonnull(configs[0]);
+    char *text = printed(configs[0]);
+    configs[1] = loaded(text);
+    for (size_t i = 0; i < COUNT_OF(configs); i++) {
+        ck_assert(!admits(configs[i], "eu", "ws://a:1"));
+        ck_assert(!admits(configs[i], "both", "ws://a:1"));
+        ck_assert(!admits(configs[i], "two", "ws://b:1"));
+        ck_assert(admits(configs[i], "two", "ws://a:1"));
+        ck_assert(admits(configs[i], "any", "ws://a:1"));
+        ck_assert(admits(configs[i], "listed", "ws://a:1"));
+        config_node_free(configs[i]);
+    }
+    free(text);
 }
 
 static const struct token_case {
