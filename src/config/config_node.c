@@ -13,6 +13,7 @@
 #include "core/limits.h"
 #include "core/wire/function_type.h"
 #include "host/loop/program.h"
+#include "node/commands/commands.h"
 
 /* ---- Keys ---- */
 
@@ -409,6 +410,19 @@ check_against_earlier(
     }
 }
 
+/* The engine refuses such a function. It is only a warning, since the node serves its other functions. */
+static void
+check_not_built_in(const struct config_function *function, struct yaml_errors *errors)
+{
+    bool by_name = commands_find(span_from_text(function->name)) != NULL;
+    if (by_name || commands_find(span_from_text(function->function_id)) != NULL) {
+        YAML_WARN(errors, yaml_find(function->yaml, by_name ? "name" : "function_id"),
+            "function '%s' is not offered: a built-in command has this %s", function->name,
+            by_name ? "name" : "id");
+        yaml_errors_hint(errors, "choose another");
+    }
+}
+
 static void
 resolve_directory(const struct yaml_node *node, const char *folder, struct yaml_errors *errors,
     const char **directory)
@@ -440,6 +454,7 @@ check_functions(struct config_node *config, const char *folder, struct yaml_erro
         resolve_directory(function->yaml, folder, errors, &function->directory);
         if (function->name != NULL && function->function_id != NULL) {
             check_against_earlier(&index, function, errors);
+            check_not_built_in(function, errors);
         }
     }
     if (index.lacks_memory) {

@@ -529,6 +529,13 @@ static const struct wrong warned[] = {
              "{cluster_id: eu}]}",
         "n.yaml:2:72: warning: federation.bridges[0].allowed_nodes has no effect: the entry in "
         "line 2 admits all nodes of 'eu'; remove one of the two entries\n" },
+    { "the name of a built-in command", NODE "functions: [{name: echo, exec: x}]",
+        "n.yaml:2:20: warning: function 'echo' is not offered: a built-in command has this name; "
+        "choose another\n" },
+    { "the id of a built-in command",
+        NODE "functions: [{name: a.b, function_id: list_peers, exec: x}]",
+        "n.yaml:2:38: warning: function 'a.b' is not offered: a built-in command has this id; "
+        "choose another\n" },
     { "admin for everybody", NODE "admin: {listen: '0.0.0.0:9181'}",
         "n.yaml:2:17: warning: admin.listen: whoever reaches '0.0.0.0' can read the names of "
         "functions, nodes and links; listen on 127.0.0.1, or restrict access with a firewall\n" },
