@@ -116,6 +116,14 @@ for line in sys.stdin:
                 node.call(name)
             self.assertIn("the worker's answer is not JSON", str(raised.exception))
 
+    def test_a_line_that_is_too_long_is_named_as_the_cause(self) -> None:
+        self.write_worker("long.py", '"x" * call["args"][0]')
+        node = self.make_node(("own.text", ["python3", "long.py"])).start()
+        node.await_fact("node.ready")
+        with self.assertRaisesRegex(mpreg.CallError, "WorkerDied: the worker wrote a line that is too long"):
+            node.call("own.text", 21 << 20)
+        node.await_fact("worker.ended", reason="the worker wrote a line that is too long")
+
     def test_functions_come_and_go_while_the_node_runs(self) -> None:
         """Told by a program that the file names without functions; and what those of the file take."""
         self.world.write("plugins.py", """import json, sys

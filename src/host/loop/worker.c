@@ -441,6 +441,8 @@ on_exit(struct child *child, int status, int signal_number)
     }
     if (worker->is_hung) {
         snprintf(message, size, "the worker answered nothing while its calls timed out");
+    } else if (worker->line.overflowed) {
+        snprintf(message, size, "the worker wrote a line that is too long");
     } else if (signal_number != 0) {
         snprintf(message, size, "the worker was killed by signal %d", signal_number);
     } else {
