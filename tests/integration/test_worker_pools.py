@@ -200,7 +200,7 @@ class ChangedCodeTest(PoolCase):
     def test_a_reload_without_changes_says_so_and_names_a_worker_that_is_down(self):
         self.start(workers=[{"exec": ["false"]}])
         self.node.await_fact("worker.ended")
-        self.assertRegex(self.ctl(0, "reload"), "(?s)false is down.*no change was found.*--workers")
+        self.assertRegex(self.ctl(0, "reload"), "(?s)false is down.*no worker was replaced.*--workers")
 
     def test_an_updated_interpreter_or_data_file_is_no_change(self):
         os.chmod(self.world.write("python3", f'#!/bin/sh\nexec {sys.executable} "$@"\n'), 0o700)

@@ -225,7 +225,7 @@ warn_of_kept_workers(const struct ctl *ctl)
     }
     if (json_array_size(workers) > 0) {
         ctl_warn(
-            ctl, "no change was found; for code that a worker imports or starts, use --workers");
+            ctl, "no worker was replaced; for code that a worker imports or starts, use --workers");
     }
     json_decref(status);
 }
