@@ -29,6 +29,18 @@ class DiagnosisTest(HostsCase):
         Path(us.path("state/state.db-wal")).unlink(missing_ok=True)
         self.assertRegex(us.ctl("doctor", 1), r"failed .*state\.db is damaged")
 
+    def test_a_state_dir_that_a_start_cannot_open_is_named(self):
+        us = self.first_bridge("us")
+        config = Path(us.path("bridge.yaml"))
+        text = config.read_text()
+        for folder, code, words in (("unmounted/state", 1, "failed +cannot open state_dir .*: No such file or directory"),
+                                    ("token", 1, "failed +cannot open state_dir .*: Not a directory"),
+                                    ("token/state", 1, "failed +cannot open state_dir .*: Not a directory"),
+                                    ("new/", 2, "0 failed")):  # a start creates it; the warning: the bridge has no link
+            with self.subTest(folder):
+                config.write_text(text.replace("state_dir: state", f"state_dir: {folder}"))
+                self.assertRegex(us.ctl("doctor", code), words)
+
     def test_a_partner_stays_blocked_without_a_database_by_the_steps_of_the_runbook(self):
         us, eu = self.linked()
         us.stop()

@@ -1,16 +1,55 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_doctor_state.c - state_dir of a stopped bridge. A running one has findings for it. */
-#include "ctl/doctor/ctl_doctor.h"
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
 
+#include "ctl/common/ctl_local.h"
+#include "ctl/doctor/ctl_doctor.h"
 #include "host/system/file_system.h"
 #include "state/state_db.h"
+
+/* 0 if the path is a folder, else an errno value. */
+static int
+folder_error(const char *path)
+{
+    struct stat status;
+    return stat(path, &status) != 0 ? errno : S_ISDIR(status.st_mode) ? 0 : ENOTDIR;
+}
+
+/*
+ * Reports a state_dir that a start can neither open nor create, and returns false then. The bridge
+ * creates only the last part of the path, and systemd the folder of the packaged service.
+ * Permissions are not checked, since the bridge may run as another user.
+ */
+static bool
+check_folder(struct doctor *doctor)
+{
+    const char *directory = doctor->config->state_dir;
+    int error = folder_error(directory);
+    if (error == ENOENT) {
+        char copy[PATH_MAX];
+        (void)snprintf(copy, sizeof(copy), "%s", directory);
+        const char *parent = dirname(copy);
+        error = strcmp(parent, CTL_LOCAL_STATE_FOLDER) == 0 ? 0 : folder_error(parent);
+    }
+    if (error != ENOENT && error != ENOTDIR) {
+        return true;
+    }
+    doctor_find(doctor, DOCTOR_FAULT, "mount or create it, and give it to the bridge's user",
+        "cannot open state_dir %s: %s", directory, strerror(error));
+    return false;
+}
 
 /* A bridge does not start with a database that it cannot read. */
 static void
 look_at_database(struct doctor *doctor)
 {
     struct state_db db = { .directory = doctor->config->state_dir };
-    if (db.directory != NULL && state_db_exists(&db) && !state_db_open_snapshot(&db)) {
+    if (state_db_exists(&db) && !state_db_open_snapshot(&db)) {
         bool is_unusable = strstr(db.fault.text, " is damaged") != NULL ||
                            strstr(db.fault.text, "needs a newer") != NULL;
         doctor_find(doctor, is_unusable ? DOCTOR_FAULT : DOCTOR_SKIPPED,
@@ -25,7 +64,8 @@ doctor_look_at_state(struct doctor *doctor)
     const json_t *state = ctl_at(doctor->status, "state");
     const char *directory = ctl_text(state, "directory");
     doctor_begin(doctor, "state");
-    if (doctor->status == NULL && !doctor->is_blocked) {
+    if (doctor->status == NULL && !doctor->is_blocked && doctor->config->state_dir != NULL &&
+        check_folder(doctor)) {
         look_at_database(doctor);
     }
     if (doctor->status == NULL && doctor->config->state_dir != NULL &&
