@@ -80,8 +80,8 @@ function whyOf(one) {
     if (is_ranked && one.share?.part > 0 && (one.share.weighted || (one.offer === "standby" && !isBesideChosen(one)))) {
       return `${Number((100 * one.share.part).toPrecision(3))} % of the calls${one.share.weighted ? " by weight" : ""}`;
     }
-    if (is_ranked && one.share?.lost_by === "weight") {
-      return "standby: loses by weight";
+    if (is_ranked && ["weight", "health"].includes(one.share?.lost_by)) {
+      return `standby: loses by ${one.share.lost_by}`;
     }
     const lost = one.chosen_link !== null && one.chosen_link !== one.link;
     // The partner's chosen import may be on a page that is not loaded yet.

@@ -288,7 +288,10 @@ write_share(const json_t *import, size_t shown_count, struct reason *words)
     bool is_weighted = ctl_flag(share, "weighted");
     if (lost_by[0] != '\0') {
         reason_set(words, "standby: loses by %s", lost_by);
-        return is_first ? ctl_integer(import, "candidates") > (json_int_t)shown_count : is_weighted;
+        /* An import that loses by its version or resources still serves the calls that ask for them. */
+        return is_first ? ctl_integer(import, "candidates") > (json_int_t)shown_count &&
+                              (strcmp(lost_by, "weight") == 0 || strcmp(lost_by, "health") == 0)
+                        : is_weighted;
     }
     reason_set(words, "%.3g %% of the calls%s", 100 * json_number_value(ctl_at(share, "part")),
         is_weighted ? " by weight" : "");

@@ -45,6 +45,8 @@ static const struct choice {
     { "{'offer':'offered','decided_by':'preference','candidates':2,'share':{'lost_by':'health'}}",
         "standby: loses by health" },
     { "{'offer':'offered','decided_by':'only','candidates':1,'share':{'lost_by':'version'}}", "" },
+    { "{'offer':'offered','decided_by':'hops','candidates':2,'share':{'lost_by':'version'}}",
+        "first of 2 by hops" },
     { "{'offer':'conflict','candidates':1,'share':{'weighted':true,'lost_by':'function_id'}}",
         "conflict" },
     { "{}", "" },
