@@ -180,18 +180,16 @@ is_link_of(const struct peering *peer, const char *link, const char *partner)
     return is_its;
 }
 
-/* Refuse if a reload would change another partner's policy. Files that cannot be compared are left to the reload to refuse. */
+/* Refuse if a reload would change another partner's policy. Files with errors are left to the reload to refuse. */
 static bool
 check_other_policies(const struct peering *peer, const struct ctl *bridge, const char *partner)
 {
-    struct ctl quiet = *bridge;
     struct reason link = { .text = "" };
-    quiet.quiet = true;
     json_t *trial = ctl_reload_run(
-        &quiet, &(struct ctl_reload_request){ .author = peer->ctl->program, .dry_run = true });
-    json_t *differences = ctl_is(trial, "outcome", "compared")
-                              ? ctl_get(&quiet, "/v1/policy/differences", NULL)
-                              : NULL;
+        bridge, &(struct ctl_reload_request){ .author = peer->ctl->program, .dry_run = true });
+    bool is_compared = ctl_is(trial, "outcome", "compared");
+    json_t *differences = is_compared ? ctl_get(bridge, "/v1/policy/differences", NULL) : NULL;
+    bool has_answered = trial != NULL && (!is_compared || differences != NULL);
     CTL_EACH (group, ctl_at(differences, "keys")) {
         CTL_EACH (name, ctl_at(group, "links")) {
             if (json_is_string(name) && !is_link_of(peer, json_string_value(name), partner)) {
@@ -199,14 +197,16 @@ check_other_policies(const struct peering *peer, const struct ctl *bridge, const
             }
         }
     }
-    (void)ctl_end_change(&quiet, APP_FAILED);
+    (void)ctl_end_change(bridge, APP_FAILED);
     json_decref(differences);
     json_decref(trial);
-    return link.text[0] == '\0' ||
-           peering_fail(peer,
-               "nothing was changed: the reload would also change the policy of link %s; see "
-               "mpregctl reload --dry-run, and first undo or reload that change",
-               link.text);
+    if (link.text[0] != '\0') {
+        return peering_fail(peer,
+            "nothing was changed: the reload would also change the policy of link %s; see "
+            "mpregctl reload --dry-run, and first undo or reload that change",
+            link.text);
+    }
+    return has_answered;
 }
 
 enum peering_reload
