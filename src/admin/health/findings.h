@@ -261,7 +261,7 @@ struct finding_notes {
 struct link_notes {
     bool has_certificate;
     bool has_expired_certificate;
-    bool has_expired_list; /* in its own `crl_file` */
+    bool has_expired_list; /* in its `crl_file` */
     bool was_down_before_stop;
     bool has_failures_rule; /* that alerts for its refused calls */
     bool has_stopped_topic;

@@ -70,14 +70,19 @@ party_of_end(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
     enum conn_cause cause = link->session->last_cause;
     if (is_ended_by_stop(admin, link) || link->held ||
-        findings_has_expired_certificate(&admin->alerts.findings, link->name) ||
-        NOTED_LAST(&admin->alerts.findings, link_notes, link->name)->has_expired_list) {
+        findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
         return PARTY_BRIDGE;
     }
     if (link->session->ended_far || cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER) {
         return PARTY_PARTNER_BRIDGE;
     }
-    return conn_cause_is_distrust(cause) ? PARTY_BRIDGE : PARTY_PATH;
+    /* A dialer that an expired list has refused leaves no cause in the session. */
+    const struct findings *findings = &admin->alerts.findings;
+    bool has_expired_list = NOTED_LAST(findings, link_notes, link->name)->has_expired_list ||
+                            NOTED_LAST(findings, link_notes, SPAN_NONE)->has_expired_list;
+    return conn_cause_is_distrust(cause) || (has_expired_list && cause == CONN_CAUSE_NONE)
+               ? PARTY_BRIDGE
+               : PARTY_PATH;
 }
 
 static void

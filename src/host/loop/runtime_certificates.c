@@ -172,7 +172,8 @@ warn_of_end(void *owner, const struct tls_expiry *item)
         LOG_TEXT("kind", tls_item_kind_name(item->kind)), LOG_TEXT("name", item->name),
         LOG_TEXT("serial", item->serial), LOG_U64("days_left", days < 0 ? 0 : (uint64_t)days),
         LOG_TEXT("advice",
-            item->of_peer
+            item->kind == TLS_ITEM_REVOCATIONS ? "fetch the authority's new list into crl_file"
+            : item->of_peer
                 ? "the link closes when it has expired; ask the partner for a new one"
                 : "renew it (mpregctl cert renew); it is used as soon as it is in its file"));
 }
