@@ -169,7 +169,7 @@ tls_context_list_link(const struct tls_context *context, size_t link, tls_visit 
     list_files(context->links[link].own, context->links[link].bundle, visit, owner);
 }
 
-/* What a link without a connection depends on. */
+/* The authority and the revocation list whose expiry would stop a link that is down from connecting. */
 static struct tls_expiries
 find_needed(const struct tls_bundle *bundle)
 {
