@@ -2,7 +2,7 @@
 /*
  * sim_guards.c - the scenario "guards": one workload of sim_workload.h, run with our guards and without any.
  *
- *   1. With the guards, at least 0.99 as many calls succeed as without.
+ *   1. With the guards, at least 0.99 as many calls succeed as without, apart from the bounded cost of a link's first surge.
  *   2. In overload, at least 0.9 as many succeed as with an oracle.
  *
  * The guards are the admission of functions, the admission of links, and the circuit breakers. Several partners share a link or a
@@ -171,8 +171,12 @@ draw_request(const struct trial *trial, struct prng *prng, uint64_t at_ns)
     return request;
 }
 
-/* Returns how many calls have succeeded. */
-static uint64_t
+struct successes {
+    double total;
+    double in_first_interval; /* of the calls that began within the workload's first interval */
+};
+
+static struct successes
 run_trial(struct sim_scenario *scenario, const struct workload *workload, bool is_guarded)
 {
     struct trial trial = {
@@ -186,19 +190,39 @@ run_trial(struct sim_scenario *scenario, const struct workload *workload, bool i
     set_up(&trial);
     sim_scenario_phase(scenario, is_guarded ? "with guards" : "without guards");
     trial.started_at_ns = scenario->world.now_ns;
+    uint32_t first_count = 0;
     for (struct workload_clock clock = workload_clock_start(workload);
          workload_next_call(workload, &clock) && !scenario->world.failed;) {
         sim_world_run(&scenario->world, trial.started_at_ns + clock.at_ns);
         const struct sim_request request = draw_request(&trial, &prng, clock.at_ns);
         sim_scenario_call(scenario, &request);
+        first_count = clock.at_ns < workload->interval_ns ? scenario->request_count : first_count;
     }
     sim_scenario_settle(scenario);
     scenario->events = (struct sim_scenario_events){ .owner = NULL };
-    uint64_t succeeded = 0;
+    struct successes successes = { 0 };
     for (uint32_t i = 0; i < scenario->request_count; i++) {
-        succeeded += scenario->requests[i].succeeded;
+        successes.total += scenario->requests[i].succeeded;
+        successes.in_first_interval += i < first_count && scenario->requests[i].succeeded;
     }
-    return succeeded;
+    return successes;
+}
+
+/*
+ * The most calls that a link's first surge may cost (docs/concepts/wide-area.md#overload). Until a surge ends, it looks like a steady
+ * overload, and the scenario "wan" demands refusals once that has kept the queue full for a quarter of the timeout. The bound is what
+ * the link could carry in the rest of the surge.
+ */
+static double
+first_surge_cost_max(const struct workload *workload)
+{
+    if (!workload_is_link(workload) || workload->arrivals != WORKLOAD_SURGES ||
+        workload->load_percent <= 100) {
+        return 0;
+    }
+    uint64_t full_ns = workload->timeout_ns * 100 / (workload->load_percent - 100);
+    uint64_t steady_ns = min_u64(full_ns + workload->timeout_ns / 4, workload->interval_ns);
+    return (double)(workload->interval_ns - steady_ns) / (double)workload->mean_cost_ns;
 }
 
 /* The share of the oracle's goodput that the scenario has reached; infinite without an overload. */
@@ -233,21 +257,25 @@ sim_guards_run(struct sim_scenario *scenario)
 {
     const struct workload workload = workload_from_seed(scenario->world.seed);
     struct sim_scenario *control = sim_scenario_create("guards", workload.seed, false);
-    double unguarded = (double)run_trial(control, &workload, false);
+    const struct successes unguarded = run_trial(control, &workload, false);
     scenario->world.failed = control->world.failed;
     sim_scenario_free(control);
-    double guarded = (double)run_trial(scenario, &workload, true);
-    double of_oracle = share_of_oracle(&workload, scenario, guarded);
+    const struct successes guarded = run_trial(scenario, &workload, true);
+    double excused = fmin(fmax(0, unguarded.in_first_interval - guarded.in_first_interval),
+        first_surge_cost_max(&workload));
+    double of_oracle = share_of_oracle(&workload, scenario, guarded.total);
     char description[256];
     workload_describe(&workload, description, sizeof(description));
     if (scenario->prints_figures) {
-        printf("seed %llu: of unguarded %.3f, of oracle %.3f: %s; %.0f of %u calls succeed\n",
-            (unsigned long long)workload.seed, guarded / unguarded, of_oracle, description, guarded,
-            scenario->request_count);
+        printf("seed %llu: of unguarded %.3f, of oracle %.3f: %s; %.0f of %u calls succeed, %.0f "
+               "are excused\n",
+            (unsigned long long)workload.seed, guarded.total / unguarded.total, of_oracle,
+            description, guarded.total, scenario->request_count, excused);
     }
-    if (guarded < UNGUARDED_SHARE_MIN * unguarded || of_oracle < ORACLE_SHARE_MIN) {
+    if (guarded.total + excused < UNGUARDED_SHARE_MIN * unguarded.total ||
+        of_oracle < ORACLE_SHARE_MIN) {
         sim_scenario_fail(scenario, NULL,
-            "%.0f calls succeed; %.0f without guards; %.3f of the oracle (%s)", guarded, unguarded,
-            of_oracle, description);
+            "%.0f calls succeed; %.0f without guards; %.3f of the oracle (%s)", guarded.total,
+            unguarded.total, of_oracle, description);
     }
 }

@@ -413,6 +413,34 @@ TEST_LOOP(surge_that_fills_the_queue_to_its_deadlines_is_answered, NEAR, FAR + 1
     }
 }
 
+/* Offer four times the path's rate for 9 s, with a timeout of 10 s. Returns how many calls succeed. */
+static uint32_t
+run_surge(void)
+{
+    uint32_t first = pair.call_count;
+    uint32_t succeeded = 0;
+    for (int i = 0; i < 450; i++) {
+        transfer(NEAR, 20 * KB, 10000);
+        pair_pass(20);
+    }
+    pair_pass(60000);
+    for (uint32_t i = first; i < pair.call_count; i++) {
+        succeeded += pair.calls[i].ok;
+    }
+    return succeeded;
+}
+
+/* The queue is full after 3.3 s, and the first surge counts as steady 2.5 s later. The path carries 40 calls in the other 3.2 s. */
+TEST(only_the_first_long_surge_is_taken_for_a_steady_overload)
+{
+    pair_open(80, 2);
+    uint32_t first = run_surge();
+    uint32_t second = run_surge();
+    ck_assert_uint_gt(second, first + 30);
+    ck_assert_uint_lt(second, first + 50);
+    ck_assert_uint_gt(run_surge(), first + 30);
+}
+
 TEST(old_rate_of_an_idle_link_refuses_no_call)
 {
     pair_open(100, 1);
