@@ -243,6 +243,29 @@ class PeersAgain(PeerCase):
             self.world.ctl("peer", *command, "--config", us.config_file, *(["--wait", "1ms"] if after else []))
             self.assertEqual(self.states(us).get("ap"), after)
 
+    def roll_back(self):
+        """Returns us, whose file for eu exports text.*, and whose policy in use does not."""
+        us, eu = self.side("us", serves=True, state_dir="us-state"), self.side("eu")
+        self.pair(us, eu, [], ["--import", "**"])
+        self.assertTrue(self.peer(us, "accept", self.world.path("eu.card"), "--export", "text.*")["shared"])
+        self.assertEqual(self.world.ctl("policy", "rollback", "--config", us.config_file).returncode, 0)
+        return us
+
+    def test_a_repeat_after_a_rollback_does_not_claim_that_its_options_are_in_use(self):
+        us = self.roll_back()
+        repeat = "accept", self.world.path("eu.card"), "--export", "text.*"
+        self.assertIsNone(self.peer(us, *repeat)["shared"])
+        said = self.world.ctl("peer", *repeat, "--config", us.config_file).stdout
+        self.assertIn("rolled back policy decides", said)
+        self.assertNotIn("Exports to", said)
+
+    def test_the_rollback_of_another_partner_stays(self):
+        us = self.roll_back()
+        self.pair(us, self.side("ap"))
+        self.peer(us, "remove", "ap")
+        self.assertEqual(us.get_json("/v1/status")["state"]["policy_differs"], ["eu"])
+        self.assertEqual(us.link("eu")["functions"]["exported"], 0)
+
     def test_a_repeated_script_changes_nothing(self):
         us, eu = self.sides()
         options = ["--export", "text.*"], ["--import", "text.*"]

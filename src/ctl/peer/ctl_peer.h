@@ -273,6 +273,9 @@ enum peering_reload {
  */
 MUST_CHECK enum peering_reload peering_apply(const struct peering *peer, const char *partner);
 
+/* Whether the running bridge uses an applied or rolled back policy for the link. False: also unknown. */
+bool peering_policy_is_applied(const struct peering *peer, const char *link);
+
 /* The running bridge and its siblings, asked anew. NULL as for peering_get(). */
 MUST_CHECK json_t *peering_list_siblings(const struct peering *peer);
 
@@ -298,7 +301,7 @@ void peering_print_addresses(const json_t *card);
 /* Write an existing partner's policy and record, after the options in peer->record have changed. */
 MUST_CHECK bool peering_rewrite_policy(struct peering *peer, const char *name);
 
-/* Print an existing partner's exports and imports, or a notice that its policy was edited. */
+/* Print an existing partner's exports and imports, or a notice that its policy was edited or applied. */
 void peering_print_shared(struct peering *peer, const char *name);
 
 /* Each verb returns the exit code. */

@@ -189,7 +189,9 @@ report_accepted(struct peering *peer, const char *code, const char *reply)
     if (peer->ctl->json) {
         ctl_print_json(json_pack("{s:b,s:s,s:s?,s:s,s:s,s:O,s:o?}", "ok", 1, "peer", name, "file",
             reply, "code", code, "state", state, "kept", peer->kept, "shared",
-            peering_policy_is_edited(peer, name) ? NULL : peering_terms_list(peer)));
+            peering_policy_is_edited(peer, name) || peering_policy_is_applied(peer, name)
+                ? NULL
+                : peering_terms_list(peer)));
     } else if (link == NULL) {
         (void)fputs(peering_effect_text(peer, PEERING_NOT_RUNNING), stdout);
     } else if (reply == NULL) {

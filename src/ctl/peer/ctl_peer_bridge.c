@@ -86,6 +86,15 @@ peering_uses_policy_files(const struct ctl *bridge, const char *link, struct rea
 }
 
 bool
+peering_policy_is_applied(const struct peering *peer, const char *link)
+{
+    json_t *links = peering_get(peer, "/v1/status", "state.policy_differs", false);
+    bool is_applied = peering_has_text(links, link);
+    json_decref(links);
+    return is_applied;
+}
+
+bool
 peering_has_no_draft(const struct ctl *bridge, struct reason *why, struct reason *waiting)
 {
     char author[CTL_POLICY_AUTHOR_SIZE_MAX + 1];

@@ -72,7 +72,10 @@ peering_rewrite_policy(struct peering *peer, const char *name)
 void
 peering_print_shared(struct peering *peer, const char *name)
 {
-    if (peering_policy_is_edited(peer, name)) {
+    if (peering_policy_is_applied(peer, name)) {
+        (void)puts("An applied or rolled back policy decides what is shared, not these options or "
+                   "the file; see mpregctl share and policy diff.");
+    } else if (peering_policy_is_edited(peer, name)) {
         (void)puts(
             "The edited policy decides what is shared; mpregctl share shows and changes that.");
     } else {
