@@ -202,6 +202,18 @@ class RenamedFederation(SetupCase):
         await_that("eu imports from am", lambda: "math.add" in eu.ctl("functions --link am --side imported"))
 
 
+class RemovalMistakes(SetupCase):
+    def test_an_alert_rule_that_names_the_link_is_given_as_the_obstacle(self):
+        us, eu = (self.first_bridge(name).start() for name in ("us", "eu"))
+        self.pair(us, eu, "--export 'text.*'", "--import 'text.*'")
+        without_rule = us.read("bridge.yaml")
+        us.append("bridge.yaml", "alerts: {rules: [{name: down, when: link_down, links: [eu]}]}\n")
+        us.ctl("reload")
+        self.assertIn("only without the link eu. Take it out of the alert rules", us.ctl("peer remove eu", 1))
+        Path(us.path("bridge.yaml")).write_text(without_rule)
+        self.assertIn("eu is removed", us.ctl("peer remove eu"))
+
+
 class SiblingMistakes(SetupCase):
     def test_a_bridge_of_another_federation_in_the_cluster_is_not_to_get_the_authority(self):
         us = self.first_bridge("us").start()

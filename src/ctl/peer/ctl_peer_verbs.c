@@ -243,6 +243,22 @@ peering_list(struct peering *peer)
 
 /* ---- remove ---- */
 
+/* The files had no error with the link, so any error now comes from its absence. */
+static bool
+check_files_without(const struct peering *peer, const char *link)
+{
+    struct config_bridge *config = peering_load_config(peer);
+    if (config == NULL) {
+        (void)fprintf(stderr,
+            "%s: these errors arise only without the link %s. Take it out of the alert rules and "
+            "policies that name it, and repeat the command\n",
+            peer->ctl->program, link);
+        return false;
+    }
+    config_bridge_free(config);
+    return true;
+}
+
 /* The link's file moves into NAME.d, and back if the bridge refuses. */
 static enum peering_reload
 remove_link(const struct peering *peer, const struct config_link *link)
@@ -256,7 +272,9 @@ remove_link(const struct peering *peer, const struct config_link *link)
     }
     bool is_moved = peering_make_folders(peer, link->name) &&
                     ctl_changes_move(&peer->changes, file, aside.text);
-    enum peering_reload result = is_moved ? peering_apply(peer, link->name) : PEERING_REFUSED;
+    enum peering_reload result = is_moved && check_files_without(peer, link->name)
+                                     ? peering_apply(peer, link->name)
+                                     : PEERING_REFUSED;
     if (result == PEERING_REFUSED) {
         ctl_changes_undo(&peer->changes);
     }
