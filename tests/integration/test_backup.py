@@ -66,6 +66,25 @@ class BackupOfState(BackupCase):
         self.assertEqual(self.us.json("restore ../backup")["changed"], [])
         self.assertNotEqual(self.us.start().link("eu")["state"], "disabled")
 
+    def test_a_dry_run_beside_the_running_bridge_shows_what_would_be_undone(self):
+        self.us.start().ctl("backup ../backup")
+        self.us.ctl("link disable eu")
+        self.us.append("us-eu.yaml", "# later\n")
+        said = self.us.ctl("restore ../backup --dry-run", 2)
+        self.assertRegex(said, r"(?s)Would write us-eu.yaml\n.*\n-# later\n.*Blocks that would be lost: eu\n")
+        self.us.kill()
+        self.us.append("bridge.yaml", "damaged: [\n")
+        before = self.us.files()
+        plan = self.us.json("restore ../backup --dry-run --force", 2)
+        self.assertEqual((plan["bridge"], list(plan["lost_blocks"])), ("us-1", ["eu"]))
+        self.assertEqual(self.us.files(), before)
+        self.assertEqual(self.us.json("restore ../backup --force", 2)["changed"], plan["changed"])
+
+    def test_a_dry_run_makes_no_folder(self):
+        self.us.ctl("backup ../backup")
+        self.assertIn("Would write us-1.key", self.new.ctl("restore ../backup --config more/bridge.yaml --dry-run"))
+        self.assertFalse(os.path.exists(self.new.path("more")))
+
     def test_state_dir_may_be_a_link_to_another_disk(self):
         self.us.start().ctl("backup ../backup")
         os.mkdir(self.world.path("disk"))

@@ -28,9 +28,8 @@ ctl_edits_is_policy(const struct config_bridge *config, const char *path)
     return is_found;
 }
 
-/* The configuration before the update, whatever its errors. NULL: it is unreadable. */
-static struct config_bridge *
-load_present(const struct peering *peer)
+struct config_bridge *
+ctl_edits_load_present(const struct peering *peer)
 {
     struct yaml_errors errors;
     yaml_errors_init(&errors);
@@ -65,7 +64,7 @@ ctl_edits_check_no_draft(
     struct ctl_local local;
     struct reason why = { "" };
     const char *edited = NULL;
-    present.config = load_present(peer);
+    present.config = ctl_edits_load_present(peer);
     CTL_EACH (path, paths) {
         /* The file of a link, or of the bridge, can name another policy. */
         if (edited == NULL || ctl_edits_is_policy(present.config, json_string_value(path))) {
@@ -101,7 +100,8 @@ json_t *
 ctl_edits_find_unshares(const struct peering *peer, const json_t *paths)
 {
     json_t *unshares = json_array();
-    struct config_bridge *config = json_array_size(paths) == 0 ? NULL : load_present(peer);
+    struct config_bridge *config =
+        json_array_size(paths) == 0 ? NULL : ctl_edits_load_present(peer);
     const struct policy_set_bridge *bridge = config == NULL ? NULL : config->policy_set.bridge;
     json_t *names = json_array();
     for (size_t i = 0; bridge != NULL && i < bridge->link_count; i++) {

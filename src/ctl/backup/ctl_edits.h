@@ -5,6 +5,9 @@
 
 #include "ctl/peer/ctl_peer.h"
 
+/* The configuration before a restore, whatever its errors; for config_bridge_free(). NULL: it is unreadable. */
+MUST_CHECK struct config_bridge *ctl_edits_load_present(const struct peering *peer);
+
 /* Whether the file is a policy of the configuration, which may be NULL, or included by one. */
 bool ctl_edits_is_policy(const struct config_bridge *config, const char *path);
 

@@ -115,9 +115,12 @@ prepare(struct restore *restore)
     peer->record = json_load_file(ctl_path_beside(peer->config_file, BUNDLE_RECORD).text, 0, NULL);
     restore->is_update = restore->sibling[0] != '\0' &&
                          strcmp(restore->sibling, ctl_text(peer->record, "bridge")) == 0;
-    if (peer->is_dry && !restore->is_update) {
-        return peering_fail(peer, "--dry-run needs the files of a sibling that is set up here");
+    if (peer->is_dry && !restore->is_update && restore->sibling[0] != '\0') {
+        return peering_fail(
+            peer, "--dry-run needs a backup, or the files of a sibling that is set up here");
     }
+    /* A backup is restored whole or not at all, so its preview is that of --force. */
+    peer->force = peer->force || (peer->is_dry && !restore->is_update);
     if (restore->is_update) {
         note_present(restore);
         peer->host =
@@ -157,8 +160,9 @@ take_state(struct restore *restore)
         return peering_fail(
             restore->peer, "nothing was changed: state_dir needs a variable that is not set");
     }
-    restore->lock =
-        restore->is_update ? -1 : open(db.directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    restore->lock = restore->is_update || restore->peer->is_dry
+                        ? -1
+                        : open(db.directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (restore->lock >= 0 && flock(restore->lock, LOCK_EX | LOCK_NB) != 0) {
         return peering_fail(restore->peer,
             "nothing was changed: a bridge runs with the state_dir %s; stop it first",
@@ -619,17 +623,21 @@ static int
 report_plan(const struct restore *restore)
 {
     struct peering *peer = restore->peer;
-    peer->config = peering_load_config(peer);
+    /* A backup may be meant to replace files that are missing or damaged. */
+    peer->config = restore->is_update ? peering_load_config(peer) : ctl_edits_load_present(peer);
     CTL_EACH (path, restore->edited) {
         const char *text = json_string_value(path);
         if (ctl_edits_is_policy(peer->config, text) && !peering_has_text(peer->kept, text)) {
             (void)json_array_append_new(peer->kept, json_string(text));
         }
     }
-    int code = json_array_size(peer->kept) > 0 ? APP_DIFFERENT : APP_OK;
+    int code =
+        json_array_size(peer->kept) + json_object_size(restore->lost) > 0 ? APP_DIFFERENT : APP_OK;
     if (peer->ctl->json) {
-        ctl_print_json(json_pack("{s:b,s:s,s:O,s:O,s:b}", "ok", true, "bridge", restore->sibling,
-            "changed", restore->changes, "kept", peer->kept, "in_effect", false));
+        ctl_print_json(json_pack("{s:b,s:s,s:O,s:O,s:O,s:b}", "ok", true, "bridge",
+            restore->is_update ? restore->sibling : ctl_text(restore->bundle.head, "bridge"),
+            "changed", restore->changes, "kept", peer->kept, "lost_blocks", restore->lost,
+            "in_effect", false));
         return code;
     }
     CTL_EACH (change, restore->changes) {
@@ -637,7 +645,8 @@ report_plan(const struct restore *restore)
         const json_t *text = json_object_get(restore->bundle.texts, name);
         const struct ctl_path path = path_of(restore, name);
         ctl_print_line("Would %s %s",
-            json_object_get(restore->bundle.files, name) == NULL ? "remove" : "write", name);
+            json_object_get(restore->bundle.files, name) == NULL ? "remove" : "write",
+            name[0] == '/' ? path.text : name);
         if (text != NULL && ctl_edits_is_policy(peer->config, path.text)) {
             json_t *present = peering_read_text(peer, path.text);
             struct buf diff = ctl_buf(SIZE_MAX);
@@ -650,6 +659,9 @@ report_plan(const struct restore *restore)
     CTL_EACH (path, peer->kept) {
         ctl_print_line(
             "%s was edited here and would stay; --force replaces it.", json_string_value(path));
+    }
+    if (json_object_size(restore->lost) > 0) {
+        (void)printf("Blocks that would be lost: %s\n", list_links(restore->lost, NULL).text);
     }
     (void)fputs(json_array_size(restore->changes) == 0 ? "No file would change.\n" : "", stdout);
     return code;
@@ -686,6 +698,7 @@ bundle_restore(struct peering *peer)
                                                      : PEERING_NOT_RUNNING;
     if (is_planned && peer->is_dry) {
         code = report_plan(&restore);
+        ctl_changes_undo(&peer->changes); /* prepare() may have made the folder */
     } else if (reload == PEERING_REFUSED) {
         ctl_changes_undo(&peer->changes);
     } else if (finish(&restore)) {

@@ -361,7 +361,7 @@ const struct command_option ctl_restore_options[] = {
     { 0, "address", "IP", COMMAND_TEXT, NULL, "the address of this host, if it is another one" },
     { 0, "seed", "URL", COMMAND_TEXT, NULL, "a node of the cluster, in place of the first seed" },
     { 0, "force", NULL, COMMAND_TEXT, NULL, "replace files that differ, and keep numbered copies" },
-    { 'n', "dry-run", NULL, COMMAND_TEXT, NULL, "on a sibling: show what an update would change" },
+    { 'n', "dry-run", NULL, COMMAND_TEXT, NULL, "show what would change, and change nothing" },
     FILES_ONLY_OPTION,
     { .name = NULL },
 };
