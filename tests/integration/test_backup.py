@@ -85,6 +85,12 @@ class BackupOfState(BackupCase):
         self.assertIn("Would write us-1.key", self.new.ctl("restore ../backup --config more/bridge.yaml --dry-run"))
         self.assertFalse(os.path.exists(self.new.path("more")))
 
+    def test_unshare_makes_no_claim_about_the_time_without_records(self):
+        Path(self.us.path("us-eu.yaml")).write_text(
+            "policy: eu\nfederation: us\nlinks: eu\nexport:\n  rules:\n    - {id: math, match: {function: 'math.*'}, action: accept}\n")
+        self.us.start()
+        self.assertIn("no call in the recorded part of the last 16 days", self.us.ctl("unshare eu --export math.add --yes"))
+
     def test_state_dir_may_be_a_link_to_another_disk(self):
         self.us.start().ctl("backup ../backup")
         os.mkdir(self.world.path("disk"))

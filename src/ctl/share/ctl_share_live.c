@@ -465,12 +465,17 @@ share_live_find_use(struct sharing *sharing)
         warn_of_wide_silence(
             sharing, span_from_text(ctl_text(body, "topic")), ctl_at(topics, "links"));
     }
+    /* After a restore or a loss of state, calls were made that no record shows. */
+    const char *period = !is_stored ? "the last minutes"
+                         : json_array_size(ctl_at(stored, "gaps")) == 0
+                             ? "the last 16 days"
+                             : "the recorded part of the last 16 days";
     json_decref(functions);
     json_decref(usage);
     json_decref(stored);
     json_decref(topics);
     json_decref(all.bridges);
-    return is_stored ? "the last 16 days" : "the last minutes";
+    return period;
 }
 
 /* ---- Silences ---- */
