@@ -188,18 +188,20 @@ class RenamedFederation(SetupCase):
     def test_the_steps_of_the_manual_rename_it(self):
         hosts = {name: self.first_bridge(name).start() for name in ("us", "eu")}
         us, eu = hosts.values()
-        self.pair(us, eu, "--export 'text.*'", "--import 'text.*'")
+        self.pair(us, eu, "--export 'text.*'", "--import 'math.*'")
+        eu.ctl("unshare us --import math.secret --yes")
         for name, command in printed_commands("tasks/rename.md", "Steps"):
             host = hosts[name]
             if command.startswith("systemctl"):
                 host.kill()
                 host.start()
                 continue
-            host.shell(f"{command} --out . --address {us.address} --seed {us.node.url}" if " init " in command else command)
+            host.shell(f"{command} --out . --address {us.address} --seed {us.node.url}" if " init " in command else command.replace("/etc/mpreg/", ""))
             for file in (*Path(host.folder).glob("am-to-*"), *Path(host.folder).glob("*-to-am.*")):
                 shutil.copyfile(file, (eu if host is us else us).path(file.name))
         eu.await_far("am-1")
         await_that("eu imports from am", lambda: "math.add" in eu.ctl("functions --link am --side imported"))
+        self.assertIn("math.secret", eu.ctl("policy show --all"))
 
 
 class RemovalMistakes(SetupCase):
