@@ -94,6 +94,19 @@ peering_policy_is_applied(const struct peering *peer, const char *link)
     return is_applied;
 }
 
+/* The answer to a dry run of a reload, and its differences of the policies. Each is new, or NULL. */
+static json_t *
+try_reload(const struct ctl *bridge, const char *author, json_t **differences)
+{
+    json_t *trial =
+        ctl_reload_run(bridge, &(struct ctl_reload_request){ .author = author, .dry_run = true });
+    *differences = ctl_is(trial, "outcome", "compared")
+                       ? ctl_get(bridge, "/v1/policy/differences", NULL)
+                       : NULL;
+    (void)ctl_end_change(bridge, APP_FAILED);
+    return trial;
+}
+
 bool
 peering_has_no_draft(const struct ctl *bridge, struct reason *why, struct reason *waiting)
 {
@@ -101,11 +114,8 @@ peering_has_no_draft(const struct ctl *bridge, struct reason *why, struct reason
     struct ctl loud = *bridge;
     loud.quiet = false;
     ctl_write_author(author, sizeof(author));
-    json_t *trial =
-        ctl_reload_run(&loud, &(struct ctl_reload_request){ .author = author, .dry_run = true });
-    json_t *differences = ctl_is(trial, "outcome", "compared")
-                              ? ctl_get(bridge, "/v1/policy/differences", NULL)
-                              : NULL;
+    json_t *differences = NULL;
+    json_t *trial = try_reload(&loud, author, &differences);
     bool differs = differences == NULL || ctl_policy_differences_any(differences);
     CTL_EACH (change, ctl_at(trial, "changes")) {
         if (waiting != NULL && ctl_flag(change, "needs_restart")) {
@@ -123,7 +133,6 @@ peering_has_no_draft(const struct ctl *bridge, struct reason *why, struct reason
                            "confirm or rollback"
                          : "the files have other changes that are not in use; see mpregctl reload "
                            "--dry-run, and first undo or reload them");
-    (void)ctl_end_change(&loud, APP_FAILED);
     json_decref(differences);
     json_decref(trial);
     return !differs;
@@ -194,11 +203,10 @@ static bool
 check_other_policies(const struct peering *peer, const struct ctl *bridge, const char *partner)
 {
     struct reason link = { .text = "" };
-    json_t *trial = ctl_reload_run(
-        bridge, &(struct ctl_reload_request){ .author = peer->ctl->program, .dry_run = true });
-    bool is_compared = ctl_is(trial, "outcome", "compared");
-    json_t *differences = is_compared ? ctl_get(bridge, "/v1/policy/differences", NULL) : NULL;
-    bool has_answered = trial != NULL && (!is_compared || differences != NULL);
+    json_t *differences = NULL;
+    json_t *trial = try_reload(bridge, peer->ctl->program, &differences);
+    bool has_answered =
+        trial != NULL && (!ctl_is(trial, "outcome", "compared") || differences != NULL);
     CTL_EACH (group, ctl_at(differences, "keys")) {
         CTL_EACH (name, ctl_at(group, "links")) {
             if (json_is_string(name) && !is_link_of(peer, json_string_value(name), partner)) {
@@ -206,7 +214,6 @@ check_other_policies(const struct peering *peer, const struct ctl *bridge, const
             }
         }
     }
-    (void)ctl_end_change(bridge, APP_FAILED);
     json_decref(differences);
     json_decref(trial);
     if (link.text[0] != '\0') {
