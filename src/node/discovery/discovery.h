@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * discovery.h - what the node publishes about its catalog, and what namespace policy lets into it (docs/node/discovery.md).
+ * discovery.h - what the node publishes about its catalog, and what namespace policy lets into it (docs/node/configuration.md#discovery).
  *
  * The parts share one deadline, and work only in steps that are neither a message nor a result.
  */
