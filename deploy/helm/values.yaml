@@ -123,6 +123,7 @@ resources:
   limits: {memory: 1280Mi}
 # Of the sidecar that brings changed files to the bridge. Default: requests of 10m and 16Mi, and a limit of 64Mi.
 syncResources: {}
+# One for the bridges, and one for the nodes of node.enabled.
 podDisruptionBudget:
   enabled: true
 # The account of the bridges. It needs no rights.

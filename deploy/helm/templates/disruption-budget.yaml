@@ -10,4 +10,18 @@ spec:
   selector:
     matchLabels:
       {{- include "mpreg.selector" (list . "mpreg-bridge") | nindent 6 }}
+{{- if .Values.node.enabled }}
+---
+# Without a node, no function is served. The bridges may then turn unready, which lets a drain evict them together.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  {{- include "mpreg.metadata" (list . "-node" "mpreg-node") | nindent 2 }}
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      {{- include "mpreg.selector" (list . "mpreg-node") | nindent 6 }}
+{{- end }}
 {{- end }}
