@@ -105,7 +105,7 @@ networkPolicy:
     - namespaceSelector: {}
       podSelector:
         matchLabels: {app.kubernetes.io/name: prometheus}
-  # More TCP ports to dial, such as those in variables.
+  # More TCP ports to dial, such as those in variables from a Secret.
   egressPorts: []
 
 # The first two need the Prometheus Operator. Rules and dashboard cover all releases, so enable them in one.

@@ -160,13 +160,39 @@ watch_files: true
 {{- end }}
 {{- end }}
 
-{{/* The TCP ports that the bridges dial outside their cluster, as JSON. 9443 is also where a Service in this Kubernetes leads. */}}
+{{/* Replace the variables of a text: (list $ TEXT). Each becomes its value in `env`, its default, or $ if only a pod knows it. */}}
+{{- define "mpreg.expand" -}}
+{{- $text := toString (last .) }}
+{{- range $variable := regexFindAll `\$\{\w+(:-[^}]*)?\}` $text -1 }}
+{{- $value := regexFind `:-[^}]*` $variable | default "$" | trimPrefix ":-" }}
+{{- range (first $).Values.env }}
+{{- if eq (toString .name) (regexFind `\w+` $variable) }}{{ $value = empty .valueFrom | ternary (.value | default $value | toString) "$" }}{{ end }}
+{{- end }}
+{{- $text = replace $variable $value $text }}
+{{- end }}
+{{- $text }}
+{{- end }}
+
+{{/* The HOST:PORT or HOST of an address or URL. */}}
+{{- define "mpreg.host" -}}
+{{ regexReplaceAll `^([a-z]+://)?([^/]*@)?([^/?]*).*$` . "${3}" }}
+{{- end }}
+
+{{/* The port of monitoring.listen, or nothing if there is none or only a pod knows it. */}}
+{{- define "mpreg.monitoringPort" -}}
+{{ include "mpreg.expand" (list . ((include "mpreg.config" . | fromJson).monitoring).listen) | regexFind "[0-9]+$" }}
+{{- end }}
+
+{{/*
+The TCP ports that the bridges dial outside their cluster, as JSON, and whether a variable hides one.
+9443 is also where a Service in this Kubernetes leads.
+*/}}
 {{- define "mpreg.egressPorts" -}}
 {{- $config := include "mpreg.config" . | fromJson }}
 {{- $links := (include "mpreg.items" $config.links | fromJson).items }}
 {{- range $path, $text := include "mpreg.files" . | fromJson }}
 {{- if include "mpreg.isPeerFile" (list (include "mpreg.peersFolder" $) $path) }}
-{{- $links = append $links (fromYaml $text) }}
+{{- $links = append $links (include "mpreg.parseYaml" $text | fromJson) }}
 {{- end }}
 {{- end }}
 {{- $targets := list }}
@@ -177,10 +203,13 @@ watch_files: true
 {{- with $config.alerts.webhook }}{{ $targets = append $targets (kindIs "map" . | ternary . (dict "url" .)).url }}{{ end }}
 {{- end }}
 {{- $ports := list 9443 }}
+{{- $isGuessed := false }}
 {{- range $targets }}
-{{- $host := regexReplaceAll `^([a-z]+://)?([^/]*@)?([^/?]*).*$` (toString .) "${3}" }}
-{{- $ports = append $ports (regexFind `:[0-9]+$` $host | trimPrefix ":" | default (hasPrefix "http://" (toString .) | ternary 80 443) | int) }}
+{{- $target := include "mpreg.expand" (list $ .) }}
+{{- $host := include "mpreg.host" $target }}
+{{- $isGuessed = or $isGuessed (regexMatch `\$[^:.]*$` $host) }}
+{{- $ports = append $ports (regexFind `:[0-9]+$` $host | trimPrefix ":" | default (hasPrefix "http://" $target | ternary 80 443) | int) }}
 {{- end }}
 {{- range .Values.networkPolicy.egressPorts }}{{ $ports = append $ports (int .) }}{{ end }}
-{{- dict "ports" (uniq $ports) | toJson }}
+{{- dict "ports" (uniq $ports) "isGuessed" $isGuessed | toJson }}
 {{- end }}

@@ -21,7 +21,7 @@
 {{- define "mpreg.volumeWarning" -}}
 {{- $needed := 0 }}
 {{- range $text := include "mpreg.files" . | fromJson }}
-{{- $policy := contains "keep" (toString $text) | ternary (toString $text) "{}" | fromYaml }}
+{{- $policy := contains "keep" (toString $text) | ternary (toString $text) "{}" | include "mpreg.parseYaml" | fromJson }}
 {{- if include "mpreg.presentKeys" (list $policy (list "topics.export.rules")) }}
 {{- $links := kindIs "slice" $policy.links | ternary $policy.links (list 1) | len }}
 {{- range kindIs "slice" $policy.topics.export.rules | ternary $policy.topics.export.rules list }}
@@ -39,6 +39,26 @@ warning: the volume of {{ .Values.persistence.size }} fills before the backlogs 
 {{- end }}
 {{- end }}
 
+{{/* A line for each connection of the configuration that the NetworkPolicy may block. */}}
+{{- define "mpreg.networkWarnings" -}}
+{{- $config := include "mpreg.config" . | fromJson }}
+{{- if and (include "mpreg.egressPorts" . | fromJson).isGuessed (not .Values.networkPolicy.egressPorts) }}
+warning: a variable hides the port of a partner, proxy or webhook, so the NetworkPolicy may block it: list the port in networkPolicy.egressPorts
+{{- end }}
+{{- if and ($config.monitoring).listen (not (include "mpreg.monitoringPort" .)) }}
+warning: a variable hides the port of monitoring.listen, so it stays closed to networkPolicy.admin: write the port as a number
+{{- end }}
+{{- if not (regexMatch `"(namespaceSelector|ipBlock)"` (toJson .Values.networkPolicy.cluster)) }}
+{{- range $config.cluster.seeds }}
+{{- $host := include "mpreg.expand" (list $ .) | include "mpreg.host" }}
+{{- /* SERVICE and POD.SERVICE are names in this namespace. */}}
+{{- if and (regexMatch `\..*\.|^\[` $host) (not (regexMatch (printf `\$|\.%s(\.svc\b|:|$)` $.Release.Namespace) $host)) }}
+warning: the NetworkPolicy blocks the seed {{ $host }}, unless that is a pod of this namespace: list the cluster's servers in networkPolicy.cluster
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* A line for each value that has no effect, or may have changed. They are no errors, since the chart of 0.4.0 took most of them. */}}
 {{- define "mpreg.warnings" -}}
 {{- $values := .Values }}
@@ -48,7 +68,7 @@ warning: the volume of {{ .Values.persistence.size }} fills before the backlogs 
 {{- $_ := set $ignored (print "config." .) "the chart sets it" }}
 {{- end }}
 {{- /* Not the keys that `mpregctl init` writes. */}}
-{{- $admin := (get $values.files "bridge.yaml" | fromYaml).admin }}
+{{- $admin := (get $values.files "bridge.yaml" | include "mpreg.parseYaml" | fromJson).admin }}
 {{- range $key, $_ := omit (kindIs "map" $admin | ternary $admin dict) "listen" "token_file" }}
 {{- $_ := set $ignored (printf "admin.%s of bridge.yaml" $key) "the chart sets the admin interface" }}
 {{- end }}
@@ -87,4 +107,5 @@ warning: {{ $key }} is ignored: {{ $reason }}
 warning: {{ . }} must be text, but Helm has read it as a number, which turns 010 into 8 and 1.0 into 1: put it in quotes
 {{- end }}
 {{- include "mpreg.volumeWarning" . }}
+{{- if $values.networkPolicy.enabled }}{{ include "mpreg.networkWarnings" . }}{{ end }}
 {{- end }}

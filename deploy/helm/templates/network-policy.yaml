@@ -38,8 +38,8 @@ spec:
         {{- end }}
       ports:
         - port: admin
-        {{- with ((include "mpreg.config" . | fromJson).monitoring).listen }}
-        - port: {{ regexFind "[0-9]+$" . }}
+        {{- with include "mpreg.monitoringPort" . }}
+        - port: {{ . }}
         {{- end }}
   egress:
     - to:
