@@ -300,6 +300,10 @@ write_aside(const char *path, mode_t mode, struct span content, char aside[PATH_
     /* Left by a process that was killed; O_EXCL below must not follow a link of somebody else. */
     (void)unlink(aside);
     int fd = open(aside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+    if (fd >= 0) {
+        /* The service is another user, so root's umask must not hide a certificate. Some file systems have no modes. */
+        (void)fchmod(fd, mode);
+    }
     bool done = fd >= 0 && keep_readers(path, fd, mode) && whole_file_write_to(fd, content);
     if (!done) {
         reason_set(reason, "%s cannot be written: %s", aside, strerror(errno));

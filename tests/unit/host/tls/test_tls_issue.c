@@ -76,6 +76,15 @@ TEST(key_is_for_its_owner_only)
     ck_assert_uint_eq(mode_of(pki_file(&pki, "eu-1", "cert").text), 0644);
 }
 
+TEST(certificate_is_for_all_under_a_strict_umask)
+{
+    mode_t before = umask(0077);
+    pki_issue(&pki, "ca", "eu-1", URI);
+    (void)umask(before);
+    ck_assert_uint_eq(mode_of(pki_file(&pki, "eu-1", "key").text), 0600);
+    ck_assert_uint_eq(mode_of(pki_file(&pki, "eu-1", "cert").text), 0644);
+}
+
 TEST(certificate_is_signed_and_for_both_ends)
 {
     pki_issue(&pki, "ca", "eu-1", URI);
