@@ -15,6 +15,7 @@
 #include "host/system/whole_file.h"
 
 #define CONFIG_NAME   "bridge.yaml"
+#define SERVICE_NAME  "mpreg-bridge"
 #define UNIT_SIZE_MAX 65536
 
 /* The file of a token that this user can read; one that allows changes is preferred. */
@@ -284,6 +285,23 @@ ctl_local_is_ours(const struct config_bridge *config, const json_t *status)
            ctl_is(status, "federation", config->bridge.federation);
 }
 
+struct ctl_path
+ctl_local_service_name(const struct config_bridge *config)
+{
+    const char *file = yaml_doc_name(config->doc);
+    const struct ctl_path installed = installed_config_file();
+    const struct ctl_path above = ctl_path_beside(file, "..");
+    bool is_instance = ctl_is_same_file(above.text, CTL_LOCAL_CONFIG_FOLDER) ||
+                       (installed.text[0] == '/' &&
+                           ctl_is_same_file(above.text, ctl_path_beside(installed.text, ".").text));
+    char *folder = is_instance ? realpath(ctl_path_beside(file, ".").text, NULL) : NULL;
+    const char *slash = folder == NULL ? NULL : strrchr(folder, '/');
+    const struct ctl_path name =
+        slash == NULL ? ctl_path(SERVICE_NAME) : ctl_path(SERVICE_NAME "@%s", slash + 1);
+    free(folder);
+    return name;
+}
+
 struct reason
 ctl_local_describe_other(const struct config_bridge *config, const json_t *status)
 {
@@ -297,14 +315,19 @@ ctl_local_describe_other(const struct config_bridge *config, const json_t *statu
     }
     /* The names in the example configuration of the packages. */
     bool is_example = strcmp(bridge, "local-1") == 0 && ctl_is(status, "federation", "local");
+    const struct ctl_path service = ctl_local_service_name(config);
+    const char *advice = "give one of them other ports, or replace it by a restart";
+    if (is_example) {
+        advice = strcmp(service.text, SERVICE_NAME) == 0
+                     ? "a new configuration needs a restart"
+                     : "give the instance other ports, and then run";
+    }
     reason_set(&text,
-        "%s %s of federation %s still runs at admin.listen, not %s; %s: systemctl restart "
-        "mpreg-bridge",
+        "%s %s of federation %s still runs at admin.listen, not %s; %s: systemctl restart %s",
         is_example ? "the example bridge" : "the bridge",
         reason_escape(span_from_text(bridge)).text,
         reason_escape(span_from_text(ctl_text(status, "federation"))).text, config->bridge.name,
-        is_example ? "a new configuration needs a restart"
-                   : "give one of them other ports, or replace it by a restart");
+        advice, service.text);
     return text;
 }
 

@@ -54,6 +54,9 @@ MUST_CHECK json_t *ctl_local_list_files(
 /* Whether an answer of /v1/status comes from the bridge of `config`. */
 bool ctl_local_is_ours(const struct config_bridge *config, const json_t *status);
 
+/* The service that would run this configuration: mpreg-bridge, or mpreg-bridge@eu for one in /etc/mpreg/eu. */
+struct ctl_path ctl_local_service_name(const struct config_bridge *config);
+
 /* For a `status` that is not ours: that another program runs at admin.listen, and what to do. */
 struct reason ctl_local_describe_other(const struct config_bridge *config, const json_t *status);
 

@@ -59,8 +59,10 @@ doctor_find_running(struct doctor *doctor)
     const struct value_address *admin = &doctor->config->admin.listen;
     if (status == NULL && !doctor->is_blocked && doctor->ctl->admin == NULL && admin->port != 0 &&
         ctl_socket_try_listen(admin) == EADDRINUSE) {
-        doctor_find(doctor, DOCTOR_FAULT,
-            "if it is this bridge, it is frozen or overloaded: systemctl restart mpreg-bridge",
+        struct reason help;
+        reason_set(&help, "if it is this bridge, it is frozen or overloaded: systemctl restart %s",
+            ctl_local_service_name(doctor->config).text);
+        doctor_find(doctor, DOCTOR_FAULT, help.text,
             "a program has the admin address, but does not answer");
     }
     if (status != NULL && ctl_local_is_ours(doctor->config, status)) {
@@ -195,8 +197,10 @@ doctor_look_at_ports(struct doctor *doctor)
         free = look_at_listener(doctor, "admin.listen", &config->admin.listen) && free;
         doctor->is_blocked = !free;
         if (free) {
-            doctor_find(doctor, DOCTOR_SKIPPED, "start it: systemctl start mpreg-bridge",
-                "bridge %s does not run", config->bridge.name);
+            struct reason help;
+            reason_set(&help, "start it: systemctl start %s", ctl_local_service_name(config).text);
+            doctor_find(
+                doctor, DOCTOR_SKIPPED, help.text, "bridge %s does not run", config->bridge.name);
         }
     }
     look_at_seeds(doctor);
