@@ -330,6 +330,8 @@ class DefaultStartTest(FallbackCase):
         self.restart_with(BLOCK, AP % "a" + FAILING_TEST)
         self.await_exports("math.square")
         self.await_unused("ap")
+        self.assertNotIn("changed nothing", self.world.ctl("--admin", self.bridge.admin_url, "status").stdout)
+        await_that("the finding", lambda: "A change of the policies was refused" in self.bridge.get("/v1/findings"))
 
     def test_the_refusal_names_each_link_that_does_not_use_its_file(self):
         self.restart_with(NO_EXPORTS, AP % "a" + FAILING_TEST)
