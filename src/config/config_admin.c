@@ -261,11 +261,17 @@ config_admin_check(struct config_admin *admin, const char *folder, struct yaml_e
         check_tokens(admin, folder, errors);
     }
     config_tls_resolve(&admin->tls, folder, errors);
-    bool is_protected =
-        admin->tls.cert_file != NULL &&
-        (admin->token != NULL || admin->token_count > 0 || admin->tls.ca_file != NULL);
+    bool has_token = admin->token != NULL || admin->token_count > 0;
+    bool has_tls = admin->tls.cert_file != NULL;
+    bool is_protected = has_token || (has_tls && admin->tls.ca_file != NULL);
     check_listen(admin->yaml, &admin->listen,
         is_protected ? NULL : "can read the names of functions, nodes and links", errors);
+    if (has_token && !has_tls && config_is_numeric(admin->listen.host) &&
+        !http_host_is_loopback(span_from_text(admin->listen.host))) {
+        YAML_WARN(errors, yaml_find(admin->yaml, "listen"),
+            "admin.listen: tokens and answers cross the network unencrypted");
+        yaml_errors_hint(errors, "set admin.tls, or listen on 127.0.0.1");
+    }
 }
 
 void

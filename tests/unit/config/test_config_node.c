@@ -629,6 +629,23 @@ TEST_LOOP(a_token_is_read_however_it_was_saved, 0, COUNT_OF(token_cases))
     remove_file("token");
 }
 
+TEST(a_token_without_tls_is_not_called_open_to_all)
+{
+    char path[128];
+    (void)snprintf(path, sizeof(path), "%s/token", folder);
+    FILE *file = fopen(path, "w");
+    ck_assert_ptr_nonnull(file);
+    ck_assert_int_ge(fputs("0123456789abcdef", file), 0);
+    ck_assert_int_eq(fclose(file), 0);
+    ck_assert_int_eq(chmod(path, 0600), 0);
+    struct config_node *config = loaded(NODE "admin: {listen: '0.0.0.0:9181', token_file: token}");
+    yaml_support_expect(&errors, "a token without TLS",
+        "n.yaml:2:17: warning: admin.listen: tokens and answers cross the network unencrypted; "
+        "set admin.tls, or listen on 127.0.0.1\n");
+    config_node_free(config);
+    remove_file("token");
+}
+
 TEST(texts_keep_their_quotes_for_other_readers)
 {
     struct config_node *config = loaded_clean("node: {cluster_id: \"no\", listen: "
