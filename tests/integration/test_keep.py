@@ -301,6 +301,19 @@ class KeepTest(unittest.TestCase):
         self.restart()
         await_that("the loss is reported", lambda: "not confirmed when this bridge stopped: 3" in self.near.get("/v1/findings"))
 
+    def test_both_ends_blame_a_missing_subscriber_on_its_cluster(self):
+        def parties(bridge, kind):
+            return {one["party"] for one in bridge.get_json("/v1/findings")["findings"] if one["id"] == kind}
+
+        self.begin(servers=False)
+        self.world.write_policies(RULES.replace("for: 1h", "for: 1h, size: 1MiB"))
+        self.world.reload(self.near)
+        self.publish(range(20), padding=100_000)
+        for bridge, kind, party in ((self.near, "publications-lost", "partner_cluster"), (self.far, "partner-topics-failing", "cluster")):
+            with self.subTest(kind):
+                await_that(kind, lambda bridge=bridge, kind=kind: parties(bridge, kind))
+                self.assertEqual(parties(bridge, kind), {party})
+
     def test_a_backlog_that_was_full_is_named_after_it_has_left(self):
         self.begin(servers=False)
         self.world.write_policies(RULES.replace("for: 1h", "for: 1h, size: 1MiB"))

@@ -87,6 +87,21 @@ check_obstacle(
     return finding.kind == FINDING_TOPICS_STOPPED && !findings_is_silenced(admin, &finding);
 }
 
+/* Whether we want nothing of the partner, although it keeps topics for us. Only those can be lost then. */
+static bool
+lacks_subscriber(const struct admin_link *link)
+{
+    bool keeps = false;
+    for (uint32_t i = 0; i < admin_topic_rule_count(link, POLICY_IMPORT); i++) {
+        const struct topic_rule_view rule = admin_topic_rule(link, POLICY_IMPORT, i);
+        if (rule.is_wanted) {
+            return false;
+        }
+        keeps = keeps || rule.keeps;
+    }
+    return keeps;
+}
+
 static void
 check_partner(struct admin_bridge *admin, const struct admin_link *link)
 {
@@ -98,8 +113,18 @@ check_partner(struct admin_bridge *admin, const struct admin_link *link)
             "link %.*s: the partner's bridge loses publications for us, or exports no topic that "
             "we want",
             SPAN_ARGS(link->stats.name));
-        findings_report(admin, &(struct finding){ FINDING_PARTNER_TOPICS_FAILING, link->stats.name,
-                                   .cause = cause.text, .link = link->stats.name });
+        struct finding finding = { FINDING_PARTNER_TOPICS_FAILING, link->stats.name,
+            .cause = cause.text, .link = link->stats.name };
+        if (lacks_subscriber(link)) {
+            reason_set(&cause,
+                "link %.*s: the partner's bridge loses publications for us, and a rule with keep "
+                "has no subscriber here",
+                SPAN_ARGS(link->stats.name));
+            finding.party = PARTY_CLUSTER;
+            finding.remedy = "start the subscriber, or take keep out of the import rule; mpregctl "
+                             "topics names the rule";
+        }
+        findings_report(admin, &finding);
     }
 }
 
@@ -276,6 +301,19 @@ has_carried_well(const struct admin_link *link, uint64_t up_ns, uint64_t age_ns)
     return up_ns > age_ns + PUBLICATION_WAIT_MAX_NS && expired_ns >= ADMIN_TOPICS_LOSS_NS;
 }
 
+/* Whether a backlog that waits for a subscriber has reached the limit that `result` stands for. */
+static bool
+is_of_unread_backlog(const struct admin_link *link, const char *result)
+{
+    enum topic_result limit = is_result(result, TOPIC_EXPIRED) ? TOPIC_EXPIRED : TOPIC_QUEUE_FULL;
+    EACH_BACKLOG (link, stream) {
+        if (stream.state == KEEP_NO_SUBSCRIBER && stream.books.results[limit] > 0) {
+            return is_result(result, limit);
+        }
+    }
+    return false;
+}
+
 /* All losses of a link share one alert, whose message grows in `summary`. true: one of them is recent, and not the partner's own fault. */
 static bool
 check_losses(struct admin_bridge *admin, const struct admin_link *link,
@@ -320,6 +358,10 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             .has_ended = age_ns > ONGOING_NS,
             .needs_repair = is_result(result, TOPIC_DISK_FAILED),
         };
+        if (direction == POLICY_EXPORT && is_of_unread_backlog(link, result)) {
+            finding.party = PARTY_PARTNER_CLUSTER;
+            finding.remedy = "ask the partner to start its subscriber, or raise that limit";
+        }
         if (direction == POLICY_EXPORT && is_result(result, TOPIC_UNCERTAIN) &&
             has_carried_well(link, up_ns, age_ns)) {
             finding.party = PARTY_PARTNER_CLUSTER;
