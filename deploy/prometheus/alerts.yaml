@@ -218,7 +218,7 @@ groups:
         for: 1m
         labels: {severity: error}
         annotations:
-          summary: "{{ $labels.instance }} reports {{ $labels.id }} for {{ $labels.subject }}"
+          summary: "{{ $labels.instance }} reports {{ $labels.id }}{{ with $labels.subject }} for {{ . }}{{ end }}"
           action: mpregctl doctor names the cause and the remedy
           runbook: docs/runbook/alerts.md
       - alert: MpregClusterRedundancyLost
@@ -229,7 +229,7 @@ groups:
           and on (job, instance, id, subject) ALERTS{alertname="MpregBridgeFault", alertstate="firing"}
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports {{ $labels.id }} for {{ $labels.subject }}, and traffic takes another path"
+          summary: "{{ $labels.instance }} reports {{ $labels.id }}{{ with $labels.subject }} for {{ . }}{{ end }}, and traffic takes another path"
           action: mpregctl doctor names the cause; repair it before you stop a sibling
           runbook: docs/runbook/alerts.md#alerts-about-the-cluster
 

@@ -412,3 +412,17 @@ tests:
         eval_time: 3m
         exp_samples:
           - {labels: '{alertname="MpregBridgeCrashes", subject="us-2"}', value: 1}
+
+  - name: a summary names a subject only if the finding has one
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_findings{instance="us-1", id="certificate-refused"}', values: "1x5"}
+    alert_rule_test:
+      - alertname: MpregBridgeFault
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {instance: us-1, id: certificate-refused, rule: certificate-refused, severity: error}
+            exp_annotations:
+              summary: us-1 reports certificate-refused
+              action: mpregctl doctor names the cause and the remedy
+              runbook: docs/runbook/alerts.md
