@@ -106,7 +106,9 @@ poll_links(struct recorder *recorder, struct record_state if_new)
     struct record *record = recorder->record;
     const struct bridge *bridge = recorder->bridge;
     bool has_cluster_changed =
-        recorder->is_cluster_unreachable != bridge_cluster_is_unreachable(bridge);
+        recorder->is_cluster_unreachable != bridge_cluster_is_unreachable(bridge) ||
+        recorder->lacks_callers != bridge_lacks_callers(bridge);
+    recorder->lacks_callers = bridge_lacks_callers(bridge);
     recorder->is_cluster_unreachable = bridge_cluster_is_unreachable(bridge);
     recorder->link_changes = bridge_link_changes(bridge);
     LIST_EACH (struct record_link, link, &record->links, in_all) {

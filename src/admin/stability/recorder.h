@@ -27,6 +27,7 @@ struct recorder {
     struct instant expiry_due;
     uint64_t link_changes;
     bool is_cluster_unreachable;
+    bool lacks_callers;
     bool awaits_siblings; /* set by the owner: marks are on their way, so nothing is reported */
     bool has_news;        /* cleared by the owner: this bridge has lost something */
 };

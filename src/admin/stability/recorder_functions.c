@@ -421,6 +421,18 @@ note_hidden(struct recorder *recorder, struct record_subject *subject, struct re
 }
 
 static void
+note_unreachable(
+    struct recorder *recorder, struct record_subject *subject, uint8_t party, uint64_t lost_ns)
+{
+    struct record *record = recorder->record;
+    if (record_own_mark(record, subject).state.reason == RECORD_UP) {
+        record_backdate(record, subject, party,
+            later_ms(record->now_ms - (int64_t)(lost_ns / MS_NS), record->started_ms));
+        recorder->has_news = true;
+    }
+}
+
+static void
 evaluate(struct recorder *recorder, struct record_subject *subject)
 {
     struct record *record = recorder->record;
@@ -431,6 +443,11 @@ evaluate(struct recorder *recorder, struct record_subject *subject)
                                                            : RECORD_PARTY_CLUSTER;
     switch (seen.service) {
     case FUNCTION_SERVES: {
+        if (subject->key.kind == RECORD_IMPORT && recorder->lacks_callers) {
+            note_unreachable(
+                recorder, subject, RECORD_PARTY_CLUSTER, bridge_callers_lost_ns(recorder->bridge));
+            break;
+        }
         /* The subject of a version begins with its loss at a sibling, and this bridge had it before. */
         bool is_late =
             own.at_ms == 0 && subject->key.version.size > 0 && subject->mark_count > 0 &&
@@ -442,11 +459,7 @@ evaluate(struct recorder *recorder, struct record_subject *subject)
         break;
     }
     case FUNCTION_UNREACHABLE:
-        if (own.state.reason == RECORD_UP) {
-            record_backdate(record, subject, party,
-                later_ms(record->now_ms - (int64_t)(seen.lost_ns / MS_NS), record->started_ms));
-            recorder->has_news = true;
-        }
+        note_unreachable(recorder, subject, party, seen.lost_ns);
         break;
     case FUNCTION_DISPLACED:
         note_hidden(recorder, subject, gone_for(PRUNE_SUPERSEDED, RECORD_PARTY_CLUSTER));

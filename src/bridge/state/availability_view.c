@@ -172,6 +172,19 @@ bridge_cluster_is_unreachable(const struct bridge *bridge)
     return bridge->health.is_unreachable;
 }
 
+bool
+bridge_lacks_callers(const struct bridge *bridge)
+{
+    return cluster_verdict_rounds(bridge->member)->is_unusable ||
+           cluster_verdict(bridge->member) == CLUSTER_LOST;
+}
+
+uint64_t
+bridge_callers_lost_ns(const struct bridge *bridge)
+{
+    return instant_between(cluster_verdict_rounds(bridge->member)->usable_at, bridge->now.mono);
+}
+
 void
 bridge_observe_functions(struct bridge *bridge, struct rib_observer observer)
 {

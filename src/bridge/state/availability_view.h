@@ -58,6 +58,11 @@ bool bridge_export_lacks_provider(const struct bridge *bridge, const struct rib_
 /* Whether the functions of our own cluster are announced as unreachable. */
 bool bridge_cluster_is_unreachable(const struct bridge *bridge);
 
+/* Whether the cluster has, or should have, servers or nodes, and none of them can call our imports. */
+bool bridge_lacks_callers(const struct bridge *bridge);
+/* If so: the time since one could, as far as it is known. */
+uint64_t bridge_callers_lost_ns(const struct bridge *bridge);
+
 /* The time of the present or last step. */
 struct instant bridge_step_time(const struct bridge *bridge);
 

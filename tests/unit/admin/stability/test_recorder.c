@@ -384,6 +384,34 @@ TEST(a_silent_cluster_is_an_outage_while_its_bridge_is_still_ready)
     ck_assert_int_le(llabs(outage.since_ms - frozen_ms), 100);
 }
 
+/* Row 0: our only member freezes, and recovers. Row 1: its connection ends. */
+TEST_LOOP(an_import_is_down_while_our_cluster_cannot_call_it, 0, 2)
+{
+    int64_t lost_ms = record->now_ms;
+    struct period outage;
+    if (_i == 1) {
+        rig_disconnect(&rig, nodes[US]->conn, SPAN("reset"));
+    }
+    for (int i = 0; i < 25; i++) {
+        rig_pass(&rig, SEC_NS);
+        for (uint32_t site = US + 1; site < SITE_COUNT; site++) {
+            serve(nodes[site]);
+        }
+        recorder_refresh(&recorder, rig.now);
+    }
+    ck_assert(timeline_find_outage(record, import_over("hub", ""), &outage));
+    ck_assert_int_eq(outage.state.reason, RECORD_UNREACHABLE);
+    ck_assert_int_eq(outage.state.party, RECORD_PARTY_CLUSTER);
+    ck_assert_int_le(llabs(outage.since_ms - lost_ms), _i == 0 ? 13000 : 2500);
+    ck_assert(
+        !timeline_find_outage(record, record_find_link(record, SPAN("hub"))->subject, &outage));
+    ck_assert_uint_eq(count_prunes(), 0);
+    if (_i == 0) {
+        live(6);
+        ck_assert(!timeline_find_outage(record, import_over("hub", ""), &outage));
+    }
+}
+
 TEST(a_partner_can_backdate_a_loss_by_at_most_five_minutes)
 {
     struct bridge *bridge = bridge_at(US);
