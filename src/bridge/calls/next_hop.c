@@ -76,7 +76,9 @@ static enum hop_rank
 rank_outage(const struct bridge *bridge, const struct session *session)
 {
     const struct link_session *protocol = &session->protocol;
-    bool expected = session_awaits_restart(session, bridge->now.mono) ||
+    /* The grace counts from the close, and the open calls before that may take longer than it. */
+    bool drains_for_restart = protocol->far_restart_ns > 0;
+    bool expected = drains_for_restart || session_awaits_restart(session, bridge->now.mono) ||
                     protocol->state == LINK_SYNCING || link_session_is_suspended(protocol);
     return expected && !bridge->stopping && !protocol->stopping ? HOP_EXPECTED : HOP_CLOSED;
 }

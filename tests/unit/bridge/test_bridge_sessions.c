@@ -122,6 +122,31 @@ TEST(a_session_is_made_when_its_bridge_connects)
     ck_assert_uint_eq(rig_far_heard(&rig, second, LINK_FRAME_ANNOUNCE, &frame), 1);
 }
 
+/* The partner's open calls outlast its grace. In row 0 it returns, and in row 1 it does not. */
+TEST_LOOP(the_grace_of_a_restart_begins_when_the_connection_closes, 0, 2)
+{
+    uint32_t far = open_lasting();
+    rig_far_send(&rig, far, &(struct link_frame){ .type = LINK_FRAME_DRAIN, .restart_ns = SEC_NS });
+    struct span early = rig_peer_call(&rig, node, "f", "[1]");
+    rig_pass(&rig, 2 * SEC_NS);
+    struct span late = rig_peer_call(&rig, node, "f", "[2]");
+    rig_disconnect(&rig, far, SPAN("restart"));
+    rig_pass(&rig, SEC_NS / 2);
+    ck_assert_ptr_null(rig_peer_answered(&rig, node, early));
+    ck_assert_ptr_null(rig_peer_answered(&rig, node, late));
+    if (_i == 0) {
+        far = rig_far_connect(&rig, US, "eu", "eu-1");
+        rig_far_hello(&rig, far, "eu", "eu-1");
+        rig_far_announce(&rig, far, 1, "eu", (struct rib_route){ .route_id = 1, .name = "f" });
+        rig_pass(&rig, SEC_NS / 4);
+        ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_CALL, &frame), 2);
+    } else {
+        rig_pass(&rig, SEC_NS);
+        expect_near_error("early", early, CALL_LINK_DOWN, "us-1", "near");
+        expect_near_error("late", late, CALL_LINK_DOWN, "us-1", "near");
+    }
+}
+
 TEST(a_link_counts_each_stale_function_once)
 {
     const struct bridge *bridge = start_accepting();
