@@ -404,6 +404,21 @@ TEST_LOOP(calls_wait_for_an_announced_restart, 0, 2)
     }
 }
 
+TEST(calls_wait_while_a_restarting_member_finishes_a_long_call)
+{
+    rig_notice(&rig, 1, FABRIC_TOPIC_STOPPING, "stop", 10000);
+    rig_command(&rig, CLIENT, "f", "8");
+    for (uint32_t i = 0; i < 25; i++) {
+        rig_wait(&rig, SEC_NS);
+        ASSERT_NOT_SENT(1, "'args':[8]");
+        rig_status(&rig, 1, 1, "i", KIND_CURRENT);
+    }
+    rig_event(&rig, EVENT_CLOSED, 1);
+    rig_event(&rig, EVENT_ACCEPTED, 1);
+    rig_status(&rig, 1, 1, "next", KIND_CURRENT);
+    ASSERT_SENT(1, "'args':[8]");
+}
+
 TEST(held_call_goes_to_a_member_as_soon_as_it_offers_the_function)
 {
     rig_event(&rig, EVENT_ACCEPTED, 2);

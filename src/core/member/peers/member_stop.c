@@ -109,7 +109,8 @@ member_take_stop_notice(struct member *member, const struct peer *peer, const st
         stop_notice_receive(&node->stop, &peer->instance_id,
             grace_ns < GRACE_MAX_NS ? grace_ns : GRACE_MAX_NS, member->now->mono);
         if (node->status.has_coverage) {
-            member->bridge_stops_until = node->stop.until;
+            member->bridge_stops_until =
+                instant_after(member->now->mono, node->stop.grace_ns + STOP_DRAIN_NS);
         }
         member_send_notice(
             member, member_connection(member, node), SPAN(FABRIC_TOPIC_CONFIRM), &confirmation);

@@ -2,6 +2,9 @@
 /* stop_notice.c - see stop_notice.h. */
 #include "core/member/peers/stop_notice.h"
 
+/* A bridge with a leave_time stays connected until its open calls end, which is within their usual timeout. */
+#define OPEN_CALLS_NS (30 * SEC_NS)
+
 void
 stop_notice_receive(struct stop_notice *stop, const struct peer_text *instance_id,
     uint64_t grace_ns, struct instant now)
@@ -10,7 +13,7 @@ stop_notice_receive(struct stop_notice *stop, const struct peer_text *instance_i
     stop->instance_id = *instance_id;
     stop->grace_ns = grace_ns;
     stop->asks_for_hold = false;
-    stop->until = instant_after(now, grace_ns + STOP_DRAIN_NS);
+    stop->until = instant_after(now, OPEN_CALLS_NS + grace_ns + STOP_DRAIN_NS);
 }
 
 void
