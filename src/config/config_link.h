@@ -62,9 +62,10 @@ struct config_link {
     uint32_t index;     /* the engine's; made by config_bridge_align() */
 };
 
-/* For a congestion control that the kernel denies. A format that takes its name twice. */
+/* For a congestion control that is not in use: it was set later, or the kernel denies it. A format that takes its name twice. */
 #define CONFIG_LINK_CONGESTION_ADVICE                                                              \
-    "to allow %s for new connections: modprobe tcp_%s, and add it to the sysctl "                  \
+    "a change to %s applies with the next connection; if that does not use it either: "            \
+    "modprobe tcp_%s, and add it to the sysctl "                                                   \
     "net.ipv4.tcp_allowed_congestion_control"
 
 extern const struct yaml_shape config_link_shape;

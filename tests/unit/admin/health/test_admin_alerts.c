@@ -202,6 +202,7 @@ static const struct {
     { "healthy", { "cubic", 10000, 1, .busy_us = 10000000, .send_buffer_limited_us = 100000 },
         NULL },
     { "losses", { "cubic", 10000, 100, .busy_us = 1 }, "tcp_allowed_congestion_control" },
+    { "losses after a reload", { "cubic", 10000, 100, .busy_us = 1 }, "next connection" },
     { "losses with bbr", { "bbr", 10000, 100, .busy_us = 1 }, NULL },
     { "send buffer", { "bbr", .busy_us = 10000000, .send_buffer_limited_us = 6000000 },
         "tcp_wmem" },
