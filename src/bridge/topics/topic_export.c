@@ -135,3 +135,25 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
     }
     (void)topic_route(bridge, &arrival, is_purge);
 }
+
+/* The server has acknowledged it, so each link that would have carried it counts a loss. */
+void
+topic_export_unreadable(
+    void *owner, const struct fabric_publication *publication, struct span from_url)
+{
+    struct bridge *bridge = owner;
+    if (!is_original(bridge, &publication->headers, from_url)) {
+        return;
+    }
+    uint64_t token = replies_token(bridge, publication->published.topic);
+    if (token != 0) {
+        topic_route_reply(bridge, &(struct link_publish){ .answers = token }, TOPIC_INVALID);
+        return;
+    }
+    struct stream_arrival arrival = {
+        .borrowed = { .topic = publication->published.topic, .node_id = from_url },
+        .prepared = TOPIC_INVALID,
+    };
+    streams_stamp(bridge, &arrival.borrowed);
+    (void)topic_route(bridge, &arrival, false);
+}

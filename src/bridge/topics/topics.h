@@ -70,8 +70,10 @@ void topics_prepare_exit(struct bridge *bridge, bool has_sibling);
 bool topics_close_sessions(struct bridge *bridge, bool has_sibling);
 void topics_exit(struct bridge *bridge, struct instant sibling_since);
 
-/* For member_events.published. */
+/* For member_events.published and published_unreadable. */
 void topic_export(void *owner, const struct fabric_publication *publication, struct span from_url);
+void topic_export_unreadable(
+    void *owner, const struct fabric_publication *publication, struct span from_url);
 void topic_import(
     struct bridge *bridge, struct session *session, const struct link_publish *publish);
 

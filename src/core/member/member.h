@@ -182,6 +182,9 @@ struct member_events {
     /* A peer sent a publication; it dies with the step. May be left empty. */
     void (*published)(
         void *owner, const struct fabric_publication *publication, struct span from_url);
+    /* Likewise, but it cannot be read, and has only what fabric_salvage() finds. May be left empty. */
+    void (*published_unreadable)(
+        void *owner, const struct fabric_publication *publication, struct span from_url);
     /* A server or node begins or ceases to send its publications. It must not call the member. May be left empty. */
     void (*sending_changed)(void *owner, const struct sending_event *event);
     /* A peer lists a subscription that our previous process has advertised. May be left empty. */

@@ -331,12 +331,27 @@ count_message(struct member *member, enum envelope_kind kind)
     member->stats.other_messages += !server;
 }
 
+static void
+report_unreadable(struct member *member, struct peer *peer, const struct fabric *fabric)
+{
+    enum isolation_reason reason;
+    enum peer_state before = peer->state;
+    const struct peer_claim claim = claim_of_fabric(fabric);
+    const struct peer_circumstances circumstances = circumstances_of(member, peer, &claim);
+    if (peer_judge(peer, &claim, &circumstances, &reason) != PEER_CALLS) {
+        peer_undo_verdict(peer, before);
+    } else if (member->events.published_unreadable != NULL) {
+        member->events.published_unreadable(
+            member->events.owner, &fabric->publication, peer_text_span(&peer->url));
+    }
+}
+
 /*
  * The reference drops it with a warning and keeps the connection (cluster-protocol.md 6). Here whoever waits for an answer
- * is told as well.
+ * is told as well, and the owner learns of a publication.
  */
 static void
-refuse_fabric(struct member *member, const struct peer *peer, const struct envelope *envelope,
+refuse_fabric(struct member *member, struct peer *peer, const struct envelope *envelope,
     const struct message_fault *fault)
 {
     struct message_scratch scratch = { .tape = &member->tape, .arena = member->actions->arena };
@@ -345,7 +360,11 @@ refuse_fabric(struct member *member, const struct peer *peer, const struct envel
     member->stats.malformed++;
     LOG_WARN(member->log, "peer.bad_fabric_message", LOG_SPAN("peer", peer_text_span(&peer->url)),
         LOG_TEXT("fault", message_result_name(fault->result)), LOG_TEXT("key", fault->key));
-    member_refuse_fabric(member, peer, &fabric, fault);
+    if (fabric.kind == FABRIC_PUBLICATION) {
+        report_unreadable(member, peer, &fabric);
+    } else {
+        member_refuse_fabric(member, peer, &fabric, fault);
+    }
 }
 
 /* A server may open a connection for a call. If that call is unreadable, the connection is still the server's. */

@@ -4,6 +4,7 @@
  */
 #include "core/wire/fabric.h"
 
+#include "base/printable.h"
 #include "core/wire/message_fields.h"
 
 #define EXECUTE_TOPIC "mpreg.rpc.execute."
@@ -192,6 +193,24 @@ salvage_path(const struct message_reader *reader, uint32_t headers)
     return is_read ? path : (struct text_list){ .count = 0 };
 }
 
+static void
+salvage_publication(
+    const struct message_reader *reader, uint32_t body, uint32_t headers, struct fabric *fabric)
+{
+    struct span topic = SPAN_NONE;
+    const struct field field = { FIELD_PROSE("topic", &topic) };
+    if (message_read(reader, body, "", &field, 1) != MESSAGE_OK || topic.size == 0) {
+        return;
+    }
+    fabric->kind = FABRIC_PUBLICATION;
+    fabric->publication = (struct fabric_publication){
+        .headers.correlation_id = find_text(reader, headers, "correlation_id"),
+        .headers.source_cluster = find_text(reader, headers, "source_cluster"),
+        .headers.routing_path = salvage_path(reader, headers),
+        .published.topic = printable_cut(topic, NAME_SIZE_MAX),
+    };
+}
+
 void
 fabric_salvage(
     const struct envelope *envelope, struct message_scratch *scratch, struct fabric *fabric)
@@ -204,8 +223,12 @@ fabric_salvage(
     uint32_t headers = json_member(reader.doc, envelope->body, SPAN("headers"));
     struct span kind = find_text(&reader, payload, "kind");
     struct span request_id = find_text(&reader, payload, "request_id");
-    if (request_id.size == 0 ||
-        !span_is(find_text(&reader, envelope->body, "message_type"), "rpc")) {
+    struct span type = find_text(&reader, envelope->body, "message_type");
+    if (span_is(type, "pubsub")) {
+        salvage_publication(&reader, envelope->body, headers, fabric);
+        return;
+    }
+    if (request_id.size == 0 || !span_is(type, "rpc")) {
         return;
     }
     if (span_is(kind, "rpc-request")) {

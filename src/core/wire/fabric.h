@@ -112,7 +112,8 @@ MUST_CHECK enum message_result fabric_decode(const struct envelope *envelope,
 
 /*
  * Of a message that fabric_decode() refused, what can be read of whom to tell: kind and request_id, of a request also
- * command, reply_to, source_cluster and routing_path. FABRIC_OTHER: nobody waits for an answer.
+ * command, reply_to, source_cluster and routing_path. Of a publication, what is needed to count its loss: its topic, cut to
+ * NAME_SIZE_MAX, and correlation_id, source_cluster and routing_path. FABRIC_OTHER: nobody waits for it.
  */
 void fabric_salvage(
     const struct envelope *envelope, struct message_scratch *scratch, struct fabric *fabric);

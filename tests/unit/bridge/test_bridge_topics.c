@@ -693,6 +693,32 @@ TEST(headers_have_a_limit)
     }
 }
 
+TEST(unreadable_publication_is_lost_only_where_it_would_have_crossed)
+{
+    open_topics();
+    const struct span name = rig_keep(&rig, padded("a.", 2 * (size_t)NAME_SIZE_MAX, ""));
+    send_out((struct pubsub_publish){ .topic = name });
+    send_out((struct pubsub_publish){ .publisher = name });
+    send_out((struct pubsub_publish){ .headers = SPAN("[]") });
+    rig_peer_publish(&rig, node,
+        (struct fabric_publication){
+            .headers.correlation_id = name, .published.topic = SPAN("a.x") });
+    ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_INVALID), 4);
+
+    const struct span relayed[] = { SPAN("ws://other:1"), node->url };
+    rig_peer_publish(&rig, node,
+        (struct fabric_publication){
+            .headers.routing_path = { relayed, 2 }, .published.topic = name });
+    send_out((struct pubsub_publish){ .topic = SPAN("secret.x"), .publisher = name });
+    send_out((struct pubsub_publish){ .topic = SPAN("b.x"), .publisher = name });
+    ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_INVALID), 4);
+    ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_DENIED), 1);
+    ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_NO_INTEREST), 1);
+    ck_assert_uint_eq(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_PUBLISH, &frame), 0);
+    send_out((struct pubsub_publish){ .topic = SPAN("a.x") });
+    ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_PASSED), 1);
+}
+
 TEST(publication_above_the_size_of_its_receiver_is_too_large)
 {
     rig.far_frame_size_max = LINK_FRAME_SIZE_MIN;

@@ -468,6 +468,7 @@ cluster_port_events(struct bridge *bridge)
         .catalog = { .owner = bridge, .changed = changed },
         .items = { .owner = bridge, .changed = item_changed },
         .published = topic_export,
+        .published_unreadable = topic_export_unreadable,
         .sending_changed = coverage_note_sending,
         .former_subscription = interest_note_former,
     };
