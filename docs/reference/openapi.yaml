@@ -3275,8 +3275,15 @@ components:
       description: One direction with its rules and topics.
       type: object
       allOf: [{$ref: "#/components/schemas/TopicDirection"}]
-      required: [rules, topics]
+      required: [link_total, rules, topics]
       properties:
+        link_total:
+          description: the sums of all sessions of the link, also of those that have ended
+          type: object
+          required: [results, lost]
+          properties:
+            results: {$ref: "#/components/schemas/ResultCounts", description: publications by result}
+            lost: {type: integer, description: the sum of the lost ones}
         rules:
           description: the topic rules
           type: array

@@ -292,3 +292,17 @@ class GroupTest(Tools):
         pubsub.register_service(self.world.us[0], "db", "shop")
         await_that("both members have the record", lambda: len(hub.get_json("/v1/services")["services"]) == 2)
         self.assertEqual(self.ctl(hub, "services").count("us-db.shop"), 1)
+
+    def test_the_counts_of_a_link_include_a_bridge_that_has_left(self):
+        hub = self.world.hub
+        subscriber = self.subscribe("us.orders.#", "us.orders.#")
+        too_deep = json.loads("[" * 70 + "]" * 70)
+        pubsub.flood(self.world.us[0], "orders.new", [too_deep, 1, 2])
+        subscriber.await_count(2)
+        sender, = (near for near, _ in self.world.pairs if topics(near)["partner"]["carrying"])
+        sender.stop()
+        self.addCleanup(self.world.await_whole)
+        self.addCleanup(sender.start)
+        pubsub.publish(self.world.us[0], "orders.new", 3)
+        subscriber.await_count(3)
+        self.assertRegex(self.ctl(hub, "topics", "--wide"), r"import +ws://\S+ +- +3 +1 ")

@@ -76,6 +76,22 @@ describe_recent(const struct admin_link *link, enum policy_direction direction, 
     return list;
 }
 
+/* Another of the partner's bridges may have carried before, and its session is not listed once it has left. */
+static json_t *
+describe_link_total(const struct admin_link *link, enum policy_direction direction)
+{
+    struct admin_link whole = *link;
+    whole.is_sum = true;
+    const struct topic_counters counters = admin_topic_counters(&whole, direction);
+    uint64_t lost = 0;
+    for (enum topic_result i = TOPIC_FIRST_LOSS; i < TOPIC_UNCERTAIN; i++) {
+        lost += counters.results[i];
+    }
+    return json_pack("{s:o,s:o}", "results",
+        admin_counts(counters.results, TOPIC_RESULT_COUNT, topic_result_name), "lost",
+        admin_u64(lost));
+}
+
 static bool
 end_list(struct admin_link_stream *links, enum item_kind kind)
 {
@@ -103,7 +119,8 @@ list_topics(void *state)
     (void)json_object_update_new(json, admin_topics_describe(&link));
     EACH_DIRECTION (direction) {
         (void)json_object_update_new(json_object_get(json, admin_bridge_direction(direction)),
-            json_pack("{s:o,s:o}", "rules", describe_rules(&link, direction), "topics",
+            json_pack("{s:o,s:o,s:o}", "link_total", describe_link_total(&link, direction), "rules",
+                describe_rules(&link, direction), "topics",
                 describe_recent(&link, direction, &links->stream.mem)));
     }
     (void)json_object_set_new(

@@ -261,6 +261,10 @@ print_sides(const json_t *links, const char *list, const struct ctl_column *colu
                 i % 2 == 0 ? ctl_at(link, "partner.wants") : NULL, "carrier",
                 i % 2 == 1 ? ctl_at(link, "carrier") : NULL);
             (void)json_object_update(row, json_array_get(items, item_at));
+            /* The row stands for the whole link. An older bridge has only the session's counts. */
+            if (list == NULL) {
+                (void)json_object_update(row, ctl_at(side, "link_total"));
+            }
             (void)json_array_append_new(rows, ctl_keys_watch_copy(row, item));
         }
         json_decref(items);
