@@ -322,7 +322,7 @@ class KeepTest(unittest.TestCase):
         await_that("all are accepted", lambda: topics(self.near)["streams"]["accepted"] == 20)
         self.subscribe()
         self.await_backlog(waiting=0, state="live")
-        self.assertRegex(self.ctl("topics").stdout, r"queue_full +raise that limit")
+        self.assertRegex(self.ctl("topics").stdout, r"queue_full +raise keep\.size")
         self.world.write_policies(RULES.replace("keep: {for: 1h}, ", ""))
         self.world.reload(self.near)
         await_that("the backlog is gone", lambda: not topics(self.near)["streams"]["backlogs"])

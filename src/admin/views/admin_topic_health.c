@@ -246,8 +246,11 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
     static const char slow[] = "publish less; mpregctl links shows a slow link, mpregctl topics a "
                                "full backlog, and the log a server whose subscriber does not "
                                "read (feed.interrupted)";
-    static const char raise_limit[] =
-        "raise that limit; mpregctl topics shows why the backlog waits";
+    static const char *const backlog_remedies[TOPIC_RESULT_COUNT] = {
+        [TOPIC_QUEUE_FULL] = "raise keep.size; mpregctl topics shows why the backlog waits",
+        [TOPIC_EXPIRED] =
+            "raise keep.for on both sides; mpregctl topics shows why the backlog waits",
+    };
     static const char *const remedies[TOPIC_RESULT_COUNT] = {
         [TOPIC_LINK_DOWN] = ("mpregctl links shows why the link was down; publications wait for it "
                              "for 30 s, or longer with keep, but not during a block"),
@@ -288,7 +291,7 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
             (void)json_array_append_new(
                 list, json_pack("{s:s,s:o,s:o,s:s?}", "result", name, "count", admin_u64(count),
                           "reason", admin_string(is_of_backlog ? full.text : topic_result_text(i)),
-                          "remedy", is_of_backlog ? raise_limit : remedies[i]));
+                          "remedy", is_of_backlog ? backlog_remedies[i] : remedies[i]));
         }
     }
     return list;
