@@ -26,8 +26,8 @@ topics:
 
 
 class KeepTest(unittest.TestCase):
-    def begin(self, servers):
-        self.world = StoringWorld(servers=servers, rules=RULES, more="leave_time: 0s\n")
+    def begin(self, servers, rules=RULES):
+        self.world = StoringWorld(servers=servers, rules=rules, more="leave_time: 0s\n")
         self.addCleanup(self.world.close)
         self.near, self.far = self.world.pairs[0]
         await_that("the partner consents", lambda: self.backlog()["state"] != "no_consent")
@@ -654,6 +654,15 @@ class KeepTest(unittest.TestCase):
             self.assertEqual(topics(self.near)["partner"]["wants"], ["orders.#"])
             time.sleep(0.5)
         pass_on(range(30, 40))
+
+    def test_a_full_disk_is_reported_for_the_rule_whose_publications_wait(self):
+        self.begin(servers=False, rules=RULES.replace("rules: [", "rules: [{id: idle, match: {topic: idle}, keep: {for: 1h}, action: accept}, "))
+        self.restart_on_faulty_disk()
+        self.world.await_whole()
+        self.world.write("us-1-state/keep.full", "")
+        self.publish(range(10))
+        await_that("only that rule is named",
+                   lambda: set(re.findall(r"rule (\w+): the backlog is not stored", self.near.get("/v1/findings"))) == {"orders"})
 
     def test_a_full_disk_stops_no_live_publication(self):
         self.begin(servers=False)

@@ -26,6 +26,18 @@ report(struct admin_bridge *admin, const struct admin_link *link, struct finding
     findings_report(admin, &finding);
 }
 
+/* A fault of the disk concerns all rules, and the link's alert names one of them. It should be one that has something to lose. */
+static bool
+has_publications_at_risk(const struct admin_link *link)
+{
+    EACH_BACKLOG (link, stream) {
+        if (stream.disk_fault != NULL && stream.books.waiting > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 check_stream(
     struct admin_bridge *admin, const struct admin_link *link, const struct backlog_view *stream)
@@ -33,7 +45,7 @@ check_stream(
     const char *fault = stream->disk_fault;
     const struct link_interest *heard = admin_session_topics(link, POLICY_EXPORT).heard;
     struct reason cause;
-    if (fault != NULL) {
+    if (fault != NULL && (stream->books.waiting > 0 || !has_publications_at_risk(link))) {
         reason_set(&cause, "the backlog is not stored: %s", fault);
         report(admin, link,
             (struct finding){ FINDING_BACKLOG_NOT_STORED, .cause = cause.text,
