@@ -29,6 +29,7 @@ ELSEWHERE = {
     ("tasks/hub.md", "Connect the sites"): "tests/integration/test_hub_page.py",
     ("tasks/network.md", "HTTPS front ends"): "tests/integration/front_ends.py",
     ("tasks/installation.md", "Containers"): "tests/kube/containers.py",
+    ("tasks/installation.md", "Services"): "tests/package/installation",
     ("tasks/kubernetes.md", "Check"): "tests/kube/federations.py",
     ("tasks/kubernetes.md", "Install"): "tests/kube/federations.py",
     ("tasks/kubernetes.md", "Replace the authority"): "tests/kube/federations.py",
