@@ -249,7 +249,7 @@ static const struct command_option reload_options[] = {
 #define URL_OPTION                                                                                 \
     {                                                                                              \
         'u', "url", "URL", COMMAND_TEXT, NULL,                                                     \
-            "the server or node to ask ($MPREG_URL, else the seeds of --config, "                  \
+            "the server or node to ask ($MPREG_URL, else the node or seeds of --config, "          \
             "else " CTL_URL_DEFAULT ")"                                                            \
     }
 #define CLIENT_OPTIONS(timeout_help)                                                               \

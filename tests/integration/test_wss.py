@@ -40,6 +40,24 @@ class WssTest(unittest.TestCase):
                                  self.world.path("node-1.pem"), "--key", self.world.path("node-1.key"), "math.square", "6")
         self.assertEqual(done, "36\n")
 
+    def assert_says(self, code, pattern, *arguments):
+        done = self.world.ctl(*arguments)
+        self.assertRegex(done.stdout + done.stderr, pattern)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+
+    def write_file(self, certificate):
+        """A file for the first node, without `admin`."""
+        self.world.write("other.yaml", f"node:\n  cluster_id: us\n  listen: {self.first.url}\n"
+                                       f"  tls: {{cert_file: {certificate}.pem, key_file: {certificate}.key, ca_file: ca.pem}}\n")
+        return self.world.path("other.yaml")
+
+    def test_mpregctl_takes_the_file_of_a_node(self):
+        bare = self.write_file("node-1")
+        for file in (bare, self.first.config_file):
+            self.assert_says(0, "^36\n$", "call", "--config", file, "math.square", "6")
+        self.assert_says(1, "^mpregctl status: .* has no admin.listen", "status", "--config", bare)
+        self.assert_says(1, "^mpregctl cert renew: .* is a node's file", "cert", "renew", "--config", bare)
+
     def test_strangers_do_not_get_in(self):
         rogue = World()
         self.addCleanup(rogue.close)

@@ -201,6 +201,10 @@ renew_bridge(struct renewing *renewing, const char *path)
     if (config != NULL && config->tls.cert_file != NULL && config->tls.key_file != NULL) {
         (void)renew_certificate(
             renewing, authority, config->tls.cert_file, config->tls.key_file, true);
+    } else if (config != NULL && ctl_local_is_node(config->doc)) {
+        reason_set(
+            &text, "%s is a node's file; renew node.tls with mpregctl cert issue --force", path);
+        report(renewing, path, "failed", APP_FAILED, text.text);
     } else if (errors.error_count > 0) {
         yaml_errors_print(&errors, stderr);
         reason_set(&text, "cannot find the certificate: %s cannot be used; see --config", path);

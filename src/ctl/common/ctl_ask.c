@@ -258,16 +258,34 @@ ctl_ask_take_option(struct ctl_ask *ask, const struct options *line)
     return APP_OK;
 }
 
-/* Without --url. The certificate of a configuration goes only to its own seeds. false: reported. */
+static void
+complete_tls(struct ws_tls *tls, const struct config_tls *configured)
+{
+    tls->ca_file = tls->ca_file != NULL ? tls->ca_file : configured->ca_file;
+    if (tls->cert_file == NULL && tls->key_file == NULL) {
+        tls->cert_file = configured->cert_file;
+        tls->key_file = configured->key_file;
+    }
+}
+
+/* Without --url. The certificate of a configuration goes only to its own node or seeds. false: reported. */
 static bool
 find_node(struct ctl *ctl, struct ctl_ask *ask)
 {
-    struct ws_tls *tls = &ask->tls;
     const struct config_bridge *config = NULL;
     const char *variable = ctl_setting(NULL, "MPREG_URL");
     bool has_variable = variable != NULL && ctl->config_file == NULL;
     if (!has_variable && !ctl_local_find(ctl, &config)) {
         return false;
+    }
+    if (config != NULL && ctl_local_is_node(config->doc)) {
+        const struct config_cluster node = ctl_local_read_node(config->doc);
+        ask->url_text = node.advertise.text;
+        complete_tls(&ask->tls, &node.tls);
+        return ask->url_text != NULL ||
+               ctl_refuse(ctl,
+                   "%s has no valid address of the node; see mpreg-node --check, or --url",
+                   ctl_local_config_file(ctl));
     }
     if (config == NULL || config->cluster.seed_count == 0 ||
         config->cluster.seeds[0].text == NULL) {
@@ -277,11 +295,7 @@ find_node(struct ctl *ctl, struct ctl_ask *ask)
     ask->url_text = config->cluster.seeds[0].text;
     ask->spare_urls = config->cluster.seeds + 1;
     ask->spare_count = config->cluster.seed_count - 1;
-    tls->ca_file = tls->ca_file != NULL ? tls->ca_file : config->cluster.tls.ca_file;
-    if (tls->cert_file == NULL && tls->key_file == NULL) {
-        tls->cert_file = config->cluster.tls.cert_file;
-        tls->key_file = config->cluster.tls.key_file;
-    }
+    complete_tls(&ask->tls, &config->cluster.tls);
     return true;
 }
 

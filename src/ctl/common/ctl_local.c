@@ -161,6 +161,26 @@ ctl_local_check_owner(const struct ctl *ctl)
     return true;
 }
 
+bool
+ctl_local_is_node(const struct yaml_doc *doc)
+{
+    const struct yaml_node *root = yaml_doc_root(doc);
+    return yaml_find(root, "node") != NULL && yaml_find(root, "bridge") == NULL;
+}
+
+struct config_cluster
+ctl_local_read_node(struct yaml_doc *doc)
+{
+    static struct yaml_errors errors;
+    struct config_cluster node = { 0 };
+    yaml_errors_init(&errors);
+    yaml_read_mapping(
+        yaml_find(yaml_doc_root(doc), "node"), &config_node_cluster_shape, &errors, &node);
+    config_cluster_check(&node, config_folder(doc, yaml_doc_name(doc)), &errors);
+    yaml_errors_destroy(&errors);
+    return node;
+}
+
 /* *config stays as it is if there is no file. false: reported. */
 static bool
 load_config(const struct ctl *ctl, const struct config_bridge **config)
@@ -179,7 +199,8 @@ load_config(const struct ctl *ctl, const struct config_bridge **config)
         yaml_errors_init(&errors);
         found = config_bridge_load(path, CONFIG_LOAD_PARTLY, &yaml_process_environment, &errors);
         /* Other errors do not matter here: `reload` has the bridge report them. */
-        if (found != NULL && found->admin.listen.port == 0 && errors.error_count > 0) {
+        if (found != NULL && found->admin.listen.port == 0 && errors.error_count > 0 &&
+            !(ctl_local_is_node(found->doc) && found->admin.yaml == NULL)) {
             config_bridge_free(found);
             found = NULL;
         }

@@ -44,6 +44,12 @@ MUST_CHECK bool ctl_local_check_owner(const struct ctl *ctl);
  */
 MUST_CHECK bool ctl_local_find(const struct ctl *ctl, const struct config_bridge **config);
 
+/* Whether `doc` is the file of a node. A partial load of a bridge's configuration finds only `admin` in it. */
+bool ctl_local_is_node(const struct yaml_doc *doc);
+
+/* The section `node` of such a file, which lives as long as `doc`. A key with an error stays unset. */
+struct config_cluster ctl_local_read_node(struct yaml_doc *doc);
+
 /* `given`, completed from that configuration unless it names another address. false: reported. */
 MUST_CHECK bool ctl_local_find_admin(struct ctl_local *local, const struct ctl *given);
 
