@@ -5,6 +5,7 @@ import unittest
 
 import mpreg
 import ws
+from authority import Authority
 from world import World, await_that, free_port
 
 
@@ -57,6 +58,18 @@ class WssTest(unittest.TestCase):
             self.assert_says(0, "^36\n$", "call", "--config", file, "math.square", "6")
         self.assert_says(1, "^mpregctl status: .* has no admin.listen", "status", "--config", bare)
         self.assert_says(1, "^mpregctl cert renew: .* is a node's file", "cert", "renew", "--config", bare)
+
+    def test_call_names_the_refused_certificate(self):
+        path = self.world.path
+        Authority(self.world, "rogue").issue("us-9")
+        call = ("call", "math.square", "6", "--url", self.first.url, "--ca")
+        self.assert_says(1, "we sent no certificate; see --ca", *call, path("ca.pem"))
+        self.assert_says(1, "authority of our certificate; see --ca", *call, path("ca.pem"), "--cert", path("us-9.pem"), "--key", path("us-9.key"))
+        self.assert_says(1, "is not trusted: [^;]*; see --ca", *call, path("rogue.pem"))
+        self.assert_says(1, "TLS alert 48.*\n.*> .*certificates", "doctor", self.write_file("us-9"), "math.square", "6")
+        plain = self.world.node("plain", "us", free_port(), [])
+        plain.start().await_fact("node.ready")
+        self.assert_says(1, "TLS handshake failed", "call", "echo", "--url", plain.url.replace("ws", "wss"), "--ca", path("ca.pem"))
 
     def test_strangers_do_not_get_in(self):
         rogue = World()

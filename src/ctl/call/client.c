@@ -16,6 +16,7 @@
 #include "base/list.h"
 #include "core/wire/envelope.h"
 #include "ctl/call/client_names.h"
+#include "host/tls/tls_cause.h"
 #include "host/tls/tls_peer.h"
 
 /* What a small program can spare: question, answer, and the copies on their way. */
@@ -247,12 +248,27 @@ on_closed(struct client *client, unsigned int code, struct span close)
     finish(client, CLIENT_CLOSED);
 }
 
-/* What was found out before says more than what follows from it. */
+/* A reason that is set already comes from TLS, and says more than what follows from it. */
 static void
 on_refused(struct client *client, struct span why)
 {
+    if (client->refused || client->done) {
+        return;
+    }
     client->refused = true;
     if (client->reason->text[0] != '\0') {
+        if (client->question->is_distrusted != NULL) {
+            *client->question->is_distrusted = true;
+        }
+        return;
+    }
+    if (span_is(why, "read failed")) {
+        reason_set(client->reason, "the server closed the connection before the upgrade%s",
+            client->tls == NULL ? ", as a wss:// port does" : "");
+        return;
+    }
+    if (span_starts_with(why, SPAN("connect SSL err"))) {
+        reason_set(client->reason, "the TLS handshake failed, as it does at a ws:// port");
         return;
     }
     bool vague = why.size == 0 || span_starts_with(why, SPAN("conn fail")) ||
@@ -336,6 +352,7 @@ open_context(struct client *client)
         if (client->tls == NULL) {
             return false;
         }
+        tls_watch_alerts(client->tls, client->reason);
     }
     const struct lws_context_creation_info info = {
         .port = CONTEXT_PORT_NO_LISTEN,

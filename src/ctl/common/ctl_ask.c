@@ -151,6 +151,7 @@ ctl_ask_any(struct ctl_ask *ask, struct client_question question, struct buf *an
     struct reason failures = { .text = "" };
     question.url = &ask->url;
     question.tls = &ask->tls;
+    question.is_distrusted = &ask->is_distrusted;
     for (size_t i = 0;; i++) {
         const uint64_t share_ns = question.timeout_ns / (ask->spare_count - i + 1);
         question.connect_timeout_ns =
@@ -321,6 +322,9 @@ ctl_ask_choose_node(struct ctl *ctl, struct ctl_ask *ask, const struct options *
 int
 ctl_ask_fail_to_reach(const struct ctl *ctl, const struct ctl_ask *ask)
 {
+    if (ask->is_distrusted) {
+        return ctl_fail(ctl, "cannot reach %s; see --ca, --cert and --key", ask->reason.text);
+    }
     return ctl_fail(ctl, "cannot reach %s; is the node running? see --url%s", ask->reason.text,
         ask->url.secure && ask->tls.cert_file == NULL
             ? "; it may require a certificate: see --cert and --key"

@@ -45,6 +45,7 @@ struct ctl_ask {
     struct span value;
     struct ctl_ask_failure failure;
     struct reason reason;
+    bool is_distrusted; /* a node runs, but one end has refused the other in the TLS handshake */
     /* Memory. */
     struct mem mem;
     struct arena arena;

@@ -212,8 +212,11 @@ report_call(struct doctor *doctor, const struct ctl_ask *ask, enum ctl_ask_resul
         report_failure(doctor, ask);
         return;
     case CTL_ASK_NOT_CONNECTED:
-        doctor_find(doctor, DOCTOR_FAULT, "start the node", "%s was not called: %s", ask->function,
-            ask->reason.text);
+        doctor_find(doctor, DOCTOR_FAULT,
+            ask->is_distrusted
+                ? "correct the certificates: docs/node/configuration.md#tls-and-client-certificates"
+                : "start the node",
+            "%s was not called: %s", ask->function, ask->reason.text);
         return;
     case CTL_ASK_TIMED_OUT:
     case CTL_ASK_NO_ANSWER:

@@ -7,6 +7,8 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include "host/tls/tls.h"
+
 enum conn_cause
 tls_cause_of_verdict(long verdict)
 {
@@ -63,4 +65,53 @@ tls_error_is_alert(unsigned long error)
     int code = ERR_GET_REASON(error);
     return ERR_GET_LIB(error) == ERR_LIB_SSL && code > SSL_AD_REASON_OFFSET &&
            code <= SSL_AD_REASON_OFFSET + UINT8_MAX;
+}
+
+/* What an alert of the peer says about us. NULL: nothing better than its name. */
+static const char *
+alert_advice(int alert)
+{
+    switch (alert) {
+    case SSL_AD_CERTIFICATE_EXPIRED:
+        return "our certificate has expired, or the other end's clock is wrong";
+    case SSL_AD_BAD_CERTIFICATE:
+        return "bad certificate: ours, or its revocation list, may not be valid yet by the other "
+               "end's clock";
+    case SSL_AD_CERTIFICATE_REVOKED:
+        return "our certificate is revoked";
+    case SSL_AD_UNKNOWN_CA:
+        return "it does not trust the authority of our certificate";
+    case SSL_AD_CERTIFICATE_REQUIRED:
+        return "we sent no certificate";
+    case SSL_AD_NO_APPLICATION_PROTOCOL:
+        return "it does not speak " TLS_ALPN " (ALPN)";
+    case SSL_AD_PROTOCOL_VERSION:
+        return "it does not speak TLS 1.3";
+    default: /* not an enumeration: a byte that the peer sent */
+        return NULL;
+    }
+}
+
+void
+tls_describe_alert(int alert, const char *advice, struct reason *reason)
+{
+    advice = advice != NULL ? advice : alert_advice(alert);
+    reason_set(reason, "the other end refused with TLS alert %d: %s", alert,
+        advice != NULL ? advice : SSL_alert_desc_string_long(alert));
+}
+
+static void
+note_alert(const SSL *ssl, int event, int level_and_alert)
+{
+    if (event == SSL_CB_READ_ALERT && level_and_alert / 256 == SSL3_AL_FATAL) {
+        tls_describe_alert(level_and_alert % 256, NULL, SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
+    }
+}
+
+void
+tls_watch_alerts(struct ssl_ctx_st *context, struct reason *reason)
+{
+    if (SSL_CTX_set_app_data(context, reason) == 1) {
+        SSL_CTX_set_info_callback(context, note_alert);
+    }
 }

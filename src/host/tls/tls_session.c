@@ -678,42 +678,15 @@ tls_session_peer_expiry(const struct ssl_st *ssl)
     return tls_files_time(X509_get0_notAfter(certificate));
 }
 
-/* What an alert of the peer says about us. NULL: nothing better than its name. */
-static const char *
-alert_advice(int alert)
-{
-    switch (alert) {
-    case SSL_AD_CERTIFICATE_EXPIRED:
-        return "our certificate has expired, or the other end's clock is wrong";
-    case SSL_AD_BAD_CERTIFICATE:
-        return "bad certificate: ours, or its revocation list, may not be valid yet by the other "
-               "end's clock";
-    case SSL_AD_CERTIFICATE_REVOKED:
-        return "our certificate is revoked";
-    case SSL_AD_UNKNOWN_CA:
-        return "it does not trust the authority of our certificate";
-    case SSL_AD_CERTIFICATE_REQUIRED:
-        return "we sent no certificate";
-    case SSL_AD_NO_APPLICATION_PROTOCOL:
-        return "it does not speak " TLS_ALPN " (ALPN)";
-    case SSL_AD_PROTOCOL_VERSION:
-        return "it does not speak TLS 1.3";
-    default: /* not an enumeration: a byte that the peer sent */
-        return NULL;
-    }
-}
-
 static enum conn_cause
 explain_alert(const struct session *session, int alert, struct reason *reason)
 {
     bool is_of_issuer = session != NULL && session->is_sibling && alert == SSL_AD_BAD_CERTIFICATE;
-    const char *advice = is_of_issuer
-                             ? "bad certificate: siblings need the same issuing authority; the "
-                               "other end's log has the cause"
-                             : alert_advice(alert);
-    const char *name = SSL_alert_desc_string_long(alert);
-    reason_set(reason, "the other end refused with TLS alert %d: %s", alert,
-        advice == NULL ? name : advice);
+    tls_describe_alert(alert,
+        is_of_issuer ? "bad certificate: siblings need the same issuing authority; the "
+                       "other end's log has the cause"
+                     : NULL,
+        reason);
     return is_of_issuer ? CONN_CAUSE_UNTRUSTED_BY_PARTNER : tls_cause_of_alert(alert);
 }
 
