@@ -5,7 +5,7 @@ import unittest
 
 import mpreg
 import ws
-from authority import Authority
+from authority import DAY, Authority
 from world import World, await_that, free_port
 
 
@@ -70,6 +70,20 @@ class WssTest(unittest.TestCase):
         plain = self.world.node("plain", "us", free_port(), [])
         plain.start().await_fact("node.ready")
         self.assert_says(1, "TLS handshake failed", "call", "echo", "--url", plain.url.replace("ws", "wss"), "--ca", path("ca.pem"))
+
+    def test_doctor_checks_the_certificates_of_a_node(self):
+        authority = Authority(self.world, "ca")
+        for name, address, end in (("elsewhere", "127.0.0.9", 300 * DAY), ("expired", "127.0.0.1", -60), ("ending", "127.0.0.1", DAY)):
+            authority.sign(name, [f"subjectAltName=IP:{address}"], -300 * DAY, end)
+        self.assert_says(2, "node.tls: .* is not issued for 127.0.0.1", "doctor", self.write_file("elsewhere"))
+        self.assert_says(1, "node.tls: .*expired.pem.* expired", "doctor", self.write_file("expired"))
+        self.assert_says(1, "node.tls.cert_file: cannot read", "doctor", self.write_file("missing"))
+        self.assert_says(0, "nothing is wrong", "doctor", self.first.config_file)
+        for name, words in (("ending", "CN=ending expires"), ("elsewhere", "node.tls: .* is not issued for")):
+            node = self.world.node(name, "us", free_port(), [], certificate=name)
+            node.start().await_fact("node.ready")
+            self.assert_says(2, words, "doctor", node.config_file)
+            self.assert_says(2, words, "cert", "show", "--config", node.config_file)
 
     def test_strangers_do_not_get_in(self):
         rogue = World()

@@ -58,8 +58,8 @@ ctl_problems_warn_of_file(const struct ctl *ctl, const char *config_file, const 
     yaml_errors_destroy(&errors);
 }
 
-static void
-add_port(json_t *problems, const char *key, const struct config_tls *tls)
+void
+ctl_problems_add_port(json_t *problems, const char *key, const struct config_tls *tls)
 {
     struct reason reason;
     const struct tls_peer_files files = {
@@ -86,8 +86,8 @@ ctl_problems_add_certificates(json_t *problems, const struct config_bridge *conf
 {
     struct reason reason;
     const struct tls_verdict_bridge usual = { 0 };
-    add_port(problems, "cluster.tls", &config->cluster.tls);
-    add_port(problems, "admin.tls", &config->admin.tls);
+    ctl_problems_add_port(problems, "cluster.tls", &config->cluster.tls);
+    ctl_problems_add_port(problems, "admin.tls", &config->admin.tls);
     if (config->tls.yaml == NULL) {
         return NULL;
     }
@@ -152,7 +152,13 @@ ctl_problems_add_cluster_name(json_t *problems, const struct config_bridge *conf
 void
 ctl_problems_add_warnings(json_t *problems, const struct config_bridge *config)
 {
-    const struct config_tls_warnings warnings = config_tls_check_bridge(config);
+    struct config_tls_warnings warnings;
+    if (ctl_local_is_node(config->doc)) {
+        const struct config_cluster node = ctl_local_read_node(config->doc);
+        warnings = config_tls_check_node(&node, &config->admin);
+    } else {
+        warnings = config_tls_check_bridge(config);
+    }
     for (size_t i = 0; i < warnings.count; i++) {
         const struct config_tls_warning *warning = &warnings.items[i];
         add_problem(problems, ctl_path("%s: %s", warning->key, warning->reason.text).text);

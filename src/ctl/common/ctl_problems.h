@@ -24,6 +24,9 @@ void ctl_problems_warn_of_file(const struct ctl *ctl, const char *config_file, c
 MUST_CHECK struct tls_context *ctl_problems_add_certificates(
     json_t *problems, const struct config_bridge *config);
 
+/* The files of one port, whose section is `key`. */
+void ctl_problems_add_port(json_t *problems, const char *key, const struct config_tls *tls);
+
 /* Certificates of single links that the bridge `sibling` cannot present. */
 void ctl_problems_add_sibling(
     json_t *problems, const struct config_bridge *config, const char *sibling);
@@ -31,7 +34,7 @@ void ctl_problems_add_sibling(
 /* A certificate of cluster.tls that is not issued for the advertised address. */
 void ctl_problems_add_cluster_name(json_t *problems, const struct config_bridge *config);
 
-/* The warnings of config_tls_check_bridge(). They include the one above. */
+/* The warnings of config_tls_check_bridge(), or of config_tls_check_node() for a node's file. They include the one above. */
 void ctl_problems_add_warnings(json_t *problems, const struct config_bridge *config);
 
 /* Addresses to listen on that this host does not have. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_doctor_node.c - `mpregctl doctor` for a node: its file, cluster and workers, and a call. */
 #include "config/config_node.h"
+#include "config/config_tls_warnings.h"
+#include "ctl/common/ctl_problems.h"
 #include "ctl/doctor/ctl_doctor.h"
 
 bool
@@ -13,8 +15,7 @@ doctor_is_node_file(const char *path)
     if (doc == NULL) {
         return false;
     }
-    const struct yaml_node *root = yaml_doc_root(doc);
-    bool is_node = yaml_find(root, "node") != NULL && yaml_find(root, "bridge") == NULL;
+    bool is_node = ctl_local_is_node(doc);
     yaml_doc_free(doc);
     return is_node;
 }
@@ -46,7 +47,10 @@ check_cluster(struct doctor *doctor)
             "the node is not ready: %s", json_is_string(reason) ? json_string_value(reason) : "");
     }
     CTL_EACH (seed, ctl_at(status, "cluster.missing_seeds")) {
-        doctor_find(doctor, DOCTOR_WARNING, "start that server or node, or correct node.seeds",
+        bool is_secure = span_starts_with(span_from_text(ctl_text(seed, "url")), SPAN("wss:"));
+        doctor_find(doctor, DOCTOR_WARNING,
+            is_secure ? "if that member runs, correct node.seeds, or the certificates of either end"
+                      : "start that server or node, or correct node.seeds",
             "the node has not joined the seed %s: %s", ctl_text(seed, "url"),
             ctl_text(seed, "reason"));
     }
@@ -110,6 +114,51 @@ check_running(struct doctor *doctor)
     }
 }
 
+static void
+check_certificates_in_use(struct doctor *doctor)
+{
+    json_t *answer = doctor_ask(doctor, "/v1/certificates");
+    CTL_EACH (item, ctl_at(answer, "ending")) {
+        struct wall end;
+        bool has_expired = value_read_time(ctl_text(item, "not_after"), &end) == VALUE_OK &&
+                           end.ns <= log_sink_now().wall.ns;
+        doctor_find(doctor, has_expired ? DOCTOR_FAULT : DOCTOR_WARNING,
+            "write a new one over it; the node takes it by itself", "%s %s %s at %s",
+            ctl_text(item, "kind"), ctl_text(item, "name"), has_expired ? "expired" : "expires",
+            ctl_text(item, "not_after"));
+    }
+    json_decref(answer);
+}
+
+static void
+check_certificates(struct doctor *doctor)
+{
+    const struct config_node *config = doctor->node;
+    if (config->node.tls.yaml == NULL && config->admin.tls.yaml == NULL) {
+        return;
+    }
+    doctor_begin(doctor, "certificates");
+    json_t *problems = json_array();
+    ctl_problems_add_port(problems, "node.tls", &config->node.tls);
+    ctl_problems_add_port(problems, "admin.tls", &config->admin.tls);
+    CTL_EACH (problem, problems) {
+        doctor_find(doctor, DOCTOR_FAULT, NULL, "%s", json_string_value(problem));
+    }
+    const struct config_tls_warnings warnings =
+        config_tls_check_node(&config->node, &config->admin);
+    for (size_t i = 0; i < warnings.count; i++) {
+        doctor_find(doctor, DOCTOR_WARNING, NULL, "%s: %s", warnings.items[i].key,
+            warnings.items[i].reason.text);
+    }
+    if (json_array_size(problems) + warnings.count == 0) {
+        doctor_find(doctor, DOCTOR_OK, NULL, "the certificate files can be used");
+    }
+    json_decref(problems);
+    if (ctl_is(doctor->status, "cluster.url", config->node.advertise.text)) {
+        check_certificates_in_use(doctor);
+    }
+}
+
 void
 doctor_check_node(struct doctor *doctor)
 {
@@ -118,6 +167,7 @@ doctor_check_node(struct doctor *doctor)
         return;
     }
     check_running(doctor);
+    check_certificates(doctor);
     if (doctor->call_size > 0) {
         doctor->hides_passed = false;
         doctor_begin(doctor, "calls");
