@@ -82,6 +82,16 @@ class RevocationLists(PartnersCase):
         found, = (one for one in findings().values() if "revocation list of CN=issuing" in one["cause"])
         self.assertEqual((found["party"], "crl_file" in found["remedy"]), ("bridge", True))
 
+    def test_an_expired_shared_list_counts_only_for_the_links_that_use_it(self):
+        def parties():
+            return {one["link"]: one["party"] for one in us.get_json("/v1/findings")["findings"] if one["id"] == "link-down"}
+        self.us.kill()
+        self.root.make_list(-120, -60)
+        us = self.hub(self.link("eu", ca_file=None), self.link("ap"), tls={"ca_file": "eu-ca.pem", "crl_file": "eu-ca.crl"})
+        self.assertFalse(self.admits())
+        await_that("the finding of eu names us", lambda: parties().get("eu") == "bridge")
+        self.assertEqual(parties()["ap"], "path")
+
     def test_an_expired_list_is_not_reported_to_the_partner_as_its_expired_certificate(self):
         self.use_expired_list_of_issuer()
         self.await_reason(self.partner("eu-1", "below"), "us", "TLS alert 48")

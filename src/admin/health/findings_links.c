@@ -7,6 +7,7 @@
 #include "admin/views/admin_bridge.h"
 #include "admin/views/admin_link_stats.h"
 #include "bridge/cache/cache_view.h"
+#include "config/config_link.h"
 #include "config/value/value.h"
 #include "host/link/link_remedy.h"
 
@@ -78,8 +79,10 @@ party_of_end(struct admin_bridge *admin, const struct bridge_link_stats *link)
     }
     /* A dialer that an expired list has refused leaves no cause in the session. */
     const struct findings *findings = &admin->alerts.findings;
-    bool has_expired_list = NOTED_LAST(findings, link_notes, link->name)->has_expired_list ||
-                            NOTED_LAST(findings, link_notes, SPAN_NONE)->has_expired_list;
+    const struct config_link *config = admin_bridge_link_config(admin, link->index);
+    bool has_own_trust = config != NULL && (config->ca_file != NULL || config->crl_file != NULL);
+    bool has_expired_list =
+        NOTED_LAST(findings, link_notes, has_own_trust ? link->name : SPAN_NONE)->has_expired_list;
     return conn_cause_is_distrust(cause) || (has_expired_list && cause == CONN_CAUSE_NONE)
                ? PARTY_BRIDGE
                : PARTY_PATH;
