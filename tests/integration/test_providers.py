@@ -226,6 +226,19 @@ class ExplainTest(unittest.TestCase):
             path = world.write_policy(BORDERS[3], [rule])
             self.assertIn("0 of 4 calls", world.say("shop", "policy", "diff", "--since", "1h", path))
 
+    def test_a_suggestion_gives_no_uncalled_version_to_a_later_rule(self):
+        world = self.open({"eu0": [{"name": "f"}], "eu1": [{"name": "f", "version": "2.0.0"}, {"name": "g", "version": "2.0.0"}]})
+        world.set_policy(BORDERS[3], [
+            {"id": "unused", "match": {"function": ["g", "h"]}, "action": "accept"},
+            {"id": "other-id", "match": {"function_id": "g"}, "action": "accept"},
+            {"id": "v3", "match": {"function": "{name}", "version": ">=3.0.0"}, "set": {"function": "next.{name}"}, "action": "accept"},
+            {"id": "v2", "match": {"version": ">=2.0.0"}, "set": {"preference": 50}, "action": "accept"}, ALL])
+        self.await_words("shop", "f", "it loses by preference")
+        self.assertEqual(world.tally("f", 2), {"eu0": 2})
+        text = world.say("shop", "policy", "suggest", "--link", "hub")
+        self.assertRegex(text, r"(?s)id: v3.*function: next\.f\b.*id: v2.*function: \[f\].*preference: 50.*id: all")
+        self.assertNotRegex(text, "id: (unused|other-id)")
+
     def test_it_names_the_two_limits_of_a_hub(self):
         world = self.open({"ap0": [{"name": "f"}], "eu0": [{"name": "f"}, {"name": "g"}], "hub0": [{"name": "g"}]})
         world.set_policy(BORDERS[1], [{"id": "first", "match": {"origin": "ap"}, "set": {"preference": 200}, "action": "accept"}, ALL])

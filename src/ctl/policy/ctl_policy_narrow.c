@@ -2,7 +2,7 @@
 /*
  * ctl_policy_narrow.c - narrows a policy to the functions that were called.
  *
- * Rejecting rules stay. An accepting rule keeps its conditions, rewrites and limits, and matches only what was called through it.
+ * Rejecting rules stay. An accepting rule keeps its conditions, rewrites and limits, and matches only names that were called through it or a later rule.
  * Calls are first noted at the rules that carry them; then each rule is replaced.
  */
 #include "ctl/policy/ctl_policy_narrow.h"
@@ -146,6 +146,80 @@ note_row(struct narrowing *narrowing, const json_t *row)
     }
 }
 
+/* ---- Names that a later rule carries ---- */
+
+/* `patterns` is a text, a list, or NULL for any name. A match adds to `captures`. */
+static bool
+matches(const json_t *patterns, const char *name, struct arena *arena,
+    struct pattern_captures *captures)
+{
+    size_t count = json_is_string(patterns) ? 1 : json_array_size(patterns);
+    for (size_t i = 0; i < count; i++) {
+        const json_t *text = json_is_string(patterns) ? patterns : json_array_get(patterns, i);
+        struct pattern pattern;
+        struct pattern_captures found;
+        if (pattern_compile(span_from_text(json_string_value(text)), arena, &pattern) ==
+                PATTERN_OK &&
+            pattern_match(&pattern, span_from_text(name), &found)) {
+            pattern_captures_add(captures, &found);
+            return true;
+        }
+    }
+    return count == 0;
+}
+
+/* Empty if the rule has no such template. */
+static json_t *
+expand(const char *text, const struct pattern_captures *captures, struct arena *arena)
+{
+    struct pattern_template made;
+    return pattern_template_compile(span_from_text(text), arena, &made) == PATTERN_OK
+               ? admin_text(pattern_template_expand(&made, captures, arena))
+               : json_string("");
+}
+
+static void
+keep_name(json_t *rule, const char *name, const char *id, struct arena *arena)
+{
+    struct pattern_captures captures = { .count = 0 };
+    if (json_object_get(json_object_get(rule, USED), name) == NULL &&
+        matches(ctl_at(rule, "match.function"), name, arena, &captures) &&
+        matches(ctl_at(rule, "match.function_id"), id, arena, &captures)) {
+        (void)json_object_set_new(ctl_policy_tree_member(rule, USED), name,
+            json_pack("{s:s,s:o,s:o}", "id", id, "function",
+                expand(ctl_text(rule, "set.function"), &captures, arena), "function_id",
+                expand(ctl_text(rule, "set.function_id"), &captures, arena)));
+    }
+}
+
+/*
+ * An accepting rule keeps the names that later rules carry. Otherwise its uncalled versions and classes
+ * would pass by those rules, with their name, preference and limits.
+ */
+static void
+keep_names_of_later_rules(struct narrowing *narrowing)
+{
+    json_t *later = json_object();
+    struct arena arena;
+    arena_init(&arena, &narrowing->calls->mem);
+    for (size_t i = json_array_size(narrowing->old_rules); i-- > 0;) {
+        json_t *rule = json_array_get(narrowing->old_rules, i);
+        const char *name = NULL;
+        const json_t *use = NULL;
+        if (ctl_is(rule, "action", "reject")) {
+            continue;
+        }
+        json_object_foreach(later, name, use)
+        {
+            keep_name(rule, name, ctl_text(use, "id"), &arena);
+            arena_reset(&arena);
+        }
+        (void)json_object_update_missing(later, json_object_get(rule, USED));
+    }
+    arena_destroy(&arena);
+    json_decref(later);
+}
+
 /* ---- Rules ---- */
 
 static bool
@@ -242,6 +316,7 @@ narrow_section(struct narrowing *narrowing, json_t *section)
             note_row(narrowing, item);
         }
     }
+    keep_names_of_later_rules(narrowing);
     json_array_foreach(narrowing->old_rules, index, item)
     {
         json_t *used = json_incref(json_object_get(item, USED));
