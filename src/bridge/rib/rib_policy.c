@@ -518,15 +518,45 @@ struct duplicate {
     bool is_compared;
 };
 
+static uint64_t
+sum_class_ids(const struct advertisement *route)
+{
+    struct provider_classes classes;
+    uint64_t sum = 0;
+    provider_classes_begin(&classes, route);
+    do {
+        sum += provider_class_id(&classes.one);
+    } while (provider_classes_next(&classes));
+    return sum;
+}
+
+/* Each bridge of a partner lists the classes in the order in which it has met their providers. */
+static bool
+equals_apart_from_class_order(const struct rib_import *import, const struct advertisement *in)
+{
+    struct advertisement other = rib_import_in(import);
+    if (in->other_classes.size == 0 || sum_class_ids(&other) != sum_class_ids(in)) {
+        return false;
+    }
+    other.tags = in->tags;
+    other.scope = in->scope;
+    other.spec_digest = in->spec_digest;
+    other.spec = in->spec;
+    other.other_classes = in->other_classes;
+    return rib_advertisement_equal(&other, in);
+}
+
 static struct duplicate
-find_duplicate(const struct rib *rib, uint32_t session, uint64_t route_id, uint64_t digest)
+find_duplicate(const struct rib *rib, uint32_t session, uint64_t route_id, uint64_t digest,
+    const struct advertisement *in)
 {
     const struct rib_link *link = rib_link_of(rib, session);
     struct duplicate found = { .is_evaluated = false };
     RIB_EACH_SESSION (rib, session_id_link(session), other) {
         const struct rib_import *same =
             other->id == session ? NULL : rib_find_import(rib, other->id, route_id);
-        if (same != NULL && same->digest == digest && !same->blocked) {
+        if (same != NULL && !same->blocked &&
+            (same->digest == digest || equals_apart_from_class_order(same, in))) {
             found.is_evaluated = found.is_evaluated || same->judged == link->stamp;
             found.is_compared = found.is_compared || same->compared == link->candidate.stamp;
         }
@@ -638,7 +668,8 @@ rib_count_import_verdict(struct rib *rib, uint32_t session, const struct link_ro
     const struct policy_verdict *verdict)
 {
     struct rib_link *link = rib_link_of(rib, session);
-    const struct duplicate duplicate = find_duplicate(rib, session, route->route_id, route->digest);
+    const struct duplicate duplicate =
+        find_duplicate(rib, session, route->route_id, route->digest, &route->advertisement);
     if (!duplicate.is_evaluated && route->advertisement.other_classes.size > 0) {
         count_class_hits(rib, link, &route->advertisement);
     } else if (!duplicate.is_evaluated) {
@@ -652,12 +683,10 @@ rib_count_import_verdict(struct rib *rib, uint32_t session, const struct link_ro
 void
 rib_compare_import(struct rib *rib, const struct rib_import *import)
 {
-    if (find_duplicate(rib, import->session, import->route_id, import->digest).is_compared) {
-        return;
-    }
-    struct rib_link *link = rib_link_of(rib, import->session);
     const struct advertisement in = rib_import_in(import);
-    compare_route(rib, link, &in);
+    if (!find_duplicate(rib, import->session, import->route_id, import->digest, &in).is_compared) {
+        compare_route(rib, rib_link_of(rib, import->session), &in);
+    }
 }
 
 void

@@ -230,6 +230,24 @@ TEST_LOOP(a_rejected_class_of_an_export_vanishes_only_if_its_function_does, 0, 4
     ck_assert_uint_eq(comparison.counts[RIB_ALTERED], _i == 0);
 }
 
+TEST_LOOP(a_comparison_counts_a_route_once_if_two_bridges_order_its_classes_differently, 0, 2)
+{
+    const struct span tags[] = { T("t"), T("another") };
+    struct policy *candidate = rib_rig_policy(&rig.mem, NULL, 0, NULL, 0);
+    struct link_route first = route_with(SPAN(CLASS_T));
+    struct link_route second = route_with(SPAN("\0\4zone\0\0\0"));
+    second.advertisement.tags = (struct text_list){ &tags[_i], 1 };
+    first.digest = 1;
+    second.digest = 2;
+    ck_assert(rib_add_session(rig.rib, 0));
+    ck_assert_ptr_nonnull(rib_learn(rig.rib, session_id(0, 0), &first));
+    ck_assert_ptr_nonnull(rib_learn(rig.rib, session_id(0, 1), &second));
+    rib_compare_policy(rig.rib, 0, candidate);
+    policy_unref(candidate);
+    rib_rig_work(&rig);
+    ck_assert_uint_eq(rib_comparison(rig.rib, 0).counts[RIB_VANISHES], _i == 0 ? 1 : 2);
+}
+
 TEST(a_class_that_leaves_a_name_to_another_one_counts_as_a_new_name)
 {
     struct policy *candidate = rib_rig_policy(&rig.mem, NULL, 0, &rules[1], 2);
