@@ -96,7 +96,7 @@ class CtlPolicyTest(PolicyCase):
         admin = self.admin(policy__reload=ACCEPTED, policy__differences=NO_DIFFERENCES, policy=[
             state("comparing"), state("applying"), state("applying"), state("idle", "applied")])
         self.assertEqual(self.ask(0, admin, "policy", "reload").stdout,
-                         "no differences; 0 functions compared, 0 pass today\nversion 3 is in use\n")
+                         "no differences\nversion 3 is in use\n")
         self.assertEqual(sum(path == "/v1/policy" for _, path, *_ in admin.asked), 4)
 
     def test_the_outcome_of_a_later_change_is_not_taken_for_its_own(self):

@@ -296,9 +296,14 @@ ctl_policy_differences_print(const json_t *answer, FILE *out)
     } else {
         (void)fputs("no differences", out);
     }
-    (void)fprintf(out,
-        "; %" JSON_INTEGER_FORMAT " %s compared, %" JSON_INTEGER_FORMAT " pass today\n",
-        sum(answer, "compared"), sum(answer, "compared_in_sections") > 0 ? "names" : "functions",
-        sum(answer, "accepted"));
+    /* A reload does not compare a link whose policy is unchanged, so zeros would be false. */
+    if (json_array_size(ctl_at(answer, "links")) > 0) {
+        (void)fprintf(out,
+            "; %" JSON_INTEGER_FORMAT " %s compared, %" JSON_INTEGER_FORMAT " pass today",
+            sum(answer, "compared"),
+            sum(answer, "compared_in_sections") > 0 ? "names" : "functions",
+            sum(answer, "accepted"));
+    }
+    (void)fputc('\n', out);
     free(items.list);
 }

@@ -78,7 +78,7 @@ TEST(table_is_sorted_by_link_direction_kind_and_function)
 TEST(nothing_is_said_in_one_line)
 {
     ck_assert_printed(nothing, "no differences; 3 functions compared, 3 pass today\n");
-    ck_assert_printed("{}", "no differences; 0 functions compared, 0 pass today\n");
+    ck_assert_printed("{}", "no differences\n");
 }
 
 TEST(json_has_a_list_for_each_kind_and_complete_counts)
