@@ -425,6 +425,13 @@ class InUseTest(SiblingsCase):
         us.ctl("sync")
         self.assertEqual(second.read(POLICY), us.read(POLICY))
 
+    def test_unshare_asks_for_the_confirmation_of_an_applied_file(self):
+        us = self.us
+        with open(us.path("other.yaml"), "w", encoding="utf-8") as file:
+            file.write(us.read(POLICY).replace("math.*", "math.a*"))
+        us.ctl("policy apply other.yaml --confirm-within 1h")
+        self.assertIn("waits for mpregctl policy confirm", us.ctl("unshare eu --export math.add --yes", 1))
+
     def test_unshare_warns_of_a_service_without_namespace(self):
         self.assertIn("write NAME.NAMESPACE", self.us.ctl("unshare eu --export-service db --yes"))
 

@@ -68,6 +68,9 @@ peering_find_bridge(const struct peering *peer, struct ctl_local *local)
     return runs ? &local->ctl : NULL;
 }
 
+static const char unconfirmed_text[] =
+    "a change of the policies is under way, or waits for mpregctl policy confirm or rollback";
+
 bool
 peering_uses_policy_files(const struct ctl *bridge, const char *link, struct reason *why)
 {
@@ -81,6 +84,13 @@ peering_uses_policy_files(const struct ctl *bridge, const char *link, struct rea
                 json_string_value(name));
         }
     }
+    /* Until the confirmation, the bridge would refuse that reload. */
+    json_t *policy =
+        status != NULL && why->text[0] != '\0' ? ctl_get(bridge, "/v1/policy", NULL) : NULL;
+    if (ctl_is(policy, "reload.state", "confirming")) {
+        reason_set(why, "%s", unconfirmed_text);
+    }
+    json_decref(policy);
     json_decref(status);
     return why->text[0] == '\0';
 }
@@ -129,8 +139,7 @@ peering_has_no_draft(const struct ctl *bridge, struct reason *why, struct reason
     bool is_unconfirmed = strstr(ctl_text(trial, "reason"), "waits for its confirmation") != NULL;
     reason_set(why, "%s",
         trial == NULL    ? ""
-        : is_unconfirmed ? "a change of the policies is under way, or waits for mpregctl policy "
-                           "confirm or rollback"
+        : is_unconfirmed ? unconfirmed_text
                          : "the files have other changes that are not in use; see mpregctl reload "
                            "--dry-run, and first undo or reload them");
     json_decref(differences);
