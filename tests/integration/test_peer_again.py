@@ -38,6 +38,26 @@ class PeersAgain(PeerCase):
         self.peer(us, "remove", "eu", OFFLINE)
         self.peer(eu, "remove", "us", OFFLINE)
 
+    def test_the_options_do_not_describe_a_link_that_has_another_policy_file(self):
+        us, eu = self.sides()
+        self.exchange(us, eu)
+        self.file("wide.yaml").write_text("policy: eu\nlinks: eu\nexport: {rules: [{id: all, action: accept}]}\n")
+        self.change("us-peers/eu.yaml", "eu.d/policy.yaml", "../wide.yaml")
+        self.part(us, eu)
+
+        def assert_names_the_file(*command):
+            done = self.world.ctl("peer", *command, OFFLINE, "--config", us.config_file)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertNotRegex(done.stdout, "Exports to|eu.d/policy.yaml")
+            self.assertIn("wide.yaml", done.stdout)
+            return done.stderr
+        assert_names_the_file("invite", "eu", "--authority", self.world.path("us-ca.pem"), "--out", self.world.path("unsent"))
+        _, reply, accepted = self.exchange(us, eu)
+        self.assertIsNone(accepted["shared"])
+        self.assertIn("are not applied", assert_names_the_file("accept", reply["file"], "--export", "text.*"))
+        self.change("us-peers/eu.yaml", "../wide.yaml", "./eu.d/policy.yaml")
+        self.assertTrue(self.peer(us, "accept", reply["file"], OFFLINE)["shared"])
+
     def test_an_edited_policy_still_decides(self):
         us, eu = self.side("us", serves=True), self.side("eu")
         self.pair(us, eu, ["--export", "**"])

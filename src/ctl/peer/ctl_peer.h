@@ -209,10 +209,16 @@ MUST_CHECK bool peering_write_authority(struct peering *peer, const char *name);
 /* The policy from the terms. An edited policy stays, and the generated one is written beside it. */
 MUST_CHECK bool peering_write_policy(struct peering *peer, const char *name);
 
-/* Whether the partner's policy differs from the last generated one, so that the terms do not describe it. */
+/* Whether the partner's policy is another file or text than the last generated one, so that the terms do not describe it. */
 bool peering_policy_is_edited(struct peering *peer, const char *name);
 
 /* ---- ctl_peer_link.c ---- */
+
+/*
+ * Whether the partner's link, or its removed link, has been pointed away from the generated policy file.
+ * In either case, `file` names the link's policy for a message.
+ */
+bool peering_link_has_other_policy(struct peering *peer, const char *name, struct ctl_path *file);
 
 /* Whether the bridge has a place for another link. Sets peer->bridge_max. */
 MUST_CHECK bool peering_check_room(struct peering *peer);

@@ -175,9 +175,11 @@ report_accepted(struct peering *peer, const char *code, const char *reply)
         peering_print_addresses(peer->far);
         peering_print_addresses(peer->own);
         peering_print_shared(peer, name);
+        struct ctl_path policy;
+        (void)peering_link_has_other_policy(peer, name, &policy);
         (void)printf("Policy: %s\nCode: %s\nCompare it with the operator of %s. If it differs: "
                      "mpregctl peer remove %s\n",
-            peering_path(peer, name, PEERING_POLICY).text, code, name, name);
+            policy.text, code, name, name);
         (void)fflush(stdout);
     }
     json_t *link = await_link(peer, name, reply == NULL ? peer->wait_ns : 0);

@@ -153,8 +153,8 @@ add_rules(struct peering *peer, enum policy_subject subject, enum policy_directi
     buf_destroy(&rules);
 }
 
-bool
-peering_policy_is_edited(struct peering *peer, const char *name)
+static bool
+is_generated_file_edited(struct peering *peer, const char *name)
 {
     const struct ctl_path path = peering_path(peer, name, PEERING_POLICY);
     json_t *present = peering_read_text(peer, path.text);
@@ -162,6 +162,13 @@ peering_policy_is_edited(struct peering *peer, const char *name)
                      !json_equal(present, ctl_at(peer->record, "written.policy"));
     json_decref(present);
     return is_edited;
+}
+
+bool
+peering_policy_is_edited(struct peering *peer, const char *name)
+{
+    struct ctl_path file;
+    return peering_link_has_other_policy(peer, name, &file) || is_generated_file_edited(peer, name);
 }
 
 bool
@@ -190,10 +197,18 @@ peering_write_policy(struct peering *peer, const char *name)
 
     const struct ctl_path path = peering_path(peer, name, PEERING_POLICY);
     const struct ctl_path beside = peering_path(peer, name, PEERING_POLICY ".new");
-    bool is_edited = peering_policy_is_edited(peer, name);
+    bool is_edited = is_generated_file_edited(peer, name);
     (void)json_object_set_new(ctl_at(peer->record, "written"), "policy", peering_string(out));
     /* An edit that equals the new policy is no edit. */
-    is_edited = is_edited && peering_policy_is_edited(peer, name);
+    is_edited = is_edited && is_generated_file_edited(peer, name);
+    struct ctl_path other;
+    if (peering_link_has_other_policy(peer, name, &other)) {
+        ctl_warn(peer->ctl,
+            "the link keeps its policy %s; --export, --import and --prefix are not applied. "
+            "Give them to mpregctl share",
+            other.text);
+        return peering_write_text(peer, is_edited ? beside.text : path.text, path.text);
+    }
     if (!is_edited) {
         return peering_write_text(peer, path.text, path.text);
     }

@@ -135,6 +135,37 @@ merge_key(struct peering *peer, json_t *text, const char *key, const char *lines
 }
 
 bool
+peering_link_has_other_policy(struct peering *peer, const char *name, struct ctl_path *file)
+{
+    const struct ctl_path generated = peering_path(peer, name, PEERING_POLICY);
+    *file = generated;
+    for (size_t i = 0; i < peer->config->policy_count; i++) {
+        if (ctl_is_same_file(peer->config->policies[i], generated.text)) {
+            return false;
+        }
+    }
+    /* The loaded configuration lacks a link that is removed, or that this command has written. */
+    bool is_partner = peering_is_partner(peer, name);
+    json_t *text = peering_read_text(
+        peer, peering_path(peer, name, is_partner ? ".yaml" : PEERING_REMOVED_LINK).text);
+    if (text == NULL && !is_partner) {
+        return false;
+    }
+    struct yaml_doc *link = text == NULL ? NULL : parse(peering_span(text));
+    const struct yaml_node *policy = value_of(link, "policy");
+    if (policy == NULL) {
+        *file = ctl_path("under `policies` in %s", peer->config_file);
+    } else if (policy->text[0] == '/' || policy->text[0] == '$') {
+        *file = ctl_path("%s", policy->text);
+    } else {
+        *file = peering_path(peer, policy->text, "");
+    }
+    yaml_doc_free(link);
+    json_decref(text);
+    return strcmp(file->text, generated.text) != 0 && !ctl_is_same_file(file->text, generated.text);
+}
+
+bool
 peering_check_room(struct peering *peer)
 {
     if (peer->config->link_count >= RIB_LINKS_MAX) {

@@ -169,9 +169,11 @@ peering_invite(struct peering *peer)
     } else {
         peering_print_trust(peer->own);
         peering_print_addresses(peer->own);
-        if (peering_policy_is_edited(peer, name)) {
+        struct ctl_path policy;
+        if (peering_link_has_other_policy(peer, name, &policy) ||
+            peering_policy_is_edited(peer, name)) {
             (void)printf("The edited policy %s will decide what is shared, not these options.\n",
-                peering_path(peer, name, PEERING_POLICY).text);
+                policy.text);
         } else {
             peering_terms_print(peer, name);
         }
