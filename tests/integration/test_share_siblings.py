@@ -265,6 +265,16 @@ class EmergencyTest(SiblingsCase):
 
 
 class OtherSettingsTest(SiblingsCase):
+    def test_each_variable_that_may_differ_is_named(self):
+        us = self.us
+        self.world.write(f"us-1/{POLICY}", "policy: eu\nlinks: eu\nexport:\n  rules:\n    - {id: v, action: accept,"
+                                           " match: {function: ['${ONE:-a}.b', '${ONE:-a}.c', '${TWO:-math.*}']}}\n")
+        us.ctl("reload")
+        self.assertIn("default of ONE, TWO;", us.ctl("share eu"))
+        us.environment = {"TWO": "math.add"}
+        self.assertIn("default of ONE;", us.ctl("share eu"))
+        self.assertIn("(ONE, TWO)", us.ctl("unshare eu --export math.add --yes", 1))
+
     def test_a_variable_with_a_default_needs_the_value_of_the_bridge(self):
         us = self.us
         self.world.write(f"us-1/{POLICY}", "policy: eu\nlinks: eu\nexport:\n  rules:\n"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_share_apply.c - puts an edit into use, and no draft of another file with it. */
 #include <inttypes.h>
+#include <string.h>
 
 #include "ctl/backup/ctl_in_use.h"
 #include "ctl/policy/ctl_policy_change.h"
@@ -32,36 +33,44 @@ uses_same_texts(struct sharing *sharing, const char *link)
     return is_same;
 }
 
-/* One of a policy's variables, for messages. One that this shell lacks is preferred. */
-struct variable {
-    struct reason name; /* empty: the policy has none */
-    bool is_unset;
+/* A policy's variables, as lists for messages. The bridge does not tell which of its values differ. */
+struct variables {
+    struct reason all;   /* empty: the policy has none */
+    struct reason unset; /* in this shell */
 };
+
+static void
+list_once(struct reason *list, const char *name)
+{
+    if (strstr(ctl_path(" %s,", list->text).text, ctl_path(" %s,", name).text) == NULL) {
+        reason_add(list, "%s%s", list->text[0] == '\0' ? "" : ", ", name);
+    }
+}
 
 static const char *
 note_variable(void *owner, const char *name)
 {
-    struct variable *variable = owner;
+    struct variables *variables = owner;
     const char *value = yaml_process_environment.lookup(yaml_process_environment.host, name);
-    if (!variable->is_unset) {
-        reason_set(&variable->name, "%s", name);
-        variable->is_unset = value == NULL;
+    list_once(&variables->all, name);
+    if (value == NULL) {
+        list_once(&variables->unset, name);
     }
     return value;
 }
 
-static struct variable
-find_variable(struct sharing *sharing)
+static struct variables
+find_variables(struct sharing *sharing)
 {
-    struct variable variable = { .is_unset = false };
-    const struct yaml_environment noting = { .lookup = note_variable, .host = &variable };
+    struct variables variables = { { "" }, { "" } };
+    const struct yaml_environment noting = { .lookup = note_variable, .host = &variables };
     struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
     const struct policy_yaml_sent texts = policy_yaml_texts(sharing->before, parts);
     struct yaml_errors errors;
     yaml_errors_init(&errors);
     policy_yaml_free(policy_yaml_load_sent(&texts, &noting, &sharing->mem, &errors));
     yaml_errors_destroy(&errors);
-    return variable;
+    return variables;
 }
 
 /* Undo, in `edit`, the unshares of one section and direction that the link's files have and `used` lacks. */
@@ -133,7 +142,7 @@ can_apply_to(struct sharing *sharing, const char *link)
      * that are in use.
      */
     bool can = peering_uses_policy_files(sharing->bridge, link, &why) && !sharing->allows_others &&
-               sharing->before->links.count == 1 && find_variable(sharing).name.text[0] == '\0' &&
+               sharing->before->links.count == 1 && find_variables(sharing).all.text[0] == '\0' &&
                lacks_only_unshares(sharing, link);
     sharing->has_unread_unshare = sharing->has_unread_unshare || can;
     return can;
@@ -190,12 +199,12 @@ check_texts(struct sharing *sharing)
 void
 share_warn_of_default(struct sharing *sharing)
 {
-    const struct variable variable = find_variable(sharing);
-    if (variable.is_unset) {
+    const struct variables variables = find_variables(sharing);
+    if (variables.unset.text[0] != '\0') {
         share_warn(sharing,
             "this command assumes the default of %s; if the bridge has another value, set it and "
             "repeat the command",
-            variable.name.text);
+            variables.unset.text);
     }
 }
 
@@ -210,8 +219,8 @@ check_variables(struct sharing *sharing)
         share_warn_of_default(sharing);
         return true;
     }
-    const struct variable variable = find_variable(sharing);
-    if (variable.name.text[0] == '\0') {
+    const struct variables variables = find_variables(sharing);
+    if (variables.all.text[0] == '\0') {
         return true;
     }
     json_t *bridges = peering_get(sharing->peer, "/v1/siblings", "bridges", false);
@@ -224,9 +233,9 @@ check_variables(struct sharing *sharing)
     /* A dry run may be of a draft, whose rules differ anyway. */
     return is_same || (sharing->peer->is_dry && !uses_same_texts(sharing, sharing->link->name)) ||
            peering_fail(sharing->peer,
-               "nothing was changed: the bridge uses other values for the policy's "
-               "variables, such as %s; set them in this shell as the service does",
-               variable.name.text);
+               "nothing was changed: the bridge uses other values for some of the policy's "
+               "variables (%s); set them in this shell as the service does",
+               variables.all.text);
 }
 
 bool
