@@ -237,6 +237,8 @@ class ConfirmTest(LiveCase):
         self.assertIn("another change", self.tell(1, "apply", "--force", self.candidate()).stderr)
         self.assertIn("unless somebody confirms it", self.tell(0, "show").stdout)
         self.assertIn("is in use instead", self.tell(0, "versions").stdout)
+        self.assertRegex(self.tell(0, "show").stdout, r"CHANGE\n(- +){4}confirming\n")
+        self.assertNotIn(" yes\n", self.tell(0, "versions").stdout)
         self.assertEqual(self.tell(0, "confirm").stdout, f"version {version + 1} is in use\n")
         self.await_names("america", "us")
         self.assertIn("no change waits for confirmation", self.tell(1, "confirm").stderr)

@@ -22,7 +22,11 @@ print_show(const json_t *answer)
         { "LINKS", "links", 0 }, { "EXPORT RULES", "rules.export", 0 },
         { "IMPORT RULES", "rules.import", 0 }, { 0 } };
     struct ctl_policy_outcome outcome = ctl_policy_outcome(answer, log_sink_now().wall);
-    json_t *rows = json_pack("[O]", answer);
+    /* An unconfirmed change has no version yet. The answer describes the one that it would return to. */
+    json_t *rows = ctl_is(answer, "reload.state", "confirming")
+                       ? json_pack("[{s:n,s:n,s:n,s:n,s:O}]", "version", "applied_at", "author",
+                             "origin", "reload", ctl_at(answer, "reload"))
+                       : json_pack("[O]", answer);
     ctl_print_rows(rows, version_columns, false);
     json_decref(rows);
     ctl_print_rows(ctl_at(answer, "policies"), columns, true);
@@ -153,9 +157,15 @@ ctl_policy_versions(struct ctl *ctl)
     if (!ctl_read(ctl, NULL, NULL)) {
         return ctl->exit_code;
     }
-    int code = ctl_present(ctl, ctl_get(ctl, "/v1/policy/versions", NULL), NULL, print_versions);
-    json_t *policy = code != APP_OK || ctl->json ? NULL : ctl_get(ctl, "/v1/policy", NULL);
-    if (ctl_is(policy, "reload.state", "confirming")) {
+    json_t *answer = ctl_get(ctl, "/v1/policy/versions", NULL);
+    json_t *policy = answer == NULL || ctl->json ? NULL : ctl_get(ctl, "/v1/policy", NULL);
+    bool is_unconfirmed = ctl_is(policy, "reload.state", "confirming");
+    if (is_unconfirmed) {
+        (void)json_object_set_new(
+            json_array_get(ctl_at(answer, "versions"), 0), "current", json_false());
+    }
+    int code = ctl_present(ctl, answer, NULL, print_versions);
+    if (is_unconfirmed) {
         ctl_print_line("A change that waits for mpregctl policy confirm is in use instead. It has "
                        "no version yet.");
     }
