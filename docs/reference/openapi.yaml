@@ -4055,13 +4055,13 @@ components:
         link_closed: {$ref: "#/components/schemas/LinkClosed", description: why the link is closed}
         explanations: {type: array, items: {$ref: "#/components/schemas/Explanation"}, description: one for each class of providers of each advertisement of that name}
         notes:
-          description: the [limits](../concepts/providers.md#limits) that apply to the function
+          description: the [limits](../concepts/providers.md#limits) that apply to the function, or the block on the path of a topic or service
           type: array
           items:
             type: object
             required: [id, text]
             properties:
-              id: {type: string, enum: [one_origin, own_function, many_classes, older_bridge, transit_version, transit_weight], description: which limit}
+              id: {type: string, enum: [one_origin, own_function, many_classes, older_bridge, transit_version, transit_weight, blocked_path], description: which limit}
               text: {type: string, description: the limit in words}
 
     File:

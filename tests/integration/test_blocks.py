@@ -587,6 +587,9 @@ class ThroughHub(HostsCase):
         def assert_closed():
             us.node.await_forgets("eu.math.add")
             self.assertIn("its path has a blocked partner", us.ctl("functions --link ap"))
+            for kind in ("topic", "service"):
+                self.assertIn("path has a blocked", us.ctl(f"explain --{kind} a.b --origin eu --import ap"))
+                self.assertNotIn("blocked", us.ctl(f"explain --{kind} a.b --import ap"))
             executed = self.world.executed(us.node)
             self.assertIn("from or through a blocked partner", eu.shell("mpregctl call us.math.add 1 2 || true"))
             self.assertEqual(self.world.executed(us.node), executed)

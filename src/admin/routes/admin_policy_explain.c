@@ -5,6 +5,7 @@
 #include "base/reason.h"
 #include "bridge/cache/cache_view.h"
 #include "bridge/rib/rib_classes.h"
+#include "bridge/topics/origins/way_views.h"
 #include "core/limits.h"
 #include "policy/pattern.h"
 #include "policy/policy_class_rule.h"
@@ -420,6 +421,11 @@ admin_policy_serve_explain(void *self, const struct admin_call *call)
         named.path = (struct text_list){ question.path, question.path_count };
         explain(&question,
             &(struct subject){ .in = &named, .state = "absent", .state_reason = "absent" });
+        if (bridge_blocks_path(admin->bridge, &named.path)) {
+            add_note(&question, "blocked_path",
+                &(struct reason){
+                    "It does not cross, because its path has a blocked federation." });
+        }
     }
     policy_file_close(file, whole);
     arena_destroy(&question.arena);

@@ -99,8 +99,9 @@ ctl_topics_lack_transit(const json_t *links, bool of_topics)
 
 /* Why a name does not cross a link of /v1/links; empty if it does. */
 static const char *
-find_obstacle(const json_t *link, size_t direction, const json_t *explanation)
+find_obstacle(const json_t *link, size_t direction, const json_t *answer)
 {
+    const json_t *explanation = json_array_get(ctl_at(answer, "explanations"), 0);
     const char *topic = json_string_value(ctl_at(explanation, "advertisement.topic"));
     const json_t *owner = topic == NULL ? ctl_at(link, "services")
                                         : ctl_at(ctl_at(link, "topics"), directions[direction]);
@@ -108,6 +109,11 @@ find_obstacle(const json_t *link, size_t direction, const json_t *explanation)
     if (!ctl_is(explanation, "action", "accept")) {
         return ctl_text(explanation, "reason")[0] != '\0' ? ctl_text(explanation, "reason")
                                                           : "the rule rejects it";
+    }
+    CTL_EACH (note, ctl_at(answer, "notes")) {
+        if (ctl_is(note, "id", "blocked_path")) {
+            return "its path has a blocked federation";
+        }
     }
     bool is_wanted = topic == NULL || direction != 0;
     CTL_EACH (pattern, is_wanted ? NULL : ctl_at(link, "topics.partner.wants")) {
@@ -206,7 +212,7 @@ ask_verdicts(const struct ctl *ctl, const struct question *question, const json_
                           "direction", directions[i % 2], "action", ctl_text(explanation, "action"),
                           "rule", ctl_text(explanation, "rule"), "as",
                           ctl_at(ctl_at(explanation, "advertisement"), question->noun), "reason",
-                          find_obstacle(link, i % 2, explanation)));
+                          find_obstacle(link, i % 2, answer)));
         json_decref(answer);
     }
     return verdicts;

@@ -121,3 +121,9 @@ bridge_passes_topics(const struct bridge *bridge)
 {
     return transit_is_used(&bridge->topics.transit);
 }
+
+bool
+bridge_blocks_path(const struct bridge *bridge, const struct text_list *path)
+{
+    return link_block_covers_path(bridge, path);
+}

@@ -39,6 +39,9 @@ const char *way_state_name(enum way_state state);
 struct text_list bridge_topic_path(const struct bridge *bridge, uint32_t link,
     enum policy_direction direction, const struct recent_topic *seen, struct link_way_names *names);
 
+/* Whether a federation before the last one of this path is blocked. */
+bool bridge_blocks_path(const struct bridge *bridge, const struct text_list *path);
+
 /* An origin whose chosen way lacks topics that a way on standby has. */
 struct incomplete_origin {
     const void *cursor;
