@@ -268,6 +268,34 @@ class MoveTest(SiblingsCase):
             self.ctl(0, "link", "enable", "eu", "--all")
 
 
+class CloneTest(SiblingsCase):
+    def test_a_copy_that_reaches_no_partner_is_reported_until_it_stops(self):
+        world, ports = self.world, (free_port(), free_port())
+        copy = Bridge(world, "copy", "mpreg-bridge", (
+            "bridge: {name: us-1, federation: us}\n"
+            f"cluster: {{cluster_id: us, listen: 'ws://127.0.0.1:{ports[0]}', seeds: ['{world.us_node.url}']}}\n"
+            "tls: {cert_file: us-1.pem, key_file: us-1.key, ca_file: ca.pem}\n"
+            f"links: [{{name: eu, federation: eu, connect: ['127.0.0.1:{free_port()}'], policy: us-1.policy.yaml}}]\n"
+            f"log: {{format: json}}\nadmin: {{listen: '127.0.0.1:{ports[1]}'}}\n"), ports, "ws")
+
+        def found(bridge, kind):
+            bridge.get_json("/v1/siblings?fresh=1")
+            return [one for one in bridge.get_json("/v1/findings?fresh=1")["findings"] if one["id"] == kind]
+
+        self.assertEqual(found(world.one, "bridge-cloned"), [])
+        world.processes.append(copy)
+        copy.start().await_fact("bridge.ready")
+        for bridge in (world.one, copy, world.two):
+            cause = await_that(f"{bridge.name} tells", lambda bridge=bridge: found(bridge, "bridge-cloned"))[0]["cause"]
+            self.assertIn(world.one.url, cause)
+            self.assertIn(copy.url, cause)
+        down = await_that("the copy's link is down", lambda: found(world.one, "link-down"))
+        self.assertEqual([one["bridge"] for one in down], [copy.url])
+        self.assertEqual(len(found(world.one, "bridge-cloned")), 1)
+        copy.kill()
+        await_that("the finding ends", lambda: not found(world.one, "bridge-cloned"))
+
+
 class OutageTest(SiblingsCase):
     def test_a_sibling_that_has_stopped_is_not_taken_for_an_old_one(self):
         world = self.world

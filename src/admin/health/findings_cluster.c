@@ -302,6 +302,15 @@ check_carriers(struct admin_bridge *admin, const json_t *entry)
 }
 
 static void
+report_copy(struct admin_bridge *admin, const json_t *entry)
+{
+    struct reason cause;
+    reason_set(&cause, "Two processes run as one bridge: %.*s, at %s and at %s",
+        SPAN_ARGS(admin->name), admin->siblings.channel.url, admin_get_text(entry, "url"));
+    findings_report(admin, &(struct finding){ .kind = FINDING_BRIDGE_CLONED, .cause = cause.text });
+}
+
+static void
 check_sibling(struct admin_bridge *admin, const struct admin_sibling *sibling)
 {
     const json_t *entry = sibling->entry;
@@ -317,6 +326,10 @@ check_sibling(struct admin_bridge *admin, const struct admin_sibling *sibling)
     };
     if (json_object_size(json_object_get(entry, "carries")) > 0) {
         check_carriers(admin, entry);
+    }
+    /* It must answer, since the former URL of a bridge that has moved has our name too. */
+    if (json_object_get(entry, "partners") != NULL && span_is(admin->name, name)) {
+        report_copy(admin, entry);
     }
     if (error[0] == '\0' || admin_get_span(entry, "partner").size > 0) {
         return;

@@ -45,8 +45,23 @@ name_bridge(json_t *finding)
     }
 }
 
+/* The URL of a sibling whose name another bridge has too, as after a host was copied; or NULL. */
+static json_t *
+find_alias(const struct admin_bridge *admin, const json_t *entry)
+{
+    const struct span name = admin_get_span(entry, "bridge");
+    bool is_shared = span_equal(name, admin->name);
+    SIBLINGS_EACH (i, &admin->siblings) {
+        const json_t *other = admin->siblings.slots[i].entry;
+        is_shared |= other != entry && json_object_get(other, "findings") != NULL &&
+                     span_equal(name, admin_get_span(other, "bridge"));
+    }
+    return is_shared ? json_object_get(entry, "url") : NULL;
+}
+
+/* Unless it is NULL, `alias` replaces the name of the reporting bridge. */
 static void
-add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling)
+add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling, json_t *alias)
 {
     size_t count_max =
         (size_t)FINDING_KIND_COUNT * FINDING_SEVERITY_COUNT * (FINDINGS_OF_KIND_MAX + 1);
@@ -57,6 +72,9 @@ add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling)
             !json_is_true(json_object_get(finding, "uncovered")) &&
             (kind == FINDING_KIND_COUNT || finding_row(kind)->impact != FINDING_TRAFFIC_FAILS)) {
             (void)json_object_set_new(finding, "severity", json_string("warning"));
+        }
+        if (alias != NULL) {
+            (void)json_object_set(finding, "bridge", alias);
         }
         if (is_of_sibling) {
             name_bridge(finding);
@@ -81,9 +99,10 @@ findings_merge(const struct admin_bridge *admin)
     for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
         by_kind[i] = json_array();
     }
-    add_findings(by_kind, findings_list(&admin->alerts.findings), false);
-    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
-        add_findings(by_kind, json_object_get(admin->siblings.slots[i].entry, "findings"), true);
+    add_findings(by_kind, findings_list(&admin->alerts.findings), false, NULL);
+    SIBLINGS_EACH (i, &admin->siblings) {
+        const json_t *entry = admin->siblings.slots[i].entry;
+        add_findings(by_kind, json_object_get(entry, "findings"), true, find_alias(admin, entry));
     }
     json_t *all = json_array();
     for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
