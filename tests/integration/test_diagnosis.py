@@ -41,6 +41,14 @@ class DiagnosisTest(HostsCase):
                 config.write_text(text.replace("state_dir: state", f"state_dir: {folder}"))
                 self.assertRegex(us.ctl("doctor", code), words)
 
+    def test_a_state_dir_that_another_bridge_uses_is_named(self):
+        us, eu = self.first_bridge("us"), self.first_bridge("eu").start()
+        config = Path(us.path("bridge.yaml"))
+        config.write_text(config.read_text().replace("state_dir: state", f"state_dir: {eu.path('state')}"))
+        self.assertRegex(us.ctl("doctor", 1), "failed +state_dir .* is in use by another process")
+        eu.stop()
+        self.assertIn("0 failed", us.ctl("doctor", 2))
+
     def test_a_partner_stays_blocked_without_a_database_by_the_steps_of_the_runbook(self):
         us, eu = self.linked()
         us.stop()

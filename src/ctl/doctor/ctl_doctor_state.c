@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_doctor_state.c - state_dir of a stopped bridge. A running one has findings for it. */
 #include <errno.h>
+#include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "ctl/common/ctl_local.h"
+#include "ctl/common/ctl_socket.h"
 #include "ctl/doctor/ctl_doctor.h"
 #include "host/system/file_system.h"
 #include "state/state_db.h"
@@ -44,6 +48,26 @@ check_folder(struct doctor *doctor)
     return false;
 }
 
+/* A bridge locks its state_dir. Only a free admin port shows that the holder is not this bridge. */
+static void
+look_at_lock(struct doctor *doctor)
+{
+    const struct value_address *admin = &doctor->config->admin.listen;
+    if (doctor->ctl->admin != NULL || admin->port == 0 || ctl_socket_try_listen(admin) != 0) {
+        return;
+    }
+    int folder = open(doctor->config->state_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (folder < 0) {
+        return;
+    }
+    bool is_locked = flock(folder, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    (void)close(folder);
+    if (is_locked) {
+        doctor_find(doctor, DOCTOR_FAULT, "give each bridge its own state_dir",
+            "state_dir %s is in use by another process", doctor->config->state_dir);
+    }
+}
+
 /* A bridge does not start with a database that it cannot read. */
 static void
 look_at_database(struct doctor *doctor)
@@ -66,6 +90,7 @@ doctor_look_at_state(struct doctor *doctor)
     doctor_begin(doctor, "state");
     if (doctor->status == NULL && !doctor->is_blocked && doctor->config->state_dir != NULL &&
         check_folder(doctor)) {
+        look_at_lock(doctor);
         look_at_database(doctor);
     }
     if (doctor->status == NULL && doctor->config->state_dir != NULL &&
