@@ -252,7 +252,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A foreign or misconfigured node tries to connect to {{ $labels.instance }}
-          action: the log names its address
+          action: run mpregctl doctor. The log names refused connections, but not the entries that servers relay from another cluster
           runbook: docs/runbook/symptoms.md#strangers-connect
       - alert: MpregPeerClockDiffers
         expr: >-

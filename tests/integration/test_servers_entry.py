@@ -210,6 +210,8 @@ class FindingsTest(SharedTest):
             member.send(mpreg.gossip(url, "eu", nodes=[mpreg.describe_node("ws://127.0.0.1:1", "ap")]))
             self.assertEqual(self.world.await_finding(bridge, "other-cluster")["severity"], "note")
             self.assertNotIn("joined-directly", self.world.findings(bridge))
+            # A relayed entry leaves no line in the log.
+            self.assertIn("foreign_entry", self.world.await_finding(bridge, "strangers-refused")["remedy"])
             member.send(mpreg.gossip(url, "eu", nodes=[mpreg.describe_node("ws://127.0.0.1:2", "us")]))
             self.assertEqual(self.world.await_finding(bridge, "joined-directly")["severity"], "warning")
             self.assertRegex(self.world.doctor(bridge),

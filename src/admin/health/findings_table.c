@@ -211,7 +211,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
     [FINDING_HANDSHAKES_FAILED] = { "handshakes-failed", "ports", FINDING_NOTE, STRANGERS, PARTY_PATH, HARM_NONE,
         REMEDY("the log names the address (link.rejected)") },
     [FINDING_STRANGERS_REFUSED] = { "strangers-refused", "ports", FINDING_NOTE, STRANGERS, PARTY_CLUSTER, HARM_NONE,
-        REMEDY("the log names the address (peer.refused)") },
+        REMEDY("the log names refused connections (peer.refused). mpreg_isolation_rejects_total has all reasons; foreign_entry is normal while the servers are joined with another cluster") },
     [FINDING_CLOCK_STEPPED] = { "clock-stepped", "clocks", FINDING_NOTE, "clocks-differ", PARTY_BRIDGE, HARM_NONE,
         REMEDY("check the host's time service if this happens again") },
     [FINDING_LOG_LINES_DROPPED] = { "log-lines-dropped", "alerts", FINDING_NOTE, "alerts-or-log-lines-are-lost", PARTY_BRIDGE, HARM_NONE,
