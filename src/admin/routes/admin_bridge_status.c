@@ -62,7 +62,7 @@ admin_bridge_serve_rollout(void *self, const struct admin_call *call)
 {
     const struct admin_bridge *admin = self;
     const char *reason = NULL;
-    if (!member_ready(bridge_member(admin->bridge))) {
+    if (!cluster_verdict_is_joined(bridge_member(admin->bridge))) {
         reason = cluster_verdict_reason(CLUSTER_LOST);
     } else if (!bridge_ready(admin->bridge) &&
                !instant_reached(admin->distrusted_until, call->now.mono)) {

@@ -330,7 +330,7 @@ bridge_is_stopping(const struct bridge *bridge)
 bool
 bridge_has_tried(const struct bridge *bridge)
 {
-    return member_ready(bridge->member) && bridge->stop.phase == STOP_NONE &&
+    return cluster_verdict_is_joined(bridge->member) && bridge->stop.phase == STOP_NONE &&
            (instant_between(bridge->started_at, bridge->now.mono) >= BRIDGE_STARTUP_NS ||
                all_links(bridge, was_tried));
 }

@@ -26,11 +26,21 @@ has_connected_member(const struct member *member)
     return false;
 }
 
+bool
+cluster_verdict_is_joined(const struct member *member)
+{
+    bool has_only_bridges = !list_empty(&member->seeds) && !member->rounds.had_member;
+    LIST_EACH (const struct seed, seed, &member->seeds, link) {
+        has_only_bridges = has_only_bridges && seed->is_serverless_sibling;
+    }
+    return has_only_bridges || member_ready(member);
+}
+
 enum cluster_verdict
 cluster_verdict(const struct member *member)
 {
     const struct cluster_rounds *rounds = &member->rounds;
-    if (!member_ready(member)) {
+    if (!cluster_verdict_is_joined(member)) {
         return CLUSTER_LOST;
     }
     if (rounds->rounds_behind > DEFER_ROUNDS) {
@@ -100,6 +110,16 @@ covers_more(const struct roster_node *sibling, const struct cluster_rounds *own)
                                                      : sibling->status.coverage > own->coverage;
 }
 
+static void
+note_seeds_of(struct member *member, const struct roster_node *sibling)
+{
+    LIST_EACH (struct seed, seed, &member->seeds, link) {
+        if (span_equal(peer_text_span(&seed->member_id), peer_text_span(&sibling->url))) {
+            seed->is_serverless_sibling = sibling->status.answering_members == 0;
+        }
+    }
+}
+
 /* Returns how many members have passed. */
 static uint32_t
 check_members(struct member *member, bool sends)
@@ -151,6 +171,7 @@ cluster_verdict_round(struct member *member, bool has_subscription)
             continue;
         }
         has_sibling = true;
+        note_seeds_of(member, node);
         if (covers_more(node, rounds) && !is_lead_of_slow_members(node, rounds)) {
             rounds->is_covered |= member_is_present(member, peer_text_span(&node->url));
             /* A bridge that no member answers has nothing to lose, so it trusts even a silent sibling's last report. */

@@ -41,6 +41,9 @@ struct cluster_rounds {
 
 enum cluster_verdict cluster_verdict(const struct member *member);
 
+/* As member_ready(), but a cluster that consists of bridges, as at a hub, outlasts the loss of all siblings. */
+bool cluster_verdict_is_joined(const struct member *member);
+
 /* Why the bridge is not ready; NULL for CLUSTER_USABLE. */
 const char *cluster_verdict_reason(enum cluster_verdict verdict);
 

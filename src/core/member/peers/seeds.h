@@ -39,6 +39,7 @@ struct seed {
     struct peer_text last_address; /* the network address that its last dial reached */
     enum seed_answer answer;
     enum seed_survey survey;
+    bool is_serverless_sibling; /* by its last report; cluster_verdict.c writes it */
     struct instant added_at;
     struct dialer dialer;
 };

@@ -393,3 +393,42 @@ TEST(the_announcements_of_one_start_do_not_show_that_a_member_still_runs)
     }
     expect(MEMBER_CHECK_ABSENT, CLUSTER_DEFERRED);
 }
+
+static const struct {
+    const char *name;
+    uint32_t seed_count;
+    int sibling_members;
+    bool meets_server;
+    enum cluster_verdict verdict;
+} sibling_losses[] = {
+    { "a hub without servers", 1, 0, false, CLUSTER_USABLE },
+    { "another seed has never answered", 2, 0, false, CLUSTER_LOST },
+    { "the sibling had a server", 1, 1, false, CLUSTER_LOST },
+    { "this bridge had a server", 1, 0, true, CLUSTER_LOST },
+};
+
+TEST_LOOP(only_a_cluster_of_bridges_outlasts_its_last_connection, 0, COUNT_OF(sibling_losses))
+{
+    const struct span seeds[] = { SPAN(SIBLING), SPAN(SERVER) };
+    const struct text_list capabilities = rig.config.capabilities;
+    tear_down();
+    memset(&world, 0, sizeof(world));
+    rig_init(&rig);
+    rig.config.seeds = (struct text_list){ seeds, sibling_losses[_i].seed_count };
+    rig.config.capabilities = capabilities;
+    rig_start(&rig);
+    world.sibling = rig_open(&rig, SIBLING);
+    world.sibling_members = sibling_losses[_i].sibling_members;
+    run(6 * SEC_NS);
+    if (sibling_losses[_i].meets_server) {
+        server_dials();
+        describe_server(world.answers_on, SERVER);
+        run(2 * SEC_NS);
+        rig_end(&rig, world.answers_on);
+    }
+    rig_end(&rig, world.sibling);
+    memset(&world, 0, sizeof(world));
+    run(10 * SEC_NS);
+    ck_assert_msg(
+        cluster_verdict(rig.member) == sibling_losses[_i].verdict, "%s", sibling_losses[_i].name);
+}
