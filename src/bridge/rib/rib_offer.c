@@ -179,9 +179,23 @@ rib_offer_decide(struct rib *rib, struct rib_offer *offer)
     rib_offer_show(rib, offer);
 }
 
+/* A further route, as from a restarted bridge of the partner, does not make a function younger. Search from the end, since a link's routes arrive together. */
+static void
+inherit_age(struct rib_offer *offer, struct rib_import *import)
+{
+    for (struct list *at = offer->candidates.prev; at != &offer->candidates; at = at->prev) {
+        const struct rib_import *other = CONTAINER_OF(at, struct rib_import, in_offer);
+        if (rib_import_link(other) == rib_import_link(import)) {
+            import->since = instant_earlier(import->since, other->since);
+            return;
+        }
+    }
+}
+
 void
 rib_offer_add(struct rib *rib, struct rib_offer *offer, struct rib_import *import)
 {
+    inherit_age(offer, import);
     list_push(&offer->candidates, &import->in_offer);
     offer->lost_to_outage = false;
     offer->loss = (struct rib_loss){ .age_ms = 0 };

@@ -537,3 +537,16 @@ TEST(what_is_known_changes_where_it_is_without_memory_for_its_index)
     }
     ck_assert(refused && changed);
 }
+
+/* The later route is for the same version on the same link in row 0, and on another link in row 1. */
+TEST_LOOP(the_age_of_an_import_outlasts_a_change_of_its_routes, 0, 2)
+{
+    rib_set_time(rig.rib, (struct now){ .mono = { 10 } });
+    rib_rig_learn(&rig, 0, (struct rib_route){ .route_id = 1, .name = "f" });
+    rib_set_time(rig.rib, (struct now){ .mono = { 15 } });
+    rib_rig_learn(&rig, (uint32_t)_i, (struct rib_route){ .route_id = 2, .name = "f" });
+    rib_unlearn(rig.rib, 0, 1, PRUNE_WITHDRAWN);
+    rib_set_time(rig.rib, (struct now){ .mono = { 17 } });
+    rib_unlearn(rig.rib, (uint32_t)_i, 2, PRUNE_WITHDRAWN);
+    ck_assert_uint_eq(rib_newest_event(rig.rib, RIB_EVENT_REMOVED)->age_ns, _i == 0 ? 7 : 2);
+}
