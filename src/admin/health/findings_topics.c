@@ -253,6 +253,8 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
                   "restart siblings one at a time while the link is up"
                 : "run two bridges, or see what a single one needs "
                   "(docs/concepts/topics.md#the-promise)",
+        .party = gap.cause >= GAP_MEMBER_DOWN || gap.cause == GAP_SUBSCRIBERS_APART ? PARTY_CLUSTER
+                                                                                    : PARTY_OF_ROW,
         /* A restart of a server is routine, so only a series of them alerts. */
         .alert_delay_s = gap.cause == GAP_MEMBER_DOWN
                              ? (uint32_t)(3 * ADMIN_TOPICS_LOSS_NS / SEC_NS)

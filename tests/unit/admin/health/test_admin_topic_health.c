@@ -2,6 +2,7 @@
 /* test_admin_topic_health.c - a finding about publications names the party that has caused it. */
 #include "admin/views/admin_topics.h"
 #include "bridge/state/bridge_state.h"
+#include "bridge/topics/coverage/gap_list.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/test.h"
 #include "tests/support/topic_world.h"
@@ -71,6 +72,28 @@ TEST_LOOP(a_loss_has_the_party_of_its_result_and_direction, 0, COUNT_OF(losses))
 {
     begin(true)->counters[losses[_i].direction].results[losses[_i].result]++;
     expect_party("publications-lost", losses[_i].party);
+}
+
+static const struct {
+    enum gap_cause cause;
+    const char *party;
+} gaps[] = {
+    { GAP_NO_EXPORTER, "bridge" },
+    { GAP_LOST_BACKLOG, "bridge" },
+    { GAP_SUBSCRIBERS_APART, "cluster" },
+    { GAP_MEMBER_DOWN, "cluster" },
+    { GAP_MEMBER_SILENT, "cluster" },
+    { GAP_MEMBER_APART, "cluster" },
+    { GAP_MEMBER_CLOCK, "cluster" },
+};
+
+TEST_LOOP(a_gap_has_the_party_of_its_cause, 0, COUNT_OF(gaps))
+{
+    (void)begin(true);
+    gap_list_report(us(), bridge_link(us(), TO_EU),
+        (struct stream_gap){
+            .from = rig.now.wall, .until = rig.now.wall, .cause = gaps[_i].cause });
+    expect_party("publications-lost", gaps[_i].party);
 }
 
 TEST(a_subscriber_that_does_not_read_is_a_fault_of_our_cluster)
