@@ -380,6 +380,8 @@ converse_with(struct client *client, const char *address)
     const struct value_address_text host_header = value_write_address(&url->address);
     /* Names are compared by tls_peer_accept_server(): libwebsockets cuts v6 addresses at the colon. */
     int tls_flags = LCCSCF_USE_SSL | LCCSCF_SKIP_SERVER_CERT_HOSTNAME_CHECK;
+    /* libwebsockets 4.1 pings after 300 s, and that spoils its pong for a ping of the same moment. Our own timers notice silence. */
+    static const lws_retry_bo_t no_pings = { .secs_since_valid_hangup = 0 };
     const struct lws_client_connect_info info = {
         .context = client->context,
         .address = address,
@@ -387,6 +389,7 @@ converse_with(struct client *client, const char *address)
         .path = "/",
         .host = host_header.text,
         .alpn = "http/1.1",
+        .retry_and_idle_policy = &no_pings,
         .ssl_connection = LCCSCF_HTTP_NO_FOLLOW_REDIRECT | (client->tls == NULL ? 0 : tls_flags),
     };
     client->refused = false;
