@@ -212,13 +212,19 @@ MUST_CHECK bool peering_write_policy(struct peering *peer, const char *name);
 /* Whether the partner's policy is another file or text than the last generated one, so that the terms do not describe it. */
 bool peering_policy_is_edited(struct peering *peer, const char *name);
 
-/* ---- ctl_peer_link.c ---- */
+/* Whether the configuration has a link with this name or federation. */
+bool peering_is_partner(const struct peering *peer, const char *name);
+
+/* A link's text as a document without expanded variables, for yaml_doc_free(). NULL: it is not YAML. */
+MUST_CHECK struct yaml_doc *peering_parse_link(struct span text);
 
 /*
  * Whether the partner's link, or its removed link, has been pointed away from the generated policy file.
  * In either case, `file` names the link's policy for a message.
  */
 bool peering_link_has_other_policy(struct peering *peer, const char *name, struct ctl_path *file);
+
+/* ---- ctl_peer_link.c ---- */
 
 /* Whether the bridge has a place for another link. Sets peer->bridge_max. */
 MUST_CHECK bool peering_check_room(struct peering *peer);
@@ -292,9 +298,6 @@ void peering_print_siblings(const struct peering *peer);
 const char *peering_effect_text(const struct peering *peer, enum peering_reload result);
 
 /* ---- ctl_peer_verbs.c, ctl_peer_accept.c, ctl_peer_update.c ---- */
-
-/* Whether the configuration has a link with this name or federation. */
-bool peering_is_partner(const struct peering *peer, const char *name);
 
 /* Whether a link to `name` can be added. */
 MUST_CHECK bool peering_check_new(struct peering *peer, const char *name);

@@ -153,6 +153,59 @@ add_rules(struct peering *peer, enum policy_subject subject, enum policy_directi
     buf_destroy(&rules);
 }
 
+bool
+peering_is_partner(const struct peering *peer, const char *name)
+{
+    const struct config_bridge *config = peer->config;
+    bool is_taken = access(peering_path(peer, name, ".yaml").text, F_OK) == 0;
+    for (size_t i = 0; i < config->link_count; i++) {
+        is_taken = is_taken || strcmp(config->links[i].name, name) == 0 ||
+                   strcmp(config->links[i].federation, name) == 0;
+    }
+    return is_taken;
+}
+
+struct yaml_doc *
+peering_parse_link(struct span text)
+{
+    static struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    struct yaml_doc *doc = yaml_load_text("link", text, NULL, &errors);
+    yaml_errors_destroy(&errors);
+    return doc;
+}
+
+bool
+peering_link_has_other_policy(struct peering *peer, const char *name, struct ctl_path *file)
+{
+    const struct ctl_path generated = peering_path(peer, name, PEERING_POLICY);
+    *file = generated;
+    for (size_t i = 0; i < peer->config->policy_count; i++) {
+        if (ctl_is_same_file(peer->config->policies[i], generated.text)) {
+            return false;
+        }
+    }
+    /* The loaded configuration lacks a link that is removed, or that this command has written. */
+    bool is_partner = peering_is_partner(peer, name);
+    json_t *text = peering_read_text(
+        peer, peering_path(peer, name, is_partner ? ".yaml" : PEERING_REMOVED_LINK).text);
+    if (text == NULL && !is_partner) {
+        return false;
+    }
+    struct yaml_doc *link = text == NULL ? NULL : peering_parse_link(peering_span(text));
+    const struct yaml_node *policy = link == NULL ? NULL : yaml_find(yaml_doc_root(link), "policy");
+    if (policy == NULL) {
+        *file = ctl_path("under `policies` in %s", peer->config_file);
+    } else if (policy->text[0] == '/' || policy->text[0] == '$') {
+        *file = ctl_path("%s", policy->text);
+    } else {
+        *file = peering_path(peer, policy->text, "");
+    }
+    yaml_doc_free(link);
+    json_decref(text);
+    return strcmp(file->text, generated.text) != 0 && !ctl_is_same_file(file->text, generated.text);
+}
+
 static bool
 is_generated_file_edited(struct peering *peer, const char *name)
 {

@@ -19,17 +19,6 @@
 
 #define WSS_ACCEPT_LINE "wss_accept: true\n"
 
-/* A document without expanded variables, for yaml_doc_free(). NULL: the text is not YAML. */
-static struct yaml_doc *
-parse(struct span text)
-{
-    static struct yaml_errors errors;
-    yaml_errors_init(&errors);
-    struct yaml_doc *doc = yaml_load_text("link", text, NULL, &errors);
-    yaml_errors_destroy(&errors);
-    return doc;
-}
-
 static const struct yaml_node *
 value_of(const struct yaml_doc *doc, const char *key)
 {
@@ -40,8 +29,8 @@ value_of(const struct yaml_doc *doc, const char *key)
 static bool
 has_value(const json_t *text, const char *key, const char *lines)
 {
-    struct yaml_doc *link = parse(peering_span(text));
-    struct yaml_doc *other = parse(span_from_text(lines));
+    struct yaml_doc *link = peering_parse_link(peering_span(text));
+    struct yaml_doc *other = peering_parse_link(span_from_text(lines));
     bool is_equal = yaml_values_equal(value_of(link, key), value_of(other, key));
     yaml_doc_free(other);
     yaml_doc_free(link);
@@ -53,7 +42,7 @@ static bool
 has_comment(struct peering *peer, const json_t *text, const char *key)
 {
     struct arena arena;
-    struct yaml_doc *doc = parse(peering_span(text));
+    struct yaml_doc *doc = peering_parse_link(peering_span(text));
     bool is_found = false;
     arena_init(&arena, &peer->mem);
     const struct yaml_layout *root =
@@ -89,7 +78,7 @@ set_key(struct peering *peer, const char *key, const char *lines, bool is_absent
 static void
 warn_of_replacement(const struct peering *peer, const json_t *text, const char *key)
 {
-    struct yaml_doc *link = parse(peering_span(text));
+    struct yaml_doc *link = peering_parse_link(peering_span(text));
     const struct yaml_node *old = value_of(link, key);
     struct reason was;
     reason_set(&was, "%s", old == NULL ? "" : old->text);
@@ -132,37 +121,6 @@ merge_key(struct peering *peer, json_t *text, const char *key, const char *lines
     (void)json_object_set_new(written, key, json_string(lines));
     (void)json_string_setn_nocheck(text, (const char *)peer->text.data, peer->text.size);
     return true;
-}
-
-bool
-peering_link_has_other_policy(struct peering *peer, const char *name, struct ctl_path *file)
-{
-    const struct ctl_path generated = peering_path(peer, name, PEERING_POLICY);
-    *file = generated;
-    for (size_t i = 0; i < peer->config->policy_count; i++) {
-        if (ctl_is_same_file(peer->config->policies[i], generated.text)) {
-            return false;
-        }
-    }
-    /* The loaded configuration lacks a link that is removed, or that this command has written. */
-    bool is_partner = peering_is_partner(peer, name);
-    json_t *text = peering_read_text(
-        peer, peering_path(peer, name, is_partner ? ".yaml" : PEERING_REMOVED_LINK).text);
-    if (text == NULL && !is_partner) {
-        return false;
-    }
-    struct yaml_doc *link = text == NULL ? NULL : parse(peering_span(text));
-    const struct yaml_node *policy = value_of(link, "policy");
-    if (policy == NULL) {
-        *file = ctl_path("under `policies` in %s", peer->config_file);
-    } else if (policy->text[0] == '/' || policy->text[0] == '$') {
-        *file = ctl_path("%s", policy->text);
-    } else {
-        *file = peering_path(peer, policy->text, "");
-    }
-    yaml_doc_free(link);
-    json_decref(text);
-    return strcmp(file->text, generated.text) != 0 && !ctl_is_same_file(file->text, generated.text);
 }
 
 bool

@@ -20,18 +20,6 @@ exists(const struct peering *peer, const char *name, const char *suffix)
 }
 
 bool
-peering_is_partner(const struct peering *peer, const char *name)
-{
-    const struct config_bridge *config = peer->config;
-    bool is_taken = exists(peer, name, ".yaml");
-    for (size_t i = 0; i < config->link_count; i++) {
-        is_taken = is_taken || strcmp(config->links[i].name, name) == 0 ||
-                   strcmp(config->links[i].federation, name) == 0;
-    }
-    return is_taken;
-}
-
-bool
 peering_check_new(struct peering *peer, const char *name)
 {
     if (strcmp(name, peer->config->bridge.federation) == 0) {
