@@ -20,6 +20,8 @@
 #define RETRY_NS            SEC_NS
 #define FLUSH_NS            (3 * SEC_NS)
 #define EXPIRE_NS           (3600 * SEC_NS)
+#define LOCK_WAIT_NS        (5 * SEC_NS)
+#define LOCK_PAUSE_NS       (10 * MS_NS)
 
 struct state {
     char directory[PATH_MAX - 32];
@@ -216,6 +218,22 @@ state_status(struct state *state)
 
 /* ---- Opening and closing ---- */
 
+/* Another bridge holds the lock exclusively. A shared holder is `mpregctl doctor`, which only tests it, so wait for that one. Sets errno. */
+static bool
+take_lock(int folder)
+{
+    for (uint64_t waited_ns = 0; flock(folder, LOCK_EX | LOCK_NB) != 0;
+         waited_ns += LOCK_PAUSE_NS) {
+        if (errno != EWOULDBLOCK || waited_ns >= LOCK_WAIT_NS ||
+            flock(folder, LOCK_SH | LOCK_NB) != 0) {
+            return false;
+        }
+        (void)flock(folder, LOCK_UN);
+        (void)nanosleep(&(struct timespec){ .tv_nsec = (long)LOCK_PAUSE_NS }, NULL);
+    }
+    return true;
+}
+
 /* The lock is on the directory, because a read-only disk takes no lock file. */
 static bool
 lock_directory(struct state *state, const char *directory, struct reason *reason)
@@ -226,7 +244,7 @@ lock_directory(struct state *state, const char *directory, struct reason *reason
         (void)snprintf(state->directory, sizeof(state->directory), "%s", directory);
         state->lock = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     }
-    if (state->lock >= 0 && flock(state->lock, LOCK_EX | LOCK_NB) == 0) {
+    if (state->lock >= 0 && take_lock(state->lock)) {
         return true;
     }
     if (errno == EWOULDBLOCK) {

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """state_dir: what survives reloads, restarts and kills, and what happens when the disk or the database fails."""
 import contextlib
+import fcntl
 import hashlib
 import http.client
 import os
@@ -351,6 +352,21 @@ class StateDiskTest(StateTest):
         second = Process(self.world, "second", "mpreg-bridge", re.sub(r"(?<=127.0.0.1:)\d+", lambda _: str(free_port()), self.world.config))
         self.addCleanup(second.end)
         self.assert_refused(second, "in use by another process")
+
+    def test_a_start_waits_while_doctor_tests_the_lock(self):
+        folder = os.open(self.world.path("disk/state"), os.O_RDONLY)
+        self.addCleanup(os.close, folder)
+        fcntl.flock(folder, fcntl.LOCK_SH)
+        self.bridge.start()
+
+        def has_opened_folder():
+            with contextlib.suppress(OSError):
+                return any(os.path.samestat(one.stat(), os.fstat(folder)) for one in Path(f"/proc/{self.bridge.popen.pid}/fd").iterdir())
+            return False
+        await_that("the bridge has met the lock", lambda: not self.bridge.is_running() or has_opened_folder())
+        fcntl.flock(folder, fcntl.LOCK_UN)
+        self.assertTrue(self.bridge.is_running())
+        self.bridge.await_fact("bridge.ready")
 
     def test_the_oldest_records_make_room(self):
         self.start()
