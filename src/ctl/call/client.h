@@ -34,8 +34,8 @@ struct client_question {
     /* Optional: gets every message in the place of `u` and `answer`. true ends with CLIENT_OK. */
     bool (*hear)(void *owner, struct client *client, const struct envelope *envelope);
     void *owner;
-    bool *
-        is_distrusted; /* optional; set to true if either end refuses the other in the TLS handshake */
+    /* Optional: set to true if either end refuses the other in the TLS handshake. */
+    bool *is_distrusted;
 };
 
 /* The monotonic clock that times a question. */
