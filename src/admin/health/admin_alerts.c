@@ -264,13 +264,15 @@ judge_expiry(void *owner, const struct tls_expiry *item)
     }
     reason_set(&subject, "%s:%s", runtime_certificate_use_name(chains->use),
         tls_item_kind_name(item->kind));
-    reason_set(&message, "%s %s at %s", item->name,
+    bool is_list = item->kind == TLS_ITEM_REVOCATIONS;
+    reason_set(&message, "%s%s %s at %s", is_list ? "The revocation list of " : "", item->name,
         item->end.ns < round->now.wall.ns ? "expired" : "expires",
         value_write_time(item->end).text);
     if (item->link != NULL) {
         reason_add(&subject, ":%s%s", item->link, item->of_peer ? ":peer" : "");
-        reason_add(&message, " (%s side of link %s)", item->of_peer ? "the partner's" : "this",
-            item->link);
+        const char *side = item->of_peer ? "the partner's side of " : "this side of ";
+        /* Our operator keeps `crl_file` current, although its lists are the partner's. */
+        reason_add(&message, " (%slink %s)", is_list ? "" : side, item->link);
     }
     tell(round, span_from_text(subject.text), item->end.ns - round->now.wall.ns,
         (int64_t)round->rule->limit_value, "%s", message.text);

@@ -637,6 +637,21 @@ TEST(a_short_certificate_of_a_peer_alerts_in_its_last_tenth)
     expect_state("resolved", "the partner's side of link eu");
 }
 
+TEST(the_end_of_a_revocation_list_is_not_that_of_its_issuer)
+{
+    begin(CONDITION_CERTIFICATE, 7 * 24 * 3600 * SEC_NS, LINK_WINDOW_5_MINUTES);
+    join_both();
+    admin_us.admin.source.list_expiries = list_expiry;
+    expiry = (struct tls_expiry){ .link = "eu",
+        .of_peer = true,
+        .kind = TLS_ITEM_REVOCATIONS,
+        .name = "CN=issuer",
+        .end = wall_after(rig->now.wall, 100 * SEC_NS) };
+    judge();
+    expect_state("firing", "The revocation list of CN=issuer expires at ");
+    expect_state("firing", "(link eu)");
+}
+
 TEST(a_certificate_is_told_of_before_it_ends)
 {
     begin(CONDITION_CERTIFICATE, 7 * 24 * 3600 * SEC_NS, LINK_WINDOW_5_MINUTES);
