@@ -30,9 +30,6 @@ static const struct baseline_rule slow_rule = { .factor = 1,
 /* Shorter times vary too much with the load of the hosts. */
 #define SLOW_MIN_US 100000u
 
-/* No call is slow until the typical time rests on so many. */
-#define TYPICAL_CALLS_MIN 5u
-
 void
 ledger_entry_destroy(struct ledger_entry *entry, struct mem *mem)
 {
@@ -191,9 +188,26 @@ void
 ledger_entry_set_slow_limit(struct ledger_entry *entry)
 {
     entry->slow_bucket =
-        entry->slowness.usual.calls < TYPICAL_CALLS_MIN
+        entry->slowness.usual.calls < LEDGER_FIRST_CALLS
             ? 0
             : (uint32_t)max_u64(typical_bucket(entry) + SLOW_BUCKETS, latency_bucket(SLOW_MIN_US));
+}
+
+/*
+ * One very quick call among the first pulls the limit below the time of the others. If those counted as good, later calls of the
+ * same time would be a deviation, and would never correct the typical time.
+ */
+static void
+update_slow_limit(struct ledger_entry *entry)
+{
+    bool was_known = entry->slow_bucket != 0;
+    ledger_entry_set_slow_limit(entry);
+    if (was_known || entry->slow_bucket == 0) {
+        return;
+    }
+    for (size_t index = 0; index < LEDGER_FIRST_CALLS; index++) {
+        entry->slowness.usual.bad += entry->first_buckets[index] >= entry->slow_bucket;
+    }
 }
 
 void
@@ -226,7 +240,7 @@ ledger_entry_update(struct ledger_entry *entry, struct instant now)
     if (entry->slowness.deviation.calls == 0) {
         entry->slow_time = (struct ledger_slow_time){ 0 };
     }
-    ledger_entry_set_slow_limit(entry);
+    update_slow_limit(entry);
     entry->pending_successes = (struct baseline_counts){ 0 };
     entry->pending_hits = entry->pending_errors = 0;
 }

@@ -29,6 +29,9 @@
 #define LEDGER_DOWN_CALLS 5u
 #define LEDGER_DOWN_NS    (60 * SEC_NS)
 
+/* No call is slow until the typical time rests on so many. */
+#define LEDGER_FIRST_CALLS 5u
+
 /* Where a call has failed. */
 enum ledger_place {
     LEDGER_AT_PROVIDER = 0, /* it has returned an error, has not answered in time, or is gone */
@@ -73,9 +76,10 @@ struct ledger_entry {
     struct baseline_counts pending_successes; /* bad: slow; value: latency_bucket() */
     uint64_t pending_hits; /* successes from a cache, which say nothing of the speed */
     uint64_t pending_errors;
-    uint32_t slow_bucket;     /* the latency_bucket() from which a call is slow; 0: not known yet */
-    struct baseline failures; /* all errors among all calls */
-    struct baseline slowness; /* slow calls among the successes */
+    uint32_t slow_bucket; /* the latency_bucket() from which a call is slow; 0: not known yet */
+    uint16_t first_buckets[LEDGER_FIRST_CALLS]; /* judged once slow_bucket is known */
+    struct baseline failures;                   /* all errors among all calls */
+    struct baseline slowness;                   /* slow calls among the successes */
     struct ledger_slow_time slow_time;
     struct {
         uint64_t calls;
@@ -95,6 +99,10 @@ static inline void
 ledger_entry_count_success(
     struct ledger_entry *entry, uint32_t bucket, uint32_t total_us, uint32_t provider_us)
 {
+    uint64_t earlier = entry->slowness.usual.calls + entry->pending_successes.calls;
+    if (earlier < LEDGER_FIRST_CALLS) {
+        entry->first_buckets[earlier] = (uint16_t)bucket;
+    }
     entry->pending_successes.calls++;
     entry->pending_successes.value_sum += bucket;
     if (entry->slow_bucket != 0 && bucket >= entry->slow_bucket) {
