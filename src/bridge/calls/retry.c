@@ -356,7 +356,11 @@ take_refusal(struct bridge *bridge, struct call *call, struct span body)
         dispatch_call(bridge, call);
         return;
     }
-    if (span_is(body, MEMBER_ERROR_POOL_FULL)) {
+    if (call->state == CALL_AT_SIBLING) {
+        /* The sibling knows whether the function, a link or a bridge is overloaded. */
+        struct span text = call_error_text(body, &bridge->tape, error.text);
+        error.text = span_part(text, 0, min_u64(text.size, FAR_TEXT_MAX));
+    } else if (span_is(body, MEMBER_ERROR_POOL_FULL)) {
         error.text = SPAN("all connections to the partner's server are busy; the call did not run");
     } else if (!overloaded) {
         error.code = CALL_NOT_FOUND;

@@ -67,6 +67,21 @@ call_error_expects_way(struct span object, struct json_tape *tape)
            json_pick(&doc, details, &wants[1], 1, NULL) == JSON_PICK_OK && expected != 0;
 }
 
+struct span
+call_error_text(struct span object, struct json_tape *tape, struct span otherwise)
+{
+    struct json_doc doc;
+    if (json_scan(object, NULL, 0, tape, &doc, NULL) != JSON_OK) {
+        return otherwise;
+    }
+    uint32_t text = json_member(&doc, 0, SPAN("error"));
+    if (text == 0 || json_kind_of(&doc, text) != JSON_KIND_STRING || doc.tokens[text].escaped) {
+        return otherwise;
+    }
+    struct span quoted = json_raw(&doc, text);
+    return span_part(quoted, 1, quoted.size - 2);
+}
+
 const char *
 call_code_name(enum call_code code)
 {

@@ -76,6 +76,9 @@ enum call_code call_code_from_wire(uint16_t code);
 void call_error_encode(struct buf *out, const struct call_error *error, struct span command);
 bool call_error_expects_way(struct span object, struct json_tape *tape);
 
+/* The text of such an object, borrowed from it. `otherwise` if it has none, or one with escapes. */
+struct span call_error_text(struct span object, struct json_tape *tape, struct span otherwise);
+
 /* Metric label and error_type, as "link_down". */
 const char *call_code_name(enum call_code code);
 

@@ -447,6 +447,18 @@ TEST(call_waits_while_a_sibling_expects_a_way)
     ck_assert_ptr_nonnull(rig_peer_answered(&rig, node, call));
 }
 
+TEST(overload_behind_a_sibling_keeps_its_cause)
+{
+    add_sibling(open_lasting());
+    command(LINK_VERB_DRAIN);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    rig_peer_answer(&rig, sibling, rig_peer_called(&rig, sibling), false,
+        SPAN("{\"error\":\"slow link\",\"code\":2005,\"details\":{\"executed\":false}}"));
+    struct span error = rig_peer_answered(&rig, node, call)->error;
+    ck_assert_ptr_nonnull(memmem(error.data, error.size, "\"slow link\"", 11));
+    ck_assert(member_error_did_not_run(rig.bridges[US].bridge->member, error));
+}
+
 TEST(sibling_is_preferred_to_an_open_breaker)
 {
     uint32_t far = add_sibling(open_lasting());
