@@ -273,6 +273,14 @@ ctl_explanation_print(const json_t *explanation)
 
 /* ---- The choice among imports ---- */
 
+bool
+ctl_share_is_partial(const json_t *share)
+{
+    /* The parts of a link's bridges need not add up to exactly 1. */
+    double part = json_number_value(ctl_at(share, "part"));
+    return part > 0 && part < 0.999;
+}
+
 /* Describe the import's share, if its rank would mislead about its calls. false: it would not. */
 static bool
 write_share(const json_t *import, size_t shown_count, struct reason *words)
@@ -296,8 +304,9 @@ write_share(const json_t *import, size_t shown_count, struct reason *words)
     reason_set(words, "%.3g %% of the calls%s", 100 * json_number_value(ctl_at(share, "part")),
         is_weighted ? " by weight" : "");
     /* A share covers all bridges of a link, so it says nothing of their ranks. */
-    return is_weighted || (is_standby && !span_equal(ctl_link_name(import, "link"),
-                                             ctl_link_name(import, "chosen_link")));
+    return is_weighted || (is_first && ctl_share_is_partial(share)) ||
+           (is_standby &&
+               !span_equal(ctl_link_name(import, "link"), ctl_link_name(import, "chosen_link")));
 }
 
 void

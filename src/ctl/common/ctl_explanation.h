@@ -10,9 +10,13 @@
 #define CTL_CTL_EXPLANATION_H
 
 #include <jansson.h>
+#include <stdbool.h>
 
 /* The rules tried, the verdict, and what an accepted function becomes; on stdout. */
 void ctl_explanation_print(const json_t *explanation);
+
+/* Whether an import's `share` gives it some of the calls, but not all. */
+bool ctl_share_is_partial(const json_t *share);
 
 /*
  * Of an import that policy accepted, whether it serves its name and why: `offer`, `stale`, `doubted`, `chosen_link`, `decided_by`

@@ -84,7 +84,8 @@ is_rank_overruled(const json_t *explanation, const json_t *share)
     bool is_first = strcmp(ctl_text(explanation, "offer"), "offered") == 0;
     bool is_standby = strcmp(ctl_text(explanation, "offer"), "standby") == 0;
     bool has_calls = ctl_text(share, "lost_by")[0] == '\0';
-    return (is_first || is_standby) && (ctl_flag(share, "weighted") || has_calls != is_first);
+    return (is_first || is_standby) &&
+           (ctl_flag(share, "weighted") || has_calls != is_first || ctl_share_is_partial(share));
 }
 
 /* "  choice       first of 2 by hops" */

@@ -49,6 +49,11 @@ static const struct choice {
         "first of 2 by hops" },
     { "{'offer':'conflict','candidates':1,'share':{'weighted':true,'lost_by':'function_id'}}",
         "conflict" },
+    { "{'offer':'offered','decided_by':'bridge','candidates':2,'share':{'part':0.5}}",
+        "50 % of the calls" },
+    /* The sum of six sixths. */
+    { "{'offer':'offered','decided_by':'hops','candidates':7,'share':{'part':0.9999999999999999}}",
+        "first of 7 by hops" },
     { "{}", "" },
 };
 
