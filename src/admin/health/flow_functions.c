@@ -55,6 +55,11 @@ static bool
 is_lost(const struct admin_bridge *admin, const struct used_function *used)
 {
     struct bridge *bridge = admin->bridge;
+    /* A new loss waits until the recorder has evaluated it. Its first message would otherwise have a wrong cause. */
+    if (used->is_withdrawn && !used->use->is_lost && !used->loss.state.is_gone &&
+        used->subject != NULL && !list_empty(&used->subject->in_touched)) {
+        return false;
+    }
     if (used->flow.direction == POLICY_EXPORT) {
         /* A deferral begins no loss, since the sibling may still reach the provider, and ends none. */
         return (used->is_withdrawn && (used->use->is_lost || cluster_verdict(bridge_member(

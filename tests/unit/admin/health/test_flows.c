@@ -39,6 +39,22 @@ TEST_LOOP(a_lost_function_is_named_with_its_party_and_hides_no_topic, 0, FAULT_C
     ck_assert_str_eq(admin_get_text(find_finding("function-lost"), "origin"), "ap");
 }
 
+/* The first round comes before the recorder has evaluated the removal. */
+TEST(a_loss_is_first_reported_with_its_own_cause)
+{
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    set_policy(US, TO_HUB,
+        "import: {rules: [{id: r, match: {function: a.f}, set: {function: b.f}, action: "
+        "accept}]}\n");
+    run_round();
+    if (find_finding("function-lost") == NULL) {
+        watch(1);
+    }
+    const char *cause = admin_get_text(find_finding("function-lost"), "cause");
+    ck_assert_msg(strstr(cause, "renamed to b.f") != NULL, "%s", cause);
+}
+
 TEST(without_evidence_the_fault_is_behind_the_hub)
 {
     open_flows(HUB);
