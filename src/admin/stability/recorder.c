@@ -166,7 +166,9 @@ work(struct recorder *recorder, struct now now, int64_t delay_ms)
     struct record *record = recorder->record;
     bool is_round = instant_reached(recorder->round_due, now.mono);
     record_set_time(record, now);
-    if (is_round || recorder->link_changes != bridge_link_changes(recorder->bridge)) {
+    bool has_new_callers = recorder->lacks_callers && !bridge_lacks_callers(recorder->bridge);
+    if (is_round || has_new_callers ||
+        recorder->link_changes != bridge_link_changes(recorder->bridge)) {
         poll_links(recorder, RECORD_STATE(PRUNE_OPERATOR, BRIDGE));
     }
     if (is_round) {

@@ -446,6 +446,11 @@ evaluate(struct recorder *recorder, struct record_subject *subject)
         if (subject->key.kind == RECORD_IMPORT && recorder->lacks_callers) {
             note_unreachable(
                 recorder, subject, RECORD_PARTY_CLUSTER, bridge_callers_lost_ns(recorder->bridge));
+            /* A new import is down from its arrival. A pruned one keeps that reason until callers have it again. */
+            if (own.state.reason != RECORD_UP && !own.state.is_gone) {
+                record_note(record, subject, RECORD_STATE(RECORD_UNREACHABLE, CLUSTER),
+                    subject->touched_ms);
+            }
             break;
         }
         /* The subject of a version begins with its loss at a sibling, and this bridge had it before. */

@@ -384,6 +384,18 @@ TEST(a_silent_cluster_is_an_outage_while_its_bridge_is_still_ready)
     ck_assert_int_le(llabs(outage.since_ms - frozen_ms), 100);
 }
 
+static void
+live_without_our_member(int seconds)
+{
+    for (int i = 0; i < seconds; i++) {
+        rig_pass(&rig, SEC_NS);
+        for (uint32_t site = US + 1; site < SITE_COUNT; site++) {
+            serve(nodes[site]);
+        }
+        recorder_refresh(&recorder, rig.now);
+    }
+}
+
 /* Row 0: our only member freezes, and recovers. Row 1: its connection ends. */
 TEST_LOOP(an_import_is_down_while_our_cluster_cannot_call_it, 0, 2)
 {
@@ -392,13 +404,7 @@ TEST_LOOP(an_import_is_down_while_our_cluster_cannot_call_it, 0, 2)
     if (_i == 1) {
         rig_disconnect(&rig, nodes[US]->conn, SPAN("reset"));
     }
-    for (int i = 0; i < 25; i++) {
-        rig_pass(&rig, SEC_NS);
-        for (uint32_t site = US + 1; site < SITE_COUNT; site++) {
-            serve(nodes[site]);
-        }
-        recorder_refresh(&recorder, rig.now);
-    }
+    live_without_our_member(25);
     ck_assert(timeline_find_outage(record, import_over("hub", ""), &outage));
     ck_assert_int_eq(outage.state.reason, RECORD_UNREACHABLE);
     ck_assert_int_eq(outage.state.party, RECORD_PARTY_CLUSTER);
@@ -410,6 +416,24 @@ TEST_LOOP(an_import_is_down_while_our_cluster_cannot_call_it, 0, 2)
         live(6);
         ck_assert(!timeline_find_outage(record, import_over("hub", ""), &outage));
     }
+}
+
+TEST(an_import_that_arrives_while_our_cluster_cannot_call_is_down)
+{
+    const struct record_key key = { RECORD_IMPORT, SPAN("hub"), .name = SPAN("a.g") };
+    struct period outage;
+    withdraw();
+    live(2);
+    rig_disconnect(&rig, nodes[US]->conn, SPAN("reset"));
+    live_without_our_member(25);
+    rig_peer_offer(&rig, nodes[AP], one);
+    rig_peer_offer(&rig, nodes[AP], (struct rib_facts){ .name = "a.g", .version = "1.0.0" });
+    live_without_our_member(40);
+    ck_assert(timeline_find_outage(record, record_find(record, &key), &outage));
+    ck_assert_int_eq(outage.state.reason, RECORD_UNREACHABLE);
+    ck_assert_int_eq(outage.state.party, RECORD_PARTY_CLUSTER);
+    ck_assert(timeline_find_outage(record, import_over("hub", ""), &outage));
+    ck_assert_int_eq(outage.state.reason, PRUNE_WITHDRAWN);
 }
 
 TEST(a_partner_can_backdate_a_loss_by_at_most_five_minutes)
