@@ -286,6 +286,9 @@ create_service(struct bridge_settings *settings)
     bool has_state = admin_state_start(admin, settings->started, log, &reason) &&
                      (state_dir == NULL || backlog_store_open(&admin->backlogs, admin->bridge,
                                                state_dir, &beside, &reason));
+    if (has_state) {
+        admin_state_restore_settled(admin);
+    }
     return daemon_check(daemon, has_state, &reason);
 }
 

@@ -286,6 +286,85 @@ class KeepTest(unittest.TestCase):
         subscriber.await_count(20)
         self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(20)))
 
+    def set_aside(self):
+        """Returns a function that stops the bridge, puts the file back and starts it."""
+        def rename(old, new):
+            for suffix in ("", "-wal"):
+                with contextlib.suppress(FileNotFoundError):
+                    os.rename(old + suffix, new + suffix)
+
+        def put_back():
+            self.await_backlog(waiting=0)
+            self.assertEqual(self.near.stop(), 0)
+            for other in self.files():
+                if ".aside" not in other:
+                    os.remove(other)
+            rename(name + ".aside-1", name)
+            self.near.start().await_fact("bridge.ready")
+
+        [name] = [name for name in self.files() if re.search(r"[0-9a-f]{16}\.db$", name)]
+        rename(name, name + ".aside-1")
+        self.near.start().await_fact("bridge.ready")
+        self.world.await_whole()
+        await_that("the partner consents", lambda: self.backlog()["state"] != "no_consent")
+        return put_back
+
+    def test_a_file_that_is_put_back_is_sent_once_after_later_publications(self):
+        self.begin(servers=False)
+        self.publish(range(600), padding=20_000)  # more than a window
+        self.await_backlog(waiting=600)
+        self.assertEqual(self.near.stop(), 0)
+        put_back, subscriber = self.set_aside(), self.subscribe()
+        self.publish([600])
+        subscriber.await_count(1)
+        self.await_backlog(waiting=0)
+        self.world.wires[0].break_off()
+        put_back()
+        self.restart()
+        self.await_backlog(waiting=600)
+        self.world.wires[0].mend()
+        self.await_backlog(waiting=0)
+        self.restart()
+        self.world.await_whole()
+        self.publish([601])
+        subscriber.await_payload([601, ""])
+        self.await_backlog(waiting=0)
+        self.assertEqual([payload[0] for payload in subscriber.payloads()], [600, *range(600), 601])
+        self.expect_books(delivered=602, lost=600, uncertain=0)
+
+    def test_a_file_that_is_put_back_after_a_crash_follows_the_journals_publications(self):
+        def is_stored(text, in_journal):
+            return any(text in pathlib.Path(name).read_bytes() for name in self.files() if ("journal.db" in name) == in_journal)
+
+        self.begin(servers=False)
+        self.publish(range(20), padding=100_000)
+        await_that("the file has its part", lambda: is_stored(b"[19,", in_journal=False))
+        await_that("the stamps differ", lambda: self.backlog()["oldest_seconds"] > 2)
+        self.publish([20])
+        await_that("the journal has the last one", lambda: is_stored(b"[20,", in_journal=True))
+        self.near.kill()
+        put_back, subscriber = self.set_aside(), self.subscribe()
+        subscriber.await_payload([20, ""])
+        put_back()
+        self.world.await_whole()
+        self.publish([21])
+        subscriber.await_payload([21, ""])
+        self.assertEqual({payload[0] for payload in subscriber.payloads()}, set(range(22)))
+
+    def test_a_file_that_is_put_back_beside_a_sibling_counts_as_uncertain(self):
+        self.near, _ = self.begin_with_siblings()
+        self.publish(range(20))
+        self.await_backlog(waiting=20)
+        self.assertEqual(self.near.stop(), 0)
+        put_back, subscriber = self.set_aside(), self.subscribe()
+        subscriber.await_count(20)
+        self.publish([20])
+        subscriber.await_count(21)
+        put_back()
+        self.await_backlog(waiting=0)
+        self.expect_books(delivered=1, uncertain=20)
+        self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(21)))
+
     def test_findings_name_a_full_backlog_and_what_a_stop_has_lost(self):
         self.begin(servers=False)
         self.subscribe()

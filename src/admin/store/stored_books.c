@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stored_books.c - the results of each export rule's stream, by hour, so that its books outlast the process. */
+#include <inttypes.h>
+#include <stdio.h>
+
 #include "admin/store/admin_state_parts.h"
 #include "admin/views/admin_topics.h"
 #include "admin/views/earlier_figures.h"
+#include "base/ascii.h"
 #include "base/minmax.h"
 
 void
@@ -19,6 +23,7 @@ stored_books_destroy(struct admin_state *state)
         mem_give(&state->mem, books, sizeof(*books) + books->key.size);
     }
     map_destroy(&state->books);
+    json_decref(state->settled);
 }
 
 /* ---- Saving ---- */
@@ -119,9 +124,22 @@ note_backlog(struct admin_state *state, struct state_batch *batch, struct span l
     books->noted = NOTED_NOW;
 }
 
-/* The setting "backlogs" is {"is_exit", "at_ms", "waiting": {"LINK RULE": count}}. A backlog that this save has not met is gone. */
 static void
-save_backlogs(struct admin_state *state, struct state_batch *batch)
+note_settled(json_t *settled, const struct backlog_view *backlog)
+{
+    char key[sizeof("0123456789abcdef")];
+    if (backlog->settled_stamp != 0) {
+        (void)snprintf(key, sizeof(key), "%016" PRIx64, backlog->key);
+        (void)json_object_set_new(settled, key, json_integer((json_int_t)backlog->settled_stamp));
+    }
+}
+
+/*
+ * The setting "backlogs" is {"is_exit", "at_ms", "waiting": {"LINK RULE": count}, "settled": {KEY: stamp}}.
+ * A backlog that this save has not met is gone.
+ */
+static void
+save_backlogs(struct admin_state *state, struct state_batch *batch, json_t *settled)
 {
     const struct keep_view keep = bridge_view_keep(state->admin->bridge);
     json_t *waiting = json_object();
@@ -140,9 +158,9 @@ save_backlogs(struct admin_state *state, struct state_batch *batch)
     }
     if (has_any) {
         stored_put(batch, STATE_PUT_SETTING, "backlogs",
-            json_pack("{s:b,s:I,s:O}", "is_exit", keep.is_exiting, "at_ms",
-                (json_int_t)(admin_now(state->admin).wall.ns / (int64_t)MS_NS), "waiting",
-                waiting));
+            json_pack("{s:b,s:I,s:O,s:O*}", "is_exit", keep.is_exiting, "at_ms",
+                (json_int_t)(admin_now(state->admin).wall.ns / (int64_t)MS_NS), "waiting", waiting,
+                "settled", settled));
     }
     json_decref(waiting);
 }
@@ -169,6 +187,7 @@ stored_books_save(struct admin_state *state, struct state_batch *batch)
     if (bridge_view_keep(bridge).awaits_links) {
         return;
     }
+    json_t *settled = json_object();
     for (uint32_t link = 0; admin_bridge_seek_link(state->admin, &link); link++) {
         const struct topics_view topics = bridge_view_topics(bridge, link);
         struct session_name buffer;
@@ -187,11 +206,13 @@ stored_books_save(struct admin_state *state, struct state_batch *batch)
             while (bridge_next_backlog(bridge, link, which, now, &backlog)) {
                 save_rule(state, batch, name, backlog.rule_id, SOURCE_BACKLOG, &backlog.books);
                 note_backlog(state, batch, name, &backlog);
+                note_settled(settled, &backlog);
             }
         }
         save_abandoned(state, batch, name, topics.abandoned);
     }
-    save_backlogs(state, batch);
+    save_backlogs(state, batch, settled);
+    json_decref(settled);
 }
 
 /* ---- Restoring ---- */
@@ -209,6 +230,20 @@ restore_row(void *owner, const struct state_value *columns)
         return;
     }
     add_earlier(owner, columns[0].bytes, columns[1].bytes, result, (uint64_t)columns[3].number);
+}
+
+void
+admin_state_restore_settled(struct admin_bridge *admin)
+{
+    const char *text;
+    const json_t *stamp;
+    json_object_foreach(admin->state->settled, text, stamp)
+    {
+        uint64_t key;
+        if (ascii_read_hex(span_from_text(text), &key) && json_integer_value(stamp) > 0) {
+            bridge_restore_settled(admin->bridge, key, (uint64_t)json_integer_value(stamp));
+        }
+    }
 }
 
 void
@@ -231,5 +266,6 @@ stored_books_restore(struct admin_state *state, const json_t *settings)
                                : NOTED_BY_EARLIER_PROCESS;
         }
     }
+    state->settled = json_incref(json_object_get(backlogs, "settled"));
     state_read(state->disk, STATE_GET_STREAM_USAGE, restore_row, state);
 }

@@ -152,7 +152,8 @@ struct kept_stream {
     uint64_t
         restored_stamp; /* of the summary that the start has found, or 0; it had so many publications: */
     uint64_t restored_count;
-    bool was_closed; /* the previous process has saved all, and has exited */
+    uint64_t settled_stamp; /* an exit has left no record up to this stamp on disk */
+    bool was_closed;        /* the previous process has saved all, and has exited */
     bool is_removed;
     bool needs_erasing;
     bool owns_file;     /* else a file with its key may be one that the start could not read */

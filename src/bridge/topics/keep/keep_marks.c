@@ -146,6 +146,21 @@ guess_result(
                : TOPIC_PASSED;
 }
 
+/* Whether the record's file was away while the stream went on. A later position then does not show that the partner has it. */
+static bool
+is_put_back(const struct kept_stream *stream, const struct spool_record *record)
+{
+    return record->publication.stamp <= stream->settled_stamp;
+}
+
+/* Sending such a record moves the partner's position back. Beside a sibling, that would repeat what the sibling has sent. */
+static bool
+is_sent_late(const struct bridge *bridge, const struct kept_stream *stream,
+    const struct spool_record *record)
+{
+    return is_put_back(stream, record) && !bridge->topics.has_met_sibling;
+}
+
 void
 keep_marks_confirm(
     struct bridge *bridge, struct kept_stream *stream, const struct spool_record *record)
@@ -153,8 +168,9 @@ keep_marks_confirm(
     uint64_t stamp = record->publication.stamp;
     enum topic_result result =
         record->number < stream->sent_end ? TOPIC_PASSED : guess_result(bridge, stream, record);
-    bool is_skipped = record->number >= stream->sent_end && stream->skipped.from < stamp &&
-                      stamp <= stream->skipped.until;
+    bool is_skipped = record->number >= stream->sent_end &&
+                      (is_put_back(stream, record) ||
+                          (stream->skipped.from < stamp && stamp <= stream->skipped.until));
     keep_settle(
         bridge, stream, record, is_skipped && result == TOPIC_PASSED ? TOPIC_UNCERTAIN : result);
 }
@@ -231,7 +247,7 @@ keep_marks_evaluate(const struct bridge *bridge, const struct kept_stream *strea
                    ? KEEP_UNDECIDED
                    : KEEP_NOT_COVERED;
     }
-    if (seems_covered(bridge, stream, mark, record)) {
+    if (!is_sent_late(bridge, stream, record) && seems_covered(bridge, stream, mark, record)) {
         return KEEP_COVERED;
     }
     return streams_awaits_node(bridge, stream->link, record->publication.node_id)
@@ -249,6 +265,7 @@ is_passed_over(const struct bridge *bridge, const struct kept_stream *stream,
     /* The sibling sends what it has of its gap, and then leaves the rest of that time to this bridge. */
     stamp = gap->from < stamp ? max_u64(stamp, gap->until) : stamp;
     return stream->reader.session == NULL && !awaits_disk(&stream->spool) &&
+           !is_sent_late(bridge, stream, record) &&
            stream->newest_mark <= keep_now(bridge) + STAMP_MARGIN_NS &&
            stamp + PASSED_OVER_NS < stream->newest_mark;
 }

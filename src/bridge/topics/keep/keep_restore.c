@@ -76,6 +76,15 @@ bridge_restore_stream(struct bridge *bridge, uint64_t key, struct span summary, 
     return true;
 }
 
+void
+bridge_restore_settled(struct bridge *bridge, uint64_t key, uint64_t stamp)
+{
+    struct kept_stream *stream = keep_store_find(bridge, key);
+    if (stream != NULL) {
+        stream->settled_stamp = stamp;
+    }
+}
+
 /* ---- The journal ---- */
 
 /* One backlog that the journal names. */

@@ -507,6 +507,19 @@ report_unsaved(const struct bridge *bridge, const struct kept_stream *stream)
     }
 }
 
+/* The disk has the present head, so no ordinary start finds an older record. */
+static void
+note_settled(struct kept_stream *stream)
+{
+    struct spool_cursor head = stream->spool.head;
+    struct spool_record record;
+    if (spool_peek(&stream->spool, &head, &record)) {
+        stream->settled_stamp = max_u64(stream->settled_stamp, record.publication.stamp - 1);
+    } else if (stream->books.waiting == 0) {
+        stream->settled_stamp = max_u64(stream->settled_stamp, stream->spool.newest_stamp);
+    }
+}
+
 bool
 keep_may_exit(struct bridge *bridge)
 {
@@ -528,8 +541,11 @@ keep_may_exit(struct bridge *bridge)
     if (!is_saved && (is_writing || !instant_reached(keep->exit_by, bridge->now.mono))) {
         return false;
     }
-    LIST_EACH (const struct kept_stream, stream, &keep->streams, in_all) {
+    LIST_EACH (struct kept_stream, stream, &keep->streams, in_all) {
         report_unsaved(bridge, stream);
+        if (is_saved) {
+            note_settled(stream);
+        }
     }
     return true;
 }

@@ -46,6 +46,7 @@ bridge_next_backlog(const struct bridge *bridge, uint32_t link, enum backlog_lis
         .drain_rate = stream->drain_rate,
         .restored_stamp = stream->restored_stamp,
         .restored_count = stream->restored_count,
+        .settled_stamp = stream->settled_stamp,
         .disk_fault = keep_disk_fault(&bridge->keep, stream, now.mono),
     };
     return true;

@@ -42,6 +42,7 @@ struct backlog_view {
     uint64_t drain_rate;     /* it shrinks by so many publications a second */
     uint64_t restored_stamp; /* of the file that the start has found; 0: there was none */
     uint64_t restored_count; /* publications in that file */
+    uint64_t settled_stamp;  /* for bridge_restore_settled() of the next process */
     const char *disk_fault;  /* or NULL */
 };
 
@@ -94,6 +95,9 @@ MUST_CHECK bool bridge_restore_stream(
 /* Before the first step, after the last bridge_restore_stream(): add what only the journal has. `run` does a task at once. false: no memory. */
 MUST_CHECK bool bridge_restore_journal(struct bridge *bridge,
     const struct store_result *(*run)(void *owner, const struct store_task *task), void *owner);
+
+/* Before the first step, after bridge_restore_journal(). Records up to this stamp are from a file that was put back. */
+void bridge_restore_settled(struct bridge *bridge, uint64_t key, uint64_t stamp);
 
 /* After each step. NULL: there is none. It lives until bridge_finish_store_task(). */
 const struct store_task *bridge_take_store_task(struct bridge *bridge);
