@@ -506,6 +506,36 @@ TEST_LOOP(a_step_of_the_clock_expires_nothing, 0, 2)
     ck_assert_str_eq(exported(), "abc");
 }
 
+/* The clock was ahead at the last exit, and the file is older. */
+TEST(a_new_publication_is_not_taken_for_one_that_was_put_back)
+{
+    struct spool_record record;
+    open_with_backlog(ALL, "");
+    bridge_restore_settled(us(), backlog()->key, keep_now(us()) + 600 * SEC_NS);
+    publish("x");
+    struct spool_cursor head = backlog()->spool.head;
+    ck_assert(spool_peek(&backlog()->spool, &head, &record));
+    ck_assert_uint_gt(record.publication.stamp, backlog()->settled_stamp);
+}
+
+/* Row 0: the record goes before the exit has completed the file. Row 1: it goes afterwards, so the next start finds it. */
+TEST_LOOP(an_exit_settles_no_record_that_its_file_still_has, 0, 2)
+{
+    open_with_backlog(ALL, "x");
+    backlog()->size_max = 1;
+    ck_assert(!keep_may_exit(us()));
+    if (_i == 0) {
+        keep_trim(us(), backlog());
+    }
+    for (const struct store_task *task; (task = bridge_take_store_task(us())) != NULL;) {
+        bridge_finish_store_task(
+            us(), &(struct store_result){ .is_written = true, .is_erased = task->erases });
+    }
+    keep_trim(us(), backlog());
+    ck_assert(keep_may_exit(us()));
+    ck_assert_int_eq(backlog()->settled_stamp == backlog()->spool.newest_stamp, _i == 0);
+}
+
 TEST(publications_expire_in_time_after_a_step_of_the_clock)
 {
     open_with_backlog("topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1m}, ") "}\n", "a");

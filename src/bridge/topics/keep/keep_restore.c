@@ -82,6 +82,8 @@ bridge_restore_settled(struct bridge *bridge, uint64_t key, uint64_t stamp)
     struct kept_stream *stream = keep_store_find(bridge, key);
     if (stream != NULL) {
         stream->settled_stamp = stamp;
+        /* New records must be above it, also if the file is older and the clock was set back. */
+        stream->spool.newest_stamp = max_u64(stream->spool.newest_stamp, stamp);
     }
 }
 

@@ -543,7 +543,10 @@ keep_may_exit(struct bridge *bridge)
     }
     LIST_EACH (struct kept_stream, stream, &keep->streams, in_all) {
         report_unsaved(bridge, stream);
-        if (is_saved) {
+        /* A completed file is not written again if the head moves while the exit writes others. */
+        bool is_file_behind = keep_journal_is_ending(keep) &&
+                              stream->saved_head.number != stream->spool.head.place.number;
+        if (is_saved && !is_file_behind) {
             note_settled(stream);
         }
     }
