@@ -162,6 +162,15 @@ class Scripts(ChartCase):
                 self.assertNotEqual(done.returncode, 0)
                 self.assertIn(words, done.stdout)
 
+    def test_the_check_of_a_folder_prints_the_warnings_of_the_chart(self):
+        sh("mpregctl --config us/bridge.yaml share eu --export-topic 'stock.*' --keep 6h --files-only;"
+           "echo '# warning: a comment of the operator' >>us/peers/eu.yaml")
+        check = f"{CHART}/check us --set 'config.cluster.seeds={{ws://server.shop.svc:9101}}'"
+        output = sh(check)
+        self.assertIn("warning: the volume of 1Gi fills", output)
+        self.assertIn("warning: the NetworkPolicy blocks the seed server.shop.svc", output)
+        self.assertNotIn("warning", sh(f"{check} --namespace shop --set persistence.size=2Gi"))
+
     def test_removed_files_go_and_the_folder_of_partners_stays(self):
         pathlib.Path("us/more.yaml").write_text("a: b\n")
         sh("echo 'x-files: [more.yaml]' >>us/bridge.yaml")
