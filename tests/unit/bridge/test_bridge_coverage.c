@@ -431,6 +431,24 @@ TEST_LOOP(nothing_passes_a_lapse_until_a_sibling_sends_or_a_gap_is_reported, 0, 
     ck_assert(!frame.interest.degraded);
 }
 
+/* Row 0: the sibling gets what the server does not send to this bridge yet. */
+TEST_LOOP(a_new_bridge_cannot_take_over_before_its_sibling_has_answered, 0, 2)
+{
+    open_exporter();
+    add_sibling();
+    publish(node);
+    confirm_oldest(2);
+    coverage_note_sending(
+        us(), &(struct sending_event){ .node_id = SPAN(SERVER), .is_server = true });
+    ck_assert_uint_gt(bridge_topics_unready_ns(us(), rig.now.mono), 0);
+    pass(SEC_NS);
+    answer(_i == 0 ? ANSWER_HAS_IT : ANSWER_LACKS_IT_TOO);
+    pass(SEC_NS);
+    ck_assert_int_eq(bridge_topics_unready_ns(us(), rig.now.mono) > 0, _i == 0);
+    pass(ROUTE_CACHE_NS);
+    ck_assert_uint_eq(bridge_topics_unready_ns(us(), rig.now.mono), 0);
+}
+
 /* The link returns with the checkpoint of a sibling's old term, open (row 0) or closed, or with that of our own next term. */
 TEST_LOOP(a_checkpoint_after_an_outage_does_not_show_that_a_sibling_has_sent_a_lapse, 0, 3)
 {

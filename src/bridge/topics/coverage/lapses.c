@@ -191,11 +191,17 @@ review_left(struct bridge *bridge, struct link *link)
 uint64_t
 bridge_topics_unready_ns(const struct bridge *bridge, struct instant now)
 {
-    uint64_t rest_ns = instant_between(now, bridge->topics.coverage.left.until);
-    return rest_ns > 0 && bridge->topics.coverage.left.cause == GAP_BESIDE_SIBLING &&
-                   is_any_left(bridge)
-               ? rest_ns
-               : 0;
+    const struct lapse *left = &bridge->topics.coverage.left;
+    uint64_t rest_ns = left->cause == GAP_BESIDE_SIBLING && is_any_left(bridge)
+                           ? instant_between(now, left->until)
+                           : 0;
+    /* A lapse that is not decided yet may be left to a sibling too. A rollout goes on after one moment of readiness. */
+    EACH_SOURCE (bridge, source) {
+        if (source->lapse == LAPSE_OF_START && topics_has_exports(bridge)) {
+            rest_ns = max_u64(rest_ns, instant_between(now, coverage_start_of(bridge, source)));
+        }
+    }
+    return rest_ns;
 }
 
 /* ---- Deciding ---- */
