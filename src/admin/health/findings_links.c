@@ -241,7 +241,8 @@ check_counters(struct admin_bridge *admin, const struct bridge_link_stats *sessi
         report(admin, FINDING_LINK_FLAPS, session, cause.text, NULL);
     }
     if (is_open && refusals.age_ns < OVERLOADED_NS) {
-        reason_set(&cause, "link %s refuses calls that it cannot carry in time: %" PRIu64 " so far",
+        reason_set(&cause,
+            "link %s refuses calls for lack of bandwidth or memory: %" PRIu64 " so far",
             label_of(admin, session).text, refusals.burst);
         report(admin, FINDING_LINK_OVERLOADED, session, cause.text, NULL);
     }

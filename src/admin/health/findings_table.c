@@ -104,7 +104,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
     [FINDING_STALE_ANSWERS] = { "stale-answers", "network", FINDING_WARNING, "calls-fail", PARTY_PATH, HARM_NONE,
         REMEDY("see mpregctl links, here and at any hub; if they are up, ask the owner to start the provider; calls without a stored answer fail meanwhile") },
     [FINDING_LINK_OVERLOADED] = { "link-overloaded", "network", FINDING_WARNING, SLOW, PARTY_PATH, HARM_CALLS,
-        REMEDY("send less, or give the link more bandwidth; mpregctl links --wide shows its throughput"),
+        REMEDY("send less, or give the link more bandwidth or memory_max; mpregctl events --kind call names the cause"),
         SYMPTOM },
     [FINDING_FUNCTION_FAILING] = { "function-failing", "alerts", FINDING_TRAFFIC_FAILS, "calls-fail", PARTY_PARTNER_CLUSTER, HARM_CALLS,
         REMEDY("the function returns errors: ask its owner; mpregctl usage --recent shows their messages"),

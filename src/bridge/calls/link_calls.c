@@ -3,9 +3,13 @@
 #include "bridge/calls/link_calls.h"
 
 #include "base/minmax.h"
+#include "bridge/protocol/link_scheduler.h"
 
 /* Heads and tails of a frame around arguments or a result. */
 #define FRAME_SLACK ((size_t)64 * 1024)
+
+/* What a queued call takes beyond its arguments. */
+#define QUEUED_HEAD_SIZE ((size_t)2 * 1024)
 
 size_t
 link_calls_body_max(const struct session *session)
@@ -23,12 +27,27 @@ refuse_overloaded(
     return false;
 }
 
+/* A small call may exceed the link's share, but not memory_max. */
+static bool
+has_memory(const struct session *session, size_t args_size)
+{
+    const struct mem *mem = session->protocol.sender.queue.mem;
+    return mem->used + args_size + QUEUED_HEAD_SIZE <= mem->cap &&
+           link_session_has_room(&session->protocol, args_size);
+}
+
+bool
+link_calls_can_spare(const struct session *session, size_t size)
+{
+    const struct share_pool pool = link_scheduler_pool(&session->protocol);
+    return pool.used + size <= pool.capacity;
+}
+
 bool
 link_calls_fits(const struct session *session, size_t args_size)
 {
     return !session->reachability.is_congested && args_size <= link_calls_body_max(session) &&
-           link_session_carries_calls(&session->protocol) &&
-           link_session_has_room(&session->protocol, args_size);
+           link_session_carries_calls(&session->protocol) && has_memory(session, args_size);
 }
 
 bool
@@ -41,8 +60,11 @@ link_calls_accepts(
         return false;
     }
     return link_calls_fits(session, args_size) ||
-           refuse_overloaded(
-               bridge, session, "the link cannot take more calls right now; try again", error);
+           refuse_overloaded(bridge, session,
+               has_memory(session, args_size)
+                   ? "the link cannot take more calls right now; try again"
+                   : "the link's share of memory_max has no room for the call; try again",
+               error);
 }
 
 bool

@@ -10,6 +10,8 @@ bool link_calls_fits(const struct session *session, size_t args_size);
 /* The same; if not, *error says why, and the refusal is counted. */
 bool link_calls_accepts(
     struct bridge *bridge, struct session *session, size_t args_size, struct call_error *error);
+/* Whether so many more bytes leave the memory that the link needs to empty its queue. */
+bool link_calls_can_spare(const struct session *session, size_t size);
 /* Admission by delay: whether the call can cross the link before its deadline. A refusal is no fault of the function. */
 bool link_calls_in_time(struct bridge *bridge, struct session *session, size_t args_size,
     struct instant deadline, struct call_error *error);

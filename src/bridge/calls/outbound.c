@@ -385,6 +385,15 @@ renew_call_id(struct bridge *bridge, struct call *call)
     }
 }
 
+/* A copy is optional, so it must not take the memory of the `unqueued_size` bytes that the link has admitted. */
+static bool
+try_copy(
+    struct bridge *bridge, struct call *call, const struct session *session, size_t unqueued_size)
+{
+    return call->copy != NULL || (link_calls_can_spare(session, call->args_size + unqueued_size) &&
+                                     call_table_copy(&bridge->calls, call));
+}
+
 static bool
 send_over_link(
     struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error)
@@ -416,7 +425,8 @@ send_over_link(
     }
     call->uncompressed = call->uncompressed || kept_attributes(&import->out)->uncompressed;
     /* Without memory for a copy, the call has only this attempt. */
-    bool copied = may_need_copy(bridge, call, import) && call_table_copy(&bridge->calls, call);
+    bool copied =
+        may_need_copy(bridge, call, import) && try_copy(bridge, call, session, call->args_size);
     message.call_id = call->ticket.number;
     message.route_id = import->announced_id;
     message.uncompressed = call->uncompressed;
@@ -432,7 +442,7 @@ send_over_link(
     link_calls_send(bridge, session, &message);
     /* A call in the link's queue has not left, and outlives the session. */
     if (call->origin != CALL_FROM_PROBE && link_calls_is_unsent(session, message.call_id)) {
-        (void)call_table_copy(&bridge->calls, call);
+        (void)try_copy(bridge, call, session, 0);
     }
     return true;
 }

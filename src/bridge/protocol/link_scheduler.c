@@ -275,9 +275,9 @@ enqueue(struct link_session *session, const struct link_outgoing *outgoing, stru
 {
     struct link_sender *sender = &session->sender;
     uint8_t lane = choose_lane(session, outgoing, now);
-    /* The bridge has admitted a publication. */
+    /* The bridge has admitted a publication or a call. */
     bool allowed =
-        lane == LINK_LANE_TABLE || lane == LINK_LANE_TOPICS ||
+        outgoing->type == LINK_FRAME_CALL || lane == LINK_LANE_TABLE || lane == LINK_LANE_TOPICS ||
         (outgoing->size <= LINK_SMALL_SIZE_MAX &&
             sender->queue.lanes[lane].backlog < SMALL_RESERVE) ||
         share_allows(link_scheduler_pool(session), link_scheduler_memory(session), outgoing->size);

@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "bridge/bridge.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/test.h"
@@ -239,6 +239,55 @@ TEST(congested_link_is_overloaded_for_the_caller)
     congest(far, EVENT_DRAINED);
     rig_peer_call(&rig, node, "f", "[]");
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_CALL, &frame), 1);
+}
+
+/* The rule makes the bridge keep a copy of each open call, which needs memory too. */
+TEST_LOOP(call_near_memory_max_is_sent_or_refused_at_once, 0, 2)
+{
+    static const struct policy_rule_source retrying[] = {
+        { .id = T("all"), .retries = 1, .action = POLICY_ACCEPT },
+    };
+    static char args[200000];
+    const size_t size = _i == 0 ? sizeof(args) : sizeof(args) / 4;
+    (void)snprintf(args, size, "[%*s]", (int)size - 3, "");
+    rig.fragment_size = (size_t)16 * 1024;
+    const struct rig_link us[] = { { "eu", "eu", rig_policy(&rig, all, 1, retrying, 1) } };
+    const struct rig_link eu[] = { { "us", NULL, rig_policy(&rig, all, 1, all, 1) } };
+    rig_add_bridge(&rig, "us", us, 1);
+    rig_add_bridge(&rig, "eu", eu, 1);
+    rig_start(&rig);
+    node = rig_peer_join(&rig, US, "ws://us-node:1");
+    worker = rig_peer_join(&rig, EU, "ws://eu-node:1");
+    rig_peer_offer(&rig, worker, (struct rib_facts){ .name = "f" });
+    struct mem *mem = &rig.bridges[US].bridge->mem;
+    const size_t cap = mem->cap;
+    uint64_t sent = 0;
+    for (size_t room = 4 * size; room >= size / 2; room -= size / 4) {
+        mem->cap = mem->used + room;
+        struct span id = rig_peer_call(&rig, node, "f", args);
+        mem->cap = cap;
+        rig_pass(&rig, SEC_NS);
+        if (rig_peer_answered(&rig, node, id) == NULL) {
+            sent++;
+        } else {
+            expect_near_error("no memory", id, CALL_OVERLOADED, "us-1", "near");
+        }
+        ck_assert_uint_eq(rig_link_stats(&rig, EU, 0).counters.from_link.in_flight, sent);
+    }
+    ck_assert_uint_gt(sent, 0);
+}
+
+TEST(refusal_for_lack_of_memory_names_memory_max)
+{
+    static char args[400000];
+    (void)snprintf(args, sizeof(args), "[%*s]", (int)sizeof(args) - 3, "");
+    open_two_bridges();
+    struct mem *mem = &rig.bridges[US].bridge->mem;
+    mem->cap = mem->used + sizeof(args);
+    struct span id = rig_peer_call(&rig, node, "eu.math.add", args);
+    expect_near_error("no memory", id, CALL_OVERLOADED, "us-1", "near");
+    const struct span error = rig_peer_answered(&rig, node, id)->error;
+    ck_assert_ptr_nonnull(memmem(error.data, error.size, "memory_max", strlen("memory_max")));
 }
 
 TEST(draining_far_side_takes_no_new_calls_and_finishes_old_ones)
