@@ -296,6 +296,23 @@ class StateDiskTest(StateTest):
     def test_a_hanging_disk_stops_neither_calls_nor_a_block(self):
         self.check_fault("slow", "more than 5 s")
 
+    def test_a_backup_and_the_audit_say_that_they_lack_what_is_not_stored(self):
+        def output(*arguments):
+            return self.world.ctl("--config", self.world.path("us-1.yaml"), *arguments).stderr
+
+        verbs = (("backup", self.world.path("saved"), "--force"), ("audit",), ("audit", "verify"))
+        self.start(faulty=True)
+        self.audit()
+        self.break_disk("full")
+        self.ctl("link", "disable", "ap", code=2)
+        for verb in verbs:
+            with self.subTest(verb):
+                self.assertRegex(output(*verb), "cannot store.*(full|No space)")
+        self.mend_disk()
+        await_that("it catches up", lambda: self.bridge.get_json("/v1/policy")["stored"])
+        for verb in verbs:
+            self.assertNotIn("cannot store", output(*verb))
+
     def test_a_bridge_starts_with_its_state_on_a_full_or_read_only_disk(self):
         self.start()
         self.apply(BLOCK)

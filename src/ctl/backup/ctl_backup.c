@@ -353,6 +353,21 @@ check_state(const struct peering *peer, json_t *problems)
     }
 }
 
+/* The backup reads the database, and misses the changes that wait in the bridge's memory. */
+static void
+check_stored(struct peering *peer, json_t *problems)
+{
+    peering_probe_bridge(peer);
+    json_t *fault = peering_get(peer, "/v1/reload", "not_stored", false);
+    if (json_string_length(fault) > 0) {
+        (void)json_array_append_new(problems,
+            json_sprintf("the bridge cannot store its state, so the backup may lack its latest "
+                         "blocks, disabled links and applied policies: %s",
+                json_string_value(fault)));
+    }
+    json_decref(fault);
+}
+
 /* The backup is written even if the bridge cannot work with it: it may be the only copy of the other files. */
 static int
 report(const struct backup *backup, bool is_piped, bool is_new_sibling)
@@ -361,6 +376,9 @@ report(const struct backup *backup, bool is_piped, bool is_new_sibling)
     json_t *problems = json_array();
     tls_context_unref(ctl_problems_add_certificates(problems, peer->config));
     check_state(peer, problems);
+    if (peer->sibling == NULL || is_new_sibling) {
+        check_stored(backup->peer, problems);
+    }
     if (is_new_sibling) {
         ctl_problems_add_sibling(problems, peer->config, peer->sibling);
     }

@@ -84,6 +84,23 @@ print_verdict(const json_t *answer)
     }
 }
 
+/* Queries read the database, and miss the records that wait in memory. /v1/status learns of a fault up to 1 s later. */
+static void
+warn_if_not_stored(const struct ctl *ctl)
+{
+    struct ctl quiet = *ctl;
+    quiet.quiet = true;
+    json_t *status = ctl_get(&quiet, "/v1/reload", NULL);
+    const char *fault = ctl_text(status, "not_stored");
+    if (fault[0] != '\0') {
+        ctl_warn(ctl,
+            "the bridge cannot store its state, so the latest records may be missing here; its "
+            "log has them as audit.record: %s",
+            fault);
+    }
+    json_decref(status);
+}
+
 int
 ctl_audit(struct ctl *ctl)
 {
@@ -91,11 +108,14 @@ ctl_audit(struct ctl *ctl)
     if (!ctl_records_read(ctl, &query)) {
         return ctl->exit_code;
     }
-    if (!query.has_word) {
-        return ctl_present(
-            ctl, ctl_records_get(ctl, "/v1/audit", &query), "records", print_records);
+    json_t *answer =
+        ctl_records_get(ctl, query.has_word ? "/v1/audit/verify" : "/v1/audit", &query);
+    if (answer != NULL) {
+        warn_if_not_stored(ctl);
     }
-    json_t *answer = ctl_records_get(ctl, "/v1/audit/verify", &query);
+    if (!query.has_word) {
+        return ctl_present(ctl, answer, "records", print_records);
+    }
     int code = json_is_null(ctl_at(answer, "problem")) ? APP_OK : APP_DIFFERENT;
     return ctl_present(ctl, answer, NULL, print_verdict) == APP_OK ? code : APP_FAILED;
 }
