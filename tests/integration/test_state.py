@@ -313,6 +313,15 @@ class StateDiskTest(StateTest):
         for verb in verbs:
             self.assertNotIn("cannot store", output(*verb))
 
+    def test_a_reloaded_file_that_is_not_stored_outlasts_a_restart(self):
+        self.start(faulty=True)
+        self.audit()
+        self.break_disk("full")
+        self.world.write("us.yaml", BLOCK)
+        self.assertIn("edited files stay", self.ctl("reload", code=2))
+        self.crash(faulty=True)
+        self.await_exports("math.square")
+
     def test_a_bridge_starts_with_its_state_on_a_full_or_read_only_disk(self):
         self.start()
         self.apply(BLOCK)

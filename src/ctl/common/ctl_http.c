@@ -490,7 +490,8 @@ ctl_end_change(const struct ctl *ctl, int code)
     quiet.quiet = true;
     if (code != APP_FAILED && not_stored.text[0] != '\0') {
         (void)fprintf(stderr,
-            "%s: the change is in effect, but it is not stored and a restart would undo it: %s\n",
+            "%s: the change is in effect, but it is not stored and a restart may undo it "
+            "(edited files stay): %s\n",
             ctl->program, not_stored.text);
         code = APP_DIFFERENT;
     }
