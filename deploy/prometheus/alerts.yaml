@@ -107,7 +107,7 @@ groups:
         for: 270s
         labels: {severity: warning}
         annotations:
-          summary: Link {{ $labels.link }} of {{ $labels.instance }} refuses calls that it cannot carry in time
+          summary: Link {{ $labels.link }} of {{ $labels.instance }} refuses calls for lack of bandwidth or memory
           action: mpregctl links --wide shows its throughput, mpregctl doctor what limits it
           runbook: docs/runbook/symptoms.md#calls-are-slow
       - alert: MpregFunctionDown

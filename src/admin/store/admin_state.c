@@ -207,8 +207,8 @@ store(struct admin_state *state, struct now now)
     (void)stored_changes_submit(state, &state->fault);
     if (state->fault.text[0] != '\0' && !was_failing) {
         LOG_ERROR(state->log, "state.not_stored", LOG_TEXT("reason", state->fault.text),
-            LOG_TEXT(
-                "advice", "calls and changes still work, but a restart would undo the changes"));
+            LOG_TEXT("advice", "calls and changes still work, but a restart would undo the changes "
+                               "that are not in the files"));
     } else if (state->fault.text[0] == '\0' && was_failing) {
         state->saved_record = 0;
         LOG_INFO(state->log, "state.stored_again", LOG_TEXT("directory", state->directory));
