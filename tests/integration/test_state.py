@@ -308,6 +308,7 @@ class StateDiskTest(StateTest):
         for verb in verbs:
             with self.subTest(verb):
                 self.assertRegex(output(*verb), "cannot store.*(full|No space)")
+                self.assertIn("cannot store", output("--token-file", self.world.path("viewer.token"), *verb))
         self.mend_disk()
         await_that("it catches up", lambda: self.bridge.get_json("/v1/policy")["stored"])
         for verb in verbs:

@@ -358,7 +358,7 @@ static void
 check_stored(struct peering *peer, json_t *problems)
 {
     peering_probe_bridge(peer);
-    json_t *fault = peering_get(peer, "/v1/reload", "not_stored", false);
+    json_t *fault = peering_get(peer, "/v1/policy", "not_stored", false);
     if (json_string_length(fault) > 0) {
         (void)json_array_append_new(problems,
             json_sprintf("the bridge cannot store its state, so the backup may lack its latest "

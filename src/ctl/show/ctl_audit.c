@@ -90,7 +90,7 @@ warn_if_not_stored(const struct ctl *ctl)
 {
     struct ctl quiet = *ctl;
     quiet.quiet = true;
-    json_t *status = ctl_get(&quiet, "/v1/reload", NULL);
+    json_t *status = ctl_get(&quiet, "/v1/policy", NULL);
     const char *fault = ctl_text(status, "not_stored");
     if (fault[0] != '\0') {
         ctl_warn(ctl,
