@@ -8,7 +8,8 @@ struct bridge_stats
 bridge_stats(const struct bridge *bridge)
 {
     const struct catalog *catalog = member_catalog(bridge->member);
-    const struct member_stats member = member_stats(bridge->member);
+    struct member_stats member = member_stats(bridge->member);
+    member.actions_lost += bridge->actions.lost;
     return (struct bridge_stats){
         .member = member,
         .functions_dropped = rib_counts(bridge->rib)->dropped +

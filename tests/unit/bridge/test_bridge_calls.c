@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "bridge/state/bridge_state.h"
+#include "bridge/calls/link_calls.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/test.h"
@@ -288,6 +288,25 @@ TEST(refusal_for_lack_of_memory_names_memory_max)
     expect_near_error("no memory", id, CALL_OVERLOADED, "us-1", "near");
     const struct span error = rig_peer_answered(&rig, node, id)->error;
     ck_assert_ptr_nonnull(memmem(error.data, error.size, "memory_max", strlen("memory_max")));
+}
+
+TEST(call_that_the_queue_cannot_take_is_counted_as_lost)
+{
+    static const char args[400000];
+    open_two_bridges();
+    struct bridge *bridge = rig.bridges[US].bridge;
+    const struct link_call call = { .call_id = 1,
+        .route_id = 1,
+        .timeout_ms = 1000,
+        .hops_left = 1,
+        .path = { .items = &bridge->config.federation, .count = 1 },
+        .args = span_from(args, sizeof(args)) };
+    const size_t cap = bridge->mem.cap;
+    bridge->mem.cap = bridge->mem.used;
+    link_calls_send(bridge, bridge_session(bridge, 0), &call);
+    bridge->mem.cap = cap;
+    rig_pass(&rig, SEC_NS);
+    ck_assert_uint_eq(bridge_stats(bridge).member.actions_lost, 1);
 }
 
 TEST(draining_far_side_takes_no_new_calls_and_finishes_old_ones)
