@@ -282,9 +282,9 @@ check_stored_losses(struct admin_bridge *admin, struct now now)
             .subject = link,
             .link = link,
             .cause = cause.text,
-            .remedy =
-                "have them published again; docs/tasks/keep-publications.md says what outlasts "
-                "a restart or a change",
+            .remedy = "have them published again, unless you can send their file; "
+                      "docs/tasks/keep-publications.md says what outlasts "
+                      "a restart or a change",
             .alert_message = cause.text,
             .has_ended = true,
         };
