@@ -179,7 +179,7 @@ count_unrecorded(struct recorder *recorder, struct span link_name, const struct 
     uint32_t reason = event->reason == PRUNE_WITHDRAWN
                           ? describe_withdrawal(event->loss.cause, true).reason
                           : event->reason;
-    if (link != NULL && recorder->record->dropped > 0 && !bridge_is_stopping(recorder->bridge)) {
+    if (link != NULL && recorder->record->dropped > 0 && !bridge_ends_links(recorder->bridge)) {
         link->prunes[reason]++;
     }
 }
@@ -532,8 +532,8 @@ recorder_evaluate_next(struct recorder *recorder, int64_t touched_ms)
         LIST_FIRST(struct record_subject, &recorder->touched, in_touched);
     struct removed_version *version =
         LIST_FIRST(struct removed_version, &recorder->versions, in_all);
-    /* A bridge that stops empties its tables. Its links say that it is down. */
-    bool counts = !bridge_is_stopping(recorder->bridge);
+    /* A bridge that ends its links empties its tables. Until then, it counts as serving. */
+    bool counts = !bridge_ends_links(recorder->bridge);
     if (version != NULL && is_due(record, version->loss_ms, touched_ms)) {
         if (counts) {
             evaluate_version(recorder, version);

@@ -173,6 +173,12 @@ bridge_cluster_is_unreachable(const struct bridge *bridge)
 }
 
 bool
+bridge_ends_links(const struct bridge *bridge)
+{
+    return bridge->stopping;
+}
+
+bool
 bridge_lacks_callers(const struct bridge *bridge)
 {
     return cluster_verdict_rounds(bridge->member)->is_unusable ||

@@ -58,6 +58,9 @@ bool bridge_export_lacks_provider(const struct bridge *bridge, const struct rib_
 /* Whether the functions of our own cluster are announced as unreachable. */
 bool bridge_cluster_is_unreachable(const struct bridge *bridge);
 
+/* Whether a stop is past its leave_time, so that all links are LINK_STOPS_HERE. */
+bool bridge_ends_links(const struct bridge *bridge);
+
 /* Whether the cluster has, or should have, servers or nodes, and none of them can call our imports. */
 bool bridge_lacks_callers(const struct bridge *bridge);
 /* If so: the time since one could, as far as it is known. */

@@ -205,6 +205,21 @@ TEST(a_stop_prunes_nothing_and_keeps_a_function_that_has_just_arrived)
     ck_assert_uint_eq(count_prunes(), 0);
 }
 
+TEST(a_bridge_records_losses_and_returns_during_its_leave_time)
+{
+    struct bridge_stop *stop = &bridge_at(US)->stop;
+    stop->phase = STOP_WITHDRAWING;
+    stop->phase_ends = stop->calls_end = instant_after(rig.now.mono, 35 * SEC_NS);
+    withdraw();
+    live(7);
+    rig_peer_offer(&rig, nodes[AP], one);
+    live(2);
+    const struct timeline_sums sums =
+        timeline_sum(record, import_over("hub", ""), (struct window){ 0, INT64_MAX });
+    ck_assert_int_eq(sums.down_ms, 7000);
+    ck_assert_uint_eq(sums.returns, 1);
+}
+
 TEST(a_return_ends_the_outage_and_has_an_event)
 {
     withdraw();
