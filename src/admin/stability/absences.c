@@ -58,8 +58,10 @@ absences_note_missed_version(struct record *record, struct record_subject *subje
     struct record_subject *last = NULL;
     for (struct record_subject *each = subject; each != NULL;) {
         struct version version;
-        if (each->link == subject->link && each->key.version.size > 0 &&
-            version_parse(each->key.version, &version) && version_satisfies(version, constraint) &&
+        /* The prune of an import can be at another link than its calls. */
+        if ((each->link == subject->link || each->key.kind == RECORD_IMPORT) &&
+            each->key.version.size > 0 && version_parse(each->key.version, &version) &&
+            version_satisfies(version, constraint) &&
             absences_last_loss(record, each).at_ms > absences_last_loss(record, last).at_ms) {
             last = each;
         }

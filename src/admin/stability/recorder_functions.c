@@ -482,6 +482,19 @@ evaluate(struct recorder *recorder, struct record_subject *subject)
     }
 }
 
+/* Whether a link whose name sorts earlier has lost a route of this import since that time. */
+static bool
+has_loss_on_earlier_link(const struct record_subject *whole, int64_t since_ms)
+{
+    for (const struct record_subject *other = record_next_namesake(whole); other != whole;
+         other = record_next_namesake(other)) {
+        if (other->loss_ms >= since_ms && span_compare(other->key.link, whole->key.link) < 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 evaluate_version(struct recorder *recorder, const struct removed_version *version)
 {
@@ -506,7 +519,12 @@ evaluate_version(struct recorder *recorder, const struct removed_version *versio
     subject->loss = version->loss;
     subject->alive_ms = version->alive_ms;
     subject->touched_ms = subject->loss_ms = earlier_ms(version->loss_ms, record->now_ms);
-    evaluate(recorder, subject);
+    /* choose_pruned() needs the other link's subject for the version, which may still be queued. */
+    if (has_loss_on_earlier_link(whole, version->loss_ms)) {
+        recorder_touch(recorder, subject);
+    } else {
+        evaluate(recorder, subject);
+    }
 }
 
 static void

@@ -3,6 +3,7 @@
 #include "admin/stability/recorder.h"
 
 #include "admin/federation/record_exchange.h"
+#include "admin/stability/absences.h"
 #include "admin/stability/timeline.h"
 #include "bridge/state/bridge_state.h"
 #include "core/member/member_state.h"
@@ -270,6 +271,31 @@ TEST_LOOP(a_clock_that_is_set_back_counts_no_prune_again, 0, COUNT_OF(clock_step
     rig_peer_offer(&rig, nodes[AP], one);
     live(2);
     ck_assert_uint_eq(record_find_link(record, SPAN("hub"))->returns, 1);
+}
+
+/* The row is the order in which the links lose the version. Its callers had used the second link. */
+TEST_LOOP(a_version_that_two_links_lose_is_pruned_and_in_use_at_the_first, 0, 2)
+{
+    struct bridge *bridge = bridge_at(US);
+    struct period outage;
+    struct version_constraint asked;
+    const uint32_t links[] = { _i == 0 ? TO_HUB : TO_SPARE, _i == 0 ? TO_SPARE : TO_HUB };
+    uint64_t routes[COUNT_OF(links)];
+    for (size_t i = 0; i < COUNT_OF(links); i++) {
+        routes[i] = rib_route_over(bridge->rib, SPAN("a.f"), links[i])->route_id;
+    }
+    rig_peer_offer(&rig, nodes[AP], two);
+    live(2);
+    for (size_t i = 0; i < COUNT_OF(links); i++) {
+        table_receiver_withdraw(bridge, bridge_session(bridge, links[i]),
+            &(struct link_withdraw){ 0, &routes[i], 1, LINK_LOSS_NODE_DEAD, 0 });
+    }
+    recorder_refresh(&recorder, rig.now);
+    ck_assert_uint_eq(count_prunes(), 1);
+    ck_assert(timeline_find_outage(record, import_over("hub", "1.0.0"), &outage));
+    ck_assert(version_constraint_parse(SPAN("==1.0.0"), &asked));
+    absences_note_missed_version(record, import_over("spare", ""), &asked);
+    ck_assert_uint_ne(import_over("hub", "1.0.0")->last_used_day, 0);
 }
 
 TEST(versions_that_go_together_are_one_prune)
