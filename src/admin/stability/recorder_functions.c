@@ -433,36 +433,41 @@ note_unreachable(
 }
 
 static void
+note_served(struct recorder *recorder, struct record_subject *subject)
+{
+    struct record *record = recorder->record;
+    const struct record_mark own = record_own_mark(record, subject);
+    if (subject->key.kind == RECORD_IMPORT && recorder->lacks_callers) {
+        note_unreachable(
+            recorder, subject, RECORD_PARTY_CLUSTER, bridge_callers_lost_ns(recorder->bridge));
+        /* A new import is down from its arrival. A pruned one keeps that reason until callers have it again. */
+        if (own.state.reason != RECORD_UP && !own.state.is_gone) {
+            record_note(
+                record, subject, RECORD_STATE(RECORD_UNREACHABLE, CLUSTER), subject->touched_ms);
+        }
+        return;
+    }
+    /* The subject of a version begins with its loss at a sibling, and this bridge had it before. */
+    bool is_late =
+        own.at_ms == 0 && subject->key.version.size > 0 && subject->mark_count > 0 &&
+        subject->touched_ms - subject->marks[subject->mark_count - 1].at_ms < SAME_LOSS_MS;
+    record_note(record, subject, RECORD_STATE(RECORD_UP, NONE),
+        is_late ? subject->marks[0].at_ms : subject->touched_ms);
+    subject->loss = own.state.reason == RECORD_UP ? subject->loss : RECORD_STATE(RECORD_UP, NONE);
+}
+
+static void
 evaluate(struct recorder *recorder, struct record_subject *subject)
 {
     struct record *record = recorder->record;
     const struct function_availability seen = ask_engine(recorder, subject->link, &subject->key);
-    const struct record_mark own = record_own_mark(record, subject);
     uint8_t party = !seen.lacks_provider                   ? RECORD_PARTY_PATH
                     : has_remote_provider(record, subject) ? RECORD_PARTY_PARTNER_CLUSTER
                                                            : RECORD_PARTY_CLUSTER;
     switch (seen.service) {
-    case FUNCTION_SERVES: {
-        if (subject->key.kind == RECORD_IMPORT && recorder->lacks_callers) {
-            note_unreachable(
-                recorder, subject, RECORD_PARTY_CLUSTER, bridge_callers_lost_ns(recorder->bridge));
-            /* A new import is down from its arrival. A pruned one keeps that reason until callers have it again. */
-            if (own.state.reason != RECORD_UP && !own.state.is_gone) {
-                record_note(record, subject, RECORD_STATE(RECORD_UNREACHABLE, CLUSTER),
-                    subject->touched_ms);
-            }
-            break;
-        }
-        /* The subject of a version begins with its loss at a sibling, and this bridge had it before. */
-        bool is_late =
-            own.at_ms == 0 && subject->key.version.size > 0 && subject->mark_count > 0 &&
-            subject->touched_ms - subject->marks[subject->mark_count - 1].at_ms < SAME_LOSS_MS;
-        record_note(record, subject, RECORD_STATE(RECORD_UP, NONE),
-            is_late ? subject->marks[0].at_ms : subject->touched_ms);
-        subject->loss =
-            own.state.reason == RECORD_UP ? subject->loss : RECORD_STATE(RECORD_UP, NONE);
+    case FUNCTION_SERVES:
+        note_served(recorder, subject);
         break;
-    }
     case FUNCTION_UNREACHABLE:
         note_unreachable(recorder, subject, party, seen.lost_ns);
         break;
