@@ -9,7 +9,6 @@
  */
 #include "core/json/json_write.h"
 #include "core/member/member_state.h"
-#include "core/member/peers/lost_members.h"
 #include "core/member/topics/feeds.h"
 #include "core/wire/quick.h"
 
@@ -301,8 +300,7 @@ handle(struct member *member, struct peer *peer, const struct received *received
         break;
     case PEER_ANSWERS:
         member_take_probe_answer(member, peer, received->envelope.u);
-        if (!member_take_bridge_list(member, peer, &received->envelope) &&
-            !lost_members_take_answer(member, peer, &received->envelope)) {
+        if (!member_take_bridge_list(member, peer, &received->envelope)) {
             note_answer(member, peer, &received->envelope);
         }
         break;

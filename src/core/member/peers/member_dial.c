@@ -4,7 +4,6 @@
 
 #include "base/reason.h"
 #include "core/member/member_state.h"
-#include "core/member/peers/lost_members.h"
 #include "core/member/server/identified_dial.h"
 
 /* Beginning. */
@@ -289,7 +288,6 @@ fail_node(struct member *member, struct roster_node *node, enum dial_end end, st
     }
     dialer_fail(dialer, pause_cap_ns(node, end), &member->jitter, member->now->mono);
     log_failure(member, &node->url, dialer);
-    lost_members_ask(member, node);
     if (addresses_next(&node->addresses, false) == NULL) {
         /* All its addresses belong to others now. Another cluster would count each further dial as a breach. */
         presence_give_up(&node->presence);

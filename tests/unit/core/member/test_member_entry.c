@@ -579,63 +579,6 @@ TEST_LOOP(a_remembered_address_of_another_cluster_is_forgotten, 0, 2)
     ck_assert_uint_eq(count_known(), 0);
 }
 
-/* ---- A server that died before our start ---- */
-
-/* FIRST lists SECOND and its function, which were advertised 10 s ago. */
-static struct conn_id
-start_with_listed_server(void)
-{
-    const int64_t offset_ns = -10 * (int64_t)SEC_NS;
-    start(FIRST);
-    struct conn_id conn = meet(FIRST, FIRST);
-    rig_gossip(&rig, conn, FIRST,
-        rig_text(&rig, "\"nodes\":[%s],\"functions\":[%s]",
-            rig_node(&rig, SECOND, RIG_CLUSTER, offset_ns),
-            rig_function(&rig, "f", SECOND, RIG_CLUSTER, offset_ns)));
-    return conn;
-}
-
-static void
-hear_map(struct conn_id conn, const char *status, int64_t age_s)
-{
-    rig_hear(&rig, conn,
-        "{\"u\":\"bridge-lost-members\",\"error\":null,\"r\":{\"cluster_map\":{\"generated_at\":%s,"
-        "\"nodes\":[{\"node_id\":\"" FIRST "\",\"load\":null},{\"node_id\":\"" SECOND
-        "\",\"load\":{\"status\":\"%s\",\"status_timestamp\":%s}}]}}}",
-        rig_seconds(&rig, 0), status, rig_seconds(&rig, -age_s * (int64_t)SEC_NS));
-}
-
-TEST(a_listed_server_that_another_has_lost_too_is_dead_and_awaited)
-{
-    struct conn_id conn = start_with_listed_server();
-    rig_refuse(&rig, SECOND);
-    size_t queries = rig_count(&rig, conn, "bridge-lost-members");
-    hear_map(conn, "disconnected", 7);
-    ck_assert_ptr_null(rig_entry(&rig, "f", SECOND));
-    ck_assert_uint_eq(queries, 1);
-    rig_run(&rig, MEMBER_DIAL_SEED_CAP_NS);
-    conn = meet(SECOND, SECOND);
-    rig_gossip(&rig, conn, SECOND,
-        rig_text(&rig, "\"functions\":[%s]", rig_function(&rig, "f", SECOND, RIG_CLUSTER, 0)));
-    ck_assert_ptr_nonnull(rig_entry(&rig, "f", SECOND));
-}
-
-TEST(a_listed_server_that_may_be_alive_keeps_its_functions)
-{
-    struct conn_id conn = start_with_listed_server();
-    hear_map(conn, "disconnected", 7); /* no dial has failed */
-    rig_refuse(&rig, SECOND);
-    hear_map(conn, "ok", 7);
-    hear_map(conn, "disconnected", 4);  /* its next STATUS is not due */
-    hear_map(conn, "disconnected", 20); /* it has advertised since */
-    rig_hear(&rig, conn,
-        "{\"u\":\"bridge-lost-members\",\"r\":null,\"error\":{\"code\":1003,\"message\":\"no\"}}");
-    (void)greet(rig_accept(&rig), SECOND);
-    hear_map(conn, "disconnected", 7); /* it has dialed us */
-    ck_assert_ptr_nonnull(rig_entry(&rig, "f", SECOND));
-    ck_assert(member_connected(rig.member, SPAN(FIRST)));
-}
-
 /* ---- MPREG's own federation ---- */
 
 TEST(a_cluster_whose_entries_are_relayed_is_recorded_until_they_stop)
