@@ -327,7 +327,7 @@ check_sibling(struct admin_bridge *admin, const struct admin_sibling *sibling)
     if (json_object_size(json_object_get(entry, "carries")) > 0) {
         check_carriers(admin, entry);
     }
-    /* It must answer, since the former URL of a bridge that has moved has our name too. */
+    /* The sibling must answer, since the former URL of a bridge that has moved has our name too. */
     if (json_object_get(entry, "partners") != NULL && span_is(admin->name, name)) {
         report_copy(admin, entry);
     }

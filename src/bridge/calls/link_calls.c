@@ -8,7 +8,7 @@
 /* Heads and tails of a frame around arguments or a result. */
 #define FRAME_SLACK ((size_t)64 * 1024)
 
-/* What a queued call takes beyond its arguments. */
+/* The memory of a queued call, apart from its arguments. */
 #define QUEUED_HEAD_SIZE ((size_t)2 * 1024)
 
 size_t
