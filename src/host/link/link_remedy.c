@@ -127,7 +127,8 @@ static const struct {
     [CONN_CAUSE_VERSION] = { "version", UNRELATED,
         "upgrade the older bridge" },
     [CONN_CAUSE_IMPORT_LIMIT] = { "import_limit", UNRELATED,
-        "export fewer functions, or raise import.limits on the importing side" },
+        "raise import.limits on the importing side, or export fewer functions; if the link then"
+        " stays held, run mpregctl link enable on the importing side" },
     [CONN_CAUSE_NO_MEMORY] = { "no_memory", UNRELATED,
         "raise memory_max on the side that reports it" },
     [CONN_CAUSE_PROTOCOL] = { "protocol", UNRELATED,

@@ -121,6 +121,11 @@ TEST_LOOP(each_cause_has_a_code_and_advice, CONN_CAUSE_OTHER, CONN_CAUSE_COUNT)
     ck_assert_ptr_nonnull(link_remedy((enum conn_cause)_i));
 }
 
+TEST(the_advice_for_an_import_limit_says_how_a_held_link_returns)
+{
+    expect_advice(CONN_CAUSE_IMPORT_LIMIT, "link enable");
+}
+
 TEST(no_reason_needs_no_advice)
 {
     ck_assert_ptr_null(link_remedy(conn_cause_of_text("")));
