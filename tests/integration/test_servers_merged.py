@@ -59,6 +59,8 @@ class MergedClustersTest(unittest.TestCase):
             doctor = world.ctl("doctor", bridge.config_file)
             self.assertEqual(doctor.returncode, 1)
             self.assertNotIn("cannot be asked", doctor.stdout)
+            links = world.ctl("links", "--all", "--config", bridge.config_file)
+            self.assertEqual((links.returncode, links.stderr), (0, ""), "the partner's bridge is no sibling")
         world.ctl_ok("alerts", "--acknowledge", alerts(eu)[0]["id"], "--config", eu.config_file)
         await_that("an intended overlap fails no check", lambda: world.ctl("doctor", eu.config_file).returncode != 1)
 

@@ -42,6 +42,12 @@ ctl_siblings_list(const struct ctl *ctl)
     json_t *answer = ctl_get(ctl, "/v1/siblings", "fresh=1");
     json_t *bridges = json_incref(ctl_at(answer, "bridges"));
     json_decref(answer);
+    /* A partner's bridge in a merged cluster is no sibling. The finding clusters-merged reports it. */
+    for (size_t i = json_array_size(bridges); i-- > 0;) {
+        if (ctl_at(json_array_get(bridges, i), "partner") != NULL) {
+            (void)json_array_remove(bridges, i);
+        }
+    }
     ctl_siblings_add_unmet(ctl_local_config_file(ctl), bridges);
     return bridges;
 }
