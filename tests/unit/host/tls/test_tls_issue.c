@@ -297,9 +297,9 @@ TEST(unwritable_folder_is_named)
     expect_refused(&draft, "/nowhere/new.pem", "No such file or directory");
     /* Nothing of the key is left, not even aside. */
     ck_assert_int_ne(access(draft.key.text, F_OK), 0);
-    struct pki_path aside = draft.key;
-    strcat(aside.text, ".new");
-    ck_assert_int_ne(access(aside.text, F_OK), 0);
+    char aside[sizeof(draft.key.text) + sizeof(".new")];
+    (void)snprintf(aside, sizeof(aside), "%s.new", draft.key.text);
+    ck_assert_int_ne(access(aside, F_OK), 0);
 }
 
 TEST(folder_in_the_place_of_a_file_is_named)
