@@ -34,6 +34,8 @@ class Routes(Story):
     def observe(self):
         us, eu = self.us, self.eu
         await_that("the siblings have met", lambda: len(us.get_json("/v1/siblings?fresh=1")["bridges"]) == 2)
+        # The round trip and the partner's clock offset are null until the first ping is answered.
+        await_that("the link has a round trip", lambda: us.get_json("/v1/links")["links"][0]["session"]["rtt_seconds"])
         for line in ("share eu --export text.upper --dry-run", "share eu --export text.upper --cache 1m", "share eu",
                      "share eu --export-topic 'bills.*' --keep 1h", "unshare eu --export text.upper --yes --force", "sync",
                      "policy show --rules", "links --stability", "report ../report.zip"):
