@@ -230,6 +230,20 @@ class ShareTest(HostsCase):
         for verb in ("unshare", "share"):
             self.assertEqual(eu.json(f"{verb} us --export orders.get --yes")["partner_command"], f"mpregctl {verb} eu --import shop.get")
 
+    def test_the_partner_keeps_a_name_that_a_merged_function_serves(self):
+        _, eu = self.link()
+        rules = "".join(f"    - {{id: {name}, match: {{function: '{pattern}'}}, set: {{function: '{result}'}}, merge: true, action: accept}}\n"
+                        for name, pattern, result in (("old", "orders.{x}", "shop.orders.{x}"), ("new", "price.get", "shop.orders.get")))
+        replace(eu, POLICY, "\nexport:\n  rules:\n", "\nexport:\n  rules:\n" + rules)
+        eu.ctl("reload")
+        for name, command in (("orders.delete", "mpregctl unshare eu --import shop.orders.delete"), ("price.get", None)):
+            self.assertEqual(eu.json(f"unshare us --export {name} --yes")["partner_command"], command)
+        eu.ctl("share us --export price.get")
+        printed = eu.ctl("unshare us --export orders.get --yes")
+        self.assertIn("shop.orders.get can still cross, since rules merge other names into it", printed)
+        self.assertNotIn("mpregctl unshare eu", printed)
+        self.assertEqual(eu.json("unshare us --export price.get --yes")["partner_command"], "mpregctl unshare eu --import shop.orders.get")
+
     def test_an_unshared_import_is_no_longer_requested(self):
         us, eu = self.link()
         self.enterContext(pubsub.Subscriber(us.node, "eu.orders.#"))

@@ -509,13 +509,45 @@ is_offered(struct sharing *sharing, const struct policy_scope *scope, const json
     return false;
 }
 
+/*
+ * After the unshare of an export: whether merging rules can still give other names the `pattern` that the partner sees. Warns if so.
+ * The partner must then keep its import, or it would stop those too.
+ */
+static bool
+is_still_merged(struct sharing *sharing, const struct share_item *item, const char *pattern)
+{
+    if (sharing->shares) {
+        return false;
+    }
+    const struct policy_scope_rules rules = policy_scope_rules(&item->scope, sharing->before);
+    const bool *decides =
+        policy_scope_find_deciders(&item->scope, sharing->before, &sharing->arena);
+    const struct policy_scope result = { .subject = item->scope.subject,
+        .direction = POLICY_EXPORT,
+        .pattern = pattern,
+        .since = item->scope.since };
+    bool merges = false;
+    for (uint32_t i = 0; decides != NULL && i < rules.count; i++) {
+        merges = merges || (decides[i] && rules.items[i].merge);
+    }
+    if (!merges ||
+        policy_scope_prove_no_result(&result, sharing->edit.loaded, &sharing->arena).result ==
+            PROVE_HOLDS) {
+        return false;
+    }
+    share_warn(sharing,
+        "%s can still cross, since rules merge other names into it; %s should keep that import",
+        reason_escape(span_from_text(pattern)).text, sharing->link->federation);
+    return true;
+}
+
 /* Where no pattern describes the names that the partner sees, append an option for each known one. */
 static void
 add_known_names(struct sharing *sharing, const struct share_item *item, struct buf *options)
 {
     const struct policy_scope *scope = &item->scope;
     struct policy_scope mirrored = { .subject = scope->subject, .direction = POLICY_IMPORT };
-    size_t size = options->size;
+    bool knows_any = false;
     CTL_EACH (change, sharing->changes) {
         mirrored.pattern = ctl_text(change, "as");
         /* A name may contain a star, which the partner's command would read as a wildcard. */
@@ -523,11 +555,14 @@ add_known_names(struct sharing *sharing, const struct share_item *item, struct b
             ctl_is(change, "kind", policy_subject_noun(scope->subject)) &&
             strpbrk(mirrored.pattern, "*{}") == NULL &&
             share_covers(sharing, scope, ctl_text(change, "name"), scope->origin)) {
-            buf_add_u8(options, ' ');
-            buf_add_text(options, share_option(&mirrored).text);
+            knows_any = true;
+            if (!is_still_merged(sharing, item, mirrored.pattern)) {
+                buf_add_u8(options, ' ');
+                buf_add_text(options, share_option(&mirrored).text);
+            }
         }
     }
-    if (options->size == size) {
+    if (!knows_any) {
         share_warn(sharing,
             "%s: tell the operator of %s the names of these %s on the link; mpregctl policy show "
             "%s has the renames",
@@ -554,6 +589,9 @@ add_mirrored(struct sharing *sharing, const struct share_item *item, struct buf 
         mirrored.pattern = resulting.text;
         if (is_unknown) {
             add_known_names(sharing, item, options);
+            return false;
+        }
+        if (is_still_merged(sharing, item, resulting.text)) {
             return false;
         }
     }
