@@ -90,6 +90,17 @@ class SecondBridge(HostsCase):
         self.carry(us, "--files-only")
         self.assertEqual(second.json("peer list --files-only")["peers"], [])
 
+    def test_a_host_that_is_set_up_under_a_new_name_loses_the_partners_files_of_the_old_one(self):
+        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(eu, us)
+        us.ctl("peer update eu --address old.example:9443 --out ../update")
+        second = self.second_bridge(us)
+        us.ctl("peer remove eu")
+        us.ctl("backup --sibling us-3 ../bundle")
+        said = second.ctl(f"restore ../bundle --address {second.address} --force --files-only")
+        for name in ("peers/eu.yaml", "peers/eu.d/update.json"):
+            self.assertEqual((said.count(f"Removed {name},"), name in second.files()), (1, False), said)
+
     def test_a_companys_authority_gets_a_request(self):
         company = Authority(self.world, "company")
         us = self.first_bridge("us", "--authority ../company.pem", seed=absent_node())

@@ -242,6 +242,26 @@ list_links(json_t *links, const json_t *except)
 }
 
 /*
+ * A sibling that is set up under a new name loses the files in `folder` that its last restore wrote and the source has dropped. The new
+ * record would not list them, so a later update would take them for edits.
+ */
+static void
+plan_dropped_files(struct restore *restore, const char *folder)
+{
+    const struct ctl_path inside = ctl_path("%s/", folder);
+    const char *name = NULL;
+    const json_t *digest = NULL;
+    json_object_foreach(ctl_at(restore->peer->record, "files"), name, digest)
+    {
+        if (span_starts_with(span_from_text(name), span_from_text(inside.text)) &&
+            strstr(name, "../") == NULL && json_object_get(restore->bundle.files, name) == NULL &&
+            !peering_has_text(restore->changes, name)) {
+            compare(restore, name);
+        }
+    }
+}
+
+/*
  * A link in peers_dir that the bundle lacks is a file that differs. If it stayed, it would serve a removed partner, or use the
  * restored policy and authority of an earlier partnership. A peers_dir that is not in the bundle is left alone.
  */
@@ -272,6 +292,9 @@ plan_other_links(struct restore *restore)
         free(entries[i]);
     }
     free(entries);
+    if (count > 0 && restore->sibling[0] != '\0' && restore->peer->force) {
+        plan_dropped_files(restore, folder);
+    }
 }
 
 static bool
