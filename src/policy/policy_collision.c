@@ -33,6 +33,20 @@ struct side {
         filling; /* different for each, so that two functions come out if there can be two */
 };
 
+/* A function of which the side makes `name`. An empty filling of a bare `**` would give the empty name, which no function has. */
+static struct span
+find_source(struct side *side, struct span name, struct arena *scratch)
+{
+    struct span source =
+        policy_made_source(side->made, side->pattern, &side->output, &side->filling, name, scratch);
+    if (source.data == NULL || source.size > 0) {
+        return source;
+    }
+    side->filling.anything = side->filling.segment;
+    return policy_made_source(
+        side->made, side->pattern, &side->output, &side->filling, name, scratch);
+}
+
 bool
 policy_rules_collide(const struct policy_rule_view *first, uint32_t first_pattern,
     const struct policy_rule_view *second, uint32_t second_pattern, struct arena *scratch,
@@ -61,8 +75,7 @@ policy_rules_collide(const struct policy_rule_view *first, uint32_t first_patter
     }
     collision->name = name;
     for (size_t i = 0; i < COUNT_OF(sides); i++) {
-        collision->from[i] = policy_made_source(
-            sides[i].made, sides[i].pattern, &sides[i].output, &sides[i].filling, name, scratch);
+        collision->from[i] = find_source(&sides[i], name, scratch);
     }
     return collision->from[0].data != NULL && collision->from[1].data != NULL &&
            !span_equal(collision->from[0], collision->from[1]);

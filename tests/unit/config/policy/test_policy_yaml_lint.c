@@ -178,6 +178,10 @@ static const struct lint_case export_cases[] = {
         ACCEPT("a", "function: \"x.*\"", "set: {function: us.one}, "),
         "p.yaml:5:57: several functions get one name: 'x.x' and 'x.y' both become 'us.one'; if "
         "they are one service, add merge: true; otherwise give them different names" },
+    { "all exports onto one name",
+        ACCEPT("a", "function: \"**\", tags: {any: p}", "set: {function: us.one}, "),
+        "p.yaml:5:72: several functions get one name: 'x' and 'y' both become 'us.one'; if they "
+        "are one service, add merge: true; otherwise give them different names" },
     { "several exports that are one service",
         ACCEPT("a", "function: \"x.{n}\"", "set: {function: \"us.{n}\"}, merge: true, ")
             ACCEPT("b", "function: \"y.*.{n}\"", "set: {function: \"us.{n}\"}, merge: true, "),
