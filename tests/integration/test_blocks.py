@@ -334,6 +334,22 @@ class Blocks(BlocksCase):
         self.us.ctl("link enable eu --all")
         self.us.await_link("eu")
 
+    def test_the_advice_for_a_closed_link_fits_what_has_closed_it(self):
+        self.us.ctl("link disable eu --all")
+        self.assertIn("nothing crosses before mpregctl link enable eu --all", self.us.ctl("share eu --export first.one"))
+        self.us.ctl("link enable eu --all")
+        self.world.write("us-1/peers/eu.yaml", self.us.read("peers/eu.yaml") + "enabled: false\n")
+        self.us.ctl("reload")
+        self.assertIn("has enabled: false in its file", self.us.ctl("share eu --export second.one"))
+        self.us.ctl("peer remove eu")
+        self.eu.ctl("peer remove us")
+        self.us.ctl("peer invite eu --dial --out ../invitation")
+        self.eu.ctl("peer accept ../invitation --out ../reply")
+        said = self.us.ctl("peer accept ../reply", 2)
+        self.assertIn("Link eu is disabled.\n", said)
+        self.assertIn("Link eu stays disabled by enabled: false in its file", said)
+        self.assertNotIn("link enable", said)
+
     def test_a_new_sibling_waits_for_those_in_its_folder_when_its_seed_knows_none(self):
         second = self.add_sibling()
         self.us.ctl("link disable eu --all", 2)

@@ -197,8 +197,9 @@ report_accepted(struct peering *peer, const char *code, const char *reply)
     } else if (link == NULL) {
         (void)fputs(peering_effect_text(peer, PEERING_NOT_RUNNING), stdout);
     } else if (reply == NULL) {
-        (void)printf("Link %s is %s%s", name, state, is_up ? "." : ": ");
-        ctl_print_text(is_up ? ""
+        bool needs_reason = !is_up && strcmp(state, "disabled") != 0;
+        (void)printf("Link %s is %s%s", name, state, needs_reason ? ": " : ".");
+        ctl_print_text(!needs_reason ? ""
                        : reason[0] == '\0'
                            ? "the partner's bridge has not dialed; run mpregctl doctor there"
                            : reason);
@@ -230,7 +231,16 @@ print_blocks(const struct peering *peer, const char *name)
             json_array_size(bridges) > 1 ? "When all siblings have the new files" : "To end that",
             name);
     }
-    CTL_EACH (bridge, is_blocked ? NULL : bridges) {
+    json_t *links = peering_get(peer, "/v1/links", "links", false);
+    bool is_disabled_by_file = ctl_is(ctl_local_link(links, name), "blocked_by", "files");
+    json_decref(links);
+    if (is_disabled_by_file) {
+        (void)fprintf(out,
+            "Link %s stays disabled by enabled: false in its file. To end that, remove that line "
+            "and reload.\n",
+            name);
+    }
+    CTL_EACH (bridge, is_blocked || is_disabled_by_file ? NULL : bridges) {
         const json_t *partner = json_object_get(ctl_at(bridge, "partners"), name);
         if (bridge_at > 0 && ctl_flag(partner, "blocked")) {
             (void)fprintf(out,

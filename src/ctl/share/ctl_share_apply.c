@@ -273,9 +273,12 @@ warn_of_closed_link(const struct sharing *sharing)
     const char *name = sharing->link->name;
     json_t *links = peering_get(sharing->peer, "/v1/links?view=partners", "links", false);
     const json_t *link = ctl_local_link(links, name);
-    if (ctl_is(link, "state", "disabled") || ctl_is(link, "state", "drained")) {
-        share_warn(sharing, "link %s is %s, so nothing crosses before mpregctl link enable", name,
-            ctl_text(link, "state"));
+    if (ctl_is(link, "blocked_by", "files")) {
+        share_warn(sharing, "link %s has enabled: false in its file, so nothing crosses", name);
+    } else if (ctl_is(link, "state", "disabled") || ctl_is(link, "state", "drained")) {
+        share_warn(sharing, "link %s is %s, so nothing crosses before mpregctl link enable %s%s",
+            name, ctl_text(link, "state"), name,
+            ctl_is(link, "blocked_by", "federation") ? " --all" : "");
     } else if (ctl_is(link, "state", "held")) {
         share_warn(
             sharing, "link %s has exceeded import.limits, so nothing crosses while it does", name);
