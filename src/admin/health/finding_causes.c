@@ -190,12 +190,15 @@ follow_outage(struct findings *findings, const struct finding *symptom, struct o
 }
 
 static enum finding_kind
-explain_symptom(struct findings *findings, const struct finding *symptom, bool is_firing)
+explain_symptom(
+    struct findings *findings, const struct finding *symptom, bool is_firing, bool is_silenced)
 {
     const struct note_key *key = NOTE_KEY(
         symptom_notes, symptom->subject, .detail = symptom->topic, .number = symptom->kind);
     const struct symptom_notes *before = round_notes_get(&findings->notes, true, key);
-    bool is_young = !findings_has_lasted(findings, symptom, TIMER_SYMPTOM, FINDINGS_TOGETHER_S);
+    /* A silenced outage is new when its silence ends, so its symptoms must be new then too. */
+    bool is_young =
+        is_silenced || !findings_has_lasted(findings, symptom, TIMER_SYMPTOM, FINDINGS_TOGETHER_S);
     struct outage outage =
         before->cause.exists ? follow_outage(findings, symptom, before->cause) : NO_OUTAGE;
     if (!outage.exists && !is_firing) {
@@ -218,8 +221,9 @@ findings_explain(struct findings *findings, const struct finding *finding,
     const struct alert *firing, bool is_silenced)
 {
     const struct finding_row *row = finding_row(finding->kind);
-    enum finding_kind cause =
-        row->is_symptom ? explain_symptom(findings, finding, firing != NULL) : FINDING_KIND_COUNT;
+    enum finding_kind cause = row->is_symptom
+                                  ? explain_symptom(findings, finding, firing != NULL, is_silenced)
+                                  : FINDING_KIND_COUNT;
     /* A silence, or an acknowledgement of lost traffic, says that the outage is intended. It must hide no other fault. */
     bool is_intended = is_silenced || (firing != NULL && firing->acknowledged_at.ns != 0 &&
                                           row->impact == FINDING_TRAFFIC_FAILS);

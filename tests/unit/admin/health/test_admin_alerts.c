@@ -311,6 +311,23 @@ TEST(an_intended_loss_explains_nothing)
     ck_assert(symptom_alerts(&lost, refused, 45));
 }
 
+TEST(an_outage_that_outlasts_its_silence_explains_its_symptoms)
+{
+    begin_rounds();
+    const struct finding down = ON_LINK(FINDING_LINK_DOWN, "eu");
+    const struct finding refused = ON_LINK(FINDING_CALLS_REFUSED, "eu");
+    admin_us.alerts.silences.active = json_pack("{s:b}", "link eu", true);
+    ck_assert(!symptom_alerts(&down, refused, 1));
+    ck_assert(!symptom_alerts(&down, refused, 3600));
+    json_decref(admin_us.alerts.silences.active);
+    admin_us.alerts.silences.active = NULL;
+    ck_assert(!symptom_alerts(&down, refused, 1));
+    ck_assert(!symptom_alerts(&down, refused, 600));
+    (void)symptom_alerts(NULL, refused, 1);
+    (void)symptom_alerts(NULL, refused, 1);
+    ck_assert_msg(symptom_alerts(NULL, refused, FINDINGS_AFTERMATH_S), "the harm goes on");
+}
+
 TEST(a_link_that_a_sibling_covers_hides_no_lasting_failures)
 {
     begin_rounds();
