@@ -50,9 +50,10 @@ class PlannedWorkTest(HostsCase):
 
     def test_a_silence_warns_of_a_name_that_nothing_has(self):
         self.assertEqual(self.us.node.call("eu.math.add", 1, 2), 3)
-        for subject, warning in (("--function math.add", "no function named math.add"), ("--bridge us1", "is named us1")):
+        for subject, warning in (("--function math.add", "no function named math.add"), ("--bridge us1", "is named us1"),
+                                 ("--function eu:export:eu.math.add", "no function named eu:export:eu.math.add")):
             self.assertIn(warning, self.us.shell(f"mpregctl silence {subject} --for 1m"))
-        for subject in ("--function eu.math.add", "--bridge us-1"):
+        for subject in ("--function eu.math.add", "--function eu:import:eu.math.add", "--bridge us-1"):
             self.assertNotIn(" named ", self.us.shell(f"mpregctl silence {subject} --for 1m"))
 
     def test_a_retired_function_raises_no_alert_on_either_side(self):

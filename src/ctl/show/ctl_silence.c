@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "core/wire/pubsub.h"
+#include "ctl/common/ctl_local.h"
 #include "ctl/show/ctl_stability.h"
 #include "ctl/show/ctl_view.h"
 
@@ -82,15 +83,29 @@ has_item(const json_t *answer, const char *list, const char *key, const char *na
     return false;
 }
 
+/* Whether one of the rows is of this function. `name` may confine it to a link, as LINK:DIRECTION:NAME. */
+static bool
+has_function(const json_t *rows, const char *name)
+{
+    CTL_EACH (row, rows) {
+        const struct ctl_path on_link = ctl_path("%s:%s:%s", ctl_text(row, "link"),
+            ctl_text(row, "direction"), ctl_text(row, "function"));
+        if (ctl_is(row, "function", name) || strcmp(on_link.text, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A lost function gets no calls, so only the stability record still has it. */
 static bool
-was_pruned(const struct ctl *ctl, const char *function)
+was_pruned(const struct ctl *ctl, const char *name)
 {
-    json_t *prunes = ctl_stability_find_prunes(ctl, function, NULL, NULL);
-    bool is_found = false;
-    CTL_EACH (prune, prunes) {
-        is_found |= ctl_is(prune, "function", function);
-    }
+    const char *direction = strstr(name, ":export:");
+    direction = direction != NULL ? direction : strstr(name, ":import:");
+    json_t *prunes = ctl_stability_find_prunes(
+        ctl, direction != NULL ? direction + strlen(":export:") : name, NULL, NULL);
+    bool is_found = has_function(prunes, name);
     json_decref(prunes);
     return is_found;
 }
@@ -107,7 +122,7 @@ warn_of_unknown(const struct ctl *ctl, const char *function, const char *bridge)
             ctl, "no bridge of this federation is named %s now; see mpregctl links --all", bridge);
     } else if (answer != NULL && function != NULL &&
                json_array_size(ctl_at(answer, "functions")) < 1000 &&
-               !has_item(answer, "functions", "function", function) && !was_pruned(ctl, function)) {
+               !has_function(ctl_at(answer, "functions"), function) && !was_pruned(ctl, function)) {
         ctl_warn(ctl,
             "no function named %s has been called lately; mpregctl usage --recent lists "
             "the names that functions have in our cluster",
