@@ -4170,7 +4170,7 @@ components:
               address: {type: [string, "null"], description: the client's address}
               via:
                 description: >-
-                  the [sibling](../tasks/second-bridge.md#see-all-bridges) that passed the request on. The three fields above then describe its client
+                  the [sibling](../tasks/second-bridge.md#see-all-bridges) that passed the request on. The three fields above then describe its client. For a silence or a block that this bridge has learned they are null, and that sibling's audit has them
                 type: string
               author:
                 description: what the client said of itself, which is not verified; or `signal HUP`, `file change`
