@@ -143,6 +143,15 @@ is_by_our_setting(const struct draft *draft, const struct ledger_error *error)
     return absences_was_by_setting(record, subject, stored_time(error->last_at.wall));
 }
 
+/* A long outage of the link prunes its imports, and this bridge then refuses their calls as not found. */
+static bool
+is_by_lost_link(const struct draft *draft, const struct ledger_error *error)
+{
+    return has_code(error, CALL_NOT_FOUND) && draft->finding.link.size > 0 &&
+           absences_was_link_lost(draft->admin->record, flow_subject(draft->admin, &draft->flow),
+               stored_time(error->last_at.wall));
+}
+
 static void
 blame_error(struct draft *draft, const struct ledger_error *error)
 {
@@ -152,10 +161,13 @@ blame_error(struct draft *draft, const struct ledger_error *error)
     switch (error->place) {
     case LEDGER_BEYOND_LINK:
         ask_path(draft, error);
-        if (!is_by_our_setting(draft, error)) {
+        if (is_by_our_setting(draft, error)) {
+            finding->party = PARTY_BRIDGE;
+        } else if (is_by_lost_link(draft, error)) {
+            finding->party = PARTY_PATH;
+        } else {
             return;
         }
-        finding->party = PARTY_BRIDGE;
         break;
     case LEDGER_AT_PROVIDER:
     case LEDGER_AT_ORIGIN_BRIDGE:

@@ -146,25 +146,43 @@ absences_usual_ms(struct record *record, const struct record_subject *subject, s
     return within.away_ms;
 }
 
-static bool
-has_setting_mark(const struct record *record, const struct record_subject *subject, int64_t at_ms)
+/* As this bridge saw it. */
+static struct record_state
+state_at(const struct record *record, const struct record_subject *subject, int64_t at_ms)
 {
     for (uint32_t i = subject->mark_count; i-- > 0;) {
         const struct record_mark *mark = &subject->marks[i];
         if (mark->witness == record->self && mark->at_ms <= at_ms &&
             mark->state.reason != RECORD_RETIRED) {
-            return mark->state.party == RECORD_PARTY_BRIDGE && mark->state.reason < RECORD_UP;
+            return mark->state;
         }
     }
-    return false;
+    return RECORD_STATE(RECORD_ABSENT, NONE);
+}
+
+static bool
+is_by_setting(struct record_state state)
+{
+    return state.party == RECORD_PARTY_BRIDGE && state.reason < RECORD_UP;
 }
 
 bool
 absences_was_by_setting(
     const struct record *record, const struct record_subject *subject, int64_t at_ms)
 {
-    return subject != NULL && (has_setting_mark(record, subject, at_ms) ||
-                                  has_setting_mark(record, subject->link->subject, at_ms));
+    return subject != NULL && (is_by_setting(state_at(record, subject, at_ms)) ||
+                                  is_by_setting(state_at(record, subject->link->subject, at_ms)));
+}
+
+bool
+absences_was_link_lost(
+    const struct record *record, const struct record_subject *subject, int64_t at_ms)
+{
+    if (subject == NULL) {
+        return false;
+    }
+    uint8_t party = state_at(record, subject->link->subject, at_ms).party;
+    return party == RECORD_PARTY_PATH || party == RECORD_PARTY_PARTNER_BRIDGE;
 }
 
 static bool

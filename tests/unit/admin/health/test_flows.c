@@ -535,6 +535,26 @@ TEST(refusals_end_with_their_obstacle_without_a_further_call)
     expect_verdict("is failing");
 }
 
+TEST(calls_that_a_long_outage_left_without_a_function_are_not_put_on_the_origin)
+{
+    const struct call_record refusal = { .direction = POLICY_IMPORT,
+        .result = call_result_index(CALL_NOT_FOUND),
+        .error = &(struct call_error){ .code = CALL_NOT_FOUND } };
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    cut(US, HUB);
+    watch(130);
+    count_failures(refusal);
+    rig.bridges[HUB].unreachable = false;
+    for (int i = 0; i < 60 && find_finding("link-down") != NULL; i++) {
+        watch(1);
+    }
+    watch(3);
+    ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "path");
+    count_failures(refusal);
+    ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "partner_cluster");
+}
+
 TEST(a_partner_that_blames_its_cluster_is_not_called_silent)
 {
     open_flows(SITE_COUNT);
