@@ -649,6 +649,23 @@ class KeepTest(unittest.TestCase):
         subscriber.await_payload([11, ""])
         self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(12)))
 
+    def test_siblings_that_turn_keep_off_in_turn_lose_and_double_nothing(self):
+        sender, other = self.begin_with_siblings()
+        subscriber = self.subscribe()
+        self.let_send(sender, other)
+        self.world.write_policies(RULES.replace("keep: {for: 1h}, ", ""))
+        self.world.reload(sender)
+        await_that("the sender keeps no more", lambda: not topics(sender)["streams"]["backlogs"])
+        self.publish(range(1, 11))
+        subscriber.await_payload([10, ""])
+        self.world.reload(other)
+        await_that("the former backlog is gone", lambda: not topics(other)["streams"]["backlogs"])
+        self.assertEqual(books(other, "orders")["lost"], 0)
+        self.assertEqual(sender.stop(), 0)
+        self.publish([11])
+        subscriber.await_payload([11, ""])
+        self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(1, 12)))
+
     def test_many_backlogs_share_the_journal_across_a_stop_and_a_kill(self):
         def waiting():
             return sum(one["waiting"] for one in topics(self.near)["streams"]["backlogs"])

@@ -298,6 +298,41 @@ is_sent_under_new_rule(
 }
 
 /*
+ * Siblings stop keeping in turn. Whether the sending one has stopped first, and has taken the record into its log, whose positions
+ * confirm no backlog. That holds for a record after that sibling's last gap, once its own backlog is empty. A young record stays, since
+ * the sibling may yet fail before it has sent it.
+ */
+static bool
+is_sent_without_keep(
+    struct bridge *bridge, const struct kept_stream *stream, const struct spool_record *record)
+{
+    const struct checkpoint *checkpoint = stream->link->topics.checkpoints[POLICY_EXPORT];
+    uint64_t stamp = record->publication.stamp;
+    if ((stream->rule != POLICY_NO_RULE && stream->consent_ns > 0) ||
+        stream->reader.session != NULL || record->number < stream->sent_end || checkpoint == NULL ||
+        stream->kept_elsewhere_since == 0 || stream->sibling.oldest_stamp != 0 ||
+        stamp <= max_u64(stream->kept_elsewhere_since, stream->sibling.last_gap.until) ||
+        keep_age_of(stream, record, bridge->now) < SIBLINGS_HEARD_NS) {
+        return false;
+    }
+    struct crossing crossing = keep_crossing(stream, record);
+    if (topic_judge(bridge, &crossing) != TOPIC_PASSED ||
+        keep_stream_for(bridge, &crossing) != NULL) {
+        return false;
+    }
+    const struct positions *positions = &checkpoint->positions;
+    for (uint32_t i = positions_seek(positions, record->publication.source, LINK_ALL_STREAMS);
+         i < positions->count && positions->items[i].source == record->publication.source; i++) {
+        /* The sibling has stamped its copy itself. */
+        if (!link_position_is_kept(&positions->items[i]) &&
+            positions->items[i].stamp > stamp - STAMP_MARGIN_NS) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
  * Whether the policy denies a record that the sending sibling no longer had at its last note.
  * No position follows a denied record, and one after a change of policy would call it delivered.
  */
@@ -330,6 +365,8 @@ settle_head(struct bridge *bridge, struct kept_stream *stream)
     } else if (coverage == KEEP_NOT_COVERED && is_passed_over(bridge, stream, &record)) {
         enum topic_result result = guess_result(bridge, stream, &record);
         keep_settle(bridge, stream, &record, result == TOPIC_PASSED ? TOPIC_UNCERTAIN : result);
+    } else if (is_sent_without_keep(bridge, stream, &record)) {
+        keep_settle(bridge, stream, &record, TOPIC_NOT_CARRIER);
     } else if (is_withheld(bridge, stream, &record)) {
         /* The sibling has counted the loss, unless it never had the record. */
         const struct keep_gap *gap = &stream->sibling.last_gap;
