@@ -292,6 +292,32 @@ class KeepingHubTest(unittest.TestCase):
             subscriber.await_payload(COUNT - 1)
             self.assertEqual(hub.facts("peer.down", peer=sibling.url), [])
 
+    def begin_with_one_spoke(self, origin_rules=KEEPING):
+        """Returns a subscriber of the spoke eu, for which nothing waits."""
+        self.world = world = HubWorld([("us-1", "hb-1"), ("eu-1", "hb-1")], servers=False, rules=KEEPING)
+        self.addCleanup(world.close)
+        world.write_policy("us-1", origin_rules)
+        world.operate("us-1", "policy", "reload")
+        subscriber = pubsub.Subscriber(world.members["eu"], "us.orders.new")
+        self.addCleanup(subscriber.close)
+        await_that("a publication arrives", lambda: pubsub.publish(world.members["us"], "us.orders.new", "probe") and subscriber.payloads())
+        await_that("nothing waits", lambda: self.streams("us-1", "hb")["waiting"] + self.streams("hb-1", "eu")["waiting"] == 0)
+        return subscriber
+
+    def streams(self, name, partner):
+        return next(link for link in self.world.bridges[name].get_json("/v1/topics")["links"] if link["name"] == partner)["streams"]
+
+    def test_a_hub_collects_publications_for_a_link_that_it_has_disabled(self):
+        subscriber = self.begin_with_one_spoke(KEEPING.replace("keep: {for: 1h}, ", ""))
+        self.world.operate("hb-1", "link", "disable", "eu")
+        pubsub.publish(self.world.members["us"], "us.orders.new", "probe")
+        await_that("the hub has reviewed its demand", lambda: (self.streams("hb-1", "eu")["oldest_seconds"] or 0) > 1.5)
+        pubsub.flood(self.world.members["us"], "us.orders.new", range(COUNT))
+        await_that("the hub has the backlog", lambda: self.streams("hb-1", "eu")["waiting"] > COUNT)
+        self.world.operate("hb-1", "link", "enable", "eu")
+        subscriber.await_payload(COUNT - 1)
+        self.assertEqual(without_probes(subscriber), list(range(COUNT)))
+
     def test_a_hub_keeps_publications_for_a_spoke_that_is_away_through_its_own_restart(self):
         self.world = world = HubWorld([("us-1", "hb-1"), ("eu-1", "hb-1")], rules=KEEPING)
         self.addCleanup(world.close)

@@ -90,12 +90,14 @@ add_origins(struct bridge *bridge, struct survey *survey, const struct link *lin
     }
 }
 
+/* A disabled link asks only for what its backlogs take. */
 static void
 add_link(struct bridge *bridge, struct survey *survey, const struct link *link)
 {
     const struct topic_side *side = &link->topics.sides[POLICY_EXPORT];
     const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
-    bool is_presumed = is_interest_presumed(bridge, link);
+    bool is_enabled = !streams_is_disabled(link);
+    bool is_presumed = is_enabled && is_interest_presumed(bridge, link);
     bool takes_any = false;
     bool is_wanted = false;
     for (uint32_t i = 0; i < side->rule_count; i++) {
@@ -107,7 +109,7 @@ add_link(struct bridge *bridge, struct survey *survey, const struct link *link)
             continue;
         }
         LINK_EACH_SESSION (link, session) {
-            is_wanted = (rule->passes_through && patterns_count(session) &&
+            is_wanted = (is_enabled && rule->passes_through && patterns_count(session) &&
                             add_wanted(survey, rule, &session->topics.heard.patterns)) ||
                         is_wanted;
         }
@@ -198,8 +200,8 @@ transit_demand_review(struct bridge *bridge)
         origin->receiver_count = 0;
     }
     BRIDGE_EACH_LINK (bridge, link) {
-        if (link->topics.sides[POLICY_EXPORT].passes_through && !streams_is_disabled(link) &&
-            transit_reaches_link(link)) {
+        if (link->topics.sides[POLICY_EXPORT].passes_through && transit_reaches_link(link) &&
+            (!streams_is_disabled(link) || link_block_find(bridge, link) == LINK_BLOCK_NONE)) {
             add_link(bridge, &survey, link);
         }
         add_receiver(bridge, link);
