@@ -318,6 +318,23 @@ class KeepingHubTest(unittest.TestCase):
         subscriber.await_payload(COUNT - 1)
         self.assertEqual(without_probes(subscriber), list(range(COUNT)))
 
+    def test_a_hub_holds_its_backlog_back_while_the_origin_blocks_the_spoke(self):
+        subscriber = self.begin_with_one_spoke()
+        eu = self.world.bridges["eu-1"]
+        self.assertEqual(eu.stop(), 0)
+        pubsub.flood(self.world.members["us"], "us.orders.new", range(COUNT))
+        await_that("the hub has the backlog", lambda: self.streams("hb-1", "eu")["waiting"] == COUNT)
+        self.world.operate("us-1", "link", "disable", "eu", "--all", "--force")
+        await_that("the hub has heard of the block", lambda: pubsub.publish(self.world.members["us"], "us.orders.new", "probe")
+                   and self.streams("us-1", "hb")["backlogs"][0]["state"] == "no_subscriber")
+        eu.start()
+        await_that("the hub holds it back from the subscriber", lambda: any(
+            backlog["state"] == "no_subscriber" and backlog["oldest_seconds"] > 5 for backlog in self.streams("hb-1", "eu")["backlogs"]))
+        self.assertEqual(without_probes(subscriber), [])
+        self.world.operate("us-1", "link", "enable", "eu", "--all")
+        subscriber.await_payload(COUNT - 1)
+        self.assertEqual(without_probes(subscriber), list(range(COUNT)))
+
     def test_a_hub_keeps_publications_for_a_spoke_that_is_away_through_its_own_restart(self):
         self.world = world = HubWorld([("us-1", "hb-1"), ("eu-1", "hb-1")], rules=KEEPING)
         self.addCleanup(world.close)

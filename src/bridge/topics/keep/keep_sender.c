@@ -412,10 +412,21 @@ send_record(struct bridge *bridge, struct kept_stream *stream, const struct spoo
     if (result == TOPIC_NO_MEMORY) {
         return OUTCOME_WAITS;
     }
-    if (result == TOPIC_PASSED) {
+    bool is_blocked = result == TOPIC_PASSED && keep_demand_is_blocked(bridge, stream, record);
+    /* It waits for the end of the block, unless it holds up another origin. */
+    if (is_blocked && !keep_demand_exists(bridge, stream, record->number)) {
+        stream->state = KEEP_NO_SUBSCRIBER;
+        return OUTCOME_WAITS;
+    }
+    if (result == TOPIC_PASSED && !is_blocked) {
         return interest_wants_kept(&crossing.session->topics, crossing.verdict.out.identity.name)
                    ? send_wanted(bridge, stream, &crossing, record)
                    : pass_over(bridge, stream, &crossing, record);
+    }
+    if (is_blocked) {
+        LOG_WARN(bridge->log, "keep.discarded", LOG_SPAN("link", link_name(stream->link)),
+            LOG_SPAN("rule", stream->rule_id), LOG_U64("count", 1),
+            LOG_TEXT("reason", "its origin blocks the partner, and other origins wait behind it"));
     }
     /* The policy had accepted the record, so its denial is a loss. */
     keep_settle(bridge, stream, record,
