@@ -66,6 +66,31 @@ class BackupOfState(BackupCase):
         self.assertEqual(self.us.json("restore ../backup")["changed"], [])
         self.assertNotEqual(self.us.start().link("eu")["state"], "disabled")
 
+    def test_a_block_in_a_file_counts_as_a_stored_one_does(self):
+        self.world.write("us-1/peers/ap.yaml", "name: ap\nfederation: ap\naccept: true\nca_file: ../authority/ca.pem\n")
+        self.us.ctl("backup ../open")
+        self.us.append("peers/ap.yaml", "enabled: false\n")
+        self.us.ctl("backup ../blocked")
+        self.us.append("peers/ap.yaml", "# later\n")
+        self.assertIn("Disabled links: ap\nLinks that are enabled again: none\n", self.us.ctl("restore ../blocked --force"))
+        self.assertIn("Blocks that would be lost: ap\n", self.us.ctl("restore ../open --dry-run", 2))
+        self.assertIn("would be lost: ap", self.us.ctl("restore ../open", 1))
+        self.assertIn("Disabled links: none\nLinks that are enabled again: ap\n", self.us.ctl("restore ../open --force", 2))
+
+    def test_a_block_in_a_file_that_a_restore_leaves_alone_is_not_lost(self):
+        self.world.write("us-1/bridge.yaml", self.us.read("bridge.yaml").replace("peers_dir: peers", "peers_dir: ../outside"))
+        os.mkdir(self.world.path("outside"))
+        self.us.ctl("backup ../backup", 2)
+        self.world.write("outside/ap.yaml", "{name: ap, federation: ap, accept: true, ca_file: ../us-1/authority/ca.pem, enabled: false}")
+        self.assertEqual(self.us.json("restore ../backup --dry-run")["lost_blocks"], {})
+
+    def test_a_block_in_the_links_of_the_configuration_counts_too(self):
+        self.us.ctl("backup ../open")
+        self.world.write("us-1/bridge.yaml", self.us.read("bridge.yaml").replace("{name: eu,", "{name: eu, enabled: false,"))
+        self.us.ctl("backup ../blocked")
+        self.assertEqual(self.us.json("restore ../open --force", 2)["lost_blocks"], {"eu": {"eu": True}})
+        self.assertEqual(self.us.json("restore ../blocked --force")["blocks"], {"eu": {"eu": True}})
+
     def test_a_dry_run_beside_the_running_bridge_shows_what_would_be_undone(self):
         self.us.start().ctl("backup ../backup")
         self.us.ctl("link disable eu")

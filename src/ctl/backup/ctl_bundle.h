@@ -48,6 +48,9 @@ MUST_CHECK bool bundle_move(const struct peering *peer, const struct bundle *bun
 /* The peers_dir of the configuration in the bundle, after bundle_move() to `folder`. Empty if it has none. */
 struct ctl_path bundle_peers_dir(const struct bundle *bundle, const char *folder);
 
+/* Add the links of the configuration in the bundle that have `enabled: false`, in the form of stored blocks. */
+void bundle_add_file_blocks(const struct bundle *bundle, const char *folder, json_t *blocks);
+
 /* Each verb returns the exit code. */
 int bundle_backup(struct peering *peer);
 int bundle_restore(struct peering *peer);

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <fnmatch.h>
+
 #include "base/sha256.h"
 #include "config/yaml/yaml_edit.h"
 #include "ctl/backup/ctl_bundle.h"
@@ -226,4 +228,55 @@ bundle_peers_dir(const struct bundle *bundle, const char *folder)
     const struct ctl_path path = find(text, NULL, "peers_dir", &yaml_process_environment).text;
     return path.text[0] == '\0' || path.text[0] == '/' ? path
                                                        : ctl_path("%s/%s", folder, path.text);
+}
+
+static void
+add_if_disabled(const struct yaml_node *link, json_t *blocks)
+{
+    const struct yaml_node *name = yaml_find(link, "name");
+    const struct yaml_node *federation = yaml_find(link, "federation");
+    const struct yaml_node *enabled = yaml_find(link, "enabled");
+    bool is_enabled = true;
+    if (name != NULL && federation != NULL && enabled != NULL &&
+        value_read_boolean(enabled->text, &is_enabled) == VALUE_OK && !is_enabled) {
+        (void)json_object_set_new(blocks, name->text, json_pack("{s:b}", federation->text, true));
+    }
+}
+
+/* Whether the file would be a link in `peers_dir`. */
+static bool
+is_link_file(const char *path, const char *peers_dir)
+{
+    const struct ctl_path folder = ctl_path_beside(path, ".");
+    const char *name = strrchr(path, '/') + 1;
+    return (fnmatch("*.yaml", name, FNM_PERIOD) == 0 || fnmatch("*.yml", name, FNM_PERIOD) == 0) &&
+           (strcmp(folder.text, ctl_path("%s/.", peers_dir).text) == 0 ||
+               ctl_is_same_file(folder.text, peers_dir));
+}
+
+void
+bundle_add_file_blocks(const struct bundle *bundle, const char *folder, json_t *blocks)
+{
+    static struct yaml_errors errors;
+    const struct ctl_path peers_dir = bundle_peers_dir(bundle, folder);
+    const char *name = NULL;
+    const json_t *text = NULL;
+    json_object_foreach(bundle->texts, name, text)
+    {
+        bool is_config = strcmp(name, BUNDLE_CONFIG) == 0;
+        if (!is_config && !is_link_file(ctl_path("%s/%s", folder, name).text, peers_dir.text)) {
+            continue;
+        }
+        yaml_errors_init(&errors);
+        struct yaml_doc *doc =
+            yaml_load_text(name, peering_span(text), &yaml_process_environment, &errors);
+        const struct yaml_node *root = doc == NULL ? NULL : yaml_doc_root(doc);
+        const struct yaml_node *links = yaml_find(root, "links");
+        const struct yaml_node *link = !is_config ? root : links == NULL ? NULL : links->first;
+        for (; link != NULL; link = link->next) {
+            add_if_disabled(link, blocks);
+        }
+        yaml_doc_free(doc);
+        yaml_errors_destroy(&errors);
+    }
 }

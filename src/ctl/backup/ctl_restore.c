@@ -145,13 +145,11 @@ prepare(struct restore *restore)
     return bundle_move(peer, &restore->bundle, restore->folder.text, &restore->state_dir);
 }
 
-/* Lock the state that is to be replaced, as a bridge does, and note which of its blocks would be lost. */
+/* Lock the state that is to be replaced, as a bridge does, and note its blocks. */
 static bool
 take_state(struct restore *restore)
 {
     struct state_db db = { .directory = restore->state_dir.text };
-    const char *name = NULL;
-    json_t *value = NULL;
     if (restore->is_update ? db.directory[0] == '\0'
                            : json_object_get(restore->bundle.texts, BUNDLE_STATE) == NULL) {
         return true;
@@ -173,10 +171,6 @@ take_state(struct restore *restore)
         ctl_warn(restore->peer->ctl, "the blocks here are unknown: %s", db.fault.text);
     }
     state_db_close(&db);
-    json_object_foreach(ctl_at(restore->bundle.head, "blocks"), name, value)
-    {
-        (void)json_object_del(restore->lost, name);
-    }
     return true;
 }
 
@@ -297,6 +291,47 @@ plan_other_links(struct restore *restore)
     }
 }
 
+/* Whether --force replaces or removes this file. */
+static bool
+is_replaced(const struct restore *restore, const char *path)
+{
+    bool is_found = false;
+    CTL_EACH (name, restore->changes) {
+        is_found |= ctl_is_same_file(path_of(restore, json_string_value(name)).text, path);
+    }
+    CTL_EACH (kept, restore->peer->kept) {
+        is_found |= ctl_is_same_file(json_string_value(kept), path);
+    }
+    return is_found;
+}
+
+/*
+ * Work out which blocks the restore ends. A block is stored, or is `enabled: false` in a file, and
+ * either kind in the bundle keeps the link disabled.
+ */
+static void
+plan_blocks(struct restore *restore)
+{
+    json_t *blocks = ctl_at(restore->bundle.head, "blocks");
+    struct config_bridge *config = ctl_edits_load_present(restore->peer);
+    const char *name = NULL;
+    json_t *value = NULL;
+    for (size_t i = 0; config != NULL && i < config->link_count; i++) {
+        const struct config_link *link = &config->links[i];
+        if (!link->enabled && link->name != NULL && link->federation != NULL &&
+            is_replaced(restore, yaml_doc_name(link->yaml->doc))) {
+            (void)json_object_set_new(
+                restore->lost, link->name, json_pack("{s:b}", link->federation, true));
+        }
+    }
+    config_bridge_free(config);
+    bundle_add_file_blocks(&restore->bundle, restore->folder.text, blocks);
+    json_object_foreach(blocks, name, value)
+    {
+        (void)json_object_del(restore->lost, name);
+    }
+}
+
 static bool
 plan(struct restore *restore)
 {
@@ -330,6 +365,7 @@ plan(struct restore *restore)
     }
     if (!restore->is_update) {
         plan_other_links(restore);
+        plan_blocks(restore);
     }
     const char *fault = restore->is_update && !peer->force ? check_source(restore) : NULL;
     if (fault != NULL) {
