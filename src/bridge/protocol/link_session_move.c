@@ -37,7 +37,9 @@ link_session_move(struct link_session *session)
     session->stats.dial_refusal[0] = '\0';
     session->stats.dial_refusal_cause = CONN_CAUSE_NONE;
     session->is_trial = false;
-    if (session->state == LINK_GREETING || can_move(session)) {
+    /* A request under way stands: a dialer that has refused us dials too seldom to postpone the cut a second time. */
+    bool is_asking = session->moves_asked > 0 && !session->must_move;
+    if (!is_asking && (session->state == LINK_GREETING || can_move(session))) {
         session->move_at = (struct instant){ .ns = 0 };
         session->moves_asked = 0;
     }

@@ -175,6 +175,37 @@ TEST(who_was_dialed_asks_and_then_cuts_off)
     ck_assert(link_session_is_suspended(&session));
 }
 
+static void
+answer_pings_for(uint64_t time_ns)
+{
+    for (uint64_t passed_ns = 0; passed_ns < time_ns; passed_ns += KEEPALIVE_NS) {
+        hear_ping(LINK_FRAME_PONG, session.ping_number);
+        pass(KEEPALIVE_NS);
+        tick();
+    }
+}
+
+/* A dialer that has refused our certificate dials only every `retry.cap`, however often it is asked. */
+TEST(a_further_renewal_keeps_a_postponed_connection_but_an_expiry_does_not)
+{
+    const uint64_t patience_ns = (LINK_MOVE_REQUESTS + 1) * KEEPALIVE_NS;
+    bring_up();
+    struct conn_id conn = session.conn;
+    link_session_move(&session);
+    tick();
+    link_session_postpone_move(&session, instant_after(session.move_at, 10 * patience_ns));
+
+    link_session_move(&session);
+    answer_pings_for(patience_ns);
+    expect_state("renewed again", LINK_UP);
+    ck_assert(last_sent(LINK_FRAME_PING, conn)->ping.move);
+
+    session.must_move = true;
+    link_session_move(&session);
+    answer_pings_for(patience_ns);
+    ck_assert(link_session_is_suspended(&session));
+}
+
 TEST(a_request_is_heard_by_who_has_dialed_and_not_too_often)
 {
     struct link_frame ping = { .type = LINK_FRAME_PING, .ping = { .number = 1, .move = true } };
