@@ -194,14 +194,32 @@ link_claim_choose_first(const struct link_conn *conn)
 
 /* ---- Claims ---- */
 
+/* Whether the session of this dial has an open connection. */
+static bool
+is_move(const struct link_conn *conn)
+{
+    LIST_EACH (const struct link_conn, other, &conn->host->conns, link) {
+        if (is_sibling(conn, other) && is_same_member(conn, other) &&
+            other->state == LINK_CONN_OPEN) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether another connection of the link keeps a dial from an address. */
 static bool
 excludes(const struct link_conn *other, const struct link_conn *conn, uint64_t place)
 {
     /* A session that dials while it is connected moves, and must reach the same bridge. */
-    return is_same_member(conn, other)
-               ? !is_at(other, place) && !other->setup.is_displaced
-               : is_at(other, place) && !may_lead_elsewhere(conn, other, place);
+    if (is_same_member(conn, other)) {
+        return !is_at(other, place) && !other->setup.is_displaced;
+    }
+    if (!is_at(other, place) || may_lead_elsewhere(conn, other, place)) {
+        return false;
+    }
+    /* A move does not yield to a search that may hang: it would take the address for that of another bridge. */
+    return link_conn_is_identified(other) || is_move(other) || !is_move(conn);
 }
 
 bool
