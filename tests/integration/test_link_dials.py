@@ -179,6 +179,15 @@ class Mistakes(FrontEndCase):
         await_that("the finding", count_findings)
         self.assertEqual((count_findings(), "tried at once" in told, "next connection" in told), (1, True, False))
 
+    def test_a_refusal_is_logged_with_the_address_that_was_reached(self):
+        self.listener()
+        self.nginx()
+        right, wrong = f"127.0.0.1:{self.port}", f"127.0.0.1:{self.front_port}"
+        eu = self.partner("eu-1", connect=[right, wrong], max_bridges=2)
+        # The dials name the addresses in turn, and skip the connected one.
+        await_that("three refusals", lambda: len(eu.facts("link.refused")) >= 3)
+        self.assertEqual({fact["address"] for fact in eu.facts("link.refused")}, {wrong})
+
     def test_an_address_of_the_wrong_form_is_named(self):
         self.listener()
         self.nginx()

@@ -57,9 +57,10 @@ static void
 receive_refused(struct link_session *session, const struct link_turn *turn)
 {
     const struct link_session_config *config = &session->config;
-    /* The configuration may have lost them meanwhile. */
-    struct span address =
-        config->address_count == 0 ? SPAN_NONE : config->addresses[session->address_dialed];
+    /* The host may have gone on to another address, or the configuration may have lost them meanwhile. */
+    struct span address = turn->event->address.size > 0 || config->address_count == 0
+                              ? turn->event->address
+                              : config->addresses[session->address_dialed];
     session->dial_ticket = 0;
     session->suspension.dials_left = 0; /* this may have been the session's bridge */
     session->retry_asked_ns = asked_pause_ns(session, turn->event);

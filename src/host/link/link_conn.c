@@ -281,9 +281,11 @@ static void
 report(struct link_conn *conn)
 {
     const struct link_callbacks *callbacks = &conn->host->callbacks;
+    const struct reason address = link_setup_show_address(&conn->setup);
     const struct link_failure failure = {
         .cause = conn->cause,
         .reason = conn->reason.text,
+        .address = conn->setup.takes_many && conn->address[0] != '\0' ? address.text : NULL,
         .refusing_link =
             conn->stream.has_failed ? tls_session_refusing_link(conn->stream.ssl) : NULL,
         .is_by_peer = conn->was_refused || conn->stream.has_alert,

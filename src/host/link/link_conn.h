@@ -317,6 +317,8 @@ MUST_CHECK const char *link_setup_aim(struct link_conn *conn, const struct link_
 
 /* With max_bridges, go on to the link's next address. false: there is none. */
 MUST_CHECK bool link_setup_aim_next(struct link_conn *conn);
+/* The address that a dial is aimed at: HOST:PORT, or wss://HOST:PORT/PATH. */
+struct reason link_setup_show_address(const struct link_setup *setup);
 
 /* An accepted connection, which is counted already, comes from setup.ip. false: it was reset. */
 MUST_CHECK bool link_setup_accept(struct link_conn *conn);

@@ -110,9 +110,7 @@ explain_end(const struct link_conn *conn)
     const struct link_options *link = link_host_options(conn->host, span_from_text(setup->link));
     struct reason reason = conn->tunnel->reason;
     if (!conn->tunnel->was_open && link != NULL && link->address_count > 1) {
-        bool is_ipv6 = strchr(setup->host, ':') != NULL;
-        reason_add(&reason, ", at wss://%s%s%s:%u%s", is_ipv6 ? "[" : "", setup->host,
-            is_ipv6 ? "]" : "", (unsigned)setup->port, setup->path);
+        reason_add(&reason, ", at %s", link_setup_show_address(setup).text);
     }
     return reason;
 }

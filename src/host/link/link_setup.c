@@ -56,6 +56,16 @@ link_setup_hash_route(const struct link_options *link)
     return key.k0;
 }
 
+struct reason
+link_setup_show_address(const struct link_setup *setup)
+{
+    struct reason shown;
+    bool is_ipv6 = strchr(setup->host, ':') != NULL;
+    reason_set(&shown, "%s%s%s%s:%u%s", setup->path[0] == '\0' ? "" : "wss://", is_ipv6 ? "[" : "",
+        setup->host, is_ipv6 ? "]" : "", (unsigned)setup->port, setup->path);
+    return shown;
+}
+
 /* `link` may be NULL. */
 static const char *
 aim_at(struct link_conn *conn, const struct link_options *link, struct link_address address)

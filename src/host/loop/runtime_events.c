@@ -58,6 +58,7 @@ dial_refused(void *owner, void *user, const struct link_failure *failure)
         .port = dial->port,
         .ticket = dial->ticket,
         .reason = span_from_text(failure->reason),
+        .address = failure->address == NULL ? SPAN_NONE : span_from_text(failure->address),
         .cause = failure->cause,
         .retry_after_ns = failure->retry_after_ns,
         .stalled = failure->stalled,
