@@ -55,18 +55,18 @@ class Changes(FrontEndCase):
     def test_a_hanging_address_of_one_of_two_bridges_is_reported(self):
         self.listener()
         self.second_listener()
-        first = f"127.0.0.1:{self.port}"
-        eu = self.partner("eu-1", connect=[first, f"127.0.0.1:{self.second_port}"], max_bridges=4)
+        eu = self.partner("eu-1", connect=[f"127.0.0.1:{self.port}", f"127.0.0.1:{self.second_port}"], max_bridges=4)
         self.await_bridges(eu, "us-1", "us-2")
+        first = eu.link("us")["connection"]["address"]
         with socket.create_server(("127.0.0.1", 0)) as mute:
             mute.settimeout(30)
             wrong = f"127.0.0.1:{mute.getsockname()[1]}"
             eu.config["links"][0]["connect"] = [first, wrong]
             self.reload(eu)
-            # The search for a third bridge dials first, and still hangs when the session of us-2 tries the address.
+            # The search for a third bridge dials first, and still hangs when the second session tries the address.
             with mute.accept()[0], mute.accept()[0]:
                 pass
-        await_that("a session fails", lambda: any(one["redial_error"] for one in eu.get_json("/v1/links")["links"]))
+        await_that("the note", lambda: "after its next break" in " ".join(self.world.ctl("links", "--config", eu.config_file).stdout.split()))
 
     def test_a_direct_address_is_tried_too(self):
         self.listener()

@@ -171,6 +171,23 @@ print_note(const json_t *link, bool is_short)
     }
 }
 
+/* A link's own note is that of its best session, so it misses another that cannot dial again. */
+static void
+print_session_notes(const json_t *link)
+{
+    if (!lists_bridges(link) || ctl_text(link, "redial_error")[0] != '\0') {
+        return;
+    }
+    const char *bridge = ctl_text(link, "bridge");
+    CTL_EACH (session, ctl_at(link, "bridges")) {
+        if (ctl_text(session, "redial_error")[0] != '\0') {
+            ctl_print_wrapped(2, "%s%s%s: it will stay down after its next break: %s",
+                ctl_text(session, "name"), bridge[0] == '\0' ? "" : " on ", bridge,
+                ctl_text(session, "redial_error"));
+        }
+    }
+}
+
 /* Whether an earlier row, that of a sibling, has the same link with the same addresses. */
 static bool
 repeats_addresses(const json_t *links, const json_t *link)
@@ -254,6 +271,7 @@ print_links(const json_t *answer)
     CTL_EACH (link, ctl_at(answer, "links")) {
         if (strcmp(ctl_link_state(link), "unused") != 0) {
             print_note(link, is_short);
+            print_session_notes(link);
             print_front_ends(ctl_at(answer, "links"), link);
         }
         /* Scripts expect only the table while all links are up. */
