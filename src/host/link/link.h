@@ -103,8 +103,8 @@ struct link_peer {
 struct link_failure {
     enum conn_cause cause;
     const char *reason;
-    const char
-        *address; /* of a dial that chose among its link's addresses, and connected; NULL: none */
+    /* The address that a dial has connected to, if it chose among several; otherwise NULL. */
+    const char *address;
     const char *refusing_link; /* tls_session_refusing_link() */
     bool is_by_peer;           /* the peer has refused us */
     bool is_alert;             /* it has done so with a TLS alert */
