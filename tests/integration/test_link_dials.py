@@ -80,6 +80,17 @@ class Changes(FrontEndCase):
         self.assertEqual(eu.link("us")["connection"]["address"], f"127.0.0.1:{port}")
         self.assert_undisturbed(eu, "us")
 
+    def test_an_address_of_another_federation_under_the_same_authority_is_reported(self):
+        self.listener()
+        self.ca["us"].issue("ap-9")
+        self.bridge("ap-9", [self.link("eu")], link_listen=f"127.0.0.1:{self.second_port}")
+        eu = self.partner("eu-1")
+        eu.await_link("us")
+        eu.config["links"][0]["connect"] = f"127.0.0.1:{self.second_port}"
+        self.reload(eu)
+        await_that("the address fails", lambda: "federation" in (eu.link("us")["redial_error"] or ""))
+        self.assert_undisturbed(eu, "us")
+
 
 class OuterTls(FrontEndCase):
     def demand(self, authority, mode="on"):

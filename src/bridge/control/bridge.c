@@ -297,6 +297,15 @@ step_session(struct bridge *bridge, struct session *session, const struct event 
     }
 }
 
+/* A dial that has reached another federation goes to its session, which refuses it with that reason. `session` may be NULL. */
+static bool
+is_dial_wanted(
+    const struct bridge *bridge, const struct session *session, const struct link_identity *remote)
+{
+    return session != NULL && (!span_equal(remote->federation, link_federation(session->link)) ||
+                                  link_sessions_may_keep_dial(bridge, session, remote->bridge));
+}
+
 static void
 step_link(struct bridge *bridge, const struct event *event)
 {
@@ -308,8 +317,7 @@ step_link(struct bridge *bridge, const struct event *event)
      * Where our dial should survive such a crossing, the transport has refused the other one (link_claim.c).
      */
     bool unneeded =
-        event->kind == EVENT_OPENED &&
-        (session == NULL || !link_sessions_may_keep_dial(bridge, session, event->identity.bridge));
+        event->kind == EVENT_OPENED && !is_dial_wanted(bridge, session, &event->identity);
     if (unneeded) {
         actions_close(&bridge->actions, event->conn, CLOSE_NO_LINK, SPAN("not needed any more"));
     }

@@ -27,6 +27,11 @@ refuse_newcomer(struct link_session *session, const struct link_turn *turn,
         LOG_SPAN("bridge", event->identity.bridge), LOG_SPAN("address", event->address),
         LOG_TEXT("error", link_error_code_name(error)), LOG_TEXT("reason", text));
     if (session->state != LINK_DOWN) {
+        /* A dial beside the working connection shows what would happen after its next break. */
+        if (event->kind == EVENT_OPENED && cause == CONN_CAUSE_WRONG_IDENTITY) {
+            session->stats.dial_refusal_cause = cause;
+            link_session_compose(session->stats.dial_refusal, what, detail);
+        }
         return;
     }
     link_session_note_end(session, error, what, detail);

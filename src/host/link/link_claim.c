@@ -194,17 +194,17 @@ link_claim_choose_first(const struct link_conn *conn)
 
 /* ---- Claims ---- */
 
-/* Whether the session of this dial has an open connection. */
-static bool
-is_move(const struct link_conn *conn)
+/* The open connection of this dial's session, or NULL. With one, the dial is a move. */
+static const struct link_conn *
+find_held(const struct link_conn *conn)
 {
     LIST_EACH (const struct link_conn, other, &conn->host->conns, link) {
         if (is_sibling(conn, other) && is_same_member(conn, other) &&
             other->state == LINK_CONN_OPEN) {
-            return true;
+            return other;
         }
     }
-    return false;
+    return NULL;
 }
 
 /* Whether another connection of the link keeps a dial from an address. */
@@ -219,7 +219,7 @@ excludes(const struct link_conn *other, const struct link_conn *conn, uint64_t p
         return false;
     }
     /* A move does not yield to a search that may hang: it would take the address for that of another bridge. */
-    return link_conn_is_identified(other) || is_move(other) || !is_move(conn);
+    return link_conn_is_identified(other) || find_held(other) != NULL || find_held(conn) == NULL;
 }
 
 bool
@@ -261,11 +261,15 @@ link_host_is_stranded(const struct link_host *host, struct span link)
     return is_connected;
 }
 
+/* A move that has reached another federation is kept, so that the engine reports it. */
 static bool
 may_hold(const struct link_conn *conn)
 {
     const struct link_config *config = &conn->host->config;
-    return !conn->dialed || config->may_hold == NULL ||
+    const struct link_conn *held = conn->dialed ? find_held(conn) : NULL;
+    bool is_stranger =
+        held != NULL && strcmp(conn->identity.federation, held->identity.federation) != 0;
+    return !conn->dialed || config->may_hold == NULL || is_stranger ||
            config->may_hold(config->engine, conn->setup.member, conn->identity.bridge);
 }
 
