@@ -11,7 +11,6 @@ bridge: {name: local-1, federation: local}
 
 # The own cluster. Nodes on other machines need an address here that they can reach.
 cluster:
-  # Before other machines can connect, choose an id that no partner uses: clusters with equal ids can merge.
   cluster_id: local
   listen: ws://127.0.0.1:9100
   seeds: [ws://127.0.0.1:9101]

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The JSON Schemas of bridge.yaml and node.yaml accept and refuse what the loaders do."""
+import hashlib
 import json
 import re
 import subprocess
@@ -96,6 +97,11 @@ class ConfigSchemaTest(unittest.TestCase):
             self.assertGreater(len(files), 5)
             for text in [*(file.read_text(encoding="utf-8") for file in files), self.load(daemon, SMALLEST[daemon]).stdout]:
                 self.assertEqual(find_errors(schema, yaml.load(text, EditorLoader)), [], text)
+
+    def test_the_packaged_example_of_the_bridge_is_that_of_earlier_releases(self):
+        """`init` replaces that file on each host. So after any change of it dpkg asks at the upgrade, and fails without a terminal."""
+        self.assertEqual(hashlib.sha256(Path(ROOT, "deploy/examples/bridge.yaml").read_bytes()).hexdigest(),
+                         "8900ceb35153bab4f0884ed881f2509467fb649644873d5a04ff13c3e90190a1")
 
     def test_each_section_has_the_keys_that_the_loader_allows(self):
         for daemon, schema in self.schemas.items():
