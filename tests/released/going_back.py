@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """going_back.py - the manual's steps for going back: today's bridge, a released one and today's again use one folder."""
 import os
+import re
 import subprocess
 import unittest
 from pathlib import Path
@@ -8,7 +9,7 @@ from pathlib import Path
 import pubsub
 from stored import ADDRESSES, APPLIED, Site
 from stored_wss import BILLS, crash_with_backlog, edit, read_bills
-from world import PATIENCE_SECONDS, Bridge, await_that, program
+from world import PATIENCE_SECONDS, ROOT, Bridge, await_that, program
 
 TOPICS = 'topics: {export: {rules: [{id: news, match: {topic: "news.*"}, action: accept}]}}\n'
 POLICY = "us/peers/eu.d/policy.yaml"
@@ -189,6 +190,15 @@ class BackTo6Test(GoingBackCase):
 
 class BackTo7Test(GoingBackCase):
     versions = ("0.7.0",)
+
+    def test_the_steps_name_each_key_that_the_release_refuses(self) -> None:
+        steps = Path(ROOT, "docs/tasks/upgrade.md").read_text(encoding="utf-8").split("To go back to ")[1]
+        for name, section in (("mpreg-bridge", "%s"), ("mpreg-bridge", "links: [%s]"), ("mpreg-node", "%s"), ("mpreg-node", "functions: [%s]")):
+            arguments = ("--check", "--config", self.world.write("keys.yaml", section % "{no_such_key: 1}"))
+            today = subprocess.run([program(name), *arguments], capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
+            new, old = (set(re.search(r"'no_such_key'.*\(allowed: (.*)\)", done.stderr)[1].split(", "))
+                        for done in (today, run_released(name, *arguments)))
+            self.assertEqual([key for key in new - old if f"`{key}`" not in steps], [])
 
     def test_the_backlog_of_a_crash_arrives(self) -> None:
         self.crash_with_backlog()
