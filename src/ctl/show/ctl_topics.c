@@ -396,7 +396,7 @@ print_topics(const json_t *answer)
         ctl_print_rows(verdicts, verdict_columns, false);
     } else if (json_array_size(links) == 0) {
         ctl_print_line(
-            "no topics pass: the policy has no section topics (docs/concepts/topics.md)");
+            "no topics pass: no policy in use has a section topics (docs/concepts/topics.md)");
     } else {
         print_sides(links, NULL, side_columns, false);
     }
