@@ -157,6 +157,20 @@ class SectionsTest(PolicyCase):
                     self.assertIn(f"by rule '{decides}'", proof["why"])
                     self.assertEqual(self.explained(path, *shlex.split(proof["counterexample"]))["rule"], decides)
 
+    def test_an_export_of_another_origin_needs_transit(self) -> None:
+        path = self.write("""policy: p
+federation: us
+links: eu
+export: {rules: [{id: own, match: {function: 'a.*'}, action: accept}, {id: pass, match: {function: a.c}, transit: true, action: accept}]}
+tests:
+  - {name: origin, export: {function: a.b, origin: ap}, expect: {action: reject}}
+  - {name: path, export: {function: a.b, path: [ap]}, expect: {action: reject}}
+  - {name: transit, export: {function: a.c, origin: ap}, expect: {rule: pass}}
+  - {name: own, export: {function: a.b, origin: us}, expect: {rule: own}}
+""")
+        self.ctl(0, "test", path)
+        self.assertEqual(self.explained(path, "export", "function=a.c", "origin=ap")["rule"], "pass")
+
     def test_the_tools_follow_origin_and_path(self) -> None:
         policy = rules("topics", "{id: own, match: {topic: 'a.*'}, action: accept}", "{id: not-x, match: {path: {includes: x}}, action: reject}",
                        "{id: pass, match: {topic: 'a.*', origin: ap}, transit: true, action: accept}")

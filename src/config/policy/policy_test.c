@@ -43,6 +43,18 @@ policy_test_complete_path(struct advertisement *advertisement, struct span *slot
     return true;
 }
 
+void
+policy_test_complete_transit(
+    struct advertisement *advertisement, struct span federation, struct span slots[2])
+{
+    if (advertisement->path.count == 1 && federation.size > 0 &&
+        !span_equal(advertisement->origin, federation)) {
+        slots[0] = advertisement->origin;
+        slots[1] = federation;
+        advertisement->path = (struct text_list){ .items = slots, .count = 2 };
+    }
+}
+
 struct comparison {
     struct arena *arena;
     struct policy_test_outcome *outcome;

@@ -80,6 +80,14 @@ struct advertisement policy_test_advertisement(struct span function);
 MUST_CHECK bool policy_test_complete_path(struct advertisement *advertisement, struct span *slot);
 
 /*
+ * For an export with a completed path: if the path is only a foreign origin, append `federation`, whose policy is asked.
+ * Rules take a path of one federation for the local cluster, and would not ask for `transit`.
+ * `federation` may be empty. `slots` must live as long as the advertisement.
+ */
+void policy_test_complete_transit(
+    struct advertisement *advertisement, struct span federation, struct span slots[2]);
+
+/*
  * Run one test; `now` is what it asks about unless it says another time. Texts in *outcome live as long as the arena, the policy and the test.
  *
  * false: no memory in the arena.

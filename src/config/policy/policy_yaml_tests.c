@@ -170,17 +170,18 @@ describe_attribute(struct policy_yaml_loader *loader, const struct policy_attrib
     return true;
 }
 
+/* `exporter` is the federation of the file; empty for an import, or if the file names none. */
 static bool
 describe_question(struct policy_yaml_loader *loader, const struct policy_yaml_question *question,
-    struct advertisement *in)
+    struct span exporter, struct advertisement *in)
 {
-    struct span *slot = yaml_doc_take(loader->doc, sizeof(*slot));
+    struct span *slots = yaml_doc_take(loader->doc, 2 * sizeof(*slots));
     *in = policy_test_advertisement(
         span_from_text(question->names[policy_yaml_subject_of(question->yaml)]));
     if (question->function_id != NULL) {
         in->identity.function_id = span_from_text(question->function_id);
     }
-    bool done = slot != NULL;
+    bool done = slots != NULL;
     for (size_t i = 0; done && i < POLICY_ATTRIBUTE_COUNT; i++) {
         done = describe_attribute(loader, &policy_attributes[i], &question->attributes[i], in);
     }
@@ -189,8 +190,9 @@ describe_question(struct policy_yaml_loader *loader, const struct policy_yaml_qu
     }
     bool parsed = version_parse(in->identity.version_text, &in->identity.version);
     CHECK(parsed);
-    bool agree = policy_test_complete_path(in, slot);
+    bool agree = policy_test_complete_path(in, slots);
     CHECK(agree);
+    policy_test_complete_transit(in, exporter, slots);
     return true;
 }
 
@@ -242,7 +244,9 @@ policy_yaml_describe_tests(struct policy_yaml_loader *loader, struct policy_yaml
         tests[i].direction = direction_of(test);
         tests[i].has_at = yaml_find(question->yaml, "at") != NULL;
         tests[i].at = question->at;
-        if (!describe_question(loader, question, &tests[i].in) ||
+        const struct span exporter =
+            tests[i].direction == POLICY_EXPORT ? loaded->federation : SPAN_NONE;
+        if (!describe_question(loader, question, exporter, &tests[i].in) ||
             !describe_expectation(loader, &test->expect, tests[i].subject, &tests[i].expect)) {
             return false;
         }

@@ -27,7 +27,7 @@
 struct question {
     enum policy_subject subject;
     struct advertisement in;
-    struct span origin_slot; /* the path, when only an origin was given */
+    struct span path_slots[2]; /* the path, when only an origin was given */
     struct wall at;
     unsigned given; /* a bit for each key that was */
 };
@@ -205,7 +205,7 @@ complete_question(struct question *question, const struct options *line)
     if (identity->function_id.size == 0) {
         identity->function_id = identity->name;
     }
-    if (!policy_test_complete_path(&question->in, &question->origin_slot)) {
+    if (!policy_test_complete_path(&question->in, question->path_slots)) {
         return options_fault(line, "path= must begin with origin=; one of them is enough");
     }
     return APP_OK;
@@ -234,10 +234,17 @@ explain(const struct ctl *ctl, struct explaining *explaining)
     if (question.loaded == NULL) {
         return ctl_policy_refuse(ctl, &explaining->files->errors);
     }
+    const uint32_t asked_count = question.in->path.count;
+    if (explaining->direction == POLICY_EXPORT) {
+        policy_test_complete_transit(
+            &explaining->question.in, question.loaded->federation, explaining->question.path_slots);
+    }
     json_t *explanation = policy_json_explain(&question, &explaining->files->arena);
     if (explanation == NULL) {
         return ctl_fail(ctl, "no memory");
     }
+    /* Scripts get the path that they have asked about, without a federation that was appended. */
+    (void)json_array_remove(ctl_at(explanation, "advertisement.path"), asked_count);
     /* Unlike in the bridge's answer, the reason is never null. */
     (void)json_object_set_new(explanation, "reason", json_string(ctl_text(explanation, "reason")));
     (void)json_object_set_new(explanation, "at", json_string(value_write_time(question.at).text));
