@@ -244,6 +244,23 @@ class ShareTest(HostsCase):
         self.assertNotIn("mpregctl unshare eu", printed)
         self.assertEqual(eu.json("unshare us --export price.get --yes")["partner_command"], "mpregctl unshare eu --import shop.orders.get")
 
+    def merge(self):
+        """Export price.get and stock.count as orders.both. Each takes one call, so two calls reach both."""
+        us, eu = self.link()
+        rules = "".join(f"    - {{id: {name.split('.')[0]}, match: {{function: {name}}}, set: {{function: orders.both}}, merge: true, "
+                        "limits: {rate: 1/h}, action: accept}\n" for name in ("price.get", "stock.count"))
+        replace(eu, POLICY, "\nexport:\n  rules:\n", "\nexport:\n  rules:\n" + rules)
+        eu.ctl("reload")
+        us.node.await_knows("eu.orders.both")
+        return us, eu
+
+    def test_usage_names_the_merged_function_that_ran(self):
+        us, eu = self.merge()
+        for _ in range(2):
+            us.node.call("eu.orders.both", 1)
+        self.assertEqual(sorted(self.world.executed(eu.node)), ["price.get", "stock.count"])
+        self.assertEqual({row["function"]: row["calls"] for row in eu.get_json("/v1/usage/recent")["functions"]}, {"price.get": 1, "stock.count": 1})
+
     def test_an_unshared_import_is_no_longer_requested(self):
         us, eu = self.link()
         self.enterContext(pubsub.Subscriber(us.node, "eu.orders.#"))

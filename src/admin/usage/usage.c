@@ -264,6 +264,14 @@ route_of(struct usage *usage, const struct usage_route *wanted)
     return map_insert(&usage->routes, hash, route) ? route : NULL;
 }
 
+/* Whether the row is of another function than the call's, as the route of a merged export leads to several. */
+static bool
+is_of_other_source(const struct usage_row *row, const struct call_record *call)
+{
+    return call->direction == POLICY_EXPORT && call->function.size > 0 &&
+           row->key.function.size > 0 && !span_equal(row->key.function, call->function);
+}
+
 static struct usage_row *
 find_row(struct usage *usage, const struct call_record *call)
 {
@@ -278,7 +286,7 @@ find_row(struct usage *usage, const struct call_record *call)
     }
     struct usage_route *route = usage->last_route == NULL ? &wanted : usage->last_route;
     uint64_t changes = rib_changes(usage->rib);
-    if (route->row == NULL || route->changes != changes) {
+    if (route->row == NULL || route->changes != changes || is_of_other_source(route->row, call)) {
         route->row = look_up_row(usage, call, route->row);
         route->changes = changes;
     }

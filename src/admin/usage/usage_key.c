@@ -32,7 +32,9 @@ find_route(const struct rib *rib, const struct call_record *call, struct adverti
                                           ? rib_find_import(rib, call->session, call->route_id)
                                           : NULL;
     if (exported != NULL) {
-        return (struct route){ rib_export_source_name(exported),
+        /* A merged export has several sources, and only the call knows which one has served it. */
+        return (struct route){ call->function.size > 0 ? call->function
+                                                       : rib_export_source_name(exported),
             rib_export_out(exported).identity.name,
             rib_charged_rule_id(rib, exported, call->export_rule),
             rib_export_facts(exported, facts, FACTS_MAX), 1 };
