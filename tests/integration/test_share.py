@@ -261,6 +261,10 @@ class ShareTest(HostsCase):
         self.assertEqual(sorted(self.world.executed(eu.node)), ["price.get", "stock.count"])
         self.assertEqual({row["function"]: row["calls"] for row in eu.get_json("/v1/usage/recent")["functions"]}, {"price.get": 1, "stock.count": 1})
 
+    def test_unshare_knows_each_merged_function(self):
+        _, eu = self.merge()
+        self.assertNotIn("matches no function", eu.ctl("unshare us --export price.get --export stock.count --dry-run"))
+
     def test_an_unshared_import_is_no_longer_requested(self):
         us, eu = self.link()
         self.enterContext(pubsub.Subscriber(us.node, "eu.orders.#"))

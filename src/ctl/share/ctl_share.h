@@ -75,6 +75,9 @@ const char *share_direction(const struct policy_scope *scope);
 /* As on the command line: --export-topic 'orders.*' */
 struct reason share_option(const struct policy_scope *scope);
 
+/* Whether a rule with `merge` decided names of the scope before the edit. */
+bool share_is_merged(struct sharing *sharing, const struct policy_scope *scope);
+
 /* Whether the scope has a function, topic or service with this name and origin. */
 bool share_covers(struct sharing *sharing, const struct policy_scope *scope, const char *name,
     const char *origin);

@@ -509,6 +509,18 @@ is_offered(struct sharing *sharing, const struct policy_scope *scope, const json
     return false;
 }
 
+bool
+share_is_merged(struct sharing *sharing, const struct policy_scope *scope)
+{
+    const struct policy_scope_rules rules = policy_scope_rules(scope, sharing->before);
+    const bool *decides = policy_scope_find_deciders(scope, sharing->before, &sharing->arena);
+    bool merges = false;
+    for (uint32_t i = 0; decides != NULL && i < rules.count; i++) {
+        merges = merges || (decides[i] && rules.items[i].merge);
+    }
+    return merges;
+}
+
 /*
  * After the unshare of an export: whether merging rules can still give other names the `pattern` that the partner sees. Warns if so.
  * The partner must then keep its import, or it would stop those too.
@@ -519,18 +531,11 @@ is_still_merged(struct sharing *sharing, const struct share_item *item, const ch
     if (sharing->shares) {
         return false;
     }
-    const struct policy_scope_rules rules = policy_scope_rules(&item->scope, sharing->before);
-    const bool *decides =
-        policy_scope_find_deciders(&item->scope, sharing->before, &sharing->arena);
     const struct policy_scope result = { .subject = item->scope.subject,
         .direction = POLICY_EXPORT,
         .pattern = pattern,
         .since = item->scope.since };
-    bool merges = false;
-    for (uint32_t i = 0; decides != NULL && i < rules.count; i++) {
-        merges = merges || (decides[i] && rules.items[i].merge);
-    }
-    if (!merges ||
+    if (!share_is_merged(sharing, &item->scope) ||
         policy_scope_prove_no_result(&result, sharing->edit.loaded, &sharing->arena).result ==
             PROVE_HOLDS) {
         return false;

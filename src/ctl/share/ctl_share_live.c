@@ -58,7 +58,8 @@ check_name(struct sharing *sharing, const struct policy_scope *scope, const json
     if (source != NULL) {
         share_warn(sharing, "%s matches only after a rename; give the earlier name, such as %s",
             share_option(scope).text, reason_escape(span_from_text(source)).text);
-    } else {
+    } else if (!share_is_merged(sharing, scope)) {
+        /* The list has only one of the functions that are merged under a name, so it proves nothing of those. */
         share_warn(sharing, "%s matches no function that %s now", share_option(scope).text,
             scope->direction == POLICY_EXPORT ? "our cluster has" : "the partner offers");
     }
