@@ -265,6 +265,17 @@ class ShareTest(HostsCase):
         _, eu = self.merge()
         self.assertNotIn("matches no function", eu.ctl("unshare us --export price.get --export stock.count --dry-run"))
 
+    def test_a_suggestion_merges_a_function_that_it_reopens(self):
+        us, eu = self.merge()
+        for name in ("price.get", "stock.count"):
+            eu.ctl(f"unshare us --export {name} --yes")
+            us.node.call("eu.orders.both", 1)
+            eu.ctl(f"share us --export {name}")
+        eu.ctl("unshare us --export price.get --yes")
+        eu.shell("mpregctl policy suggest --link us > narrow.yaml")
+        self.assertIn("id: reopened", eu.read("narrow.yaml"))
+        eu.shell("mpregctl policy check narrow.yaml")
+
     def test_an_unshared_import_is_no_longer_requested(self):
         us, eu = self.link()
         self.enterContext(pubsub.Subscriber(us.node, "eu.orders.#"))

@@ -61,6 +61,16 @@ is_literal(const char *name)
 
 /* ---- Calls ---- */
 
+static bool
+has_merging_rule(const json_t *rules)
+{
+    bool merges = false;
+    CTL_EACH (rule, rules) {
+        merges = merges || ctl_at(rule, "merge") != NULL;
+    }
+    return merges;
+}
+
 static void
 reopen(struct narrowing *narrowing, const json_t *row, const json_t *facts, uint32_t rejected_by)
 {
@@ -77,13 +87,16 @@ reopen(struct narrowing *narrowing, const json_t *row, const json_t *facts, uint
     const char *before = rejected_by == POLICY_NO_RULE
                              ? "default"
                              : ctl_text(json_array_get(narrowing->old_rules, rejected_by), "id");
+    bool renames = strcmp(name, called) != 0;
+    /* Another rule may still make the called name, and both rules must then say that they merge. */
+    bool merges = renames && has_merging_rule(narrowing->old_rules);
     json_t *id = new_id(narrowing, "reopened");
     (void)json_object_set_new(ctl_policy_tree_member(narrowing->inserted, before),
         json_string_value(id),
-        json_pack("{s:O,s:o,s:s*,s:o*,s:s}", "id", id, "match", match, "transit",
+        json_pack("{s:O,s:o,s:s*,s:o*,s:s*,s:s}", "id", id, "match", match, "transit",
             is_transit ? "true" : NULL, "set",
-            strcmp(name, called) == 0 ? NULL : json_pack("{s:s}", "function", called), "action",
-            "accept"));
+            renames ? json_pack("{s:s}", "function", called) : NULL, "merge",
+            merges ? "true" : NULL, "action", "accept"));
     json_decref(id);
     (void)json_array_append_new(
         narrowing->reopened, json_sprintf("%s %s", ctl_text(row, "direction"), name));
