@@ -37,7 +37,7 @@
     { 0, "import-service", "PATTERN", COMMAND_TEXT, NULL, \
         "service records to take from the partner; repeatable (none)" }, \
     { 0, "transit", "FEDERATION", COMMAND_LINK, NULL, \
-        "also export what is imported from this federation; repeatable (none)" }, \
+        "also export the imports that have this origin; repeatable (none)" }, \
     { 0, "prefix", "TEXT", COMMAND_TEXT, NULL, \
         "put this before the names of imports, such as eu.; a service gets eu-" }
 /* How `sync` reaches a sibling. */

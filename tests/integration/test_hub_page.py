@@ -50,7 +50,7 @@ class HubPage(HostsCase):
         pubsub.register_service(us.node, "db", "shop")
         printed = self.type_section("tasks/hub.md", "Connect the sites")
         for kind in ("functions", "topics", "services"):
-            self.assertIn(f"Exports to ap: all {kind} imported from us", printed[1])
+            self.assertIn(f"Exports to ap: all {kind} with the origin us", printed[1])
         ap.node.await_knows("us.math.add")
         self.assertEqual(ap.node.call("us.math.add", 1, 2), 3)
         await_that("ap lists the record", lambda: "us-db" in [one["name"] for one in pubsub.list_services(ap.node)])
@@ -71,8 +71,8 @@ class HubPage(HostsCase):
 
         stopped, started, _ = self.type_section("tasks/hub.md", "Change what a site gets")
         for kind in ("functions", "topics", "services"):
-            self.assertIn(f"No longer exported to ap: all {kind} imported from us", stopped)
-            self.assertIn(f"Now exported to ap: all {kind} imported from us", started)
+            self.assertIn(f"No longer exported to ap: all {kind} with the origin us", stopped)
+            self.assertIn(f"Now exported to ap: all {kind} with the origin us", started)
         self.assertIn("mpregctl share hub --import 'us.**' --import-topic 'us.**' --import-service 'us-**'\n", started)
         self.use_rules("hub", "ap", "Change what a site gets")
         self.use_rules("ap", "hub", "Tell subscribers the origin")

@@ -27,7 +27,7 @@ class PeerTransit(HostsCase):
         self.assertEqual(eu.node.call("ap.math.add", 1, 2), 3)
         self.assertEqual([one["name"] for one in us.get_json("/v1/functions?side=exported")["functions"]], ["ap.math.add"])
         self.assertEqual(self.world.executed(hosts["ap"].node), ["math.add"])
-        self.assertRegex(us.ctl("peer accept eu-to-us.reply --transit sa"), "(?s)imported from sa.*imported from ap")
+        self.assertRegex(us.ctl("peer accept eu-to-us.reply --transit sa"), "(?s)with the origin sa.*with the origin ap")
         self.assertIn("'a b'", us.ctl("peer invite sa --transit 'a b'", 64))
         self.assertEqual(glob.glob(us.path("peers/sa*")), [])
 
@@ -36,5 +36,5 @@ class PeerTransit(HostsCase):
         self.assertNotIn("topics", us.ctl("peer invite eu --transit ap --files-only"))
         us.ctl("peer invite ap --import-topic 'orders.**' --files-only")
         printed = us.ctl("peer invite eu --transit ap --keep 6h --replies --files-only")
-        self.assertIn("Exports to eu: all topics imported from ap, with replies, kept for 6h\n", printed)
+        self.assertIn("Exports to eu: all topics with the origin ap, with replies, kept for 6h\n", printed)
         self.assertNotRegex(printed, "services|warning")

@@ -56,8 +56,8 @@ class PeerMistakes(SetupCase):
         guest, host = self.exchange(us, eu, "--export 'math.*' --export-topic 'news.**' --transit ap",
                                     "--import 'math.*' --import-service '*.shop' --prefix us.")
         self.assertIn("Exports to us: nothing\nImports from us: functions math.* as us.math.*\nImports from us: services *.shop as us-*.shop\n", guest)
-        self.assertIn("Exports to eu: functions math.*\nExports to eu: topics news.**\nExports to eu: all functions imported from ap\n"
-                      "Exports to eu: all topics imported from ap\nImports from eu: nothing\n", host)
+        self.assertIn("Exports to eu: functions math.*\nExports to eu: topics news.**\nExports to eu: all functions with the origin ap\n"
+                      "Exports to eu: all topics with the origin ap\nImports from eu: nothing\n", host)
         self.assertNotIn("do not pass in transit", guest + host)
         self.assertEqual(eu.json("peer accept ../invitation --files-only")["shared"][0],
                          {"direction": "import", "kind": "functions", "pattern": "math.*", "as": "us.math.*"})

@@ -203,8 +203,8 @@ print_direction(const json_t *shared, const char *direction, const char *heading
         count++;
         struct reason what;
         if (ctl_at(item, "origin") != NULL) {
-            reason_set(
-                &what, "all %s imported from %s", ctl_text(item, "kind"), ctl_text(item, "origin"));
+            reason_set(&what, "all %s with the origin %s", ctl_text(item, "kind"),
+                ctl_text(item, "origin"));
         } else {
             reason_set(&what, "%s %s", ctl_text(item, "kind"), ctl_text(item, "pattern"));
         }

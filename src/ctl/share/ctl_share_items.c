@@ -469,7 +469,7 @@ share_items_print(struct sharing *sharing)
         struct reason what;
         bool passes = find_resulting(sharing, item, &resulting);
         if (scope->origin != NULL) {
-            reason_set(&what, "all %s imported from %s", kind, scope->origin);
+            reason_set(&what, "all %s with the origin %s", kind, scope->origin);
         } else {
             bool is_renamed =
                 resulting.text[0] != '\0' && strcmp(resulting.text, scope->pattern) != 0;
