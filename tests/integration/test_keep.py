@@ -193,7 +193,7 @@ class KeepTest(unittest.TestCase):
         self.assertNotIn("keep", self.ctl("link", "disable", "eu").stderr)
         self.publish(range(5))
         self.await_backlog(waiting=5)
-        self.assertIn("during the block is lost, even with keep", self.ctl("link", "disable", "eu", "--all").stderr)
+        self.assertIn("during the block is lost, even with keep, unless it waits in the backlog of another federation", self.ctl("link", "disable", "eu", "--all").stderr)
         self.assertNotIn("keep", self.ctl("link", "enable", "eu", "--all").stderr)
         self.subscribe().await_count(5)
 

@@ -119,8 +119,9 @@ warn_if_kept(const struct ctl *ctl, const struct ctl_block *block)
     }
     if (keeps) {
         ctl_warn(ctl,
-            "what is published for %s during the block is lost, even with keep; if you only want "
-            "a pause, end the block, and disable the link on each bridge without --all",
+            "what is published for %s during the block is lost, even with keep, unless it waits in "
+            "the backlog of another federation; if you only want a pause, end the block, and "
+            "disable the link on each bridge without --all",
             block->federation.text);
     }
     json_decref(topics);
