@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -47,6 +48,18 @@ state_db_exists(const struct state_db *db)
 {
     struct stat status;
     return lstat(path_of(db, "").text, &status) == 0 || errno != ENOENT || has_journal(db);
+}
+
+bool
+state_db_is_in_use(const struct state_db *db)
+{
+    int folder = open(db->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (folder < 0) {
+        return false;
+    }
+    bool is_locked = flock(folder, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    (void)close(folder);
+    return is_locked;
 }
 
 /* ---- Statements ---- */
@@ -340,6 +353,21 @@ bool
 state_db_open_memory(struct state_db *db)
 {
     return open_file(db, "", "mode=memory") && create_tables(db);
+}
+
+bool
+state_db_copy_to_memory(struct state_db *db)
+{
+    struct state_db copy = { .directory = db->directory };
+    bool done = open_file(&copy, "", "mode=memory");
+    if (done) {
+        sqlite3_backup *backup = sqlite3_backup_init(copy.handle, "main", db->handle, "main");
+        done = backup != NULL && sqlite3_backup_step(backup, -1) == SQLITE_DONE;
+        done = sqlite3_backup_finish(backup) == SQLITE_OK && done;
+    }
+    state_db_close(db);
+    db->handle = copy.handle;
+    return done || fail(db, "it is too large to be copied in memory");
 }
 
 #if SQLITE_VERSION_NUMBER >= 3036000

@@ -30,6 +30,9 @@ typedef void state_row(void *owner, const struct state_value *columns);
 /* false only if there is certainly neither a database nor a rest of one. */
 bool state_db_exists(const struct state_db *db);
 
+/* Whether a bridge holds the directory now. A bridge that starts meanwhile waits for this test. */
+bool state_db_is_in_use(const struct state_db *db);
+
 /* An empty database appears at once and complete, so an empty file is always a damaged one. */
 MUST_CHECK bool state_db_create(struct state_db *db);
 
@@ -43,6 +46,9 @@ MUST_CHECK bool state_db_open_snapshot(struct state_db *db);
 
 /* An empty database that has no file. */
 MUST_CHECK bool state_db_open_memory(struct state_db *db);
+
+/* Replace the open database with a copy that has no file, and can be changed. */
+MUST_CHECK bool state_db_copy_to_memory(struct state_db *db);
 
 /* Append all of it, with the changes in its journal, as the contents of a file. */
 MUST_CHECK bool state_db_serialize(struct state_db *db, struct buf *out);

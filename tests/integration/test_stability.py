@@ -5,6 +5,7 @@ import json
 import signal
 import sqlite3
 import time
+from datetime import datetime, timezone
 from pathlib import Path
 
 from browser import Browser
@@ -133,6 +134,24 @@ class Restarts(StabilityCase):
         self.us.start()
         self.assertRegex(self.us.ctl("links --stability"), r"% +0 +- +1 withdrawn")
         self.assertEqual(len(events(self.us, "--kind pruned")), 1)
+
+    def test_the_time_that_a_backup_lacks_is_no_downtime_unless_the_bridge_was_stopped(self):
+        self.us.stop()
+        self.us.ctl("backup ../stopped")
+        self.us.ctl("restore ../stopped --force")
+        self.us.start()
+        await_that("the end of the outage", lambda: self.us.links_up() and report(self.us)["outages"][-1]["until"])
+        self.assertEqual(causes(report(self.us)), [("bridge_down", "bridge")])
+        # A change is stored before it is answered, and the record with it.
+        self.us.ctl("silence --link eu --for 1m")
+        self.us.ctl("backup ../running")
+        self.us.stop()
+        self.eu.stop()
+        self.us.ctl("restore ../running --force")
+        restored = datetime.now(timezone.utc)
+        self.us.start()
+        await_that("the second outage", lambda: len(report(self.us)["outages"]) == 2)
+        self.assertGreater(datetime.fromisoformat(report(self.us)["outages"][-1]["since"]), restored)
 
     def test_a_policy_that_changes_during_a_restart_is_named(self):
         for bridge, link in ((self.us, "eu"), (self.eu, "us")):

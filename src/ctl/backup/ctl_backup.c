@@ -21,6 +21,9 @@
 /* A sibling that has missed this many bundles in a row needs --force. */
 #define HISTORY_MAX 1000u
 
+/* A witness of the stability record that is no bridge. Their ids are hashes of 48 bits. */
+#define BACKUP_WITNESS 1
+
 struct backup {
     struct peering *peer;
     struct bundle bundle;
@@ -297,6 +300,40 @@ put_setting(struct state_db *db, const char *name, const json_t *value)
     return done;
 }
 
+static void
+note_run_end(void *owner, const struct state_value *columns)
+{
+    json_int_t *end_ms = owner;
+    const struct span item = columns[1].bytes;
+    if (item.size > 0 && item.data[0] == '[') {
+        json_t *run = json_loadb((const char *)item.data, item.size, 0, NULL);
+        json_int_t until_ms = json_integer_value(json_array_get(run, 2));
+        *end_ms = until_ms > *end_ms ? until_ms : *end_ms;
+        json_decref(run);
+    }
+}
+
+/*
+ * Add an empty run with `ends_record` (admin/stability/record_codec.h) to a copy of the database.
+ * Otherwise a restored bridge takes all the time since the backup for its downtime. The run has
+ * its own witness, since the flag on a real run would reach a sibling and end one that goes on.
+ */
+static bool
+end_stability_record(struct state_db *db)
+{
+    json_int_t end_ms = 0;
+    char run[64];
+    const struct state_command get = { .statement = STATE_GET_STABILITY };
+    if (!state_db_run(db, &get, note_run_end, &end_ms)) {
+        return false;
+    }
+    (void)snprintf(
+        run, sizeof(run), "[%d,%lld,%lld,1]", BACKUP_WITNESS, (long long)end_ms, (long long)end_ms);
+    const struct state_command put = { STATE_PUT_STABILITY, 2,
+        { STATE_NUMBER(end_ms), STATE_TEXT(run) } };
+    return end_ms == 0 || (state_db_copy_to_memory(db) && state_db_run(db, &put, NULL, NULL));
+}
+
 /* A sibling starts with our disabled links and blocks, and with no other state. */
 static bool
 add_state(struct backup *backup)
@@ -320,6 +357,8 @@ add_state(struct backup *backup)
         }
         json_decref(shared);
         json_decref(disabled);
+    } else if (done && state_db_is_in_use(&db)) {
+        done = end_stability_record(&db);
     }
     buf_reset(&peer->text);
     done =

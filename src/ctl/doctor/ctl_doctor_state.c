@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_doctor_state.c - state_dir of a stopped bridge. A running one has findings for it. */
 #include <errno.h>
-#include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -56,13 +54,7 @@ look_at_lock(struct doctor *doctor)
     if (doctor->ctl->admin != NULL || admin->port == 0 || ctl_socket_try_listen(admin) != 0) {
         return;
     }
-    int folder = open(doctor->config->state_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (folder < 0) {
-        return;
-    }
-    bool is_locked = flock(folder, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-    (void)close(folder);
-    if (is_locked) {
+    if (state_db_is_in_use(&(struct state_db){ .directory = doctor->config->state_dir })) {
         doctor_find(doctor, DOCTOR_FAULT, "give each bridge its own state_dir",
             "state_dir %s is in use by another process", doctor->config->state_dir);
     }
