@@ -11,6 +11,9 @@
 #include "admin/store/admin_state_parts.h"
 #include "bridge/state/availability_view.h"
 
+/* Siblings lose an import together, and the cluster drops their offers within this time. */
+#define OFFERS_LEAVE_S 5u
+
 struct used_function {
     struct flow flow;
     uint32_t session;
@@ -50,14 +53,28 @@ struct lost_member {
     struct span url;
 };
 
+/* Whether the recorder has yet to evaluate the function's removal. */
+static bool
+awaits_recorder(const struct used_function *used)
+{
+    return !used->loss.state.is_gone && used->subject != NULL &&
+           !list_empty(&used->subject->in_touched);
+}
+
+static bool
+has_just_gone(const struct admin_bridge *admin, const struct used_function *used)
+{
+    return awaits_recorder(used) || wall_between(stored_wall(used->loss.at_ms),
+                                        admin->alerts.findings.now.wall) < OFFERS_LEAVE_S * SEC_NS;
+}
+
 /* An import is not lost while another link, bridge or node provides its name. */
 static bool
 is_lost(const struct admin_bridge *admin, const struct used_function *used)
 {
     struct bridge *bridge = admin->bridge;
     /* A new loss waits until the recorder has evaluated it. Its first message would otherwise have a wrong cause. */
-    if (used->is_withdrawn && !used->use->is_lost && !used->loss.state.is_gone &&
-        used->subject != NULL && !list_empty(&used->subject->in_touched)) {
+    if (used->is_withdrawn && !used->use->is_lost && awaits_recorder(used)) {
         return false;
     }
     if (used->flow.direction == POLICY_EXPORT) {
@@ -67,7 +84,9 @@ is_lost(const struct admin_bridge *admin, const struct used_function *used)
                (used->route_id != 0 && is_rejected_there(bridge, used->session, used->route_id));
     }
     if (used->import == NULL) {
-        return catalog_named(member_catalog(bridge_member(bridge)), used->flow.name) == NULL;
+        /* When an unreachable import is withdrawn, a sibling's leftover offer must not end its alert. */
+        return catalog_named(member_catalog(bridge_member(bridge)), used->flow.name) == NULL ||
+               (used->use->is_lost && has_just_gone(admin, used));
     }
     const struct rib_offer *offer = used->import->offer;
     /* A stale route is that of a bridge that restarts, which neither begins nor ends a loss. */

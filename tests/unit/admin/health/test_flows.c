@@ -637,3 +637,20 @@ TEST(a_silent_hub_is_not_taken_for_a_broken_link_behind_it)
     run_round();
     expect_verdict("at the bridge of hub");
 }
+
+/* The node stands for a sibling, whose offer leaves the cluster a moment after ours. */
+TEST(the_alert_of_an_unreachable_function_lasts_through_its_withdrawal)
+{
+    rig.resume_window_ns = rig.stale_time_ns = 30 * SEC_NS;
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    cut(AP, HUB);
+    watch(20);
+    ck_assert(fires("function-lost"));
+    (void)plant(HUB_RULE);
+    rig_peer_offer(&rig, nodes[US], (struct rib_facts){ .name = "a.f" });
+    watch(2);
+    ck_assert(fires("function-lost"));
+    watch(6);
+    ck_assert_ptr_null(find_finding("function-lost"));
+}
