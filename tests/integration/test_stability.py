@@ -5,7 +5,7 @@ import json
 import signal
 import sqlite3
 import time
-from datetime import datetime, timezone
+from datetime import datetime
 from pathlib import Path
 
 from browser import Browser
@@ -148,10 +148,10 @@ class Restarts(StabilityCase):
         self.us.stop()
         self.eu.stop()
         self.us.ctl("restore ../running --force")
-        restored = datetime.now(timezone.utc)
+        restored = time.time()
         self.us.start()
         await_that("the second outage", lambda: len(report(self.us)["outages"]) == 2)
-        self.assertGreater(datetime.fromisoformat(report(self.us)["outages"][-1]["since"]), restored)
+        self.assertGreater(datetime.fromisoformat(report(self.us)["outages"][-1]["since"]).timestamp(), restored)
 
     def test_a_policy_that_changes_during_a_restart_is_named(self):
         for bridge, link in ((self.us, "eu"), (self.eu, "us")):
