@@ -297,6 +297,9 @@ is_sent_under_new_rule(
                max_u64(successor->kept_elsewhere_since, stream->sibling.last_gap.until);
 }
 
+/* Longer than this bridge needs to take over from a sibling that hangs, or whose host is silent. */
+#define TAKEOVER_NS (4 * SIBLINGS_HEARD_NS)
+
 /*
  * Siblings stop keeping in turn. Whether the sending one has stopped first, and has taken the record into its log, whose positions
  * confirm no backlog. That holds for a record after that sibling's last gap, once its own backlog is empty. A young record stays, since
@@ -312,7 +315,7 @@ is_sent_without_keep(
         stream->reader.session != NULL || record->number < stream->sent_end || checkpoint == NULL ||
         stream->kept_elsewhere_since == 0 || stream->sibling.oldest_stamp != 0 ||
         stamp <= max_u64(stream->kept_elsewhere_since, stream->sibling.last_gap.until) ||
-        keep_age_of(stream, record, bridge->now) < SIBLINGS_HEARD_NS) {
+        keep_age_of(stream, record, bridge->now) < TAKEOVER_NS) {
         return false;
     }
     struct crossing crossing = keep_crossing(stream, record);
