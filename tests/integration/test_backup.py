@@ -76,6 +76,9 @@ class BackupOfState(BackupCase):
         self.assertIn("Blocks that would be lost: ap\n", self.us.ctl("restore ../open --dry-run", 2))
         self.assertIn("would be lost: ap", self.us.ctl("restore ../open", 1))
         self.assertIn("Disabled links: none\nLinks that are enabled again: ap\n", self.us.ctl("restore ../open --force", 2))
+        self.us.append("peers/ap.yaml", "enabled: false\n")
+        self.us.append("bridge.yaml", "[")
+        self.assertIn("the blocks by `enabled: false` here are unknown", self.us.ctl("restore ../open --force"))
 
     def test_a_block_in_a_file_that_a_restore_leaves_alone_is_not_lost(self):
         self.world.write("us-1/bridge.yaml", self.us.read("bridge.yaml").replace("peers_dir: peers", "peers_dir: ../outside"))

@@ -305,6 +305,20 @@ is_replaced(const struct restore *restore, const char *path)
     return is_found;
 }
 
+/* Whether --force replaces or removes a present file in peers_dir. */
+static bool
+replaces_link_file(const struct restore *restore)
+{
+    const struct ctl_path peers_dir = bundle_peers_dir(&restore->bundle, restore->folder.text);
+    bool is_found = false;
+    CTL_EACH (name, restore->changes) {
+        const struct ctl_path path = path_of(restore, json_string_value(name));
+        is_found |= access(path.text, F_OK) == 0 &&
+                    ctl_is_same_file(ctl_path_beside(path.text, ".").text, peers_dir.text);
+    }
+    return is_found;
+}
+
 /*
  * Work out which blocks the restore ends. A block is stored, or is `enabled: false` in a file, and
  * either kind in the bundle keeps the link disabled.
@@ -316,6 +330,12 @@ plan_blocks(struct restore *restore)
     struct config_bridge *config = ctl_edits_load_present(restore->peer);
     const char *name = NULL;
     json_t *value = NULL;
+    if (config == NULL && replaces_link_file(restore)) {
+        ctl_warn(restore->peer->ctl,
+            "%s cannot be read, so the blocks by `enabled: false` here are unknown; look for them "
+            "in the copies of the links' files",
+            restore->peer->config_file);
+    }
     for (size_t i = 0; config != NULL && i < config->link_count; i++) {
         const struct config_link *link = &config->links[i];
         if (!link->enabled && link->name != NULL && link->federation != NULL &&
