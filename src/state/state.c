@@ -218,7 +218,7 @@ state_status(struct state *state)
 
 /* ---- Opening and closing ---- */
 
-/* Another bridge holds the lock exclusively. A shared holder is `mpregctl doctor`, which only tests it, so wait for that one. Sets errno. */
+/* Another bridge holds the lock exclusively. A shared holder is `mpregctl`, which only tests it, so wait for that one. Sets errno. */
 static bool
 take_lock(int folder)
 {

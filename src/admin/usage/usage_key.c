@@ -32,7 +32,7 @@ find_route(const struct rib *rib, const struct call_record *call, struct adverti
                                           ? rib_find_import(rib, call->session, call->route_id)
                                           : NULL;
     if (exported != NULL) {
-        /* A merged export has several sources, and only the call knows which one has served it. */
+        /* A merged export has several sources, and the call knows which function of our cluster has served it. */
         return (struct route){ call->function.size > 0 ? call->function
                                                        : rib_export_source_name(exported),
             rib_export_out(exported).identity.name,
