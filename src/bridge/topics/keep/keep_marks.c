@@ -270,6 +270,13 @@ is_passed_over(const struct bridge *bridge, const struct kept_stream *stream,
            stamp + PASSED_OVER_NS < stream->newest_mark;
 }
 
+/* The kept stream of the rule that accepts a record now, or NULL. */
+static const struct kept_stream *
+stream_of_rule(const struct kept_stream *stream, const struct crossing *crossing)
+{
+    return stream->link->topics.sides[POLICY_EXPORT].rules[crossing->verdict.rule].kept;
+}
+
 /*
  * Siblings reload in turn. If the sending one has renamed a rule first, it has sent this bridge's last records of the former rule in the
  * stream of the new one. That holds for a record after that sibling's last gap, once its own former backlog is gone.
@@ -284,9 +291,7 @@ is_sent_under_new_rule(
     }
     struct crossing crossing = keep_crossing(stream, record);
     const struct kept_stream *successor =
-        topic_judge(bridge, &crossing) == TOPIC_PASSED
-            ? stream->link->topics.sides[POLICY_EXPORT].rules[crossing.verdict.rule].kept
-            : NULL;
+        topic_judge(bridge, &crossing) == TOPIC_PASSED ? stream_of_rule(stream, &crossing) : NULL;
     const struct keep_mark *mark =
         successor == NULL ? NULL : find_mark(successor, record->publication.source);
     return mark != NULL && mark->found_end != 0 &&
@@ -319,8 +324,11 @@ is_sent_without_keep(
         return false;
     }
     struct crossing crossing = keep_crossing(stream, record);
-    if (topic_judge(bridge, &crossing) != TOPIC_PASSED ||
-        keep_stream_for(bridge, &crossing) != NULL) {
+    if (topic_judge(bridge, &crossing) != TOPIC_PASSED) {
+        return false;
+    }
+    const struct kept_stream *successor = stream_of_rule(stream, &crossing);
+    if (successor != NULL && successor->consent_ns > 0) {
         return false;
     }
     const struct positions *positions = &checkpoint->positions;
