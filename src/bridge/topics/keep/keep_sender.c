@@ -413,7 +413,7 @@ send_record(struct bridge *bridge, struct kept_stream *stream, const struct spoo
         return OUTCOME_WAITS;
     }
     bool is_blocked = result == TOPIC_PASSED && keep_demand_is_blocked(bridge, stream, record);
-    /* It waits for the end of the block, unless it holds up another origin. */
+    /* The record waits for the end of the block, unless it holds up another origin. */
     if (is_blocked && !keep_demand_exists(bridge, stream, record->number)) {
         stream->state = KEEP_NO_SUBSCRIBER;
         return OUTCOME_WAITS;
