@@ -311,9 +311,13 @@ class KeepTest(unittest.TestCase):
 
     def test_a_file_that_is_put_back_is_sent_once_after_later_publications(self):
         self.begin(servers=False)
-        self.publish(range(600), padding=20_000)  # more than a window
-        self.await_backlog(waiting=600)
+        # The bulk makes it more than a window. It has a subscriber of its own, since a node skips one that is 4 MiB behind.
+        for first in range(0, 600, 50):
+            self.assertEqual(pubsub.flood(self.world.us[0], "orders.bulk", ["x" * 100_000] * 10), 10)
+            self.publish(range(first, first + 50))
+        self.await_backlog(waiting=720)
         self.assertEqual(self.near.stop(), 0)
+        self.addCleanup(pubsub.Subscriber(self.world.eu[0], "orders.bulk").close)
         put_back, subscriber = self.set_aside(), self.subscribe()
         self.publish([600])
         subscriber.await_count(1)
@@ -321,7 +325,7 @@ class KeepTest(unittest.TestCase):
         self.world.wires[0].break_off()
         put_back()
         self.restart()
-        self.await_backlog(waiting=600)
+        self.await_backlog(waiting=720)
         self.world.wires[0].mend()
         self.await_backlog(waiting=0)
         self.restart()
@@ -330,7 +334,7 @@ class KeepTest(unittest.TestCase):
         subscriber.await_payload([601, ""])
         self.await_backlog(waiting=0)
         self.assertEqual([payload[0] for payload in subscriber.payloads()], [600, *range(600), 601])
-        self.expect_books(delivered=602, lost=600, uncertain=0)
+        self.expect_books(delivered=722, lost=720, uncertain=0)
 
     def test_a_file_that_is_put_back_after_a_crash_follows_the_journals_publications(self):
         def is_stored(text, in_journal):
