@@ -9,6 +9,7 @@ import pathlib
 import re
 import shutil
 import signal
+import socket
 import sqlite3
 import subprocess
 import time
@@ -17,6 +18,8 @@ import unittest
 import pubsub
 from topic_world import StoringWorld, books, count, topics
 from world import await_that, programs_folder
+
+SO_RCVBUFFORCE = 33  # Linux; the socket module lacks it
 
 RULES = """\
 topics:
@@ -621,6 +624,9 @@ class KeepTest(unittest.TestCase):
             os.remove(marker)
         self.await_backlog(disk_fault=None)
         subscriber = self.subscribe()
+        # A node skips a subscriber that is 4 MiB behind, so let the kernel hold all 14 MB. Only root may set that size.
+        with contextlib.suppress(PermissionError):
+            subscriber.connection.sock.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 32 << 20)
         await_that("the last one arrives", lambda: 139 in (payload[0] for payload in subscriber.payloads()))
         return list(dict.fromkeys(payload[0] for payload in subscriber.payloads()))
 
