@@ -16,8 +16,8 @@
 MUST_CHECK bool admin_state_start(struct admin_bridge *admin, const struct config_bridge *config,
     struct log *log, struct reason *reason);
 
-/* After backlog_store_open(): tell the engine how far earlier processes had emptied each backlog. */
-void admin_state_restore_settled(struct admin_bridge *admin);
+/* After backlog_store_open(): tell the engine how far earlier processes had emptied each backlog, and which origins block its partner. */
+void admin_state_restore_backlogs(struct admin_bridge *admin);
 
 /* After the loop, while the engine and the alerts still exist. */
 void admin_state_stop(struct admin_bridge *admin);

@@ -26,7 +26,7 @@ struct admin_state {
     struct requirements requirements;
     struct map books;           /* stored_books.c */
     uint64_t backlogs_noted_ms; /* likewise: when the previous process last noted their lengths */
-    json_t *settled;            /* likewise: the stamps of that note; NULL: none */
+    json_t *backlog_notes;      /* likewise: that whole note; NULL: none */
     json_t *gaps;               /* stored_gaps.c: as they were last saved */
     bool has_checkpoints;       /* stored_checkpoints.c: the last save had some */
     bool has_readers[2];        /* stored_readers.c: likewise, by enum policy_direction */

@@ -23,7 +23,7 @@ stored_books_destroy(struct admin_state *state)
         mem_give(&state->mem, books, sizeof(*books) + books->key.size);
     }
     map_destroy(&state->books);
-    json_decref(state->settled);
+    json_decref(state->backlog_notes);
 }
 
 /* ---- Saving ---- */
@@ -124,22 +124,34 @@ note_backlog(struct admin_state *state, struct state_batch *batch, struct span l
     books->noted = NOTED_NOW;
 }
 
+/* Add what the next process needs to know of a backlog, and its file has no place for. */
 static void
-note_settled(json_t *settled, const struct backlog_view *backlog)
+add_notes(json_t *settled, json_t *blockers, const struct backlog_view *backlog)
 {
     char key[sizeof("0123456789abcdef")];
+    char id[sizeof(key)];
+    (void)snprintf(key, sizeof(key), "%016" PRIx64, backlog->key);
     if (backlog->settled_stamp != 0) {
-        (void)snprintf(key, sizeof(key), "%016" PRIx64, backlog->key);
         (void)json_object_set_new(settled, key, json_integer((json_int_t)backlog->settled_stamp));
     }
+    if (backlog->blockers->count == 0) {
+        return;
+    }
+    json_t *ids = json_array();
+    for (uint32_t i = 0; i < backlog->blockers->count; i++) {
+        (void)snprintf(id, sizeof(id), "%016" PRIx64, backlog->blockers->origin_ids[i]);
+        (void)json_array_append_new(ids, json_string(id));
+    }
+    (void)json_object_set_new(blockers, key, ids);
 }
 
 /*
- * The setting "backlogs" is {"is_exit", "at_ms", "waiting": {"LINK RULE": count}, "settled": {KEY: stamp}}.
- * A backlog that this save has not met is gone.
+ * The setting "backlogs" is {"is_exit", "at_ms", "waiting": {"LINK RULE": count}, "settled": {KEY: stamp},
+ * "blockers": {KEY: [ORIGIN_ID]}}. A backlog that this save has not met is gone.
  */
 static void
-save_backlogs(struct admin_state *state, struct state_batch *batch, json_t *settled)
+save_backlogs(
+    struct admin_state *state, struct state_batch *batch, json_t *settled, json_t *blockers)
 {
     const struct keep_view keep = bridge_view_keep(state->admin->bridge);
     json_t *waiting = json_object();
@@ -158,9 +170,9 @@ save_backlogs(struct admin_state *state, struct state_batch *batch, json_t *sett
     }
     if (has_any) {
         stored_put(batch, STATE_PUT_SETTING, "backlogs",
-            json_pack("{s:b,s:I,s:O,s:O*}", "is_exit", keep.is_exiting, "at_ms",
+            json_pack("{s:b,s:I,s:O,s:O*,s:O*}", "is_exit", keep.is_exiting, "at_ms",
                 (json_int_t)(admin_now(state->admin).wall.ns / (int64_t)MS_NS), "waiting", waiting,
-                "settled", settled));
+                "settled", settled, "blockers", blockers));
     }
     json_decref(waiting);
 }
@@ -188,6 +200,7 @@ stored_books_save(struct admin_state *state, struct state_batch *batch)
         return;
     }
     json_t *settled = json_object();
+    json_t *blockers = json_object();
     for (uint32_t link = 0; admin_bridge_seek_link(state->admin, &link); link++) {
         const struct topics_view topics = bridge_view_topics(bridge, link);
         struct session_name buffer;
@@ -206,12 +219,13 @@ stored_books_save(struct admin_state *state, struct state_batch *batch)
             while (bridge_next_backlog(bridge, link, which, now, &backlog)) {
                 save_rule(state, batch, name, backlog.rule_id, SOURCE_BACKLOG, &backlog.books);
                 note_backlog(state, batch, name, &backlog);
-                note_settled(settled, &backlog);
+                add_notes(settled, blockers, &backlog);
             }
         }
         save_abandoned(state, batch, name, topics.abandoned);
     }
-    save_backlogs(state, batch, settled);
+    save_backlogs(state, batch, settled, blockers);
+    json_decref(blockers);
     json_decref(settled);
 }
 
@@ -232,16 +246,37 @@ restore_row(void *owner, const struct state_value *columns)
     add_earlier(owner, columns[0].bytes, columns[1].bytes, result, (uint64_t)columns[3].number);
 }
 
+static struct keep_blockers
+read_blockers(const json_t *ids)
+{
+    struct keep_blockers blockers = { .count = 0 };
+    for (size_t i = 0; i < json_array_size(ids) && blockers.count < KEEP_BLOCKERS_MAX; i++) {
+        const char *text = json_string_value(json_array_get(ids, i));
+        if (text != NULL &&
+            ascii_read_hex(span_from_text(text), &blockers.origin_ids[blockers.count])) {
+            blockers.count++;
+        }
+    }
+    return blockers;
+}
+
 void
-admin_state_restore_settled(struct admin_bridge *admin)
+admin_state_restore_backlogs(struct admin_bridge *admin)
 {
     const char *text;
-    const json_t *stamp;
-    json_object_foreach(admin->state->settled, text, stamp)
+    const json_t *value;
+    uint64_t key;
+    json_object_foreach(json_object_get(admin->state->backlog_notes, "settled"), text, value)
     {
-        uint64_t key;
-        if (ascii_read_hex(span_from_text(text), &key) && json_integer_value(stamp) > 0) {
-            bridge_restore_settled(admin->bridge, key, (uint64_t)json_integer_value(stamp));
+        if (ascii_read_hex(span_from_text(text), &key) && json_integer_value(value) > 0) {
+            bridge_restore_settled(admin->bridge, key, (uint64_t)json_integer_value(value));
+        }
+    }
+    json_object_foreach(json_object_get(admin->state->backlog_notes, "blockers"), text, value)
+    {
+        const struct keep_blockers blockers = read_blockers(value);
+        if (ascii_read_hex(span_from_text(text), &key)) {
+            bridge_restore_blockers(admin->bridge, key, &blockers);
         }
     }
 }
@@ -266,6 +301,6 @@ stored_books_restore(struct admin_state *state, const json_t *settings)
                                : NOTED_BY_EARLIER_PROCESS;
         }
     }
-    state->settled = json_incref(json_object_get(backlogs, "settled"));
+    state->backlog_notes = json_incref(json_object_get(settings, "backlogs"));
     state_read(state->disk, STATE_GET_STREAM_USAGE, restore_row, state);
 }

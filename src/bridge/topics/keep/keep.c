@@ -328,6 +328,8 @@ review(struct bridge *bridge)
             keep_consent_follow(bridge, stream);
         }
         LINK_EACH_KEPT (link, stream) {
+            /* A publication that arrives during a block names that block itself. */
+            stream->blockers.count = stream->books.waiting == 0 ? 0 : stream->blockers.count;
             keep_store_review(bridge, stream);
             measure_progress(stream, elapsed_ns);
             yields = yields || stream->yields_since.ns != 0;

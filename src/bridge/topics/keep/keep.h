@@ -12,6 +12,7 @@
  *   keep_store.c     the tasks of the disk
  *   keep_journal.c   the file that all backlogs share          keep_summary.c  a backlog's state as bytes
  *   keep_demand.c    whether the partner wants any record of a backlog
+ *   keep_blockers.c  the origins that block the partner
  *   keep_preview.c   what another policy would discard
  *   keep_marks.c     finding the partner's positions in a backlog
  *   keep_books.c     what becomes of a record                  spool.c  records and blocks
@@ -124,6 +125,7 @@ struct kept_stream {
     struct keep_reader reader;
     struct keep_offered offered[LINK_SESSIONS_MAX]; /* by session_id_number() */
     struct keep_demand demand;
+    struct keep_blockers blockers;
     uint64_t passed_over; /* for the next struct link_publish */
     /* keep_marks.c */
     struct keep_mark *marks; /* sorted by source */
@@ -213,6 +215,7 @@ struct bridge;
 struct crossing;
 struct link;
 struct link_topics;
+struct origin;
 struct session;
 struct sibling_note;
 struct stream_arrival;
@@ -258,6 +261,9 @@ void keep_note_missed_relays(struct bridge *bridge, struct link *link, uint64_t 
 
 /* A sibling has publications of this time that the link's backlogs lack. */
 void keep_note_lapse(struct bridge *bridge, struct link *link, struct keep_gap gap);
+
+/* The origin has a new way, which is not empty. */
+void keep_note_way(struct bridge *bridge, const struct origin *origin);
 
 /* Once a step, after the review of topics. */
 void keep_step(struct bridge *bridge);

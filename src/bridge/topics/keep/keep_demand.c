@@ -2,9 +2,8 @@
 /* keep_demand.c - see keep_demand.h. */
 #include "bridge/topics/keep/keep_demand.h"
 
-#include "bridge/topics/origins/origins.h"
+#include "bridge/topics/keep/keep_blockers.h"
 #include "bridge/topics/rules/interest.h"
-#include "bridge/topics/rules/provenance.h"
 
 struct search {
     struct bridge *bridge;
@@ -12,22 +11,6 @@ struct search {
     struct span topic; /* of the last record, which was not wanted */
     struct span way;   /* likewise */
 };
-
-bool
-keep_demand_is_blocked(const struct bridge *bridge, const struct kept_stream *stream,
-    const struct spool_record *record)
-{
-    const struct span stored = record->publication.way;
-    const struct origin *origin =
-        stored.size == 0 ? NULL : origins_find(bridge, link_origin_id(provenance_origin(stored)));
-    if (origin == NULL) {
-        return false;
-    }
-    struct link_way_names names;
-    const struct link_way way =
-        provenance_read(bridge, stream->link, POLICY_EXPORT, origin->way, &names);
-    return text_list_has(&way.avoid, link_federation(stream->link));
-}
 
 static bool
 is_wanted(void *owner, const struct spool_record *record)
@@ -41,7 +24,7 @@ is_wanted(void *owner, const struct spool_record *record)
     search->topic = crossing.topic;
     search->way = crossing.way;
     return topic_judge(search->bridge, &crossing) == TOPIC_PASSED &&
-           !keep_demand_is_blocked(search->bridge, search->stream, record) &&
+           keep_blockers_check(search->bridge, search->stream, record) == KEEP_BLOCK_NONE &&
            interest_wants_kept(&crossing.session->topics, crossing.verdict.out.identity.name);
 }
 

@@ -9,10 +9,6 @@
 
 #include "bridge/topics/keep/keep_books.h"
 
-/* Whether the record's origin, or a hub on its way, blocks the partner now. The record names only the blocks of its own time. */
-bool keep_demand_is_blocked(const struct bridge *bridge, const struct kept_stream *stream,
-    const struct spool_record *record);
-
 /* Whether the reader's session wants a record after this number. false also while the disk is being searched. */
 bool keep_demand_exists(struct bridge *bridge, struct kept_stream *stream, uint64_t after);
 

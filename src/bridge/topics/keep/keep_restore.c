@@ -87,6 +87,15 @@ bridge_restore_settled(struct bridge *bridge, uint64_t key, uint64_t stamp)
     }
 }
 
+void
+bridge_restore_blockers(struct bridge *bridge, uint64_t key, const struct keep_blockers *blockers)
+{
+    struct kept_stream *stream = keep_store_find(bridge, key);
+    if (stream != NULL) {
+        stream->blockers = *blockers;
+    }
+}
+
 /* ---- The journal ---- */
 
 /* One backlog that the journal names. */

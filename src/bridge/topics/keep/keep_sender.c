@@ -4,6 +4,7 @@
 
 #include "base/minmax.h"
 #include "bridge/topics/coverage/lapses.h"
+#include "bridge/topics/keep/keep_blockers.h"
 #include "bridge/topics/keep/keep_demand.h"
 #include "bridge/topics/keep/keep_gaps.h"
 #include "bridge/topics/keep/keep_marks.h"
@@ -412,9 +413,12 @@ send_record(struct bridge *bridge, struct kept_stream *stream, const struct spoo
     if (result == TOPIC_NO_MEMORY) {
         return OUTCOME_WAITS;
     }
-    bool is_blocked = result == TOPIC_PASSED && keep_demand_is_blocked(bridge, stream, record);
-    /* The record waits for the end of the block, unless it holds up another origin. */
-    if (is_blocked && !keep_demand_exists(bridge, stream, record->number)) {
+    enum keep_block block =
+        result == TOPIC_PASSED ? keep_blockers_check(bridge, stream, record) : KEEP_BLOCK_NONE;
+    bool is_blocked = block == KEEP_BLOCK_CERTAIN;
+    /* The record waits for the end of the block. Only a certain block is a reason to discard it, if it holds up another origin. */
+    if (block == KEEP_BLOCK_POSSIBLE ||
+        (is_blocked && !keep_demand_exists(bridge, stream, record->number))) {
         stream->state = KEEP_NO_SUBSCRIBER;
         return OUTCOME_WAITS;
     }

@@ -47,6 +47,7 @@ bridge_next_backlog(const struct bridge *bridge, uint32_t link, enum backlog_lis
         .restored_stamp = stream->restored_stamp,
         .restored_count = stream->restored_count,
         .settled_stamp = stream->settled_stamp,
+        .blockers = &stream->blockers,
         .disk_fault = keep_disk_fault(&bridge->keep, stream, now.mono),
     };
     return true;

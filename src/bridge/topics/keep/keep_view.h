@@ -22,6 +22,14 @@ enum keep_state {
 /* The disk_fault of a disk that is only slow. */
 #define KEEP_SLOW_DISK_TEXT "the disk has not answered for more than 5 s"
 
+#define KEEP_BLOCKERS_MAX 32u
+
+/* The origins whose last way has blocked a backlog's partner. A full list may be incomplete. */
+struct keep_blockers {
+    uint64_t origin_ids[KEEP_BLOCKERS_MAX];
+    uint32_t count;
+};
+
 struct backlog_view {
     const void *cursor;
     struct span rule_id;
@@ -43,7 +51,8 @@ struct backlog_view {
     uint64_t restored_stamp; /* of the file that the start has found; 0: there was none */
     uint64_t restored_count; /* publications in that file */
     uint64_t settled_stamp;  /* for bridge_restore_settled() of the next process */
-    const char *disk_fault;  /* or NULL */
+    const struct keep_blockers *blockers; /* for bridge_restore_blockers() of the next process */
+    const char *disk_fault;               /* or NULL */
 };
 
 enum backlog_list {
@@ -98,6 +107,10 @@ MUST_CHECK bool bridge_restore_journal(struct bridge *bridge,
 
 /* Before the first step, after bridge_restore_journal(). Records up to this stamp are from a file that was put back. */
 void bridge_restore_settled(struct bridge *bridge, uint64_t key, uint64_t stamp);
+
+/* Before the first step, after bridge_restore_journal(). */
+void bridge_restore_blockers(
+    struct bridge *bridge, uint64_t key, const struct keep_blockers *blockers);
 
 /* After each step. NULL: there is none. It lives until bridge_finish_store_task(). */
 const struct store_task *bridge_take_store_task(struct bridge *bridge);

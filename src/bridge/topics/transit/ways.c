@@ -79,6 +79,9 @@ set_way(struct bridge *bridge, struct origin *origin, struct span way)
         mem_give_copy(&bridge->mem, origin->way);
         origin->way = mem_copy(&bridge->mem, way);
         bridge->topics.transit.has_new_ways = true;
+        if (origin->way.size > 0) {
+            keep_note_way(bridge, origin);
+        }
     }
 }
 
