@@ -184,6 +184,25 @@ class TwoHubsTest(HubTest):
             payloads = without_probes(subscriber)
         self.assertEqual(payloads, sorted(set(payloads)))
 
+    def test_a_hub_that_disables_a_link_counts_no_loss_while_the_other_hub_carries(self):
+        def streams():
+            return next(link for link in self.world.bridges[name].get_json("/v1/topics")["links"] if link["name"] == "eu")["streams"]
+
+        with self.world.subscribed("eu", "us", "orders.paused") as subscriber:
+            with counting(self.world.members["us"], "orders.paused") as sent:
+                name = self.carrying_hub()
+                before = streams()
+                self.addCleanup(self.world.operate, name, "link", "enable", "eu")
+                self.world.operate(name, "link", "disable", "eu")
+                accepted = streams()["accepted"]
+                await_that("the hub takes further publications", lambda: streams()["accepted"] > accepted + 20)
+                await_newer(subscriber, sent)
+                self.world.operate(name, "link", "enable", "eu")
+                self.world.await_whole()
+                await_that("the hub has settled the time without the link", lambda: streams()["waiting"] == 0)
+            self.assert_all_arrived(subscriber, sent)
+        self.assertEqual(streams()["lost"], before["lost"])
+
     def test_a_record_arrives_once_and_stays_without_either_hub(self):
         def tags():
             return [record["tags"] for record in pubsub.list_services(self.world.members["eu"], name="db")]
@@ -292,9 +311,9 @@ class KeepingHubTest(unittest.TestCase):
             subscriber.await_payload(COUNT - 1)
             self.assertEqual(hub.facts("peer.down", peer=sibling.url), [])
 
-    def begin_with_one_spoke(self, origin_rules=KEEPING):
+    def begin_with_one_spoke(self, origin_rules=KEEPING, rules=KEEPING):
         """Returns a subscriber of the spoke eu, for which nothing waits."""
-        self.world = world = HubWorld([("us-1", "hb-1"), ("eu-1", "hb-1")], servers=False, rules=KEEPING)
+        self.world = world = HubWorld([("us-1", "hb-1"), ("eu-1", "hb-1")], servers=False, rules=rules)
         self.addCleanup(world.close)
         world.write_policy("us-1", origin_rules)
         world.operate("us-1", "policy", "reload")
@@ -318,9 +337,33 @@ class KeepingHubTest(unittest.TestCase):
         subscriber.await_payload(COUNT - 1)
         self.assertEqual(without_probes(subscriber), list(range(COUNT)))
 
+    def test_a_hub_counts_what_a_link_without_keep_misses_while_it_is_disabled(self):
+        live = KEEPING.replace("keep: {for: 1h}, ", "")
+        self.begin_with_one_spoke(live, live)
+        self.world.operate("hb-1", "link", "disable", "eu")
+        await_that("the link is down", lambda: self.world.bridges["eu-1"].facts("link.down"))
+        # A hub that withdraws its subscription at the origin gets only the publications of the first moment.
+        accepted = self.streams("hb-1", "eu")["accepted"]
+        for wanted in range(accepted + 1, accepted + 41):
+            await_that("the hub gets a further publication", lambda wanted=wanted: pubsub.publish(self.world.members["us"], "us.orders.new", "probe")
+                       and self.streams("hb-1", "eu")["accepted"] >= wanted)
+        self.world.operate("hb-1", "link", "enable", "eu")
+        await_that("the hub counts them as lost", lambda: self.streams("hb-1", "eu")["lost"] >= 40)
+
     def test_a_hub_holds_its_backlog_back_while_the_origin_blocks_the_spoke(self):
         subscriber = self.begin_with_one_spoke()
-        eu = self.world.bridges["eu-1"]
+        us, hub, eu = (self.world.bridges[name] for name in ("us-1", "hb-1", "eu-1"))
+
+        def backlog():
+            return self.streams("hb-1", "eu")["backlogs"][0]
+
+        def await_hold():
+            """The hub has a reader for the backlog, and has sent nothing for longer than it waits for further subscribers."""
+            await_that("the backlog is held or has left", lambda: backlog()["state"] == "no_subscriber" or without_probes(subscriber))
+            age = backlog()["oldest_seconds"] or 0
+            await_that("the hub has had time to send", lambda: (backlog()["oldest_seconds"] or 0) > age + 3 or without_probes(subscriber))
+            self.assertEqual(without_probes(subscriber), [])
+
         self.assertEqual(eu.stop(), 0)
         pubsub.flood(self.world.members["us"], "us.orders.new", range(COUNT))
         await_that("the hub has the backlog", lambda: self.streams("hb-1", "eu")["waiting"] == COUNT)
@@ -328,12 +371,34 @@ class KeepingHubTest(unittest.TestCase):
         await_that("the hub has heard of the block", lambda: pubsub.publish(self.world.members["us"], "us.orders.new", "probe")
                    and self.streams("us-1", "hb")["backlogs"][0]["state"] == "no_subscriber")
         eu.start()
-        await_that("the hub holds it back from the subscriber", lambda: any(
-            backlog["state"] == "no_subscriber" and backlog["oldest_seconds"] > 5 for backlog in self.streams("hb-1", "eu")["backlogs"]))
-        self.assertEqual(without_probes(subscriber), [])
+        await_hold()
+        self.assertEqual((us.stop(), hub.stop()), (0, 0))
+        hub.start()
+        await_hold()
+        us.start()
+        hub.await_link("us")
+        await_hold()
         self.world.operate("us-1", "link", "enable", "eu", "--all")
         subscriber.await_payload(COUNT - 1)
         self.assertEqual(without_probes(subscriber), list(range(COUNT)))
+
+    def test_a_hub_discards_the_backlog_of_a_blocking_origin_that_holds_up_another_one(self):
+        self.world = world = HubWorld([("us-1", "hb-1"), ("eu-1", "hb-1")], servers=False, rules=KEEPING.replace('"us.**"', '"**"'))
+        self.addCleanup(world.close)
+        eu = world.bridges["eu-1"]
+        with pubsub.Subscriber(world.members["eu"], "us.orders.new", "hb.news") as subscriber:
+            await_that("a publication arrives", lambda: pubsub.publish(world.members["us"], "us.orders.new", "probe") and subscriber.payloads())
+            await_that("nothing waits", lambda: self.streams("us-1", "hb")["waiting"] + self.streams("hb-1", "eu")["waiting"] == 0)
+            self.assertEqual(eu.stop(), 0)
+            pubsub.flood(world.members["us"], "us.orders.new", range(COUNT))
+            await_that("the hub has the backlog", lambda: self.streams("hb-1", "eu")["waiting"] == COUNT)
+            pubsub.publish(world.members["hb"], "hb.news", "behind")
+            await_that("the hub has its own publication", lambda: self.streams("hb-1", "eu")["waiting"] == COUNT + 1)
+            world.operate("us-1", "link", "disable", "eu", "--all", "--force")
+            eu.start()
+            subscriber.await_payload("behind")
+            self.assertEqual(without_probes(subscriber), ["behind"])
+            self.assertEqual(self.streams("hb-1", "eu")["lost"], COUNT)
 
     def test_a_hub_keeps_publications_for_a_spoke_that_is_away_through_its_own_restart(self):
         self.world = world = HubWorld([("us-1", "hb-1"), ("eu-1", "hb-1")], rules=KEEPING)

@@ -71,9 +71,10 @@ streams_is_disabled(const struct link *link)
 }
 
 bool
-streams_is_left_to_sibling(const struct bridge *bridge, const struct link *link)
+streams_is_left_to_others(const struct bridge *bridge, const struct link *link)
 {
-    return link->admin.state == LINK_ADMIN_DISABLED && bridge->topics.has_met_sibling &&
+    return link->admin.state == LINK_ADMIN_DISABLED &&
+           (bridge->topics.has_met_sibling || link->topics.sides[POLICY_EXPORT].passes_through) &&
            link_block_find(bridge, link) == LINK_BLOCK_NONE;
 }
 

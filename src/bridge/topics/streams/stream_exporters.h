@@ -24,8 +24,8 @@ bool streams_has_lost_carrier(const struct link *link);
 /* Whether an operator or a block has closed the link. */
 bool streams_is_disabled(const struct link *link);
 
-/* Whether an operator has disabled the link on this bridge, and a sibling may go on with it. */
-bool streams_is_left_to_sibling(const struct bridge *bridge, const struct link *link);
+/* Whether an operator has disabled the link on this bridge, and a sibling or another hub may go on serving its partner. */
+bool streams_is_left_to_others(const struct bridge *bridge, const struct link *link);
 
 /* Results count for the session that reads the log, or else for the link's first one. */
 struct session *streams_counting_session(const struct link *link);

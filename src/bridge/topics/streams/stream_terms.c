@@ -259,7 +259,7 @@ streams_review(struct bridge *bridge, struct link *link)
         bridge->topics.has_met_sibling && (link->topics.streams.log.readers == 0 ||
                                               (readers == 0 && !streams_has_lost_carrier(link)));
     expire(bridge, link,
-        streams_is_disabled(link) && !streams_is_left_to_sibling(bridge, link)
+        streams_is_disabled(link) && !streams_is_left_to_others(bridge, link)
             ? 0
             : PUBLICATION_WAIT_MAX_NS + (awaits_news ? SIBLINGS_HEARD_NS : 0));
 }

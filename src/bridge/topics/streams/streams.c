@@ -385,13 +385,13 @@ append(struct bridge *bridge, struct stream_arrival *arrival, const struct cross
     return TOPIC_PASSED;
 }
 
-/* A disabled link sends nothing. Beside a sibling it logs all the same, since only a later checkpoint shows what that one has sent. */
+/* A disabled link sends nothing. Beside a sibling and at a hub it logs all the same, since only later news shows what another bridge has sent. */
 static enum topic_result
 withhold(struct bridge *bridge, struct stream_arrival *arrival, const struct crossing *crossing,
     struct stream *stream)
 {
     bool is_logged = arrival->prepared == TOPIC_PASSED &&
-                     streams_is_left_to_sibling(bridge, crossing->session->link) &&
+                     streams_is_left_to_others(bridge, crossing->session->link) &&
                      append(bridge, arrival, crossing, stream, true) == TOPIC_PASSED;
     return is_logged ? TOPIC_PASSED : TOPIC_LINK_DOWN;
 }

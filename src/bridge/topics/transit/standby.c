@@ -336,12 +336,14 @@ standby_take_back(struct bridge *bridge, struct link *link)
     standby->origins_version = link->topics.checkpoints[POLICY_EXPORT]->origins_version;
     LIST_EACH (struct stream_entry, entry, &link->topics.streams.log.entries, in_log) {
         enum choice choice = choice_of(bridge, link, entry->publication);
-        if (choice == CHOICE_TAKEN || entry->skip != TOPIC_PASSED || entry->is_settled ||
-            (choice == CHOICE_UNWANTED && entry->is_sent)) {
+        /* The link was disabled when the entry arrived, and the partner has taken another way. */
+        bool is_rerouted = choice == CHOICE_STANDBY && streams_is_withheld(entry);
+        if (choice == CHOICE_TAKEN || (entry->skip != TOPIC_PASSED && !is_rerouted) ||
+            entry->is_settled || (choice == CHOICE_UNWANTED && entry->is_sent)) {
             continue;
         }
-        bool is_released =
-            choice == CHOICE_UNWANTED || insert(bridge, standby, newer, entry->publication) != NULL;
+        bool is_released = is_rerouted || choice == CHOICE_UNWANTED ||
+                           insert(bridge, standby, newer, entry->publication) != NULL;
         streams_settle(bridge, streams_counting_session(link), entry,
             is_released ? TOPIC_NOT_CARRIER : TOPIC_NO_MEMORY);
     }

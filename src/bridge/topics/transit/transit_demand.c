@@ -90,14 +90,13 @@ add_origins(struct bridge *bridge, struct survey *survey, const struct link *lin
     }
 }
 
-/* A disabled link asks only for what its backlogs take. */
+/* A disabled link goes on asking for what its partner last wanted, so that it counts what that partner misses. */
 static void
 add_link(struct bridge *bridge, struct survey *survey, const struct link *link)
 {
     const struct topic_side *side = &link->topics.sides[POLICY_EXPORT];
     const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
-    bool is_enabled = !streams_is_disabled(link);
-    bool is_presumed = is_enabled && is_interest_presumed(bridge, link);
+    bool is_presumed = !streams_is_disabled(link) && is_interest_presumed(bridge, link);
     bool takes_any = false;
     bool is_wanted = false;
     for (uint32_t i = 0; i < side->rule_count; i++) {
@@ -109,7 +108,7 @@ add_link(struct bridge *bridge, struct survey *survey, const struct link *link)
             continue;
         }
         LINK_EACH_SESSION (link, session) {
-            is_wanted = (is_enabled && rule->passes_through && patterns_count(session) &&
+            is_wanted = (rule->passes_through && patterns_count(session) &&
                             add_wanted(survey, rule, &session->topics.heard.patterns)) ||
                         is_wanted;
         }
