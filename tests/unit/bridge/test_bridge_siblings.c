@@ -721,7 +721,7 @@ TEST(call_that_one_node_did_not_run_goes_to_another)
     ck_assert(span_is(frame.reply.body, "3"));
 }
 
-/* The situations of a call of f. Each row cites its number in docs/concepts/availability.md, "Where a call goes". */
+/* The situations of a call of f. Each row cites its number in docs/internals/failover.md, "The next hop of a call". */
 static const struct {
     const char *name;
     uint32_t step;
