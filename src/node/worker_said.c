@@ -55,15 +55,20 @@ keep_spec(struct node *node, const struct spec_key *key, const struct function_s
     return NULL;
 }
 
+static bool
+takes_spec(const struct node_function *function, const struct spec_key *key)
+{
+    return function->spec == NULL && function->worker == key->worker &&
+           span_equal(function->identity.name, key->name);
+}
+
 /* Functions of the configuration that this is said of. */
 static void
 show_spec(struct node *node, const struct spec_key *key)
 {
     for (uint32_t i = 0; i < node->service_count; i++) {
         struct service *service = node->services[i];
-        const struct node_function *function = service->function;
-        if (function != NULL && function->spec == NULL && function->worker == key->worker &&
-            span_equal(function->identity.name, key->name)) {
+        if (service->function != NULL && takes_spec(service->function, key)) {
             services_offer_again(node, service);
         }
     }
@@ -489,10 +494,31 @@ worker_said_end(struct node *node, uint32_t worker, bool for_ever)
     }
     LIST_EACH (struct told_spec, told, &node->told_spec_list, link) {
         const struct spec_key key = { told->worker, told->name };
+        told->is_former |= told->worker == worker;
         if (for_ever && told->worker == worker) {
             map_remove(&node->told_specs, hash_spec(node, &key), &key);
             free_spec(node, told);
         }
+    }
+}
+
+void
+worker_said_drop_former_specs(struct node *node)
+{
+    LIST_EACH (struct told_spec, told, &node->told_spec_list, link) {
+        const struct spec_key key = { told->worker, told->name };
+        if (!told->is_former || node->worker_down_until[told->worker].ns != 0) {
+            continue;
+        }
+        map_remove(&node->told_specs, hash_spec(node, &key), &key);
+        show_spec(node, &key);
+        LIST_EACH (struct told_function, registered, &node->told_functions, link) {
+            if (takes_spec(&registered->function, &key)) {
+                services_offer_again(node, &registered->service);
+            }
+        }
+        free_spec(node, told);
+        node->reconfigured = true; /* the next step tells the cluster */
     }
 }
 

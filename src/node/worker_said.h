@@ -21,6 +21,7 @@ struct told_spec {
     struct span name; /* owned */
     struct function_spec *spec;
     size_t spec_size;
+    bool is_former; /* the process that described it has ended */
 };
 
 struct spec_key {
@@ -50,6 +51,12 @@ void worker_said(struct node *node, uint32_t worker, struct span line);
 
 /* Its process ended, or it gets no call any more: what it registered is withdrawn. `for_ever`: so is what it described. */
 void worker_said_end(struct node *node, uint32_t worker, bool for_ever);
+
+/*
+ * Drop the specs that a worker, now up again, has not described anew: its new code may lack them. They stay until then, so that a
+ * restart with the same code changes no advertisement.
+ */
+void worker_said_drop_former_specs(struct node *node);
 
 /* The configuration has this function from now on: a worker's registration of the same goes. */
 void worker_said_make_room(struct node *node, const struct node_function *function);

@@ -134,6 +134,23 @@ TEST(a_worker_describes_functions_of_the_file)
     ck_assert_str_eq(ask("join", "[1]"), "");
 }
 
+TEST(a_restarted_worker_has_only_the_specs_that_it_describes_again)
+{
+    rig_meet(&rig, PEER, OTHER, "far");
+    for (int restart = 0; restart < 2; restart++) {
+        rig_say(&rig, 1,
+            "{\"describe\":[{\"name\":\"join\",\"spec\":{}},{\"name\":\"cube\",\"spec\":{}}]}");
+        rig_wait(&rig, NODE_WORKER_PROBATION_NS);
+        ck_assert_has(ask("join", "[1]"), "takes 0 positional arguments");
+        rig_step(&rig, &(struct event){ .kind = EVENT_WORKER_ENDED, .worker = 1 });
+    }
+    rig_say(&rig, 1, "{\"register\":[{\"name\":\"cube\"}]}");
+    rig_wait(&rig, NODE_WORKER_PROBATION_NS);
+    ck_assert_uint_eq(catalog_endpoint(find("join")).spec_digest.size, 0);
+    ck_assert_uint_eq(catalog_endpoint(find("cube")).spec_digest.size, 0);
+    ck_assert_str_eq(ask("join", "[1]"), "");
+}
+
 TEST(functions_come_and_go_while_the_node_runs)
 {
     rig_meet(&rig, PEER, OTHER, "far");
