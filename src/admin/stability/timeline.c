@@ -222,13 +222,32 @@ struct walk {
     int64_t alone_ms; /* the part of the outage in which the link had none */
 };
 
+/*
+ * Whether these witnesses already rejected the function by policy while a sibling served it, and
+ * a running sibling without the link knows more. Their rejection then does not explain the loss:
+ * siblings never lose or regain a link in the same millisecond.
+ */
+static bool
+is_earlier_rejection(const struct walk *walk, const struct segment *segment, uint64_t witnesses)
+{
+    const struct reader *reader = &walk->reader;
+    uint64_t others = segment->running & ~segment->serving & reader->known & ~reader->absent;
+    for (uint64_t rest = witnesses; rest != 0; rest &= rest - 1) {
+        if (reader->states[__builtin_ctzll(rest)].reason != PRUNE_POLICY_REJECTED) {
+            return false;
+        }
+    }
+    return marked_since(reader, witnesses, walk->served_ms) == 0 &&
+           ((others & reader->held) | marked_since(reader, others, walk->served_ms)) != 0;
+}
+
 /* The state of a function that nobody serves. */
 static struct record_state
 evaluate_function(const struct walk *walk, const struct segment *segment, int64_t *held_since_ms)
 {
     const struct reader *reader = &walk->reader;
     uint64_t witnesses = segment->serving & reader->known;
-    bool is_current = witnesses != 0;
+    bool is_current = witnesses != 0 && !is_earlier_rejection(walk, segment, witnesses);
     witnesses = is_current ? witnesses : segment->running & reader->known;
     if (reader->is_retired || (is_current && (witnesses & reader->absent) != 0) ||
         (witnesses != 0 && (witnesses & ~reader->absent) == 0)) {
@@ -253,7 +272,7 @@ evaluate_function(const struct walk *walk, const struct segment *segment, int64_
     if (segment->serving == 0) {
         return segment->state;
     }
-    /* The link is served only by bridges that never had the function. */
+    /* The link is served only by bridges that never had the function, or that reject it. */
     return walk->period.state.reason == RECORD_ABSENT ? walk->period.state
                                                       : RECORD_STATE(RECORD_UNREACHABLE, BRIDGE);
 }

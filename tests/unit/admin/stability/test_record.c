@@ -256,3 +256,40 @@ TEST(a_sibling_mark_from_before_a_return_does_not_explain_the_next_prune)
     ck_assert_int_eq(outage.state.party, RECORD_PARTY_BRIDGE);
     ck_assert_int_eq(outage.held_ms, 1000);
 }
+
+/* Only the sibling's policy accepts the function. In row 1 the outage is so long that the sibling prunes it. */
+TEST_LOOP(an_outage_of_the_link_is_no_rejection_while_a_siblings_policy_accepts, 0, 2)
+{
+    const struct record_state rejected = { PRUNE_POLICY_REJECTED, RECORD_PARTY_BRIDGE, true };
+    const struct record_state stale = { PRUNE_STALE_TIMEOUT, RECORD_PARTY_PATH, true };
+    const struct record_state down = RECORD_STATE(PRUNE_LINK_DOWN, PATH);
+    const uint8_t sibling = record_witness(record, 7);
+    struct record_subject *link = subject("eu", "");
+    struct record_subject *function = subject("eu", "f");
+    const struct record_mark up = { record->now_ms, sibling, UP };
+    record_merge_run(record, (struct record_run){ up.at_ms, up.at_ms + 1, .witness = sibling });
+    record_set_live(record, UINT64_C(1) << sibling);
+    record_merge_mark(record, link, up);
+    record_merge_mark(record, function, up);
+    note("f", UP);
+    note("f", rejected);
+
+    /* The sibling loses the link first, and gets it back last. */
+    record_merge_mark(record, link, (struct record_mark){ record->now_ms - 10, sibling, down });
+    note("", down);
+    if (_i == 1) {
+        record_merge_mark(record, function, (struct record_mark){ record->now_ms, sibling, stale });
+    }
+    advance(1000, 1000);
+    const struct record_mark back = { record->now_ms + 10, sibling, UP };
+    note("", UP);
+    record_merge_mark(record, link, back);
+    record_merge_mark(record, function, back);
+
+    const struct timeline_sums sums = sums_of("f");
+    ck_assert_uint_eq(sums.prunes[PRUNE_POLICY_REJECTED], 0);
+    ck_assert_uint_eq(sums.prunes[PRUNE_STALE_TIMEOUT], _i == 1);
+    ck_assert_uint_eq(sums.outages, 1);
+    ck_assert_uint_eq(sums.own_outages, 0);
+    ck_assert_int_eq(sums.down_ms, 2020);
+}
