@@ -102,6 +102,8 @@ static const char get_open_starts[] =
     "  iif(json_valid(record), json_extract(record, '$.action'), '') AS act FROM newest)"
     "SELECT ifnull(strftime('%s', json_extract(record, '$.at')), 0) * 1000 FROM acts"
     " WHERE act = 'start' AND number > (SELECT ifnull(max(number), 0) FROM acts WHERE act = 'stop')"
+    " AND number > (SELECT ifnull(max(json_extract(value, '$.audit')), 0) FROM settings"
+    "  WHERE name = '" STATE_BACKUP_SETTING "' AND json_valid(value))"
     " ORDER BY number DESC";
 
 static const char query_audit[] =

@@ -9,6 +9,9 @@
 /* Events of each kind that are stored. */
 #define STATE_EVENTS_MAX 1000
 
+/* The setting {"audit": number of the newest record} in the backup of a running bridge. */
+#define STATE_BACKUP_SETTING "backup"
+
 /* Each comment lists the parameters, and after the arrow the columns. */
 enum state_statement {
     STATE_PUT_SETTING = 0,    /* name, JSON */
@@ -19,8 +22,8 @@ enum state_statement {
     STATE_PUT_AUDIT,          /* number, JSON, hash */
     STATE_PUT_AUDIT_HEAD,     /* number, hash */
     STATE_GET_AUDIT_HEAD,     /* -> number, hash */
-    STATE_GET_OPEN_STARTS, /* -> time of each start in the audit since its last stop, the newest first */
-    STATE_PUT_EVENT,       /* kind, time, JSON */
+    STATE_GET_OPEN_STARTS, /* -> time of each start in the audit since its last stop or backup, the newest first */
+    STATE_PUT_EVENT,          /* kind, time, JSON */
     STATE_TRIM_EVENTS,        /* kind, how many stay */
     STATE_GET_EVENTS,         /* -> kind, time, JSON */
     STATE_PUT_HISTORY,        /* length of the slot, its start, link, cells */

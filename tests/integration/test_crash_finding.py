@@ -52,6 +52,20 @@ class CrashFindingTest(HostsCase):
         self.restart(second, second.stop)
         await_that("an orderly restart ends the finding", lambda: crashing(first) + crashing(second) == [])
 
+    def test_the_backup_of_a_running_bridge_is_no_crash(self):
+        bridge = self.first_bridge("us").start()
+        self.starts = 1
+
+        def restore():
+            bridge.ctl(f"backup ../backup-{self.starts}")
+            bridge.stop()
+            bridge.ctl(f"restore ../backup-{self.starts} --force")
+        for end in [restore] * 3 + [bridge.kill] * 2:
+            self.restart(bridge, end)
+            self.assertEqual(crashing(bridge), [])
+        self.restart(bridge, bridge.kill)
+        await_that("later crashes count", lambda: crashing(bridge) == ["us-1"])
+
     def test_the_webhook_hears_of_crashes_that_come_sooner_than_its_wait(self):
         webhook = Webhook()
         self.addCleanup(webhook.close)

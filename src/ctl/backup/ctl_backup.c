@@ -314,7 +314,7 @@ note_run_end(void *owner, const struct state_value *columns)
 }
 
 /*
- * Add an empty run with `ends_record` (admin/stability/record_codec.h) to a copy of the database.
+ * Add an empty run with `ends_record` (admin/stability/record_codec.h) to the copy of the database.
  * Otherwise a restored bridge takes all the time since the backup for its downtime. The run has
  * its own witness, since the flag on a real run would reach a sibling and end one that goes on.
  */
@@ -331,7 +331,28 @@ end_stability_record(struct state_db *db)
         run, sizeof(run), "[%d,%lld,%lld,1]", BACKUP_WITNESS, (long long)end_ms, (long long)end_ms);
     const struct state_command put = { STATE_PUT_STABILITY, 2,
         { STATE_NUMBER(end_ms), STATE_TEXT(run) } };
-    return end_ms == 0 || (state_db_copy_to_memory(db) && state_db_run(db, &put, NULL, NULL));
+    return end_ms == 0 || state_db_run(db, &put, NULL, NULL);
+}
+
+static void
+note_audit_head(void *number, const struct state_value *columns)
+{
+    *(json_int_t *)number = columns[0].number;
+}
+
+/* Note where the copy's audit ends. Its last start has no stop, which a restored bridge would take for a crash. */
+static bool
+mark_audit_end(struct state_db *db)
+{
+    json_int_t number = 0;
+    const struct state_command get = { .statement = STATE_GET_AUDIT_HEAD };
+    if (!state_db_run(db, &get, note_audit_head, &number)) {
+        return false;
+    }
+    json_t *mark = json_pack("{s:I}", "audit", number);
+    bool done = put_setting(db, STATE_BACKUP_SETTING, mark);
+    json_decref(mark);
+    return done;
 }
 
 /* A sibling starts with our disabled links and blocks, and with no other state. */
@@ -358,7 +379,7 @@ add_state(struct backup *backup)
         json_decref(shared);
         json_decref(disabled);
     } else if (done && state_db_is_in_use(&db)) {
-        done = end_stability_record(&db);
+        done = state_db_copy_to_memory(&db) && end_stability_record(&db) && mark_audit_end(&db);
     }
     buf_reset(&peer->text);
     done =
