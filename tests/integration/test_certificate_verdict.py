@@ -170,6 +170,7 @@ class Ports(InitCase):
         said = host.ctl("doctor", 1)
         self.assertRegex(said, r"cannot be asked: .*HTTP 403.*--admin-cert")
         self.assertNotIn("already in use", said)
+        self.assertNotRegex(said, "start it|before the bridge runs")
 
     def test_restore_names_a_cluster_certificate_without_the_new_address(self):
         texts = self.issue("P-256")

@@ -306,7 +306,10 @@ doctor_look_at_calls(struct doctor *doctor)
             look_at_probes(doctor, link);
         }
     }
-    if (doctor->status == NULL) {
+    if (doctor->status == NULL && doctor->is_blocked) {
+        doctor_find(doctor, DOCTOR_SKIPPED, "see ports, above",
+            "nothing was called, since this bridge cannot be asked");
+    } else if (doctor->status == NULL) {
         doctor_find(doctor, DOCTOR_SKIPPED, "start it, then run this again",
             "nothing can be called before the bridge runs");
     } else if (doctor->call_size > 0) {
