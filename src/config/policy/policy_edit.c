@@ -7,7 +7,7 @@
 #include "base/ascii.h"
 #include "config/value/value.h"
 #include "config/yaml/yaml_edit.h"
-#include "policy/pattern_search.h"
+#include "policy/pattern.h"
 #include "policy/policy_rule_view.h"
 
 /* The part of an id that comes from the name. It leaves room for a start and a number. */
@@ -71,20 +71,10 @@ is_only(struct text_list list, const char *text)
     return list.count == 1 && span_is(list.items[0], text);
 }
 
-/* Whether the patterns of `whole` match every name that `part` matches. No patterns stand for all names. */
 static bool
 includes(struct editing *editing, struct text_list whole, struct span part)
 {
-    struct span witness;
-    struct arena arena;
-    arena_init(&arena, editing->edit->mem);
-    const struct pattern *outer = pattern_compile_all(whole.items, whole.count, &arena);
-    const struct pattern *inner = pattern_compile_all(&part, 1, &arena);
-    bool holds = whole.count == 0 || (outer != NULL && inner != NULL &&
-                                         pattern_find_outside(outer, whole.count, inner, &arena,
-                                             &witness) == PATTERN_NOWHERE);
-    arena_destroy(&arena);
-    return holds;
+    return policy_scope_includes(whole, part, editing->edit->mem);
 }
 
 static bool
@@ -749,28 +739,34 @@ widen(struct editing *editing)
     return !decides[end] || add_rule(editing, end);
 }
 
+static bool
+is_on(const char *time)
+{
+    return time != NULL && strcmp(time, POLICY_EDIT_OFF) != 0;
+}
+
 /* A wider rule that accepts only transit is left alone if the pattern has local rules. */
 static bool
 apply_terms_to_all(struct editing *editing)
 {
     const bool *local = find_deciders(editing, local_scope(editing));
     const bool *decides = local == NULL ? NULL : find_deciders(editing, editing->scope);
-    bool done = decides != NULL;
+    const bool *uncached = decides == NULL ? NULL
+                                           : policy_scope_find_uncached(&editing->scope,
+                                                 editing->edit->loaded, decides, &editing->arena);
+    bool done = uncached != NULL;
     bool has_local = done && first_accepting(editing, local) < rule_count(editing);
     /* A split moves the rules below it, so the terms are applied from the bottom up. */
     for (uint32_t i = rule_count(editing); done && i-- > 0;) {
-        if (decides[i] && rule_at(editing, i)->action == POLICY_ACCEPT &&
-            (local[i] || !has_local || is_rule_inside(editing, rule_at(editing, i)))) {
+        if (uncached[i] && is_on(editing->terms.cache)) {
+            list_rule(editing, i, &editing->edit->uncached);
+            done = set_prefix(editing, i);
+        } else if (decides[i] && rule_at(editing, i)->action == POLICY_ACCEPT &&
+                   (local[i] || !has_local || is_rule_inside(editing, rule_at(editing, i)))) {
             done = apply_terms(editing, i);
         }
     }
     return done;
-}
-
-static bool
-is_on(const char *time)
-{
-    return time != NULL && strcmp(time, POLICY_EDIT_OFF) != 0;
 }
 
 static bool
@@ -853,6 +849,7 @@ run(struct editing *editing, bool (*change)(struct editing *editing))
     editing->edit->bypassed.text[0] = '\0';
     editing->edit->lifted.text[0] = '\0';
     editing->edit->copied.text[0] = '\0';
+    editing->edit->uncached.text[0] = '\0';
     arena_init(&editing->arena, editing->edit->mem);
     buf_init(&editing->value, editing->edit->mem, YAML_FILE_SIZE_MAX);
     enum pattern_result result =

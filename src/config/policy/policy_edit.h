@@ -34,6 +34,7 @@ struct policy_edit {
     /* The same for an unshare that it has lifted in spite of a `reason`. */
     struct reason lifted;
     struct reason copied;          /* the same for the rules that it has copied */
+    struct reason uncached;        /* the same for the rules whose cache it has left off */
     struct policy_scope requested; /* the subject of the remark of a successful share */
 };
 

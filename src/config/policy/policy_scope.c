@@ -12,6 +12,7 @@
 
 #include "base/hash.h"
 #include "config/policy/policy_yaml_keys.h"
+#include "policy/pattern_search.h"
 
 struct policy_scope_rules
 policy_scope_rules(const struct policy_scope *scope, const struct policy_yaml *loaded)
@@ -132,6 +133,52 @@ policy_scope_find_deciders(
         probe.rules[rule].action = POLICY_REJECT;
     }
     return result == PROVE_HOLDS ? decides : NULL;
+}
+
+bool
+policy_scope_includes(struct text_list whole, struct span part, struct mem *mem)
+{
+    struct span witness;
+    struct arena arena;
+    arena_init(&arena, mem);
+    const struct pattern *outer = pattern_compile_all(whole.items, whole.count, &arena);
+    const struct pattern *inner = pattern_compile_all(&part, 1, &arena);
+    bool holds = whole.count == 0 || (outer != NULL && inner != NULL &&
+                                         pattern_find_outside(outer, whole.count, inner, &arena,
+                                             &witness) == PATTERN_NOWHERE);
+    arena_destroy(&arena);
+    return holds;
+}
+
+static bool
+has_cache(const struct policy_scope *scope, const struct policy_yaml *loaded, uint32_t rule)
+{
+    return yaml_find(policy_scope_rule_node(scope, loaded, rule), "cache") != NULL;
+}
+
+bool *
+policy_scope_find_uncached(const struct policy_scope *scope, const struct policy_yaml *loaded,
+    const bool *decides, struct arena *arena)
+{
+    const struct policy_scope_rules rules = policy_scope_rules(scope, loaded);
+    bool *uncached = arena_take(arena, (rules.count + 1) * sizeof(bool));
+    for (uint32_t i = 0; uncached != NULL && i < rules.count; i++) {
+        const struct text_list names = rules.items[i].functions;
+        bool is_narrower =
+            decides[i] && rules.items[i].action == POLICY_ACCEPT && names.count > 0 &&
+            !has_cache(scope, loaded, i) &&
+            (scope->pattern == NULL ||
+                !policy_scope_includes(names, span_from_text(scope->pattern), arena->mem));
+        uncached[i] = false;
+        for (uint32_t wide = i + 1; is_narrower && !uncached[i] && wide < rules.count; wide++) {
+            uncached[i] = decides[wide] && has_cache(scope, loaded, wide);
+            for (uint32_t name = 0; uncached[i] && name < names.count; name++) {
+                uncached[i] = policy_scope_includes(
+                    rules.items[wide].functions, names.items[name], arena->mem);
+            }
+        }
+    }
+    return uncached;
 }
 
 bool

@@ -35,6 +35,16 @@ const struct yaml_node *policy_scope_rule_node(
 MUST_CHECK bool *policy_scope_find_deciders(
     const struct policy_scope *scope, const struct policy_yaml *loaded, struct arena *arena);
 
+/* Whether the patterns of `whole` match every name that `part` matches. No patterns stand for all names. */
+bool policy_scope_includes(struct text_list whole, struct span part, struct mem *mem);
+
+/*
+ * For each rule: whether it excepts a part of the scope from the `cache` of a wider rule below it. `decides` is from
+ * policy_scope_find_deciders(). The flags live in `arena`. NULL: no memory.
+ */
+MUST_CHECK bool *policy_scope_find_uncached(const struct policy_scope *scope,
+    const struct policy_yaml *loaded, const bool *decides, struct arena *arena);
+
 /* Whether a rule alone may match something in the scope, at any time. */
 bool policy_scope_meets(const struct policy_scope *scope, const struct policy_yaml *loaded,
     uint32_t rule, struct mem *mem);
