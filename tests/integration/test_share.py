@@ -164,6 +164,18 @@ class ShareTest(HostsCase):
         self.assertEqual(listed(eu, "us", "exported"), {"orders.*"})
         self.assertEqual({name for name in eu.files() if name.startswith(POLICY)}, {POLICY, POLICY + ".~1~", POLICY + ".~2~"})
 
+    def test_a_name_in_its_renamed_form_is_not_reported_as_shared(self):
+        us, eu = self.link()
+        eu.ctl("share us --export stock.count")
+        self.world.write(f"eu-1/{POLICY}", eu.read(POLICY).replace("{function: stock.count}", "{function: stock.count}\n      set: {function: shop.stock.count}"))
+        eu.ctl("reload")
+        await_that("the function is renamed", lambda: "shop.stock.count" in listed(eu, "us", "exported"))
+        for host, options, earlier in ((eu, "us --export shop.stock.count", "stock.count"), (eu, "us --export shop.price.get", "price.get"),
+                                       (eu, "us --export 'eu.price.*'", "price.get"), (us, "eu --import eu.orders.get", "orders.get")):
+            said = host.ctl(f"share {options}")
+            self.assertNotRegex(said, "Now (ex|im)ported|Ask the operator")
+            self.assertRegex(said, f"(?s)Nothing new is .*give the earlier name, such as {earlier}")
+
     def test_an_option_lifts_no_unshare(self):
         _, eu = self.link()
         eu.ctl("unshare us --export 'orders.*' --export-topic 'orders.*' --yes")

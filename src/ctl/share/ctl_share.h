@@ -14,7 +14,8 @@ struct share_item {
     struct policy_edit_state before;
     struct policy_scope requested; /* see struct policy_edit */
     bool lacks_transit;            /* the names look imported, but no rule passes them on */
-    bool is_partial;               /* the wish holds only for a part of the scope */
+    bool is_renamed; /* of a share: the pattern matches functions only after a rename */
+    bool is_partial; /* the wish holds only for a part of the scope */
 };
 
 /* The state that a command keeps when it starts again after the operator's answer. */

@@ -467,6 +467,12 @@ share_items_print(struct sharing *sharing)
         const char *kind = policy_subject_name(scope->subject);
         struct reason resulting;
         struct reason what;
+        const char *way = scope->direction == POLICY_EXPORT ? "exported to" : "imported from";
+        if (item->is_renamed) {
+            ctl_print_line("Nothing new is %s %s: no function has the name %s before a rename", way,
+                sharing->link->name, scope->pattern);
+            continue;
+        }
         bool passes = find_resulting(sharing, item, &resulting);
         if (scope->origin != NULL) {
             reason_set(&what, "all %s with the origin %s", kind, scope->origin);
@@ -489,8 +495,7 @@ share_items_print(struct sharing *sharing)
         bool stops = passes || (sharing->has_unread_unshare && item->before.is_unshared);
         ctl_print_line("%s %s %s: %s",
             sharing->shares ? (passes ? "Now" : "Still not") : (stops ? "No longer" : "Was not"),
-            scope->direction == POLICY_EXPORT ? "exported to" : "imported from",
-            sharing->link->name, what.text);
+            way, sharing->link->name, what.text);
     }
 }
 
@@ -616,7 +621,8 @@ share_partner_command(struct sharing *sharing, const json_t *functions)
     bool needs_prefix = false;
     for (size_t i = 0; i < sharing->item_count; i++) {
         const struct share_item *item = &sharing->items[i];
-        if (is_on(item->terms.cache) || !is_offered(sharing, &item->scope, functions)) {
+        if (!item->is_renamed &&
+            (is_on(item->terms.cache) || !is_offered(sharing, &item->scope, functions))) {
             needs_prefix = add_mirrored(sharing, item, &options) || needs_prefix;
         }
     }

@@ -36,9 +36,47 @@ has_function(
                passes ? ctl_text(row, "origin") : "");
 }
 
-static bool
-check_name(struct sharing *sharing, const struct policy_scope *scope, const json_t *functions)
+/* A function that the pattern matches once it has this prefix, whether it crosses or not; or NULL. */
+static const char *
+find_behind_prefix(
+    struct sharing *sharing, struct policy_scope scope, const char *prefix, const json_t *functions)
 {
+    size_t size = strlen(prefix);
+    if (size == 0 || strncmp(scope.pattern, prefix, size) != 0) {
+        return NULL;
+    }
+    scope.pattern += size;
+    CTL_EACH (row, functions) {
+        bool passes = has_function(sharing, &scope, row, true);
+        if (passes || has_function(sharing, &scope, row, false)) {
+            return ctl_text(row, passes ? "source_name" : "name");
+        }
+    }
+    return NULL;
+}
+
+/* The same for the prefixes of our rules, and for the one that partners usually give our exports. */
+static const char *
+find_unprefixed(struct sharing *sharing, const struct policy_scope *scope, const json_t *functions)
+{
+    const struct policy_scope_rules rules = policy_scope_rules(scope, sharing->before);
+    struct reason prefix;
+    reason_set(&prefix, "%s.", sharing->peer->config->bridge.federation);
+    const char *source = scope->direction == POLICY_EXPORT
+                             ? find_behind_prefix(sharing, *scope, prefix.text, functions)
+                             : NULL;
+    for (uint32_t i = 0; source == NULL && i < rules.count; i++) {
+        if (policy_draft_find_prefix(&rules.items[i], &prefix)) {
+            source = find_behind_prefix(sharing, *scope, prefix.text, functions);
+        }
+    }
+    return source;
+}
+
+static bool
+check_name(struct sharing *sharing, struct share_item *item, const json_t *functions)
+{
+    const struct policy_scope *scope = &item->scope;
     const char *source = NULL;
     CTL_EACH (row, functions) {
         if (has_function(sharing, scope, row, true) || has_function(sharing, scope, row, false)) {
@@ -48,6 +86,10 @@ check_name(struct sharing *sharing, const struct policy_scope *scope, const json
             share_covers(sharing, scope, ctl_text(row, "name"), "")) {
             source = ctl_text(row, "source_name");
         }
+    }
+    if (sharing->shares && !share_is_merged(sharing, scope)) {
+        source = source != NULL ? source : find_unprefixed(sharing, scope, functions);
+        item->is_renamed = source != NULL;
     }
     if (source != NULL && !sharing->shares && !sharing->peer->force) {
         return peering_fail(sharing->peer,
@@ -74,7 +116,7 @@ share_live_check_names(struct sharing *sharing)
     for (size_t i = 0; sharing->bridge != NULL && i < sharing->item_count; i++) {
         const struct policy_scope *scope = &sharing->items[i].scope;
         if (scope->subject == POLICY_FUNCTIONS && scope->pattern != NULL) {
-            is_good = is_good && check_name(sharing, scope, functions);
+            is_good = is_good && check_name(sharing, &sharing->items[i], functions);
         } else if (scope->subject == POLICY_SERVICES && scope->pattern != NULL &&
                    strchr(scope->pattern, '.') == NULL && strstr(scope->pattern, "**") == NULL) {
             share_warn(sharing, "%s matches no service record; write NAME.NAMESPACE",
