@@ -198,8 +198,8 @@ class BlocksTest(SiblingsCase):
         self.assertEqual(self.world.two.link("europe")["state"], "up")
         self.assertEqual(self.differences(), [], "maintenance of one bridge must raise no alert")
         await_that("the sibling names it", lambda: "link eu is disabled on us-1" in self.world.run(self.world.two, "doctor").stdout)
-        self.ctl(0, "link", "disable", "europe", bridge=self.world.two)
-        self.assertIn("sibling us-2 still blocks eu", self.ctl(0, "link", "enable", "eu"))
+        self.assertIn("sibling us-1 has its link to eu disabled\n", self.ctl(0, "link", "disable", "europe", bridge=self.world.two))
+        self.assertIn("sibling us-2 still has its link to eu disabled; for all", self.ctl(0, "link", "enable", "eu"))
 
     def test_a_block_of_all_stops_the_calls_is_audited_and_outlasts_a_crash(self):
         world = self.world

@@ -358,16 +358,24 @@ static void
 print_sibling(const struct ctl *ctl, const struct ctl_block *block, const json_t *bridge)
 {
     const char *name = ctl_text(bridge, "bridge");
-    const char *deed = ctl_flag(bridge, "serves") ? "serves" : "blocks";
+    const char *federation = block->federation.text;
+    struct reason deed;
+    if (ctl_flag(bridge, "serves")) {
+        reason_set(&deed, "serves %s", federation);
+    } else if (ctl_flag(partner_on(bridge, block), "in_maintenance")) {
+        reason_set(&deed, "has its link to %s disabled", federation);
+    } else {
+        reason_set(&deed, "blocks %s", federation);
+    }
     if (has_error(bridge)) {
         print_failure(ctl, block, bridge);
     } else if (ctl->all && is_resolved(block)) {
         print_change(block, bridge);
     } else if (partner_on(bridge, block) != NULL && ctl_flag(bridge, "serves") == disables(block)) {
-        ctl_print_line("sibling %s still %s %s; for all bridges: mpregctl link %s %s --all", name,
-            deed, block->federation.text, block->verb, local_name(block));
+        ctl_print_line("sibling %s still %s; for all bridges: mpregctl link %s %s --all", name,
+            deed.text, block->verb, local_name(block));
     } else if (partner_on(bridge, block) != NULL) {
-        ctl_print_line("sibling %s %s %s", name, deed, block->federation.text);
+        ctl_print_line("sibling %s %s", name, deed.text);
     }
 }
 
