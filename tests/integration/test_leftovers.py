@@ -33,7 +33,9 @@ class Leftovers(HostsCase):
         self.assertIn("there is no sibling", self.us.ctl("status --forget us-1", code=1))
         self.us.ctl("peer remove eu")
         self.us.stop()
-        self.us.ctl(f"init --federation am --cluster us --force --out . --address {self.us.address} --seed {self.us.node.url}")
+        said = self.us.ctl(f"init --federation am --cluster us --force --out . --address {self.us.address} --seed {self.us.node.url}")
+        self.assertIn("Sibling us-2", said)
+        self.assertNotIn("Sibling us-1", said)
         self.us.start()
         for name in ("us-1", "us-2"):
             self.us.ctl(f"status --forget {name}")

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/common/expected_siblings.h"
 #include "base/shell_quote.h"
 #include "config/yaml/yaml_load.h"
 #include "ctl/common/ctl.h"
@@ -132,17 +133,17 @@ look_at_names(struct making *making)
     return true;
 }
 
-/* Set `federation` to SECTION.federation of a YAML file, if that can be read. `section` may be NULL. */
+/* Set `value` to SECTION.KEY of a YAML file, if that can be read. `section` may be NULL. */
 static void
-read_federation(const char *path, const char *section, struct reason *federation)
+read_key(const char *path, const char *section, const char *key, struct reason *value)
 {
     static struct yaml_errors errors;
     yaml_errors_init(&errors);
     struct yaml_doc *doc = yaml_load_file(path, &yaml_process_environment, &errors);
     const struct yaml_node *node = doc == NULL ? NULL : yaml_doc_root(doc);
-    node = yaml_find(section == NULL ? node : yaml_find(node, section), "federation");
+    node = yaml_find(section == NULL ? node : yaml_find(node, section), key);
     if (node != NULL && node->kind == YAML_SCALAR && !node->faulty) {
-        reason_set(federation, "%s", node->text);
+        reason_set(value, "%s", node->text);
     }
     yaml_doc_free(doc);
     yaml_errors_destroy(&errors);
@@ -166,10 +167,9 @@ check_partners(const struct making *making)
         const struct span partner = span_from(entry->d_name, (size_t)(suffix - entry->d_name));
         struct reason known_as;
         reason_set(&known_as, "%s", init->own);
-        read_federation(making->files[FILE_CONFIG].text, "bridge", &known_as);
-        read_federation(
-            ctl_path("%s/peers/%.*s.d/policy.yaml", init->folder, SPAN_ARGS(partner)).text, NULL,
-            &known_as);
+        read_key(making->files[FILE_CONFIG].text, "bridge", "federation", &known_as);
+        read_key(ctl_path("%s/peers/%.*s.d/policy.yaml", init->folder, SPAN_ARGS(partner)).text,
+            NULL, "federation", &known_as);
         fits = strcmp(known_as.text, init->own) == 0 ||
                ctl_refuse(making->ctl,
                    "nothing was written: the partner %s knows this federation as %s; to rename it, "
@@ -427,6 +427,18 @@ print_steps(const struct making *making)
         "%d. mpregctl doctor %s\n", step + 2, shell_quote_path(files[FILE_CONFIG].text).text);
 }
 
+/* The folder of the siblings also has this bridge, under the name that it had until now. */
+static void
+print_siblings(const struct making *making, const char *former_name)
+{
+    const char *config_file = making->files[FILE_CONFIG].text;
+    json_t *names = expected_siblings_read(config_file);
+    (void)json_object_del(names, making->init->bridge);
+    (void)json_object_del(names, former_name);
+    ctl_carry_print_differing(making->ctl, config_file, names);
+    json_decref(names);
+}
+
 static int
 make(struct making *making)
 {
@@ -439,6 +451,8 @@ make(struct making *making)
                    ? APP_OK
                    : APP_FAILED;
     }
+    struct reason former_name = { "" };
+    read_key(making->files[FILE_CONFIG].text, "bridge", "name", &former_name);
     if ((making->init->authority != NULL && !read_company_authority(making)) ||
         !look_at_names(making) || !check_partners(making) ||
         !ctl_changes_make_folder(&making->changes, making->init->folder, 0755) ||
@@ -454,7 +468,7 @@ make(struct making *making)
     } else {
         print_steps(making);
     }
-    ctl_carry_print(making->ctl, making->files[FILE_CONFIG].text, making->init->bridge, NULL);
+    print_siblings(making, former_name.text);
     return APP_OK;
 }
 
