@@ -255,7 +255,9 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
         [TOPIC_LINK_DOWN] = ("mpregctl links shows why the link was down; publications wait for it "
                              "for 30 s, or longer with keep, but not during a block"),
         [TOPIC_RATE_LIMITED] = "publish less, or raise limits.rate; mpregctl topics names the rule",
-        [TOPIC_TOO_LARGE] = "send smaller messages, or raise limits.size (docs/concepts/topics.md)",
+        [TOPIC_TOO_LARGE] = ("send smaller messages; a higher limits.size helps only below the "
+                             "receiver's limits, and a link carries at most 16 MiB in a message "
+                             "(docs/concepts/topics.md)"),
         [TOPIC_QUEUE_FULL] = slow,
         [TOPIC_EXPIRED] = slow,
         [TOPIC_NODE_DOWN] = ("mpregctl status shows which node is not connected; for a kept "

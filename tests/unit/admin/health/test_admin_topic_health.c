@@ -147,6 +147,18 @@ lose(enum topic_result result)
     bridge_session(us(), TO_EU)->topics.counters[POLICY_EXPORT].results[result]++;
 }
 
+static const char *
+remedy_of_loss(void)
+{
+    const json_t *list = findings_list(&admin.alerts.findings);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (strcmp(admin_get_text(json_array_get(list, i), "id"), "publications-lost") == 0) {
+            return admin_get_text(json_array_get(list, i), "remedy");
+        }
+    }
+    return "";
+}
+
 /* In row 0 the partner is new, and in row 1 it has been up before. */
 TEST_LOOP(publications_for_a_new_partner_are_not_lost, 0, 2)
 {
@@ -177,6 +189,15 @@ TEST_LOOP(the_losses_of_a_closed_link_are_not_reported_after_its_return_either, 
     ck_assert_str_eq(party_after(60 * SEC_NS), "");
     lose(TOPIC_LINK_DOWN);
     ck_assert_str_eq(party_after(SEC_NS), "path");
+    findings_destroy(&admin.alerts.findings);
+}
+
+TEST(the_remedy_for_a_large_publication_names_the_limit_of_the_link)
+{
+    begin_exporting();
+    lose(TOPIC_TOO_LARGE);
+    ck_assert_str_eq(party_after(SEC_NS), "bridge");
+    ck_assert_ptr_nonnull(strstr(remedy_of_loss(), "16 MiB"));
     findings_destroy(&admin.alerts.findings);
 }
 
