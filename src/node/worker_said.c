@@ -270,7 +270,8 @@ hear_described(const struct hearing *hearing, uint32_t item)
     }
     fault = fault == NULL ? keep_spec(hearing->node, &key, &spec) : fault;
     if (fault != NULL) {
-        refuse(hearing, key.name, fault, "spec");
+        LOG_ERROR(hearing->node->log, "function.spec_ignored", LOG_SPAN("function", key.name),
+            LOG_TEXT("reason", fault), LOG_U64("worker", hearing->worker));
         return;
     }
     show_spec(hearing->node, &key);

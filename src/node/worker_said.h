@@ -7,7 +7,7 @@
  *     {"register":[{"name":"math.cube","version":"1.0.0","tags":["public"],"spec":{...}}]}
  *     {"withdraw":[{"name":"math.cube"}]}
  *
- * What cannot be done is logged as function.not_offered, item by item; the others count.
+ * What cannot be done is logged item by item, as function.not_offered or function.spec_ignored; the others count.
  */
 #ifndef NODE_WORKER_SAID_H
 #define NODE_WORKER_SAID_H

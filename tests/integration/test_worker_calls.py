@@ -101,6 +101,12 @@ class WorkerCallsTest(unittest.TestCase):
         node.await_fact("function.unknown_key", function="typo", key="tag")
         self.assertEqual(len(node.facts("function.unknown_key")), 1)
 
+    def test_an_invalid_spec_is_logged_as_ignored_and_its_function_stays(self) -> None:
+        line = json.dumps({"describe": [{"name": "f", "spec": {"parameters": 5}}]})
+        node = self.provider(code=f"print({line!r}, flush=True)\n{ANSWERS_AS_TOLD}")
+        node.await_fact("function.spec_ignored", function="f")
+        self.assertEqual((node.call("f", result=1), node.facts("function.not_offered")), (1, []))
+
     def test_node_whose_worker_crashes_gets_no_calls(self):
         broken = self.provider(name="broken", code="raise SystemExit(1)")
         self.provider()
