@@ -172,17 +172,28 @@ duration_of(struct findings *findings, const struct admin_link *link, struct spa
     return instant_between(findings_first_seen(findings, &about, TIMER_ENDED), link->now.mono);
 }
 
+/* Whether an operator's closing of the link explains the result. A disable does not wait for confirmations. */
+static bool
+is_of_closed_link(
+    const struct admin_link *link, enum policy_direction direction, const char *result)
+{
+    enum bridge_link_view view = bridge_link_view(&link->stats);
+    if (is_result(result, TOPIC_UNCERTAIN)) {
+        return direction == POLICY_EXPORT && view == BRIDGE_LINK_DISABLED;
+    }
+    return is_result(result, TOPIC_LINK_DOWN) &&
+           (view == BRIDGE_LINK_DISABLED || view == BRIDGE_LINK_DRAINED);
+}
+
 /*
  * An operator who closes a link means its publications to stop. Those losses, and the losses during a silence, are not reported
  * afterwards either. They include the publications that were waiting at the end. Each round must ask.
  */
 static bool
 is_intended(struct admin_bridge *admin, const struct admin_link *link, struct span key,
-    bool is_link_down, uint64_t age_ns)
+    bool is_closed, uint64_t age_ns)
 {
     struct findings *findings = &admin->alerts.findings;
-    enum bridge_link_view view = bridge_link_view(&link->stats);
-    bool is_closed = is_link_down && (view == BRIDGE_LINK_DISABLED || view == BRIDGE_LINK_DRAINED);
     if (is_closed ||
         admin_silences_cover(admin, (struct silence_subject){ .link = link->stats.name })) {
         NOTE(findings, loss_notes, key)->is_intended = true;
@@ -332,8 +343,8 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
         struct reason message;
         const struct reason key = admin_topics_key(link, direction, result, SPAN(""));
         uint64_t age_ns = admin_topics_age(link, key, (uint64_t)count);
-        if (is_intended(admin, link, span_from_text(key.text), is_result(result, TOPIC_LINK_DOWN),
-                age_ns)) {
+        if (is_intended(admin, link, span_from_text(key.text),
+                is_of_closed_link(link, direction, result), age_ns)) {
             continue;
         }
         reason_add(summary, "%s %s on %s", summary->text[0] == '\0' ? ":" : ",", result,

@@ -192,6 +192,21 @@ TEST_LOOP(the_losses_of_a_closed_link_are_not_reported_after_its_return_either, 
     findings_destroy(&admin.alerts.findings);
 }
 
+TEST(unconfirmed_publications_of_a_disabled_link_are_not_reported)
+{
+    begin_exporting();
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
+    lose(TOPIC_UNCERTAIN);
+    ck_assert_str_eq(party_after(SEC_NS), "");
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_ENABLE), LINK_VERB_TAKEN);
+    ck_assert_str_eq(party_after(SEC_NS), "");
+    ck_assert_str_eq(party_after(60 * SEC_NS), "");
+    lose(TOPIC_UNCERTAIN);
+    ck_assert_str_eq(party_after(SEC_NS), "path");
+    ck_assert_ptr_nonnull(strstr(remedy_of_loss(), "disabled"));
+    findings_destroy(&admin.alerts.findings);
+}
+
 TEST(the_remedy_for_a_large_publication_names_the_limit_of_the_link)
 {
     begin_exporting();
