@@ -203,6 +203,21 @@ class EmergencyTest(SiblingsCase):
         self.assertIn("nothing was changed", us.ctl("unshare eu --export math.add --yes", 1))
         self.assertEqual({one["link"] for one in us.get_json("/v1/functions?side=exported")["functions"]}, {"eu"})
 
+    def test_an_edit_of_a_shared_file_undoes_no_rollback_of_another_link(self):
+        us, ap = self.us, self.first_bridge("ap").start()
+        self.pair(ap, us, "--import '**' --prefix us.")
+        self.world.write("us-1/peers/eu.d/common.yaml", "export:\n  rules:\n    - {id: common, match: {function: 'math.*'}, action: accept}\n")
+        self.world.write(f"us-1/{POLICY}", "policy: eu\nlinks: eu\ninclude: common.yaml\n")
+        self.world.write("us-1/peers/eu.d/ap.yaml", "policy: ap\nlinks: ap\ninclude: common.yaml\n")
+        replace(us, "peers/ap.yaml", "ap.d/policy.yaml", "eu.d/ap.yaml")
+        us.ctl("reload")
+        us.ctl("share ap --export text.upper")
+        us.ctl("policy rollback")
+        for command in ("unshare eu --export math.add --yes", "share eu --export math.add --cache 1s"):
+            self.assertIn("link ap has an applied or rolled back policy", us.ctl(f"{command} --shared-file", 1))
+        self.assertEqual(exported(us), {"math.add"})
+        us.ctl("share eu --export text.upper")
+
     def test_sync_lifts_no_unshare_by_renaming_its_file(self):
         us = self.us
         self.world.write("us-1/peers/eu.d/old.yaml", "export:\n  rules:\n    - {id: text, match: {function: text.upper}, action: accept}\n")

@@ -158,6 +158,19 @@ can_apply_alone(struct sharing *sharing)
     return can;
 }
 
+/* Whether the other links of the edit use their files. A changed file would replace an applied policy. */
+static bool
+other_links_use_files(const struct sharing *sharing, struct reason *why)
+{
+    bool uses = true;
+    CTL_EACH (link, sharing->links) {
+        uses =
+            uses && (strcmp(json_string_value(link), sharing->link->name) == 0 ||
+                        peering_uses_policy_files(sharing->bridge, json_string_value(link), why));
+    }
+    return uses;
+}
+
 static bool
 check_texts(struct sharing *sharing)
 {
@@ -169,7 +182,8 @@ check_texts(struct sharing *sharing)
     /* A diff needs no token, unless it is empty and so claims that the bridge needs no change. */
     bool is_only_diff = sharing->peer->is_dry && json_array_size(sharing->links) > 0;
     bool uses_files = peering_uses_policy_files(sharing->bridge, link, &why);
-    if (uses_files && (is_only_diff || peering_has_no_draft(sharing->bridge, &why, NULL))) {
+    if (uses_files && other_links_use_files(sharing, &why) &&
+        (is_only_diff || peering_has_no_draft(sharing->bridge, &why, NULL))) {
         return true;
     }
     if (why.text[0] == '\0') {
