@@ -107,6 +107,15 @@ class ShareTest(HostsCase):
         self.assertIn("In use in the last minutes:\n    eu.orders.get: ", us.ctl("unshare eu --import 'orders.*' --yes"))
         self.assertEqual({one["name"] for one in us.json("silence")["silences"]}, {"eu.orders.get", "eu.orders.delete"})
 
+    def test_sharing_a_part_again_ends_the_silence_of_that_part(self):
+        us, eu = self.link()
+        for name in "get", "delete":
+            us.node.call(f"eu.orders.{name}", 1)
+        for host, partner, option, prefix in (us, "eu", "--import", "eu."), (eu, "us", "--export", ""):
+            host.ctl(f"unshare {partner} {option} 'orders.*' --yes")
+            host.ctl(f"share {partner} {option} orders.get" + (" --prefix eu." if prefix else ""))
+            self.assertEqual([one["name"] for one in host.json("silence")["silences"]], [f"{prefix}orders.delete"])
+
     def answer(self, text, meanwhile=lambda: None, verb="unshare", options=()):
         """The exit code of a command whose question gets this answer. `asked` is what it has printed before."""
         master, slave = pty.openpty()

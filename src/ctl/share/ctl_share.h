@@ -146,7 +146,7 @@ const char *share_live_find_use(struct sharing *sharing);
 void share_live_check_keep(struct sharing *sharing);
 
 /* After unshare: begin the `silences`. After share: end the silences of an earlier unshare. */
-void share_live_set_silences(const struct sharing *sharing);
+void share_live_set_silences(struct sharing *sharing);
 
 /* ---- ctl_share_apply.c ---- */
 

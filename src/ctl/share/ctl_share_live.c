@@ -230,6 +230,13 @@ struct calls {
     bool is_complete; /* else a function without a row may be in use too */
 };
 
+/* The name by which a silence covers a function on one link alone. */
+static struct ctl_path
+subject_on_link(const json_t *link, const struct policy_scope *scope, const char *name)
+{
+    return ctl_path("%s:%s:%s", json_string_value(link), share_direction(scope), name);
+}
+
 /* A function that other links use is silenced on the affected links alone, so that its faults there still raise alerts. */
 static void
 add_function(struct sharing *sharing, const struct policy_scope *scope, const char *name,
@@ -250,8 +257,7 @@ add_function(struct sharing *sharing, const struct policy_scope *scope, const ch
         }
     }
     CTL_EACH (link, sharing->links) {
-        const struct ctl_path subject =
-            ctl_path("%s:%s:%s", json_string_value(link), share_direction(scope), name);
+        const struct ctl_path subject = subject_on_link(link, scope, name);
         add_use(
             sharing, scope, name, link_at == 0 ? count : 0, has_other_use ? subject.text : name);
     }
@@ -564,13 +570,40 @@ add_silences(const struct sharing *sharing)
     }
 }
 
+/* Whether the silence is from an unshare on this link or another of the edit, and its function crosses there again. */
+static bool
+is_shared_again(struct sharing *sharing, const struct policy_scope *scope, const json_t *silence,
+    const json_t *functions)
+{
+    struct span comment = span_from_text(ctl_text(silence, "comment"));
+    bool is_export = scope->direction == POLICY_EXPORT;
+    if (!span_is(span_take_until(&comment, ' '), "unshare") ||
+        !is_affected(sharing, span_take_until(&comment, ' ')) ||
+        span_is(span_take_until(&comment, ' '), "--import") == is_export) {
+        return false;
+    }
+    CTL_EACH (row, functions) {
+        const char *name = ctl_text(row, is_export ? "source_name" : "name");
+        bool is_named = ctl_is(silence, "name", name);
+        CTL_EACH (link, sharing->links) {
+            is_named = is_named || ctl_is(silence, "name", subject_on_link(link, scope, name).text);
+        }
+        if (is_named && has_function(sharing, scope, row, true)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
-end_silences(
-    const struct sharing *sharing, const struct policy_scope *scope, const json_t *silences)
+end_silences(struct sharing *sharing, const struct policy_scope *scope, const json_t *silences,
+    const json_t *functions)
 {
     CTL_EACH (silence, silences) {
-        if (ctl_is(silence, "comment", comment_of(sharing, scope).text) &&
-            ctl_is(silence, "kind", policy_subject_noun(scope->subject))) {
+        if (ctl_is(silence, "kind", policy_subject_noun(scope->subject)) &&
+            (ctl_is(silence, "comment", comment_of(sharing, scope).text) ||
+                (scope->subject == POLICY_FUNCTIONS &&
+                    is_shared_again(sharing, scope, silence, functions)))) {
             json_decref(ctl_post(sharing->bridge, "/v1/silences/end",
                 json_pack(
                     "{s:s,s:s}", "id", ctl_text(silence, "id"), "author", sharing->peer->author)));
@@ -579,15 +612,19 @@ end_silences(
 }
 
 void
-share_live_set_silences(const struct sharing *sharing)
+share_live_set_silences(struct sharing *sharing)
 {
     if (sharing->bridge == NULL) {
         return;
     }
     json_t *answer = sharing->shares ? ctl_get(sharing->bridge, "/v1/silences", NULL) : NULL;
+    const json_t *silences = ctl_at(answer, "silences");
+    json_t *functions =
+        json_array_size(silences) > 0 ? share_live_list(sharing, POLICY_FUNCTIONS) : NULL;
     for (size_t i = 0; i < sharing->item_count; i++) {
-        end_silences(sharing, &sharing->items[i].scope, ctl_at(answer, "silences"));
+        end_silences(sharing, &sharing->items[i].scope, silences, functions);
     }
+    json_decref(functions);
     json_decref(answer);
     add_silences(sharing);
     (void)ctl_end_change(sharing->bridge, APP_FAILED);
