@@ -224,11 +224,13 @@ ask(const struct sharing *sharing)
 static enum peering_reload
 commit(struct sharing *sharing)
 {
-    struct peering *peer = sharing->peer;
-    enum peering_reload result =
-        share_files_write(sharing) ? share_apply(sharing) : PEERING_REFUSED;
+    if (!share_files_write(sharing)) {
+        ctl_changes_undo(&sharing->peer->changes);
+        return PEERING_REFUSED;
+    }
+    enum peering_reload result = share_apply(sharing);
     if (result == PEERING_REFUSED) {
-        ctl_changes_undo(&peer->changes);
+        share_apply_undo(sharing);
         return result;
     }
     share_files_tidy(sharing);

@@ -159,6 +159,9 @@ void share_warn_of_default(struct sharing *sharing);
 /* Have the bridge use the written files. */
 enum peering_reload share_apply(const struct sharing *sharing);
 
+/* After a refusal: put the former files back, and have the bridge read them. */
+void share_apply_undo(struct sharing *sharing);
+
 /* ---- ctl_share_effect.c ---- */
 
 /* The names in an answer of /v1/policy/differences: [{link, kind, direction, change, name, as}]. */

@@ -308,3 +308,20 @@ share_apply(const struct sharing *sharing)
     }
     return sharing->applies_alone ? apply_alone(sharing) : peering_apply(sharing->peer, NULL);
 }
+
+void
+share_apply_undo(struct sharing *sharing)
+{
+    ctl_changes_undo(&sharing->peer->changes);
+    if (sharing->bridge == NULL || sharing->applies_alone) {
+        return;
+    }
+    json_t *status = ctl_get(sharing->bridge, "/v1/status", NULL);
+    /* check_texts() has found no draft, so this reload changes nothing. It ends the alert that the refused one has raised. */
+    if (ctl_at(status, "reload_refused") != NULL) {
+        const struct ctl_reload_request request = { .author = sharing->peer->author };
+        json_decref(ctl_reload_run(sharing->bridge, &request));
+        (void)ctl_end_change(sharing->bridge, APP_FAILED);
+    }
+    json_decref(status);
+}
