@@ -213,7 +213,10 @@ describe_failures(struct draft *draft, const struct ledger_status *status)
     uint64_t of_type = error == NULL ? 0 : error->baseline.deviation.bad;
     bool is_refused = of_type > 0 && error->is_refusal;
     double usual = baseline_share(baseline->usual);
-    reason_add(cause, is_refused ? " were refused or timed out" : " failed");
+    /* The count before these words includes the other types, which may be errors of the function. */
+    const char *refused = of_type < baseline->deviation.bad ? " failed or were refused"
+                                                            : " were refused or timed out";
+    reason_add(cause, "%s", is_refused ? refused : " failed");
     if (of_type > 0) {
         const char *part = 2 * of_type > baseline->deviation.bad ? ", mostly" : ", some";
         reason_add(cause, "%s with %s", of_type < baseline->deviation.bad ? part : "", error->type);

@@ -512,6 +512,24 @@ TEST(a_function_that_hangs_is_named_when_three_waiting_calls_time_out)
         strstr(cause_of("calls-refused"), "3 of 3 calls over link eu in the last 30 s"));
 }
 
+TEST(a_few_refusals_after_many_errors_do_not_count_all_as_refused)
+{
+    call_each(1, 20, NULL);
+    call_each(1, 90, DATABASE_DOWN);
+    call_each(1, 20, NULL);
+    pass_seconds(30);
+    const struct call_record call = { .direction = POLICY_IMPORT,
+        .function = SPAN("eu.render"),
+        .started_at = now.mono,
+        .result = call_result_index(CALL_TIMED_OUT) };
+    for (int i = 0; i < 3; i++) {
+        ck_assert_ptr_nonnull(usage_count(&admin_us.state->usage, &call, now));
+        ledger_update(&admin_us.state->usage.ledger, now.mono);
+    }
+    const char *cause = cause_of("calls-refused");
+    ck_assert_msg(strstr(cause, " failed or were refused, some with ") != NULL, "got %s", cause);
+}
+
 TEST(steady_refusals_do_not_become_usual)
 {
     struct call_record call = { .direction = POLICY_IMPORT,
