@@ -57,5 +57,6 @@ redact_is_needed(const char *text)
 {
     const struct span whole = span_from_text(text);
     return scheme_size(whole) > 0 &&
-           (span_find(whole, '@') < whole.size || span_starts_with(whole, SPAN("http")));
+           (span_find(whole, '@') < whole.size || span_find(whole, '?') < whole.size ||
+               span_starts_with(whole, SPAN("http")));
 }

@@ -11,7 +11,7 @@
  */
 struct reason redact_url(const char *url);
 
-/* For a text of unknown meaning: whether it has an HTTP URL, or another URL with credentials. */
+/* For a text of unknown meaning: whether it has an HTTP URL, or another URL with credentials or a query. */
 bool redact_is_needed(const char *text);
 
 #endif

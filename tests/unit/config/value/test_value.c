@@ -458,6 +458,13 @@ TEST(quote_cuts_between_characters)
     ck_assert_str_eq(value_quote("caf\xe9").text, "'caf'...");
 }
 
+TEST(quote_hides_the_query_of_a_url)
+{
+    ck_assert_str_eq(value_quote("wss://eu.example/a?token=1").text, "'wss://eu.example/***'");
+    ck_assert_str_eq(value_quote("wss://eu.example?token=1").text, "'wss://eu.example/***'");
+    ck_assert_str_eq(value_quote("wss://eu.example/a").text, "'wss://eu.example/a'");
+}
+
 TEST(every_result_has_a_name)
 {
     for (int a = VALUE_OK; a <= VALUE_BAD_PATH; a++) {
