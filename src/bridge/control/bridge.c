@@ -338,6 +338,11 @@ step_link(struct bridge *bridge, const struct event *event)
         (unneeded || (event->kind == EVENT_REFUSED && event->reason.size == 0))) {
         link_sessions_note_unneeded_dial(bridge, session);
     }
+    /* A bridge's own request for a pause says nothing about its siblings behind the same address. */
+    if (session != NULL && event->kind == EVENT_REFUSED && event->retry_after_ns > 0 &&
+        (event->cause == CONN_CAUSE_FRONT_BUSY || event->cause == CONN_CAUSE_FRONT_NO_BRIDGE)) {
+        link_sessions_share_pause(bridge, session);
+    }
 }
 
 /* Steps. */

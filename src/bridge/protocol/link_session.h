@@ -442,6 +442,10 @@ bool link_session_redials_past(const struct link_session *session, struct span b
  */
 bool link_session_dial_within(struct link_session *session, uint64_t pause_ns, struct instant now);
 
+/* An idle session does not dial before the end of the pause that `asked` was told to make. Returns whether its next dial has moved. */
+bool link_session_share_pause(
+    struct link_session *session, const struct link_session *asked, struct instant now);
+
 /* START, or after link_session_stop(): dial, or wait for the far side. */
 void link_session_start(struct link_session *session, struct now now, struct actions *actions);
 

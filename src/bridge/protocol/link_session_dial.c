@@ -138,3 +138,16 @@ link_session_dial_within(struct link_session *session, uint64_t pause_ns, struct
     session->retry_at = instant_after(now, prng_below(&session->jitter, pause_ns + 1));
     return true;
 }
+
+bool
+link_session_share_pause(
+    struct link_session *session, const struct link_session *asked, struct instant now)
+{
+    if (!waits_for_any_bridge(session, now) || instant_reached(asked->asked_until, now)) {
+        return false;
+    }
+    bool is_early = session->retry_at.ns < asked->asked_until.ns;
+    session->asked_until.ns = max_u64(session->asked_until.ns, asked->asked_until.ns);
+    session->retry_at = is_early ? asked->asked_until : session->retry_at;
+    return is_early;
+}

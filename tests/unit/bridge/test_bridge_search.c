@@ -144,3 +144,25 @@ TEST_LOOP(a_call_to_a_lost_bridge_fails_early_and_is_not_repeated, 0, COUNT_OF(l
     ck_assert(answer == NULL || !answer->success);
     ck_assert_uint_eq(rig_far_heard(&rig, sibling, LINK_FRAME_CALL, &frame), 0);
 }
+
+TEST_LOOP(only_the_pause_of_a_front_end_holds_for_all_idle_sessions, 0, 2)
+{
+    const bool is_of_front_end = _i == 0;
+    rig.resume_window_ns = 0;
+    congest(start_balanced(2), EVENT_CLOSED);
+    rig_pass(&rig, 30 * SEC_NS);
+    /* An earlier pause that `link enable` has cut short. */
+    session_at(1)->asked_until = instant_after(rig.now.mono, 40 * SEC_NS);
+    struct link_session *asked = session_at(0);
+    asked->dial_ticket = 1;
+    rig_step(&rig, US,
+        &(struct event){ .kind = EVENT_REFUSED,
+            .port = PORT_LINK,
+            .ticket = 1,
+            .reason = SPAN("too many requests"),
+            .cause = is_of_front_end ? CONN_CAUSE_FRONT_BUSY : CONN_CAUSE_FULL,
+            .retry_after_ns = 12 * SEC_NS });
+    ck_assert_uint_ge(instant_between(rig.now.mono, asked->retry_at), 12 * SEC_NS);
+    ck_assert(
+        (instant_between(rig.now.mono, session_at(1)->retry_at) >= 12 * SEC_NS) == is_of_front_end);
+}

@@ -257,6 +257,16 @@ link_sessions_note_unneeded_dial(struct bridge *bridge, struct session *session)
 }
 
 void
+link_sessions_share_pause(struct bridge *bridge, const struct session *session)
+{
+    LINK_EACH_SESSION (session->link, other) {
+        if (link_session_share_pause(&other->protocol, &session->protocol, bridge->now.mono)) {
+            work_scheduler_mark(bridge, other);
+        }
+    }
+}
+
+void
 bridge_note_dials_paused(struct bridge *bridge, bool are_paused)
 {
     bridge->are_dials_paused = are_paused;

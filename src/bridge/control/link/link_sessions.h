@@ -33,6 +33,9 @@ bool link_sessions_may_keep_dial(
 /* The session could not keep its dial. If it is suspended, sessions without a bridge dial at once. */
 void link_sessions_note_unneeded_dial(struct bridge *bridge, struct session *session);
 
+/* A front end has asked the session for a pause. It means this host, so the link's other idle sessions wait too. */
+void link_sessions_share_pause(struct bridge *bridge, const struct session *session);
+
 /* Before a tick: an earlier idle session takes over a dial that is due, so a partner's only bridge is "eu" and not "eu~3". */
 void link_sessions_pass_dial(struct bridge *bridge, struct session *session);
 
