@@ -151,7 +151,7 @@ class ShareTest(HostsCase):
         eu.ctl("reload")
         refused("unshare us --export orders.delete", "add --yes")
         refused("unshare us --export 'orders.*' --yes", "guard")
-        self.assertNotIn("reload_refused", eu.get_json("/v1/status"))
+        self.assertIsNone(eu.get_json("/v1/status")["reload_refused"])
         refused(f"share us --export stock.count --token-file {self.us.path('token')}", "token")
         eu.ctl("cert renew --force")
         eu.ctl("share us --export stock.count")

@@ -318,7 +318,7 @@ share_apply_undo(struct sharing *sharing)
     }
     json_t *status = ctl_get(sharing->bridge, "/v1/status", NULL);
     /* check_texts() has found no draft, so this reload changes nothing. It ends the alert that the refused one has raised. */
-    if (ctl_at(status, "reload_refused") != NULL) {
+    if (ctl_text(status, "reload_refused")[0] != '\0') {
         const struct ctl_reload_request request = { .author = sharing->peer->author };
         json_decref(ctl_reload_run(sharing->bridge, &request));
         (void)ctl_end_change(sharing->bridge, APP_FAILED);
