@@ -338,17 +338,25 @@ class KeepingHubTest(unittest.TestCase):
         self.assertEqual(without_probes(subscriber), list(range(COUNT)))
 
     def test_a_hub_counts_what_a_link_without_keep_misses_while_it_is_disabled(self):
+        def publish_through_hub():
+            """A hub that withdraws its subscription at the origin gets only the publications of the first moment."""
+            accepted = self.streams("hb-1", "eu")["accepted"]
+            for wanted in range(accepted + 1, accepted + 41):
+                await_that("the hub gets a further publication", lambda wanted=wanted: pubsub.publish(self.world.members["us"], "us.orders.new", "probe")
+                           and self.streams("hb-1", "eu")["accepted"] >= wanted)
+
         live = KEEPING.replace("keep: {for: 1h}, ", "")
         self.begin_with_one_spoke(live, live)
         self.world.operate("hb-1", "link", "disable", "eu")
         await_that("the link is down", lambda: self.world.bridges["eu-1"].facts("link.down"))
-        # A hub that withdraws its subscription at the origin gets only the publications of the first moment.
-        accepted = self.streams("hb-1", "eu")["accepted"]
-        for wanted in range(accepted + 1, accepted + 41):
-            await_that("the hub gets a further publication", lambda wanted=wanted: pubsub.publish(self.world.members["us"], "us.orders.new", "probe")
-                       and self.streams("hb-1", "eu")["accepted"] >= wanted)
+        publish_through_hub()
+        hub = self.world.bridges["hb-1"]
+        self.assertEqual(hub.stop(), 0)
+        hub.start()
+        hub.await_link("us")
+        publish_through_hub()
         self.world.operate("hb-1", "link", "enable", "eu")
-        await_that("the hub counts them as lost", lambda: self.streams("hb-1", "eu")["lost"] >= 40)
+        await_that("the hub counts them as lost", lambda: self.streams("hb-1", "eu")["lost"] >= 80)
 
     def test_a_hub_holds_its_backlog_back_while_the_origin_blocks_the_spoke(self):
         subscriber = self.begin_with_one_spoke()

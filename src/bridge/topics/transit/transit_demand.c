@@ -96,7 +96,7 @@ add_link(struct bridge *bridge, struct survey *survey, const struct link *link)
 {
     const struct topic_side *side = &link->topics.sides[POLICY_EXPORT];
     const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
-    bool is_presumed = !streams_is_disabled(link) && is_interest_presumed(bridge, link);
+    bool is_presumed = is_interest_presumed(bridge, link);
     bool takes_any = false;
     bool is_wanted = false;
     for (uint32_t i = 0; i < side->rule_count; i++) {
