@@ -184,24 +184,31 @@ class TwoHubsTest(HubTest):
             payloads = without_probes(subscriber)
         self.assertEqual(payloads, sorted(set(payloads)))
 
-    def test_a_hub_that_disables_a_link_counts_no_loss_while_the_other_hub_carries(self):
+    def assert_pause_counts_no_loss(self, topic, choose):
+        """`choose` gets the carrying hub's bridge, and returns the bridge and the link to disable."""
         def streams():
-            return next(link for link in self.world.bridges[name].get_json("/v1/topics")["links"] if link["name"] == "eu")["streams"]
+            return next(link for link in self.world.bridges[name].get_json("/v1/topics")["links"] if link["name"] == far)["streams"]
 
-        with self.world.subscribed("eu", "us", "orders.paused") as subscriber:
-            with counting(self.world.members["us"], "orders.paused") as sent:
-                name = self.carrying_hub()
+        with self.world.subscribed("eu", "us", topic) as subscriber:
+            with counting(self.world.members["us"], topic) as sent:
+                name, far = choose(self.carrying_hub())
                 before = streams()
-                self.addCleanup(self.world.operate, name, "link", "enable", "eu")
-                self.world.operate(name, "link", "disable", "eu")
+                self.addCleanup(self.world.operate, name, "link", "enable", far)
+                self.world.operate(name, "link", "disable", far)
                 accepted = streams()["accepted"]
-                await_that("the hub takes further publications", lambda: streams()["accepted"] > accepted + 20)
+                await_that("the link takes further publications", lambda: streams()["accepted"] > accepted + 20)
                 await_newer(subscriber, sent)
-                self.world.operate(name, "link", "enable", "eu")
+                self.world.operate(name, "link", "enable", far)
                 self.world.await_whole()
-                await_that("the hub has settled the time without the link", lambda: streams()["waiting"] == 0)
+                await_that("the bridge has settled the time without the link", lambda: streams()["waiting"] == 0)
             self.assert_all_arrived(subscriber, sent)
         self.assertEqual(streams()["lost"], before["lost"])
+
+    def test_a_hub_that_disables_a_link_counts_no_loss_while_the_other_hub_carries(self):
+        self.assert_pause_counts_no_loss("orders.paused", lambda hub: (hub, "eu"))
+
+    def test_an_origin_that_disables_its_link_to_a_hub_counts_no_loss_while_the_other_hub_carries(self):
+        self.assert_pause_counts_no_loss("orders.diverted", lambda hub: ("us-1", hub.removesuffix("-1")))
 
     def test_a_record_arrives_once_and_stays_without_either_hub(self):
         def tags():

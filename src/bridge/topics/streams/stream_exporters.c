@@ -74,7 +74,8 @@ bool
 streams_is_left_to_others(const struct bridge *bridge, const struct link *link)
 {
     return link->admin.state == LINK_ADMIN_DISABLED &&
-           (bridge->topics.has_met_sibling || link->topics.sides[POLICY_EXPORT].passes_through) &&
+           (bridge->topics.has_met_sibling || link->topics.sides[POLICY_EXPORT].passes_through ||
+               link->topics.receivers.behind.size > 0) &&
            link_block_find(bridge, link) == LINK_BLOCK_NONE;
 }
 

@@ -192,7 +192,7 @@ send_entry(
     if (result == TOPIC_PASSED && may_be_doubled(bridge, session, entry, coverage)) {
         result = TOPIC_UNCERTAIN;
     }
-    if (result == TOPIC_UNCERTAIN &&
+    if ((result == TOPIC_UNCERTAIN || result == TOPIC_LINK_DOWN) &&
         receivers_have_skipped_by_other_way(bridge, session->link, entry->publication)) {
         result = TOPIC_NOT_CARRIER;
     }

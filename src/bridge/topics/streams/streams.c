@@ -385,7 +385,7 @@ append(struct bridge *bridge, struct stream_arrival *arrival, const struct cross
     return TOPIC_PASSED;
 }
 
-/* A disabled link sends nothing. Beside a sibling and at a hub it logs all the same, since only later news shows what another bridge has sent. */
+/* A disabled link sends nothing. Beside a sibling, at a hub and towards one it logs all the same, since only later news shows what another bridge has sent. */
 static enum topic_result
 withhold(struct bridge *bridge, struct stream_arrival *arrival, const struct crossing *crossing,
     struct stream *stream)

@@ -39,7 +39,7 @@ void receivers_hear(
 bool receivers_have_other_way(
     struct bridge *bridge, const struct link *link, const struct publication *publication);
 
-/* The same for a publication of our cluster that a new term skips, because the hub's previous carrier may have taken it. */
+/* The same for a publication of our cluster that a new term skips, because the link was disabled or the hub's previous carrier may have taken it. */
 bool receivers_have_skipped_by_other_way(
     struct bridge *bridge, const struct link *link, const struct publication *publication);
 
