@@ -520,7 +520,7 @@ TEST_LOOP(a_disabled_link_reports_no_fault_of_its_own, 0, 2)
     } else {
         topics_exit(us(), INSTANT_NEVER);
     }
-    ck_assert_uint_eq(streams->books.results[_i == 0 ? TOPIC_NOT_CARRIER : TOPIC_LINK_DOWN], 1);
+    ck_assert_uint_eq(streams->books.results[TOPIC_LINK_DOWN], 1);
     ck_assert_uint_eq(streams->abandoned, 0);
 }
 

@@ -262,7 +262,9 @@ streams_drop(struct bridge *bridge, struct link *link, struct stream_entry *entr
         result = TOPIC_UNCERTAIN;
     } else if (interest_of_link(bridge, link, entry->name) == INTEREST_WANTED) {
         if (result == TOPIC_LINK_DOWN && may_be_sent_elsewhere(bridge, link, entry)) {
-            result = streams_is_withheld(entry) && streams_has_live_sibling(bridge)
+            /* A sibling can still send a young entry. Its checkpoint would have settled an expired one. */
+            result = streams_is_withheld(entry) && streams_has_live_sibling(bridge) &&
+                             age_ns < PUBLICATION_WAIT_MAX_NS
                          ? TOPIC_NOT_CARRIER
                      : streams_is_disabled(link) ? result
                                                  : TOPIC_UNCERTAIN;
