@@ -397,6 +397,18 @@ class KeepingHubTest(unittest.TestCase):
         subscriber.await_payload(COUNT - 1)
         self.assertEqual(without_probes(subscriber), list(range(COUNT)))
 
+    def test_a_spoke_names_its_block_as_the_reason_why_it_drops_a_backlog(self):
+        subscriber = self.begin_with_one_spoke()
+        self.world.operate("eu-1", "link", "disable", "hb")
+        pubsub.flood(self.world.members["us"], "us.orders.new", range(COUNT))
+        await_that("the hub has the backlog", lambda: self.streams("hb-1", "eu")["waiting"] == COUNT)
+        self.world.operate("eu-1", "link", "disable", "us", "--all", "--force")
+        self.world.operate("eu-1", "link", "enable", "hb")
+        [row] = await_that("the spoke drops it", lambda: [
+            row for link in self.world.bridges["eu-1"].get_json("/v1/topics")["links"] for row in link["import"]["topics"] if row["result"] == "denied"])
+        self.assertIn("denied by a block", row["reason"])
+        self.assertEqual(without_probes(subscriber), [])
+
     def test_a_hub_discards_the_backlog_of_a_blocking_origin_that_holds_up_another_one(self):
         self.world = world = HubWorld([("us-1", "hb-1"), ("eu-1", "hb-1")], servers=False, rules=KEEPING.replace('"us.**"', '"**"'))
         self.addCleanup(world.close)

@@ -38,6 +38,22 @@ describe_rules(const struct admin_link *link, enum policy_direction direction)
     return list;
 }
 
+/* `is_accepted_transit`: the rules accept the topic now, and it comes from beyond the link or this bridge. */
+static json_t *
+describe_result(
+    const struct recent_topic *seen, const struct policy_verdict *verdict, bool is_accepted_transit)
+{
+    if (seen->result == TOPIC_DENIED && is_accepted_transit) {
+        return admin_string("denied by a block or the limits of its path, or by a former policy");
+    }
+    if (seen->result == TOPIC_DENIED && verdict->reason.size > 0) {
+        return admin_text(verdict->reason);
+    }
+    return admin_string(seen->result == TOPIC_PASSED && seen->lost_reply_to
+                            ? "passed without reply_to: the rule needs replies: true"
+                            : topic_result_text(seen->result));
+}
+
 /* `rule` and `as` are those of the present policy. */
 static json_t *
 describe_recent(const struct admin_link *link, enum policy_direction direction, struct mem *mem)
@@ -63,12 +79,7 @@ describe_recent(const struct admin_link *link, enum policy_direction direction, 
                     "origin", admin_text(path.items[0]), "path", admin_texts(&path), "as",
                     admin_text_or_null(accepts ? verdict.out.identity.name : SPAN_NONE), "rule",
                     admin_text(verdict.rule_id), "result", topic_result_name(seen->result),
-                    "reason",
-                    seen->result == TOPIC_DENIED && verdict.reason.size > 0
-                        ? admin_text(verdict.reason)
-                        : admin_string(seen->result == TOPIC_PASSED && seen->lost_reply_to
-                                           ? "passed without reply_to: the rule needs replies: true"
-                                           : topic_result_text(seen->result)),
+                    "reason", describe_result(seen, &verdict, accepts && path.count > 1),
                     "seconds_ago", admin_seconds(instant_between(seen->at, link->now.mono))),
                 &seen->use));
     }
