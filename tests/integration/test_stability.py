@@ -161,6 +161,18 @@ class Restarts(StabilityCase):
             self.await_prunes(bridge.start(), policy_rejected=1)
             self.assertEqual(causes(report(bridge)["functions"][0])[-1], ("policy_rejected", "bridge"))
 
+    def test_an_earlier_prune_does_not_get_the_rule_of_the_latest(self):
+        self.eu.node.kill()
+        self.await_prunes(self.us, node_dead=1)
+        self.eu.node.start()
+        await_that("the return", lambda: self.us.metric("mpreg_returns_total") == 1)
+        self.us.ctl("unshare eu --import math.add --yes")
+        self.await_prunes(self.us, node_dead=1, policy_rejected=1)
+        self.us.stop()
+        self.us.start()
+        prunes = self.us.json("events --kind pruned --since 1h")["events"]
+        self.assertEqual([(one["reason"], one.get("rule")) for one in prunes], [("node_dead", None), ("policy_rejected", "unshared-math-add")])
+
     def test_a_silent_partner_is_an_outage_without_a_prune(self):
         self.eu.popen.send_signal(signal.SIGSTOP)
         try:

@@ -14,13 +14,25 @@ struct reporting {
     bool is_lost;
 };
 
+/* `loss_ms` is of this process only, so the marks tell of the losses that earlier ones and siblings have seen. */
+static bool
+has_loss_after(const struct record_subject *subject, int64_t at_ms)
+{
+    for (uint32_t i = subject->mark_count; i-- > 0 && subject->marks[i].at_ms > at_ms;) {
+        if (subject->marks[i].state.is_gone) {
+            return true;
+        }
+    }
+    return subject->loss_ms > at_ms;
+}
+
 struct rib_event
 prunes_describe(
     const struct record_subject *subject, const struct period *outage, enum rib_event_kind kind)
 {
     bool is_prune = kind == RIB_EVENT_PRUNED;
     /* The subject has only the texts of its last loss. */
-    bool is_last = is_prune && (outage->is_open || outage->until_ms >= subject->loss_ms);
+    bool is_last = is_prune && (outage->is_open || !has_loss_after(subject, outage->until_ms));
     return (struct rib_event){
         .at = { (is_prune ? outage->pruned_ms : outage->until_ms) * (int64_t)MS_NS },
         .kind = kind,
