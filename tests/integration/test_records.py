@@ -262,7 +262,8 @@ class UsageTest(StateTest):
         self.assertEqual(diff("name: 100B"), ([], []))
         self.assertEqual(diff(f"functions: {{max: 1, action: disable}}, bytes: {{max: {size - 1}B}}"),
                          ([("eu", "functions", 2, 1), ("eu", "bytes", size, size - 1)], []))
-        self.assertIn("exceeded: import.limits.functions of link eu allows 1, but there are 2 now (action: disable)\n",
+        self.assertIn(" would not have found their function, not counting those that an exceeded import limit stops\n"
+                      "exceeded: import.limits.functions of link eu allows 1, but there are 2 now (action: disable)\n",
                       self.ctl("policy", "diff", self.world.path("sent.yaml"), "--since", "7d", code=2))
         past = "import.limits.{} of link eu holds now, but cannot be judged for the past: earlier imports are not recorded".format
         self.assertEqual(diff(f"functions: {{max: 2}}, bytes: {{max: {size}B}}"), ([], [past("functions"), past("bytes")]))

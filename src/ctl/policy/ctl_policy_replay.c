@@ -244,7 +244,11 @@ print_refused(const struct replay *replay)
     (void)printf("\n%" JSON_INTEGER_FORMAT " of %" JSON_INTEGER_FORMAT " calls since ",
         replay->refused_count, replay->call_count);
     ctl_print_text(ctl_text(replay->calls.usage, "from"));
-    (void)puts(" would not have found their function");
+    /* Only the rules are replayed: the usage does not record which functions a link had at the time. */
+    (void)printf(" would not have found their function%s\n",
+        json_array_size(replay->import_limits) > 0
+            ? ", not counting those that an exceeded import limit stops"
+            : "");
     ctl_table_show_rows(&table);
     for (size_t i = 0; i < json_array_size(replay->import_limits); i++) {
         (void)printf("exceeded: %s\n", ctl_text(json_array_get(replay->import_limits, i), "text"));
