@@ -34,7 +34,8 @@ class Gateways(FrontEndCase):
     def squid(self, port, lines):
         """Root's Squid runs as another user, who must reach the files."""
         self.world.write("mime.conf", "")
-        subprocess.run(["cp", f"{USR}/lib/squid/security_file_certgen", self.world.folder], check=True)
+        # The helper of a killed Squid may still run, and its file cannot be written then.
+        subprocess.run(["cp", "--remove-destination", f"{USR}/lib/squid/security_file_certgen", self.world.folder], check=True)
         os.chmod(self.world.folder, 0o755)
         os.chmod(self.world.path("inspection.key"), 0o644)
         recipe = "\n".join(lines).replace("3128", f"127.0.0.1:{port}").replace("/etc/squid", self.world.folder)
