@@ -187,6 +187,15 @@ class StateKeptTest(StateTest):
             self.assertEqual(sum(filter(None, series["prunes"]["operator"])), 2, name)
         self.assertEqual(await_that("ap is missed", self.firing)["gone"]["acknowledged_at"], acknowledged)
 
+    def test_an_acknowledged_alert_that_has_ended_is_listed_as_resolved(self):
+        self.start()
+        alert_id = await_that("ap is missed", self.firing)["gone"]["id"]
+        self.ctl("alerts", "--acknowledge", alert_id)
+        self.assertRegex(self.ctl("alerts", "--resolved"), f"{alert_id} +acknowledged ")
+        self.ctl("link", "disable", "ap")
+        await_that("the alert ends", lambda: "gone" not in self.firing())
+        self.assertRegex(self.ctl("alerts", "--resolved"), f"{alert_id} +resolved ")
+
     def test_the_history_of_a_further_session_is_added_once(self):
         self.start()
         self.await_whole()

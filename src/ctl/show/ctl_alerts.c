@@ -33,9 +33,11 @@ show(struct ctl *ctl, void *owner)
     table.omits_first = !ctl->all;
     CTL_EACH (alert, ctl_at(answer, "alerts")) {
         const char *state = ctl_text(alert, "state");
-        bool is_known = json_is_string(ctl_at(alert, "acknowledged_at"));
+        bool is_resolved = strcmp(state, "resolved") == 0;
+        /* A resolved alert keeps its acknowledged_at, but must not look as if it still held. */
+        bool is_known = !is_resolved && json_is_string(ctl_at(alert, "acknowledged_at"));
         fires = fires || (strcmp(state, "firing") == 0 && !is_known);
-        if (ctl_option(ctl, "resolved") == NULL && strcmp(state, "resolved") == 0) {
+        if (ctl_option(ctl, "resolved") == NULL && is_resolved) {
             continue;
         }
         count++;
