@@ -275,8 +275,9 @@ take_result(struct node *node, const struct event *event)
         return;
     }
     work_executed(node, work, event->success);
-    if (event->success) {
+    if (event->success && node->worker_down_until[work->worker].ns != 0) {
         services_worker_up(node, work->worker);
+        worker_said_drop_former_specs(node);
     }
     switch (work->kind) {
     case WORK_COMMAND:
@@ -416,6 +417,7 @@ node_step(struct node *node, const struct event *event, struct now now)
         if (instant_reached(node->worker_up_at, now.mono)) {
             services_review_workers(node);
         }
+        worker_said_drop_former_specs(node);
         backlog_expire(&node->topics.backlog, now.mono);
         watch_publish(node);
         struct instant export_at = summary_export_step(node);

@@ -241,7 +241,6 @@ services_review_workers(struct node *node)
             names[down.count++] = function->identity.name;
         }
     }
-    worker_said_drop_former_specs(node);
     member_set_unavailable(node->member, &down);
     member_set_load_penalty(node->member, down.count > 0 ? WORKER_DOWN_LOAD : 0);
 }
