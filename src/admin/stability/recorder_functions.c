@@ -286,6 +286,20 @@ ask_engine(
                : (struct function_availability){ .service = FUNCTION_ABSENT };
 }
 
+/* Whether this bridge's last mark ends a prune, as when the function returns over another link. */
+static bool
+has_ended_prune(const struct record *record, const struct record_subject *subject)
+{
+    uint32_t own = 0;
+    for (uint32_t i = subject->mark_count; i-- > 0;) {
+        const struct record_mark *mark = &subject->marks[i];
+        if (mark->witness == record->self && mark->state.reason != RECORD_RETIRED && ++own == 2) {
+            return mark->state.is_gone;
+        }
+    }
+    return false;
+}
+
 /*
  * Of the links that have just lost an import, the one whose name sorts first gets the prune.
  * So siblings agree, in whatever order the withdrawals have reached them. `hits_all`: the
@@ -298,7 +312,8 @@ choose_pruned(const struct record *record, struct record_subject *subject, bool 
     for (struct record_subject *other = record_next_namesake(subject); other != subject;
          other = record_next_namesake(other)) {
         const struct record_mark mark = record_own_mark(record, other);
-        bool is_recent = record->now_ms - mark.at_ms < SAME_LOSS_MS;
+        bool is_recent =
+            record->now_ms - mark.at_ms < SAME_LOSS_MS && !has_ended_prune(record, other);
         if (!span_equal(other->key.version, subject->key.version)) {
             continue;
         }

@@ -331,6 +331,18 @@ TEST(a_return_over_another_link_is_recorded_once)
     ck_assert_uint_eq(record_find_link(record, SPAN("hub"))->returns, 1);
 }
 
+TEST(a_return_over_another_link_leaves_the_next_prune_to_that_link)
+{
+    reject_at_origin();
+    live(15);
+    set_policy(AP, TO_SPARE, PASSES("export", "a.*", ""));
+    live(3);
+    withdraw();
+    live(3);
+    ck_assert_uint_eq(count_prunes(), 2);
+    ck_assert_uint_eq(record_find_link(record, SPAN("spare"))->prunes[PRUNE_WITHDRAWN], 1);
+}
+
 TEST(a_function_that_the_record_has_no_capacity_for_still_counts)
 {
     const struct rib_facts further = { .name = "a.further" };
