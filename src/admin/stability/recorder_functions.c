@@ -99,6 +99,20 @@ has_remote_provider(const struct record *record, const struct record_subject *su
            (import != NULL && record_own_mark(record, import).state.reason != PRUNE_SUPERSEDED);
 }
 
+/* Whether this bridge has just rejected the import that an export in transit passes on. */
+static bool
+is_rejected_on_import(const struct recorder *recorder, const struct record_subject *export)
+{
+    const struct record_subject *first = record_find_import(recorder->record, export->source);
+    const struct record_subject *latest = first;
+    for (const struct record_subject *each = first; each != NULL;) {
+        latest = each->loss_ms > latest->loss_ms ? each : latest;
+        each = record_next_namesake(each) == first ? NULL : record_next_namesake(each);
+    }
+    return latest != NULL && latest->loss.party == RECORD_PARTY_BRIDGE &&
+           step_ms(recorder) - latest->loss_ms < SAME_LOSS_MS;
+}
+
 static size_t
 size_of(const struct record_key *key)
 {
@@ -210,9 +224,12 @@ note_removal(struct recorder *recorder, const struct rib_event *event)
     /* The lifetime of a route runs only while its link is down. */
     bool is_of_link = event->reason == PRUNE_LINK_DOWN || event->reason == PRUNE_STALE_TIMEOUT ||
                       event->reason == PRUNE_TTL_EXPIRED;
+    bool is_by_our_policy = key.kind == RECORD_EXPORT && event->loss.cause == LINK_LOSS_POLICY &&
+                            is_rejected_on_import(recorder, subject);
     const struct record_state loss =
         event->reason == PRUNE_WITHDRAWN
-            ? describe_withdrawal(event->loss.cause, has_remote_provider(record, subject))
+            ? describe_withdrawal(
+                  event->loss.cause, !is_by_our_policy && has_remote_provider(record, subject))
             : gone_for(event->reason == PRUNE_TTL_EXPIRED ? PRUNE_STALE_TIMEOUT : event->reason,
                   is_of_link ? RECORD_PARTY_NONE : RECORD_PARTY_BRIDGE);
     /* The partner's other bridge may be down, or too old to send the cause. */

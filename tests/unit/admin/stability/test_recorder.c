@@ -343,6 +343,28 @@ TEST(a_return_over_another_link_leaves_the_next_prune_to_that_link)
     ck_assert_uint_eq(record_find_link(record, SPAN("spare"))->prunes[PRUNE_WITHDRAWN], 1);
 }
 
+/* Row 0: the hub's own import rule rejects the function. Row 1: the origin's export rule does. */
+TEST_LOOP(a_hub_names_the_bridge_whose_policy_ends_an_export_in_transit, 0, 2)
+{
+    recorder_stop(&recorder);
+    record_free(record);
+    withdraw();
+    record = record_create(SPAN("hub-1"), 1 << 20, (struct hash_key){ 1, 2 });
+    recorder_start(&recorder, record, bridge_at(HUB), rig.now);
+    rig_peer_offer(&rig, nodes[AP], one);
+    live(12);
+    if (_i == 0) {
+        set_policy(HUB, UPSTREAM, PASSES("import", "b.*", ""));
+    } else {
+        reject_at_origin();
+    }
+    live(3);
+    const struct record_key export = { RECORD_EXPORT, SPAN("us"), SPAN("a.f"), SPAN("") };
+    const struct record_state loss = absences_last_loss(record, record_find(record, &export)).state;
+    ck_assert_str_eq(record_reason_name(loss.reason), "policy_rejected");
+    ck_assert_str_eq(record_party_name(loss.party), _i == 0 ? "bridge" : "partner_bridge");
+}
+
 TEST(a_function_that_the_record_has_no_capacity_for_still_counts)
 {
     const struct rib_facts further = { .name = "a.further" };
