@@ -585,9 +585,12 @@ class KeepTest(unittest.TestCase):
         self.world.await_whole()
         self.near = sender
 
+    def faulty_disk(self, part):
+        return {**os.environ, "LD_PRELOAD": os.path.join(programs_folder(), "tests", "faulty_disk.so"),
+                "MPREG_FAULTY_DISK": os.path.realpath(self.world.path(f"{self.near.name}-state/{part}"))}
+
     def restart_on_faulty_disk(self, part="keep"):
-        self.restart(env={**os.environ, "LD_PRELOAD": os.path.join(programs_folder(), "tests", "faulty_disk.so"),
-                          "MPREG_FAULTY_DISK": os.path.realpath(self.world.path(f"{self.near.name}-state/{part}"))})
+        self.restart(env=self.faulty_disk(part))
 
     def test_the_counts_of_a_disk_fault_are_stored_after_its_repair(self):
         self.begin(servers=False)
@@ -604,6 +607,22 @@ class KeepTest(unittest.TestCase):
         await_that("the disk works", lambda: self.near.metric("mpreg_state_failing") == 0)
         self.restart()
         self.expect_books(accepted=20, delivered=20)
+
+    def test_a_backlog_that_a_start_on_a_read_only_disk_has_lost_stays_counted(self):
+        self.begin(servers=False)
+        self.publish(range(20))
+        self.await_backlog(waiting=20)
+        self.assertEqual(self.near.stop(), 0)
+        shutil.rmtree(self.world.path("us-1-state/keep"))
+        marker = self.world.write("us-1-state/state.db.readonly", "")
+        self.near.start(env=self.faulty_disk("state.db")).await_fact("bridge.ready")
+        await_that("the loss is reported", lambda: "folder keep of state_dir: 20" in self.near.get("/v1/findings"))
+        await_that("the fault is known", lambda: self.near.metric("mpreg_state_failing") == 1)
+        os.remove(marker)
+        await_that("the disk works", lambda: self.near.metric("mpreg_state_failing") == 0)
+        self.restart()
+        self.expect_books(accepted=20, lost_by_result={"disk_failed": 20})
+        await_that("it is still reported", lambda: "folder keep of state_dir: 20" in self.near.get("/v1/findings"))
 
     def overflow_full_disks(self, full_count):
         """Returns the numbers that arrive, without copies. The sending bridge has the first full disk."""

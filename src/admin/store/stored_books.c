@@ -80,21 +80,49 @@ add_earlier(struct admin_state *state, struct span link, struct span rule, enum 
     }
 }
 
+static struct span
+link_of(struct span key)
+{
+    return span_part(key, 0, span_find(key, ' '));
+}
+
+static struct span
+rule_of(struct span key)
+{
+    return span_after(key, min_u64(link_of(key).size + 1, key.size));
+}
+
 /* Count publications that are missing from a backlog. The engine cannot, since it lacks their file or their link. */
 static void
-save_missing(struct admin_state *state, struct state_batch *batch, struct span key,
+count_missing(struct admin_state *state, struct state_batch *batch, struct stored_books *books,
     enum topic_result result, uint64_t count)
 {
-    const struct span link = span_part(key, 0, span_find(key, ' '));
-    const struct span rule = span_after(key, min_u64(link.size + 1, key.size));
+    const struct span link = link_of(books->key);
+    const struct span rule = rule_of(books->key);
     struct reason cause;
-    add_usage(state, batch, link, rule, result, count);
+    books->missing[result] += count;
     add_earlier(state, link, rule, result, count);
     reason_set(&cause, "publications of the backlog of rule %.*s that %s", SPAN_ARGS(rule),
         result == TOPIC_DISCARDED
             ? "were discarded with their link"
             : "the start could not open, or has not found in the folder keep of state_dir");
     stored_losses_add(state, batch, link, cause.text, count);
+}
+
+/* Save the counts of count_missing() if the disk is writable. Returns whether there were any. */
+static bool
+save_missing(struct admin_state *state, struct state_batch *batch, struct stored_books *books,
+    bool is_writable)
+{
+    bool has_any = false;
+    for (enum topic_result i = 0; i < TOPIC_RESULT_COUNT; i++) {
+        has_any |= books->missing[i] > 0;
+        if (books->missing[i] > 0 && is_writable) {
+            add_usage(state, batch, link_of(books->key), rule_of(books->key), i, books->missing[i]);
+            books->missing[i] = 0;
+        }
+    }
+    return has_any;
 }
 
 /* The entry of the whole link is made too, so that save_backlogs() adds none while it walks the map. */
@@ -111,13 +139,13 @@ note_backlog(struct admin_state *state, struct state_batch *batch, struct span l
     /* A file that is newer than the note belongs to a later run, as after a restore. */
     if (missing > 0 && books->noted == NOTED_AT_EXIT &&
         stream->restored_stamp / MS_NS <= state->backlogs_noted_ms) {
-        save_missing(state, batch, books->key, TOPIC_DISK_FAILED, missing);
+        count_missing(state, batch, books, TOPIC_DISK_FAILED, missing);
     } else if (missing > 0 && books->noted == NOTED_BY_EARLIER_PROCESS &&
                stream->restored_stamp == 0) {
-        save_missing(state, batch, books->key, TOPIC_UNCERTAIN, missing);
+        count_missing(state, batch, books, TOPIC_UNCERTAIN, missing);
     } else if (books->waiting > 0 && books->noted == NOTED_BEFORE &&
                books->backlog_key != stream->key) {
-        save_missing(state, batch, books->key, TOPIC_DISCARDED, books->waiting);
+        count_missing(state, batch, books, TOPIC_DISCARDED, books->waiting);
     }
     books->backlog_key = stream->key;
     books->waiting = stream->books.waiting + (books->noted == NOTED_NOW ? books->waiting : 0);
@@ -156,19 +184,25 @@ save_backlogs(
     const struct keep_view keep = bridge_view_keep(state->admin->bridge);
     json_t *waiting = json_object();
     size_t cursor = 0;
-    bool has_any = keep.has_backlogs;
+    /* A start knows nothing of the disk's faults before its first change is stored. */
+    bool is_writable = can_store(state) && (state->stored > 0 || state->is_stopping);
+    bool has_missing = false;
     for (struct stored_books *books; (books = map_next(&state->books, &cursor)) != NULL;) {
         if (books->noted == NOTED_NOW && books->waiting > 0) {
             (void)json_object_setn_new(
                 waiting, (const char *)books->key.data, books->key.size, admin_u64(books->waiting));
         } else if (books->waiting > 0) {
-            save_missing(state, batch, books->key, TOPIC_DISCARDED, books->waiting);
+            count_missing(state, batch, books, TOPIC_DISCARDED, books->waiting);
             books->waiting = 0;
-            has_any = true;
         }
+        has_missing |= save_missing(state, batch, books, is_writable);
         books->noted = NOTED_BEFORE;
     }
-    if (has_any) {
+    if (has_missing && is_writable) {
+        stored_put(batch, STATE_PUT_SETTING, "stream_losses", json_incref(state->losses));
+    }
+    /* The old note stays until the missing ones are saved, so that the next start can count them. */
+    if (has_missing ? is_writable : keep.has_backlogs) {
         stored_put(batch, STATE_PUT_SETTING, "backlogs",
             json_pack("{s:b,s:I,s:O,s:O*,s:O*}", "is_exit", keep.is_exiting, "at_ms",
                 (json_int_t)(admin_now(state->admin).wall.ns / (int64_t)MS_NS), "waiting", waiting,
@@ -291,9 +325,8 @@ stored_books_restore(struct admin_state *state, const json_t *settings)
     json_object_foreach(json_object_get(backlogs, "waiting"), text, count)
     {
         const struct span key = span_from_text(text);
-        const struct span link = span_part(key, 0, span_find(key, ' '));
-        struct stored_books *books = admin_state_find_books(
-            state, link, span_after(key, min_u64(link.size + 1, key.size)), true);
+        const struct span link = link_of(key);
+        struct stored_books *books = admin_state_find_books(state, link, rule_of(key), true);
         if (books != NULL && admin_state_find_books(state, link, SPAN(""), true) != NULL) {
             books->waiting = (uint64_t)json_integer_value(count);
             books->noted = json_is_true(json_object_get(backlogs, "is_exit"))

@@ -20,7 +20,8 @@ struct stored_books {
     struct span key;                                  /* "LINK RULE"; follows the struct */
     uint64_t earlier[TOPIC_RESULT_COUNT];             /* of earlier processes */
     uint64_t saved[SOURCE_COUNT][TOPIC_RESULT_COUNT]; /* of this process, as of the last save */
-    uint64_t waiting;                                 /* in its backlog */
+    uint64_t missing[TOPIC_RESULT_COUNT]; /* of `earlier`, those that are not saved yet */
+    uint64_t waiting;                     /* in its backlog */
     enum noted noted;
     uint64_t backlog_key; /* of its file; another federation makes it differ */
     uint64_t abandoned;   /* of the whole link, as of the last save */
