@@ -303,6 +303,20 @@ class FilesTest(HostsCase):
             self.assertEqual(self.us.json("policy explain ap.yaml export function=orders.delete")["action"], "reject", names)
         self.assertEqual(self.us.json("policy explain ap.yaml export function=orders.get")["action"], "reject")
 
+    def test_an_exception_in_an_included_file_overtakes_no_rule_of_another_partner(self):
+        own = f"include: common.yaml\nexport: {{rules: [{STOCK}]}}\n"
+        common, stopped = self.folder / "common.yaml", WILD.replace("    # O", "    - {id: unshared-names, match: {function: '**'}, action: reject}\n    # O")
+        common.write_text(stopped)
+        self.file.write_text(HEAD + own)
+        self.us.ctl("share eu --export stock.count --files-only")
+
+        self.add_link("ap")
+        common.write_text(stopped)
+        (self.folder / "ap.yaml").write_text("policy: ap\nlinks: ap\ninclude: common.yaml\nexport: {rules: [{id: private, match: {function: 'stock.*'}, action: reject}]}")
+        for name in ("stock.count", "stock.new"):
+            self.refuse(own, f"share eu --export {name} --shared-file", "common.yaml, above the rules for ap")
+        self.us.ctl("share eu --export orders.get --shared-file --files-only")
+
     def test_a_file_of_other_partners_needs_consent(self):
         self.add_link("ap", policy="eu")
         self.refuse("policy: both\nlinks: [eu, ap]\n", "share eu --export a.b", "eu.yaml also applies to ap; --shared-file")

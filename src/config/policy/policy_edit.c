@@ -710,8 +710,12 @@ add_exception(struct editing *editing, uint32_t place)
                   !includes(editing, rule->functions, span_from_text(editing->scope.pattern));
     }
     const uint32_t count = rule_count(editing);
+    editing->edit->has_widened_include |=
+        may_add && node_at(editing, place)->doc != editing->edit->loaded->doc;
     for (uint32_t i = place + 1; i < end; i++) {
         uint32_t rule = i + rule_count(editing) - count;
+        editing->edit->has_widened_include |=
+            decides[i] && node_at(editing, rule)->doc != node_at(editing, place)->doc;
         if (decides[i] && !(is_rule_inside(editing, rule_at(editing, rule))
                                   ? raise_rule(editing, rule, place + added)
                                   : split_rule(editing, rule, place + added))) {

@@ -36,6 +36,8 @@ struct policy_edit {
     struct reason copied;          /* the same for the rules that it has copied */
     struct reason uncached;        /* the same for the rules whose cache it has left off */
     struct policy_scope requested; /* the subject of the remark of a successful share */
+    /* A share has put a rule into an included file that is no copy of a rule of that file. */
+    bool has_widened_include;
 };
 
 /* A policy's treatment of a scope. All is false for a pattern that is not valid. */

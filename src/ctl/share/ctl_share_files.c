@@ -149,6 +149,14 @@ share_files_check(struct sharing *sharing)
             note_links(sharing, file->loaded, &others);
             check_policy(&texts, &errors);
         }
+        /* Included rules come first, so the new one would overrule this policy's own. */
+        if (name != NULL && file->loaded != sharing->before && sharing->edit.has_widened_include) {
+            yaml_errors_destroy(&errors);
+            return peering_fail(sharing->peer,
+                "nothing was changed: the exception would stand in %s, above the rules for %.*s; "
+                "undo the wider unshare, or move it from there into each policy",
+                name, SPAN_ARGS(file->loaded->links.items[0]));
+        }
     }
     if (others.text[0] != '\0' && !sharing->allows_others) {
         yaml_errors_destroy(&errors);
