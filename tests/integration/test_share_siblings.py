@@ -211,6 +211,7 @@ class EmergencyTest(SiblingsCase):
         self.world.write("us-1/peers/eu.d/ap.yaml", "policy: ap\nlinks: ap\ninclude: common.yaml\n")
         replace(us, "peers/ap.yaml", "ap.d/policy.yaml", "eu.d/ap.yaml")
         us.ctl("reload")
+        self.assertRegex(us.ctl("unshare eu --export math.add --shared-file --dry-run"), "(?s)(?=.*would stop crossing to eu).*would stop crossing to ap")
         us.ctl("share ap --export text.upper")
         us.ctl("policy rollback")
         for command in ("unshare eu --export math.add --yes", "share eu --export math.add --cache 1s"):

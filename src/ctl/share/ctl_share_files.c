@@ -255,13 +255,36 @@ share_files_write(struct sharing *sharing)
     return done;
 }
 
+static json_t *
+describe_policy(const struct policy_yaml *policy)
+{
+    json_t *file = policy_source_json(policy);
+    (void)json_object_set_new(file, "path", admin_text(span_from_text(yaml_doc_name(policy->doc))));
+    return file;
+}
+
 json_t *
 share_files_describe(const struct sharing *sharing)
 {
-    const struct policy_yaml *edited = sharing->edit.loaded;
-    json_t *file = policy_source_json(edited);
-    (void)json_object_set_new(file, "path", admin_text(span_from_text(yaml_doc_name(edited->doc))));
-    return json_pack("{s:[o]}", "files", file);
+    json_t *files = json_pack("[o]", describe_policy(sharing->edit.loaded));
+    LIST_EACH (const struct policy_file, file, &sharing->files, link) {
+        struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
+        struct policy_yaml_sent texts = policy_yaml_texts(file->loaded, parts);
+        if (file->loaded == sharing->before ||
+            substitute(sharing, file->loaded, &texts.text, parts) == NULL) {
+            continue;
+        }
+        struct yaml_errors errors;
+        yaml_errors_init(&errors);
+        struct policy_yaml *edited =
+            policy_yaml_load_sent(&texts, &yaml_process_environment, sharing->edit.mem, &errors);
+        if (edited != NULL) {
+            (void)json_array_append_new(files, describe_policy(edited));
+        }
+        policy_yaml_free(edited);
+        yaml_errors_destroy(&errors);
+    }
+    return json_pack("{s:o}", "files", files);
 }
 
 void
