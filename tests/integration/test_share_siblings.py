@@ -153,7 +153,7 @@ class EmergencyTest(SiblingsCase):
         us.append(other, "export: [\n")
         os.rename(us.path("us-1.key"), us.path("away"))
         self.assertIn("mpregctl link disable ap", us.ctl("unshare ap --export math.add --yes", 1))
-        self.assertIn("applied this policy alone", us.ctl("unshare eu --export text.upper --yes --all"))
+        self.assertRegex(us.ctl("unshare eu --export text.upper --yes --all"), "(?s)applied this policy alone.*until a reload reads the edited file")
         self.assertEqual([exported(us), exported(second)], [set()] * 2)
         os.rename(us.path("away"), us.path("us-1.key"))
         self.world.write(f"us-1/{other}", good)

@@ -196,7 +196,7 @@ check_texts(struct sharing *sharing)
         }
         share_warn(sharing,
             "the files have changes or errors that the bridge has not read; see mpregctl reload "
-            "--dry-run. This policy counts as applied until the next reload");
+            "--dry-run. This policy counts as applied until a reload reads the edited file");
         return true;
     }
     if (!sharing->shares) {
