@@ -469,8 +469,9 @@ share_items_print(struct sharing *sharing)
         struct reason what;
         const char *way = scope->direction == POLICY_EXPORT ? "exported to" : "imported from";
         if (item->is_renamed) {
-            ctl_print_line("Nothing new is %s %s: no function has the name %s before a rename", way,
-                sharing->link->name, scope->pattern);
+            ctl_print_line("Nothing new is %s %s: no function has the name %s before a rename; the "
+                           "rule applies once one has",
+                way, sharing->link->name, scope->pattern);
             continue;
         }
         bool passes = find_resulting(sharing, item, &resulting);
