@@ -422,10 +422,12 @@ class KeepingHubTest(unittest.TestCase):
             pubsub.publish(world.members["hb"], "hb.news", "behind")
             await_that("the hub has its own publication", lambda: self.streams("hb-1", "eu")["waiting"] == COUNT + 1)
             world.operate("us-1", "link", "disable", "eu", "--all", "--force")
+            await_that("the hub has heard of the block", lambda: pubsub.publish(world.members["us"], "us.orders.new", "probe")
+                       and self.streams("us-1", "hb")["backlogs"][0]["state"] == "no_subscriber")
             eu.start()
             subscriber.await_payload("behind")
             self.assertEqual(without_probes(subscriber), ["behind"])
-            self.assertEqual(self.streams("hb-1", "eu")["lost"], COUNT)
+            self.assertEqual(self.streams("hb-1", "eu")["lost"], COUNT)  # a probe that reached the hub waits behind
 
     def test_a_hub_keeps_publications_for_a_spoke_that_is_away_through_its_own_restart(self):
         self.world = world = HubWorld([("us-1", "hb-1"), ("eu-1", "hb-1")], rules=KEEPING)
