@@ -92,7 +92,18 @@ class Scripts(ChartCase):
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(text.replace("/etc/mpreg", f"{os.getcwd()}/etc/mpreg"))
         variables = {item["name"]: item.get("value") for item in pod_of(named(objects, "Job", "us-check"))["spec"]["containers"][0]["env"]}
-        return attempt(f"NAME={variables['NAME'] or 'us-check-abcde'} POD_IP=127.0.0.1 sh", script("check.sh"))
+        mounts = shlex.quote(variables.get("CHECK_MOUNTS", ""))
+        return attempt(f"NAME={variables['NAME'] or 'us-check-abcde'} POD_IP=127.0.0.1 CHECK_MOUNTS={mounts} sh", script("check.sh"))
+
+    def test_the_check_only_warns_of_a_list_on_a_volume_that_it_cannot_see(self):
+        sh("mkdir secrets lists; touch secrets/unused; echo crl_file: $PWD/lists/eu.crl >>us/peers/eu.yaml")
+        mount = f",extraVolumeMounts[0].name=lists,extraVolumeMounts[0].mountPath={os.getcwd()}/lists/"
+        done = self.check(mount)
+        self.assertEqual((done.returncode, "eu.crl cannot be read" in done.stdout), (0, True), done.stdout)
+        sh(f"{CHART}/check us --set node.enabled=true{mount}")
+        self.assertEqual(self.check().returncode, 1)
+        sh("touch lists/other.crl")
+        self.assertEqual(self.check(mount).returncode, 1)
 
     def test_the_check_only_warns_of_the_certificate_of_a_link(self):
         sh("mkdir secrets; printf 'cert_file: ../own.pem\\nkey_file: ../own.key\\n' >>us/peers/eu.yaml")

@@ -23,6 +23,13 @@ if [ $status -eq 2 ] && [ -s "$scratch/effective" ] &&
     status=0
 fi
 [ $status -eq 0 ] || exit $status
+# A volume of extraVolumeMounts that is empty here, as a claim is, may have the file in the bridges' pods.
+for mount in ${CHECK_MOUNTS:-}; do
+    if [ -z "$(ls "$mount" 2>/dev/null)" ]; then
+        grep -vF " $mount/" "$scratch/messages" >"$scratch/others" || true
+        mv "$scratch/others" "$scratch/messages"
+    fi
+done
 # A bridge only warns of a link without a usable authority, but that link would go down in all pods at once.
 if grep -qE "warning: link '[^']*': (authority|revocation)" "$scratch/messages"; then
     exit 1

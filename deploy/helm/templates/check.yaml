@@ -56,6 +56,9 @@ template:
           {{- /* A link's own certificate may name the bridge. */}}
           - {name: NAME, value: {{ include "mpreg.name" . }}-0}
           - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+          {{- with .Values.extraVolumeMounts }}
+          - {name: CHECK_MOUNTS, value: "{{ range . }}{{ clean (toString .mountPath) }} {{ end }}"}
+          {{- end }}
           {{- with .Values.env }}{{ toYaml . | nindent 10 }}{{ end }}
         volumeMounts:
           - {name: candidate, mountPath: /candidate, readOnly: true}
