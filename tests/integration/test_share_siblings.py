@@ -399,7 +399,7 @@ class InUseTest(SiblingsCase):
     def test_all_sends_no_draft_of_a_stopped_bridge(self):
         us, (second,) = self.us, self.add_siblings("us-2")
         us.stop()
-        us.ctl("share eu --export stock.count --all", 2)
+        self.assertIn("us-2 may differ; it was not checked, because this bridge does not answer.", us.ctl("share eu --export stock.count --all", 2))
         self.assertEqual(second.read(POLICY), us.read(POLICY))
         replace(us, POLICY, "math.*", "*.*")
         said = us.ctl("unshare eu --export math.add --yes --all", 2)

@@ -270,6 +270,13 @@ repeat_there(struct sharing *sharing, json_t *results, FILE *out)
 static const char *
 describe(const struct sharing *sharing, enum standing standing)
 {
+    /* Siblings are asked through this bridge, so without it a healthy one counts as away too. */
+    if (sharing->bridge == NULL) {
+        return sharing->shares
+                   ? "may differ; it was not checked, because this bridge does not answer"
+                   : "may still share this; it was not checked, because this bridge does not "
+                     "answer";
+    }
     if (sharing->shares) {
         return standing == SIBLING_AWAY ? "cannot be asked, and may differ" : "now differs";
     }
