@@ -422,6 +422,7 @@ class InUseTest(SiblingsCase):
         replace(second, POLICY, "math.*", "*.*")
         said = us.ctl("unshare eu --export math.sub --yes --all", 2)
         self.assertIn("same command; see the error above", said)
+        self.assertIn("To stop it there, correct the error above, and repeat this command on that sibling.", said)
         self.assertRegex(said, "(?s)^Sibling us-2 still shares this.*\nus-2: mpregctl unshare: nothing was changed.*see the error above")
         self.assertIn("us-2: mpregctl unshare: nothing was changed", us.shell("mpregctl unshare eu --export math.sub --yes --all >/dev/null", 2))
 

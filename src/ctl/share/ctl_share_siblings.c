@@ -292,6 +292,7 @@ share_siblings_update(struct sharing *sharing, json_t *results, FILE *out)
     struct reason line = { "" };
     bool can_sync = true;
     bool have_run = true; /* all that lack the change have run the command, and do not answer */
+    bool has_failed = false;
     json_t *confirmed = peer->ctl->all ? repeat_there(sharing, results, out) : NULL;
     json_t *bridges = list_bridges(sharing);
     CTL_EACH (bridge, bridges) {
@@ -311,6 +312,7 @@ share_siblings_update(struct sharing *sharing, json_t *results, FILE *out)
         }
         have_run = have_run && (standing == SIBLING_CLOSED ||
                                    (standing == SIBLING_AWAY && ctl_is(result, "result", "done")));
+        has_failed = has_failed || ctl_is(result, "result", "failed");
         can_sync = can_sync && ctl_carry_is_source(peer->config_file, name);
         if (result == NULL) {
             (void)json_array_append_new(results,
@@ -325,7 +327,8 @@ share_siblings_update(struct sharing *sharing, json_t *results, FILE *out)
                     "Restart or reload one that hangs.\n",
             out);
     } else if (line.text[0] != '\0' && !sharing->shares) {
-        (void)fprintf(out, "To stop it there, repeat this command %s.\n",
+        (void)fprintf(out, "To stop it there, %srepeat this command %s.\n",
+            has_failed ? "correct the error above, and " : "",
             peer->ctl->all ? "on that sibling" : "with --all");
     } else if (line.text[0] != '\0' && can_sync && peer->ctl->all) {
         (void)fputs(
