@@ -678,6 +678,13 @@ class KeepTest(unittest.TestCase):
         subscriber.await_payload([11, ""])
         self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(12)))
 
+    def test_a_backlog_that_fills_for_lack_of_a_subscriber_is_the_fault_of_the_partner(self):
+        self.begin(servers=False, rules=RULES.replace("for: 1h", "for: 1h, size: 1MiB"))
+        self.publish(range(9), padding=100_000)
+        await_that("doctor warns", lambda: "(waits: the partner has no subscriber)" in self.near.get("/v1/findings"))
+        findings = json.loads(self.near.get("/v1/findings"))["findings"]
+        self.assertEqual([one["party"] for one in findings if one["id"] == "backlog-filling"], ["partner_cluster"])
+
     def test_siblings_that_turn_keep_off_in_turn_lose_and_double_nothing(self):
         sender, other = self.begin_with_siblings()
         subscriber = self.subscribe()

@@ -61,8 +61,13 @@ check_stream(
             " %% of keep.size or keep.for (%s)",
             stream->books.waiting, admin_backlog_used_percent(stream),
             admin_backlog_describe_state(link, stream));
-        report(admin, link, (struct finding){ FINDING_BACKLOG_FILLING, .cause = cause.text },
-            stream->rule_id);
+        struct finding finding = { FINDING_BACKLOG_FILLING, .cause = cause.text };
+        if (stream->state == KEEP_NO_SUBSCRIBER) {
+            finding.party = PARTY_PARTNER_CLUSTER;
+            finding.remedy = "ask the partner to start its subscriber, or raise keep.size and "
+                             "keep.for; else the oldest publications will be lost";
+        }
+        report(admin, link, finding, stream->rule_id);
     }
     if (stream->state == KEEP_YIELDING ||
         (stream->is_only_copy && stream->oldest_ns > UNDER_WAY_NS)) {
