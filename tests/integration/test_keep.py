@@ -678,6 +678,32 @@ class KeepTest(unittest.TestCase):
         subscriber.await_payload([11, ""])
         self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(12)))
 
+    def test_the_backlog_of_a_renamed_rule_reports_no_gap_for_a_time_that_a_sibling_has_covered(self):
+        def waiting(bridge):
+            return {one["rule"]: one["waiting"] for one in topics(bridge)["streams"]["backlogs"]}
+
+        def oldest_seconds():
+            return min(one["oldest_seconds"] or 0 for one in topics(sender)["streams"]["backlogs"])
+
+        sender, other = self.begin_with_siblings()
+        self.let_send(sender, other)
+        self.publish(range(10))
+        await_that("both have them", lambda: waiting(sender) == waiting(other) == {"orders": 10})
+        self.world.write_policies(RULES.replace("id: orders", "id: renamed"))
+        for self.near in sender, other:
+            self.world.reload(self.near)
+            await_that("the new rule keeps", lambda: [one["state"] != "no_consent" for one in topics(self.near)["streams"]["backlogs"]] == [True] * 2)
+        self.ctl("link", "discard", "eu", "--rule", "orders")
+        await_that("only the sender has the former backlog", lambda: waiting(other) == {"renamed": 0})
+        self.publish([10])
+        await_that("its disk has a publication from after both reloads", lambda: oldest_seconds() > 1)
+        sender.kill()
+        sender.start().await_fact("bridge.ready")
+        self.world.await_whole()
+        age = oldest_seconds()
+        await_that("its wait for the sibling's first note is over", lambda: oldest_seconds() > age + 4)
+        self.assertNotIn("may be missing", sender.get("/v1/findings"))
+
     def test_a_backlog_that_fills_for_lack_of_a_subscriber_is_the_fault_of_the_partner(self):
         self.begin(servers=False, rules=RULES.replace("for: 1h", "for: 1h, size: 1MiB"))
         self.publish(range(9), padding=100_000)

@@ -282,6 +282,25 @@ report_lost_volume(struct bridge *bridge, struct kept_stream *stream)
     }
 }
 
+/*
+ * Whether the gap is that of this start in a backlog without a rule, and a backlog with a rule has it too. That one reports it. Siblings
+ * forget a former backlog once it is empty, so their silence about it does not show that they were away.
+ */
+static bool
+is_left_to_present_rule(const struct kept_stream *stream, const struct keep_gap *gap)
+{
+    if (stream->rule != POLICY_NO_RULE || gap->from < stream->restored_stamp) {
+        return false;
+    }
+    LINK_EACH_KEPT (stream->link, other) {
+        if (other->rule != POLICY_NO_RULE && other->restored_stamp != 0 && other->consent_ns > 0 &&
+            other->sibling.heard_at.ns != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void
 keep_gaps_review(struct bridge *bridge, struct kept_stream *stream)
 {
@@ -299,6 +318,7 @@ keep_gaps_review(struct bridge *bridge, struct kept_stream *stream)
     bool is_alone = stream->sibling.heard_at.ns == 0 && !keep_awaits_first_note(bridge, stream);
     for (uint32_t i = 0; i < stream->gap_count && is_alone; i++) {
         if (is_past(bridge, &stream->gaps[stream->gap_count - 1])) {
+            stream->gaps[i].is_reported |= is_left_to_present_rule(stream, &stream->gaps[i]);
             report(bridge, stream, &stream->gaps[i]);
         }
     }
