@@ -817,6 +817,23 @@ TEST_LOOP(denied_copies_go_when_the_sending_sibling_has_passed_them, 0, COUNT_OF
     expect_books(0, withheld[_i].waiting, withheld[_i].result, 2 - withheld[_i].waiting);
 }
 
+/* The sibling sends from a backlog in row 1, and without keeping in row 0. Its note has only the former id yet. */
+TEST_LOOP(a_renamed_rule_keeps_at_once_beside_a_sibling_that_keeps, 0, 2)
+{
+    open_with_backlog(EXPORTS("former", "a.*"), "");
+    const uint64_t numbers[] = { backlog()->id, 0, 0, 0, 0, 0, _i == 1, 0, 0 };
+    told.term = 0;
+    tell_interest("a.#");
+    rig_far_send(&rig, far[TO_EU],
+        &(struct link_frame){ .type = LINK_FRAME_CHECKPOINT,
+            .checkpoint = { .epoch = 2, .term = 2, .revision = 1, .state = LINK_TERM_OPEN } });
+    hear_note(numbers, false);
+    reload(ALL);
+    pass(100 * MS_NS);
+    const struct topic_side *side = &bridge_link_topics(us(), TO_EU)->sides[POLICY_EXPORT];
+    ck_assert_int_eq(side->rules[0].kept->consent_ns > 0, _i == 1);
+}
+
 TEST(a_shrinking_backlog_is_not_shown_as_stuck_when_it_stops_being_live)
 {
     open_with_backlog(LIMITED("1/s"), "abcdefghijklmnopqrstuvwxyzabcdefghijklmnopqrstuvwxyz");

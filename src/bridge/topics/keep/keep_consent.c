@@ -80,6 +80,19 @@ has_keeping_sender(const struct bridge *bridge, const struct kept_stream *stream
     return has_one;
 }
 
+/* Whether a sibling sends from a backlog whose rule has gone here. A new stream of the link may be that rule under another id. */
+static bool
+has_kept_predecessor(const struct bridge *bridge, const struct kept_stream *stream)
+{
+    LINK_EACH_KEPT (stream->link, other) {
+        if (other->rule == POLICY_NO_RULE &&
+            !instant_reached(other->kept_elsewhere_until, bridge->now.mono)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* For how long another exporter has served one term without keeping, plus 1; 0: none does. */
 static uint64_t
 measure_live_term(const struct bridge *bridge, struct kept_stream *stream)
@@ -168,7 +181,8 @@ keep_consent_follow(struct bridge *bridge, struct kept_stream *stream)
      * The stamp 1 marks a consent that was restored or presumed, and not heard. The link is down
      * then, so a recent checkpoint does not prove that a sibling sends.
      */
-    bool awaits_sender = stream->consent_ns == 0 && stream->consent_stamp != 1;
+    bool awaits_sender = stream->consent_ns == 0 && stream->consent_stamp != 1 &&
+                         !has_kept_predecessor(bridge, stream);
     /* A backlog without a rule only drains, also beside siblings that do not have it. */
     bool is_sent_live = consent_ns > 0 && stream->rule != POLICY_NO_RULE &&
                         measure_live_term(bridge, stream) > (awaits_sender ? 0 : LIVE_TERM_NS);
