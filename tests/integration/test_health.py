@@ -406,6 +406,20 @@ class RefusalTest(PartnersCase):
         self.assertIsNone(finding["alert"])
         self.assertRegex(finding["cause"], "Export math.add of link ap .*: this bridge no longer reaches it in federation eu")
 
+    def test_a_hub_does_not_blame_its_export_policy_alone_for_a_rejected_import(self):
+        _, hub = self.join("us-1", [self.link("eu"), self.link("ap")], link_listen=f"127.0.0.1:{self.port}")
+        node, _ = self.join("ap-1", self.dialing())
+        self.join("eu-1", self.dialing(), [("math.add", "")])
+        node.await_knows("math.add")
+        node.call("math.add", 1)
+        self.world.write("us-1-eu.yaml", "policy: eu\nlinks: eu\n")
+        self.ctl(hub, "reload")
+        [finding] = await_that("the hub tells", lambda: [one for one in hub.get_json("/v1/findings")["findings"]
+                                                         if (one["id"], one["direction"]) == ("function-lost", "export")])
+        self.assertRegex(finding["cause"], "Export math.add of link ap .*: our import or export policy rejects it")
+        self.assertIn("--side rejected", finding["remedy"])
+        self.assertIn("math.add", self.ctl(hub, "functions", "--side", "rejected"))
+
     def test_an_enabled_link_gets_no_advice_to_enable_it(self):
         hub = self.hub(self.link("eu"))
         self.assertIn("link_listen is on 127.0.0.1, so it must dial an IPv4 address", complaints(self.world, hub))

@@ -160,13 +160,19 @@ add_withdrawal(struct reason *message, struct finding *finding, struct admin_bri
         reason_add(message, "renamed to %.*s", SPAN_ARGS(used->subject->renamed_to));
         flow_blame(admin, flow, finding, PARTY_BRIDGE, SPAN_NONE);
     } else if (loss.party == RECORD_PARTY_BRIDGE && setting != NULL) {
-        reason_add(message, "our %s %s rejects it", finding->function.direction, setting);
+        /* An export in transit ends for the same reason when the link that brings it rejects it. */
+        bool is_transit = is_export && flow->origin.size > 0;
+        reason_add(message, "our %s %s rejects it",
+            is_transit ? "import or export" : finding->function.direction, setting);
         flow_blame(admin, flow, finding, PARTY_BRIDGE, SPAN_NONE);
         finding->has_evidence = true;
-        finding->remedy = is_export ? "mpregctl functions --side denied names the rule; correct "
-                                      "it, or acknowledge the alert"
-                                    : "mpregctl functions --side rejected says why; correct that, "
-                                      "or acknowledge the alert";
+        finding->remedy = is_transit ? "mpregctl functions --side rejected or --side denied says "
+                                       "why; correct that, or acknowledge the alert"
+                          : is_export
+                              ? "mpregctl functions --side denied names the rule; correct "
+                                "it, or acknowledge the alert"
+                              : "mpregctl functions --side rejected says why; correct that, "
+                                "or acknowledge the alert";
     } else if (loss.party == RECORD_PARTY_BRIDGE && !loss.is_gone) {
         reason_add(message, "%s", record_reason_name(loss.reason));
     } else if (is_export && flow->origin.size > 0) {
