@@ -452,6 +452,16 @@ class InUseTest(SiblingsCase):
         us.ctl("sync")
         self.assertEqual(second.read(POLICY), us.read(POLICY))
 
+    def test_the_advice_to_sync_names_an_applied_policy_that_stops_it(self):
+        us = self.us
+        self.pair(self.first_bridge("ap").start(), us, "--import '**' --prefix us.", "--export 'math.*'")
+        self.add_siblings("us-2", partners=("ap-1", "eu-1"))
+        self.world.write("us-1/other.yaml", us.read(POLICY).replace("math.*", "math.a*"))
+        us.ctl("policy apply other.yaml")
+        for command in ("reload", "share ap --export text.upper"):
+            self.assertIn("mpregctl sync\nBut sync sends nothing while link eu has an applied or rolled back policy.", us.ctl(command))
+        self.assertIn("link eu has an applied or rolled back policy", us.ctl("sync", 1))
+
     def test_unshare_asks_for_the_confirmation_of_an_applied_file(self):
         us = self.us
         with open(us.path("other.yaml"), "w", encoding="utf-8") as file:

@@ -64,6 +64,18 @@ ctl_carry_print_command(const char *config_file, FILE *out)
 }
 
 void
+ctl_carry_print_obstacle(const json_t *applied_links, FILE *out)
+{
+    const char *link = json_string_value(json_array_get(applied_links, 0));
+    if (link != NULL) {
+        (void)fprintf(out,
+            "But sync sends nothing while link %s has an applied or rolled back policy. "
+            "First correct its file, and reload.\n",
+            reason_escape(span_from_text(link)).text);
+    }
+}
+
+bool
 ctl_carry_print_differing(const struct ctl *ctl, const char *config_file, json_t *names)
 {
     FILE *out = ctl->json ? stderr : stdout;
@@ -84,6 +96,7 @@ ctl_carry_print_differing(const struct ctl *ctl, const char *config_file, json_t
     if (can_sync) {
         ctl_carry_print_command(config_file, out);
     }
+    return can_sync;
 }
 
 void

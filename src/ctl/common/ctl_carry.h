@@ -14,8 +14,14 @@ MUST_CHECK json_t *ctl_carry_find_differing(const struct ctl *ctl);
 /* Print the line that advises `mpregctl sync`. */
 void ctl_carry_print_command(const char *config_file, FILE *out);
 
-/* Print such names, and what to do. `config_file` is NULL for a change that is not in the files. With -o json the lines go to standard error. */
-void ctl_carry_print_differing(const struct ctl *ctl, const char *config_file, json_t *names);
+/* After that line, say that `sync` would refuse, if `applied_links` (`state.policy_differs` of /v1/status, or NULL) names a link. */
+void ctl_carry_print_obstacle(const json_t *applied_links, FILE *out);
+
+/*
+ * Print such names, and what to do. `config_file` is NULL for a change that is not in the files. With -o json the lines go to standard error.
+ * Returns whether it has advised `sync`.
+ */
+bool ctl_carry_print_differing(const struct ctl *ctl, const char *config_file, json_t *names);
 
 /*
  * Name each sibling of the bridge `own`: those in the folder beside `config_file`, and those in `running`, the array of

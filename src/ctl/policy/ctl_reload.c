@@ -252,7 +252,10 @@ reload(const struct ctl *ctl, const struct ctl_policy_change *change)
                              : NULL;
         json_t *siblings = status == NULL ? NULL : ctl_carry_find_differing(ctl);
         code = tell(ctl, answer, differences, status, json_object_size(siblings) > 0);
-        ctl_carry_print_differing(ctl, ctl_local_config_file(ctl), siblings);
+        if (ctl_carry_print_differing(ctl, ctl_local_config_file(ctl), siblings)) {
+            ctl_carry_print_obstacle(
+                ctl_at(status, "state.policy_differs"), ctl->json ? stderr : stdout);
+        }
         json_decref(siblings);
         json_decref(status);
     }

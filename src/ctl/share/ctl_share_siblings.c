@@ -334,7 +334,10 @@ share_siblings_update(struct sharing *sharing, json_t *results, FILE *out)
         (void)fputs(
             "To see what keeps the files from that sibling: mpregctl sync --dry-run\n", out);
     } else if (line.text[0] != '\0' && can_sync) {
+        json_t *state = peering_get(peer, "/v1/status", "state", false);
         ctl_carry_print_command(peer->config_file, out);
+        ctl_carry_print_obstacle(ctl_at(state, "policy_differs"), out);
+        json_decref(state);
     } else if (line.text[0] != '\0') {
         (void)fputs(
             "Make the same change on each sibling that does not get its files from here.\n", out);
