@@ -194,9 +194,8 @@ TEST_LOOP(what_cannot_be_registered_harms_nothing_else, 0, 10)
         "{\"register\":[{\"name\":\"echo\"},%s]}",
         "{\"register\":[{\"name\":\"join\"},%s]}",
         "{\"register\":[{\"name\":\"a\",\"function_id\":\"join\"},%s]}",
-        "{\"register\":[{\"name\":\"a\",\"spec\":{\"parameters\":[{\"name\":\"b\",\"type\":"
-        "\"text\"}]"
-        "}},%s]}",
+        ("{\"register\":[{\"name\":\"a\",\"spec\":{\"parameters\":[{\"name\":\"b\",\"type\":"
+         "\"text\"}]}},%s]}"),
     };
     char line[512];
     uint64_t count = node_stats(rig.node).functions_local;
