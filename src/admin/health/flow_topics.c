@@ -74,7 +74,7 @@ note_arrival(struct flow_round *round, uint32_t link, const struct recent_topic 
             .origin = path.count > 1 ? path.items[0] : SPAN_NONE };
         /* A rule that was changed after the publication may give a name that nobody has used. */
         bool is_used = bridge_passes_topics(bridge) ||
-                       bridge_find_subscriber(round->admin->bridge, flow.name).size > 0;
+                       bridge_find_subscriber(round->admin->bridge, flow.name, false).size > 0;
         struct known_flow *known =
             is_used ? flow_table_put(round->table, &flow, path.items[path.count - 1], seen->at)
                     : NULL;
@@ -400,10 +400,11 @@ check_unread(struct flow_round *round, struct known_flow *known, const struct to
 
 /* The subscriber of a member that has stopped answering may still wait there, so that member's finding stays. false: no subscriber is reached. */
 static bool
-follow_subscriber(struct flow_round *round, struct known_flow *known)
+follow_subscriber(struct flow_round *round, struct known_flow *known, bool is_kept)
 {
     struct findings *findings = &round->admin->alerts.findings;
-    const struct span member = bridge_find_subscriber(round->admin->bridge, known->is.name);
+    const struct span member =
+        bridge_find_subscriber(round->admin->bridge, known->is.name, is_kept);
     bool is_cut_off =
         member.size == 0 && known->member.size > 0 &&
         !member_connected(bridge_member(round->admin->bridge), known->member) &&
@@ -426,7 +427,7 @@ flow_topics_check(struct flow_round *round, struct known_flow *known)
     struct flow_link *link = &round->links[known->is.link];
     bool is_hub = bridge_passes_topics(round->admin->bridge);
     bool had_subscriber = known->member.size > 0;
-    if (!follow_subscriber(round, known) && !(is_hub && rule.is_wanted)) {
+    if (!follow_subscriber(round, known, rule.keeps) && !(is_hub && rule.is_wanted)) {
         known->open_since = round->now;
         known->stopped_since.ns = 0;
         /* The federations behind a hub warn of their own subscribers. */

@@ -4,6 +4,7 @@
 
 #include "base/minmax.h"
 #include "bridge/topics/carrier/carriers.h"
+#include "bridge/topics/coverage/local_readers.h"
 #include "bridge/topics/streams/streams.h"
 #include "bridge/topics/topics.h"
 
@@ -140,13 +141,14 @@ bridge_view_session_topics(const struct bridge *bridge, uint32_t session)
 }
 
 struct span
-bridge_find_subscriber(struct bridge *bridge, struct span topic)
+bridge_find_subscriber(struct bridge *bridge, struct span topic, bool is_kept)
 {
     const struct subscription *match =
         subscriptions_match(&bridge->topics.subscribers.table, topic);
     for (; match != NULL; match = match->next_match) {
         const struct item *item = match->owner;
-        if (member_connected(bridge->member, item->is.key.node_id)) {
+        if (!(is_kept && local_readers_is_watcher(match)) &&
+            member_connected(bridge->member, item->is.key.node_id)) {
             return item->is.key.node_id;
         }
     }

@@ -131,8 +131,11 @@ struct recent_topics {
 void bridge_view_recent_topics(const struct bridge *bridge, uint32_t link,
     enum policy_direction direction, struct recent_topics *recent);
 
-/* The URL of a connected member that has a subscriber of this topic, or empty. */
-struct span bridge_find_subscriber(struct bridge *bridge, struct span topic);
+/*
+ * The URL of a connected member that has a subscriber of this topic, or empty. If the topic
+ * `is_kept`, subscribers that take no backlog do not count, since it does not cross for them.
+ */
+struct span bridge_find_subscriber(struct bridge *bridge, struct span topic, bool is_kept);
 
 /* The URL of a silent member for whose subscribers kept publications wait, or empty. */
 struct span bridge_awaited_member(const struct bridge *bridge);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_flows.c - us uses a function and a topic of ap through a hub. Each fault on that path is named with its party. */
 #include "bridge/topics/transit/receivers.h"
+#include "core/wire/pubsub.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/flow_steps.h"
 #include "tests/support/test.h"
@@ -114,6 +115,21 @@ TEST_LOOP(a_kept_topic_without_a_subscriber_warns_within_five_minutes, 0, 2)
     subscribe_to("a.#");
     watch(1);
     ck_assert(!fires("topic-unread"));
+}
+
+TEST(a_subscriber_that_takes_no_backlog_does_not_end_the_warning)
+{
+    const struct span pattern = SPAN("a.#");
+    open_flows(SITE_COUNT);
+    set_policy(US, TO_HUB, KEEPS);
+    use_topic();
+    rig_peer_unadvertise(&rig, nodes[US], subscription);
+    watch(200);
+    ck_assert(fires("topic-unread"));
+    (void)rig_peer_subscribe(
+        &rig, nodes[US], PUBSUB_WATCHER_PREFIX "1", (struct text_list){ &pattern, 1 }, NO_TEXTS);
+    watch(5);
+    ck_assert(fires("topic-unread"));
 }
 
 TEST(a_retired_function_hides_no_broken_one_which_alerts_within_90_s)
