@@ -119,8 +119,8 @@ MUST_CHECK json_t *share_files_list(const struct sharing *sharing);
 /* Append the unified diff of these files. */
 void share_files_diff(const struct sharing *sharing, struct buf *out);
 
-/* The body of a request that compares the edited policies with those in use. */
-MUST_CHECK json_t *share_files_describe(const struct sharing *sharing);
+/* The body of a request that compares the edited policies with those in use. `with_others`: also the policies that include an edited file. */
+MUST_CHECK json_t *share_files_describe(const struct sharing *sharing, bool with_others);
 
 /* After a reload: bound the numbered copies of each file. --files-only leaves none. */
 void share_files_tidy(const struct sharing *sharing);

@@ -264,7 +264,7 @@ apply_alone(const struct sharing *sharing)
     const struct peering *peer = sharing->peer;
     struct ctl loud = *sharing->bridge;
     loud.quiet = false;
-    json_t *body = share_files_describe(sharing);
+    json_t *body = share_files_describe(sharing, false);
     (void)json_object_update_new(
         body, json_pack("{s:s,s:b}", "author", peer->author, "force", peer->ignores_guard));
     json_t *answer = ctl_policy_change_perform(&loud, "/v1/policy/apply", body);

@@ -148,7 +148,7 @@ share_effect_preview(const struct sharing *sharing)
         return;
     }
     json_t *policy = ctl_policy_change_perform(
-        sharing->bridge, "/v1/policy/diff", share_files_describe(sharing));
+        sharing->bridge, "/v1/policy/diff", share_files_describe(sharing, true));
     json_t *differences = ctl_is(policy, "reload.outcome", "compared")
                               ? ctl_get(sharing->bridge, "/v1/policy/differences", NULL)
                               : NULL;

@@ -264,13 +264,13 @@ describe_policy(const struct policy_yaml *policy)
 }
 
 json_t *
-share_files_describe(const struct sharing *sharing)
+share_files_describe(const struct sharing *sharing, bool with_others)
 {
     json_t *files = json_pack("[o]", describe_policy(sharing->edit.loaded));
     LIST_EACH (const struct policy_file, file, &sharing->files, link) {
         struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
         struct policy_yaml_sent texts = policy_yaml_texts(file->loaded, parts);
-        if (file->loaded == sharing->before ||
+        if (!with_others || file->loaded == sharing->before ||
             substitute(sharing, file->loaded, &texts.text, parts) == NULL) {
             continue;
         }
