@@ -64,7 +64,8 @@ check_stream(
         struct finding finding = { FINDING_BACKLOG_FILLING, .cause = cause.text };
         if (stream->state == KEEP_NO_SUBSCRIBER) {
             finding.party = PARTY_PARTNER_CLUSTER;
-            finding.remedy = "ask the partner to start its subscriber, or raise keep.size and "
+            finding.remedy = "unless a block keeps the topic from its readers, ask the partner to "
+                             "start its subscriber, or raise keep.size and "
                              "keep.for; else the oldest publications will be lost";
         }
         report(admin, link, finding, stream->rule_id);
