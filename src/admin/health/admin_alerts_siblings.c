@@ -67,8 +67,9 @@ admin_alerts_is_sent_by_sibling(const struct alert_sender *sender, const struct 
         json_int_t fired_ms = json_integer_value(json_array_get(listed, 1));
         bool is_same_event = listed != NULL && fired_ms >= fired_ms_of(alert) - SAME_EVENT_MS &&
                              fired_ms <= fired_ms_of(alert) + SAME_EVENT_MS;
-        if (is_same_event && (json_is_true(json_array_get(listed, 0)) ||
-                                 span_compare(admin_get_span(entry, "bridge"), admin->name) < 0)) {
+        /* Leave nothing to a process with our name: once it is stopped for good, nobody would send the end. */
+        int order = span_compare(admin_get_span(entry, "bridge"), admin->name);
+        if (is_same_event && order != 0 && (json_is_true(json_array_get(listed, 0)) || order < 0)) {
             return true;
         }
     }

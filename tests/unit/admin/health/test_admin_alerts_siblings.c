@@ -74,10 +74,13 @@ add_sibling_with_alert(const char *name, bool has_sent, json_int_t earlier_s)
     return admin_us.siblings.slots[0].entry;
 }
 
-/* Row 0: a sibling whose name sorts later has not sent it yet. Row 1: the sibling's alert is old. Row 2: it has another webhook. */
-TEST_LOOP(an_alert_is_sent_in_doubt, 0, 3)
+/*
+ * Row 0: a sibling whose name sorts later has not sent it yet. Row 1: the sibling's alert is old. Row 2: it has another webhook.
+ * Row 3: it has this bridge's name.
+ */
+TEST_LOOP(an_alert_is_sent_in_doubt, 0, 4)
 {
-    json_t *sibling = add_sibling_with_alert("us-2", _i != 0, _i == 1 ? 600 : 0);
+    json_t *sibling = add_sibling_with_alert(_i == 3 ? "us-1" : "us-2", _i != 0, _i == 1 ? 600 : 0);
     if (_i == 2) {
         admin_us.alerts.sender.target.url = "http://127.0.0.1:9/other";
     }
