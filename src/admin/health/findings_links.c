@@ -122,11 +122,15 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
                  "backlog waits for";
     }
     const struct span name = session_name_link(link->name);
-    findings_report(admin,
-        &(struct finding){ FINDING_LINK_DOWN, name, .cause = cause.text, .remedy = remedy,
-            .link = name, .party = party_of_end(admin, link), .is_mild = cover != NULL,
-            .origin = NOTED_LAST(&admin->alerts.findings, link_notes, link->name)->lost_origin,
-            .is_of_new_partner = findings_is_new_partner(&admin->alerts.findings, link) });
+    struct findings *findings = &admin->alerts.findings;
+    struct finding finding = { FINDING_LINK_DOWN, name, .cause = cause.text, .remedy = remedy,
+        .link = name, .party = party_of_end(admin, link), .is_mild = cover != NULL,
+        .origin = NOTED_LAST(findings, link_notes, link->name)->lost_origin,
+        .is_of_new_partner = findings_is_new_partner(findings, link) };
+    /* Traffic is interrupted only from the time when nothing else carries it. */
+    const struct instant down_at = findings_first_seen(findings, &finding, TIMER_FOUND);
+    finding.since = cover != NULL ? down_at : findings_first_seen(findings, &finding, TIMER_GRAVE);
+    findings_report(admin, &finding);
 }
 
 /*

@@ -20,12 +20,15 @@ find_original(const json_t *of_kind, const json_t *finding)
     return NULL;
 }
 
-/* The times have one format, so they compare as texts. */
+/* The times have one format, so they compare as texts. A link that is covered has not begun an outage. */
 static void
 take_earlier_start(json_t *original, const json_t *finding)
 {
     const char *since = admin_get_text(finding, "since");
-    if (since[0] != '\0' && strcmp(since, admin_get_text(original, "since")) < 0) {
+    bool is_milder = finding_kind_of(finding) == FINDING_LINK_DOWN &&
+                     json_is_true(json_object_get(finding, "covered")) &&
+                     !json_is_true(json_object_get(original, "covered"));
+    if (!is_milder && since[0] != '\0' && strcmp(since, admin_get_text(original, "since")) < 0) {
         (void)json_object_set(original, "since", json_object_get(finding, "since"));
     }
 }

@@ -90,6 +90,34 @@ TEST_LOOP(a_link_that_is_down_is_a_warning_while_a_sibling_carries_its_traffic, 
     ck_assert_msg(told_count == 1U + covers[_i].is_covered, "%s", covers[_i].name);
 }
 
+/* Row 0: the sibling is gone. Row 1: its link is down, and it has yet to learn that ours is too. */
+TEST_LOOP(traffic_is_interrupted_from_the_time_when_no_sibling_carries_it, 0, 2)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
+    cut_off_eu();
+    json_t *sibling = json_pack(
+        "{s:s,s:o}", "bridge", "us-2", "partners", json_loads(covers[0].partners, 0, NULL));
+    admin_us.siblings.slots[0].entry = sibling;
+    judge_with_node(200);
+    json_t *before = asked("/v1/findings", "");
+    ck_assert_ptr_nonnull(strstr(text_at(before, "verdict.text"), "(3 min)"));
+    (void)json_object_clear(json_object_get(sibling, "partners"));
+    (void)json_object_set_new(
+        json_array_get(json_object_get(before, "findings"), 0), "bridge", json_string("us-2"));
+    (void)json_object_set(sibling, "findings", json_object_get(before, "findings"));
+    admin_us.siblings.slots[0].entry = _i == 0 ? NULL : sibling;
+    judge_with_node(5);
+    json_t *after = asked("/v1/findings", "");
+    const char *text = text_at(after, "verdict.text");
+    ck_assert_msg(
+        strstr(text, "is interrupted") != NULL && strstr(text, " s)") != NULL, "%s", text);
+    admin_us.siblings.slots[0].entry = NULL;
+    json_decref(sibling);
+    json_decref(before);
+    json_decref(after);
+}
+
 /* One link takes two visits, so this leaves the round open between its findings and its rules. */
 static void
 open_round(void)
