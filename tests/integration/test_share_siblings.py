@@ -446,7 +446,8 @@ class InUseTest(SiblingsCase):
     def test_an_unconfirmed_edit_is_synced_after_its_confirmation(self):
         us, (second,) = self.us, self.add_siblings("us-2")
         replace(us, POLICY, "math.*", "text.*")
-        us.ctl(f"policy apply {POLICY} --confirm-within 1h")
+        said = us.ctl(f"policy apply {POLICY} --confirm-within 1h")
+        self.assertIn("But sync sends nothing until you have confirmed the change.", said)
         self.assertIn("waits for mpregctl policy confirm", us.ctl("sync", 1))
         self.assertIn("To carry the change over: mpregctl sync", us.ctl("policy confirm"))
         us.ctl("sync")

@@ -272,7 +272,12 @@ ctl_policy_change_run(const struct ctl *ctl, json_t *body)
         const json_t *differing = ctl_at(status, "state.policy_differs");
         bool is_in_files = strcmp(verb, "reload") == 0 ||
                            (json_is_array(differing) && json_array_size(differing) == 0);
-        ctl_carry_print_differing(ctl, is_in_files ? ctl_local_config_file(ctl) : NULL, siblings);
+        const char *config_file = is_in_files ? ctl_local_config_file(ctl) : NULL;
+        if (ctl_carry_print_differing(ctl, config_file, siblings) &&
+            ctl_policy_outcome(policy, log_sink_now().wall).end == CTL_POLICY_UNCONFIRMED) {
+            (void)fprintf(ctl->json ? stderr : stdout,
+                "But sync sends nothing until you have confirmed the change.\n");
+        }
         json_decref(status);
         json_decref(siblings);
     }
