@@ -135,11 +135,14 @@ class FilesTest(HostsCase):
             self.refuse(text, f"unshare eu {option} {local}", f"earlier name: {option} {earlier}")
             self.assertIn(f"{local} can still cross", self.us.ctl(f"unshare eu {option} {local} --force --files-only", 2))
 
-    def test_a_wildcard_leaves_the_cache_off_for_an_exception(self):
+    def test_a_wildcard_warns_when_it_ends_an_exception_from_the_cache(self):
         text = self.edit(WILD.replace("accept}", "accept, cache: {for: 5s, purge_on: changed}}"), "share eu --export orders.put --cache off")
-        self.assertRegex(self.us.ctl("share eu --export 'orders.*' --cache 9s --files-only"), "leaves the cache off for rule 'orders-put'")
+        self.assertRegex(self.us.ctl("share eu --export 'orders.*' --cache 9s --files-only"), "turns the cache on for rule 'orders-put'")
+        self.assertEqual(self.file.read_text().count("9s"), 2)
+        self.assertNotIn("turns the cache on", self.us.ctl("share eu --export orders.put --cache off --files-only"))
         self.assertEqual(self.file.read_text(), HEAD + text.replace("5s", "9s"))
-        self.assertEqual(self.edit(text, "share eu --export orders.put --cache 9s").count("cache:"), 2)
+        self.assertNotIn("turns the cache on", self.us.ctl("share eu --export orders.put --cache 9s --files-only"))
+        self.assertEqual(self.file.read_text().count("cache:"), 2)
         self.assertEqual(self.edit(self.edit(text, "share eu --export '**' --cache off"), "share eu --export '**' --cache 9s").count("cache:"), 2)
 
     def test_a_repeated_name_counts_once(self):

@@ -762,11 +762,11 @@ apply_terms_to_all(struct editing *editing)
     bool has_local = done && first_accepting(editing, local) < rule_count(editing);
     /* A split moves the rules below it, so the terms are applied from the bottom up. */
     for (uint32_t i = rule_count(editing); done && i-- > 0;) {
-        if (uncached[i] && is_on(editing->terms.cache)) {
-            list_rule(editing, i, &editing->edit->uncached);
-            done = set_prefix(editing, i);
-        } else if (decides[i] && rule_at(editing, i)->action == POLICY_ACCEPT &&
-                   (local[i] || !has_local || is_rule_inside(editing, rule_at(editing, i)))) {
+        if (decides[i] && rule_at(editing, i)->action == POLICY_ACCEPT &&
+            (local[i] || !has_local || is_rule_inside(editing, rule_at(editing, i)))) {
+            if (uncached[i] && is_on(editing->terms.cache)) {
+                list_rule(editing, i, &editing->edit->newly_cached);
+            }
             done = apply_terms(editing, i);
         }
     }
@@ -853,7 +853,7 @@ run(struct editing *editing, bool (*change)(struct editing *editing))
     editing->edit->bypassed.text[0] = '\0';
     editing->edit->lifted.text[0] = '\0';
     editing->edit->copied.text[0] = '\0';
-    editing->edit->uncached.text[0] = '\0';
+    editing->edit->newly_cached.text[0] = '\0';
     arena_init(&editing->arena, editing->edit->mem);
     buf_init(&editing->value, editing->edit->mem, YAML_FILE_SIZE_MAX);
     enum pattern_result result =

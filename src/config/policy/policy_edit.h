@@ -34,7 +34,7 @@ struct policy_edit {
     /* The same for an unshare that it has lifted in spite of a `reason`. */
     struct reason lifted;
     struct reason copied;          /* the same for the rules that it has copied */
-    struct reason uncached;        /* the same for the rules whose cache it has left off */
+    struct reason newly_cached;    /* the same for the exceptions from a cache that it has ended */
     struct policy_scope requested; /* the subject of the remark of a successful share */
     /* A share has put a rule into an included file that is no copy of a rule of that file. */
     bool has_widened_include;

@@ -98,11 +98,11 @@ warn_of_side_effects(struct sharing *sharing, const char *option)
             "%s copies %s; make later edits in both rules, which count any limits separately",
             option, edit->copied.text);
     }
-    if (edit->uncached.text[0] != '\0') {
+    if (edit->newly_cached.text[0] != '\0') {
         share_warn(sharing,
-            "%s leaves the cache off for %s, as an exception to a wider rule; to turn it on, give "
-            "only those names, and then add any stale and purge_on to the rule",
-            option, edit->uncached.text);
+            "%s turns the cache on for %s too, without any stale or purge_on of the wider rule; "
+            "to keep that exception, share its names with --cache off",
+            option, edit->newly_cached.text);
     }
 }
 
