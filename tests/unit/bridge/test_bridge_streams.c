@@ -254,11 +254,19 @@ wait_too_long(void)
     pass(3 * SEC_NS);
 }
 
+static void
+narrow_policy_and_wait(void)
+{
+    reload("topics: {export: " RULE("a.other") "}\n");
+    pass(32 * SEC_NS);
+}
+
 static const struct {
     void (*happen)(void);
     enum topic_result result;
 } ends[] = {
     { narrow_policy, TOPIC_DENIED },
+    { narrow_policy_and_wait, TOPIC_DENIED },
     { lose_subscriber, TOPIC_NO_INTEREST },
     { disable_link, TOPIC_LINK_DOWN },
     { wait_too_long, TOPIC_LINK_DOWN },

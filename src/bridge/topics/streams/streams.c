@@ -249,6 +249,16 @@ streams_awaits_checkpoint(
            (is_overdue || !streams_has_live_sibling(bridge));
 }
 
+/* Whether the policy has changed since the entry arrived, and rejects it now. */
+static bool
+is_denied_now(struct bridge *bridge, struct link *link, const struct stream_entry *entry)
+{
+    struct crossing crossing = streams_crossing(streams_counting_session(link), entry);
+    streams_follow_policy(bridge, link);
+    return entry->policy_epoch != link->topics.streams.policy_epoch &&
+           topic_judge(bridge, &crossing) == TOPIC_DENIED;
+}
+
 void
 streams_drop(struct bridge *bridge, struct link *link, struct stream_entry *entry,
     enum topic_result cause, uint64_t age_ns)
@@ -260,6 +270,9 @@ streams_drop(struct bridge *bridge, struct link *link, struct stream_entry *entr
         result = TOPIC_NOT_CARRIER;
     } else if (entry->is_sent) {
         result = TOPIC_UNCERTAIN;
+    } else if (is_denied_now(bridge, link, entry)) {
+        /* A standby that ends a topic hears no more of what its sibling has delivered. That is no loss. */
+        result = TOPIC_DENIED;
     } else if (interest_of_link(bridge, link, entry->name) == INTEREST_WANTED) {
         if (result == TOPIC_LINK_DOWN && may_be_sent_elsewhere(bridge, link, entry)) {
             /* A sibling can still send a young entry. Its checkpoint would have settled an expired one. */
