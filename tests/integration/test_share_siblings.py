@@ -370,6 +370,39 @@ class OtherSettingsTest(SiblingsCase):
         self.assertRegex(us.ctl("unshare eu --export math.add --yes --all --shared-file", 2), "^Sibling us-2 still shares this")
 
 
+class StoredPolicyTest(HostsCase):
+    def setUp(self):
+        super().setUp()
+        self.us, self.eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(self.eu, self.us, "--import '**' --prefix us.", "--export 'math.*'")
+
+    def test_unshare_warns_that_a_start_may_refuse_the_file(self):
+        us = self.us
+        replace(us, POLICY, "\nexport:", "\nguard: {withdraw_max: 0%}\nexport:")
+        us.ctl("reload")
+        us.stop()
+        self.assertNotIn("may still cross", us.ctl("unshare eu --export text.upper --yes", 2))
+        replace(us, POLICY, "math.*", "text.*")
+        self.assertIn("--export math.add may still cross", us.ctl("unshare eu --export math.add --yes", 2))
+        us.start()
+        await_that("the stored policy stays", lambda: exported(us) == {"math.add"})
+        us.stop()
+        for _ in range(2):
+            self.assertNotIn("may still cross", us.ctl("unshare eu --export text.upper --yes", 2))
+
+    def test_unshare_warns_that_a_start_restores_an_unconfirmed_policy(self):
+        us = self.us
+        self.world.write("other.yaml", us.read(POLICY).replace("math.*", "*.*"))
+        us.ctl("policy apply ../other.yaml --confirm-within 10m")
+        us.stop()
+        self.assertIn("--export text.upper may still cross", us.ctl("unshare eu --export text.upper --yes", 2))
+        us.start()
+        await_that("the unconfirmed policy stays", lambda: "text.upper" in exported(us))
+        us.ctl("policy rollback")
+        us.stop()
+        self.assertNotIn("may still cross", us.ctl("unshare eu --export text.upper --yes", 2))
+
+
 class InUseTest(SiblingsCase):
     def test_the_partner_counts_its_calls_of_a_lost_function_over_all_siblings(self):
         self.add_siblings("us-2")

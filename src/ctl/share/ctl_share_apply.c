@@ -3,11 +3,47 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "ctl/backup/ctl_bundle.h"
 #include "ctl/backup/ctl_in_use.h"
 #include "ctl/policy/ctl_policy_change.h"
 #include "ctl/share/ctl_share.h"
 #include "host/loop/log_sink.h"
 #include "policy/policy_unshared.h"
+
+static bool
+has_unconfirmed_change(const struct config_bridge *config)
+{
+    struct state_db db = { .directory = config->state_dir };
+    if (db.directory == NULL || !state_db_exists(&db)) {
+        return false;
+    }
+    json_t *pending = json_object();
+    bool has = state_db_open_snapshot(&db) && bundle_read_setting(&db, "policy.pending", pending) &&
+               json_object_size(pending) > 0;
+    json_decref(pending);
+    state_db_close(&db);
+    return has;
+}
+
+/* An unshare without an edit describes the file, but a start may prefer a stored policy to that. */
+static void
+warn_of_stored_policy(const struct sharing *sharing, bool is_draft)
+{
+    const char *cause = has_unconfirmed_change(sharing->peer->config)
+                            ? "an applied policy waits for its confirmation, also after a start"
+                        : is_draft ? "the bridge has not used this file, and keeps its former "
+                                     "policy if a guard, test or assert refuses it"
+                                   : NULL;
+    for (size_t i = 0; cause != NULL && i < sharing->item_count; i++) {
+        const struct share_item *item = &sharing->items[i];
+        /* A draft with a new unshare is always used. */
+        if (!is_draft || !item->before.is_unshared) {
+            share_warn(sharing,
+                "the names of %s may still cross: %s; repeat this command when the bridge runs",
+                share_option(&item->scope).text, cause);
+        }
+    }
+}
 
 static bool
 check_stopped(const struct sharing *sharing)
@@ -20,6 +56,10 @@ check_stopped(const struct sharing *sharing)
     bool is_current = sharing->peer->files_only ||
                       ctl_in_use_at_start(sharing->peer->config, links, &why, &waiting);
     json_decref(links);
+    if (is_current && !sharing->peer->files_only && !sharing->shares &&
+        json_array_size(sharing->links) == 0) {
+        warn_of_stored_policy(sharing, waiting.text[0] != '\0');
+    }
     return is_current || peering_fail(sharing->peer, "nothing was changed: %s", why.text);
 }
 
