@@ -221,6 +221,16 @@ class UsageTest(StateTest):
         self.assertTrue(10 < text.count('"sample":4') < 100)
         self.assertEqual(text.count('"sample":1'), 5)
 
+    def test_diff_gives_each_merged_function_its_own_cause(self):
+        self.start()
+        self.await_whole()
+        merge = "    - {id: one, match: {function: [math.add, math.square]}, set: {function: one}, merge: true, action: accept}\n"
+        self.apply(POLICY.replace("    - {id: public", merge + "    - {id: public"))
+        self.world.eu_node.await_knows("one")
+        called = {2: "math.add", 4: "math.square"}[self.world.eu_node.call("one", 2)]
+        usage = self.ask("policy", "diff", self.world.write("sent.yaml", POLICY), "--since", "7d", code=2)["usage"]
+        self.assertEqual([(row["function"], row["why"]) for row in usage["refused"]], [(called, f"renamed to us.{called}")])
+
     def test_diff_tells_whose_recorded_calls_a_policy_would_have_refused(self):
         def refused(text, code=2):
             usage = self.ask("policy", "diff", self.world.write("sent.yaml", text), "--since", "7d", code=code)["usage"]

@@ -125,7 +125,7 @@ check_limits(struct replay *replay, const struct policy *policy, json_t *row,
     }
 }
 
-/* A call of a merged export is carried if any of its functions still passes. */
+/* A call of a merged export is carried if any of its functions still passes. If none does, the verdict is that of the row's own. */
 static bool
 is_carried(struct ctl_policy_calls *calls, const struct policy *policy, const json_t *row,
     struct policy_verdict *verdict)
@@ -134,6 +134,11 @@ is_carried(struct ctl_policy_calls *calls, const struct policy *policy, const js
     CTL_EACH (facts, ctl_at(row, "facts")) {
         if (ctl_policy_calls_judge(calls, policy, row, facts, verdict)) {
             return true;
+        }
+    }
+    CTL_EACH (facts, ctl_at(row, "facts")) {
+        if (ctl_is(facts, "function", ctl_text(row, "function"))) {
+            (void)ctl_policy_calls_judge(calls, policy, row, facts, verdict);
         }
     }
     return false;
