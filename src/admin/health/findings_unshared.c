@@ -110,8 +110,9 @@ check_pair(struct admin_bridge *admin, const struct pair *pair)
         struct reason cause;
         reason_set(&cause, "%.*s still exports the %s to %s, which %.*s has unshared",
             SPAN_ARGS(pair->exporter), names.text, pair->partner, SPAN_ARGS(pair->other));
-        findings_report(admin, &(struct finding){ FINDING_STILL_SHARED,
-                                   span_from_text(pair->partner), .cause = cause.text });
+        findings_report(
+            admin, &(struct finding){ FINDING_STILL_SHARED, span_from_text(pair->partner),
+                       .cause = cause.text, .party_link = pair->exporter });
     }
     return count > 0;
 }

@@ -201,6 +201,9 @@ add_harm(struct reason *text, const json_t *lead, size_t function_count)
     const char *link = admin_get_text(lead, "link");
     bool has_failed = weigh(lead) == FINDING_SEVERITY_FAILED;
     size_t other_count = json_array_size(json_object_get(lead, "also_on"));
+    /* Calls still pass between the bridge and a server that it cannot dial. */
+    const char *cluster_state =
+        finding_kind_of(lead) == FINDING_SERVER_NOT_DIALED ? "impaired" : "interrupted";
     switch (harm_of(lead)) {
     case HARM_NONE:
         if (finding_kind_of(lead) == FINDING_TOPIC_UNREAD) {
@@ -209,11 +212,11 @@ add_harm(struct reason *text, const json_t *lead, size_t function_count)
         break;
     case HARM_CLUSTER:
         if (has_failed && other_count > 0) {
-            reason_add(text, "Traffic between our cluster and %zu bridges is interrupted",
-                other_count + 1);
+            reason_add(text, "Traffic between our cluster and %zu bridges is %s", other_count + 1,
+                cluster_state);
         } else if (has_failed) {
-            reason_add(text, "Traffic between our cluster and %s is interrupted",
-                admin_get_text(lead, "bridge"));
+            reason_add(text, "Traffic between our cluster and %s is %s",
+                admin_get_text(lead, "bridge"), cluster_state);
         }
         break;
     case HARM_LINK:
@@ -261,28 +264,31 @@ add_since(struct reason *text, struct wall since, bool is_over, struct wall now)
     }
 }
 
+/* Whether `party_link` is the name of one of our bridges. */
 static bool
-is_clock_of_sibling(const json_t *cause)
+names_bridge(const json_t *cause)
 {
-    return finding_kind_of(cause) == FINDING_CLOCK_DIFFERS && !has_text(cause, "party_link", "");
+    uint32_t kind = finding_kind_of(cause);
+    return (kind == FINDING_CLOCK_DIFFERS || kind == FINDING_STILL_SHARED) &&
+           !has_text(cause, "party_link", "");
 }
 
 static const char *
 party_link_of(const json_t *cause)
 {
-    bool has_own = !has_text(cause, "party_link", "") && !is_clock_of_sibling(cause);
+    bool has_own = !has_text(cause, "party_link", "") && !names_bridge(cause);
     return admin_get_text(cause, has_own ? "party_link" : "link");
 }
 
-/* A sibling that cannot be asked, or whose clock differs, has the fault, not the bridge that reports it. */
+/* A sibling that cannot be asked, whose clock differs, or that still shares, has the fault, not the bridge that reports it. */
 static const char *
 party_bridge_of(const json_t *cause)
 {
     uint32_t kind = finding_kind_of(cause);
     return admin_get_text(cause, kind != FINDING_KIND_COUNT && finding_row(kind)->is_about_bridge
                                      ? "subject"
-                                 : is_clock_of_sibling(cause) ? "party_link"
-                                                              : "bridge");
+                                 : names_bridge(cause) ? "party_link"
+                                                       : "bridge");
 }
 
 static void
