@@ -12,6 +12,7 @@
 #include "admin/health/findings.h"
 #include "base/minmax.h"
 #include "config/value/value.h"
+#include "host/link/link_remedy.h"
 
 #define DAY_SECONDS 86400u
 
@@ -291,6 +292,15 @@ party_bridge_of(const json_t *cause)
                                                        : "bridge");
 }
 
+/* Siblings with different authorities refuse each other, and neither can tell which authority is the right one. */
+static bool
+is_distrust_of_siblings(const json_t *cause)
+{
+    enum conn_cause refusal = conn_cause_of_text(admin_get_text(cause, "cause"));
+    return finding_kind_of(cause) == FINDING_SIBLING_UNREACHABLE &&
+           (refusal == CONN_CAUSE_UNTRUSTED || refusal == CONN_CAUSE_UNTRUSTED_BY_PARTNER);
+}
+
 static void
 add_party(struct reason *text, const json_t *cause)
 {
@@ -302,6 +312,9 @@ add_party(struct reason *text, const json_t *cause)
             has_text(cause, "error_type", "deadline_exceeded")
                 ? ", whose rule has too short a timeout"
                 : "");
+        if (is_distrust_of_siblings(cause)) {
+            reason_add(text, " or %s", admin_get_text(cause, "bridge"));
+        }
         break;
     case PARTY_CLUSTER:
         reason_add(text, "The fault is in our cluster");
