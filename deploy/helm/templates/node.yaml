@@ -25,6 +25,17 @@ node.yaml: |
 {{- with .Values.node.files }}{{ toYaml . | nindent 0 }}{{ end }}
 {{- end }}
 
+{{/*
+Whether a node waits before it stops, which helps only beside another. A change of that restarts the nodes.
+So installed nodes never lose the delay, and several that node.image holds at their image get it with the next one.
+*/}}
+{{- define "mpreg.nodeDelaysStop" -}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (print (include "mpreg.name" .) "-node") }}
+{{- $container := dig "spec" "template" "spec" "containers" (list dict) $installed | first }}
+{{- $isHeld := and (gt (dig "spec" "replicas" 0 $installed | int) 1) (eq (toString $container.image) (toString .Values.node.image)) }}
+{{- if or $container.lifecycle (and (gt (int .Values.node.replicas) 1) (not $isHeld)) }}true{{ end }}
+{{- end }}
+
 {{- if .Values.node.enabled }}
 {{- $cluster := (include "mpreg.config" . | fromJson).cluster }}
 {{- $metadata := include "mpreg.metadata" (list . "-node" "mpreg-node") }}
@@ -37,13 +48,16 @@ metadata:
 data:
   {{- include "mpreg.nodeFiles" . | nindent 2 }}
 ---
-# For clients, and the bridges' seed. A node becomes ready only after it has met another member.
+# For clients, and the bridges' seed. A node becomes ready only after it has met another member, so it dials the bridges too.
 apiVersion: v1
 kind: Service
 metadata:
   {{- $metadata | nindent 2 }}
 spec:
+  {{- /* This would also publish a node that stops. Only a single node has no other to take its clients. */}}
+  {{- if le (int .Values.node.replicas) 1 }}
   publishNotReadyAddresses: true
+  {{- end }}
   selector:
     {{- $selector | nindent 4 }}
   ports:
@@ -100,6 +114,13 @@ spec:
               command: [curl, --silent, --fail-with-body, "http://127.0.0.1:9180/readyz"]
             periodSeconds: 5
             timeoutSeconds: 5
+          {{- if include "mpreg.nodeDelaysStop" . }}
+          # The node serves on until no machine sends it new clients.
+          lifecycle:
+            preStop:
+              exec:
+                command: [sleep, "5"]
+          {{- end }}
           resources:
             {{- toYaml .Values.node.resources | nindent 12 }}
           {{- include "mpreg.container" . | nindent 10 }}
