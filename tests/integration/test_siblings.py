@@ -392,7 +392,11 @@ class InstallationTest(HostsCase):
                  "mpregctl cert issue --ca authority --federation us --bridge us-1 --out us-1 --force")
         await_answers([False])
         for host, other in ((us, second), (second, us)):
-            self.assertIn(f"sibling {other.name} cannot be asked, and may still serve eu", host.ctl("link disable eu --all", 2))
+            await_that("the verdict names both", lambda host=host, other=other:
+                       f"The fault is in our bridge {other.name} or {host.name}:" in host.get_json("/v1/findings")["verdict"]["text"])
+        for host, other in ((us, second), (second, us)):
+            self.assertRegex(host.ctl("link disable eu --all", 2),
+                             f"sibling {other.name} cannot be asked, and may still serve eu.*\n.*Run this command on that bridge too")
         self.carry(us)
         await_answers([True])
         self.assertIn("sibling us-2 serves eu", us.ctl("link enable eu --all"))

@@ -12,6 +12,7 @@
 #include "admin/common/block_gap.h"
 #include "base/shell_quote.h"
 #include "ctl/common/ctl_siblings.h"
+#include "host/link/link_remedy.h"
 
 /* NULL: no memory. */
 static json_t *
@@ -306,6 +307,9 @@ print_failure(const struct ctl *ctl, const struct ctl_block *block, const json_t
         ctl_print_line("    Run mpregctl link %s on that bridge, with its name for the link and "
                        "without --all.",
             block->verb);
+    } else if (conn_cause_is_distrust(conn_cause_of_text(ctl_text(bridge, "error")))) {
+        ctl_print_line("    Siblings that cannot verify each other exchange no blocks. Run this "
+                       "command on that bridge too.");
     } else if (ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")) {
         ctl_print_line("    It learns of this from its siblings, unless its version is 0.4.0 or "
                        "older. In that case, %s the link on it when it is back.",
