@@ -198,6 +198,17 @@ class FilesTest(HostsCase):
         self.edit(text, "share eu --export a.b")
         self.assertIn("give --export ap.a.b", self.us.ctl("unshare eu --export a.b --files-only"))
 
+    def test_the_transit_of_another_partner_does_not_hide_a_missing_one(self):
+        self.file.write_text(HEAD)
+        for link in ("ap", "af"):
+            self.add_link(link)
+            (self.folder / f"{link}.yaml").write_text(f"policy: {link}\nlinks: {link}\n")
+            self.us.ctl(f"share {link} --import '**' --import-topic '**' --import-service '*.shop' --prefix {link}. --files-only")
+        self.edit("", "share eu --transit ap")
+        for names in ("--export {}.a.b", "--export-topic {}.a.b", "--export-service {}-db.shop"):
+            self.assertRegex(self.us.ctl(f"share eu {names.format('af')} --files-only"), "at other partners; use --transit")
+            self.assertNotIn("use --transit", self.us.ctl(f"share eu {names.format('ap')} --files-only"))
+
     def action(self, attributes):
         return self.us.json(f"policy explain eu.yaml export function={attributes}")["action"]
 

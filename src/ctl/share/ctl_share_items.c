@@ -355,10 +355,35 @@ exported_own(struct sharing *sharing, struct policy_scope scope)
     return accepts;
 }
 
+/* Whether the rules that pass on a part of the scope all name other partners than those of `importing`. */
+static bool
+passes_on_only_others(
+    struct sharing *sharing, const struct policy_scope *scope, const struct policy_yaml *importing)
+{
+    const struct policy_scope_rules rules = policy_scope_rules(scope, sharing->edit.loaded);
+    const bool *decides = policy_scope_find_deciders(scope, sharing->edit.loaded, &sharing->arena);
+    bool only = decides != NULL;
+    for (uint32_t i = 0; only && i < rules.count; i++) {
+        const struct policy_rule_source *rule = &rules.items[i];
+        if (!decides[i] || rule->action != POLICY_ACCEPT || !rule->transit) {
+            continue;
+        }
+        only = rule->origins.count > 0;
+        for (uint32_t k = 0; only && k < rule->origins.count; k++) {
+            struct reason origin;
+            reason_set(&origin, "%.*s", SPAN_ARGS(rule->origins.items[k]));
+            only = peering_is_partner(sharing->peer, origin.text) &&
+                   !text_list_has(&importing->link_federations, rule->origins.items[k]);
+        }
+    }
+    return only;
+}
+
 void
 share_warn_of_transit(struct sharing *sharing, struct share_item *item)
 {
     struct policy_scope imported = item->scope;
+    bool looks_imported = false;
     if (item->scope.pattern == NULL || item->scope.direction != POLICY_EXPORT) {
         return;
     }
@@ -367,9 +392,11 @@ share_warn_of_transit(struct sharing *sharing, struct share_item *item)
         const struct policy_scope_rules rules = policy_scope_rules(&imported, file->loaded);
         for (uint32_t i = 0; file->loaded != sharing->before && i < rules.count; i++) {
             struct reason prefix;
-            if (policy_draft_find_prefix(&rules.items[i], &prefix) && prefix.text[0] != '\0' &&
-                span_starts_with(span_from_text(imported.pattern), span_from_text(prefix.text)) &&
-                !passes_on(sharing, &item->scope)) {
+            if (!policy_draft_find_prefix(&rules.items[i], &prefix) || prefix.text[0] == '\0' ||
+                !span_starts_with(span_from_text(imported.pattern), span_from_text(prefix.text))) {
+                continue;
+            }
+            if (!passes_on(sharing, &item->scope)) {
                 item->lacks_transit = true;
                 share_warn(sharing,
                     "%s has the prefix of an import, but no import is passed on by it; use "
@@ -377,7 +404,17 @@ share_warn_of_transit(struct sharing *sharing, struct share_item *item)
                     share_option(&item->scope).text);
                 return;
             }
+            if (!passes_on_only_others(sharing, &item->scope, file->loaded)) {
+                return;
+            }
+            looks_imported = true;
         }
+    }
+    if (looks_imported) {
+        share_warn(sharing,
+            "%s has the prefix of an import, but the rules pass on only what begins at other "
+            "partners; use --transit FEDERATION, or a rule with transit: true",
+            share_option(&item->scope).text);
     }
 }
 
