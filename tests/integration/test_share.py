@@ -306,6 +306,31 @@ class ShareTest(HostsCase):
             us.ctl(f"{verb} eu --import-topic 'orders.*' --yes")
             await_that(f"the partner follows {verb}", lambda wanted=wanted: bool(eu.get_json("/v1/topics")["links"][0]["partner"]["wants"]) == wanted)
 
+    def link_two_origins(self):
+        """The hub hq passes math.add and db.shop of us and of eu on to ap, without a prefix."""
+        node = self.world.node("hq-node", "hq", free_port(), [], []).start()
+        hub = self.first_bridge("hq", seed=node.url).start()
+        for origin in ("us", "eu"):
+            site = self.first_bridge(origin).start()
+            pubsub.register_service(site.node, "db", "shop")
+            self.pair(hub, site, "--import '**' --import-service '**'", "--export 'math.*' --export-service '**'")
+        node = self.world.node("ap-node", "ap", free_port(), [], []).start()
+        self.pair(hub, self.first_bridge("ap", seed=node.url).start(), "--transit us --transit eu", "--import '**' --import-service '**'")
+        node.await_knows("math.add")
+        await_that("both origins arrive", lambda: all("math.add" in listed(hub, origin, "imported") for origin in ("us", "eu")) and
+                   sum(one["direction"] == "export" for one in hub.json("services")["services"]) == 2)
+        return hub, node
+
+    def test_the_partner_keeps_a_name_that_another_origin_brings(self):
+        hub, _ = self.link_two_origins()
+        announced = next(one["origin"] for one in hub.json("functions --side exported")["functions"] if one["name"] == "math.add")
+        said = hub.ctl(f"unshare ap --transit {announced} --yes")
+        self.assertNotRegex(said, "--import math.add|--import-service")
+        self.assertIn("db.shop can still cross from another origin", said)
+        said = hub.ctl(f"unshare ap --transit {'us' if announced == 'eu' else 'eu'} --yes")
+        self.assertRegex(said, "--import math.add.*--import-service db.shop")
+        self.assertNotIn("another origin", said)
+
     def test_an_outage_shows_in_the_messages(self):
         us, eu = self.link()
         subscriber = self.enterContext(pubsub.Subscriber(us.node, "eu.orders.#"))

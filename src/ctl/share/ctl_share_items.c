@@ -589,6 +589,40 @@ is_still_merged(struct sharing *sharing, const struct share_item *item, const ch
     return true;
 }
 
+/*
+ * After the unshare of a transit: whether another origin still brings the name that the partner sees, which must then keep its import.
+ * Warns if so. `rows` are the link's functions or services. The bridge has no list of all topics, so for those the rules decide.
+ */
+static bool
+has_other_origin(
+    struct sharing *sharing, const struct share_item *item, const char *name, const json_t *rows)
+{
+    const struct policy_scope *scope = &item->scope;
+    const struct policy_scope result = { .subject = scope->subject,
+        .direction = POLICY_EXPORT,
+        .pattern = name,
+        .since = scope->since };
+    if (sharing->shares || scope->origin == NULL) {
+        return false;
+    }
+    bool crosses =
+        scope->subject == POLICY_TOPICS &&
+        policy_scope_prove_no_result(&result, sharing->edit.loaded, &sharing->arena).result !=
+            PROVE_HOLDS;
+    CTL_EACH (row, rows) {
+        bool has_name = scope->subject == POLICY_FUNCTIONS
+                            ? ctl_is(row, "side", "exported") && ctl_is(row, "name", name)
+                            : ctl_is(row, "direction", "export") &&
+                                  ctl_is(row, "result", "passed") && ctl_is(row, "as", name);
+        crosses = crosses || (has_name && !ctl_is(row, "origin", scope->origin));
+    }
+    if (crosses) {
+        share_warn(sharing, "%s can still cross from another origin; %s should keep that import",
+            reason_escape(span_from_text(name)).text, sharing->link->federation);
+    }
+    return crosses;
+}
+
 /* Where no pattern describes the names that the partner sees, append an option for each known one. */
 static void
 add_known_names(struct sharing *sharing, const struct share_item *item, struct buf *options)
@@ -596,6 +630,8 @@ add_known_names(struct sharing *sharing, const struct share_item *item, struct b
     const struct policy_scope *scope = &item->scope;
     struct policy_scope mirrored = { .subject = scope->subject, .direction = POLICY_IMPORT };
     bool knows_any = false;
+    json_t *rows =
+        scope->subject == POLICY_TOPICS ? NULL : share_live_list(sharing, scope->subject);
     CTL_EACH (change, sharing->changes) {
         mirrored.pattern = ctl_text(change, "as");
         /* A name may contain a star, which the partner's command would read as a wildcard. */
@@ -604,12 +640,14 @@ add_known_names(struct sharing *sharing, const struct share_item *item, struct b
             strpbrk(mirrored.pattern, "*{}") == NULL &&
             share_covers(sharing, scope, ctl_text(change, "name"), scope->origin)) {
             knows_any = true;
-            if (!is_still_merged(sharing, item, mirrored.pattern)) {
+            if (!is_still_merged(sharing, item, mirrored.pattern) &&
+                !has_other_origin(sharing, item, mirrored.pattern, rows)) {
                 buf_add_u8(options, ' ');
                 buf_add_text(options, share_option(&mirrored).text);
             }
         }
     }
+    json_decref(rows);
     if (!knows_any) {
         share_warn(sharing,
             "%s: tell the operator of %s the names of these %s on the link; mpregctl policy show "
