@@ -331,6 +331,20 @@ class ShareTest(HostsCase):
         self.assertRegex(said, "--import math.add.*--import-service db.shop")
         self.assertNotIn("another origin", said)
 
+    def test_two_origins_count_a_call_once(self):
+        hub, node = self.link_two_origins()
+        for _ in range(2):
+            node.call("math.add", 1, 2)
+        self.assertIn("math.add: 2 calls\n", hub.ctl("unshare ap --transit us --transit eu --dry-run"))
+        announced = next(one["origin"] for one in hub.json("functions --side exported")["functions"] if one["name"] == "math.add")
+        hub.ctl(f"unshare ap --transit {announced} --yes")
+        await_that("the other origin is announced", lambda: any(
+            one["name"] == "math.add" and one["origin"] != announced for one in hub.json("functions --side exported")["functions"]))
+        node.await_knows("math.add")
+        node.call("math.add", 1, 2)
+        hub.ctl(f"share ap --transit {announced}")
+        self.assertIn("math.add: 3 calls\n", hub.ctl("unshare ap --transit us --transit eu --dry-run"))
+
     def test_an_outage_shows_in_the_messages(self):
         us, eu = self.link()
         subscriber = self.enterContext(pubsub.Subscriber(us.node, "eu.orders.#"))

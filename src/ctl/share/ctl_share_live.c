@@ -213,7 +213,10 @@ add_use(struct sharing *sharing, const struct policy_scope *scope, const char *n
     CTL_EACH (row, sharing->use) {
         if (ctl_is(row, "name", name) && ctl_is(row, "kind", kind) &&
             ctl_is(row, "direction", share_direction(scope))) {
-            (void)json_integer_set(ctl_at(row, "count"), ctl_integer(row, "count") + count);
+            /* A function's count has the calls of all its origins, and a topic's those of one row. */
+            if (scope->subject != POLICY_FUNCTIONS) {
+                (void)json_integer_set(ctl_at(row, "count"), ctl_integer(row, "count") + count);
+            }
             return;
         }
     }
