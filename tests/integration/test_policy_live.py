@@ -4,9 +4,11 @@ import json
 import os
 import re
 import signal
+import unittest
 
 import pubsub
 from case import SharedTest
+from hub_world import RULES, HubWorld
 from mpreg import CallError
 from world import Federations, Watch, await_that, free_port
 
@@ -478,3 +480,18 @@ class LiveSectionsTest(LiveCase):
         self.tell(0, "apply", "--force", changed)
         await_that("the service is withdrawn", lambda: not pubsub.list_services(self.world.eu_node))
         self.assertEqual([one["function"] for one in self.tell_json(2, "diff", self.candidate(USUAL + SECTIONS))["appear"]], ["db.shop"])
+
+
+class SeveralLinksTest(unittest.TestCase):
+    def test_diff_names_a_link_that_the_policy_no_longer_lists(self):
+        world = HubWorld([("us-1", "hq-1"), ("eu-1", "hq-1")], servers=False)
+        self.addCleanup(world.close)
+        hub = world.bridges["hq-1"].start()
+
+        def said(verb, head):
+            path = world.write("hq-1-policy.yaml", head + RULES.replace("OWN", "hq"))
+            return world.ctl("--admin", hub.admin_url, "--token-file", world.token_file, "policy", *verb.split(), path).stderr
+        for verb in ("diff", "apply --dry-run"):
+            self.assertEqual(re.findall(r"link (\w+) is not compared", said(verb, "policy: hq-1\nlinks: [us]\n")), ["eu"])
+        for head in ("policy: hq-1\nlinks: [eu, us]\n", "policy: other\nlinks: [us]\n"):
+            self.assertNotIn("is not compared", said("diff", head))

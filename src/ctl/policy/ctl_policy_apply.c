@@ -19,12 +19,13 @@
 /*
  * Check the files as `mpregctl policy check` does, and read them with what they include:
  * [{"path", "text", "includes": [{"path", "text"}]}], the paths of includes as the file writes them.
- * Warnings are printed on stderr, unless -o json is wanted.
+ * Warnings are printed on stderr, unless -o json is wanted. `links`, if not NULL, gets each link of the files, with the name of its policy.
  *
  * Returns `body`, which is taken, with that list as "files"; or NULL: reported.
  */
 static json_t *
-read_files(const struct ctl *ctl, const struct ctl_policy_change *change, json_t *body)
+read_files(
+    const struct ctl *ctl, const struct ctl_policy_change *change, json_t *body, json_t *links)
 {
     const char *const *paths = change->arguments;
     struct mem mem;
@@ -47,6 +48,11 @@ read_files(const struct ctl *ctl, const struct ctl_policy_change *change, json_t
                 "no memory to send it");
         }
         json_decref(file);
+        for (uint32_t k = 0; links != NULL && k < loaded->links.count; k++) {
+            (void)json_object_set_new(links,
+                ctl_path("%.*s", SPAN_ARGS(loaded->links.items[k])).text,
+                admin_text(loaded->source.name));
+        }
         policy_yaml_free(loaded);
     }
     (void)json_object_set_new(body, "files", files);
@@ -61,13 +67,50 @@ read_files(const struct ctl *ctl, const struct ctl_policy_change *change, json_t
     return body;
 }
 
+static bool
+has_policy(json_t *links, const char *name)
+{
+    const char *link = NULL;
+    const json_t *policy = NULL;
+    json_object_foreach(links, link, policy)
+    {
+        if (span_is(span_from_text(json_string_value(policy)), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The bridge compares only the links that the files list, as `policy apply` changes no other. But a reload takes the policy from a link that has left the list. */
+static void
+warn_of_unlisted_links(const struct ctl *ctl, const json_t *policies, json_t *links)
+{
+    CTL_EACH (policy, policies) {
+        const char *name = ctl_text(policy, "policy");
+        CTL_EACH (link, has_policy(links, name) ? ctl_at(policy, "links") : NULL) {
+            if (json_object_get(links, json_string_value(link)) == NULL) {
+                ctl_warn(ctl,
+                    "link %s is not compared, since policy %s no longer lists it. A reload stops "
+                    "all "
+                    "its names, unless another policy lists it; see mpregctl reload --dry-run",
+                    json_string_value(link), name);
+            }
+        }
+    }
+}
+
 /* Hand in the files at `page` and wait for what becomes of them. false: reported. */
 static bool
 hand_in(const struct ctl *ctl, const struct ctl_policy_change *change, const char *page,
     struct ctl_policy_outcome *outcome)
 {
-    json_t *body = read_files(ctl, change, json_object());
+    json_t *links = json_object();
+    json_t *body = read_files(ctl, change, json_object(), links);
     json_t *policy = body == NULL ? NULL : ctl_policy_change_perform(ctl, page, body);
+    if (policy != NULL && !ctl->json) {
+        warn_of_unlisted_links(ctl, ctl_at(policy, "policies"), links);
+    }
+    json_decref(links);
     if (policy == NULL) {
         return false;
     }
@@ -93,7 +136,7 @@ compare(const struct ctl *ctl, const struct ctl_policy_change *change)
 static int
 apply(const struct ctl *ctl, const struct ctl_policy_change *change)
 {
-    json_t *body = read_files(ctl, change, ctl_policy_change_body(change));
+    json_t *body = read_files(ctl, change, ctl_policy_change_body(change), NULL);
     return body == NULL ? APP_FAILED : ctl_policy_change_run(ctl, body);
 }
 
