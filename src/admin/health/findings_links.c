@@ -77,6 +77,9 @@ party_of_end(struct admin_bridge *admin, const struct bridge_link_stats *link)
     if (link->session->ended_far || cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER) {
         return PARTY_PARTNER_BRIDGE;
     }
+    if (cause == CONN_CAUSE_NO_MEMORY) {
+        return PARTY_BRIDGE;
+    }
     /* A dialer that an expired list has refused leaves no cause in the session. */
     const struct findings *findings = &admin->alerts.findings;
     const struct config_link *config = admin_bridge_link_config(admin, link->index);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_alerts.c - each condition finds what is wrong with a bridge, and whoever asks or waits is told. */
 #include "admin/store/admin_state.h"
+#include "bridge/control/session/session_step.h"
 #include "tests/support/alerts_world.h"
 #include "tests/support/test.h"
 
@@ -44,6 +45,17 @@ TEST(a_link_that_is_down_is_told_once_and_that_it_is_back_too)
     judge();
     ck_assert_uint_eq(told_count, 2);
     ck_assert_ptr_nonnull(strstr(told, "\"status\":\"resolved\""));
+}
+
+TEST(a_link_that_ends_for_lack_of_our_memory_is_the_fault_of_our_bridge)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
+    session_break_off(admin_us.bridge, admin_us.bridge->links[0].sessions[0], LINK_ERROR_OVERLOADED,
+        SPAN("out of memory while announcing"));
+    admin_alerts_notice(&admin_us, rig->now);
+    ck_assert_msg(strstr(told, "The fault is in our bridge") != NULL, "%s", told);
+    ck_assert_ptr_nonnull(strstr(told, "out of memory while announcing"));
 }
 
 static const struct {
