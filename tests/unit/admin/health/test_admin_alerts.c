@@ -2,6 +2,7 @@
 /* test_admin_alerts.c - each condition finds what is wrong with a bridge, and whoever asks or waits is told. */
 #include "admin/store/admin_state.h"
 #include "bridge/control/session/session_step.h"
+#include "bridge/rib/rib_state.h"
 #include "tests/support/alerts_world.h"
 #include "tests/support/test.h"
 
@@ -56,6 +57,18 @@ TEST(a_link_that_ends_for_lack_of_our_memory_is_the_fault_of_our_bridge)
     admin_alerts_notice(&admin_us, rig->now);
     ck_assert_msg(strstr(told, "The fault is in our bridge") != NULL, "%s", told);
     ck_assert_ptr_nonnull(strstr(told, "out of memory while announcing"));
+}
+
+/* Each refresh of a diverged table drops the same functions again. */
+TEST(repeated_drops_of_one_function_are_not_told_as_several_functions)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
+    judge();
+    rib_note_dropped(admin_us.bridge->rib, 0, SPAN("eu.big"));
+    rib_note_dropped(admin_us.bridge->rib, 0, SPAN("eu.big"));
+    judge();
+    expect_state("firing", "Times that a function was dropped for lack of memory: 2,");
 }
 
 static const struct {
