@@ -209,6 +209,9 @@ remember_item(struct alert *alert, struct span item)
 static void
 follow_items(struct alert *alert, const struct alert_fault *fault)
 {
+    if (fault->has_ended && alert->message[0] != '\0') {
+        return;
+    }
     if (alert->item_count == 0) {
         copy_text(alert->message, sizeof(alert->message), span_from_text(fault->message));
     } else if (fault->item.size > 0) {

@@ -72,8 +72,11 @@ findings_find_group(
         return false;
     }
     const struct group_notes *last = last_notes_of(findings, finding);
-    finding_group_describe(finding, last->young + last->old, group);
-    if (last->young + last->old > 1) {
+    uint32_t all = last->young + last->old;
+    uint32_t count = last->ended < all ? all - last->ended : all;
+    group->is_of_others = finding->has_ended && count < all;
+    finding_group_describe(finding, count, group);
+    if (count > 1) {
         reason_add(&group->cause, ", such as: %s", finding->cause);
     } else {
         reason_set(&group->cause, "%s", finding->cause);
@@ -96,6 +99,7 @@ findings_join_group(struct findings *findings, const struct finding *finding, bo
     struct group_notes *group = finding_group_notes(findings, finding);
     group->young += is_young;
     group->old += !is_young;
+    group->ended += finding->has_ended;
     if (shares || (last->young > 1 && last->old == 0)) {
         finding_group_share(findings, finding);
     }

@@ -13,6 +13,7 @@
 /* The functions of a group in one round. */
 struct group_notes {
     uint32_t young, old;  /* that share the alert or may join it, by FINDINGS_TOGETHER_S */
+    uint32_t ended;       /* those of them that have recovered */
     uint32_t open, quiet; /* that ask to be named, by whether they need attention */
     bool has_unnamed;
     struct finding unnamed; /* the first of the gravest beyond the quota */

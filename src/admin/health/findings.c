@@ -90,6 +90,7 @@ describe_alert(const struct admin_bridge *admin, const struct finding *finding,
             subject_of(admin, &(struct finding){ .subject = span_from_text(group->subject.text) });
         fault->message = group->cause.text;
         fault->is_summary = true;
+        fault->has_ended = group->is_of_others;
     }
     if (waits_for_harm(finding)) {
         fault->for_ns = UINT64_MAX;

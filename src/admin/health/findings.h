@@ -320,6 +320,7 @@ void findings_report_unnamed(struct admin_bridge *admin);
 struct finding_group {
     struct reason subject;
     struct reason cause;
+    bool is_of_others; /* this function has recovered, and others have not */
 };
 
 /* finding_groups.c. false: the finding's alert is its own. */

@@ -824,3 +824,26 @@ TEST(a_rule_for_failures_waits_on_an_idle_link_until_the_next_refusal)
         ck_assert((alert_book_find_firing(&admin_us.alerts.book, &fault) != NULL) == (i == 1));
     }
 }
+
+/* Row 0: the recovered function is reported first. Row 1: last. */
+TEST_LOOP(a_shared_alert_neither_counts_nor_names_a_function_that_has_recovered, 0, 2)
+{
+    struct finding failing = { FINDING_FUNCTION_FAILING, SPAN("eu:import:a"), .cause = "a fails",
+        .link = SPAN("eu"), .function = { .name = SPAN("a"), .direction = "import" } };
+    struct finding other = { FINDING_FUNCTION_FAILING, SPAN("eu:import:b"), .cause = "b fails",
+        .link = SPAN("eu"), .function = { .name = SPAN("b"), .direction = "import" } };
+    begin_rounds();
+    for (int round = 0; round < 8; round++) {
+        other.has_ended = round >= 4;
+        (void)symptom_alerts(_i == 0 ? &other : &failing, _i == 0 ? failing : other, 1);
+        const struct alert *shared = alert_next(&admin_us.alerts.book.now, NULL);
+        while (shared != NULL && !shared->is_summary) {
+            shared = alert_next(&admin_us.alerts.book.now, shared);
+        }
+        if (round == 3) {
+            ck_assert_ptr_nonnull(strstr(shared->message, "2 imports of link eu fail"));
+        } else if (round == 7) {
+            ck_assert_str_eq(shared->message, "a fails");
+        }
+    }
+}
