@@ -169,7 +169,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has dropped functions for lack of memory"
-          action: raise memory_max
+          action: raise memory_max, and restart the bridge
           runbook: docs/runbook/symptoms.md#memory-or-connections-run-out
       - alert: MpregHandshakesFail
         expr: mpreg_findings{id="handshakes-failed", explained_by!="silence"} > 0

@@ -66,7 +66,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY("stop the copy, and set it up with mpregctl sync NAME --address IP --force"),
         ALERT("clone", "error", 0) },
     [FINDING_FUNCTIONS_DROPPED] = { "functions-dropped", "alerts", FINDING_WARNING, MEMORY, PARTY_BRIDGE, HARM_NONE,
-        REMEDY("raise memory_max in bridge.yaml, or lower import.limits"),
+        REMEDY("raise memory_max in bridge.yaml, or lower import.limits; then restart the bridge, since a reload may not bring all functions back"),
         ALERT("memory", "critical", 0) },
     [FINDING_MESSAGES_DROPPED] = { "messages-dropped", "alerts", FINDING_WARNING, MEMORY, PARTY_BRIDGE, HARM_NONE,
         REMEDY("raise memory_max in bridge.yaml, and run mpregctl reload") },
