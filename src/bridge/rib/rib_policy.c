@@ -530,20 +530,16 @@ sum_class_ids(const struct advertisement *route)
     return sum;
 }
 
-/* Each bridge of a partner lists the classes in the order in which it has met their providers. */
+/* Whether rules see the same in both. Each bridge of a partner lists the classes in the order in which it has met
+ * their providers, and takes terms such as the cost and the lifetime from the first. */
 static bool
-equals_apart_from_class_order(const struct rib_import *import, const struct advertisement *in)
+equals_for_rules(const struct rib_import *import, const struct advertisement *in)
 {
-    struct advertisement other = rib_import_in(import);
-    if (in->other_classes.size == 0 || sum_class_ids(&other) != sum_class_ids(in)) {
-        return false;
-    }
-    other.tags = in->tags;
-    other.scope = in->scope;
-    other.spec_digest = in->spec_digest;
-    other.spec = in->spec;
-    other.other_classes = in->other_classes;
-    return rib_advertisement_equal(&other, in);
+    const struct advertisement other = rib_import_in(import);
+    return function_identity_equal(&other.identity, &in->identity) &&
+           text_list_same(&other.resources, &in->resources) &&
+           span_equal(other.origin, in->origin) && text_list_equal(&other.path, &in->path) &&
+           other.hops_left == in->hops_left && sum_class_ids(&other) == sum_class_ids(in);
 }
 
 static struct duplicate
@@ -556,7 +552,7 @@ find_duplicate(const struct rib *rib, uint32_t session, uint64_t route_id, uint6
         const struct rib_import *same =
             other->id == session ? NULL : rib_find_import(rib, other->id, route_id);
         if (same != NULL && !same->blocked &&
-            (same->digest == digest || equals_apart_from_class_order(same, in))) {
+            (same->digest == digest || equals_for_rules(same, in))) {
             found.is_evaluated = found.is_evaluated || same->judged == link->stamp;
             found.is_compared = found.is_compared || same->compared == link->candidate.stamp;
         }

@@ -248,6 +248,26 @@ TEST_LOOP(a_comparison_counts_a_route_once_if_two_bridges_order_its_classes_diff
     ck_assert_uint_eq(rib_comparison(rig.rib, 0).counts[RIB_VANISHES], _i == 0 ? 1 : 2);
 }
 
+/* Each bridge takes these terms from the export rule of the provider that it has met first. */
+TEST_LOOP(a_comparison_counts_a_route_once_if_two_bridges_give_it_different_terms, 0, 4)
+{
+    struct policy *candidate = rib_rig_policy(&rig.mem, NULL, 0, NULL, 0);
+    struct link_route first = route_with(_i == 3 ? SPAN_NONE : SPAN(CLASS_T));
+    struct link_route second = first;
+    second.advertisement.ttl_ns = _i == 0 ? 7 * SEC_NS : first.advertisement.ttl_ns;
+    second.advertisement.cost += _i == 1 || _i == 3;
+    second.advertisement.timeout_ms += _i == 2;
+    first.digest = 1;
+    second.digest = 2;
+    ck_assert(rib_add_session(rig.rib, 0));
+    ck_assert_ptr_nonnull(rib_learn(rig.rib, session_id(0, 0), &first));
+    ck_assert_ptr_nonnull(rib_learn(rig.rib, session_id(0, 1), &second));
+    rib_compare_policy(rig.rib, 0, candidate);
+    policy_unref(candidate);
+    rib_rig_work(&rig);
+    ck_assert_uint_eq(rib_comparison(rig.rib, 0).counts[RIB_VANISHES], 1);
+}
+
 TEST(a_class_that_leaves_a_name_to_another_one_counts_as_a_new_name)
 {
     struct policy *candidate = rib_rig_policy(&rig.mem, NULL, 0, &rules[1], 2);
