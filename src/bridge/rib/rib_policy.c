@@ -599,23 +599,32 @@ summarize_classes(const struct class_outcomes *outcomes)
     return first;
 }
 
+/* NULL if the policy's limit of names rejects this class. The first class decides for the whole route instead. */
+static const struct policy *
+policy_for_class(const struct policy *policy, const struct provider_classes *classes)
+{
+    return classes->index > 0 && rib_is_too_long(policy, &classes->one) ? NULL : policy;
+}
+
 /* A route counts once, so that the guard's share does not depend on the number of classes. */
 static void
 compare_route(struct rib *rib, struct rib_link *link, const struct advertisement *in)
 {
-    const struct rib_comparer comparer = { link->policy, link->candidate.policy, POLICY_IMPORT,
-        rib->now, &rib->candidate_scratch };
     struct policy_verdict any = { .action = POLICY_REJECT };
     bool stays = false;
     struct class_outcomes outcomes;
     struct provider_classes classes;
-    arena_reset(comparer.scratch);
+    arena_reset(&rib->candidate_scratch);
     provider_classes_begin(&classes, in);
     do {
+        const struct rib_comparer comparer = { policy_for_class(link->policy, &classes),
+            policy_for_class(link->candidate.policy, &classes), POLICY_IMPORT, rib->now,
+            &rib->candidate_scratch };
         struct policy_verdict today;
         (void)evaluate(
-            rib->now, link->policy, POLICY_IMPORT, &classes.one, comparer.scratch, &today);
-        const struct rib_difference found = rib_find_difference(&comparer, &classes.one, &today);
+            rib->now, comparer.in_use, POLICY_IMPORT, &classes.one, comparer.scratch, &today);
+        struct rib_difference found = rib_find_difference(&comparer, &classes.one, &today);
+        found.rule_after = comparer.wanted == link->candidate.policy ? found.rule_after : BY_LIMITS;
         const struct span name =
             today.action == POLICY_ACCEPT ? today.out.identity.name : SPAN_NONE;
         any = name.size > 0 ? today : any;

@@ -71,6 +71,41 @@ TEST_LOOP(a_dry_run_lists_what_the_reload_then_removes, 0, COUNT_OF(changes))
     }
 }
 
+#define NAMES_A_CLASS(limits)                                                                      \
+    "import: {limits: {" limits "}, rules: [{id: long, match: {tags: {any: " LONG_TAG "}}, "       \
+    "set: {function: long}, action: accept}, {id: calls, match: {function: 'a.*'}, "               \
+    "action: accept}]}\n"
+#define LONG_TAG "a-tag-of-more-than-20-bytes"
+
+static const struct {
+    const char *before;
+    const char *after;
+    uint64_t appearing;
+    uint64_t vanishing;
+} tagged[] = {
+    { NAMES_A_CLASS("name: 99B"), NAMES_A_CLASS("name: 20B"), 0, 1 },
+    { NAMES_A_CLASS("name: 20B"), NAMES_A_CLASS("name: 99B"), 1, 0 },
+    { LIMITED("name: 20B", "a.*"), NAMES_A_CLASS("name: 20B"), 0, 0 },
+};
+
+TEST_LOOP(a_dry_run_applies_the_limit_of_names_to_the_tags_of_each_class, 0, COUNT_OF(tagged))
+{
+    import_all();
+    set_policy(US, TO_HUB, tagged[_i].before);
+    rig_peer_offer(&rig, rig_peer_join(&rig, AP, "ws://node:2"),
+        (struct rib_facts){ .name = names[0], .tags = LIST(T(LONG_TAG)) });
+    wait_seconds(2);
+    const struct rib *rib = bridge_rib(bridge_at(US));
+    ck_assert_uint_eq(rib_route_over(rib, SPAN("long"), TO_HUB) != NULL, tagged[_i].vanishing);
+    request_policy(tagged[_i].after, false);
+    const struct rib_comparison found = rib_comparison(rib, TO_HUB);
+    ck_assert_uint_eq(found.counts[RIB_APPEARS], tagged[_i].appearing);
+    ck_assert_uint_eq(found.counts[RIB_VANISHES], tagged[_i].vanishing);
+    set_policy(US, TO_HUB, tagged[_i].after);
+    wait_seconds(2);
+    ck_assert_uint_eq(rib_route_over(rib, SPAN("long"), TO_HUB) != NULL, tagged[_i].appearing);
+}
+
 TEST(the_guard_refuses_a_limit_that_closes_the_link)
 {
     import_all();
