@@ -256,6 +256,7 @@ class UsageTest(StateTest):
                          ["some exceed limits.args", "some exceed limits.timeout"])
         self.assertEqual(refused(POLICY.replace("import:", "import:\n  limits: {name: 9B}")),
                          [(None, "eu.text.upper", 2, "all", "some exceed import.limits.name")])
+        self.assertIn("2 of 6 calls", self.ctl("policy", "diff", self.world.path("sent.yaml"), "--since", "7d", code=2))
         self.assertEqual([row[1] for row in refused(POLICY.replace("any: public", "any: other"))], ["math.add", "fail.now"])
         self.assertEqual(refused(BLOCK), [("eu", "math.add", 3, "block", "denied")])
         self.assertIn("3 of 6 calls", self.ctl("policy", "diff", self.world.path("sent.yaml"), "--since", "7d", code=2))

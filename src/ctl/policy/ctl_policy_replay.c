@@ -90,6 +90,14 @@ check_shared_limits(struct replay *replay, const struct policy *policy)
     (void)json_object_clear(replay->by_rule);
 }
 
+static bool
+is_name_too_long(const struct policy *policy, const json_t *row)
+{
+    uint64_t max = policy_settings(policy)->import_limits.name_size;
+    return ctl_policy_calls_direction(row) == POLICY_IMPORT && max > 0 &&
+           strlen(ctl_text(row, "link_function")) > max;
+}
+
 static void
 check_limits(struct replay *replay, const struct policy *policy, json_t *row,
     const struct policy_verdict *verdict)
@@ -99,10 +107,8 @@ check_limits(struct replay *replay, const struct policy *policy, json_t *row,
     const char *slowest = ctl_at(row, "latency") == NULL ? "max_seconds" : "max_answered_seconds";
     struct span rule = verdict->rule_id;
     struct reason key;
-    if (ctl_policy_calls_direction(row) == POLICY_IMPORT) {
-        check_limit(replay, row, rule, "import.limits.name",
-            (double)strlen(ctl_text(row, "link_function")),
-            (double)policy_settings(policy)->import_limits.name_size);
+    if (is_name_too_long(policy, row)) {
+        add_refused(replay, row, rule, json_string("some exceed import.limits.name"));
     }
     if (limits == NULL) {
         return;
@@ -164,13 +170,15 @@ replay_row(struct replay *replay, const struct policy *policy, json_t *row)
         calls->at = calls->next_change;
         passes = is_carried(calls, policy, row, &verdict);
     }
+    if (!passes || is_name_too_long(policy, row)) {
+        replay->refused_count += ctl_integer(row, "calls");
+    }
     if (!passes) {
         reason_set(&why, "%s%.*s",
             verdict.action == POLICY_ACCEPT                    ? "renamed to "
             : ctl_policy_calls_direction(row) == POLICY_EXPORT ? "denied"
                                                                : "rejected",
             SPAN_ARGS(verdict.action == POLICY_ACCEPT ? verdict.out.identity.name : SPAN("")));
-        replay->refused_count += ctl_integer(row, "calls");
         add_refused(replay, row, verdict.rule_id,
             calls->at.ns == now.ns
                 ? json_string(why.text)
