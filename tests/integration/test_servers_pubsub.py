@@ -312,7 +312,9 @@ class FailureHabitsTest(ServersCase):
         with pubsub.Client(self.a) as feed:
             feed.connection.send(pubsub.envelope(pubsub.message(self.topic, "unread"), "us", ["ws://127.0.0.1:1"], 0))
             feed.send("pubsub-unsubscribe", subscription_id=mpreg.unique())
-            self.assertEqual(feed.connection.receive(PATIENCE_SECONDS)["role"], "pubsub-ack")
+            # After the envelope, the server takes this connection for a member's, and may gossip over it.
+            answer = feed.connection.receive_until(lambda message: message["role"] != "fabric-gossip", PATIENCE_SECONDS)
+            self.assertEqual(answer["role"], "pubsub-ack")
         subscriber = self.subscribe(self.a)
         pubsub.publish(self.a, self.topic, "later")
         self.assertEqual(subscriber.await_count(1)[0]["payload"], "later")
