@@ -267,6 +267,18 @@ class ShareTest(HostsCase):
         self.assertNotIn("mpregctl unshare eu", printed)
         self.assertEqual(eu.json("unshare us --export price.get --yes")["partner_command"], "mpregctl unshare eu --import shop.orders.get")
 
+    def test_the_partner_keeps_an_export_that_the_new_names_of_an_unshare_cover(self):
+        _, eu = self.link()
+        rule = "    - {id: price, match: {function: ['price.{x}', 'stock.{x}']}, set: {function: 'orders.{x}'}, action: accept}\n"
+        replace(eu, POLICY, "\nexport:\n  rules:\n", "\nexport:\n  rules:\n" + rule)
+        eu.ctl("reload")
+        for names in ("price.get", "'price.*'"):
+            printed = eu.ctl(f"unshare us --export {names} --yes")
+            self.assertNotIn("mpregctl unshare eu", printed)
+            self.assertRegex(printed, r"orders\.\w+ still crosses by rule 'export-1'; us should keep that import")
+            eu.ctl(f"share us --export {names}")
+        self.assertEqual(eu.json("unshare us --export stock.count --yes")["partner_command"], "mpregctl unshare eu --import orders.count")
+
     def merge(self):
         """Export price.get and stock.count as orders.both. Each takes one call, so two calls reach both."""
         us, eu = self.link()

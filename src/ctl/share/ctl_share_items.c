@@ -590,6 +590,35 @@ is_still_merged(struct sharing *sharing, const struct share_item *item, const ch
 }
 
 /*
+ * After the unshare of renamed functions: whether the `pattern` that the partner sees also covers another exported function. Warns if so.
+ * The rules cannot tell, since a wide one accepts many names that do not exist.
+ */
+static bool
+covers_other_export(
+    struct sharing *sharing, const struct share_item *item, const char *pattern, const json_t *rows)
+{
+    const struct policy_scope *scope = &item->scope;
+    const struct policy_scope result = { .pattern = pattern };
+    if (sharing->shares || scope->subject != POLICY_FUNCTIONS || scope->pattern == NULL ||
+        strcmp(pattern, scope->pattern) == 0) {
+        return false;
+    }
+    bool is_name = strpbrk(pattern, "*{") == NULL;
+    CTL_EACH (row, rows) {
+        const char *name = ctl_text(row, "name");
+        if (ctl_is(row, "side", "exported") &&
+            (is_name ? strcmp(name, pattern) == 0 : share_covers(sharing, &result, name, "")) &&
+            !share_covers(sharing, scope, ctl_text(row, "source_name"), "")) {
+            share_warn(sharing, "%s still crosses by rule '%s'; %s should keep that import",
+                reason_escape(span_from_text(name)).text, ctl_text(row, "rule"),
+                sharing->link->federation);
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
  * After the unshare of a transit: whether another origin still brings the name that the partner sees, which must then keep its import.
  * Warns if so. `rows` are the link's functions or services. The bridge has no list of all topics, so for those the rules decide.
  */
@@ -641,6 +670,7 @@ add_known_names(struct sharing *sharing, const struct share_item *item, struct b
             share_covers(sharing, scope, ctl_text(change, "name"), scope->origin)) {
             knows_any = true;
             if (!is_still_merged(sharing, item, mirrored.pattern) &&
+                !covers_other_export(sharing, item, mirrored.pattern, rows) &&
                 !has_other_origin(sharing, item, mirrored.pattern, rows)) {
                 buf_add_u8(options, ' ');
                 buf_add_text(options, share_option(&mirrored).text);
@@ -677,7 +707,11 @@ add_mirrored(struct sharing *sharing, const struct share_item *item, struct buf 
             add_known_names(sharing, item, options);
             return false;
         }
-        if (is_still_merged(sharing, item, resulting.text)) {
+        json_t *rows = sharing->shares ? NULL : share_live_list(sharing, POLICY_FUNCTIONS);
+        bool keeps_import = is_still_merged(sharing, item, resulting.text) ||
+                            covers_other_export(sharing, item, resulting.text, rows);
+        json_decref(rows);
+        if (keeps_import) {
             return false;
         }
     }
