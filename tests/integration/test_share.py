@@ -296,6 +296,24 @@ class ShareTest(HostsCase):
         self.assertEqual(sorted(self.world.executed(eu.node)), ["price.get", "stock.count"])
         self.assertEqual({row["function"]: row["calls"] for row in eu.get_json("/v1/usage/recent")["functions"]}, {"price.get": 1, "stock.count": 1})
 
+    def test_a_reload_that_adds_merge_admits_the_withheld_function(self):
+        us, eu = self.link()
+        first = eu.read(POLICY)
+
+        def use(names, merge):
+            rules = "".join(f"    - {{id: {name.split('.')[0]}, match: {{function: {name}}}, set: {{function: orders.both}}, merge: {merge}, "
+                            "action: accept}\n" for name in names)
+            replace(eu, POLICY, eu.read(POLICY), first.replace("\nexport:\n  rules:\n", "\nexport:\n  rules:\n" + rules))
+            eu.ctl("reload")
+            return [row["name"] for row in eu.get_json("/v1/functions")["functions"] if row.get("reason") == "version_conflict"]
+
+        # The bridge judges the two in a fixed order, so each holds the name once.
+        for holder, other in (("price.get", "stock.count"), ("stock.count", "price.get")):
+            use([holder], "false")
+            self.assertEqual(use([holder, other], "false"), [other])
+            self.assertEqual(use([holder, other], "true"), [])
+        us.node.await_knows("eu.orders.both")
+
     def test_unshare_knows_each_merged_function(self):
         _, eu = self.merge()
         self.assertNotIn("matches no function", eu.ctl("unshare us --export price.get --export stock.count --dry-run"))

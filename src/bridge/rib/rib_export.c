@@ -710,11 +710,16 @@ rib_rejudge_service(struct rib *rib, struct rib_service *service, uint32_t link)
         return 1;
     }
     rib_count_export_verdict(rib, link, &facts, &verdict);
+    bool could_merge = exported == NULL || exported->merge;
     if (exported != NULL) {
         export_rewrite(rib, exported);
     }
     uint32_t shared = exported == NULL ? share_reject(rib, service, link, &verdict) : 0;
     rib_service_judged(rib, link, service);
+    /* Those that had their turn before this one still found the name closed to them. */
+    if (!could_merge && slot->exported->merge) {
+        serve_waiting(rib, link, rib_hash_name(rib, identity_name(slot->exported->out.identity)));
+    }
     return 1 + shared;
 }
 
