@@ -96,6 +96,12 @@ MUST_CHECK bool share_check_not_prefixed(struct sharing *sharing, const struct s
 /* After share: set item->lacks_transit, and warn of it. */
 void share_warn_of_transit(struct sharing *sharing, struct share_item *item);
 
+/* The item's names behind our rules, as a pattern; empty if these rename in another way than by a prefix. false: none passes. */
+bool share_find_resulting(
+    struct sharing *sharing, const struct share_item *item, struct reason *pattern);
+
+/* ---- ctl_share_words.c ---- */
+
 /* The command that completes the change at the partner, as a JSON string; NULL: none is needed. `functions` is from share_live_list(). */
 MUST_CHECK json_t *share_partner_command(struct sharing *sharing, const json_t *functions);
 
