@@ -840,10 +840,7 @@ TEST_LOOP(a_shared_alert_neither_counts_nor_names_a_function_that_has_recovered,
         while (shared != NULL && !shared->is_summary) {
             shared = alert_next(&admin_us.alerts.book.now, shared);
         }
-        if (round == 3) {
-            ck_assert_ptr_nonnull(strstr(shared->message, "2 imports of link eu fail"));
-        } else if (round == 7) {
-            ck_assert_str_eq(shared->message, "a fails");
-        }
+        ck_assert(round != 3 || strstr(shared->message, "2 imports of link eu fail") != NULL);
+        ck_assert(round != 7 || strcmp(shared->message, "a fails") == 0);
     }
 }
