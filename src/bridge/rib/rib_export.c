@@ -687,6 +687,24 @@ place_successors(struct rib *rib, const struct rib_slot *slot, uint32_t link)
     }
 }
 
+/* The export of `first` has begun or ceased to merge. Functions whose turn came earlier were judged by the former value. */
+static void
+follow_merge(struct rib *rib, const struct rib_slot *first, uint32_t link)
+{
+    struct list parted;
+    list_init(&parted);
+    LIST_EACH (struct rib_slot, slot, &first->exported->slots, in_export) {
+        if (!first->merge && slot->service->name != first->service->name) {
+            slot->exported = NULL;
+            list_move(&parted, &slot->in_export);
+        }
+    }
+    first->exported->restrictions += !list_empty(&parted);
+    export_rewrite(rib, first->exported);
+    serve_waiting(rib, link, rib_hash_name(rib, identity_name(first->exported->out.identity)));
+    place_all_again(rib, link, &parted);
+}
+
 uint32_t
 rib_rejudge_service(struct rib *rib, struct rib_service *service, uint32_t link)
 {
@@ -710,15 +728,14 @@ rib_rejudge_service(struct rib *rib, struct rib_service *service, uint32_t link)
         return 1;
     }
     rib_count_export_verdict(rib, link, &facts, &verdict);
-    bool could_merge = exported == NULL || exported->merge;
+    bool could_merge = exported != NULL && exported->merge;
     if (exported != NULL) {
         export_rewrite(rib, exported);
     }
     uint32_t shared = exported == NULL ? share_reject(rib, service, link, &verdict) : 0;
     rib_service_judged(rib, link, service);
-    /* Those that had their turn before this one still found the name closed to them. */
-    if (!could_merge && slot->exported->merge) {
-        serve_waiting(rib, link, rib_hash_name(rib, identity_name(slot->exported->out.identity)));
+    if (exported != NULL && slot->exported->merge != could_merge) {
+        follow_merge(rib, rib_first_slot(slot->exported), link);
     }
     return 1 + shared;
 }
