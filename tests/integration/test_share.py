@@ -296,22 +296,23 @@ class ShareTest(HostsCase):
         self.assertEqual(sorted(self.world.executed(eu.node)), ["price.get", "stock.count"])
         self.assertEqual({row["function"]: row["calls"] for row in eu.get_json("/v1/usage/recent")["functions"]}, {"price.get": 1, "stock.count": 1})
 
-    def test_a_reload_that_adds_merge_admits_the_withheld_function(self):
+    def test_a_reload_that_changes_merge_admits_or_withholds_the_second_function(self):
         us, eu = self.link()
         first = eu.read(POLICY)
 
-        def use(names, merge):
+        def use(merges):
             rules = "".join(f"    - {{id: {name.split('.')[0]}, match: {{function: {name}}}, set: {{function: orders.both}}, merge: {merge}, "
-                            "action: accept}\n" for name in names)
+                            "action: accept}\n" for name, merge in merges.items())
             replace(eu, POLICY, eu.read(POLICY), first.replace("\nexport:\n  rules:\n", "\nexport:\n  rules:\n" + rules))
             eu.ctl("reload")
             return [row["name"] for row in eu.get_json("/v1/functions")["functions"] if row.get("reason") == "version_conflict"]
 
         # The bridge judges the two in a fixed order, so each holds the name once.
         for holder, other in (("price.get", "stock.count"), ("stock.count", "price.get")):
-            use([holder], "false")
-            self.assertEqual(use([holder, other], "false"), [other])
-            self.assertEqual(use([holder, other], "true"), [])
+            use({holder: "false"})
+            self.assertEqual(use({holder: "false", other: "false"}), [other])
+            self.assertEqual(use({holder: "true", other: "true"}), [])
+            self.assertEqual(use({holder: "false", other: "true"}), [other])
         us.node.await_knows("eu.orders.both")
 
     def test_unshare_knows_each_merged_function(self):
@@ -336,18 +337,18 @@ class ShareTest(HostsCase):
             us.ctl(f"{verb} eu --import-topic 'orders.*' --yes")
             await_that(f"the partner follows {verb}", lambda wanted=wanted: bool(eu.get_json("/v1/topics")["links"][0]["partner"]["wants"]) == wanted)
 
-    def link_two_origins(self):
-        """The hub hq passes math.add and db.shop of us and of eu on to ap, without a prefix."""
+    def link_two_origins(self, prefix=""):
+        """The hub hq passes math.add and db.shop of us and of eu on to ap, under the same names."""
         node = self.world.node("hq-node", "hq", free_port(), [], []).start()
         hub = self.first_bridge("hq", seed=node.url).start()
         for origin in ("us", "eu"):
             site = self.first_bridge(origin).start()
             pubsub.register_service(site.node, "db", "shop")
-            self.pair(hub, site, "--import '**' --import-service '**'", "--export 'math.*' --export-service '**'")
+            self.pair(hub, site, "--import '**' --import-service '**'" + (prefix and f" --prefix {prefix}"), "--export 'math.*' --export-service '**'")
         node = self.world.node("ap-node", "ap", free_port(), [], []).start()
         self.pair(hub, self.first_bridge("ap", seed=node.url).start(), "--transit us --transit eu", "--import '**' --import-service '**'")
-        node.await_knows("math.add")
-        await_that("both origins arrive", lambda: all("math.add" in listed(hub, origin, "imported") for origin in ("us", "eu")) and
+        node.await_knows(prefix + "math.add")
+        await_that("both origins arrive", lambda: all(prefix + "math.add" in listed(hub, origin, "imported") for origin in ("us", "eu")) and
                    sum(one["direction"] == "export" for one in hub.json("services")["services"]) == 2)
         return hub, node
 
@@ -360,6 +361,11 @@ class ShareTest(HostsCase):
         said = hub.ctl(f"unshare ap --transit {'us' if announced == 'eu' else 'eu'} --yes")
         self.assertRegex(said, "--import math.add.*--import-service db.shop")
         self.assertNotIn("another origin", said)
+
+    def test_the_partner_keeps_a_prefix_that_another_origin_has(self):
+        hub, _ = self.link_two_origins("sites.")
+        self.assertNotIn("--import 'sites.**'", hub.ctl("unshare ap --transit us --yes"))
+        self.assertIn("--import 'sites.**'", hub.ctl("unshare ap --transit eu --yes"))
 
     def test_two_origins_count_a_call_once(self):
         hub, node = self.link_two_origins()

@@ -129,13 +129,13 @@ share_live_check_names(struct sharing *sharing)
 
 static bool
 is_renamed_into(struct sharing *sharing, const struct policy_scope *scope, const char *source,
-    const char *result)
+    const char *result, const json_t *row)
 {
     bool remains = source[0] != '\0' && share_covers(sharing, scope, result, "");
     for (size_t i = 0; remains && i < sharing->item_count; i++) {
         const struct policy_scope *other = &sharing->items[i].scope;
         remains = other->subject != scope->subject || other->direction != scope->direction ||
-                  !share_covers(sharing, other, source, "");
+                  !share_covers(sharing, other, source, ctl_text(row, "origin"));
     }
     return remains;
 }
@@ -152,16 +152,16 @@ share_live_has_renamed(struct sharing *sharing, const struct policy_scope *scope
         if (scope->subject == POLICY_FUNCTIONS) {
             has = has || (ctl_is(row, "side", is_export ? "exported" : "imported") &&
                              is_renamed_into(sharing, scope, ctl_text(row, "source_name"),
-                                 ctl_text(row, "name")));
+                                 ctl_text(row, "name"), row));
         } else if (!is_topic) {
             has = has || (ctl_is(row, "direction", share_direction(scope)) &&
                              ctl_is(row, "result", "passed") &&
-                             is_renamed_into(
-                                 sharing, scope, ctl_text(row, "service"), ctl_text(row, "as")));
+                             is_renamed_into(sharing, scope, ctl_text(row, "service"),
+                                 ctl_text(row, "as"), row));
         } else if (span_is(ctl_link_name(row, "name"), sharing->link->name)) {
             CTL_EACH (one, ctl_at(row, is_export ? "export.topics" : "import.topics")) {
-                has = has ||
-                      is_renamed_into(sharing, scope, ctl_text(one, "topic"), ctl_text(one, "as"));
+                has = has || is_renamed_into(
+                                 sharing, scope, ctl_text(one, "topic"), ctl_text(one, "as"), one);
             }
         }
     }

@@ -212,11 +212,15 @@ add_mirrored(struct sharing *sharing, const struct share_item *item, struct buf 
         return false;
     }
     if (item->scope.direction == POLICY_EXPORT) {
-        /* Without a prefix, no pattern names an origin's exports, and the partner must not stop all others. */
-        bool is_unknown = resulting.text[0] == '\0' ||
-                          (item->scope.origin != NULL && strcmp(resulting.text, "**") == 0);
-        mirrored.direction = POLICY_IMPORT;
+        mirrored.direction = POLICY_EXPORT;
         mirrored.pattern = resulting.text;
+        /* Without a prefix of its own, no pattern names an origin's exports, and the partner must not stop all others. */
+        bool is_unknown =
+            resulting.text[0] == '\0' ||
+            (item->scope.origin != NULL &&
+                (strcmp(resulting.text, "**") == 0 ||
+                    (!sharing->shares && share_live_has_renamed(sharing, &mirrored))));
+        mirrored.direction = POLICY_IMPORT;
         if (is_unknown) {
             add_known_names(sharing, item, options);
             return false;
