@@ -132,14 +132,15 @@ judge_calls(const struct round *round, const struct bridge_link_stats *link)
     const struct admin_link_past past = admin_bridge_link_past(
         round->admin, link->index, round->rule->window_value, round->now.mono);
     uint64_t limit_ppm = round->rule->limit_value;
+    const struct bridge_call_stats *out = &link->counters.to_link;
+    const struct bridge_call_stats *in = &link->counters.from_link;
+    uint64_t refused = admin_bridge_refused(out) + admin_bridge_refused(in);
+    /* Each round must ask: the share also rises when old successes leave the window, long after the last refusal. */
+    struct round with_state = *round;
+    with_state.has_recovered = findings_has_recovered(&round->admin->alerts.findings, link->name,
+        out->by_result[CALL_RESULT_OK] + in->by_result[CALL_RESULT_OK], refused);
+    with_state.has_recovered |= have_refusals_ceased(round, refused);
     if (past.calls > 0 && past.lost * PPM > past.calls * limit_ppm) {
-        const struct bridge_call_stats *out = &link->counters.to_link;
-        const struct bridge_call_stats *in = &link->counters.from_link;
-        uint64_t refused = admin_bridge_refused(out) + admin_bridge_refused(in);
-        struct round with_state = *round;
-        with_state.has_recovered = findings_has_recovered(&round->admin->alerts.findings,
-            link->name, out->by_result[CALL_RESULT_OK] + in->by_result[CALL_RESULT_OK], refused);
-        with_state.has_recovered |= have_refusals_ceased(round, refused);
         tell(&with_state, link->name, (int64_t)(past.lost * SEC_NS / past.calls),
             (int64_t)limit_ppm * 1000,
             "%" PRIu64 " of %" PRIu64

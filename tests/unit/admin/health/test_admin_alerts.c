@@ -825,6 +825,23 @@ TEST(a_rule_for_failures_waits_on_an_idle_link_until_the_next_refusal)
     }
 }
 
+TEST(old_refusals_are_no_new_fault_when_older_successes_leave_the_window)
+{
+    begin(CONDITION_FAILURES, 10000, LINK_WINDOW_5_MINUTES);
+    rule.for_ns = 300 * SEC_NS;
+    join_both();
+    judge_with_node(2);
+    uint64_t *calls = bridge_session(admin_us.bridge, 0)->counters.to_link.by_result;
+    calls[CALL_RESULT_OK] += 200;
+    judge_with_node(100);
+    calls[call_result_index(CALL_DEADLINE_EXCEEDED)]++;
+    judge_with_node(220);
+    json_t *json = asked("/v1/findings", "");
+    ck_assert_ptr_nonnull(strstr(text_at(json, "findings.0.cause"), "1 of 1 calls"));
+    ck_assert_str_eq(text_at(json, "verdict.text"), "The bridges report no problem.");
+    json_decref(json);
+}
+
 /* Row 0: the recovered function is reported first. Row 1: last. */
 TEST_LOOP(a_shared_alert_neither_counts_nor_names_a_function_that_has_recovered, 0, 2)
 {
