@@ -231,6 +231,31 @@ TEST(a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection)
     expect_state("resolved", "Link eu cannot replace its connection");
 }
 
+static const struct {
+    enum conn_cause cause;
+    const char *party;
+} failed_moves[] = {
+    { CONN_CAUSE_UNREACHABLE, "path" },
+    { CONN_CAUSE_UNTRUSTED, "bridge" },
+    { CONN_CAUSE_UNTRUSTED_BY_PARTNER, "partner_bridge" },
+};
+
+TEST_LOOP(a_refused_reconnection_counts_against_the_bridge_that_refuses, 0, COUNT_OF(failed_moves))
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    struct link_session *session = &admin_us.bridge->links[0].sessions[0]->protocol;
+    session->config.resume_window_ns = 10 * SEC_NS;
+    join_both();
+    rig->bridges[EU].unreachable = true;
+    bridge_move_link(admin_us.bridge, 0);
+    judge_with_node(15);
+    session->stats.dial_refusal_cause = failed_moves[_i].cause;
+    json_t *json = asked("/v1/findings", "fresh=1");
+    ck_assert_str_eq(text_at(json, "verdict.finding"), "reconnect-failing");
+    ck_assert_str_eq(text_at(json, "verdict.party"), failed_moves[_i].party);
+    json_decref(json);
+}
+
 TEST(a_link_that_stalls_is_a_failure_with_a_remedy)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
