@@ -104,6 +104,21 @@ find_cause(const json_t *findings, const json_t *lead)
     return lead;
 }
 
+/* `failures` only sums up a link's refusals, so a function that has got them tells their party, direction and start. Else the lead. */
+static const json_t *
+find_refused_function(const json_t *findings, const json_t *lead)
+{
+    bool is_sum = finding_kind_of(lead) == FINDING_FAILURES && has_text(lead, "explained_by", "");
+    for (size_t i = 0; i < json_array_size(findings) && is_sum; i++) {
+        const json_t *finding = json_array_get(findings, i);
+        if (finding_kind_of(finding) == FINDING_CALLS_REFUSED && have_same(finding, lead, "link") &&
+            has_stopped(finding) == has_stopped(lead)) {
+            return finding;
+        }
+    }
+    return lead;
+}
+
 /* The name of the function or topic that a finding is about; or "". */
 static const char *
 flow_of(const json_t *finding)
@@ -390,13 +405,16 @@ static json_t *
 describe_problem(
     const json_t *findings, const json_t *lead, const json_t *messages, struct wall now)
 {
-    const json_t *cause = find_cause(findings, lead);
-    const struct extent extent = measure(findings, lead);
+    const json_t *harmed = find_refused_function(findings, lead);
+    const json_t *cause = find_cause(findings, harmed);
+    struct extent extent = measure(findings, lead);
+    const struct wall since = verdict_since_of(harmed);
+    extent.since = since.ns != 0 && since.ns < extent.since.ns ? since : extent.since;
     struct reason text = { "" };
     if (json_is_true(json_object_get(lead, "covered")) ||
         finding_kind_of(lead) == FINDING_ADDRESS_FAILING) {
         reason_add(&text, "Traffic passes with less redundancy");
-    } else if (!add_harm(&text, lead, extent.function_count)) {
+    } else if (!add_harm(&text, harmed, extent.function_count)) {
         reason_add(&text, "Bridge %s needs attention", party_bridge_of(lead));
     }
     add_since(&text, extent.since, has_stopped(lead), now);

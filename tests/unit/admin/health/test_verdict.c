@@ -19,6 +19,8 @@
     FINDING("function-failing", "failed",                                                          \
         ",'subject':'" name_ "','function':'" name_ "','direction':'import',"                      \
         "'error_type':'ConnectionError'" more_)
+#define REFUSED(more_)                                                                             \
+    FINDING("calls-refused", "note", ",'function':'b','error_type':'rate_limited'," more_)
 
 /* clang-format off */
 static const struct {
@@ -81,6 +83,12 @@ static const struct {
         "partner_bridge", "Publications over link eu are lost, since 10:00 UTC (0 s). The fault is at the bridge of eu: why" },
     { "an older sibling", "[" FINDING("function-failing", "failed", ",'since':null") "]", "failed", 1, "partner_cluster",
         "Functions of eu are failing. The link is fine; the fault is in the cluster of eu: why" },
+    { "the refusals behind a link's sum", "[" REFUSED("'direction':'export','party':'bridge','stopped':true") ","
+        FINDING("failures", "warning", ",'stopped':true,'since':'2026-03-05T09:44:00Z'") "]", "warning", 1, "bridge",
+        "Functions for eu were failing, since 09:42 UTC (that has stopped). The fault is in our bridge us-1. Last error: rate_limited" },
+    { "refusals that are not in that sum", "[" REFUSED("'party':'bridge','stopped':true") "," REFUSED("'party':'bridge','link':'ap'") ","
+        FINDING("failures", "warning", "") "]", "warning", 1, "path",
+        "Functions of eu are failing, since 09:42 UTC (4 min). The fault is on the path to eu, or at its end: why" },
     { "a later sibling", "[" FINDING("new-kind", "new-severity", ",'party':'new-party','since':7") "]", "warning", 1, "bridge",
         "Bridge us-1 needs attention. The fault is in our bridge us-1: why" },
 };
