@@ -430,6 +430,7 @@ class DefaultStartTest(FallbackCase):
         self.world.write("us.yaml", POLICY + FAILING_TEST + FAILING_ASSERT.replace("never", "always"))
         self.start()
         self.await_refusal()
+        self.assertIn("REFUSED; see mpregctl reload --dry-run\n", self.world.ctl("--admin", self.bridge.admin_url, "status").stdout)
         self.await_whole()
 
     def test_an_outdated_test_stops_no_start_and_no_reload(self):

@@ -174,7 +174,7 @@ print_status(const json_t *status)
     print_identity(status);
     print_ready(status);
     if (ctl_text(status, "reload_refused")[0] != '\0') {
-        (void)puts("reload     REFUSED; the refused change is not in use");
+        (void)puts("reload     REFUSED; see mpregctl reload --dry-run");
         ctl_print_line("           %s", ctl_text(status, "reload_refused"));
     }
     if (ctl_integer(status, "restart_needed_keys") > 0) {
