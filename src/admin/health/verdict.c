@@ -104,15 +104,20 @@ find_cause(const json_t *findings, const json_t *lead)
     return lead;
 }
 
-/* `failures` only sums up a link's refusals, so a function that has got them tells their party, direction and start. Else the lead. */
+/*
+ * `failures` only sums up a link's refusals, so a function that has got them tells their party, direction and start. Else the lead.
+ * After an outage, the function counts as recovered some seconds before the sum does.
+ */
 static const json_t *
 find_refused_function(const json_t *findings, const json_t *lead)
 {
-    bool is_sum = finding_kind_of(lead) == FINDING_FAILURES && has_text(lead, "explained_by", "");
+    bool is_sum = finding_kind_of(lead) == FINDING_FAILURES && find_cause(findings, lead) == lead;
+    bool is_aftermath = !has_text(lead, "explained_by", "");
     for (size_t i = 0; i < json_array_size(findings) && is_sum; i++) {
         const json_t *finding = json_array_get(findings, i);
         if (finding_kind_of(finding) == FINDING_CALLS_REFUSED && have_same(finding, lead, "link") &&
-            has_stopped(finding) == has_stopped(lead)) {
+            (is_aftermath ? have_same(finding, lead, "explained_by")
+                          : has_stopped(finding) == has_stopped(lead))) {
             return finding;
         }
     }
@@ -417,7 +422,7 @@ describe_problem(
     } else if (!add_harm(&text, harmed, extent.function_count)) {
         reason_add(&text, "Bridge %s needs attention", party_bridge_of(lead));
     }
-    add_since(&text, extent.since, has_stopped(lead), now);
+    add_since(&text, extent.since, has_stopped(harmed), now);
     reason_add(&text, ". ");
     add_stale_answers(&text, findings, cause);
     add_party(&text, cause);

@@ -89,6 +89,10 @@ static const struct {
     { "refusals that are not in that sum", "[" REFUSED("'party':'bridge','stopped':true") "," REFUSED("'party':'bridge','link':'ap'") ","
         FINDING("failures", "warning", "") "]", "warning", 1, "path",
         "Functions of eu are failing, since 09:42 UTC (4 min). The fault is on the path to eu, or at its end: why" },
+    { "a sum that outlasts its outage", "[" REFUSED("'party':'bridge','stopped':true") ","
+        REFUSED("'party':'partner_cluster','direction':'import','stopped':true,'explained_by':'partner-unreachable'") ","
+        FINDING("failures", "warning", ",'explained_by':'partner-unreachable'") "]", "warning", 1, "partner_cluster",
+        "Functions of eu were failing, since 09:42 UTC (that has stopped). The link is fine; the fault is in the cluster of eu. Last error: rate_limited" },
     { "a later sibling", "[" FINDING("new-kind", "new-severity", ",'party':'new-party','since':7") "]", "warning", 1, "bridge",
         "Bridge us-1 needs attention. The fault is in our bridge us-1: why" },
 };
