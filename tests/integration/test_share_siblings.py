@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A change is done when all siblings have it: sync and --all over a real sshd, and what is said while siblings differ."""
 import os
+import shutil
 import signal
 
 import pubsub
@@ -332,6 +333,35 @@ class OtherSettingsTest(SiblingsCase):
         self.us.ctl("reload")
         self.assertEqual([row["rule"] for row in self.us.json("share eu")["names"] if row["kind"] == "topic"], ["present"])
         self.assertIn("default of TOPIC", self.us.ctl("share eu"))
+
+    def test_the_list_of_topics_says_whose_variables_it_has(self):
+        us = self.us
+        us.stop()
+        us.append(POLICY, "topics: {export: {rules: [{id: t, match: {topic: '${TOPIC}'}, action: accept}]}}\n")
+        us.environment = {"TOPIC": "news"}
+        us.start()
+        us.environment = {"TOPIC": "other"}
+        self.assertIn("this shell's values of TOPIC", us.ctl("share eu"))
+
+    def test_the_file_is_not_listed_for_an_applied_policy_that_needs_a_variable(self):
+        us = self.us
+        us.stop()
+        us.environment = {"TOPIC": "news"}
+        us.start()
+        self.world.write("us-1/next.yaml", us.read(POLICY) + "topics: {export: {rules: [{id: t, match: {topic: '${TOPIC}'}, action: accept}]}}\n")
+        us.ctl("policy apply next.yaml")
+        self.assertIn("news", us.ctl("share eu"))
+        us.environment = {}
+        self.assertIn("set its variables", us.ctl("share eu", 1))
+
+    def test_the_list_has_no_rule_of_a_file_that_the_start_has_refused(self):
+        us = self.us
+        us.stop()
+        shutil.rmtree(us.path("state"))
+        us.append(POLICY, "topics: {export: {rules: [{id: t, match: {topic: news}, action: accept}]}}\nassert: [{never: {export: {topic: news}}}]\n")
+        us.start()
+        self.assertEqual([row for row in us.json("share eu")["names"] if row["state"] == "exported"], [])
+        self.assertNotIn("cannot be asked", us.ctl("share eu --all"))
 
     def test_unshare_counts_a_publication_once_beside_two_bridges_of_the_partner(self):
         us, eu = self.us, self.eu

@@ -162,6 +162,9 @@ MUST_CHECK bool share_apply_check(struct sharing *sharing);
 /* Warn if the policy has a variable that this shell lacks, since the bridge may have it. */
 void share_warn_of_default(struct sharing *sharing);
 
+/* Warn if the policy has variables, since a list of its patterns then shows this shell's values. */
+void share_warn_of_variables(struct sharing *sharing);
+
 /* Have the bridge use the written files. */
 enum peering_reload share_apply(const struct sharing *sharing);
 

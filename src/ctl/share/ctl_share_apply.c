@@ -262,6 +262,18 @@ share_warn_of_default(struct sharing *sharing)
     }
 }
 
+void
+share_warn_of_variables(struct sharing *sharing)
+{
+    const struct variables variables = find_variables(sharing);
+    if (variables.all.text[0] != '\0') {
+        share_warn(sharing,
+            "patterns are listed with this shell's values of %s; mpregctl policy show %s has "
+            "those of the bridge",
+            variables.all.text, sharing->link->name);
+    }
+}
+
 /*
  * The edit is proved with this shell's variables, so the bridge must have made the same rules of
  * them.

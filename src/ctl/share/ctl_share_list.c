@@ -183,7 +183,9 @@ static void
 print_advice(const struct sharing *sharing, const json_t *rows)
 {
     struct policy_scope scope = { .direction = POLICY_IMPORT };
-    const struct policy_scope_rules rules = policy_scope_rules(&scope, sharing->before);
+    const struct policy_scope_rules rules = sharing->before == NULL
+                                                ? (struct policy_scope_rules){ .count = 0 }
+                                                : policy_scope_rules(&scope, sharing->before);
     struct reason prefix;
     bool has_prefix = rules.count > 0 &&
                       policy_draft_find_prefix(&rules.items[rules.count - 1], &prefix) &&
@@ -205,7 +207,10 @@ print_advice(const struct sharing *sharing, const json_t *rows)
     }
 }
 
-/* Print the list of sharing->bridge, unless JSON is wanted. Returns that JSON. */
+/*
+ * Print the list of sharing->bridge, unless JSON is wanted. Returns that JSON.
+ * sharing->before is NULL for a link without a policy.
+ */
 static json_t *
 list_names(struct sharing *sharing)
 {
@@ -223,7 +228,7 @@ list_names(struct sharing *sharing)
         add_offered_topics(sharing, rows);
     }
     for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
-        if (subject == POLICY_TOPICS || !is_live) {
+        if (sharing->before != NULL && (subject == POLICY_TOPICS || !is_live)) {
             add_rules(sharing, (struct policy_scope){ subject, .direction = POLICY_EXPORT }, rows);
             add_rules(sharing, (struct policy_scope){ subject, .direction = POLICY_IMPORT }, rows);
         }
@@ -247,22 +252,46 @@ list_names(struct sharing *sharing)
     return output;
 }
 
-/* The same by the policy that `bridge` uses, which may differ from the file. NULL: it is unknown. */
+/*
+ * The same by the policy that `bridge` uses, which may differ from the file. NULL: it is unknown;
+ * with `has_failed`, that is reported, and the file must not stand in for it.
+ */
 static json_t *
-list_bridge(struct ctl *bridge, void *owner)
+list_in_use(struct sharing *sharing, struct ctl *bridge, bool *has_failed)
 {
-    struct sharing *sharing = owner;
+    const char *link = sharing->link->name;
     struct ctl *own = sharing->bridge;
     const struct policy_yaml *file = sharing->before;
-    struct policy_yaml *used =
-        share_fetch_policy(sharing, bridge, sharing->link->name, &yaml_process_environment);
+    struct policy_yaml *used = share_fetch_policy(sharing, bridge, link, &yaml_process_environment);
+    json_t *answer =
+        used != NULL ? NULL : ctl_get(bridge, "/v1/policy/source", ctl_path("link=%s", link).text);
+    bool has_none = json_is_null(json_object_get(answer, "source"));
+    *has_failed = ctl_text(answer, "source.text")[0] != '\0';
+    json_decref(answer);
+    if (*has_failed) {
+        (void)ctl_fail(sharing->peer->ctl,
+            "the policy that link %s uses does not load in this shell; set its variables as the "
+            "service does, or run mpregctl policy show %s",
+            link, link);
+    }
     sharing->bridge = bridge;
     sharing->before = used;
-    json_t *output = used == NULL ? NULL : list_names(sharing);
+    if (used != NULL) {
+        share_warn_of_variables(sharing);
+        share_print_warnings(sharing);
+    }
+    json_t *output = used != NULL || has_none ? list_names(sharing) : NULL;
     sharing->bridge = own;
     sharing->before = file;
     policy_yaml_free(used);
     return output;
+}
+
+static json_t *
+list_bridge(struct ctl *bridge, void *owner)
+{
+    bool has_failed = false;
+    return list_in_use(owner, bridge, &has_failed);
 }
 
 int
@@ -276,7 +305,12 @@ share_list(struct sharing *sharing)
                    ? ctl_fail(ctl, "--all needs the running bridge, which does not answer")
                    : ctl_siblings_show_each(sharing->bridge, list_bridge, sharing);
     }
-    json_t *output = sharing->bridge == NULL ? NULL : list_bridge(sharing->bridge, sharing);
+    bool has_failed = false;
+    json_t *output =
+        sharing->bridge == NULL ? NULL : list_in_use(sharing, sharing->bridge, &has_failed);
+    if (has_failed) {
+        return APP_FAILED;
+    }
     output = output != NULL ? output : list_names(sharing);
     if (ctl->json) {
         ctl_print_answer(ctl, json_incref(output), "names");
