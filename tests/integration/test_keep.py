@@ -399,6 +399,10 @@ class KeepTest(unittest.TestCase):
             with self.subTest(kind):
                 await_that(kind, lambda bridge=bridge, kind=kind: parties(bridge, kind))
                 self.assertEqual(parties(bridge, kind), {party})
+        self.subscribe()
+        self.await_backlog(waiting=0, state="live")
+        await_that("the loss has ended", lambda: "that has stopped" in self.near.get_json("/v1/findings")["verdict"]["text"])
+        self.assertEqual(parties(self.near, "publications-lost"), {"partner_cluster"})
 
     def test_a_backlog_that_was_full_is_named_after_it_has_left(self):
         self.begin(servers=False)

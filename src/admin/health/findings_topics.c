@@ -17,6 +17,7 @@ struct interest_notes {
 /* By admin_topics_key() of a kind of loss. */
 struct loss_notes {
     bool is_intended;
+    struct instant unread_at; /* when a backlog at this limit last had no subscriber; 0: never */
 };
 
 /* Whether the partner still wants what it wanted when our rules last passed some of it. Each round must ask. */
@@ -327,6 +328,18 @@ is_of_unread_backlog(const struct admin_link *link, const char *result)
     return false;
 }
 
+/* Whether the latest loss, `age_ns` ago, was one of such a backlog. The subscriber may have returned since. Each round must ask. */
+static bool
+was_of_unread_backlog(struct findings *findings, const struct admin_link *link, const char *result,
+    struct span key, uint64_t age_ns)
+{
+    const struct instant unread_at = is_of_unread_backlog(link, result)
+                                         ? link->now.mono
+                                         : NOTED_LAST(findings, loss_notes, key)->unread_at;
+    NOTE(findings, loss_notes, key)->unread_at = unread_at;
+    return unread_at.ns != 0 && instant_between(unread_at, link->now.mono) <= age_ns + ONGOING_NS;
+}
+
 /* All losses of a link share one alert, whose message grows in `summary`. true: one of them is recent, and not the partner's own fault. */
 static bool
 check_losses(struct admin_bridge *admin, const struct admin_link *link,
@@ -371,9 +384,10 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             .has_ended = age_ns > ONGOING_NS,
             .needs_repair = is_result(result, TOPIC_DISK_FAILED),
         };
-        if (direction == POLICY_EXPORT && is_of_unread_backlog(link, result)) {
+        if (direction == POLICY_EXPORT && was_of_unread_backlog(&admin->alerts.findings, link,
+                                              result, span_from_text(key.text), age_ns)) {
             finding.party = PARTY_PARTNER_CLUSTER;
-            finding.remedy = "ask the partner to start its subscriber, or raise that limit";
+            finding.remedy = "ask the partner to keep its subscriber running, or raise that limit";
         }
         if (direction == POLICY_EXPORT && is_result(result, TOPIC_UNCERTAIN) &&
             has_carried_well(link, up_ns, age_ns)) {
