@@ -321,6 +321,21 @@ is_distrust_of_siblings(const json_t *cause)
            (refusal == CONN_CAUSE_UNTRUSTED || refusal == CONN_CAUSE_UNTRUSTED_BY_PARTNER);
 }
 
+/*
+ * The end that refuses a certificate may lack its authority, or the wrong authority may have issued it; neither end can tell.
+ * CONN_CAUSE_UNTRUSTED: we refuse. CONN_CAUSE_UNTRUSTED_BY_PARTNER: the partner does.
+ */
+static bool
+is_distrust_of_link(const json_t *cause, enum conn_cause refusal)
+{
+    uint32_t kind = finding_kind_of(cause);
+    if (kind == FINDING_CERTIFICATE_NOT_ACCEPTED) {
+        return refusal == CONN_CAUSE_UNTRUSTED_BY_PARTNER;
+    }
+    return (kind == FINDING_LINK_DOWN || kind == FINDING_RECONNECT_FAILING) &&
+           conn_cause_of_text(admin_get_text(cause, "cause")) == refusal;
+}
+
 static void
 add_party(struct reason *text, const json_t *cause)
 {
@@ -334,6 +349,8 @@ add_party(struct reason *text, const json_t *cause)
                 : "");
         if (is_distrust_of_siblings(cause)) {
             reason_add(text, " or %s", admin_get_text(cause, "bridge"));
+        } else if (is_distrust_of_link(cause, CONN_CAUSE_UNTRUSTED)) {
+            reason_add(text, ", or in the certificate of %s", partner);
         }
         break;
     case PARTY_CLUSTER:
@@ -343,7 +360,9 @@ add_party(struct reason *text, const json_t *cause)
         reason_add(text, "The fault is on the path to %s, or at its end", partner);
         break;
     case PARTY_PARTNER_BRIDGE:
-        reason_add(text, "The fault is at the bridge of %s", partner);
+        reason_add(text, "The fault is at the bridge of %s%s", partner,
+            is_distrust_of_link(cause, CONN_CAUSE_UNTRUSTED_BY_PARTNER) ? ", or in our certificate"
+                                                                        : "");
         break;
     case PARTY_PARTNER_CLUSTER:
         reason_add(text, "The link is fine; the fault is %s %s",
