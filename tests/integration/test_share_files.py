@@ -95,10 +95,18 @@ class FilesTest(HostsCase):
             list(pool.map(lambda name: self.us.ctl(f"share eu --export {name} --files-only"), names))
         self.assertEqual([one["name"] for one in self.us.json("share eu --files-only")["names"]], names)
 
+    def test_no_line_of_an_unwritten_text_passes_for_one_of_the_file(self):
+        stopped = WILD.replace("    # O", "    - {id: unshared-orders, match: {function: 'orders.*'}, action: reject}\n    # O")
+        self.file.write_text(HEAD + stopped)
+        self.assertRegex(self.us.ctl("share eu --export orders.get --export orders.put --files-only"), r"orders.get copies rule 'orders' \(\S*eu.yaml\)")
+        self.refuse(stopped.replace("export", "import").replace("'orders.*'}, action: accept", "'**'}, action: accept"),
+                    "share eu --import 'orders.*' --prefix eu.", r"rule 'orders' \(\S*eu.yaml\) accepts it under another name")
+        self.refuse(WILD + "assert: [never: {export: {function: 'vault.**'}}]", "share eu --export vault.open", "(?s)eu.yaml:8:.*lines are those of the edited text")
+
     def test_a_refusal_names_its_cause(self):
         rejects = WILD.replace("accept", "reject, reason: ask legal")
         for text, command, words in (
-            (rejects, "share eu --export a.b --export orders.get", r"rule 'orders' \(\S*eu.yaml:6\) rejects it: ask legal"),
+            (rejects, "share eu --export a.b --export orders.get", r"rule 'orders' \(\S*eu.yaml\) rejects it: ask legal"),
             (f"export: {{rules: [{{id: pause, action: reject}}, {STOCK}]}}", "share eu --export a.b", "rule 'pause'"),
             ("assert: [never: {export: {function: 'vault.**'}}]", "share eu --export '*.open'", "does not hold.*vault.open"),
             (WILD + "tests: [{name: t, export: {function: orders.get}, expect: {action: accept}}]", "unshare eu --export orders.get", "(?s)test 't' fails.*link disable"),

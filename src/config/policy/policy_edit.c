@@ -43,11 +43,12 @@ node_at(const struct editing *editing, uint32_t rule)
     return policy_scope_rule_node(&editing->scope, editing->edit->loaded, rule);
 }
 
+/* Without a line, since the steps move rules, and their text may never be written. */
 static struct reason
 name_rule(const struct policy_rule_source *rule)
 {
     struct reason name;
-    reason_set(&name, "rule '%.*s' (%s:%" PRIu32 ")", SPAN_ARGS(rule->id), rule->file, rule->line);
+    reason_set(&name, "rule '%.*s' (%s)", SPAN_ARGS(rule->id), rule->file);
     return name;
 }
 

@@ -167,7 +167,9 @@ share_files_check(struct sharing *sharing)
     if (others.text[0] != '\0') {
         share_warn(sharing, "the change also applies to %s", others.text);
     }
-    struct reason failure = { "the edited policy would fail a test or an assert" };
+    struct reason failure = {
+        "the edited policy would fail a test or an assert (the lines are those of the edited text)"
+    };
     if (!sharing->shares) {
         reason_add(&failure,
             "; change that one, and reload. To stop all of the link's traffic at once: mpregctl "
