@@ -104,7 +104,7 @@ class ShareTest(HostsCase):
         us.start().await_far("eu-1")
         await_that("a call passes", lambda: us.shell("mpregctl call eu.orders.get 7 || true") == "7\n")
         eu.ctl("unshare us --export orders.get --yes")
-        self.assertIn("each partner that uses this", us.ctl("unshare eu --import 'orders.*' --shared-file --dry-run"))
+        self.assertIn("each partner that uses this may raise an alert", us.ctl("unshare eu --import 'orders.*' --shared-file --dry-run"))
         self.assertIn("In use in the last minutes:\n    eu.orders.get: ", us.ctl("unshare eu --import 'orders.*' --yes"))
         self.assertEqual({one["name"] for one in us.json("silence")["silences"]}, {"eu.orders.get", "eu.orders.delete"})
 

@@ -167,7 +167,7 @@ show_use(const struct sharing *sharing, const char *period)
     }
     if (json_array_size(sharing->use) > 0 && ctl_option(ctl, "yes") == NULL) {
         (void)fprintf(out,
-            "The bridge of %s will raise an alert, unless it has unshared this too.\n",
+            "The bridge of %s may raise an alert, unless it has unshared this too.\n",
             sharing->allows_others ? "each partner that uses this" : sharing->link->federation);
     }
     (void)fflush(out);
