@@ -158,7 +158,7 @@ refusal(enum policy_store_outcome outcome)
     case POLICY_STORE_COMPARED:
         return NULL;
     case POLICY_STORE_GUARDED:
-        return "more names would vanish than guard.withdraw_max allows; see the differences, "
+        return "more names would vanish than guard.withdraw_max allows; see mpregctl policy diff, "
                "or repeat it with --force";
     case POLICY_STORE_INVALID:
         return "the policies have errors";
