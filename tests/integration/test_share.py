@@ -396,7 +396,7 @@ class ShareTest(HostsCase):
         self.assertIn("may use its cached answers", eu.ctl("unshare us --export orders.get --yes"))
         said = eu.ctl("unshare us --export-topic orders.old --dry-run")
         self.assertIn("publications wait in the backlog", said)
-        self.assertNotIn("No recent publication", said)
+        self.assertNotIn("no recent publication", said)
         self.assertNotIn("are lost", eu.ctl("share us --export-topic 'orders.*' --keep 7h --dry-run"))
         self.assertIn("those older than 30s are lost", eu.ctl("share us --export-topic 'orders.*' --keep off"))
         await_that("the time is gone", lambda: not backlogs("for_seconds"))

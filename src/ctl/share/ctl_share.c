@@ -152,11 +152,14 @@ show_use(const struct sharing *sharing, const char *period)
         (void)fputs("The bridge does not answer, so the recent use is unknown.\n", out);
         return;
     }
-    (void)fprintf(out, "%s in %s%s\n",
-        json_array_size(sharing->use) > 0 ? "In use"
-        : sharing->has_backlog ? "Publications wait for the partner, but none has crossed"
-                               : "No recent publication, and no call",
-        period, json_array_size(sharing->use) > 0 ? ":" : ".");
+    if (json_array_size(sharing->use) > 0) {
+        (void)fprintf(out, "In use in %s:\n", period);
+    } else {
+        (void)fprintf(out, "%s, and there was no call in %s.\n",
+            sharing->has_backlog ? "Publications wait for the partner"
+                                 : "The running bridges have seen no recent publication",
+            period);
+    }
     CTL_EACH (row, sharing->use) {
         json_int_t count = ctl_integer(row, "count");
         bool is_topic = ctl_is(row, "kind", "topic");
