@@ -421,6 +421,15 @@ class StoredPolicyTest(HostsCase):
         for _ in range(2):
             self.assertNotIn("may still cross", us.ctl("unshare eu --export text.upper --yes", 2))
 
+    def test_unshare_warns_that_a_start_uses_the_whole_draft(self):
+        us = self.us
+        us.stop()
+        self.assertNotIn("earlier edits", us.ctl("unshare eu --export math.sub --yes", 2))
+        replace(us, POLICY, "math.*", "*.*")
+        self.assertIn("earlier edits of the policy of link eu", us.ctl("unshare eu --export math.add --yes", 2))
+        us.start()
+        await_that("the draft is in use", lambda: "text.upper" in exported(us))
+
     def test_unshare_warns_that_a_start_restores_an_unconfirmed_policy(self):
         us = self.us
         self.world.write("other.yaml", us.read(POLICY).replace("math.*", "*.*"))

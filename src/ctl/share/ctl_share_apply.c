@@ -59,6 +59,11 @@ check_stopped(const struct sharing *sharing)
     if (is_current && !sharing->peer->files_only && !sharing->shares &&
         json_array_size(sharing->links) == 0) {
         warn_of_stored_policy(sharing, waiting.text[0] != '\0');
+    } else if (is_current && !sharing->shares && waiting.text[0] != '\0') {
+        share_warn(sharing,
+            "the bridge has not used earlier edits of %s; its start will use them too, so check "
+            "the file first",
+            waiting.text);
     }
     return is_current || peering_fail(sharing->peer, "nothing was changed: %s", why.text);
 }
