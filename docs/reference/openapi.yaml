@@ -4253,8 +4253,8 @@ components:
       properties:
         args_bytes: {type: integer, description: the summed arguments}
         result_bytes: {type: integer, description: the summed results}
-        max_args_bytes: {type: integer, description: the largest arguments}
-        max_result_bytes: {type: integer, description: the largest result}
+        max_args_bytes: {type: integer, description: the largest arguments of an answered call}
+        max_result_bytes: {type: integer, description: the largest result of an answered call}
         max_seconds: {type: number, description: the longest call}
         max_answered_seconds: {type: number, description: the longest answered call}
         max_hour_calls: {type: integer, description: the calls of the busiest hour}
