@@ -132,24 +132,43 @@ ask_path(struct draft *draft, const struct ledger_error *error)
     }
 }
 
-/* An import that went with its link's file has no link, so only its name finds it. */
+/* An import that went with its link's file, or before this process, has no link. Only its name finds it. */
+static const struct record_subject *
+find_subject(const struct draft *draft)
+{
+    return draft->finding.link.size > 0
+               ? flow_subject(draft->admin, &draft->flow)
+               : record_find_import(draft->admin->record, draft->finding.function.name);
+}
+
 static bool
 is_by_our_setting(const struct draft *draft, const struct ledger_error *error)
 {
-    const struct record *record = draft->admin->record;
-    const struct record_subject *subject =
-        draft->finding.link.size > 0 ? flow_subject(draft->admin, &draft->flow)
-                                     : record_find_import(record, draft->finding.function.name);
-    return absences_was_by_setting(record, subject, stored_time(error->last_at.wall));
+    return absences_was_by_setting(
+        draft->admin->record, find_subject(draft), stored_time(error->last_at.wall));
 }
 
 /* A long outage of the link prunes its imports, and this bridge then refuses their calls as not found. */
 static bool
 is_by_lost_link(const struct draft *draft, const struct ledger_error *error)
 {
-    return has_code(error, CALL_NOT_FOUND) && draft->finding.link.size > 0 &&
-           absences_was_link_lost(draft->admin->record, flow_subject(draft->admin, &draft->flow),
-               stored_time(error->last_at.wall));
+    return has_code(error, CALL_NOT_FOUND) &&
+           absences_was_link_lost(
+               draft->admin->record, find_subject(draft), stored_time(error->last_at.wall));
+}
+
+/* The calls of an import that has returned count for its link, so no success ends those that had none. */
+static bool
+has_returned(const struct draft *draft, const struct ledger_error *error)
+{
+    const struct rib_crossing any = { RIB_LINKS_MAX, POLICY_IMPORT, draft->finding.function.name,
+        SPAN_NONE };
+    if (draft->finding.link.size > 0 || !has_code(error, CALL_NOT_FOUND) ||
+        instant_between(error->last_at.mono, draft->admin->alerts.findings.now.mono) <
+            FINDINGS_PRESENT_S * SEC_NS) {
+        return false;
+    }
+    return bridge_function_availability(draft->admin->bridge, &any).service == FUNCTION_SERVES;
 }
 
 static void
@@ -158,6 +177,7 @@ blame_error(struct draft *draft, const struct ledger_error *error)
     struct finding *finding = &draft->finding;
     finding->function.error_type = error->type;
     finding->function.error_message = error->message;
+    finding->has_ended |= has_returned(draft, error);
     switch (error->place) {
     case LEDGER_BEYOND_LINK:
         ask_path(draft, error);

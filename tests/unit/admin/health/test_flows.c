@@ -571,6 +571,28 @@ TEST(calls_that_a_long_outage_left_without_a_function_are_not_put_on_the_origin)
     ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "partner_cluster");
 }
 
+/* The bridge no longer knows the import, as in a new process. So these calls have no link. */
+TEST(refusals_without_a_link_belong_to_the_outage_and_end_with_it)
+{
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    cut(US, HUB);
+    watch(400);
+    for (int i = 0; i < 5; i++) {
+        (void)rig_peer_call(&rig, nodes[US], "a.f", "[]");
+        watch(10);
+    }
+    ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "subject"), ":import:a.f");
+    ck_assert(!json_is_true(json_object_get(find_finding("calls-refused"), "stopped")));
+    rig.bridges[HUB].unreachable = false;
+    for (int i = 0; i < 60 && find_finding("link-down") != NULL; i++) {
+        watch(1);
+    }
+    watch(3);
+    ck_assert(json_is_true(json_object_get(find_finding("calls-refused"), "stopped")));
+    ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "path");
+}
+
 TEST(a_partner_that_blames_its_cluster_is_not_called_silent)
 {
     open_flows(SITE_COUNT);
