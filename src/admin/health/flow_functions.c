@@ -132,7 +132,10 @@ add_lost_member(struct reason *message, struct admin_bridge *admin, const struct
     struct span url = NOTED_LAST(findings, lost_member, finding->subject)->url;
     for (size_t cursor = 0; url.size == 0 && member_next_node(bridge_member(admin->bridge), &cursor,
                                                  findings->now, &node);) {
-        if (!node.dialed_up && !node.inbound_up && node.lost_at.ns != 0 &&
+        /* Only a silent member keeps its connection for long after its exports have gone. */
+        bool left_later = wall_between(pruned_at, node.lost_at) > FINDINGS_PRESENT_S * SEC_NS &&
+                          !NOTED_LAST(findings, member_notes, node.url)->has_failed;
+        if (!node.dialed_up && !node.inbound_up && node.lost_at.ns != 0 && !left_later &&
             llabs(pruned_at.ns - node.lost_at.ns) <= (int64_t)(FINDINGS_AFTERMATH_S * SEC_NS)) {
             url = node.url;
         }

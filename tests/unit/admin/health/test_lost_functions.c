@@ -249,6 +249,21 @@ TEST_LOOP(a_function_that_usually_comes_and_goes_raises_no_alert, 0, 3)
     ck_assert(fires("function-lost") == (_i != 0));
 }
 
+TEST(a_lost_export_does_not_name_a_member_that_left_later)
+{
+    open_flows(SITE_COUNT);
+    move_admin(AP);
+    use(0);
+    lose(0);
+    struct rig_peer *other = rig_peer_join(&rig, AP, "ws://other:1");
+    watch(2);
+    rig_peer_leave(&rig, other);
+    rig_disconnect(&rig, other->conn, SPAN("stopped"));
+    watch(1);
+    const char *cause = admin_get_text(find_finding("function-lost"), "cause");
+    ck_assert_msg(strstr(cause, "is gone") != NULL && strstr(cause, "member") == NULL, "%s", cause);
+}
+
 TEST(our_limit_has_the_fault_if_it_keeps_a_function_from_returning)
 {
     begin_loss(0);
