@@ -3619,7 +3619,7 @@ components:
         text:
           description: one line. It has an error's message only for a client with a token, and only with `error_messages`
           type: string
-        since: {type: [string, "null"], format: date-time, description: the start of the harm}
+        since: {type: [string, "null"], format: date-time, description: "the start of the harm, as far as the running bridges have seen"}
         party: {anyOf: [{$ref: "#/components/schemas/Party"}, {type: "null"}], description: who has the fault}
         bridge: {type: [string, "null"], description: the bridge that says so}
         link: {type: [string, "null"], description: "the partner; for a fault behind a hub, the party's federation"}
@@ -3667,7 +3667,7 @@ components:
               value: {type: number, description: the measured value}
               limit: {type: number, description: the rule's limit}
               message: {type: string, description: a text for the operator}
-              began_at: {type: [string, "null"], format: date-time, description: when the condition began}
+              began_at: {type: [string, "null"], format: date-time, description: "when the condition began; for an alert from before a restart, when it fired"}
               fired_at: {type: [string, "null"], format: date-time, description: when it fired}
               resolved_at: {type: [string, "null"], format: date-time, description: when it was resolved}
               acknowledged_at: {type: [string, "null"], format: date-time, description: when it was acknowledged}
