@@ -265,7 +265,7 @@ list_in_use(struct sharing *sharing, struct ctl *bridge, bool *has_failed)
     struct policy_yaml *used = share_fetch_policy(sharing, bridge, link, &yaml_process_environment);
     json_t *answer =
         used != NULL ? NULL : ctl_get(bridge, "/v1/policy/source", ctl_path("link=%s", link).text);
-    bool has_none = json_is_null(json_object_get(answer, "source"));
+    bool has_none = json_is_null(ctl_at(answer, "source"));
     *has_failed = ctl_text(answer, "source.text")[0] != '\0';
     json_decref(answer);
     if (*has_failed) {
