@@ -123,7 +123,7 @@ class HealthTest(StateTest):
         self.await_whole()
         for _ in range(3):
             self.world.eu_node.call("us.math.add", 1)
-        for policy, cause in ((BLOCK, "our export policy rejects it"), (POLICY.replace("us.{name}", "usa.{name}"), "renamed to usa.math.add")):
+        for policy, cause in ((BLOCK, "our export policy rejects it"), (POLICY.replace("us.{name}", "usa.{name}"), "its name on the link, us.math.add, was renamed to usa.math.add")):
             self.apply(policy, "--force")
             [here] = await_that("us tells", lambda: alerts(self.bridge, "function-lost"))
             self.assertEqual(here["message"], f"Export math.add of link eu is gone after 3 calls in the last 1 min: {cause}")

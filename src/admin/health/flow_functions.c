@@ -160,6 +160,11 @@ add_withdrawal(struct reason *message, struct finding *finding, struct admin_bri
                           : loss.reason == PRUNE_DAMPED         ? "damping or hold_down"
                                                                 : NULL;
     if (used->loss.state.is_gone && used->subject->renamed_to.size > 0) {
+        /* An export is named as in our cluster, which need not be the name that the partner has lost. */
+        if (is_export && !span_equal(used->subject->key.name, flow->name)) {
+            reason_add(
+                message, "its name on the link, %.*s, was ", SPAN_ARGS(used->subject->key.name));
+        }
         reason_add(message, "renamed to %.*s", SPAN_ARGS(used->subject->renamed_to));
         flow_blame(admin, flow, finding, PARTY_BRIDGE, SPAN_NONE);
     } else if (loss.party == RECORD_PARTY_BRIDGE && setting != NULL) {
