@@ -532,6 +532,8 @@ compare(const struct sight *sight, struct rib_comparison *counted)
         }
     }
     counted->accepted += passes;
+    counted->losses[sight->direction].accepted += passes;
+    counted->losses[sight->direction].gone += lost_at != INT64_MAX && loss != RIB_ALTERED;
     counted->counts[loss] += lost_at != INT64_MAX;
     counted->counts[RIB_APPEARS] += lost_at == INT64_MAX && appears;
 }
@@ -557,6 +559,8 @@ compare_all(const struct sim_world *world, const struct sim_host *host, uint32_t
         if (stays(&sight) && would_block(world, host, import, cursor)) {
             counted.accepted++;
             counted.counts[RIB_VANISHES]++;
+            counted.losses[POLICY_IMPORT].accepted++;
+            counted.losses[POLICY_IMPORT].gone++;
         } else {
             compare(&sight, &counted);
         }
@@ -564,6 +568,9 @@ compare_all(const struct sim_world *world, const struct sim_host *host, uint32_t
     if (would_close(host, link)) {
         counted.counts[RIB_VANISHES] = counted.accepted;
         counted.counts[RIB_APPEARS] = counted.counts[RIB_RENAMED] = 0;
+        for (size_t i = 0; i < COUNT_OF(counted.losses); i++) {
+            counted.losses[i].gone = counted.losses[i].accepted;
+        }
     }
     return counted;
 }
@@ -573,8 +580,11 @@ is_guarded(const struct sim_host *host, uint32_t link, const struct rib_comparis
 {
     uint32_t now = host->rules[link].withdraw_max;
     uint32_t then = host->reload.rules[link].withdraw_max;
-    uint64_t gone = counted->counts[RIB_VANISHES] + counted->counts[RIB_RENAMED];
-    return gone * 100 > counted->accepted * (now < then ? now : then);
+    const struct rib_share exports = counted->losses[POLICY_EXPORT];
+    const struct rib_share imports = counted->losses[POLICY_IMPORT];
+    uint32_t percent = now < then ? now : then;
+    return exports.gone * 100 > exports.accepted * percent ||
+           imports.gone * 100 > imports.accepted * percent;
 }
 
 void
