@@ -3791,8 +3791,9 @@ components:
               properties:
                 link: {type: string, description: the link's name}
                 section: {type: string, enum: [topics, services], description: absent for functions}
-                vanish: {type: integer, description: names that would vanish}
-                of: {type: integer, description: names that pass now}
+                direction: {type: string, enum: [export, import], description: the side that would lose too many}
+                vanish: {type: integer, description: its names that would vanish}
+                of: {type: integer, description: its names that pass now}
                 withdraw_max_percent: {type: integer, description: the guard's limit}
         reloads: {type: object, additionalProperties: {type: integer}, description: changes by outcome}
 

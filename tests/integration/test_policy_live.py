@@ -182,9 +182,9 @@ class ApplyTest(LiveCase):
         version = self.version()
         done = self.tell(1, "apply", self.candidate())
         self.assertIn("renamed", done.stdout)
-        self.assertRegex(done.stderr, r"^mpregctl policy apply: nothing was changed: 2 of \d functions would vanish or change "
-                                      r"their name over link 'eu', more than guard\.withdraw_max 20% allows; see the "
-                                      r"differences, or repeat it with --force\n$")
+        self.assertRegex(done.stderr, r"^mpregctl policy apply: nothing was changed: 2 of \d exported functions would vanish or change "
+                                      r"their name over link 'eu', more than guard\.withdraw_max 20% allows; see mpregctl "
+                                      r"policy diff, or repeat it with --force\n$")
         answer = self.tell_json(1, "apply", self.candidate())
         self.assertEqual((answer["ok"], answer["outcome"], answer["guarded"]["link"], answer["guarded"]["vanish"],
                           answer["differences"]["counts"]["change"]), (False, "guarded", "eu", 2, 2))
@@ -475,7 +475,7 @@ class LiveSectionsTest(LiveCase):
         # One name in five would vanish, which 20% allows for the link as a whole.
         for old, section in (('"a.{t}"', "topics"), ("'*.shop'", "services")):
             changed = self.candidate(USUAL + SECTIONS.replace(old, '"other.{t}"'))
-            self.assertIn(f"1 of 1 {section} would vanish", self.tell(1, "apply", changed).stderr)
+            self.assertRegex(self.tell(1, "apply", changed).stderr, f"1 of 1 (ex|im)ported {section} would vanish")
             self.assertEqual(self.version(), version)
         self.tell(0, "apply", "--force", changed)
         await_that("the service is withdrawn", lambda: not pubsub.list_services(self.world.eu_node))

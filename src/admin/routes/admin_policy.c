@@ -60,12 +60,12 @@ describe_guard(const struct admin_bridge *admin)
         return json_null();
     }
     uint32_t link = reload->guarded_link;
-    struct rib_comparison comparison =
-        bridge_comparison(admin->bridge, link, reload->guarded_subject);
-    return json_pack("{s:s*,s:o,s:o,s:o,s:I}", "section", section_name(reload->guarded_subject),
-        "link", admin_text(bridge_link_stats(admin->bridge, link).name), "vanish",
-        admin_u64(comparison.counts[RIB_VANISHES] + comparison.counts[RIB_RENAMED]), "of",
-        admin_u64(comparison.accepted), "withdraw_max_percent",
+    const struct rib_share loss = bridge_comparison(admin->bridge, link, reload->guarded_subject)
+                                      .losses[reload->guarded_direction];
+    return json_pack("{s:s*,s:s,s:o,s:o,s:o,s:I}", "section", section_name(reload->guarded_subject),
+        "direction", admin_bridge_direction(reload->guarded_direction), "link",
+        admin_text(bridge_link_stats(admin->bridge, link).name), "vanish", admin_u64(loss.gone),
+        "of", admin_u64(loss.accepted), "withdraw_max_percent",
         (json_int_t)reload->guarded_percent);
 }
 

@@ -113,8 +113,8 @@ compare_name(struct reload *reload, const struct rib_comparer *comparer,
     struct policy_verdict today;
     if (policy_evaluate(comparer->in_use, comparer->direction, &named, comparer->now,
             comparer->scratch, &today) != POLICY_OUT_OF_MEMORY) {
-        rib_count_difference(
-            counted, &reload->differences, &today, rib_find_difference(comparer, &named, &today));
+        rib_count_difference(counted, &reload->differences, comparer->direction, &today,
+            rib_find_difference(comparer, &named, &today));
     }
     arena_reset(comparer->scratch);
 }
@@ -239,16 +239,22 @@ all_compared(const struct bridge *bridge)
     return all;
 }
 
-/* A name that is another one from now on vanishes for whoever calls it. The stricter of both policies holds. */
+/* Exports and imports count apart, or many of one kind would hide the loss of all of the other. The stricter of both policies holds. */
 static bool
 is_guarded(struct bridge *bridge, uint32_t link, enum policy_subject subject)
 {
     struct rib_comparison comparison = bridge_comparison(bridge, link, subject);
     uint32_t now = policy_settings(rib_policy(bridge->rib, link))->withdraw_max_percent;
     uint32_t then = policy_settings(bridge->reload.wanted[link])->withdraw_max_percent;
-    uint64_t gone = comparison.counts[RIB_VANISHES] + comparison.counts[RIB_RENAMED];
     bridge->reload.guarded_percent = now < then ? now : then;
-    return gone * 100 > comparison.accepted * bridge->reload.guarded_percent;
+    for (enum policy_direction direction = 0; direction <= POLICY_IMPORT; direction++) {
+        const struct rib_share loss = comparison.losses[direction];
+        if (loss.gone * 100 > loss.accepted * bridge->reload.guarded_percent) {
+            bridge->reload.guarded_direction = direction;
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool

@@ -58,7 +58,8 @@ struct reload {
     struct instant due;                  /* it goes on by itself; while CONFIRMING, back */
     uint32_t guarded_link;               /* GUARDED: the first link with too many */
     enum policy_subject guarded_subject; /* of what */
-    uint32_t guarded_percent;            /* and how many percent may vanish there */
+    enum policy_direction guarded_direction;
+    uint32_t guarded_percent; /* and how many percent may vanish there */
     struct rib_comparison
         *sections; /* by link and subject, in `differences`; NULL: none was compared */
     struct keep_preview *discards; /* a list, in `differences` */

@@ -330,12 +330,19 @@ struct rib_difference {
     struct wall at; /* when a rule's period makes them differ; .ns 0: they differ now */
 };
 
+/* The names of one direction that pass today, and how many of them would vanish or be renamed. */
+struct rib_share {
+    uint64_t accepted;
+    uint64_t gone;
+};
+
 struct rib_comparison {
     bool is_there;     /* a policy was compared, or is */
     bool whole;        /* all that is known was compared */
     uint64_t compared; /* judgements, also of the same function again when it changed */
     uint64_t accepted; /* of them today */
     uint64_t counts[RIB_DIFFERENCE_KIND_COUNT];
+    struct rib_share losses[POLICY_IMPORT + 1];
     struct rib_difference *items; /* the first RIB_DIFFERENCES_MAX of them */
     uint32_t item_count;
 };
@@ -358,7 +365,8 @@ struct rib_difference rib_find_difference(const struct rib_comparer *comparer,
     const struct advertisement *facts, const struct policy_verdict *today);
 /* A difference whose texts do not fit into `kept` is counted, but not listed. */
 void rib_count_difference(struct rib_comparison *counted, struct arena *kept,
-    const struct policy_verdict *today, struct rib_difference found);
+    enum policy_direction direction, const struct policy_verdict *today,
+    struct rib_difference found);
 const char *rib_difference_kind_name(enum rib_difference_kind kind);
 
 /*

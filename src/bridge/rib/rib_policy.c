@@ -356,14 +356,17 @@ rib_find_difference(const struct rib_comparer *comparer, const struct advertisem
 
 void
 rib_count_difference(struct rib_comparison *counted, struct arena *kept,
-    const struct policy_verdict *today, struct rib_difference found)
+    enum policy_direction direction, const struct policy_verdict *today,
+    struct rib_difference found)
 {
     counted->compared++;
     counted->accepted += today->action == POLICY_ACCEPT;
+    counted->losses[direction].accepted += today->action == POLICY_ACCEPT;
     if (found.function.size == 0) {
         return;
     }
     counted->counts[found.kind]++;
+    counted->losses[direction].gone += found.kind == RIB_VANISHES || found.kind == RIB_RENAMED;
     if (counted->items == NULL) {
         counted->items = arena_take(kept, RIB_DIFFERENCES_MAX * sizeof(found));
     }
@@ -380,12 +383,13 @@ rib_count_difference(struct rib_comparison *counted, struct arena *kept,
 }
 
 static void
-count_for_link(
-    struct rib_link *link, const struct policy_verdict *today, struct rib_difference found)
+count_for_link(struct rib_link *link, enum policy_direction direction,
+    const struct policy_verdict *today, struct rib_difference found)
 {
     found.rule_after = link->candidate.closes_link ? BY_LIMITS : found.rule_after;
     if (!link->candidate.is_measuring) {
-        rib_count_difference(&link->candidate.counted, &link->candidate.arena, today, found);
+        rib_count_difference(
+            &link->candidate.counted, &link->candidate.arena, direction, today, found);
     }
 }
 
@@ -457,7 +461,7 @@ rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *se
         /* A next-best route counts only for a link that has it, or that may get it. */
         if (service->route == 0 || rib_slot_find(rib, next, service) != NULL ||
             (found.function.size > 0 && found.kind == RIB_APPEARS)) {
-            count_for_link(port, &today, found);
+            count_for_link(port, POLICY_EXPORT, &today, found);
         }
         rib_service_compared(rib, next, service);
     }
@@ -500,7 +504,8 @@ compare_verdict(struct rib *rib, struct rib_link *link, enum policy_direction di
     const struct advertisement *facts, const struct policy_verdict *verdict)
 {
     if (is_comparing(&link->candidate)) {
-        count_for_link(link, verdict, find_difference(rib, link, direction, facts, verdict));
+        count_for_link(
+            link, direction, verdict, find_difference(rib, link, direction, facts, verdict));
     }
 }
 
@@ -643,7 +648,7 @@ compare_route(struct rib *rib, struct rib_link *link, const struct advertisement
             .rule_before = any.rule_id,
             .rule_after = BY_LIMITS };
     }
-    count_for_link(link, &any, summary);
+    count_for_link(link, POLICY_IMPORT, &any, summary);
 }
 
 /* One hit for each rule that decides on some class of the route. */

@@ -224,14 +224,14 @@ guarded(uint32_t percent)
     return rig.policies[rig.policy_count++];
 }
 
-/* Two of five functions would vanish. */
+/* Two of three exports would vanish. The two imports, which stay, must not dilute that. */
 TEST(guard_refuses_what_would_make_too_many_vanish)
 {
-    reload((struct reload_request){ .apply = true }, guarded(39));
+    reload((struct reload_request){ .apply = true }, guarded(66));
     expect_end(RELOAD_GUARDED);
     ck_assert_uint_eq(bridge_reload(us())->guarded_link, 0);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).exported, 3);
-    reload((struct reload_request){ .apply = true }, guarded(40));
+    reload((struct reload_request){ .apply = true }, guarded(67));
     expect_end(RELOAD_APPLIED);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).exported, 1);
 }
