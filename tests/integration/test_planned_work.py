@@ -48,6 +48,25 @@ class PlannedWorkTest(HostsCase):
         second.start()
         await_that("the sibling learns of the end", lambda: second.ctl("silence") == "no silence\n")
 
+    def test_a_restarted_bridge_does_not_repeat_that_it_cannot_be_asked(self):
+        def missed(bridge):
+            return [one["subject"] for one in findings(bridge) if one["id"] == "sibling-unreachable"]
+
+        second = self.second_bridge(self.us).start()
+        self.addCleanup(second.kill)
+        second.await_far("eu-1")
+        await_that("the sibling has asked", lambda: "us-1" in second.ctl("status --all"))
+        self.us.kill()
+        await_that("the sibling misses it", lambda: missed(second) == ["us-1"])
+        self.us.start()
+        seen = []
+
+        def is_found_again():
+            seen.extend(missed(self.us))
+            return not missed(second)
+        await_that("the sibling finds it again", is_found_again)
+        self.assertNotIn("us-1", seen + missed(self.us))
+
     def test_a_silence_warns_of_a_name_that_nothing_has(self):
         self.assertEqual(self.us.node.call("eu.math.add", 1, 2), 3)
         for subject, warning in (("--function math.add", "no function named math.add"), ("--bridge us1", "is named us1"),

@@ -4,6 +4,9 @@
 #include "admin/health/verdict.h"
 #include "admin/views/admin_bridge.h"
 
+/* Two rounds of the siblings, and the time between two evaluations. */
+#define MISSED_AFTER_START_NS (12 * SEC_NS)
+
 /* The finding of another bridge that has the same subject, and is at least as grave; or NULL. */
 static json_t *
 find_original(const json_t *of_kind, const json_t *finding)
@@ -62,13 +65,30 @@ find_alias(const struct admin_bridge *admin, const json_t *entry)
     return is_shared ? json_object_get(entry, "url") : NULL;
 }
 
-/* Unless it is NULL, `alias` replaces the name of the reporting bridge. */
-static void
-add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling, json_t *alias)
+/* A sibling misses a restarted bridge until its next round, and that bridge hears of it a round later. */
+static bool
+misses_former_process(const struct admin_bridge *admin, const json_t *finding)
 {
+    return finding_kind_of(finding) == FINDING_SIBLING_UNREACHABLE &&
+           span_equal(admin_get_span(finding, "subject"), admin->name) &&
+           instant_between(admin->admin.started.mono, admin->alerts.findings.now.mono) <
+               MISSED_AFTER_START_NS;
+}
+
+/* `entry` is that of the reporting sibling, or NULL for our own findings. */
+static void
+add_findings(const struct admin_bridge *admin, json_t *const by_kind[], const json_t *entry)
+{
+    bool is_of_sibling = entry != NULL;
+    const json_t *list =
+        is_of_sibling ? json_object_get(entry, "findings") : findings_list(&admin->alerts.findings);
+    json_t *alias = is_of_sibling ? find_alias(admin, entry) : NULL;
     size_t count_max =
         (size_t)FINDING_KIND_COUNT * FINDING_SEVERITY_COUNT * (FINDINGS_OF_KIND_MAX + 1);
     for (size_t i = 0; i < json_array_size(list) && i < count_max; i++) {
+        if (is_of_sibling && misses_former_process(admin, json_array_get(list, i))) {
+            continue;
+        }
         json_t *finding = json_copy(json_array_get(list, i));
         uint32_t kind = finding_kind_of(finding);
         if (is_of_sibling && finding_severity_of(finding) == FINDING_SEVERITY_FAILED &&
@@ -102,10 +122,9 @@ findings_merge(const struct admin_bridge *admin)
     for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
         by_kind[i] = json_array();
     }
-    add_findings(by_kind, findings_list(&admin->alerts.findings), false, NULL);
+    add_findings(admin, by_kind, NULL);
     SIBLINGS_EACH (i, &admin->siblings) {
-        const json_t *entry = admin->siblings.slots[i].entry;
-        add_findings(by_kind, json_object_get(entry, "findings"), true, find_alias(admin, entry));
+        add_findings(admin, by_kind, admin->siblings.slots[i].entry);
     }
     json_t *all = json_array();
     for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
