@@ -151,7 +151,7 @@ class ShareTest(HostsCase):
         refused("share us --export stock.count", "other changes that are not in use")
         eu.ctl("reload")
         refused("unshare us --export orders.delete", "add --yes")
-        refused("unshare us --export 'orders.*' --yes", "guard")
+        refused("unshare us --export 'orders.*' --yes", "guard.withdraw_max allows; --dry-run lists them")
         self.assertIsNone(eu.get_json("/v1/status")["reload_refused"])
         refused(f"share us --export stock.count --token-file {self.us.path('token')}", "token")
         eu.ctl("cert renew --force")

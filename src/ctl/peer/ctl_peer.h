@@ -285,6 +285,11 @@ enum peering_reload {
  */
 MUST_CHECK enum peering_reload peering_apply(const struct peering *peer, const char *partner);
 
+/* For share and unshare, which take a refused edit back, so that policy diff does not show it. */
+#define PEERING_GUARDED_EDIT                                                                       \
+    "nothing was changed: more names would vanish than guard.withdraw_max allows; --dry-run "      \
+    "lists them, and --force passes the guard"
+
 /* Whether the running bridge uses an applied or rolled back policy for the link. False: also unknown. */
 bool peering_policy_is_applied(const struct peering *peer, const char *link);
 

@@ -287,6 +287,8 @@ peering_apply(const struct peering *peer, const char *partner)
             "nothing was changed: more names would vanish than guard.withdraw_max allows; if that "
             "is intended, repeat it with --files-only%s, and run mpregctl reload --force on %s",
             peer->ctl->all ? " in place of --all" : "", peer->config->bridge.name);
+    } else if (!applied && strstr(ctl_text(answer, "reason"), "withdraw_max") != NULL) {
+        (void)ctl_fail(peer->ctl, "%s", PEERING_GUARDED_EDIT);
     } else if (!applied) {
         const char *reason = ctl_text(answer, "reason");
         ctl_policy_change_print_faults(ctl_at(answer, "faults.errors"), "");

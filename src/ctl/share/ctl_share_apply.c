@@ -331,7 +331,8 @@ apply_alone(const struct sharing *sharing)
         (void)json_object_update_new(
             peer->effect, ctl_get(sharing->bridge, "/v1/policy/differences", NULL));
     } else if (answer != NULL) {
-        (void)peering_fail(peer, "%s", outcome.text.text);
+        (void)peering_fail(peer, "%s",
+            outcome.end == CTL_POLICY_GUARDED ? PEERING_GUARDED_EDIT : outcome.text.text);
     }
     (void)ctl_end_change(&loud, is_applied ? APP_OK : APP_FAILED);
     json_decref(answer);
