@@ -430,6 +430,18 @@ class StoredPolicyTest(HostsCase):
         us.start()
         await_that("the draft is in use", lambda: "text.upper" in exported(us))
 
+    def test_no_edit_restores_the_text_that_an_applied_policy_replaces(self):
+        us = self.us
+        for verb, undo in (("unshare", "share"), ("share", "unshare")):
+            us.ctl(f"{verb} eu --export math.add --files-only")
+            us.ctl(f"policy apply {POLICY}")
+            us.stop()
+            before = us.read(POLICY)
+            self.assertIn("would keep its applied policy", us.ctl(f"{undo} eu --export math.add --yes", 1))
+            self.assertEqual(us.read(POLICY), before)
+            us.start()
+            us.ctl("reload")
+
     def test_unshare_warns_that_a_start_restores_an_unconfirmed_policy(self):
         us = self.us
         self.world.write("other.yaml", us.read(POLICY).replace("math.*", "*.*"))
