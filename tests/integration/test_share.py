@@ -367,6 +367,29 @@ class ShareTest(HostsCase):
         self.assertNotIn("--import 'sites.**'", hub.ctl("unshare ap --transit us --yes"))
         self.assertIn("--import 'sites.**'", hub.ctl("unshare ap --transit eu --yes"))
 
+    def test_a_preview_lists_what_the_first_rule_for_transit_passes_on(self):
+        hub, _ = self.link_two_origins()
+        policy = "peers/ap.d/policy.yaml"
+        self.world.write(f"hq-1/{policy}", "{policy: ap, links: ap}")
+        hub.ctl("reload")
+        for origin in ("us", "eu"):
+            self.assertIn("would cross to ap: function math.add", hub.ctl(f"share ap --transit {origin} --dry-run"))
+        self.world.write(f"hq-1/{policy}", "{policy: ap, links: ap, export: {rules: [{id: on, match: {function: math.add}, transit: true, action: accept}]}}")
+        self.assertIn("appear 1, vanish 0", hub.ctl("policy diff", 2))
+        self.assertIn("appear 1, vanish 0", hub.ctl("reload"))
+        self.assertEqual(listed(hub, "ap", "exported"), {"math.add"})
+        # No policy in use tells origins apart, and only one of them has the best route.
+        replace(hub, policy, "math.add", "math.absent")
+        hub.ctl("reload")
+        for origin in ("us", "eu"):
+            self.assertIn("would cross to ap: function math.add", hub.ctl(f"share ap --transit {origin} --dry-run"))
+
+    def test_a_preview_returns_no_function_to_its_origin(self):
+        hub, _ = self.link_two_origins()
+        self.world.write("back.yaml", hub.read(POLICY).replace(
+            "export:\n  rules: []", "export: {rules: [{id: back, match: {origin: us}, transit: true, action: accept}]}", 1))
+        self.assertIn("appear 0, vanish 0", hub.ctl("policy diff ../back.yaml", 2))
+
     def test_two_origins_count_a_call_once(self):
         hub, node = self.link_two_origins()
         for _ in range(2):

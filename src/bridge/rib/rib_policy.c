@@ -3,6 +3,7 @@
  * rib_policy.c - who judges: the policy of each link, the period in which its verdicts hold, how often each rule
  * decided, and what another policy would have said.
  */
+#include "bridge/rib/rib_path.h"
 #include "bridge/rib/rib_state.h"
 
 /* ---- The policy in use ---- */
@@ -443,6 +444,42 @@ rib_service_compared(struct rib *rib, uint32_t link, const struct rib_service *s
     }
 }
 
+/* No rule can send a function in transit to a federation that it has passed, or beyond its last hop. */
+static bool
+can_reach(const struct rib *rib, uint32_t link, const struct advertisement *facts)
+{
+    return facts->path.count <= 1 ||
+           rib_path_may_enter(&facts->path, facts->hops_left, rib->config.link_federations[link]);
+}
+
+bool
+rib_candidate_needs_routes(const struct rib *rib, uint32_t link)
+{
+    const struct rib_candidate *candidate = &rib->links[link].candidate;
+    return is_comparing(candidate) &&
+           (rib->passes_through
+                   ? !rib->selects_transit && rib_policy_selects_transit(candidate->policy)
+                   : policy_settings(candidate->policy)->passes_through);
+}
+
+void
+rib_compare_transit(struct rib *rib, uint32_t link, const struct advertisement *facts, bool is_best)
+{
+    struct rib_link *port = &rib->links[link];
+    bool is_due =
+        is_best ? !rib->passes_through : rib_policy_selects_transit(port->candidate.policy);
+    if (!is_due || !can_reach(rib, link, facts)) {
+        return;
+    }
+    struct policy_verdict today;
+    (void)evaluate_now(rib, port->policy, POLICY_EXPORT, facts, &today);
+    const struct rib_difference found = find_difference(rib, port, POLICY_EXPORT, facts, &today);
+    if (is_best || (found.function.size > 0 && found.kind == RIB_APPEARS)) {
+        rib_count_difference(
+            &port->candidate.counted, &port->candidate.arena, POLICY_EXPORT, &today, found);
+    }
+}
+
 uint32_t
 rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *service)
 {
@@ -459,8 +496,9 @@ rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *se
             break;
         }
         /* A next-best route counts only for a link that has it, or that may get it. */
-        if (service->route == 0 || rib_slot_find(rib, next, service) != NULL ||
-            (found.function.size > 0 && found.kind == RIB_APPEARS)) {
+        if (can_reach(rib, next, &facts) &&
+            (service->route == 0 || rib_slot_find(rib, next, service) != NULL ||
+                (found.function.size > 0 && found.kind == RIB_APPEARS))) {
             count_for_link(port, POLICY_EXPORT, &today, found);
         }
         rib_service_compared(rib, next, service);
@@ -721,6 +759,24 @@ rib_compare_policy(struct rib *rib, uint32_t link, struct policy *candidate)
     made->policy = made->closes_link ? NULL : policy_ref(candidate);
     policy_unref(candidate);
     rib_begin_comparison(rib, port);
+    for (uint32_t i = 0; i < rib->config.link_count && rib_candidate_needs_routes(rib, link); i++) {
+        RIB_EACH_SESSION (rib, i, session) {
+            session->hearing.walks[RIB_PREVIEWS] = session->hearing.imports.next;
+        }
+    }
+}
+
+static bool
+awaits_routes(const struct rib *rib, uint32_t link)
+{
+    for (uint32_t i = 0; i < rib->config.link_count && rib_candidate_needs_routes(rib, link); i++) {
+        RIB_EACH_SESSION (rib, i, session) {
+            if (session->hearing.walks[RIB_PREVIEWS] != NULL) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 void
@@ -750,7 +806,8 @@ rib_comparison(const struct rib *rib, uint32_t link)
     const struct rib_candidate *candidate = &rib->links[link].candidate;
     struct rib_comparison comparison = candidate->counted;
     comparison.is_there = candidate->is_there;
-    comparison.whole = candidate->is_there && candidate->left == 0 && !candidate->is_measuring;
+    comparison.whole = candidate->is_there && candidate->left == 0 && !candidate->is_measuring &&
+                       !awaits_routes(rib, link);
     return comparison;
 }
 

@@ -133,8 +133,9 @@ enum rib_hearing_walk {
     RIB_EXPIRES,      /* drops what has been stale for its lifetime */
     RIB_CHOOSES,      /* decides again among several */
     RIB_CHECKS_PATHS, /* judges again what a block has begun or ceased to cover */
+    RIB_PREVIEWS,     /* compares what only a candidate would pass on */
 };
-#define RIB_HEARING_WALK_COUNT 4
+#define RIB_HEARING_WALK_COUNT 5
 
 /* What one session tells us. An import has the epoch in which it was told last. */
 struct rib_hearing {
@@ -359,6 +360,11 @@ void rib_count_import_verdict(struct rib *rib, uint32_t session, const struct li
     const struct policy_verdict *verdict);
 /* Compare only: nothing is counted as a hit. */
 void rib_compare_import(struct rib *rib, const struct rib_import *import);
+/* Compare a class of an import in transit that is no service yet. `is_best`: of its offer's best route. */
+void rib_compare_transit(
+    struct rib *rib, uint32_t link, const struct advertisement *facts, bool is_best);
+/* Whether the link's candidate would pass on routes that no policy in use needs as services. */
+bool rib_candidate_needs_routes(const struct rib *rib, uint32_t link);
 /* Begin a pass that compares all of the link with its candidate. */
 void rib_begin_comparison(struct rib *rib, struct rib_link *link);
 /* An import was only compared; or it was judged, or goes. */
@@ -591,6 +597,8 @@ const struct rib_import *rib_route_uncached(
 /* rib_transit.c: its choice may have changed; or it goes. */
 void rib_transit_follow(struct rib *rib, struct rib_offer *offer);
 void rib_transit_end(struct rib *rib, struct rib_offer *offer);
+/* Compare the routes of the offers that this import leads, for rib_candidate_needs_routes(). Returns the cost in judgements. */
+uint32_t rib_transit_preview(struct rib *rib, const struct rib_import *import);
 /* The import as export policy sees it. `scratch` is reset. NULL in .path.items: no memory. */
 struct advertisement rib_transit_attributes(
     const struct rib *rib, const struct rib_import *import, struct arena *scratch);

@@ -281,6 +281,57 @@ pass_on(struct rib *rib, struct rib_offer *offer)
     }
 }
 
+/* Whether a candidate before this one, or the best, is the same route over another session. */
+static bool
+is_repeated(const struct rib_import *import, const struct rib_import *best)
+{
+    const struct text_list *path = &kept_attributes(&import->in)->path;
+    if (text_list_equal(path, &kept_attributes(&best->in)->path)) {
+        return import->session != best->session;
+    }
+    LIST_EACH (const struct rib_import, other, &import->offer->candidates, in_offer) {
+        if (text_list_equal(path, &kept_attributes(&other->in)->path)) {
+            return import->session != other->session;
+        }
+    }
+    return false;
+}
+
+static uint32_t
+preview_offer(struct rib *rib, const struct rib_offer *offer, uint32_t link)
+{
+    const struct rib_import *best = import_to_pass_on(rib, offer);
+    uint32_t cost = 0;
+    uint32_t seen = 0;
+    LIST_EACH (const struct rib_import, import, &offer->candidates, in_offer) {
+        if ((++seen >= RIB_CHOICE_MAX && import != best) || !rib_may_offer(rib, import) ||
+            is_repeated(import, best)) {
+            continue;
+        }
+        const struct advertisement facts =
+            rib_transit_attributes(rib, import, &rib->transit_scratch);
+        struct provider_classes classes;
+        provider_classes_begin(&classes, &facts);
+        for (bool more = facts.path.items != NULL; more; more = provider_classes_next(&classes)) {
+            rib_compare_transit(rib, link, &classes.one, is_same_route(import, best));
+            cost++;
+        }
+    }
+    return cost;
+}
+
+uint32_t
+rib_transit_preview(struct rib *rib, const struct rib_import *import)
+{
+    uint32_t cost = 0;
+    for (; import != NULL && import->state == RIB_IMPORT_CANDIDATE; import = import->next_part) {
+        for (uint32_t i = 0; import == import->offer->chosen && i < rib->config.link_count; i++) {
+            cost += rib_candidate_needs_routes(rib, i) ? preview_offer(rib, import->offer, i) : 0;
+        }
+    }
+    return cost;
+}
+
 void
 rib_mark_leaving(struct rib *rib)
 {

@@ -87,7 +87,10 @@ walk_imports(struct rib *rib, struct rib_session *session, uint32_t budget)
         rib_choose_again(rib, import);
         done++;
     }
-    return done;
+    while (done < budget && (import = walk_on(hearing, RIB_PREVIEWS)) != NULL) {
+        done += 1 + rib_transit_preview(rib, import);
+    }
+    return done < budget ? done : budget;
 }
 
 static bool
