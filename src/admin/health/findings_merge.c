@@ -7,15 +7,21 @@
 /* Two rounds of the siblings, and the time between two evaluations. */
 #define MISSED_AFTER_START_NS (12 * SEC_NS)
 
+static bool
+is_same_on_other_bridge(const json_t *listed, const json_t *finding)
+{
+    return span_equal(admin_get_span(listed, "subject"), admin_get_span(finding, "subject")) &&
+           span_equal(admin_get_span(listed, "topic"), admin_get_span(finding, "topic")) &&
+           !span_equal(admin_get_span(listed, "bridge"), admin_get_span(finding, "bridge"));
+}
+
 /* The finding of another bridge that has the same subject, and is at least as grave; or NULL. */
 static json_t *
 find_original(const json_t *of_kind, const json_t *finding)
 {
     for (size_t i = 0; i < json_array_size(of_kind); i++) {
         json_t *listed = json_array_get(of_kind, i);
-        if (span_equal(admin_get_span(listed, "subject"), admin_get_span(finding, "subject")) &&
-            span_equal(admin_get_span(listed, "topic"), admin_get_span(finding, "topic")) &&
-            !span_equal(admin_get_span(listed, "bridge"), admin_get_span(finding, "bridge")) &&
+        if (is_same_on_other_bridge(listed, finding) &&
             finding_severity_of(listed) >= finding_severity_of(finding)) {
             return listed;
         }
@@ -34,6 +40,20 @@ take_earlier_start(json_t *original, const json_t *finding)
     if (!is_milder && since[0] != '\0' && strcmp(since, admin_get_text(original, "since")) < 0) {
         (void)json_object_set(original, "since", json_object_get(finding, "since"));
     }
+}
+
+/* A graver finding takes the start of the milder ones, as it would if it had been listed before them. */
+static void
+add_original(json_t *of_kind, json_t *finding)
+{
+    for (size_t i = 0; i < json_array_size(of_kind); i++) {
+        const json_t *listed = json_array_get(of_kind, i);
+        if (is_same_on_other_bridge(listed, finding)) {
+            take_earlier_start(finding, listed);
+        }
+    }
+    (void)json_object_set_new(finding, "also_on", json_array());
+    (void)json_array_append(of_kind, finding);
 }
 
 /* A sibling's finding is read on another host, where "this bridge" would be the wrong one. */
@@ -104,8 +124,7 @@ add_findings(const struct admin_bridge *admin, json_t *const by_kind[], const js
         }
         json_t *original = find_original(by_kind[kind], finding);
         if (original == NULL) {
-            (void)json_object_set_new(finding, "also_on", json_array());
-            (void)json_array_append(by_kind[kind], finding);
+            add_original(by_kind[kind], finding);
         } else {
             (void)json_array_append_new(json_object_get(original, "also_on"),
                 admin_text(admin_get_span(finding, "bridge")));

@@ -288,6 +288,18 @@ TEST(a_finding_beside_a_sibling_names_its_bridge_and_takes_the_earlier_start)
     expect_verdict_start("eu.render is failing, since 2001-02-03");
 }
 
+TEST(the_verdict_keeps_its_start_when_this_bridge_sees_the_repair_before_its_sibling)
+{
+    call_each(60, 10, NULL);
+    call_each(60, 3, DATABASE_DOWN);
+    call_each(60, 1, NULL);
+    admin_us.siblings.slots[0].entry = json_pack("{s:[{s:s,s:s,s:s,s:s,s:s,s:o}]}", "findings",
+        "id", "function-failing", "subject", "eu:import:eu.render", "bridge", "us-2", "severity",
+        "failed", "cause", "it fails", "since", admin_time_or_null(now.wall));
+    expect_verdict(NULL, "partner_cluster",
+        "(3 min). The link is fine; the fault is in the cluster of a partner: it fails");
+}
+
 TEST(the_verdict_has_the_last_message_of_a_sibling)
 {
     call_each(60, 10, NULL);
