@@ -146,18 +146,25 @@ absences_usual_ms(struct record *record, const struct record_subject *subject, s
     return within.away_ms;
 }
 
-/* As this bridge saw it. */
+/* As this bridge saw it. Marks with the reason `skipped` do not count. */
 static struct record_state
-state_at(const struct record *record, const struct record_subject *subject, int64_t at_ms)
+state_at_without(const struct record *record, const struct record_subject *subject, int64_t at_ms,
+    uint32_t skipped)
 {
     for (uint32_t i = subject->mark_count; i-- > 0;) {
         const struct record_mark *mark = &subject->marks[i];
         if (mark->witness == record->self && mark->at_ms <= at_ms &&
-            mark->state.reason != RECORD_RETIRED) {
+            mark->state.reason != RECORD_RETIRED && mark->state.reason != skipped) {
             return mark->state;
         }
     }
     return RECORD_STATE(RECORD_ABSENT, NONE);
+}
+
+static struct record_state
+state_at(const struct record *record, const struct record_subject *subject, int64_t at_ms)
+{
+    return state_at_without(record, subject, at_ms, RECORD_RETIRED);
 }
 
 static bool
@@ -181,7 +188,9 @@ absences_was_link_lost(
     if (subject == NULL) {
         return false;
     }
-    uint8_t party = state_at(record, subject->link->subject, at_ms).party;
+    /* The first seconds of a process are recorded as its own downtime, also if the link was lost before. */
+    uint8_t party =
+        state_at_without(record, subject->link->subject, at_ms, RECORD_BRIDGE_DOWN).party;
     return party == RECORD_PARTY_PATH || party == RECORD_PARTY_PARTNER_BRIDGE;
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_flows.c - us uses a function and a topic of ap through a hub. Each fault on that path is named with its party. */
+#include "admin/stability/absences.h"
 #include "bridge/topics/transit/receivers.h"
 #include "core/wire/pubsub.h"
 #include "tests/support/check_failed.h"
@@ -591,6 +592,21 @@ TEST(refusals_without_a_link_belong_to_the_outage_and_end_with_it)
     watch(3);
     ck_assert(json_is_true(json_object_get(find_finding("calls-refused"), "stopped")));
     ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "path");
+}
+
+TEST_LOOP(a_start_does_not_hide_that_the_link_was_lost_before_it, 0, 2)
+{
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    if (_i == 1) {
+        cut(US, HUB);
+    }
+    watch(70);
+    struct record *record = admin.record;
+    const struct record_subject *import = record_find_import(record, SPAN("a.f"));
+    record_note(
+        record, import->link->subject, RECORD_STATE(RECORD_BRIDGE_DOWN, BRIDGE), record->now_ms);
+    ck_assert(absences_was_link_lost(record, import, record->now_ms) == (_i == 1));
 }
 
 TEST(a_partner_that_blames_its_cluster_is_not_called_silent)
