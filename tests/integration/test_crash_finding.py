@@ -41,7 +41,7 @@ class CrashFindingTest(HostsCase):
         self.restart(second, second.kill)
         for bridge in (second, first):
             await_that("the crashes are found", lambda bridge=bridge: crashing(bridge) == ["us-2"])
-            self.assertIn("us-2 has crashed or was killed 3 times", bridge.shell("! mpregctl doctor"))
+            self.assertIn("us-2 has crashed or was killed 3 times, with the restarts within", bridge.shell("! mpregctl doctor"))
             self.assertIn(("bridge-crashing", "us-2", "firing"), [(one["rule"], one["subject"], one["state"]) for one in bridge.get_json("/v1/alerts")["alerts"]])
 
         def stay_away():

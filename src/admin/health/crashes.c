@@ -31,7 +31,9 @@ check_own(struct admin_bridge *admin, const struct crashes *crashes)
         return;
     }
     struct reason cause;
-    reason_set(&cause, "%.*s has crashed or was killed %" PRIu32 " times within %" PRIu64 " min",
+    reason_set(&cause,
+        "%.*s has crashed or was killed %" PRIu32 " times, with the restarts within %" PRIu64
+        " min",
         SPAN_ARGS(admin->name), crashes->count, crashes->period_ns / SEC_NS / 60 + 1);
     findings_report(admin,
         &(struct finding){ FINDING_BRIDGE_CRASHING, admin->name, .cause = cause.text,
