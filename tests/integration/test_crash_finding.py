@@ -78,3 +78,18 @@ class CrashFindingTest(HostsCase):
         await_that("the alert is stored", lambda: has_stored_alert(bridge))
         self.restart(bridge, bridge.kill)
         await_that("it is sent", lambda: ("bridge-crashing", "us-1") in webhook.alerts("firing"))
+
+    def test_a_message_of_the_first_second_has_no_verdict(self):
+        webhook = Webhook()
+        webhook.refused = 1  # a second attempt would come later
+        self.addCleanup(webhook.close)
+        bridge = self.first_bridge("us")
+        bridge.append("bridge.yaml", f"alerts:\n  webhook: {{url: '{webhook.url}', wait: 5m}}\n")
+        bridge.start()
+        self.starts = 1
+        for _ in range(3):
+            self.restart(bridge, bridge.kill)
+        await_that("the alert is stored", lambda: has_stored_alert(bridge))
+        self.restart(bridge, bridge.kill)
+        await_that("it is sent", lambda: webhook.messages)
+        self.assertEqual(webhook.messages[0]["commonAnnotations"], {})

@@ -520,11 +520,15 @@ admin_alerts_refresh(struct admin_bridge *admin, struct now now)
 
 /* ---- Life ---- */
 
-/* Without memory, the message goes out without a verdict. */
+/* Without memory, the message goes out without a verdict. So it does after the first round, which precedes any answer of a link or sibling. */
 static void
 write_verdict(const struct alert_sender *sender, struct wall now, struct reason *text)
 {
     const struct admin_bridge *admin = CONTAINER_OF(sender, struct admin_bridge, alerts.sender);
+    if (instant_between(admin->admin.started.mono, admin->alerts.findings.now.mono) <
+        ADMIN_ALERTS_ROUND_NS) {
+        return;
+    }
     json_t *verdict = json_memory_keep(findings_describe_verdict(admin, NULL, now));
     reason_set(text, "%.*s",
         SPAN_ARGS(printable_cut(admin_get_span(verdict, "text"), sizeof(text->text) - 1)));
