@@ -133,6 +133,19 @@ class StateKeptTest(StateTest):
             self.crash()
             check()
 
+    def test_equal_texts_keep_their_own_file_names_across_a_restart(self):
+        self.start()
+        for name, options in (("first.yaml", ()), ("second.yaml", ("--confirm-within", "1h"))):
+            self.ctl("policy", "reload")
+            self.ctl("policy", "apply", self.world.write(name, BLOCK), *options)
+        self.crash()
+        self.assertIn("second.yaml", self.ctl("policy", "show"))
+        self.ctl("policy", "confirm")
+        self.crash()
+        self.ctl("policy", "rollback")
+        self.ctl("policy", "rollback", "2")
+        self.assertIn("first.yaml", self.ctl("policy", "show"))
+
     def test_an_unconfirmed_edit_of_the_links_own_file_stays_rolled_back(self):
         self.start()
         self.world.write("us.yaml", "export: [")

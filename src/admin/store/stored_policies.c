@@ -162,17 +162,19 @@ find_entry(const struct restoring *restoring, const json_t *links, size_t index)
     return federation[0] == '\0' || strcmp(federation, link->federation) == 0 ? entry : NULL;
 }
 
-/* The file that a stored entry names, loaded once. NULL: restoring->fault says why. */
+/* The file that a stored entry names, loaded once for each name that its text had. NULL: restoring->fault says why. */
 static struct policy_file *
 find_stored_file(struct restoring *restoring, const json_t *entry)
 {
     const char *digest = admin_get_text(entry, "digest");
+    const char *name = admin_get_text(entry, "file");
     LIST_EACH (struct policy_file, known, &restoring->stored.files, link) {
-        if (strcmp(policy_digest(known), digest) == 0) {
+        if (strcmp(policy_digest(known), digest) == 0 &&
+            strcmp(yaml_doc_name(known->loaded->doc), name) == 0) {
             return known;
         }
     }
-    return load_file(restoring, admin_get_text(entry, "file"), digest);
+    return load_file(restoring, name, digest);
 }
 
 /* A link that is new, or that the version does not know, gets its configured policy. NULL: nothing passes. */
