@@ -92,7 +92,7 @@ export const choices = (labels, chosen, choose) => h("p", { class: "choices" }, 
 
 /** @param {any} status @returns {string | false} */
 export const policyDiffers = ({ state }) => state?.policy_differs.length > 0 &&
-  `The policy in use differs from the files for ${state.policy_differs.join(", ")}.`;
+  `The policy in use differs from the files, as the bridge last read them, for ${state.policy_differs.join(", ")}.`;
 
 /** An item of /v1/functions, and one more for each further rule that accepts some of its providers. @param {any} one @returns {any[]} */
 export const byRule = (one) => [one, ...(one.other_rules ?? []).map((/** @type {any} */ other) => ({ ...one, ...other, offer: undefined }))];

@@ -79,8 +79,8 @@ peering_uses_policy_files(const struct ctl *bridge, const char *link, struct rea
     CTL_EACH (name, ctl_at(status, "state.policy_differs")) {
         if (json_is_string(name) && (link == NULL || strcmp(link, json_string_value(name)) == 0)) {
             reason_set(why,
-                "link %s has an applied or rolled back policy, so its file is not in use; "
-                "first correct that file, check it with mpregctl policy diff, and reload",
+                "link %s has an applied or rolled back policy in place of its file; "
+                "check that file with mpregctl policy diff, correct it if needed, and reload",
                 json_string_value(name));
         }
     }

@@ -97,7 +97,8 @@ print_state(const json_t *state)
             ctl_text(state, "fault"));
     }
     ctl_records_print_lines(
-        "policy     differs from the files on link ", ctl_at(state, "policy_differs"));
+        "policy     differs from the files, as the bridge last read them, on link ",
+        ctl_at(state, "policy_differs"));
     if (ctl_text(log, "file")[0] != '\0') {
         ctl_print_line("access log %s, %s lines written, %s dropped%s%s", ctl_text(log, "file"),
             ctl_count(log, "written").text, ctl_count(log, "dropped").text, fault_label(log),
