@@ -115,7 +115,7 @@ class EmergencyTest(SiblingsCase):
         self.assertEqual(["unshared-math-add" in part for part in us.ctl("policy show --all").split("On us-2:")], [True, False])
         second.stop()
         self.sshd.admit()
-        self.assertRegex(us.ctl("unshare eu --export math.add --yes --all --ssh false", 2), "^Sibling us-2 cannot be asked")
+        self.assertRegex(us.ctl("unshare eu --export math.add --yes --all --ssh false", 2), "(?s)^Sibling us-2 cannot be asked.*Was not exported.*on this bridge")
         second.start()
         await_that("both report it", lambda: still_shared(us, second))
         self.assertIn("us-2 still exports the functions math.add to eu, which us-1 has unshared", second.ctl("doctor", 1))

@@ -57,6 +57,9 @@ share_items_print(struct sharing *sharing)
         add_time(&what, "kept", item->terms.keep);
         add_time(&what, "cached", item->terms.cache);
         bool stops = passes || (sharing->has_unread_unshare && item->before.is_unshared);
+        if (!sharing->shares && !stops && sharing->peer->ctl->all) {
+            reason_add(&what, " (on this bridge; the siblings follow)");
+        }
         ctl_print_line("%s %s %s: %s",
             sharing->shares ? (passes ? "Now" : "Still not") : (stops ? "No longer" : "Was not"),
             way, sharing->link->name, what.text);
