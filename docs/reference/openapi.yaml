@@ -2185,7 +2185,7 @@ components:
             fault: {type: [string, "null"], description: why it cannot be written}
             size_bytes: {type: integer, description: the size of the database}
             size_max_bytes: {type: integer, description: the key `state_max`}
-            policy_differs: {type: array, items: {type: string}, description: the links whose policy differs from the files}
+            policy_differs: {type: array, items: {type: string}, description: the links whose policy differs from the files as last read}
             access_log:
               description: "the [access log](usage.md#access-log)"
               type: object

@@ -92,7 +92,7 @@ class StateKeptTest(StateTest):
         self.assert_blocked()
         self.assertEqual(self.bridge.get_json("/v1/policy/versions"), versions)
         self.assertIn("differs from the files, as the bridge last read them, on link eu", self.world.ctl("--admin", self.bridge.admin_url, "status").stdout)
-        self.assertIn("link eu differs from the files", self.world.ctl("doctor", self.bridge.config_file).stdout)
+        self.assertIn("link eu differs from the files, as the bridge last read them", self.world.ctl("doctor", self.bridge.config_file).stdout)
         self.ctl("policy", "reload")
         self.crash()
         self.assert_open()

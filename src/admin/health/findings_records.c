@@ -32,7 +32,9 @@ check_policies(struct admin_bridge *admin)
         struct reason cause;
         struct finding finding = { FINDING_POLICY_DIFFERS, span_from_text(link),
             .cause = cause.text, .link = span_from_text(link) };
-        reason_set(&cause, "the policy in use on link %s differs from the files", link);
+        reason_set(&cause,
+            "the policy in use on link %s differs from the files, as the bridge last read them",
+            link);
         if (span_from_text(admin->state->directory).size == 0) {
             finding.remedy = "put the change into the files: without state_dir the next reload or "
                              "restart drops it";

@@ -52,7 +52,7 @@ admin_state_add_metrics(struct admin_metrics *metrics, const struct admin_bridge
     admin_metrics_one(metrics, "mpreg_state_bytes", "Bytes in use in the database of state_dir.",
         state == NULL ? 0 : disk_size(state));
     admin_metrics_one(metrics, "mpreg_policy_applied_links",
-        "Links whose policy in use differs from the files.", json_array_size(applied));
+        "Links whose policy in use differs from the files as last read.", json_array_size(applied));
     admin_metrics_family(
         metrics, "mpreg_access_log_lines_total", "Lines of the access log, by result.");
     admin_metrics_by(metrics, "result", "written", log.written);

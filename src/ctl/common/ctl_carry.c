@@ -70,7 +70,7 @@ ctl_carry_print_obstacle(const json_t *applied_links, FILE *out)
     if (link != NULL) {
         (void)fprintf(out,
             "But sync sends nothing while link %s has an applied or rolled back policy. "
-            "First correct its file, and reload.\n",
+            "First correct its file if needed, and reload.\n",
             reason_escape(span_from_text(link)).text);
     }
 }
