@@ -131,6 +131,17 @@ class FilesTest(HostsCase):
         self.file.write_text(HEAD + rejects)
         self.assertRegex(self.us.ctl("share eu --export '*.get' --files-only"), "rule 'orders' .* rejects a part of it")
 
+    def test_an_undo_names_no_rejecting_rule_that_holds_nothing_back(self):
+        rest = "    - {id: rest, action: reject}\n"
+        transit = "    - {id: hub, match: {function: '%s'}, transit: true, action: accept}\n"
+        no_ap = "    - {id: no-ap, match: {origin: ap}, action: reject}\n"
+        for rules, named in ((rest, []), (no_ap + transit % "stock.*" + rest, []), (no_ap + transit % "orders.*" + rest, ["no-ap"])):
+            with self.subTest(rules):
+                self.edit(WILD + rules, "unshare eu --export orders.get")
+                said = self.us.ctl("share eu --export orders.get --files-only")
+                self.assertEqual(re.findall(r"rule '([\w-]+)' \S+ rejects", said), named)
+                self.assertEqual("only if it meets" in said, bool(named))
+
     def test_unshare_refuses_a_name_that_has_our_prefix(self):
         text = self.edit("", "share eu --import-topic 'tick.*' --prefix eu.")
         self.refuse(text, "unshare eu --import-topic 'eu.tick.*'", r"earlier name: --import-topic 'tick\.\*'")

@@ -574,16 +574,21 @@ hides_accepting_rule(struct editing *editing, uint32_t rule)
     return hides;
 }
 
-/* Set the remark to the rejecting rules among the deciders. Returns whether any rule accepts. */
+/*
+ * Set the remark to the rejecting rules among the deciders, but for those that decide only imports which no rule would pass on.
+ * `local` are the deciders of local_scope(). Returns whether any rule accepts.
+ */
 static bool
-name_rejecting_rules(struct editing *editing, const bool *decides)
+name_rejecting_rules(struct editing *editing, const bool *decides, const bool *local)
 {
     struct reason *remark = &editing->edit->remark;
     bool accepts = first_accepting(editing, decides) < rule_count(editing);
     remark->text[0] = '\0';
     for (uint32_t i = 0; i < rule_count(editing); i++) {
         const struct policy_rule_source *rule = rule_at(editing, i);
-        if (!decides[i] || rule->action != POLICY_REJECT) {
+        if (!decides[i] || rule->action != POLICY_REJECT ||
+            (!local[i] && !policy_scope_has_transit_below(
+                              &editing->scope, editing->edit->loaded, i, editing->edit->mem))) {
             continue;
         }
         reason_add(remark, "%s%s rejects %s", remark->text[0] == '\0' ? "" : "; ",
@@ -612,7 +617,7 @@ explain_rest(struct editing *editing, struct policy_scope scope)
     if (decides == NULL) {
         return false;
     }
-    bool accepts = name_rejecting_rules(editing, decides);
+    bool accepts = name_rejecting_rules(editing, decides, local);
     if (local[find_default(editing)]) {
         reason_add(remark,
             "%s%s; another share, with only these names, would add a rule for all of it",

@@ -202,6 +202,19 @@ policy_scope_meets(const struct policy_scope *scope, const struct policy_yaml *l
     return meets;
 }
 
+bool
+policy_scope_has_transit_below(const struct policy_scope *scope, const struct policy_yaml *loaded,
+    uint32_t rule, struct mem *mem)
+{
+    const struct policy_scope_rules rules = policy_scope_rules(scope, loaded);
+    bool has = false;
+    for (uint32_t i = rule + 1; !has && i < rules.count; i++) {
+        has = rules.items[i].action == POLICY_ACCEPT && rules.items[i].transit &&
+              policy_scope_meets(scope, loaded, i, mem);
+    }
+    return has;
+}
+
 static struct policy_proof
 prove_never(const struct policy_scope *scope, const struct policy_yaml *loaded,
     const struct policy_query *query, struct arena *arena)

@@ -49,6 +49,10 @@ MUST_CHECK bool *policy_scope_find_uncached(const struct policy_scope *scope,
 bool policy_scope_meets(const struct policy_scope *scope, const struct policy_yaml *loaded,
     uint32_t rule, struct mem *mem);
 
+/* Whether a rule below `rule` may accept a part of the scope in transit. */
+bool policy_scope_has_transit_below(const struct policy_scope *scope,
+    const struct policy_yaml *loaded, uint32_t rule, struct mem *mem);
+
 /* Prove that the policy accepts nothing in the scope. `loaded` may be compacted. */
 struct policy_proof policy_scope_prove_closed(
     const struct policy_scope *scope, const struct policy_yaml *loaded, struct arena *arena);
