@@ -279,6 +279,14 @@ class ShareTest(HostsCase):
             eu.ctl(f"share us --export {names}")
         self.assertEqual(eu.json("unshare us --export stock.count --yes")["partner_command"], "mpregctl unshare eu --import orders.count")
 
+    def test_an_unshare_is_partial_if_a_withheld_function_takes_over_a_name(self):
+        _, eu = self.link()
+        rule = "    - {id: price, match: {function: price.get}, set: {function: orders.get}, action: accept}\n"
+        replace(eu, POLICY, "\nexport:\n  rules:\n", "\nexport:\n  rules:\n" + rule)
+        eu.ctl("reload")
+        self.assertRegex(eu.ctl("functions --side denied"), "price.get .* version_conflict")
+        self.assertIn("functions orders.*, in part", eu.ctl("unshare us --export 'orders.*' --yes", 2))
+
     def merge(self):
         """Export price.get and stock.count as orders.both. Each takes one call, so two calls reach both."""
         us, eu = self.link()

@@ -279,6 +279,19 @@ is_incomplete(const struct sharing *sharing, const struct reason *lacking, const
     return is_short;
 }
 
+/* A renamed function that was withheld, or listed behind another, shows only when an unshare has freed its name. */
+static void
+note_successors(struct sharing *sharing)
+{
+    for (size_t i = 0; !sharing->shares && i < sharing->item_count; i++) {
+        struct share_item *item = &sharing->items[i];
+        if (!item->is_partial && item->scope.subject == POLICY_FUNCTIONS &&
+            item->scope.pattern != NULL) {
+            item->is_partial = share_live_has_renamed(sharing, &item->scope);
+        }
+    }
+}
+
 /* Put the checked edit into use, and complete the JSON `output`. Returns the exit code. */
 static int
 apply(struct sharing *sharing, json_t *output)
@@ -290,6 +303,9 @@ apply(struct sharing *sharing, json_t *output)
                                                            : PEERING_NOT_RUNNING;
     if (result == PEERING_REFUSED) {
         return APP_FAILED;
+    }
+    if (has_changed && result == PEERING_RELOADED) {
+        note_successors(sharing);
     }
     json_t *functions = share_live_list(sharing, POLICY_FUNCTIONS);
     json_t *changes = share_effect_list(peer->effect);
