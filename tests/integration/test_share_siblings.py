@@ -355,6 +355,7 @@ class OtherSettingsTest(SiblingsCase):
         self.assertIn("news", us.ctl("share eu"))
         us.environment = {}
         self.assertIn("set its variables", us.ctl("share eu", 1))
+        self.assertIn("us-1 cannot be asked: its policy does not load in this shell", us.ctl("share eu --all", 2))
 
     def test_the_list_has_no_rule_of_a_file_that_the_start_has_refused(self):
         us = self.us

@@ -210,8 +210,9 @@ ctl_siblings_show_each(
         if (item == NULL) {
             error = error[0] != '\0' ? error : "it lacks that link, or is older than 0.8.0";
             item = json_pack("{s:s}", "error", error);
-            code = APP_DIFFERENT;
         }
+        error = json_object_size(item) == 1 ? ctl_text(item, "error") : "";
+        code = error[0] != '\0' ? APP_DIFFERENT : code;
         if (error[0] != '\0' && !ctl->json) {
             ctl_print_line("%s cannot be asked: %s", ctl_text(bridge, "bridge"), error);
         }

@@ -23,7 +23,8 @@ int ctl_siblings_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner)
 
 /*
  * Call `show` for each bridge, with a `ctl` that asks it, and below its name. `show` returns its
- * JSON output, or NULL if the bridge has not answered. Returns the exit code.
+ * JSON output, an object with only an `error`, or NULL if the bridge has not answered. Returns the
+ * exit code.
  */
 int ctl_siblings_show_each(
     const struct ctl *ctl, json_t *(*show)(struct ctl *ctl, void *owner), void *owner);

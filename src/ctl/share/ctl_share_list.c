@@ -291,7 +291,9 @@ static json_t *
 list_bridge(struct ctl *bridge, void *owner)
 {
     bool has_failed = false;
-    return list_in_use(owner, bridge, &has_failed);
+    json_t *output = list_in_use(owner, bridge, &has_failed);
+    return has_failed ? json_pack("{s:s}", "error", "its policy does not load in this shell")
+                      : output;
 }
 
 int
