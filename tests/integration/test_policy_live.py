@@ -184,7 +184,7 @@ class ApplyTest(LiveCase):
         self.assertIn("renamed", done.stdout)
         self.assertRegex(done.stderr, r"^mpregctl policy apply: nothing was changed: 2 of \d exported functions would vanish or change "
                                       r"their name over link 'eu', more than guard\.withdraw_max 20% allows; see mpregctl "
-                                      r"policy diff, or repeat it with --force\n$")
+                                      r"policy diff with the same files, or repeat it with --force\n$")
         answer = self.tell_json(1, "apply", self.candidate())
         self.assertEqual((answer["ok"], answer["outcome"], answer["guarded"]["link"], answer["guarded"]["vanish"],
                           answer["differences"]["counts"]["change"]), (False, "guarded", "eu", 2, 2))

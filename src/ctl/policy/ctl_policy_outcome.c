@@ -62,7 +62,8 @@ tell_guarded(const json_t *guarded, struct reason *text)
     reason_set(text,
         "nothing was changed: %" JSON_INTEGER_FORMAT " of %" JSON_INTEGER_FORMAT
         " %s%s%s would vanish or change their name over link %s, more than guard.withdraw_max "
-        "%" JSON_INTEGER_FORMAT "%% allows; see mpregctl policy diff, or repeat it with --force",
+        "%" JSON_INTEGER_FORMAT
+        "%% allows; see mpregctl policy diff with the same files, or repeat it with --force",
         ctl_integer(guarded, "vanish"), ctl_integer(guarded, "of"), direction,
         direction[0] == '\0' ? "" : "ed ", section[0] == '\0' ? "functions" : section,
         value_quote(ctl_text(guarded, "link")).text, ctl_integer(guarded, "withdraw_max_percent"));

@@ -25,7 +25,8 @@ static const struct row {
         "somebody confirms it: mpregctl policy confirm" },
     { "idle", "guarded", CTL_POLICY_GUARDED, "guarded",
         "nothing was changed: 5 of 12 functions would vanish or change their name over link 'eu', "
-        "more than guard.withdraw_max 20% allows; see mpregctl policy diff, or repeat it with "
+        "more than guard.withdraw_max 20% allows; see mpregctl policy diff with the same files, or "
+        "repeat it with "
         "--force" },
     { "idle", "reverted", CTL_POLICY_REVERTED, "reverted",
         "the unconfirmed change was rolled back: version 3 is in use" },
