@@ -323,6 +323,23 @@ class ShareTest(HostsCase):
             self.assertEqual(use({holder: "false", other: "true"}), [other])
         us.node.await_knows("eu.orders.both")
 
+    def test_a_reload_that_removes_merge_parts_functions_of_different_resources(self):
+        _, eu = self.link()
+        first = eu.read(POLICY)
+
+        def use(merges):
+            rules = "".join(f"    - {{id: {name.split('.')[0]}, match: {{function: {name}}}, merge: {merge}, action: accept, "
+                            f"set: {{function: orders.both, resources: {{add: [{name.split('.')[0]}]}}}}}}\n"
+                            for name, merge in zip(("price.get", "stock.count"), merges, strict=True))
+            replace(eu, POLICY, eu.read(POLICY), first.replace("\nexport:\n  rules:\n", "\nexport:\n  rules:\n" + rules))
+            eu.ctl("reload")
+            return [row["name"] for row in eu.get_json("/v1/functions")["functions"] if row.get("reason") == "version_conflict"]
+
+        for merges in (("false", "false"), ("true", "false"), ("false", "true")):
+            with self.subTest(merges):
+                self.assertEqual(use(("true", "true")), [])
+                self.assertEqual(len(use(merges)), 1)
+
     def test_unshare_knows_each_merged_function(self):
         _, eu = self.merge()
         self.assertNotIn("matches no function", eu.ctl("unshare us --export price.get --export stock.count --dry-run"))
@@ -382,6 +399,8 @@ class ShareTest(HostsCase):
         hub.ctl("reload")
         for origin in ("us", "eu"):
             self.assertIn("would cross to ap: function math.add", hub.ctl(f"share ap --transit {origin} --dry-run"))
+        self.world.write(f"hq-1/{policy}", "{policy: ap, links: ap, export: {rules: [{id: on, match: {function: math.add, origin: [us, eu]}, transit: true, action: accept}]}}")
+        self.assertIn("appear 1, vanish 0", hub.ctl("policy diff", 2))
         self.world.write(f"hq-1/{policy}", "{policy: ap, links: ap, export: {rules: [{id: on, match: {function: math.add}, transit: true, action: accept}]}}")
         self.assertIn("appear 1, vanish 0", hub.ctl("policy diff", 2))
         self.assertIn("appear 1, vanish 0", hub.ctl("reload"))

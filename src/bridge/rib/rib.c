@@ -37,10 +37,13 @@ service_same(const void *item, const void *key)
 static bool
 export_same(const void *item, const void *key)
 {
-    const struct kept *out = &((const struct rib_export *)item)->out;
+    const struct rib_export *exported = item;
+    const struct kept *out = &exported->out;
     const struct rib_export_key *wanted = key;
     if (wanted->name_only) {
-        return span_equal(identity_name(out->identity), wanted->out->identity.name);
+        return span_equal(identity_name(out->identity), wanted->out->identity.name) &&
+               (wanted->other_than.size == 0 ||
+                   !span_equal(identity_name(exported->source), wanted->other_than));
     }
     return rib_kept_is_one(out, wanted->out);
 }

@@ -13,38 +13,6 @@
 
 /* Exports. */
 
-/* Any export of this name: they all stand for one function. `hash` is the name's. */
-static const struct rib_export *
-find_holder(const struct rib *rib, uint32_t link, const struct advertisement *out, uint64_t hash)
-{
-    struct rib_export_key key = { .out = out, .name_only = true };
-    return map_find(&rib->links[link].exports, hash, &key);
-}
-
-/* Whether what a verdict makes of this service may be part of an export. */
-static bool
-is_one_service(const struct rib_export *exported, const struct policy_verdict *verdict,
-    const struct rib_service *service)
-{
-    bool same_function =
-        span_equal(identity_name(exported->source), identity_name(service->facts.identity));
-    return same_function || (exported->merge && verdict->merge);
-}
-
-/*
- * Two functions onto one name, or one under two ids: the first, `holder`, keeps the name, unless rules merge them. true:
- * *reason is which of both. With one id the far side would take the versions of two functions for those of one.
- */
-static bool
-is_refused(const struct rib_export *holder, const struct policy_verdict *verdict,
-    const struct rib_service *service, enum prune_reason *reason)
-{
-    struct function_identity held = identity_view(holder->out.identity);
-    bool same_id = span_equal(held.function_id, verdict->out.identity.function_id);
-    *reason = same_id ? PRUNE_VERSION_CONFLICT : PRUNE_FUNCTION_ID_CONFLICT;
-    return !same_id || !is_one_service(holder, verdict, service);
-}
-
 static void
 note_rules(struct rib_export *exported)
 {
@@ -378,8 +346,8 @@ settle_slot(
         slot->reason = PRUNE_INVALID;
         return;
     }
-    const struct rib_export *holder = find_holder(rib, link, &verdict->out, hash);
-    if (holder != NULL && is_refused(holder, verdict, slot->service, &slot->reason)) {
+    const struct rib_export *holder = rib_find_holder(rib, link, &verdict->out, hash);
+    if (holder != NULL && rib_holder_refuses(rib, holder, verdict, slot->service, &slot->reason)) {
         slot->wanted = hash;
         list_push(&rib->links[link].waiting, &slot->in_export);
         return;
@@ -501,7 +469,7 @@ keeps_export(struct rib *rib, const struct rib_export *exported,
 {
     return verdict->action == POLICY_ACCEPT && fits_link(verdict) &&
            rib_kept_is_one(&exported->out, &verdict->out) &&
-           is_one_service(exported, verdict, service) &&
+           rib_may_keep_name(rib, exported, verdict, service) &&
            !rib_twins_withhold(rib, exported->link, service) &&
            !is_needless(rib, service, exported->link, verdict);
 }
@@ -538,7 +506,7 @@ withdraw(
     if (!rib_facts_lack_provider(&out)) {
         rib_note_export_pruned(rib, exported, reason, renamed_to);
     }
-    bool name_is_free = find_holder(rib, link, &out, name) == NULL;
+    bool name_is_free = rib_find_holder(rib, link, &out, name) == NULL;
     rib_announce_withdrawal(rib, exported);
     if (name_is_free) {
         serve_waiting(rib, link, name);

@@ -462,13 +462,39 @@ rib_candidate_needs_routes(const struct rib *rib, uint32_t link)
                    : policy_settings(candidate->policy)->passes_through);
 }
 
+/* Note the name that the candidate gives a route. false: an earlier route of the offer has got it, and so outranks this one. */
+static bool
+claim_name(struct rib *rib, const struct rib_link *port, const struct advertisement *facts,
+    struct rib_claims *claims)
+{
+    struct policy_verdict then;
+    (void)evaluate_now(rib, port->candidate.policy, POLICY_EXPORT, facts, &then);
+    if (then.action != POLICY_ACCEPT) {
+        return true;
+    }
+    uint64_t hash = rib_hash_name(rib, then.out.identity.name);
+    for (uint32_t i = 0; i < claims->count; i++) {
+        if (claims->hashes[i] == hash) {
+            return false;
+        }
+    }
+    if (claims->count < COUNT_OF(claims->hashes)) {
+        claims->hashes[claims->count++] = hash;
+    }
+    return true;
+}
+
 void
-rib_compare_transit(struct rib *rib, uint32_t link, const struct advertisement *facts, bool is_best)
+rib_compare_transit(struct rib *rib, uint32_t link, const struct advertisement *facts, bool is_best,
+    struct rib_claims *claims)
 {
     struct rib_link *port = &rib->links[link];
-    bool is_due =
-        is_best ? !rib->passes_through : rib_policy_selects_transit(port->candidate.policy);
-    if (!is_due || !can_reach(rib, link, facts)) {
+    if (!can_reach(rib, link, facts)) {
+        return;
+    }
+    bool is_free = claim_name(rib, port, facts, claims);
+    if (is_best ? rib->passes_through
+                : !is_free || !rib_policy_selects_transit(port->candidate.policy)) {
         return;
     }
     struct policy_verdict today;

@@ -11,7 +11,7 @@
  *   rib_transit.c  from one link to the others                rib_route.c   over which link a call goes
  *   rib_overlap.c  imports beside local functions             rib_decide.c  which of two is better
  *   rib_export.c   from the cluster to the links              rib_choice.c  the order of imports
- *   rib_listing.c  which services an export announces
+ *   rib_listing.c  which services an export announces         rib_holder.c  who may have an exported name
  *   rib_announce.c what sessions are told                     rib_pace.c    not too often
  *   rib_damping.c  imports that come and go                   rib_limits.c  how much a link may bring
  *   rib_report.c   why imports are rejected, in numbers       rib_policy.c  who judges, and the candidate policy
@@ -91,6 +91,8 @@ struct rib_bits {
 struct rib_export_key {
     const struct advertisement *out;
     bool name_only;
+    struct span
+        other_than; /* with name_only: not one of the function with this name; may be empty */
 };
 
 /* What a policy that is not in use would do. */
@@ -360,9 +362,14 @@ void rib_count_import_verdict(struct rib *rib, uint32_t session, const struct li
     const struct policy_verdict *verdict);
 /* Compare only: nothing is counted as a hit. */
 void rib_compare_import(struct rib *rib, const struct rib_import *import);
-/* Compare a class of an import in transit that is no service yet. `is_best`: of its offer's best route. */
-void rib_compare_transit(
-    struct rib *rib, uint32_t link, const struct advertisement *facts, bool is_best);
+/* The first names that a candidate has given to the routes of one offer. */
+struct rib_claims {
+    uint64_t hashes[16];
+    uint32_t count;
+};
+/* Compare a class of an import in transit that is no service yet. `is_best`: of its offer's best route, which must come first. */
+void rib_compare_transit(struct rib *rib, uint32_t link, const struct advertisement *facts,
+    bool is_best, struct rib_claims *claims);
 /* Whether the link's candidate would pass on routes that no policy in use needs as services. */
 bool rib_candidate_needs_routes(const struct rib *rib, uint32_t link);
 /* Begin a pass that compares all of the link with its candidate. */
@@ -488,6 +495,17 @@ const struct rib_export *rib_service_export(
 /* The service as this link sees it. The service must have a slot there, or RIB_DENIED. */
 struct rib_service_view rib_view_service(
     const struct rib *rib, uint32_t link, const struct rib_service *service);
+
+/* rib_holder.c. Any export of this name, or NULL. `hash` is the name's. */
+const struct rib_export *rib_find_holder(
+    const struct rib *rib, uint32_t link, const struct advertisement *out, uint64_t hash);
+/* Whether the verdict lets the service leave under the name of `exported`, beside the functions that have that name. */
+bool rib_may_keep_name(const struct rib *rib, const struct rib_export *exported,
+    const struct policy_verdict *verdict, const struct rib_service *service);
+/* Two functions onto one name, or one under two ids: the first, `holder`, keeps the name, unless rules merge them. Sets *reason. */
+bool rib_holder_refuses(const struct rib *rib, const struct rib_export *holder,
+    const struct policy_verdict *verdict, const struct rib_service *service,
+    enum prune_reason *reason);
 
 /* rib_twins.c. A service of our own nodes joins or leaves the list of its name. */
 void rib_twins_add(struct rib_service *service);

@@ -298,14 +298,16 @@ is_repeated(const struct rib_import *import, const struct rib_import *best)
 }
 
 static uint32_t
-preview_offer(struct rib *rib, const struct rib_offer *offer, uint32_t link)
+preview_routes(struct rib *rib, const struct rib_offer *offer, uint32_t link, bool of_best,
+    struct rib_claims *claims)
 {
     const struct rib_import *best = import_to_pass_on(rib, offer);
     uint32_t cost = 0;
     uint32_t seen = 0;
     LIST_EACH (const struct rib_import, import, &offer->candidates, in_offer) {
         if ((++seen >= RIB_CHOICE_MAX && import != best) || !rib_may_offer(rib, import) ||
-            is_repeated(import, best)) {
+            !may_pass_on(rib, import) || is_repeated(import, best) ||
+            is_same_route(import, best) != of_best) {
             continue;
         }
         const struct advertisement facts =
@@ -313,11 +315,19 @@ preview_offer(struct rib *rib, const struct rib_offer *offer, uint32_t link)
         struct provider_classes classes;
         provider_classes_begin(&classes, &facts);
         for (bool more = facts.path.items != NULL; more; more = provider_classes_next(&classes)) {
-            rib_compare_transit(rib, link, &classes.one, is_same_route(import, best));
+            rib_compare_transit(rib, link, &classes.one, of_best, claims);
             cost++;
         }
     }
     return cost;
+}
+
+static uint32_t
+preview_offer(struct rib *rib, const struct rib_offer *offer, uint32_t link)
+{
+    struct rib_claims claims = { .count = 0 };
+    uint32_t cost = preview_routes(rib, offer, link, true, &claims);
+    return cost + preview_routes(rib, offer, link, false, &claims);
 }
 
 uint32_t
