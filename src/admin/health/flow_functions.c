@@ -122,6 +122,20 @@ find_reason(const struct rib *rib, const struct used_function *used)
     return used->loss.state;
 }
 
+/* A silent member that has just lost its connection. Once it is dead, the roster forgets it together with its exports. Empty: there is none. */
+static struct span
+find_forgotten_member(const struct admin_bridge *admin)
+{
+    NOTES_EACH (member_notes, last, &admin->alerts.findings.notes.last) {
+        const struct span url = round_notes_key(last)->name;
+        if (last->has_failed && !last->is_outlived &&
+            !member_connected(bridge_member(admin->bridge), url)) {
+            return url;
+        }
+    }
+    return SPAN_NONE;
+}
+
 /* Name a member that was lost just before the export. The roster soon forgets it, so the rounds remember it. */
 static void
 add_lost_member(struct reason *message, struct admin_bridge *admin, const struct finding *finding,
@@ -139,6 +153,10 @@ add_lost_member(struct reason *message, struct admin_bridge *admin, const struct
             llabs(pruned_at.ns - node.lost_at.ns) <= (int64_t)(FINDINGS_AFTERMATH_S * SEC_NS)) {
             url = node.url;
         }
+    }
+    if (url.size == 0 &&
+        wall_between(pruned_at, findings->now.wall) <= FINDINGS_PRESENT_S * SEC_NS) {
+        url = find_forgotten_member(admin);
     }
     if (url.size > 0) {
         NOTE(findings, member_notes, url)->is_missed |= !findings_is_silenced(admin, finding);

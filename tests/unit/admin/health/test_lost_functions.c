@@ -406,3 +406,25 @@ TEST_LOOP(the_prune_by_our_policy_names_the_rule_that_rejects, 0, 2)
     ck_assert(
         span_is(rib_newest_event(bridge_rib(admin.bridge), RIB_EVENT_PRUNED)->rule_id, "oops"));
 }
+
+/* The cluster works on with another member, and the roster forgets this one together with its export. */
+TEST(a_silent_member_keeps_its_alert_until_its_export_returns)
+{
+    open_flows(SITE_COUNT);
+    move_admin(AP);
+    struct rig_peer *other = rig_peer_join(&rig, AP, "ws://other:1");
+    rig_peer_offer(&rig, other, (struct rib_facts){ .name = "a.f" });
+    serve(other);
+    watch(2);
+    (void)rig_peer_call(&rig, nodes[US], "a.f", "[]");
+    rig_peer_answer(&rig, other, rig_peer_called(&rig, other), true, SPAN("1"));
+    watch(20);
+    rig_disconnect(&rig, other->conn, SPAN("timed out"));
+    watch(120);
+    ck_assert(fires("member-silent") && !fires("function-lost"));
+    const char *cause = admin_get_text(find_finding("function-lost"), "cause");
+    ck_assert_msg(strstr(cause, "member ws://other:1 was lost") != NULL, "%s", cause);
+    provide("1.0.0");
+    watch(15);
+    ck_assert(!fires("member-silent"));
+}
