@@ -225,6 +225,9 @@ add_harm(struct reason *text, const json_t *lead, size_t function_count)
     /* Calls still pass between the bridge and a server that it cannot dial. */
     const char *cluster_state =
         finding_kind_of(lead) == FINDING_SERVER_NOT_DIALED ? "impaired" : "interrupted";
+    /* A finding about one member says nothing of the others. */
+    const char *cluster_part =
+        finding_kind_of(lead) == FINDING_CLUSTER_LOST ? "our cluster" : "a member of our cluster";
     switch (harm_of(lead)) {
     case HARM_NONE:
         if (finding_kind_of(lead) == FINDING_TOPIC_UNREAD) {
@@ -233,10 +236,10 @@ add_harm(struct reason *text, const json_t *lead, size_t function_count)
         break;
     case HARM_CLUSTER:
         if (has_failed && other_count > 0) {
-            reason_add(text, "Traffic between our cluster and %zu bridges is %s", other_count + 1,
-                cluster_state);
+            reason_add(text, "Traffic between %s and %zu bridges is %s", cluster_part,
+                other_count + 1, cluster_state);
         } else if (has_failed) {
-            reason_add(text, "Traffic between our cluster and %s is %s",
+            reason_add(text, "Traffic between %s and %s is %s", cluster_part,
                 admin_get_text(lead, "bridge"), cluster_state);
         }
         break;
