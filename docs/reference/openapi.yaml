@@ -3837,6 +3837,7 @@ components:
           description: "changed keys, as in [`policy diff`](mpregctl.md#policy-diff)"
           type: array
           items: {$ref: "#/components/schemas/PolicyKeyChanges"}
+        needs_force: {type: boolean, description: "after a comparison: the guard would refuse the change"}
         discards:
           description: backlogs that would lose publications
           type: array

@@ -180,8 +180,10 @@ class ApplyTest(LiveCase):
 
     def test_the_guard_refuses_and_says_what_to_do(self):
         version = self.version()
+        self.assertIn("guard.withdraw_max would refuse", self.tell(2, "diff", self.candidate()).stdout)
         done = self.tell(1, "apply", self.candidate())
         self.assertIn("renamed", done.stdout)
+        self.assertNotIn("would refuse", done.stdout)
         self.assertRegex(done.stderr, r"^mpregctl policy apply: nothing was changed: 2 of \d exported functions would vanish or change "
                                       r"their name over link 'eu', more than guard\.withdraw_max 20% allows; see mpregctl "
                                       r"policy diff with the same files, or repeat it with --force\n$")

@@ -151,6 +151,8 @@ class ShareTest(HostsCase):
         refused("share us --export stock.count", "other changes that are not in use")
         eu.ctl("reload")
         refused("unshare us --export orders.delete", "add --yes")
+        self.assertIn("guard.withdraw_max would refuse", eu.ctl("unshare us --export 'orders.*' --dry-run"))
+        self.assertNotIn("guard.withdraw_max would refuse", eu.ctl("share us --export stock.count --dry-run"))
         refused("unshare us --export 'orders.*' --yes", "guard.withdraw_max allows; --dry-run lists them")
         self.assertIsNone(eu.get_json("/v1/status")["reload_refused"])
         refused(f"share us --export stock.count --token-file {self.us.path('token')}", "token")

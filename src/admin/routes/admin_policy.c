@@ -291,10 +291,11 @@ admin_policy_serve_differences(void *self, const struct admin_call *call)
     struct admin_link_stream *at = admin_stream_create(self, call, sizeof(*at), list_difference);
     if (at != NULL) {
         admin_stream_begin_list(&at->stream,
-            json_pack("{s:s,s:s,s:o,s:o}", "state", policy_store_state(admin->policies), "outcome",
-                policy_store_outcome_name(policy_store_status(admin->policies)->outcome), "keys",
-                describe_keys(policy_store_diff(admin->policies)), "discards",
-                admin_backlogs_describe_previews(admin)),
+            json_pack("{s:s,s:s,s:o,s:o,s:b}", "state", policy_store_state(admin->policies),
+                "outcome", policy_store_outcome_name(policy_store_status(admin->policies)->outcome),
+                "keys", describe_keys(policy_store_diff(admin->policies)), "discards",
+                admin_backlogs_describe_previews(admin), "needs_force",
+                bridge_reload(admin->bridge)->needs_force),
             "links");
     }
 }

@@ -190,6 +190,7 @@ forget_sections(struct bridge *bridge)
     arena_destroy(&bridge->reload.differences);
     bridge->reload.sections = NULL;
     bridge->reload.discards = NULL;
+    bridge->reload.needs_force = false;
 }
 
 /* In one step, since a link has few recent topics and services. false: no memory. */
@@ -339,6 +340,7 @@ on_compared(struct bridge *bridge)
     if (!compare_sections(bridge, bridge->now.wall) && !reload->request.force) {
         end(bridge, RELOAD_NO_MEMORY);
     } else if (!reload->request.apply) {
+        reload->needs_force = find_guarded(bridge);
         end(bridge, RELOAD_COMPARED);
     } else if (!reload->request.force && find_guarded(bridge)) {
         end(bridge, RELOAD_GUARDED);

@@ -60,6 +60,7 @@ struct reload {
     enum policy_subject guarded_subject; /* of what */
     enum policy_direction guarded_direction;
     uint32_t guarded_percent; /* and how many percent may vanish there */
+    bool needs_force;         /* COMPARED: the guard would refuse to apply it */
     struct rib_comparison
         *sections; /* by link and subject, in `differences`; NULL: none was compared */
     struct keep_preview *discards; /* a list, in `differences` */

@@ -288,6 +288,9 @@ ctl_policy_differences_print(const json_t *answer, FILE *out)
     CTL_EACH (item, ctl_at(answer, "discards")) {
         print_discards(item, out);
     }
+    if (ctl_flag(answer, "needs_force")) {
+        (void)fputs(CTL_POLICY_NEEDS_FORCE, out);
+    }
     if (ctl_policy_differences_any(answer)) {
         for (size_t kind = 0; kind < COUNT_OF(kinds); kind++) {
             (void)fprintf(out, "%s%s %" JSON_INTEGER_FORMAT, kind == 0 ? "" : ", ", kinds[kind].key,

@@ -30,4 +30,7 @@ json_t *ctl_policy_differences_json(const json_t *answer);
 /* The keys and a table of the functions that differ, then one line with the counts. */
 void ctl_policy_differences_print(const json_t *answer, FILE *out);
 
+/* The line of a preview whose answer has `needs_force`. */
+#define CTL_POLICY_NEEDS_FORCE "Without --force, guard.withdraw_max would refuse this change.\n"
+
 #endif

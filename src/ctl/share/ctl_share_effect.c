@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_share_effect.c - what an edit changes, as the running bridge has measured it. */
 #include "ctl/policy/ctl_policy_change.h"
+#include "ctl/policy/ctl_policy_differences.h"
 #include "ctl/share/ctl_share.h"
 
 /* Names that are printed of one list. */
@@ -155,6 +156,9 @@ share_effect_preview(const struct sharing *sharing)
     (void)ctl_end_change(sharing->bridge, APP_FAILED);
     (void)fputs("With this edit:\n", stderr);
     print_changes(sharing, differences, true, stderr);
+    if (ctl_flag(differences, "needs_force")) {
+        (void)fputs(CTL_POLICY_NEEDS_FORCE, stderr);
+    }
     json_decref(differences);
     json_decref(policy);
 }
