@@ -103,6 +103,17 @@ class SiblingsTest(SiblingsCase):
         us.ctl("share eu --export stock.count")
         await_that("another difference hides no loss", lambda: "function-lost" in [one["id"] for one in findings(us)])
 
+    def test_a_rollback_to_a_number_says_that_siblings_have_other_numbers(self):
+        us = self.us
+        us.ctl("share eu --export text.upper")
+        second, = self.add_siblings("us-2")
+        good = us.get_json("/v1/policy")["version"]
+        self.assertNotEqual(second.get_json("/v1/policy")["version"], good)
+        us.ctl("share eu --export stock.count --all")
+        self.assertRegex(us.ctl(f"policy rollback {good}"), r"repeat it there.\nBut each bridge numbers its own versions.*policy versions\n$")
+        self.assertNotIn("numbers", us.ctl(f"policy rollback {good + 1}"))
+        self.assertRegex(us.ctl("policy rollback"), r"repeat it there.\n$")
+
 
 class EmergencyTest(SiblingsCase):
     def test_a_sibling_that_still_shares_is_named_first_and_raises_an_alert(self):

@@ -257,6 +257,7 @@ int
 ctl_policy_change_run(const struct ctl *ctl, json_t *body)
 {
     const char *verb = ctl->command->name;
+    bool names_version = ctl_at(body, "version") != NULL;
     json_t *policy = ctl_policy_change_perform(ctl, ctl_cell("/v1/policy/%s", verb).text, body);
     /* After a later change, the bridge has only that one's differences. */
     bool compares = strcmp(verb, "confirm") != 0 && ctl_at(policy, "reload.overtaken") == NULL;
@@ -277,6 +278,11 @@ ctl_policy_change_run(const struct ctl *ctl, json_t *body)
             ctl_policy_outcome(policy, log_sink_now().wall).end == CTL_POLICY_UNCONFIRMED) {
             (void)fprintf(ctl->json ? stderr : stdout,
                 "But sync sends nothing until you have confirmed the change.\n");
+        }
+        if (names_version && !is_in_files && json_object_size(siblings) > 0) {
+            (void)fprintf(ctl->json ? stderr : stdout,
+                "But each bridge numbers its own versions, so look the number up there: "
+                "mpregctl policy versions\n");
         }
         json_decref(status);
         json_decref(siblings);
