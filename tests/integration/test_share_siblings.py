@@ -114,6 +114,14 @@ class SiblingsTest(SiblingsCase):
         self.assertNotIn("numbers", us.ctl(f"policy rollback {good + 1}"))
         self.assertRegex(us.ctl("policy rollback"), r"repeat it there.\n$")
 
+    def test_sync_says_what_ends_a_siblings_rollback_when_no_file_changes(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        us.ctl("share eu --export text.upper --all")
+        second.ctl("policy rollback")
+        self.assertRegex(us.ctl("sync", 2), r"us-2 still differs.*\n.*on us-2: mpregctl policy reload\n")
+        second.ctl("policy reload")
+        self.assertNotIn("differs", us.ctl("sync"))
+
 
 class EmergencyTest(SiblingsCase):
     def test_a_sibling_that_still_shares_is_named_first_and_raises_an_alert(self):

@@ -339,8 +339,10 @@ name_remaining(const struct sync *sync, json_t *expected)
             (void)fprintf(peer->ctl->json ? stderr : stdout,
                 "Sibling %s still differs: it has an edited file, an applied policy, or other "
                 "values of variables. To see "
-                "what --force would replace: mpregctl sync --force --dry-run\n",
-                name);
+                "what --force would replace: mpregctl sync --force --dry-run\n"
+                "An applied policy stays while its file is unchanged. To use the files, run on %s: "
+                "mpregctl policy reload\n",
+                name, name);
             (void)json_object_set_new(result, "result", json_string("differs"));
             count++;
         } else if (result == NULL && sync->only == NULL &&
