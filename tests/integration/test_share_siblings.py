@@ -129,7 +129,7 @@ class EmergencyTest(SiblingsCase):
         us.ctl("share eu --export text.upper")
         self.assertNotIn("Sibling", us.ctl("unshare eu --export text.upper --yes"))
         self.assertEqual(still_shared(us, second), [])
-        self.assertRegex(us.ctl("unshare eu --export math.add --yes"), "^Sibling us-2 still shares this")
+        self.assertRegex(us.ctl("unshare eu --export math.add --yes"), "^Sibling us-2 still has rules that share this")
         self.assertEqual({one["bridge"]: [row["name"] for row in one["names"]] for one in us.json("share eu --all")["bridges"]}, {"us-1": [], "us-2": ["math.add"]})
         self.assertEqual(["unshared-math-add" in part for part in us.ctl("policy show --all").split("On us-2:")], [True, False])
         second.stop()
@@ -145,6 +145,14 @@ class EmergencyTest(SiblingsCase):
         self.sshd.admit(second)
         us.ctl("sync")
         await_that("it has ended", lambda: not still_shared(us, second))
+
+    def test_a_sibling_is_not_said_to_share_a_function_that_fails_its_conditions(self):
+        us = self.us
+        replace(us, POLICY, "function: 'math.*'", "tags: {any: [absent]}")
+        us.ctl("reload")
+        second, = self.add_siblings("us-2")
+        self.assertEqual(exported(second), set())
+        self.assertRegex(us.ctl("unshare eu --export math.add --yes"), "^Sibling us-2 still has rules that share this")
 
     def test_all_works_from_any_bridge_and_without_the_variables_of_the_service(self):
         us, (second,) = self.us, self.add_siblings("us-2")
@@ -420,7 +428,7 @@ class OtherSettingsTest(SiblingsCase):
         (second,) = self.add_siblings("us-2", partners=("ap-1", "eu-1"))
         self.world.write("us-2/peers/eu.d/ap.yaml", f"policy: ap\nlinks: ap\n{rules}")
         second.ctl("reload")
-        self.assertRegex(us.ctl("unshare eu --export math.add --yes --all --shared-file", 2), "^Sibling us-2 still shares this")
+        self.assertRegex(us.ctl("unshare eu --export math.add --yes --all --shared-file", 2), "^Sibling us-2 still has rules that share this")
 
 
 class StoredPolicyTest(HostsCase):
@@ -497,7 +505,7 @@ class InUseTest(SiblingsCase):
         us.ctl("sync --force")
         us.ctl("share eu --export text.upper --all")
         second.ctl("policy rollback")
-        self.assertIn("Sibling us-2 still shares this", us.ctl("unshare eu --export math.add --yes --all", 2))
+        self.assertIn("Sibling us-2 still has rules that share this", us.ctl("unshare eu --export math.add --yes --all", 2))
         self.assertIn("rolled back policy, which a changed file replaces", us.ctl("sync --dry-run"))
         self.assertNotIn("text.upper", exported(second))
         us.ctl("policy rollback")
@@ -530,7 +538,7 @@ class InUseTest(SiblingsCase):
         said = us.ctl("unshare eu --export math.sub --yes --all", 2)
         self.assertIn("same command; see the error above", said)
         self.assertIn("To stop it there, correct the error above, and repeat this command on that sibling.", said)
-        self.assertRegex(said, "(?s)^Sibling us-2 still shares this.*\nus-2: mpregctl unshare: nothing was changed.*see the error above")
+        self.assertRegex(said, "(?s)^Sibling us-2 still has rules that share this.*\nus-2: mpregctl unshare: nothing was changed.*see the error above")
         self.assertIn("us-2: mpregctl unshare: nothing was changed", us.shell("mpregctl unshare eu --export math.sub --yes --all >/dev/null", 2))
 
     def test_an_unshared_name_is_reported_with_its_rule(self):

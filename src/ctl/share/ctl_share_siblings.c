@@ -282,7 +282,7 @@ describe(const struct sharing *sharing, enum standing standing)
     }
     return standing == SIBLING_AWAY     ? "cannot be asked, and may still share this"
            : standing == SIBLING_OPAQUE ? "has other rules, and may still share this"
-                                        : "still shares this";
+                                        : "still has rules that share this";
 }
 
 struct reason
