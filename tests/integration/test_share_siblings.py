@@ -137,7 +137,7 @@ class EmergencyTest(SiblingsCase):
         self.assertRegex(us.ctl("unshare eu --export math.add --yes --all --ssh false", 2), "(?s)^Sibling us-2 cannot be asked.*Was not exported.*on this bridge")
         second.start()
         await_that("both report it", lambda: still_shared(us, second))
-        self.assertIn("us-2 still exports the functions math.add to eu, which us-1 has unshared", second.ctl("doctor", 1))
+        self.assertIn("us-2 still has rules that export the functions math.add to eu, which us-1 has unshared", second.ctl("doctor", 1))
         await_that("both verdicts name us-2", lambda: all("The fault is in our bridge us-2:" in one.get_json("/v1/findings")["verdict"]["text"] for one in (us, second)))
         await_that("the alert fires", lambda: [one for one in second.get_json("/v1/alerts")["alerts"] if (one["rule"], one["state"]) == ("still-shared", "firing")])
         us.ctl("unshare eu --export math.sub --yes")

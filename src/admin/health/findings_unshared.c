@@ -108,7 +108,7 @@ check_pair(struct admin_bridge *admin, const struct pair *pair)
     json_decref(own);
     if (count > 0) {
         struct reason cause;
-        reason_set(&cause, "%.*s still exports the %s to %s, which %.*s has unshared",
+        reason_set(&cause, "%.*s still has rules that export the %s to %s, which %.*s has unshared",
             SPAN_ARGS(pair->exporter), names.text, pair->partner, SPAN_ARGS(pair->other));
         findings_report(
             admin, &(struct finding){ FINDING_STILL_SHARED, span_from_text(pair->partner),
