@@ -488,7 +488,7 @@ class SeveralLinksTest(unittest.TestCase):
     def test_diff_names_a_link_that_the_policy_no_longer_lists(self):
         world = HubWorld([("us-1", "hq-1"), ("eu-1", "hq-1")], servers=False)
         self.addCleanup(world.close)
-        hub = world.bridges["hq-1"].start()
+        hub = world.bridges["hq-1"]
 
         def said(verb, head):
             path = world.write("hq-1-policy.yaml", head + RULES.replace("OWN", "hq"))
