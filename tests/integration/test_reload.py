@@ -179,6 +179,7 @@ class PolicyTest(ReloadCase):
         self.change(bridge, "level: debug", "level: info")
         done = self.tell(bridge, 2, "--dry-run")
         self.assertRegex(done.stdout, r"(?m)^eu +export +renamed +math\.add +us\.math\.add +america\.math\.add ")
+        self.assertIn("guard.withdraw_max would refuse", done.stdout)
         self.assertIn("guard.withdraw_max", self.tell(bridge, 1).stderr)
         self.assertEqual(self.version(), version)
         self.assertEqual(self.tell_json(bridge, 2, "--dry-run")["changes"][0]["key"], "log.level")

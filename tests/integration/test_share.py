@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """mpregctl share and unshare on running bridges, with the commands of the task pages."""
+import contextlib
 import os
 import pty
 import subprocess
 
 import pubsub
 from hosts import HostsCase, printed_commands
+from mpreg import CallError
 from test_findings import findings, replace
 from test_planned_work import silenced
 from world import PATIENCE_SECONDS, await_that, free_port, program
@@ -326,7 +328,7 @@ class ShareTest(HostsCase):
         us.node.await_knows("eu.orders.both")
 
     def test_a_reload_that_removes_merge_parts_functions_of_different_resources(self):
-        _, eu = self.link()
+        us, eu = self.link()
         first = eu.read(POLICY)
 
         def use(merges):
@@ -337,10 +339,22 @@ class ShareTest(HostsCase):
             eu.ctl("reload")
             return [row["name"] for row in eu.get_json("/v1/functions")["functions"] if row.get("reason") == "version_conflict"]
 
+        def reached():
+            """The functions that run when the partner calls with each resource."""
+            before = len(self.world.executed(eu.node))
+            for resource in ("price", "stock"):
+                with contextlib.suppress(CallError):
+                    us.node.call("eu.orders.both", 1, locs=[resource])
+            return set(self.world.executed(eu.node)[before:])
+
+        both = {"price.get", "stock.count"}
         for merges in (("false", "false"), ("true", "false"), ("false", "true")):
             with self.subTest(merges):
                 self.assertEqual(use(("true", "true")), [])
-                self.assertEqual(len(use(merges)), 1)
+                await_that("calls reach both", lambda: reached() == both)
+                withheld = use(merges)
+                self.assertEqual(len(withheld), 1)
+                await_that("calls reach only the holder", lambda holder=both - set(withheld): reached() == holder)
 
     def test_unshare_knows_each_merged_function(self):
         _, eu = self.merge()
