@@ -66,8 +66,7 @@ class CrashFindingTest(HostsCase):
         self.restart(bridge, bridge.kill)
         await_that("later crashes count", lambda: crashing(bridge) == ["us-1"])
 
-    def test_the_webhook_hears_of_crashes_that_come_sooner_than_its_wait(self):
-        webhook = Webhook()
+    def crash_with_a_stored_alert(self, webhook):
         self.addCleanup(webhook.close)
         bridge = self.first_bridge("us")
         bridge.append("bridge.yaml", f"alerts:\n  webhook: {{url: '{webhook.url}', wait: 5m}}\n")
@@ -77,19 +76,15 @@ class CrashFindingTest(HostsCase):
             self.restart(bridge, bridge.kill)
         await_that("the alert is stored", lambda: has_stored_alert(bridge))
         self.restart(bridge, bridge.kill)
+
+    def test_the_webhook_hears_of_crashes_that_come_sooner_than_its_wait(self):
+        webhook = Webhook()
+        self.crash_with_a_stored_alert(webhook)
         await_that("it is sent", lambda: ("bridge-crashing", "us-1") in webhook.alerts("firing"))
 
     def test_a_message_of_the_first_second_has_no_verdict(self):
         webhook = Webhook()
         webhook.refused = 1  # a second attempt would come later
-        self.addCleanup(webhook.close)
-        bridge = self.first_bridge("us")
-        bridge.append("bridge.yaml", f"alerts:\n  webhook: {{url: '{webhook.url}', wait: 5m}}\n")
-        bridge.start()
-        self.starts = 1
-        for _ in range(3):
-            self.restart(bridge, bridge.kill)
-        await_that("the alert is stored", lambda: has_stored_alert(bridge))
-        self.restart(bridge, bridge.kill)
+        self.crash_with_a_stored_alert(webhook)
         await_that("it is sent", lambda: webhook.messages)
         self.assertEqual(webhook.messages[0]["commonAnnotations"], {})
