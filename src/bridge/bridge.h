@@ -357,6 +357,9 @@ struct member *bridge_member(struct bridge *bridge);
 bool bridge_ready(const struct bridge *bridge);
 bool bridge_is_stopping(const struct bridge *bridge);
 
+/* Whether a member of the cluster offers the name. A sibling's stale import does not count, since its calls fail. */
+bool bridge_cluster_provides(const struct bridge *bridge, struct span name);
+
 /* A stop goes on as usual, but does not finish before `until`. Between two steps. */
 void bridge_postpone_exit(struct bridge *bridge, struct instant until);
 /* The cluster is joined, and each link is up or has had its chance: a dial failed, or the far side did not come in time. */

@@ -2,10 +2,12 @@
 """Lost functions in the real programs: what is in use after a start, and who has taken it away."""
 import hashlib
 
+from fault_proxy import Proxy
 from hosts import HostsCase
 from state_world import BLOCK, StateTest
+from test_findings import replace
 from test_health import set_clock
-from world import await_that
+from world import await_that, free_port
 
 DAY_MS = 86_400_000
 
@@ -35,9 +37,6 @@ class LostFunctionsTest(StateTest):
         self.assertEqual(list(await_that("it is still missed", self.findings)), ["math.add"])
 
     def test_after_a_start_an_earlier_acknowledgement_of_the_link_s_alert_covers_no_later_loss(self):
-        def firing():
-            return [alert for alert in self.bridge.get_json("/v1/alerts")["alerts"] if (alert["rule"], alert["state"]) == ("function-lost", "firing")]
-
         self.start()
         self.await_whole()
         self.world.eu_node.call("us.math.add", 1)
@@ -49,13 +48,38 @@ class LostFunctionsTest(StateTest):
         name, value = "acknowledged_alerts", f'{{"function-lost:eu:export": {DAY_MS}}}'
         self.sql(f"REPLACE INTO settings VALUES('{name}', '{value}', '{hashlib.sha256((name + value).encode()).hexdigest()}')")
         self.start()
-        self.assertEqual([alert["id"] for alert in await_that("they alert", firing) if alert["acknowledged_at"]], [])
+        self.assertEqual([alert["id"] for alert in await_that("they alert", lambda: firing(self.bridge)) if alert["acknowledged_at"]], [])
+
+
+def firing(host):
+    return [alert for alert in host.get_json("/v1/alerts")["alerts"] if (alert["rule"], alert["state"]) == ("function-lost", "firing")]
 
 
 class LostOnSiblingsTest(HostsCase):
+    def setUp(self):
+        super().setUp()
+        self.us, self.eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(self.eu, self.us, "--export 'math.*'", "--import '**' --prefix eu.")
+
+    def test_the_stale_import_of_a_sibling_hides_no_loss(self):
+        us, eu, port = self.us, self.eu, free_port()
+        wire = Proxy(port, 9443, eu.address)
+        self.addCleanup(wire.close)
+        second = self.second_bridge(us)
+        replace(second, "peers/eu.yaml", f"{eu.address}:9443", f"127.0.0.1:{port}")
+        second.append("bridge.yaml", "stale_time: 1h\n")
+        self.addCleanup(second.start().kill)
+        second.await_far("eu-1")
+        await_that("the sibling has the import", lambda: "eu.math.add" in second.ctl("functions --side imported"))
+        us.node.await_knows("eu.math.add")
+        wire.break_off()
+        await_that("the first bridge carries calls", lambda: us.node.call("eu.math.add", 1) and us.get_json("/v1/usage/recent")["functions"])
+        eu.ctl("unshare us --export math.add --yes")
+        self.assertIn("withdrawn by the partner", await_that("it alerts", lambda: firing(us))[0]["message"])
+        self.assertIn("eu.math.add", second.ctl("functions --side imported"))
+
     def test_one_acknowledgement_covers_both_siblings(self):
-        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
-        self.pair(eu, us, "--export 'math.*'", "--import '**' --prefix eu.")
+        us, eu = self.us, self.eu
         second = self.second_bridge(us).start()
         us.node.await_knows("eu.math.add")
 
@@ -63,9 +87,6 @@ class LostOnSiblingsTest(HostsCase):
             for _ in range(10):
                 us.node.call("eu.math.add", 1)
             return all(host.get_json("/v1/usage/recent")["functions"] for host in (us, second))
-
-        def firing(host):
-            return [alert for alert in host.get_json("/v1/alerts")["alerts"] if (alert["rule"], alert["state"]) == ("function-lost", "firing")]
 
         await_that("both siblings carry calls", both_carry)
         eu.ctl("unshare us --export math.add --yes")

@@ -85,7 +85,7 @@ is_lost(const struct admin_bridge *admin, const struct used_function *used)
     }
     if (used->import == NULL) {
         /* When an unreachable import is withdrawn, a sibling's leftover offer must not end its alert. */
-        return catalog_named(member_catalog(bridge_member(bridge)), used->flow.name) == NULL ||
+        return !bridge_cluster_provides(bridge, used->flow.name) ||
                (used->use->is_lost && has_just_gone(admin, used));
     }
     const struct rib_offer *offer = used->import->offer;

@@ -2,6 +2,7 @@
 /* bridge_stats.c - what operators see of the bridge and its links. */
 #include "base/minmax.h"
 #include "bridge/calls/calls_view.h"
+#include "bridge/siblings/sibling_offers.h"
 #include "bridge/state/bridge_state.h"
 
 struct bridge_stats
@@ -326,6 +327,16 @@ bool
 bridge_is_stopping(const struct bridge *bridge)
 {
     return bridge->stop.phase != STOP_NONE;
+}
+
+bool
+bridge_cluster_provides(const struct bridge *bridge, struct span name)
+{
+    const struct catalog_entry *entry = NULL;
+    do {
+        entry = catalog_next_named(member_catalog(bridge->member), name, entry);
+    } while (entry != NULL && siblings_is_stale(bridge, entry));
+    return entry != NULL;
 }
 
 bool
