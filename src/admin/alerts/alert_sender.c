@@ -284,8 +284,13 @@ is_same_text(const char *a, const char *b)
 void
 alert_sender_change_target(struct alert_sender *sender, const struct alert_target *target)
 {
-    bool is_same = is_same_text(sender->target.url, target->url) &&
-                   is_same_text(sender->target.ca_file, target->ca_file);
+    bool is_same_url = is_same_text(sender->target.url, target->url);
+    bool is_same = is_same_url && is_same_text(sender->target.ca_file, target->ca_file);
+    /* Another receiver has not heard of what fires, and the siblings agree anew on who tells it. */
+    for (struct alert *alert = NULL;
+         !is_same_url && (alert = alert_next(&sender->book->now, alert)) != NULL;) {
+        alert->is_sent = alert->is_own = false;
+    }
     sender->target = *target;
     sender->book->has_webhook = target->url != NULL;
     if (!is_same && sender->failures > 0) {

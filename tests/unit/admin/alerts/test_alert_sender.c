@@ -44,7 +44,7 @@ run_beside(void *owner, void *self, void (*work)(void *self), void (*done)(void 
 static bool
 answer(const struct http_post *post, struct reason *reason)
 {
-    ck_assert_str_eq(post->url, "http://127.0.0.1:9/hook");
+    ck_assert_str_eq(post->url, sender.target.url);
     ck_assert_str_eq(post->content_type, "application/json");
     json_decref(heard);
     heard = json_loadb((const char *)post->body.data, post->body.size, 0, NULL);
@@ -285,6 +285,24 @@ TEST(another_target_does_not_wait_for_the_pauses_of_the_last)
     alert_sender_change_target(&sender, &target);
     judge_for(1, "eu", NULL);
     ck_assert_uint_eq(heard_count, 8);
+}
+
+TEST(another_url_hears_of_what_fires_before_it_hears_of_its_end)
+{
+    judge_for(20, "eu", NULL);
+    struct alert_target target = sender.target;
+    target.ca_file = "other.pem";
+    alert_sender_change_target(&sender, &target);
+    judge_for(20, "eu", NULL);
+    ck_assert_uint_eq(heard_count, 1);
+    target.url = "http://127.0.0.1:9/other";
+    alert_sender_change_target(&sender, &target);
+    judge_for(20, "eu", NULL);
+    ck_assert_uint_eq(heard_count, 2);
+    ck_assert_str_eq(text_of("status", 0, NULL), "firing");
+    judge_for(20, NULL, NULL);
+    ck_assert_uint_eq(heard_count, 3);
+    ck_assert_str_eq(text_of("status", 0, NULL), "resolved");
 }
 
 TEST(only_another_ca_file_ends_the_pause_of_the_same_url)
