@@ -261,6 +261,20 @@ class UsageTest(StateTest):
         self.assertEqual(refused(BLOCK), [("eu", "math.add", 3, "block", "denied")])
         self.assertIn("3 of 6 calls", self.ctl("policy", "diff", self.world.path("sent.yaml"), "--since", "7d", code=2))
 
+    def test_diff_says_only_what_is_certain_of_a_rate(self):
+        def limited(keys, rule="all"):
+            path = self.world.write("sent.yaml", POLICY.replace(f"id: {rule},", f"id: {rule}, {keys},"))
+            return [(row["calls"], row["why"]) for row in self.ask("policy", "diff", path, "--since", "7d", code=2)["usage"]["refused"]]
+        self.make_calls()
+        # Usage has a row for each rule that has accepted a function, as for each bridge of the partner.
+        self.apply(POLICY.replace("id: all,", "id: renamed,"))
+        for _ in range(3):
+            self.world.us_node.call("eu.text.upper", "a")
+        self.assertEqual(limited("limits: {rate: 1/h}"), [(5, "some exceed limits.rate")])
+        self.assertEqual(limited("limits: {rate: 3/h}"), [(5, "may exceed limits.rate")])
+        self.assertEqual(limited("limits: {rate: 1/h}, cache: {for: 1h}"), [(5, "may exceed limits.rate, unless the cache answers them")])
+        self.assertIn((3, "some exceed limits.rate"), limited("limits: {rate: 1/h}, cache: {for: 1h}", "public"), "an exporter stores no answer")
+
     def test_diff_compares_import_limits_with_what_the_link_brings(self):
         def diff(limits, code=2):
             path = self.world.write("sent.yaml", POLICY.replace("import:", f"import:\n  limits: {{{limits}}}"))

@@ -46,23 +46,33 @@ check_limit(struct replay *replay, const json_t *row, struct span rule, const ch
     }
 }
 
-/* A rule's functions share its limit, but their busiest hours may differ: only one that exceeds it alone is certain. */
+/* A rule's rows share its limit, but their busiest hours may differ: only a function with a row that exceeds it alone is certain. */
 static void
-check_shared_limit(struct replay *replay, const json_t *rows, struct span rule, const char *key,
+check_shared_limit(struct replay *replay, const json_t *group, struct span rule, const char *key,
     const char *column, double allowed)
 {
+    const json_t *rows = ctl_at(group, "rows");
+    json_t *is_certain = json_object(); /* by function */
     double together = 0;
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        together += ctl_real(json_array_get(rows, i), column);
+    CTL_EACH (row, rows) {
+        const char *function = ctl_text(row, "function");
+        bool exceeds =
+            ctl_real(row, column) > allowed || json_is_true(json_object_get(is_certain, function));
+        (void)json_object_set_new(is_certain, function, json_boolean(exceeds));
+        together += ctl_real(row, column);
     }
+    const char *others = json_object_size(is_certain) > 1 ? " with the rule's other functions" : "";
     for (size_t i = 0; allowed > 0 && together > allowed && i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
+        /* Hits and shared calls are in the sums, but count against no limit. */
         add_refused(replay, row, rule,
-            json_sprintf(ctl_real(row, column) > allowed
-                             ? "some exceed %s"
-                             : "may exceed %s with the rule's other functions",
-                key));
+            ctl_flag(group, "is_cached")
+                ? json_sprintf("may exceed %s, unless the cache answers them", key)
+            : json_is_true(json_object_get(is_certain, ctl_text(row, "function")))
+                ? json_sprintf("some exceed %s", key)
+                : json_sprintf("may exceed %s%s", key, others));
     }
+    json_decref(is_certain);
 }
 
 static void
@@ -82,8 +92,8 @@ check_shared_limits(struct replay *replay, const struct policy *policy)
                             : (double)limits->rate * (double)HOUR_NS / (double)limits->rate_per_ns;
         double burst = limits->burst > 0 ? (double)limits->burst : fmax(1, hourly / 3600);
         check_shared_limit(
-            replay, rows, id, "limits.rate", "max_hour_calls", hourly > 0 ? hourly + burst : 0);
-        check_shared_limit(replay, rows, id, "limits.in_flight", "max_hour_seconds",
+            replay, group, id, "limits.rate", "max_hour_calls", hourly > 0 ? hourly + burst : 0);
+        check_shared_limit(replay, group, id, "limits.in_flight", "max_hour_seconds",
             (double)limits->in_flight * 3600);
         replay->has_rate_limits = true;
     }
@@ -124,8 +134,11 @@ check_limits(struct replay *replay, const struct policy *policy, json_t *row,
         reason_set(&key, "%s %s %s %u", ctl_text(row, "bridge"), ctl_text(row, "link"),
             ctl_text(row, "direction"), verdict->rule);
         if (json_object_get(replay->by_rule, key.text) == NULL) {
+            bool is_cached = ctl_policy_calls_direction(row) == POLICY_IMPORT &&
+                             policy_rule_cache(policy, POLICY_IMPORT, verdict->rule) != NULL;
             (void)json_object_set_new(replay->by_rule, key.text,
-                json_pack("{s:I,s:[]}", "rule", (json_int_t)verdict->rule, "rows"));
+                json_pack("{s:I,s:b,s:[]}", "rule", (json_int_t)verdict->rule, "is_cached",
+                    is_cached, "rows"));
         }
         (void)json_array_append(ctl_at(json_object_get(replay->by_rule, key.text), "rows"), row);
     }
