@@ -215,7 +215,7 @@ class EmergencyTest(SiblingsCase):
         self.assertEqual(exported(us), {"text.upper"})
         self.assertIn("the same as its file; run mpregctl reload", us.ctl("share eu --export math.add", 1))
         self.assertIn("the files, as the bridge last read them, on link eu", us.ctl("status"))
-        self.assertIn("correct it if needed, and reload", us.ctl("backup --sibling us-2 copy", 1))
+        self.assertIn("correct it if needed, and reload; an unchanged file needs mpregctl policy reload", us.ctl("backup --sibling us-2 copy", 1))
         us.ctl("reload")
         us.ctl("unshare eu --export text.upper --yes")
         us.ctl("policy rollback")

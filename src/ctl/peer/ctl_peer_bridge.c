@@ -80,7 +80,8 @@ peering_uses_policy_files(const struct ctl *bridge, const char *link, struct rea
         if (json_is_string(name) && (link == NULL || strcmp(link, json_string_value(name)) == 0)) {
             reason_set(why,
                 "link %s has an applied or rolled back policy in place of its file; "
-                "check that file with mpregctl policy diff, correct it if needed, and reload",
+                "check that file with mpregctl policy diff, correct it if needed, and reload; "
+                "an unchanged file needs mpregctl policy reload",
                 json_string_value(name));
         }
     }
