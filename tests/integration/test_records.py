@@ -140,6 +140,14 @@ class UsageTest(StateTest):
             self.assertEqual(self.world.us_node.call("eu.text.upper", "private"), "PRIVATE")
         self.fail_call("us.fail.now", "private")
 
+    def add_usage(self, key):
+        """Record each call once more, under the key that this SQL expression makes."""
+        self.bridge.stop()
+        self.sql(f"INSERT INTO usage_keys (id, key) SELECT id + 1000, {key} FROM usage_keys WHERE key != {key}",
+                 "CREATE TABLE more AS SELECT * FROM usage WHERE id + 1000 IN (SELECT id FROM usage_keys)",
+                 "UPDATE more SET id = id + 1000", "INSERT INTO usage SELECT * FROM more", "DROP TABLE more")
+        self.start()
+
     def lines(self, count, name="disk/access.log"):
         await_that(f"{count} lines are written", lambda: self.state()["access_log"]["written"] >= count)
         return [json.loads(line) for line in Path(self.world.path(name)).read_text(encoding="utf-8").splitlines()]
@@ -321,6 +329,21 @@ class UsageTest(StateTest):
         self.assertEqual(self.apply_suggestion().count("rate: 100/s"), 1, "a shared limit is not multiplied")
         self.apply(BLOCK)
         self.assertRegex(self.apply_suggestion(), "(?s)WARNING: this reopens .*: export math.add.*id: internal.*id: reopened.*id: block")
+
+    def test_a_suggestion_names_the_assert_that_it_breaks(self):
+        self.make_calls()
+        self.assertNotIn("would refuse", self.ctl("policy", "suggest", "--link", "eu"))
+        self.apply(BLOCK + "assert: [{name: no-adding, never: {export: {function: math.add}}}]\n")
+        words = "a reload would refuse this file: assert 'no-adding' does not hold"
+        self.assertRegex(self.ctl("policy", "suggest", "--link", "eu"), f"(?s)# incomplete: {words}.*warning: {words}")
+
+    def test_a_suggestion_repeats_no_comment(self):
+        self.make_calls()
+        self.apply(BLOCK.replace("eu.{name}", "far.{name}"))
+        self.add_usage("replace(key, '1.0.0', '2.0.0')")
+        comments = [line for line in self.ctl("policy", "suggest", "--link", "eu").splitlines() if line.startswith("#")]
+        for words in ("refuses: export math.add", "text.upper was called as"):
+            self.assertEqual(sum(words in line for line in comments), 1, comments)
 
     def test_a_suggestion_takes_a_partners_names_literally(self):
         self.make_calls()

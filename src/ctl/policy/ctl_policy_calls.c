@@ -43,6 +43,24 @@ ctl_policy_calls_destroy(struct ctl_policy_calls *calls)
     arena_destroy(&calls->arena);
 }
 
+void
+ctl_policy_calls_drop_repeats(json_t *lines)
+{
+    json_t *set = json_object();
+    const char *text = NULL;
+    json_t *line = NULL;
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        line = json_array_get(lines, i);
+        (void)json_object_set(set, json_string_value(line), line);
+    }
+    (void)json_array_clear(lines);
+    json_object_foreach(set, text, line)
+    {
+        (void)json_array_append(lines, line);
+    }
+    json_decref(set);
+}
+
 enum policy_direction
 ctl_policy_calls_direction(const json_t *row)
 {
@@ -63,10 +81,9 @@ ctl_policy_calls_facts(struct ctl_policy_calls *calls, const json_t *row)
     const char *function = ctl_text(row, "function");
     if (json_array_size(facts) == 0) {
         (void)json_array_append_new(calls->incomplete,
-            json_sprintf("%" JSON_INTEGER_FORMAT
-                         " calls of %s (%s, link %s) were recorded without details",
-                ctl_integer(row, "calls"), function[0] == '\0' ? "other functions" : function,
-                ctl_text(row, "direction"), ctl_text(row, "link")));
+            json_sprintf("some calls of %s (%s, link %s) were recorded without details",
+                function[0] == '\0' ? "other functions" : function, ctl_text(row, "direction"),
+                ctl_text(row, "link")));
     }
     return facts;
 }

@@ -23,6 +23,9 @@ MUST_CHECK bool ctl_policy_calls_fetch(
     struct ctl_policy_calls *calls, const struct ctl *ctl, const char *since, const char *link);
 void ctl_policy_calls_destroy(struct ctl_policy_calls *calls);
 
+/* Remove the repetitions from an array of sentences: usage has a row for each sibling, route and version. */
+void ctl_policy_calls_drop_repeats(json_t *lines);
+
 enum policy_direction ctl_policy_calls_direction(const json_t *row);
 
 /* The name that the row's callers used: what policy made of the function's name. */

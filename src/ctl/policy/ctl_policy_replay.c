@@ -323,6 +323,7 @@ ctl_policy_replay(const struct ctl *ctl, const struct ctl_policy_change *change)
         done = replay_file(&replay, ctl, change->arguments[i]);
     }
     join_refused(&replay);
+    ctl_policy_calls_drop_repeats(replay.calls.incomplete);
     int code = done ? tell(ctl, &replay, differences) : APP_FAILED;
     ctl_policy_calls_destroy(&replay.calls);
     json_decref(replay.refused);

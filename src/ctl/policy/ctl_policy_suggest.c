@@ -3,6 +3,7 @@
 
 #include "admin/common/admin_json.h"
 #include "admin/common/policy_json.h"
+#include "config/policy/policy_file.h"
 #include "ctl/policy/ctl_policy_calls.h"
 #include "ctl/policy/ctl_policy_narrow.h"
 #include "ctl/policy/ctl_policy_tree.h"
@@ -74,6 +75,35 @@ write_policy(json_t *narrowed, const json_t *policy, struct mem *mem)
     return written;
 }
 
+/* Check the text as a reload does, since a new rule can break an assert that stays. */
+static void
+check_policy(const struct ctl *ctl, const json_t *text, struct ctl_policy_calls *calls)
+{
+    const struct policy_yaml_sent sent = { .name = "the suggestion",
+        .text = span_from(json_string_value(text), json_string_length(text)) };
+    struct yaml_errors errors;
+    struct list files;
+    yaml_errors_init(&errors);
+    list_init(&files);
+    struct policy_file *file =
+        policy_file_load(sent.name, &sent, &yaml_process_environment, &files, &errors);
+    if (file != NULL) {
+        (void)policy_file_prove(file, calls->at, &errors);
+    }
+    for (size_t i = 0; i < errors.count; i++) {
+        const struct yaml_error *error = &errors.list[i];
+        if (error->severity == YAML_ERROR) {
+            json_t *line = json_sprintf("a reload would refuse this file: %s%s%s", error->message,
+                HINT_GAP(error->hint), error->hint);
+            /* Standard output usually goes to a file. */
+            ctl_warn(ctl, "%s", json_string_value(line));
+            (void)json_array_append_new(calls->incomplete, line);
+        }
+    }
+    (void)policy_files_sweep(&files);
+    yaml_errors_destroy(&errors);
+}
+
 /* Takes the suggestion. */
 static int
 print_suggestion(const struct ctl *ctl, json_t *suggestion)
@@ -108,6 +138,11 @@ suggest(const struct ctl *ctl, const json_t *policy, struct ctl_policy_calls *ca
         json_t *reopened = json_array();
         json_t *text =
             write_policy(ctl_policy_narrow(loaded, calls, reopened), policy, &calls->mem);
+        if (text != NULL) {
+            check_policy(ctl, text, calls);
+        }
+        ctl_policy_calls_drop_repeats(reopened);
+        ctl_policy_calls_drop_repeats(calls->incomplete);
         code = print_suggestion(
             ctl, json_pack("{s:s,s:s,s:o,s:o,s:o,s:O}", "link", ctl_text(policy, "link"), "from",
                      ctl_text(calls->usage, "from"), "policy", text, "unused_exports", unused,
