@@ -283,6 +283,16 @@ class UsageTest(StateTest):
         self.assertEqual(limited("limits: {rate: 1/h}, cache: {for: 1h}"), [(5, "may exceed limits.rate, unless the cache answers them")])
         self.assertIn((3, "some exceed limits.rate"), limited("limits: {rate: 1/h}, cache: {for: 1h}", "public"), "an exporter stores no answer")
 
+    def test_diff_lists_a_function_once_that_was_called_by_two_names(self):
+        self.make_calls()
+        self.apply(POLICY.replace("us.{name}", "america.{name}"))
+        self.world.eu_node.await_knows("america.math.add")
+        self.world.eu_node.call("america.math.add", 1)
+        said = self.ctl("policy", "diff", self.world.write("sent.yaml", BLOCK), "--since", "7d", code=2)
+        self.assertEqual([line.split() for line in said.splitlines() if line.endswith("denied")], [["eu", "eu", "math.add", "4", "block", "denied"]])
+        usage = self.ask("policy", "diff", self.world.path("sent.yaml"), "--since", "7d", code=2)["usage"]
+        self.assertEqual({row["called_as"]: row["calls"] for row in usage["refused"] if row["why"] == "denied"}, {"us.math.add": 3, "america.math.add": 1})
+
     def test_diff_compares_import_limits_with_what_the_link_brings(self):
         def diff(limits, code=2):
             path = self.world.write("sent.yaml", POLICY.replace("import:", f"import:\n  limits: {{{limits}}}"))

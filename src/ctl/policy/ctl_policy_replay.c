@@ -200,9 +200,9 @@ replay_row(struct replay *replay, const struct policy *policy, json_t *row)
     calls->at = now;
 }
 
-/* Add up the rows that read alike: usage has one for each sibling, route and version. */
+/* Add up the rows that read alike: usage has one for each sibling, route and version. Only JSON has the called name. */
 static void
-join_refused(struct replay *replay)
+join_refused(struct replay *replay, bool is_json)
 {
     json_t *by_text = json_object();
     json_t *joined = json_array();
@@ -210,7 +210,7 @@ join_refused(struct replay *replay)
         json_t *row = json_array_get(replay->refused, i);
         json_t *text = json_sprintf("%s\n%s\n%s\n%s\n%s\n%s\n%s", ctl_text(row, "link"),
             ctl_text(row, "direction"), ctl_text(row, "caller"), ctl_text(row, "function"),
-            ctl_text(row, "called_as"), ctl_text(row, "rule"), ctl_text(row, "why"));
+            is_json ? ctl_text(row, "called_as") : "", ctl_text(row, "rule"), ctl_text(row, "why"));
         json_t *first = json_object_get(by_text, json_string_value(text));
         if (first == NULL) {
             (void)json_object_set(by_text, json_string_value(text), row);
@@ -322,7 +322,7 @@ ctl_policy_replay(const struct ctl *ctl, const struct ctl_policy_change *change)
     for (size_t i = 0; done && i < change->argument_count; i++) {
         done = replay_file(&replay, ctl, change->arguments[i]);
     }
-    join_refused(&replay);
+    join_refused(&replay, ctl->json);
     ctl_policy_calls_drop_repeats(replay.calls.incomplete);
     int code = done ? tell(ctl, &replay, differences) : APP_FAILED;
     ctl_policy_calls_destroy(&replay.calls);
