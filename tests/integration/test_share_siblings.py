@@ -405,6 +405,23 @@ class OtherSettingsTest(SiblingsCase):
         await_that("the last one arrives", lambda: "last" in subscriber.payloads())
         self.assertIn(f"news: {len(subscriber.messages)} publications", eu.ctl("unshare us --import-topic news --yes"))
 
+    def test_unshare_tells_of_a_topic_that_only_a_sibling_has_carried(self):
+        us, eu = self.us, self.eu
+        us.ctl("share eu --export-topic news")
+        eu.ctl("share us --import-topic news")
+        subscriber = self.enterContext(pubsub.Subscriber(eu.node, "news"))
+        await_that("a publication arrives", lambda: (pubsub.publish(us.node, "news", 1), subscriber.messages)[1])
+        eu.node.await_knows("us.math.add")
+        eu.node.call("us.math.add", 1, 2)
+        (second,) = self.add_siblings("us-2")
+        self.assertNotIn("are listed under", us.ctl("unshare eu --export-topic news --dry-run"))
+        self.assertRegex(second.ctl("unshare eu --export-topic news --export math.add --dry-run"),
+                         r"In use in [\w ]*the last 16 days:\n    math.add: 1 call\nIn use in the last 2 hours:\n    news: ")
+        for option in ("--dry-run", "--yes"):
+            said = second.ctl(f"unshare eu --export-topic news {option}")
+            self.assertNotRegex(said, "no name that|16 days")
+            self.assertIn('are listed under "In use"', said)
+
     def test_sync_keeps_the_address_of_a_sibling_that_has_moved(self):
         us, (second,) = self.us, self.add_siblings("us-2")
         second.stop()

@@ -141,6 +141,27 @@ edit(struct sharing *sharing)
     return true;
 }
 
+/* The use of one kind of names, under a heading with its period. */
+static void
+print_use(const struct sharing *sharing, enum policy_subject subject, const char *period, FILE *out)
+{
+    bool is_topic = subject == POLICY_TOPICS;
+    size_t shown = 0;
+    CTL_EACH (row, sharing->use) {
+        if (!ctl_is(row, "kind", policy_subject_noun(subject))) {
+            continue;
+        }
+        if (shown++ == 0) {
+            (void)fprintf(out, "In use in %s:\n", period);
+        }
+        json_int_t count = ctl_integer(row, "count");
+        (void)fprintf(out, "    %s: %" JSON_INTEGER_FORMAT " %s%s%s\n",
+            reason_escape(span_from_text(ctl_text(row, "name"))).text, count,
+            is_topic ? "publication" : "call", count == 1 ? "" : "s",
+            is_topic ? " (the sum of the bridges since their starts)" : "");
+    }
+}
+
 /* `period` is from share_live_find_use(). */
 static void
 show_use(const struct sharing *sharing, const char *period)
@@ -152,22 +173,14 @@ show_use(const struct sharing *sharing, const char *period)
         (void)fputs("The bridge does not answer, so the recent use is unknown.\n", out);
         return;
     }
-    if (json_array_size(sharing->use) > 0) {
-        (void)fprintf(out, "In use in %s:\n", period);
-    } else {
+    if (json_array_size(sharing->use) == 0) {
         (void)fprintf(out, "%s, and there was no call in %s.\n",
             sharing->has_backlog ? "Publications wait for the partner"
                                  : "The running bridges have seen no recent publication",
             period);
     }
-    CTL_EACH (row, sharing->use) {
-        json_int_t count = ctl_integer(row, "count");
-        bool is_topic = ctl_is(row, "kind", "topic");
-        (void)fprintf(out, "    %s: %" JSON_INTEGER_FORMAT " %s%s%s\n",
-            reason_escape(span_from_text(ctl_text(row, "name"))).text, count,
-            is_topic ? "publication" : "call", count == 1 ? "" : "s",
-            is_topic ? " (the sum of the bridges since their starts)" : "");
-    }
+    print_use(sharing, POLICY_FUNCTIONS, period, out);
+    print_use(sharing, POLICY_TOPICS, "the last 2 hours", out);
     if (json_array_size(sharing->use) > 0 && ctl_option(ctl, "yes") == NULL) {
         (void)fprintf(out,
             "The bridge of %s may raise an alert, unless it has unshared this too.\n",

@@ -145,7 +145,7 @@ MUST_CHECK bool share_live_check_names(struct sharing *sharing);
 /* Whether a known name, which no item covers, crosses under a new name inside the scope. */
 bool share_live_has_renamed(struct sharing *sharing, const struct policy_scope *scope);
 
-/* Fill `use` and `silences`. Returns the period that they cover, as words; NULL: there is no bridge. */
+/* Fill `use` and `silences`. Returns the period of the calls, as words; NULL: there is no bridge. */
 const char *share_live_find_use(struct sharing *sharing);
 
 /* Warn if --keep shortens the time of publications that are waiting. */

@@ -76,6 +76,24 @@ may_miss_names(const struct sharing *sharing)
     return may;
 }
 
+/* Whether a topic in use is not among the `rows` of this bridge, which compares only what it has carried itself. */
+static bool
+lacks_used_topic(const struct sharing *sharing, const json_t *rows)
+{
+    bool lacks = false;
+    CTL_EACH (use, sharing->use) {
+        const char *local = ctl_is(use, "direction", "export") ? "name" : "as";
+        bool is_listed = !ctl_is(use, "kind", "topic");
+        CTL_EACH (row, is_listed ? NULL : rows) {
+            is_listed = is_listed || (ctl_is(row, "kind", "topic") &&
+                                         ctl_is(row, "direction", ctl_text(use, "direction")) &&
+                                         ctl_is(row, local, ctl_text(use, "name")));
+        }
+        lacks = lacks || !is_listed;
+    }
+    return lacks;
+}
+
 static void
 print_changes(const struct sharing *sharing, const json_t *differences, bool is_preview, FILE *out)
 {
@@ -99,6 +117,9 @@ print_changes(const struct sharing *sharing, const json_t *differences, bool is_
         (void)fputs("    topics and records that are new to this link are not listed; see mpregctl "
                     "topics and services\n",
             out);
+    } else if (json_object_size(differences) > 0 && lacks_used_topic(sharing, rows)) {
+        (void)fputs(
+            "    topics of a sibling, or of several origins, are listed under \"In use\"\n", out);
     } else if (json_array_size(rows) == 0) {
         (void)fputs(json_object_size(differences) == 0
                         ? "    the bridge has not said which names that affects\n"
