@@ -484,7 +484,8 @@ class StoredPolicyTest(HostsCase):
             us.ctl(f"policy apply {POLICY}")
             us.stop()
             before = us.read(POLICY)
-            self.assertIn("would keep its applied policy", us.ctl(f"{undo} eu --export math.add --yes", 1))
+            for option in ("--dry-run", "--yes"):
+                self.assertIn("would keep its applied policy", us.ctl(f"{undo} eu --export math.add {option}", 1))
             self.assertEqual(us.read(POLICY), before)
             us.start()
             us.ctl("reload")

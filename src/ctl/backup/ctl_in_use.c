@@ -22,8 +22,8 @@ read_newest_version(struct state_db *db)
 }
 
 bool
-ctl_in_use_at_start(const struct config_bridge *config, const json_t *links, struct reason *why,
-    struct reason *waiting)
+ctl_in_use_with_digests(
+    const struct config_bridge *config, json_t *digests, struct reason *why, struct reason *waiting)
 {
     struct state_db db = { .directory = config->state_dir };
     const struct yaml_node *written = yaml_find(yaml_doc_root(config->doc), "state_dir");
@@ -35,17 +35,17 @@ ctl_in_use_at_start(const struct config_bridge *config, const json_t *links, str
     if (db.directory == NULL || !state_db_exists(&db)) {
         return true;
     }
-    const struct policy_set *files = &config->policy_set;
+    const char *link = NULL;
+    const json_t *value = NULL;
     json_t *last_read = json_object();
     bool is_read = state_db_open_snapshot(&db) && bundle_read_setting(&db, "configured", last_read);
     json_t *version = is_read ? read_newest_version(&db) : NULL;
     why->text[0] = '\0';
-    for (size_t i = 0; i < files->bridge->link_count; i++) {
-        const char *link = files->bridge->links[i].name;
-        const char *digest = policy_digest(files->of_link[i]);
+    json_object_foreach(digests, link, value)
+    {
+        const char *digest = json_string_value(value);
         const json_t *used = json_object_get(ctl_at(version, "links"), link);
-        if (used == NULL || (links != NULL && !peering_has_text(links, link)) ||
-            ctl_is(used, "digest", digest)) {
+        if (used == NULL || ctl_is(used, "digest", digest)) {
             continue;
         }
         if (ctl_is(json_object_get(last_read, link), "digest", digest)) {
@@ -62,6 +62,23 @@ ctl_in_use_at_start(const struct config_bridge *config, const json_t *links, str
     json_decref(last_read);
     state_db_close(&db);
     return why->text[0] == '\0';
+}
+
+bool
+ctl_in_use_at_start(const struct config_bridge *config, const json_t *links, struct reason *why,
+    struct reason *waiting)
+{
+    const struct policy_set *files = &config->policy_set;
+    json_t *digests = json_object();
+    for (size_t i = 0; files->bridge != NULL && i < files->bridge->link_count; i++) {
+        const char *link = files->bridge->links[i].name;
+        if (links == NULL || peering_has_text(links, link)) {
+            (void)json_object_set_new(digests, link, json_string(policy_digest(files->of_link[i])));
+        }
+    }
+    bool is_in_use = ctl_in_use_with_digests(config, digests, why, waiting);
+    json_decref(digests);
+    return is_in_use;
 }
 
 bool

@@ -23,6 +23,10 @@ MUST_CHECK bool ctl_in_use_check_stopped(const struct peering *source, struct re
 MUST_CHECK bool ctl_in_use_at_start(const struct config_bridge *config, const json_t *links,
     struct reason *why, struct reason *waiting);
 
+/* The same for files that need not be written yet. `digests` is {LINK: policy_digest()}. */
+MUST_CHECK bool ctl_in_use_with_digests(const struct config_bridge *config, json_t *digests,
+    struct reason *why, struct reason *waiting);
+
 /* A link of source->sibling that has an applied or rolled back policy. Empty: none is known. */
 struct reason ctl_in_use_find_applied(const struct peering *source);
 

@@ -122,6 +122,9 @@ bool share_files_match(const struct policy_yaml *a, const struct policy_yaml *b)
 /* The paths of the files that the edit changes, as a new array. */
 MUST_CHECK json_t *share_files_list(const struct sharing *sharing);
 
+/* {LINK: policy_digest() after the edit} for the `links`, as a new object. */
+MUST_CHECK json_t *share_files_list_digests(const struct sharing *sharing);
+
 /* Append the unified diff of these files. */
 void share_files_diff(const struct sharing *sharing, struct buf *out);
 

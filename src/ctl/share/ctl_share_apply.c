@@ -309,10 +309,28 @@ check_variables(struct sharing *sharing)
                variables.all.text);
 }
 
+/* An applied policy stays while the files are as the bridge read them last, and an edit can restore that text. */
+static bool
+check_start(const struct sharing *sharing)
+{
+    if (sharing->bridge != NULL || sharing->peer->files_only) {
+        return true;
+    }
+    struct reason why;
+    struct reason waiting = { "" };
+    json_t *digests = share_files_list_digests(sharing);
+    bool is_used = ctl_in_use_with_digests(sharing->peer->config, digests, &why, &waiting);
+    json_decref(digests);
+    return is_used || peering_fail(sharing->peer,
+                          "nothing was changed: the bridge would keep its applied policy in place "
+                          "of the edited file; start it, run mpregctl reload, and repeat this "
+                          "command");
+}
+
 bool
 share_apply_check(struct sharing *sharing)
 {
-    return check_texts(sharing) && check_variables(sharing);
+    return check_texts(sharing) && check_variables(sharing) && check_start(sharing);
 }
 
 static enum peering_reload
@@ -358,30 +376,9 @@ warn_of_closed_link(const struct sharing *sharing)
     json_decref(links);
 }
 
-/* An applied policy stays while the files are as the bridge read them last, and an edit can restore that text. */
-static bool
-check_start(const struct sharing *sharing)
-{
-    struct reason why;
-    struct reason waiting = { "" };
-    struct config_bridge *edited = peering_load_config(sharing->peer);
-    if (edited == NULL) {
-        return false;
-    }
-    bool is_used = ctl_in_use_at_start(edited, sharing->links, &why, &waiting);
-    config_bridge_free(edited);
-    return is_used || peering_fail(sharing->peer,
-                          "nothing was changed: the bridge would keep its applied policy in place "
-                          "of the edited file; start it, run mpregctl reload, and repeat this "
-                          "command");
-}
-
 enum peering_reload
 share_apply(const struct sharing *sharing)
 {
-    if (sharing->bridge == NULL && !sharing->peer->files_only && !check_start(sharing)) {
-        return PEERING_REFUSED;
-    }
     if (sharing->shares) {
         warn_of_closed_link(sharing);
     }

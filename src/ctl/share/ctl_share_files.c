@@ -202,6 +202,33 @@ share_files_list(const struct sharing *sharing)
     return paths;
 }
 
+json_t *
+share_files_list_digests(const struct sharing *sharing)
+{
+    json_t *digests = json_object();
+    struct yaml_errors errors;
+    struct list files;
+    yaml_errors_init(&errors);
+    list_init(&files);
+    LIST_EACH (const struct policy_file, file, &sharing->files, link) {
+        struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
+        struct policy_yaml_sent texts = policy_yaml_texts(file->loaded, parts);
+        if (substitute(sharing, file->loaded, &texts.text, parts) == NULL) {
+            continue;
+        }
+        const char *digest = policy_digest(
+            policy_file_load(texts.name, &texts, &yaml_process_environment, &files, &errors));
+        CTL_EACH (name, sharing->links) {
+            if (text_list_has(&file->loaded->links, peering_span(name))) {
+                (void)json_object_set_new(digests, json_string_value(name), json_string(digest));
+            }
+        }
+    }
+    (void)policy_files_sweep(&files);
+    yaml_errors_destroy(&errors);
+    return digests;
+}
+
 void
 share_files_diff(const struct sharing *sharing, struct buf *out)
 {
