@@ -251,13 +251,13 @@ class SiblingMistakes(SetupCase):
         self.assertNotIn("Sibling", us.ctl(issue) + us.ctl(for_link))
         us.append("peers/eu.yaml", "cert_file: ../for-eu.pem\nkey_file: ../for-eu.key\n")
         self.carry(us, "--files-only")
-        self.assertIn("Sibling us-1 now differs. It does not get its files from here", second.ctl("peer remove eu --files-only"))
+        self.assertIn("Sibling us-1 does not have the changed files. It does not get its files from here", second.ctl("peer remove eu --files-only"))
         code = eu.json("peer update us --files-only --address new.example:1 --out ../update")["code"]
         for command in ("peer invite ap --files-only", "peer accept ../reply --files-only --export 'math.*'",
                         "peer update eu --files-only --address new.example:2", f"peer accept ../update --files-only --code {code}",
                         "cert renew --force", for_link, "peer remove eu --files-only",
                         f"init --federation us --out . --address {us.address} --force"):
-            self.assertIn(f"Sibling us-2 now differs.\nTo carry the change over: {CARRY}\n", us.ctl(command), command)
+            self.assertIn(f"Sibling us-2 does not have the changed files.\nTo carry the change over: {CARRY}\n", us.ctl(command), command)
         self.assertIn(f"Sibling us-2 cannot be asked, and may differ.\nTo carry the change over: {CARRY}\n", us.ctl("restore ../saved --force"))
         us.shell("mv authority old && mpregctl cert ca --out authority")
         self.assertIn(CARRY, us.ctl(issue))

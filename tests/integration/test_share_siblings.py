@@ -86,13 +86,13 @@ class SiblingsTest(SiblingsCase):
         self.add_siblings("us-2")
         self.assertNotIn("Sibling", us.ctl("reload"))
         self.world.write("other.yaml", us.read(POLICY).replace("math.*", "math.add"))
-        self.assertIn("Sibling us-2 now differs. This change is not in the files", us.ctl("policy apply ../other.yaml"))
+        self.assertIn("Sibling us-2 differs. This change is not in the files", us.ctl("policy apply ../other.yaml"))
         self.assertNotIn("Sibling", us.ctl("policy rollback"))
 
         replace(us, POLICY, "action: accept", "action: reject")
         for command in ("reload", "policy reload", "share eu --export text.upper"):
             said = us.ctl(command)
-            before = r"^Sibling us-2 now differs. On us-1:\n(.*\n)+" if command.startswith("share") else r"Sibling us-2 now differs.\n"
+            before = r"^Sibling us-2 differs. On us-1:\n(.*\n)+" if command.startswith("share") else r"Sibling us-2 differs.\n"
             self.assertRegex(said, before + r"To carry the change over: mpregctl sync\n$")
             self.assertNotIn("everything is in use", said)
         await_that("the verdict says so", lambda: "us-1 has stopped exporting math.add, but it is still shared by us-2"
@@ -102,6 +102,17 @@ class SiblingsTest(SiblingsCase):
         us.ctl("sync")
         us.ctl("share eu --export stock.count")
         await_that("another difference hides no loss", lambda: "function-lost" in [one["id"] for one in findings(us)])
+
+    def test_a_command_that_puts_nothing_into_use_makes_no_sibling_differ(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        said = us.ctl("unshare eu --export math.add --files-only")
+        self.assertIn("Sibling us-2 does not have the changed files.", said)
+        self.assertNotIn("differs", said)
+        us.ctl("reload")
+        for host, command in ((us, "reload"), (second, "reload"), (us, "share eu --export math.sub")):
+            said = host.ctl(command)
+            self.assertRegex(said, r"Sibling us-[12] differs\.")
+            self.assertNotIn("the same change", said)
 
     def test_a_rollback_to_a_number_says_that_siblings_have_other_numbers(self):
         us = self.us

@@ -87,16 +87,33 @@ ctl_carry_print_differing(const struct ctl *ctl, const char *config_file, json_t
         bool is_source = config_file != NULL && ctl_carry_is_source(config_file, name);
         can_sync = can_sync || is_source;
         (void)fprintf(out, "Sibling %s %s.%s\n", reason_escape(span_from_text(name)).text,
-            json_is_true(is_known) ? "now differs" : "cannot be asked, and may differ",
+            json_is_null(is_known)   ? "does not have the changed files"
+            : json_is_true(is_known) ? "differs"
+                                     : "cannot be asked, and may differ",
             is_source ? ""
             : config_file == NULL
                 ? " This change is not in the files, so repeat it there."
-                : " It does not get its files from here, so make the same change there.");
+                : " It does not get its files from here, so make each change on both.");
     }
     if (can_sync) {
         ctl_carry_print_command(config_file, out);
     }
     return can_sync;
+}
+
+static void
+set_all(json_t *names, json_t *value)
+{
+    for (void *at = json_object_iter(names); at != NULL; at = json_object_iter_next(names, at)) {
+        (void)json_object_iter_set(names, at, value);
+    }
+}
+
+void
+ctl_carry_print_lacking(const struct ctl *ctl, const char *config_file, json_t *names)
+{
+    set_all(names, json_null());
+    ctl_carry_print_differing(ctl, config_file, names);
 }
 
 void
@@ -109,7 +126,7 @@ ctl_carry_print(
     }
     (void)json_object_del(names, own);
     (void)json_object_del(names, "");
-    ctl_carry_print_differing(ctl, config_file, names);
+    ctl_carry_print_lacking(ctl, config_file, names);
     json_decref(names);
 }
 
@@ -118,9 +135,7 @@ ctl_carry_print_unasked(const struct ctl *ctl, const char *config_file, const ch
 {
     json_t *names = expected_siblings_read(config_file);
     (void)json_object_del(names, own);
-    for (void *at = json_object_iter(names); at != NULL; at = json_object_iter_next(names, at)) {
-        (void)json_object_iter_set_new(names, at, json_false());
-    }
+    set_all(names, json_false());
     ctl_carry_print_differing(ctl, config_file, names);
     json_decref(names);
 }

@@ -23,6 +23,9 @@ void ctl_carry_print_obstacle(const json_t *applied_links, FILE *out);
  */
 bool ctl_carry_print_differing(const struct ctl *ctl, const char *config_file, json_t *names);
 
+/* The same for the keys of `names`, after a change of files that may not be in use yet. Overwrites their values. */
+void ctl_carry_print_lacking(const struct ctl *ctl, const char *config_file, json_t *names);
+
 /*
  * Name each sibling of the bridge `own`: those in the folder beside `config_file`, and those in `running`, the array of
  * /v1/siblings or NULL.

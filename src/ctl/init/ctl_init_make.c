@@ -435,7 +435,7 @@ print_siblings(const struct making *making, const char *former_name)
     json_t *names = expected_siblings_read(config_file);
     (void)json_object_del(names, making->init->bridge);
     (void)json_object_del(names, former_name);
-    ctl_carry_print_differing(making->ctl, config_file, names);
+    ctl_carry_print_lacking(making->ctl, config_file, names);
     json_decref(names);
 }
 

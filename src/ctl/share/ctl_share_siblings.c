@@ -278,7 +278,7 @@ describe(const struct sharing *sharing, enum standing standing)
                      "answer";
     }
     if (sharing->shares) {
-        return standing == SIBLING_AWAY ? "cannot be asked, and may differ" : "now differs";
+        return standing == SIBLING_AWAY ? "cannot be asked, and may differ" : "differs";
     }
     return standing == SIBLING_AWAY     ? "cannot be asked, and may still share this"
            : standing == SIBLING_OPAQUE ? "has other rules, and may still share this"
