@@ -201,6 +201,14 @@ class EmergencyTest(SiblingsCase):
         us.ctl("share eu --export math.add --all")
         self.assertEqual([exported(us), exported(second)], [{"math.add"}] * 2)
 
+    def test_a_new_comment_is_a_draft_only_beside_another_draft(self):
+        us = self.us
+        us.append(POLICY, "# one\n")
+        self.assertIn("The bridge has reloaded", us.ctl("unshare eu --export math.sub --yes"))
+        us.append(POLICY, "# two\n")
+        us.append("bridge.yaml", "breaker: {failures: 7}\n")
+        self.assertIn("other changes", us.ctl("unshare eu --export math.add --yes", 1))
+
     def test_unshare_reaches_the_sibling_of_a_frozen_bridge(self):
         us, (second,) = self.us, self.add_siblings("us-2")
         us.popen.send_signal(signal.SIGSTOP)
