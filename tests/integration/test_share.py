@@ -291,6 +291,22 @@ class ShareTest(HostsCase):
         self.assertRegex(eu.ctl("functions --side denied"), "price.get .* version_conflict")
         self.assertIn("functions orders.*, in part", eu.ctl("unshare us --export 'orders.*' --yes", 2))
 
+    def test_a_preview_knows_that_a_function_keeps_its_name_against_a_renamed_one(self):
+        _, eu = self.link()
+        first = eu.read(POLICY)
+        rename = "    - {id: new, match: {function: %s}, set: {function: orders.get}, action: accept}\n"
+        block = "    - {id: block, match: {function: orders.get}, action: reject}\n"
+        for rules, counts, names in ((rename % "price.get", "appear 0, vanish 0, change 0", {"orders.get", "orders.delete"}),
+                                     (rename % "orders.delete", "appear 0, vanish 1, change 0", {"orders.get"}),
+                                     (rename % "price.get" + block, "appear 1, vanish 1, change 0", {"price.get", "orders.delete"})):
+            with self.subTest(rules):
+                replace(eu, POLICY, eu.read(POLICY), first)
+                eu.ctl("reload")
+                replace(eu, POLICY, "\nexport:\n  rules:\n", "\nexport:\n  rules:\n" + rules)
+                for command, code in (("policy diff", 2), ("reload --dry-run", 2), ("reload", 0)):
+                    self.assertIn(counts, eu.ctl(command, code))
+                self.assertEqual({row["source_name"] for row in eu.get_json("/v1/functions?side=exported")["functions"]}, names)
+
     def merge(self):
         """Export price.get and stock.count as orders.both. Each takes one call, so two calls reach both."""
         us, eu = self.link()

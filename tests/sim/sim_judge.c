@@ -500,6 +500,29 @@ remains_exported(const struct sight *sight, const char *name, int64_t at)
     return false;
 }
 
+/* Whether the new rules would now give this export the name of another function, which keeps it. */
+static bool
+is_withheld(const struct sight *sight)
+{
+    const struct sim_host *host = sight->host;
+    const struct sim_rules *then = &host->reload.rules[sight->link];
+    bool open = sim_rules_open(then, host->stepped_at.ns, host->stepped_at.ns);
+    struct rib_service_view view;
+    size_t cursor = 0;
+    char name[SIM_TEXT_MAX];
+    bool may_be =
+        sight->direction == POLICY_EXPORT && !then->merges && judge(sight, then, open, name);
+    while (may_be && rib_each_service(bridge_rib(host->bridge), sight->link, &cursor, &view)) {
+        const struct sight other = see(host, sight->link, POLICY_EXPORT, view.facts);
+        if (view.exported != NULL && span_is(rib_export_out(view.exported).identity.name, name) &&
+            strcmp(other.name, sight->name) != 0 &&
+            agrees(&other, then, open, span_from_text(name))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Now and at each later edge of a window. The first loss of a function that passes now counts, or else any appearance. */
 static void
 compare(const struct sight *sight, struct rib_comparison *counted)
@@ -530,6 +553,10 @@ compare(const struct sight *sight, struct rib_comparison *counted)
                    : remains_exported(sight, before, at) ? RIB_ALTERED
                                                          : RIB_VANISHES;
         }
+    }
+    if ((passes ? lost_at == now && loss == RIB_RENAMED : appears) && is_withheld(sight)) {
+        loss = RIB_VANISHES;
+        appears = false;
     }
     counted->accepted += passes;
     counted->losses[sight->direction].accepted += passes;

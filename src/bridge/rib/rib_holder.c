@@ -58,3 +58,50 @@ rib_holder_refuses(const struct rib *rib, const struct rib_export *holder,
     *reason = same_id ? PRUNE_VERSION_CONFLICT : PRUNE_FUNCTION_ID_CONFLICT;
     return !same_id || !rib_may_keep_name(rib, holder, verdict, service);
 }
+
+/* ---- Previews ---- */
+
+static bool
+would_get_name(struct rib *rib, uint32_t link, const struct advertisement *facts, struct span name,
+    struct policy_verdict *verdict)
+{
+    return policy_evaluate(rib->links[link].candidate.policy, POLICY_EXPORT, facts, rib->now,
+               &rib->candidate_scratch, verdict) == POLICY_EVALUATED &&
+           verdict->action == POLICY_ACCEPT && span_equal(verdict->out.identity.name, name);
+}
+
+/* Whether another function has the name that the candidate gives to `facts`, keeps it, and does not merge. */
+static bool
+would_withhold(struct rib *rib, uint32_t link, const struct advertisement *facts, struct span name)
+{
+    const struct advertisement named = { .identity.name = name };
+    const struct rib_export *holder = rib_find_holder(rib, link, &named, rib_hash_name(rib, name));
+    struct policy_verdict own;
+    struct policy_verdict held;
+    if (holder == NULL || span_equal(identity_name(holder->source), facts->identity.name) ||
+        !would_get_name(rib, link, facts, name, &own)) {
+        return false;
+    }
+    LIST_EACH (const struct rib_slot, slot, &holder->slots, in_export) {
+        const struct advertisement other = kept_view(&slot->service->facts);
+        if (would_get_name(rib, link, &other, name, &held)) {
+            return !own.merge || !held.merge ||
+                   !span_equal(own.out.identity.function_id, held.out.identity.function_id);
+        }
+    }
+    return false;
+}
+
+struct rib_difference
+rib_heed_holder(
+    struct rib *rib, uint32_t link, const struct advertisement *facts, struct rib_difference found)
+{
+    bool gets_name = found.function.size > 0 && found.at.ns == 0 &&
+                     (found.kind == RIB_APPEARS || found.kind == RIB_RENAMED);
+    if (gets_name && would_withhold(rib, link, facts, found.after)) {
+        found.function = found.kind == RIB_APPEARS ? SPAN_NONE : found.function;
+        found.kind = RIB_VANISHES;
+        found.after = SPAN_NONE;
+    }
+    return found;
+}

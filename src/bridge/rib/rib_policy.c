@@ -499,7 +499,8 @@ rib_compare_transit(struct rib *rib, uint32_t link, const struct advertisement *
     }
     struct policy_verdict today;
     (void)evaluate_now(rib, port->policy, POLICY_EXPORT, facts, &today);
-    const struct rib_difference found = find_difference(rib, port, POLICY_EXPORT, facts, &today);
+    const struct rib_difference found =
+        rib_heed_holder(rib, link, facts, find_difference(rib, port, POLICY_EXPORT, facts, &today));
     if (is_best || (found.function.size > 0 && found.kind == RIB_APPEARS)) {
         rib_count_difference(
             &port->candidate.counted, &port->candidate.arena, POLICY_EXPORT, &today, found);
@@ -525,7 +526,7 @@ rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *se
         if (can_reach(rib, next, &facts) &&
             (service->route == 0 || rib_slot_find(rib, next, service) != NULL ||
                 (found.function.size > 0 && found.kind == RIB_APPEARS))) {
-            count_for_link(port, POLICY_EXPORT, &today, found);
+            count_for_link(port, POLICY_EXPORT, &today, rib_heed_holder(rib, next, &facts, found));
         }
         rib_service_compared(rib, next, service);
     }
@@ -563,22 +564,17 @@ count_hit(struct rib *rib, struct rib_link *link, enum policy_direction directio
     }
 }
 
-static void
-compare_verdict(struct rib *rib, struct rib_link *link, enum policy_direction direction,
-    const struct advertisement *facts, const struct policy_verdict *verdict)
-{
-    if (is_comparing(&link->candidate)) {
-        count_for_link(
-            link, direction, verdict, find_difference(rib, link, direction, facts, verdict));
-    }
-}
-
 void
 rib_count_export_verdict(struct rib *rib, uint32_t link, const struct advertisement *facts,
     const struct policy_verdict *verdict)
 {
-    count_hit(rib, &rib->links[link], POLICY_EXPORT, verdict->rule);
-    compare_verdict(rib, &rib->links[link], POLICY_EXPORT, facts, verdict);
+    struct rib_link *port = &rib->links[link];
+    count_hit(rib, port, POLICY_EXPORT, verdict->rule);
+    if (is_comparing(&port->candidate)) {
+        count_for_link(port, POLICY_EXPORT, verdict,
+            rib_heed_holder(
+                rib, link, facts, find_difference(rib, port, POLICY_EXPORT, facts, verdict)));
+    }
 }
 
 /* What has been done already for the same announcement in another session of the link. */

@@ -506,6 +506,9 @@ bool rib_may_keep_name(const struct rib *rib, const struct rib_export *exported,
 bool rib_holder_refuses(const struct rib *rib, const struct rib_export *holder,
     const struct policy_verdict *verdict, const struct rib_service *service,
     enum prune_reason *reason);
+/* Correct the difference of an export that the link's candidate would withhold: it does not appear, and loses any former name. */
+struct rib_difference rib_heed_holder(
+    struct rib *rib, uint32_t link, const struct advertisement *facts, struct rib_difference found);
 
 /* rib_twins.c. A service of our own nodes joins or leaves the list of its name. */
 void rib_twins_add(struct rib_service *service);
