@@ -154,6 +154,15 @@ class FilesTest(HostsCase):
             self.refuse(text, f"unshare eu {option} {local}", f"earlier name: {option} {earlier}")
             self.assertIn(f"{local} can still cross", self.us.ctl(f"unshare eu {option} {local} --force --files-only", 2))
 
+    def test_unshare_marks_a_name_that_it_has_invented(self):
+        rule = "    - {id: shop, match: {function: '%s'}, set: {function: '%s'}, action: accept}\n"
+        example = r" \(an example, which need not exist\)"
+        for source, result, names, words in (("shop.{x}", "orders.{x}", "'orders.*'", rf"names that match orders\.\* can still cross.*--export \S+{example}"),
+                                             ("shop.*", "orders.get", "orders.get", rf"orders\.get can still cross.*--export \S+{example}"),
+                                             ("shop.get", "orders.get", "orders.get", r"orders\.get can still cross.*--export shop\.get\n")):
+            self.file.write_text(HEAD + WILD + rule % (source, result))
+            self.assertRegex(self.us.ctl(f"unshare eu --export {names} --files-only", 0 if "*" in names else 2), f"warning: {words}")
+
     def test_a_wildcard_warns_when_it_ends_an_exception_from_the_cache(self):
         text = self.edit(WILD.replace("accept}", "accept, cache: {for: 5s, purge_on: changed}}"), "share eu --export orders.put --cache off")
         self.assertRegex(self.us.ctl("share eu --export 'orders.*' --cache 9s --files-only"), "turns the cache on for rule 'orders-put'")

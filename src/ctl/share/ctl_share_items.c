@@ -308,20 +308,24 @@ share_check_not_renamed(struct sharing *sharing, struct share_item *item, bool i
     struct policy_scope earlier = *scope;
     reason_set(&name, "%.*s", SPAN_ARGS(source));
     earlier.pattern = name.text;
+    bool is_name = strchr(scope->pattern, '*') == NULL;
+    const char *caveat = has_prefix || text_list_has(&rule->functions, source)
+                             ? ""
+                             : " (an example, which need not exist)";
     bool is_mistaken = has_prefix || !item->before.has_rules;
     if (is_mistaken && !sharing->peer->force) {
         return peering_fail(sharing->peer,
             "nothing was changed: %s would go on crossing, since rule '%.*s' makes that name by a "
-            "rename; give the earlier name%s %s",
+            "rename; give the earlier name%s %s%s",
             scope->pattern, SPAN_ARGS(rule->id), has_prefix ? ":" : ", such as",
-            share_option(&earlier).text);
+            share_option(&earlier).text, caveat);
     }
     /* A wildcard often matches a renamed name that could exist, but does not. */
-    item->is_partial = is_mistaken || strchr(scope->pattern, '*') == NULL || is_known;
+    item->is_partial = is_mistaken || is_name || is_known;
     share_warn(sharing,
-        "%.*s can still cross, since rule '%.*s' makes that name by a rename; to stop it, unshare "
-        "%s",
-        SPAN_ARGS(proof.becomes), SPAN_ARGS(rule->id), share_option(&earlier).text);
+        "%s%s can still cross, since rule '%.*s' makes %s by a rename; to stop that, unshare %s%s",
+        is_name ? "" : "names that match ", scope->pattern, SPAN_ARGS(rule->id),
+        is_name ? "that name" : "such names", share_option(&earlier).text, caveat);
     return true;
 }
 
