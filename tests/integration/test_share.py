@@ -463,6 +463,22 @@ class ShareTest(HostsCase):
         hub.ctl(f"share ap --transit {announced}")
         self.assertIn("math.add: 3 calls\n", hub.ctl("unshare ap --transit us --transit eu --dry-run"))
 
+    def test_a_topic_of_two_origins_is_in_use_for_each(self):
+        hub, ap = self.first_bridge("hq").start(), self.first_bridge("ap").start()
+        sites = [self.first_bridge(origin).start() for origin in ("us", "eu")]
+        for site in sites:
+            self.pair(hub, site, "--import-topic '**'", "--export-topic news")
+        self.pair(hub, ap, "--transit us --transit eu", "--import-topic '**'")
+        subscriber = self.enterContext(pubsub.Subscriber(ap.node, "news"))
+        for site in sites:
+            await_that("it arrives", lambda site=site: (pubsub.publish(site.node, "news", site.name), site.name in subscriber.payloads())[1])
+        pubsub.publish(sites[1].node, "news", "last")
+        await_that("the last one arrives", lambda: "last" in subscriber.payloads())
+        for options in ("--transit eu", "--transit us", "--transit us --transit eu", "--transit eu --transit us"):
+            self.assertIn(f"news: {len(subscriber.messages)} publications", hub.ctl(f"unshare ap {options} --dry-run"), options)
+        hub.ctl("unshare ap --transit us --yes")
+        self.assertIn(f"news: {len(subscriber.messages)} publications", hub.ctl("unshare ap --transit us --transit eu --dry-run"))
+
     def test_an_outage_shows_in_the_messages(self):
         us, eu = self.link()
         subscriber = self.enterContext(pubsub.Subscriber(us.node, "eu.orders.#"))

@@ -321,8 +321,61 @@ silence_of_topic(const struct policy_scope *scope, const char *topic, const char
     return pattern;
 }
 
+/* Whether the policy before the edit passes on the topic of this row of imports. */
+static bool
+passes_on_topic(struct sharing *sharing, const struct policy_scope *scope, const json_t *import)
+{
+    const json_t *way = ctl_at(import, "path");
+    uint32_t count = (uint32_t)json_array_size(way);
+    struct span *names = arena_take(&sharing->arena, (count + 1) * sizeof(*names));
+    CHECK(names != NULL);
+    CTL_EACH (name, way) {
+        names[name_at] = peering_span(name);
+    }
+    names[count] = span_from_text(sharing->peer->config->bridge.federation);
+    const struct text_list path = { names, count + 1 };
+    struct policy_verdict verdict;
+    return policy_evaluate_item(policy_section(sharing->before->policy, POLICY_TOPICS),
+               POLICY_EXPORT, (struct policy_item){ span_from_text(ctl_text(import, "as")), &path },
+               scope->since, &sharing->arena, &verdict) == POLICY_EVALUATED &&
+           verdict.action == POLICY_ACCEPT;
+}
+
+/* Whether the scope has the topic of a link's row. That row names only the last origin, so the imports of `links` tell the others. */
+static bool
+has_topic(struct sharing *sharing, const struct policy_scope *scope, const json_t *row,
+    const json_t *links)
+{
+    const char *topic = ctl_text(row, "topic");
+    bool has = share_covers(sharing, scope, topic, ctl_text(row, "origin"));
+    CTL_EACH (link, scope->origin == NULL ? NULL : links) {
+        CTL_EACH (import, ctl_at(link, "import.topics")) {
+            has = has || (ctl_is(import, "origin", scope->origin) && ctl_is(import, "as", topic) &&
+                             ctl_integer(import, "passed") > 0 &&
+                             ctl_real(import, "seconds_ago") < IN_USE_SECONDS &&
+                             passes_on_topic(sharing, scope, import));
+        }
+    }
+    return has;
+}
+
+/* Whether `scope` is the first item that has the topic, so that its use is counted once. */
+static bool
+counts_topic(struct sharing *sharing, const struct policy_scope *scope, const json_t *row,
+    const json_t *links)
+{
+    for (const struct share_item *item = sharing->items; &item->scope != scope; item++) {
+        if (item->scope.subject == scope->subject && item->scope.direction == scope->direction &&
+            has_topic(sharing, &item->scope, row, links)) {
+            return false;
+        }
+    }
+    return has_topic(sharing, scope, row, links);
+}
+
 static void
-add_topics(struct sharing *sharing, const struct policy_scope *scope, const json_t *link)
+add_topics(struct sharing *sharing, const struct policy_scope *scope, const json_t *link,
+    const json_t *links)
 {
     bool is_export = scope->direction == POLICY_EXPORT;
     CTL_EACH (row, ctl_at(link, is_export ? "export.topics" : "import.topics")) {
@@ -330,8 +383,7 @@ add_topics(struct sharing *sharing, const struct policy_scope *scope, const json
         const char *local = is_export ? topic : ctl_text(row, "as");
         if (local[0] != '\0' && ctl_integer(row, "passed") > 0 &&
             ctl_real(row, "seconds_ago") < IN_USE_SECONDS &&
-            share_covers(sharing, scope, topic, ctl_text(row, "origin")) &&
-            !is_counted(sharing, scope, topic, ctl_text(row, "origin"))) {
+            counts_topic(sharing, scope, row, links)) {
             add_use(sharing, scope, local, ctl_integer(row, "passed"),
                 silence_of_topic(scope, topic, local).text);
         }
@@ -416,7 +468,7 @@ add_topics_of_links(struct sharing *sharing, const struct policy_scope *scope, c
     CTL_EACH (link, links) {
         /* The further sessions of a link, such as eu~2, repeat its counts. */
         if (is_affected(sharing, span_from_text(ctl_text(link, "name")))) {
-            add_topics(sharing, scope, link);
+            add_topics(sharing, scope, link, links);
         }
         if (scope->direction == POLICY_EXPORT && ctl_is(link, "name", sharing->link->name)) {
             warn_of_backlogs(sharing, scope, link);
