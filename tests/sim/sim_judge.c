@@ -252,7 +252,7 @@ judge_table(struct sim_world *world, const struct sim_host *host, uint32_t link)
         sim_world_fail(world, "%s: %llu functions of link %u are blocked, and no policy says so",
             host->name, (unsigned long long)stats.import_blocked, link);
     }
-    bool keeps = stats.suspended_for_ns > 0 || stats.stale_for_ns > 0;
+    bool keeps = sim_stale_may_resume(&stats) || stats.stale_for_ns > 0;
     if (down && total > 0 && (stats.stale < total || !keeps)) {
         sim_world_fail(world, "%s: link %u is down, and %llu functions of it are kept", host->name,
             link, (unsigned long long)total);

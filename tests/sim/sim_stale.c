@@ -26,11 +26,17 @@ judge_lifetimes(struct sim_world *world, const struct sim_host *host, uint32_t l
     }
 }
 
+bool
+sim_stale_may_resume(const struct bridge_link_stats *stats)
+{
+    return stats->suspended_for_ns > 0 || (stats->suspended && stats->state == LINK_GREETING);
+}
+
 void
 sim_stale_judge(struct sim_world *world, const struct sim_host *host, uint32_t link)
 {
     struct bridge_link_stats stats = bridge_link_stats(host->bridge, link);
-    if (sim_world_is_idle(world, host) && stats.suspended_for_ns == 0) {
+    if (sim_world_is_idle(world, host) && !sim_stale_may_resume(&stats)) {
         judge_lifetimes(world, host, link);
     }
     if (stats.diverged_ns > 0) {
