@@ -76,18 +76,19 @@ class RulesTest(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_each_released_name_fires_whenever_its_released_rule_does(self):
-        """Both sets of rules see each case of alerts_test.yaml. 0.6.0 ignored the silence of a stopped bridge, which was wrong."""
+        """Both sets of rules see each case of alerts_test.yaml, except those in which a released rule wrongly ignored a silence."""
         cases = yaml.safe_load(Path(FOLDER, "alerts_test.yaml").read_text(encoding="utf-8"))["tests"]
         new = Path(FOLDER, "alerts.yaml").read_text(encoding="utf-8")
         lost = ('label_replace(ALERTS{alertname=~"Old.*", alertstate="firing"}, "alertname", "Mpreg$1", "alertname", "Old(.*)")'
                 ' unless on (alertname, job, instance, link, subject, severity) ALERTS{alertstate="firing"}')
         check = [{"expr": f"max_over_time(({lost})[21m:1m])", "eval_time": "20m", "exp_samples": []}]
-        for commit, corrected in (("871f0da", "a silenced bridge may stop"), ("fad1fe0", None)):
+        in_outage = "a silence during an outage does not raise the alert of the day's downtime, but the repair does"
+        for commit, corrected in (("871f0da", {"a silenced bridge may stop", in_outage}), ("fad1fe0", {in_outage})):
             old = subprocess.run(["git", "-c", "safe.directory=*", "show", f"{commit}:deploy/prometheus/alerts.yaml"], cwd=ROOT,
                                  capture_output=True, text=True, check=False).stdout
             if not old:
                 self.skipTest("the git history is missing")
-            tests = [{**case, "alert_rule_test": [], "promql_expr_test": check} for case in cases if case["name"] != corrected]
+            tests = [{**case, "alert_rule_test": [], "promql_expr_test": check} for case in cases if case["name"] not in corrected]
             with self.subTest(commit), tempfile.TemporaryDirectory() as folder:
                 for name, rules in (("old", old.replace("Mpreg", "Old").replace("name: mpreg-", "name: old-")), ("new", new)):
                     # The cases last 20 minutes, and a subquery over a day would take most of the test's time.
