@@ -399,10 +399,12 @@ groups:
           runbook: docs/runbook/alerts.md#alerts-of-prometheus
       - alert: MpregLinkUnavailable
         # Time down, not a share: after a restart a few seconds are a large share of the little that is known.
+        # It does not begin during an outage, or a silence of that outage would raise it in place of MpregLinkDown.
         expr: >-
           count_over_time((mpreg_link_up == 0 unless mpreg_link_state >= 7 unless mpreg_link_spare == 1
           unless on (job, instance, link) mpreg_findings{id="link-down", explained_by=~"new-partner|silence"})[24h:30s]) * 30 > 90
           unless on (job, instance, link) ALERTS{alertname=~"MpregLinkDown|MpregLinkRedundancyLost", alertstate="firing"}
+          unless on (job, instance, link) (mpreg_findings{id="link-down"} > 0 unless on (job, instance, link) ALERTS{alertname="MpregLinkUnavailable"})
         labels: {severity: warning}
         annotations:
           summary: Link {{ $labels.link }} of {{ $labels.instance }} was down for more than 90 s of the day

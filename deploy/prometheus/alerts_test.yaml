@@ -275,6 +275,26 @@ tests:
         eval_time: 18m
         exp_samples: []
 
+  - name: a silence during an outage does not raise the alert of the day's downtime, but the repair does
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_build_info{instance="us-1", program="mpreg-bridge"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="link-closed"}', values: "0x20"}
+      - {series: 'mpreg_link_up{instance="us-1", link="eu"}', values: "0x14 1x5"}
+      - {series: 'mpreg_findings{instance="us-1", id="link-down", link="eu", subject="eu"}', values: "1x4 stale _x4 1x4 stale"}
+      - {series: 'mpreg_findings{instance="us-1", id="link-down", link="eu", subject="eu", explained_by="silence"}', values: "_x5 1x4 stale"}
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 8m
+        exp_samples: []
+      - expr: ALERTS{alertname="MpregLinkUnavailable"}
+        eval_time: 10m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS)
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="MpregLinkUnavailable"}', value: 1}
+
   - name: a function that fails all calls alerts without a further delay, and later under the general names too
     interval: 1m
     input_series:
