@@ -715,6 +715,19 @@ class KeepTest(unittest.TestCase):
         findings = json.loads(self.near.get("/v1/findings"))["findings"]
         self.assertEqual([one["party"] for one in findings if one["id"] == "backlog-filling"], ["partner_cluster"])
 
+    def test_the_sibling_that_does_not_send_also_blames_a_missing_subscriber_on_its_cluster(self):
+        def parties(bridge):
+            findings = bridge.get_json("/v1/findings")["findings"]
+            return {(one["id"], one["party"]) for one in findings if one["id"] in ("backlog-filling", "publications-lost")}
+
+        bridges = self.begin_with_siblings()
+        self.world.write_policies(RULES.replace("for: 1h", "for: 1h, size: 1MiB"))
+        for bridge in bridges:
+            self.world.reload(bridge)
+        self.publish(range(20), padding=100_000)
+        expected = {("backlog-filling", "partner_cluster"), ("publications-lost", "partner_cluster")}
+        await_that("both blame the partner's cluster", lambda: all(parties(bridge) == expected for bridge in bridges))
+
     def test_siblings_that_turn_keep_off_in_turn_lose_and_double_nothing(self):
         sender, other = self.begin_with_siblings()
         subscriber = self.subscribe()

@@ -19,6 +19,7 @@
 struct admin_bridge;
 struct admin_link;
 struct admin_state;
+struct backlog_view;
 struct bridge_link_stats;
 
 /* Harm that is more recent than this still goes on. */
@@ -410,6 +411,8 @@ void findings_check_counters(struct admin_bridge *admin);
 /* Also notes when the counters of topics last grew. */
 void findings_check_topics(struct admin_bridge *admin, struct now now);
 void findings_check_backlogs(struct admin_bridge *admin, const struct admin_link *link);
+/* Whether a backlog that is nearly full waits for a subscriber, here or on the sibling that sends. */
+bool findings_is_backlog_unread(const struct admin_link *link, const struct backlog_view *stream);
 void findings_check_backlog_files(struct admin_bridge *admin, struct now now);
 void findings_check_transit(struct admin_bridge *admin, const struct admin_link *link);
 void findings_check_origins(struct admin_bridge *admin);

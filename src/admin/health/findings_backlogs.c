@@ -38,6 +38,40 @@ has_publications_at_risk(const struct admin_link *link)
     return false;
 }
 
+/* The words count, and not the party: siblings that do not send would keep that alive for each other. */
+static bool
+is_unread_at_sibling(const json_t *entry, struct span link, struct span rule_id)
+{
+    const json_t *list = json_object_get(entry, "findings");
+    struct reason rule;
+    reason_set(&rule, ", rule %.*s: ", SPAN_ARGS(rule_id));
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *finding = json_array_get(list, i);
+        const char *cause = admin_get_text(finding, "cause");
+        if (finding_kind_of(finding) == FINDING_BACKLOG_FILLING &&
+            span_equal(admin_get_span(finding, "subject"), link) &&
+            strstr(cause, rule.text) != NULL && strstr(cause, ADMIN_NO_SUBSCRIBER_TEXT) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+findings_is_backlog_unread(const struct admin_link *link, const struct backlog_view *stream)
+{
+    if (stream->state != KEEP_NO_CARRIER || !link->is_up) {
+        return stream->state == KEEP_NO_SUBSCRIBER;
+    }
+    const struct admin_siblings *siblings = &link->admin->siblings;
+    SIBLINGS_EACH (i, siblings) {
+        if (is_unread_at_sibling(siblings->slots[i].entry, link->stats.name, stream->rule_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 check_stream(
     struct admin_bridge *admin, const struct admin_link *link, const struct backlog_view *stream)
@@ -62,7 +96,7 @@ check_stream(
             stream->books.waiting, admin_backlog_used_percent(stream),
             admin_backlog_describe_state(link, stream));
         struct finding finding = { FINDING_BACKLOG_FILLING, .cause = cause.text };
-        if (stream->state == KEEP_NO_SUBSCRIBER) {
+        if (findings_is_backlog_unread(link, stream)) {
             finding.party = PARTY_PARTNER_CLUSTER;
             finding.remedy = "unless a block keeps the topic from its readers, ask the partner to "
                              "start its subscriber, or raise keep.size and "

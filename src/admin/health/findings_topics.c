@@ -321,7 +321,7 @@ is_of_unread_backlog(const struct admin_link *link, const char *result)
 {
     enum topic_result limit = is_result(result, TOPIC_EXPIRED) ? TOPIC_EXPIRED : TOPIC_QUEUE_FULL;
     EACH_BACKLOG (link, stream) {
-        if (stream.state == KEEP_NO_SUBSCRIBER && stream.books.results[limit] > 0) {
+        if (stream.books.results[limit] > 0 && findings_is_backlog_unread(link, &stream)) {
             return is_result(result, limit);
         }
     }

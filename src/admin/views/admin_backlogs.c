@@ -40,7 +40,7 @@ admin_backlog_describe_state(const struct admin_link *link, const struct backlog
                    ? "waits, and takes nothing new: the partner is blocked"
                    : "waits: the link is not up";
     case KEEP_NO_SUBSCRIBER:
-        return "waits: the partner has no subscriber";
+        return ADMIN_NO_SUBSCRIBER_TEXT;
     case KEEP_YIELDING:
         break;
     }

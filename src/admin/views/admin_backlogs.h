@@ -14,6 +14,9 @@ json_t *admin_backlogs_describe_previews(const struct admin_bridge *admin);
 
 #define ADMIN_NO_STORE_TEXT "this bridge has no state_dir"
 
+/* Siblings look for these words in each other's findings. */
+#define ADMIN_NO_SUBSCRIBER_TEXT "waits: the partner has no subscriber"
+
 /* Of keep.size or keep.for, whichever is higher. */
 uint64_t admin_backlog_used_percent(const struct backlog_view *stream);
 const char *admin_backlog_describe_state(
