@@ -106,7 +106,7 @@ check_stream(
     }
     if (stream->state == KEEP_YIELDING ||
         (stream->is_only_copy && stream->oldest_ns > UNDER_WAY_NS)) {
-        reason_set(&cause, "only %s has some of the waiting publications",
+        reason_set(&cause, "some of the waiting publications may be only on %s",
             stream->state == KEEP_YIELDING ? "a sibling" : "this bridge");
         report(admin, link, (struct finding){ FINDING_BACKLOG_UNSHARED, .cause = cause.text },
             stream->rule_id);
