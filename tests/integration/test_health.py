@@ -138,6 +138,18 @@ class HealthTest(StateTest):
             self.apply(POLICY, "--force")
             await_that("it is back", lambda: not alerts(self.bridge, "function-lost") and not alerts(eu, "function-lost"))
 
+    def test_a_lost_function_counts_the_calls_before_and_after_a_restart(self):
+        for calls in (3, 2):
+            self.start()
+            self.await_whole()
+            for _ in range(calls):
+                self.world.us_node.call("eu.text.upper", "a")
+            if calls == 3:
+                self.bridge.stop()
+        self.apply(POLICY.replace('id: all, match: {function: "', 'id: all, match: {function: "typo.'), "--force")
+        lost = await_that("us tells", lambda: alerts(self.bridge, "function-lost"))
+        self.assertIn("is gone after 5 calls, counting those before the restart", lost[0]["message"])
+
     def test_a_function_that_goes_with_a_restart_is_missed(self):
         self.start()
         self.await_whole()

@@ -96,7 +96,7 @@ follow_row(struct function_uses *uses, struct usage_row *row, struct now now)
             age_ns > instant_between(uses->usage->admin->admin.started.mono, now.mono);
         if (!use->is_in_run) {
             use->is_in_run = true;
-            use->calls = 0;
+            use->calls = is_restored ? use->calls : 0;
             use->run_began_at.ns = is_restored ? 0 : now.wall.ns - (int64_t)age_ns;
         }
         /* Each bridge of the partner has rows of its own. */

@@ -30,7 +30,7 @@ struct function_use {
     struct wall run_began_at; /* .ns 0: before this process */
     uint32_t session; /* of its last call, or else of its link; SESSION_NONE: the link is gone */
     struct usage_row *row; /* of its last call, or NULL; valid until usage_turn() */
-    bool is_in_run;        /* false: the next call restarts `calls` at 0 */
+    bool is_in_run;        /* false: the next call restarts `calls`, unless its row is restored */
     /* For the reader. */
     int64_t usual_at_ms; /* the time of the loss that is_usual is about */
     bool is_usual;       /* absences_are_usual() */
