@@ -479,6 +479,16 @@ describe_health(const json_t *known)
         "function", "topic", "party_federation");
 }
 
+/* Whether a function or topic is harmed, or publications are about to be lost. */
+static bool
+endangers_traffic(const json_t *finding)
+{
+    uint32_t kind = finding_kind_of(finding);
+    return kind == FINDING_BACKLOG_FILLING || kind == FINDING_BACKLOG_NOT_STORED ||
+           kind == FINDING_TOPIC_UNREAD || kind == FINDING_PUBLICATIONS_LOST ||
+           (flow_of(finding)[0] != '\0' && harm_of(finding) != HARM_NONE);
+}
+
 /* Each bridge lists its own findings first, so among functions the order must not count. Else siblings would say different things. */
 static bool
 leads_before(const json_t *finding, const json_t *lead)
@@ -489,11 +499,10 @@ leads_before(const json_t *finding, const json_t *lead)
     if (has_stopped(finding) != has_stopped(lead)) {
         return has_stopped(lead);
     }
-    /* "Traffic passes" must not lead while a function or topic does not. */
+    /* "Traffic passes" tells the operator that the repair can wait, so it must hide nothing urgent. */
     if (json_is_true(json_object_get(lead, "covered")) ||
         finding_kind_of(lead) == FINDING_ADDRESS_FAILING) {
-        return flow_of(finding)[0] != '\0' && harm_of(finding) != HARM_NONE &&
-               has_text(finding, "explained_by", "");
+        return endangers_traffic(finding) && has_text(finding, "explained_by", "");
     }
     /* Another way had replaced this link, so the harm began when that way lost the origin. */
     if (finding_kind_of(lead) == FINDING_LINK_DOWN && !has_text(lead, "origin", "")) {
