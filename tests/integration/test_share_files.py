@@ -103,6 +103,22 @@ class FilesTest(HostsCase):
                     "share eu --import 'orders.*' --prefix eu.", r"rule 'orders' \(\S*eu.yaml\) accepts it under another name")
         self.refuse(WILD + "assert: [never: {export: {function: 'vault.**'}}]", "share eu --export vault.open", "(?s)eu.yaml:8:.*lines are those of the edited text")
 
+    def test_a_new_prefix_is_refused_only_for_a_rule_in_use(self):
+        def imports(*rules):
+            return "import:\n  rules:\n" + "".join(f"    - {rule}\n" for rule in rules)
+
+        def accept(name, pattern, prefix):
+            return f"{{id: {name}, match: {{function: '{pattern}'}}, set: {{function: '{prefix}{pattern}'}}, action: accept}}"
+
+        stop = "{id: unshared-orders, match: {function: 'orders.*'}, action: reject}"
+        whole = accept("orders", "orders.{op}", "eu.")
+        command = "share eu --import 'orders.*' --prefix x."
+        self.refuse(imports(accept("get", "orders.get", "eu."), stop, whole), command, r"rule 'get' \S+ accepts it under another name")
+        renamed = accept("get", "orders.get", "x.")
+        self.assertEqual(self.edit(imports(renamed, stop, whole), command), imports(renamed, accept("orders", "orders.{op}", "x.")))
+        for rule in (whole.replace("eu.orders.", "eu."), "{id: orders, match: {function: [orders.get, orders.put]}, action: accept}"):
+            self.refuse(imports(stop, rule), command, r"rule 'orders' \S+ can get a new prefix only if")
+
     def test_a_refusal_names_its_cause(self):
         rejects = WILD.replace("accept", "reject, reason: ask legal")
         for text, command, words in (

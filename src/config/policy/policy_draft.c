@@ -159,3 +159,24 @@ policy_draft_write(const struct policy_draft *draft, struct buf *out)
     }
     buf_add_text(out, accepts ? ", action: accept}" : ", action: reject}");
 }
+
+bool
+policy_draft_has_variable(const struct yaml_node *node)
+{
+    bool has = node != NULL && strstr(node->text, "${") != NULL;
+    for (const struct yaml_node *item = node == NULL ? NULL : node->first; !has && item != NULL;
+         item = item->next) {
+        has = policy_draft_has_variable(item);
+    }
+    return has;
+}
+
+bool
+policy_draft_has_definition(const struct yaml_node *node)
+{
+    bool has = node->text[0] == '@' && node->text[1] != '@';
+    for (const struct yaml_node *item = node->first; !has && item != NULL; item = item->next) {
+        has = policy_draft_has_definition(item);
+    }
+    return has;
+}

@@ -47,4 +47,10 @@ struct policy_renaming policy_draft_renaming(const char *pattern, const char *pr
 MUST_CHECK bool policy_draft_find_prefix(
     const struct policy_rule_source *rule, struct reason *prefix);
 
+/* Whether a node that was read unexpanded, or one below it, has a variable. The node may be NULL. */
+bool policy_draft_has_variable(const struct yaml_node *node);
+
+/* The same for a definition, but the node must exist. */
+bool policy_draft_has_definition(const struct yaml_node *node);
+
 #endif

@@ -18,7 +18,7 @@ struct editing {
     struct policy_scope scope;
     struct policy_edit_terms terms;
     struct arena arena;
-    bool may_rename;     /* nothing in the scope has crossed, so no name is in use */
+    bool may_rename;     /* the rules in use have the wanted prefix already */
     bool keeps_comments; /* a step fails if it would remove one */
     struct buf value;    /* of the next step */
 };
@@ -323,27 +323,6 @@ find_twin(const struct yaml_doc *doc, const struct yaml_node *node)
                              : yaml_item(parent, node->position);
 }
 
-static bool
-has_variable(const struct yaml_node *node)
-{
-    bool has = node != NULL && strstr(node->text, "${") != NULL;
-    for (const struct yaml_node *item = node == NULL ? NULL : node->first; !has && item != NULL;
-         item = item->next) {
-        has = has_variable(item);
-    }
-    return has;
-}
-
-static bool
-has_definition(const struct yaml_node *node)
-{
-    bool has = node->text[0] == '@' && node->text[1] != '@';
-    for (const struct yaml_node *item = node->first; !has && item != NULL; item = item->next) {
-        has = has_definition(item);
-    }
-    return has;
-}
-
 /* Whether the rule's conditions, as written, depend on a variable or a definition. */
 static bool
 has_reference(const struct editing *editing, uint32_t rule)
@@ -354,7 +333,9 @@ has_reference(const struct editing *editing, uint32_t rule)
     struct yaml_doc *written = yaml_load_text("", yaml_doc_text(node->doc), NULL, &errors);
     const struct yaml_node *match =
         written == NULL ? NULL : yaml_find(find_twin(written, node), "match");
-    bool has = written == NULL || (match != NULL && (has_variable(match) || has_definition(match)));
+    bool has =
+        written == NULL ||
+        (match != NULL && (policy_draft_has_variable(match) || policy_draft_has_definition(match)));
     yaml_doc_free(written);
     yaml_errors_destroy(&errors);
     return has;
@@ -380,9 +361,9 @@ copy_rule(struct editing *editing, uint32_t rule, uint32_t place, const char *pr
         .action = rule_at(editing, rule)->action,
         .model = written == NULL ? NULL : find_twin(written, node) };
     const char *fault = draft.model == NULL ? "cannot be read again" : NULL;
-    if (has_variable(yaml_find(yaml_find(draft.model, "match"), noun)) ||
-        has_variable(yaml_find(yaml_find(draft.model, "set"), noun)) ||
-        has_variable(yaml_find(draft.model, "action"))) {
+    if (policy_draft_has_variable(yaml_find(yaml_find(draft.model, "match"), noun)) ||
+        policy_draft_has_variable(yaml_find(yaml_find(draft.model, "set"), noun)) ||
+        policy_draft_has_variable(yaml_find(draft.model, "action"))) {
         fault = "has a variable in its names or its action, and cannot be split; edit it";
     }
     buf_reset(&editing->value);
@@ -509,11 +490,15 @@ set_prefix(struct editing *editing, uint32_t rule)
     if (wanted == NULL || (has_prefix && strcmp(text.text, wanted) == 0)) {
         return true;
     }
-    if (!editing->may_rename || !has_prefix || source->functions.count != 1 ||
-        !is_rule_inside(editing, source)) {
+    if (!editing->may_rename || !is_rule_inside(editing, source)) {
         return refuse_for_rule(editing, rule,
             "accepts it under another name, which may be in use; leave out --prefix, or first "
             "unshare the rule's whole pattern");
+    }
+    if (!has_prefix || source->functions.count != 1) {
+        return refuse_for_rule(editing, rule,
+            "can get a new prefix only if it has one pattern, and renames by no more than a "
+            "prefix; leave out --prefix, or edit it");
     }
     if (source->set_function.size > 0) {
         const struct span name = span_after(source->set_function, strlen(text.text));
@@ -779,6 +764,23 @@ apply_terms_to_all(struct editing *editing)
     return done;
 }
 
+/* Before any edit: refuse a new prefix for the rules that accept a part of the scope now, and allow it for all others. */
+static bool
+check_prefix_in_use(struct editing *editing)
+{
+    if (editing->terms.prefix == NULL) {
+        return true;
+    }
+    const bool *decides = find_deciders(editing, editing->scope);
+    bool fits = decides != NULL;
+    for (uint32_t i = 0; fits && i < rule_count(editing); i++) {
+        fits =
+            !decides[i] || rule_at(editing, i)->action != POLICY_ACCEPT || set_prefix(editing, i);
+    }
+    editing->may_rename = fits;
+    return fits;
+}
+
 static bool
 share(struct editing *editing)
 {
@@ -792,8 +794,10 @@ share(struct editing *editing)
     bool undoes = !keeps_reach && state.is_unshared;
     /* An unshare of 0.7.0 has deleted the accepting rules, so there may be none to return to. */
     bool widens = !keeps_reach && !(undoes && state.has_rules);
-    editing->may_rename = !state.crosses;
     editing->edit->requested = widens ? local_scope(editing) : editing->scope;
+    if (!check_prefix_in_use(editing)) {
+        return false;
+    }
     if (undoes) {
         note_lifted(editing, find_own_unshare(editing));
     }
