@@ -250,6 +250,7 @@ class UsageTest(StateTest):
         self.crash()
         self.assertEqual(refused(POLICY, code=0), [])
         self.assertEqual(refused(POLICY.replace("eu.{name}", "far.{name}")), [(None, "eu.text.upper", 2, "all", "renamed to far.text.upper")])
+        self.assertIn(("eu", "math.add", 3, "public", "renamed to math.add, but called as us.math.add"), refused(POLICY.replace("us.{name}", "{name}")))
         self.assertEqual(refused(POLICY.replace("id: all,", "id: all, limits: {args: 12B},")),
                          [(None, "eu.text.upper", 2, "all", "some exceed limits.args")])
         def limited(limits):

@@ -163,6 +163,23 @@ is_carried(struct ctl_policy_calls *calls, const struct policy *policy, const js
     return false;
 }
 
+/* An export that loses its rename gets the name that the table shows already, so the text also has the called one. */
+static struct reason
+describe_refusal(const json_t *row, const struct policy_verdict *verdict)
+{
+    struct reason why;
+    if (verdict->action != POLICY_ACCEPT) {
+        reason_set(
+            &why, "%s", ctl_policy_calls_direction(row) == POLICY_EXPORT ? "denied" : "rejected");
+    } else if (span_is(verdict->out.identity.name, ctl_text(row, "function"))) {
+        reason_set(&why, "renamed to %s, but called as %s", ctl_text(row, "function"),
+            ctl_policy_calls_called_name(row));
+    } else {
+        reason_set(&why, "renamed to %.*s", SPAN_ARGS(verdict->out.identity.name));
+    }
+    return why;
+}
+
 /* The row is tried now, and whenever a matching rule begins or ends. */
 static void
 replay_row(struct replay *replay, const struct policy *policy, json_t *row)
@@ -170,7 +187,6 @@ replay_row(struct replay *replay, const struct policy *policy, json_t *row)
     struct ctl_policy_calls *calls = &replay->calls;
     const struct wall now = calls->at;
     struct policy_verdict verdict = { .action = POLICY_REJECT };
-    struct reason why;
     if (json_array_size(ctl_policy_calls_facts(calls, row)) == 0) {
         return;
     }
@@ -187,11 +203,7 @@ replay_row(struct replay *replay, const struct policy *policy, json_t *row)
         replay->refused_count += ctl_integer(row, "calls");
     }
     if (!passes) {
-        reason_set(&why, "%s%.*s",
-            verdict.action == POLICY_ACCEPT                    ? "renamed to "
-            : ctl_policy_calls_direction(row) == POLICY_EXPORT ? "denied"
-                                                               : "rejected",
-            SPAN_ARGS(verdict.action == POLICY_ACCEPT ? verdict.out.identity.name : SPAN("")));
+        const struct reason why = describe_refusal(row, &verdict);
         add_refused(replay, row, verdict.rule_id,
             calls->at.ns == now.ns
                 ? json_string(why.text)
