@@ -232,6 +232,8 @@ add_harm(struct reason *text, const json_t *lead, size_t function_count)
     case HARM_NONE:
         if (finding_kind_of(lead) == FINDING_TOPIC_UNREAD) {
             reason_add(text, "Topic %s has no subscriber", flow_of(lead));
+        } else if (finding_kind_of(lead) == FINDING_SIBLINGS_DIFFER) {
+            reason_add(text, "Siblings differ");
         }
         break;
     case HARM_CLUSTER:
@@ -339,6 +341,20 @@ is_distrust_of_link(const json_t *cause, enum conn_cause refusal)
            conn_cause_of_text(admin_get_text(cause, "cause")) == refusal;
 }
 
+/* No bridge can tell whose files are the right ones. `also_on` has a sibling once for each of its differences. */
+static void
+add_differing_siblings(struct reason *text, const json_t *cause)
+{
+    const json_t *others = json_object_get(cause, "also_on");
+    for (size_t i = 0; i < json_array_size(others); i++) {
+        const json_t *name = json_array_get(others, i);
+        if (i == 0 || !json_equal(name, json_array_get(others, i - 1))) {
+            reason_add(text, " or %s", json_string_value(name));
+        }
+    }
+    reason_add(text, "%s", json_array_size(others) == 0 ? " or a sibling" : "");
+}
+
 static void
 add_party(struct reason *text, const json_t *cause)
 {
@@ -352,6 +368,8 @@ add_party(struct reason *text, const json_t *cause)
                 : "");
         if (is_distrust_of_siblings(cause)) {
             reason_add(text, " or %s", admin_get_text(cause, "bridge"));
+        } else if (finding_kind_of(cause) == FINDING_SIBLINGS_DIFFER) {
+            add_differing_siblings(text, cause);
         } else if (is_distrust_of_link(cause, CONN_CAUSE_UNTRUSTED)) {
             reason_add(text, ", or in the certificate of %s", partner);
         }
