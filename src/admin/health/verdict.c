@@ -215,13 +215,26 @@ add_topics(struct reason *text, const json_t *lead, size_t count)
     }
 }
 
+/* The other bridges with the lead's fault. The subject of `cluster-lost` is its bridge, so the list has one for each. */
+static size_t
+count_other_bridges(const json_t *findings, const json_t *lead)
+{
+    size_t count = json_array_size(json_object_get(lead, "also_on"));
+    bool is_lost = finding_kind_of(lead) == FINDING_CLUSTER_LOST;
+    for (size_t i = 0; i < json_array_size(findings) && is_lost; i++) {
+        const json_t *finding = json_array_get(findings, i);
+        count += finding != lead && have_same(finding, lead, "id") && !has_stopped(finding);
+    }
+    return count;
+}
+
 /* false: the lead harms no traffic, or does not say so. */
 static bool
-add_harm(struct reason *text, const json_t *lead, size_t function_count)
+add_harm(struct reason *text, const json_t *findings, const json_t *lead, size_t function_count)
 {
     const char *link = admin_get_text(lead, "link");
     bool has_failed = weigh(lead) == FINDING_SEVERITY_FAILED;
-    size_t other_count = json_array_size(json_object_get(lead, "also_on"));
+    size_t other_count = count_other_bridges(findings, lead);
     /* Calls still pass between the bridge and a server that it cannot dial. */
     const char *cluster_state =
         finding_kind_of(lead) == FINDING_SERVER_NOT_DIALED ? "impaired" : "interrupted";
@@ -440,7 +453,7 @@ describe_other_harm(const json_t *findings, const json_t *lead)
         if (weigh(finding) >= FINDING_SEVERITY_WARNING && flow_of(finding)[0] != '\0' &&
             strcmp(flow_of(finding), flow_of(lead)) != 0 && !has_stopped(finding) &&
             has_text(finding, "explained_by", "") && !is_same_event(finding, lead)) {
-            (void)add_harm(&text, finding, measure(findings, finding).function_count);
+            (void)add_harm(&text, findings, finding, measure(findings, finding).function_count);
         }
     }
     return text;
@@ -459,7 +472,7 @@ describe_problem(
     if (json_is_true(json_object_get(lead, "covered")) ||
         finding_kind_of(lead) == FINDING_ADDRESS_FAILING) {
         reason_add(&text, "Traffic passes with less redundancy");
-    } else if (!add_harm(&text, harmed, extent.function_count)) {
+    } else if (!add_harm(&text, findings, harmed, extent.function_count)) {
         reason_add(&text, "Bridge %s needs attention", party_bridge_of(lead));
     }
     add_since(&text, extent.since, has_stopped(harmed), now);
