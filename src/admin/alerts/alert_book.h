@@ -43,7 +43,7 @@ struct alert_fault {
     const char *message; /* for people; cut to ALERT_MESSAGE_SIZE_MAX */
     uint64_t part_of;    /* the number of an alert that covers this fault and others; 0: none */
     bool is_summary;     /* it covers only faults that are its parts */
-    bool has_ended;      /* a summary keeps the message that it has of another part */
+    bool has_ended;      /* the alert keeps its message, of an earlier round or another part */
     struct span item;    /* what it harms, if several faults of a round share the alert; or empty */
 };
 

@@ -26,6 +26,7 @@ struct round {
     const struct config_alert *rule;
     struct now now;
     struct span link;   /* empty: the rule concerns no single link */
+    bool is_returning;  /* the link has a connection again, but is not up yet */
     bool has_recovered; /* the rule's window still has the fault, but the link works again */
     bool
         is_covered; /* a sibling or another way carries the link's traffic, so a critical rule only warns */
@@ -48,6 +49,7 @@ static PRINTF(5) void tell(const struct round *round, struct span subject, int64
         .for_ns = round->rule->for_ns,
         .value_billionths = value,
         .limit_billionths = limit,
+        .has_ended = round->is_returning,
         .message = message };
     enum config_condition when = round->rule->when;
     /* The other conditions have findings of their own, whatever the rules are. */
@@ -86,6 +88,7 @@ judge_state(const struct round *round, const struct bridge_link_stats *link)
     struct round with_state = *round;
     struct reason message;
     with_state.is_covered = cover != NULL;
+    with_state.is_returning = link->state == LINK_GREETING || link->state == LINK_SYNCING;
     reason_set(&message, "Link %.*s is %s%s%s", SPAN_ARGS(link->name),
         bridge_link_view_name(bridge_link_view(link)), reason[0] == '\0' ? "" : ": ", reason);
     if (cover != NULL) {

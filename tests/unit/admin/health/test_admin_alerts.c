@@ -48,6 +48,18 @@ TEST(a_link_that_is_down_is_told_once_and_that_it_is_back_too)
     ck_assert_ptr_nonnull(strstr(told, "\"status\":\"resolved\""));
 }
 
+TEST_LOOP(a_link_that_is_coming_back_keeps_its_fault_in_the_alert, 0, 2)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
+    cut_off_eu();
+    judge();
+    bridge_session(admin_us.bridge, 0)->protocol.state = _i == 0 ? LINK_GREETING : LINK_SYNCING;
+    admin_alerts_run_round(&admin_us, rig->now);
+    bridge_session(admin_us.bridge, 0)->protocol.state = LINK_DOWN;
+    expect_state("firing", "Link eu is down: ");
+}
+
 TEST(a_link_that_ends_for_lack_of_our_memory_is_the_fault_of_our_bridge)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
