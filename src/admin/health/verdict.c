@@ -472,6 +472,11 @@ describe_problem(
     if (json_is_true(json_object_get(lead, "covered")) ||
         finding_kind_of(lead) == FINDING_ADDRESS_FAILING) {
         reason_add(&text, "Traffic passes with less redundancy");
+    } else if (finding_kind_of(lead) == FINDING_BREAKERS_OPEN) {
+        /* A breaker outlasts the repair until a call tries its provider, so this names no harm. */
+        bool is_named = flow_of(lead)[0] != '\0';
+        reason_add(&text, "A breaker of %s%s is open", is_named ? "" : "link ",
+            is_named ? flow_of(lead) : admin_get_text(lead, "link"));
     } else if (!add_harm(&text, findings, harmed, extent.function_count)) {
         reason_add(&text, "Bridge %s needs attention", party_bridge_of(lead));
     }
