@@ -443,20 +443,38 @@ add_stale_answers(struct reason *text, const json_t *findings, const json_t *cau
     }
 }
 
-/* The harm of the first function or topic that is no part of the lead's event, and that no outage explains. Empty: there is none. */
-static struct reason
-describe_other_harm(const json_t *findings, const json_t *lead)
+/* Whether the lead's event has this function or topic. It may have findings of other kinds too. */
+static bool
+has_flow(const json_t *findings, const json_t *lead, const char *flow)
 {
-    struct reason text = { "" };
-    for (size_t i = 0; i < json_array_size(findings) && text.text[0] == '\0'; i++) {
+    bool has = strcmp(flow, flow_of(lead)) == 0;
+    for (size_t i = 0; i < json_array_size(findings) && !has; i++) {
         const json_t *finding = json_array_get(findings, i);
+        has = strcmp(flow, flow_of(finding)) == 0 && weigh(finding) >= FINDING_SEVERITY_WARNING &&
+              is_same_event(finding, lead);
+    }
+    return has;
+}
+
+/*
+ * The harm of the first function or topic that is no part of the lead's event, that no outage explains, and that reads
+ * differently from `said`. Empty: there is none.
+ */
+static struct reason
+describe_other_harm(const json_t *findings, const json_t *lead, const char *said)
+{
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        const json_t *finding = json_array_get(findings, i);
+        struct reason text = { "" };
         if (weigh(finding) >= FINDING_SEVERITY_WARNING && flow_of(finding)[0] != '\0' &&
-            strcmp(flow_of(finding), flow_of(lead)) != 0 && !has_stopped(finding) &&
-            has_text(finding, "explained_by", "") && !is_same_event(finding, lead)) {
-            (void)add_harm(&text, findings, finding, measure(findings, finding).function_count);
+            !has_stopped(finding) && has_text(finding, "explained_by", "") &&
+            !is_same_event(finding, lead) && !has_flow(findings, lead, flow_of(finding)) &&
+            add_harm(&text, findings, finding, measure(findings, finding).function_count) &&
+            strcmp(text.text, said) != 0) {
+            return text;
         }
     }
-    return text;
+    return (struct reason){ "" };
 }
 
 static json_t *
@@ -480,12 +498,12 @@ describe_problem(
     } else if (!add_harm(&text, findings, harmed, extent.function_count)) {
         reason_add(&text, "Bridge %s needs attention", party_bridge_of(lead));
     }
+    const struct reason other = describe_other_harm(findings, lead, text.text);
     add_since(&text, extent.since, has_stopped(harmed), now);
     reason_add(&text, ". ");
     add_stale_answers(&text, findings, cause);
     add_party(&text, cause);
     add_detail(&text, cause, extent.function_count, messages);
-    const struct reason other = describe_other_harm(findings, lead);
     if (other.text[0] != '\0') {
         reason_add(&text, ". Also: %s", other.text);
     }

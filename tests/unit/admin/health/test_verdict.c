@@ -116,6 +116,12 @@ static const struct {
         REFUSED("'party':'partner_cluster','direction':'import','stopped':true,'explained_by':'partner-unreachable'") ","
         FINDING("failures", "warning", ",'explained_by':'partner-unreachable'") "]", "warning", 1, "partner_cluster",
         "Functions of eu were failing, since 09:42 UTC (that has stopped). The link is fine; the fault is in the cluster of eu. Last error: rate_limited" },
+    { "another cause of the same functions", "[" FAILING("a", "") "," FAILING("b", "") "," FAILING("b", ",'id':'calls-refused','party':'path'") "]",
+        "failed", 3, "partner_cluster", "2 functions of eu are failing, since 09:42 UTC (4 min). The link is fine; the fault is in the cluster of eu. "
+        "Last error of a: ConnectionError: database is down" },
+    { "another cause of the same harm", "[" FINDING("publications-lost", "failed", "") "," FINDING("publications-lost", "warning", ",'topic':'t','party':'path'") ","
+        FINDING("topic-unread", "warning", ",'topic':'u'") "]", "failed", 3, "bridge",
+        "Publications over link eu are lost, since 09:42 UTC (4 min). The fault is in our bridge us-1: why. Also: Topic u has no subscriber" },
     { "a later sibling", "[" FINDING("new-kind", "new-severity", ",'party':'new-party','since':7") "]", "warning", 1, "bridge",
         "Bridge us-1 needs attention. The fault is in our bridge us-1: why" },
 };
