@@ -76,7 +76,10 @@ describe_alert(const struct admin_bridge *admin, const struct finding *finding,
     const struct finding_row *row = finding_row(finding->kind);
     const struct alert_fault built_in = {
         .rule = span_from_text(row->alert != NULL ? row->alert : row->id),
-        .subject = subject_of(admin, finding),
+        .subject =
+            finding->alert_subject.size > 0 ? finding->alert_subject : subject_of(admin, finding),
+        /* The finding with that subject may have the present fault. */
+        .has_ended = finding->alert_subject.size > 0 && finding->has_ended,
         .condition = row->condition,
         .severity = finding->is_mild ? "warning" : row->severity,
         .for_ns =

@@ -197,6 +197,7 @@ struct finding {
     bool has_ended;         /* it counts the last minutes, but the harm has stopped */
     bool needs_repair;      /* it warns even then, and even if an outage has had the alert */
     uint32_t alert_delay_s; /* added to that of the row, when an outage may yet explain it */
+    struct span alert_subject;      /* empty: `subject` */
     const char *alert_message;      /* where several findings share an alert; NULL: `cause` */
     int64_t value_billionths;       /* of the alert */
     const struct alert_fault *rule; /* the alert of a configured rule, in place of the row's */

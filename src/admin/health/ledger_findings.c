@@ -26,6 +26,7 @@ struct draft {
     struct admin_bridge *admin;
     struct finding finding;
     struct reason subject;
+    struct reason alert_subject;
     struct reason cause;
     struct usage_group group;
     struct flow flow; /* if the calls have a link */
@@ -303,6 +304,20 @@ describe_slowness(struct finding *finding, struct reason *cause, const struct us
         finding, cause, row, (time.total_us - time.provider_us) / calls, time.provider_us / calls);
 }
 
+/* Calls without a link raise the alert of the link that had their import, so that it keeps its name after a restart. */
+static void
+name_alert(struct draft *draft)
+{
+    const struct record_subject *import =
+        draft->group.link.size == 0 && draft->flow.direction == POLICY_IMPORT ? find_subject(draft)
+                                                                              : NULL;
+    if (import != NULL) {
+        reason_set(
+            &draft->alert_subject, "%.*s%s", SPAN_ARGS(import->link->name), draft->subject.text);
+        draft->finding.alert_subject = span_from_text(draft->alert_subject.text);
+    }
+}
+
 /* false: another row of the function reports, or its link is gone. */
 static bool
 begin_draft(struct draft *draft, struct admin_state *state, const struct usage_row *row)
@@ -327,6 +342,7 @@ begin_draft(struct draft *draft, struct admin_state *state, const struct usage_r
     draft->finding.subject = span_from_text(draft->subject.text);
     draft->finding.cause = draft->cause.text;
     draft->finding.function = (struct finding_function){ .name = name, .direction = direction };
+    name_alert(draft);
     return true;
 }
 
@@ -521,7 +537,8 @@ report_rule(struct admin_state *state, const struct usage_row *row,
         return false;
     }
     struct alert_fault fault = { .rule = span_from_text(rule->name),
-        .subject = draft.finding.subject,
+        .subject = draft.finding.alert_subject.size > 0 ? draft.finding.alert_subject
+                                                        : draft.finding.subject,
         .condition = config_condition_name(rule->when),
         .severity = rule->severity,
         .for_ns = rule->for_ns,

@@ -594,6 +594,20 @@ TEST(refusals_without_a_link_belong_to_the_outage_and_end_with_it)
     ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "path");
 }
 
+TEST(the_alert_of_refusals_without_a_link_names_the_link_that_had_the_import)
+{
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    cut(US, HUB);
+    watch(400);
+    for (int i = 0; i < 5; i++) {
+        (void)rig_peer_call(&rig, nodes[US], "a.f", "[]");
+        watch(10);
+    }
+    const char *id = admin_get_text(find_finding("calls-refused"), "alert");
+    ck_assert_msg(strstr(id, "function-failing:hub:import:a.f:") == id, "got %s", id);
+}
+
 TEST_LOOP(a_start_does_not_hide_that_the_link_was_lost_before_it, 0, 2)
 {
     open_flows(SITE_COUNT);
