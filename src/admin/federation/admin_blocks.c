@@ -94,6 +94,7 @@ admin_blocks_poll_start(struct admin_bridge *admin, struct instant now)
                                "when a sibling answers"));
     }
     blocks->is_waiting = false;
+    admin->alerts.due.ns = 0; /* the last round has not seen the siblings' answers */
     blocks->is_unconfirmed = !is_complete;
     bridge_note_dials_paused(admin->bridge, false);
     runtime_resume_links(admin->admin.runtime);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "admin/health/flows.h"
+#include "admin/health/verdict.h"
 #include "admin/ledger/baseline.h"
 #include "admin/stability/prunes.h"
 #include "admin/views/admin_topics.h"
@@ -521,15 +522,36 @@ admin_alerts_refresh(struct admin_bridge *admin, struct now now)
     }
 }
 
+/* The first round precedes any answer of a link or sibling. */
+static bool
+is_first_round(const struct admin_bridge *admin)
+{
+    return instant_between(admin->admin.started.mono, admin->alerts.findings.now.mono) <
+           ADMIN_ALERTS_ROUND_NS;
+}
+
+json_t *
+admin_alerts_describe_status(const struct admin_bridge *admin, const struct admin_call *call)
+{
+    json_t *verdict = findings_describe_verdict(admin, call->token, call->now.wall);
+    const struct span id = admin_get_span(verdict, "finding");
+    if ((is_first_round(admin) || admin->blocks.is_waiting) &&
+        (span_is(id, finding_row(FINDING_LINK_DOWN)->id) ||
+            span_is(id, finding_row(FINDING_CLUSTER_LOST)->id))) {
+        json_decref(verdict);
+        return verdict_describe_start(admin->name);
+    }
+    return verdict;
+}
+
 /* ---- Life ---- */
 
-/* Without memory, the message goes out without a verdict. So it does after the first round, which precedes any answer of a link or sibling. */
+/* Without memory, the message goes out without a verdict. So it does after the first round. */
 static void
 write_verdict(const struct alert_sender *sender, struct wall now, struct reason *text)
 {
     const struct admin_bridge *admin = CONTAINER_OF(sender, struct admin_bridge, alerts.sender);
-    if (instant_between(admin->admin.started.mono, admin->alerts.findings.now.mono) <
-        ADMIN_ALERTS_ROUND_NS) {
+    if (is_first_round(admin)) {
         return;
     }
     json_t *verdict = json_memory_keep(findings_describe_verdict(admin, NULL, now));

@@ -59,6 +59,10 @@ void admin_alerts_run_round(struct admin_bridge *admin, struct now now);
 /* A round at once if the configuration has changed since the last one, whose findings may name a removed link. */
 void admin_alerts_refresh(struct admin_bridge *admin, struct now now);
 
+/* The verdict of /v1/status. It calls no traffic interrupted before the siblings could say whether they carry it. */
+json_t *admin_alerts_describe_status(
+    const struct admin_bridge *admin, const struct admin_call *call);
+
 /* After the loop. */
 void admin_alerts_end(struct admin_alerts *alerts);
 

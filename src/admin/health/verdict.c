@@ -519,6 +519,15 @@ describe_problem(
         admin_text_or_null(admin_get_span(cause, "party_federation")));
 }
 
+/* A verdict without a finding. */
+static json_t *
+describe_text(const char *state, const char *text)
+{
+    return json_pack("{s:s,s:o,s:n,s:n,s:n,s:n,s:n,s:n,s:n,s:n,s:n}", "state", state, "text",
+        admin_string(text), "since", "party", "bridge", "link", "finding", "origin", "function",
+        "topic", "party_federation");
+}
+
 /* `known` is the first finding that is acknowledged or silenced, or NULL. */
 static json_t *
 describe_health(const json_t *known)
@@ -528,9 +537,18 @@ describe_health(const json_t *known)
         reason_set(&text, "The bridges report only acknowledged or silenced problems, such as: %s",
             admin_get_text(known, "cause"));
     }
-    return json_pack("{s:s,s:o,s:n,s:n,s:n,s:n,s:n,s:n,s:n,s:n,s:n}", "state", "ok", "text",
-        admin_string(text.text), "since", "party", "bridge", "link", "finding", "origin",
-        "function", "topic", "party_federation");
+    return describe_text("ok", text.text);
+}
+
+json_t *
+verdict_describe_start(struct span bridge)
+{
+    struct reason text;
+    reason_set(&text, "Bridge %.*s has just started, and waits for its siblings and partners.",
+        SPAN_ARGS(bridge));
+    json_t *verdict = describe_text("warning", text.text);
+    (void)json_object_set_new(verdict, "count", admin_u64(1));
+    return verdict;
 }
 
 /* Whether a function or topic is harmed, or publications are about to be lost. */

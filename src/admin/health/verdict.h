@@ -15,6 +15,9 @@
  */
 json_t *verdict_describe(const json_t *findings, const json_t *messages, struct wall now);
 
+/* For a new process, which cannot tell yet whether traffic passes. NULL: no memory. */
+json_t *verdict_describe_start(struct span bridge);
+
 /* The start of an item of /v1/findings. .ns is 0 if the item does not say. */
 struct wall verdict_since_of(const json_t *finding);
 

@@ -127,3 +127,28 @@ TEST_LOOP(an_alert_is_left_to_a_sibling_for_as_long_as_that_sends_it, 0, 2)
     admin_us.siblings.slots[0].entry = NULL;
     json_decref(sibling);
 }
+
+static void
+expect_status(const char *state, const char *text)
+{
+    json_t *json = asked("/v1/status", "");
+    ck_assert_str_eq(text_at(json, "verdict.state"), state);
+    ck_assert_ptr_nonnull(strstr(text_at(json, "verdict.text"), text));
+    json_decref(json);
+}
+
+TEST(a_bridge_calls_no_traffic_interrupted_before_it_has_heard_from_its_siblings)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
+    cut_off_eu();
+    admin_us.admin.started = rig->now;
+    admin_alerts_notice(&admin_us, rig->now);
+    expect_status("warning", "Bridge us-1 has just started");
+    admin_us.blocks.is_waiting = true;
+    judge_with_node(2);
+    expect_status("warning", "Bridge us-1 has just started");
+    admin_us.blocks.is_waiting = false;
+    judge_with_node(1);
+    expect_status("failed", "Traffic with eu is interrupted");
+}
