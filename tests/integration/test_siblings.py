@@ -191,6 +191,16 @@ class ViewsTest(SiblingsCase):
         self.assertEqual(self.differences(), [])
         await_that("the alert ends", lambda: not states())
 
+    def test_a_difference_ends_at_once_although_the_sibling_has_not_asked_again(self):
+        world = self.world
+        world.write_policy("us-2", "europe", RULES.replace("FAR.**", "FAR.text.**"))
+        self.ctl(0, "reload", bridge=world.two)
+        self.assertIn("differs", self.ctl(2, "doctor"))
+        world.write_policy("us-2", "europe")
+        self.ctl(0, "reload", bridge=world.two)
+        self.assertNotIn("differs", world.run(world.two, "doctor").stdout)
+        self.assertEqual(self.differences(), [])
+
 
 class BlocksTest(SiblingsCase):
     def test_a_block_of_one_bridge_names_the_other(self):

@@ -138,6 +138,32 @@ admin_partners_find_cover(const struct admin_bridge *admin, const struct bridge_
     return NULL;
 }
 
+bool
+admin_partners_agree(const struct admin_bridge *admin, struct span federation)
+{
+    static const char *const keys[] = { "policy", "trust", "blocked" };
+    const json_t *differences = admin->siblings.differences;
+    for (size_t i = 0; i < json_array_size(differences); i++) {
+        if (span_equal(admin_get_span(json_array_get(differences, i), "partner"), federation)) {
+            return false;
+        }
+    }
+    const char *name = (const char *)federation.data;
+    json_t *own = admin->policies == NULL ? NULL : describe_partners(admin);
+    const json_t *ours = json_object_getn(own, name, federation.size);
+    bool agrees = own != NULL;
+    SIBLINGS_EACH (i, &admin->siblings) {
+        const json_t *partners = json_object_get(admin->siblings.slots[i].entry, "partners");
+        const json_t *theirs = json_object_getn(partners, name, federation.size);
+        agrees = agrees && partners != NULL;
+        for (size_t k = 0; agrees && ours != theirs && k < COUNT_OF(keys); k++) {
+            agrees = json_equal(json_object_get(ours, keys[k]), json_object_get(theirs, keys[k]));
+        }
+    }
+    json_decref(own);
+    return agrees;
+}
+
 static void
 add_difference(json_t *differences, const char *partner, json_t *message)
 {

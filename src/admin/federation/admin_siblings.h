@@ -133,6 +133,9 @@ void admin_siblings_add_metrics(
 json_t *admin_partners_describe(const struct admin_bridge *admin);
 void admin_partners_compare(json_t *differences, const json_t *a, const json_t *b, bool rules);
 
+/* Whether all known siblings have answered, with our policy, trust and block for this partner. */
+bool admin_partners_agree(const struct admin_bridge *admin, struct span federation);
+
 /*
  * A sibling that can carry the link's traffic: its cluster uses it, and it has a working link to that federation with the same
  * policy. The name lives until the next step. NULL: there is none, or only one before 0.6.0, which does not tell.

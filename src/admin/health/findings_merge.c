@@ -95,6 +95,15 @@ misses_former_process(const struct admin_bridge *admin, const json_t *finding)
                MISSED_AFTER_START_NS;
 }
 
+/* A sibling reports a difference until its next round, although the answers that we have show its end. */
+static bool
+is_settled_difference(const struct admin_bridge *admin, const json_t *finding)
+{
+    uint32_t kind = finding_kind_of(finding);
+    return (kind == FINDING_SIBLINGS_DIFFER || kind == FINDING_STILL_SHARED) &&
+           admin_partners_agree(admin, admin_get_span(finding, "subject"));
+}
+
 /* `entry` is that of the reporting sibling, or NULL for our own findings. */
 static void
 add_findings(const struct admin_bridge *admin, json_t *const by_kind[], const json_t *entry)
@@ -106,7 +115,8 @@ add_findings(const struct admin_bridge *admin, json_t *const by_kind[], const js
     size_t count_max =
         (size_t)FINDING_KIND_COUNT * FINDING_SEVERITY_COUNT * (FINDINGS_OF_KIND_MAX + 1);
     for (size_t i = 0; i < json_array_size(list) && i < count_max; i++) {
-        if (is_of_sibling && misses_former_process(admin, json_array_get(list, i))) {
+        if (is_of_sibling && (misses_former_process(admin, json_array_get(list, i)) ||
+                                 is_settled_difference(admin, json_array_get(list, i)))) {
             continue;
         }
         json_t *finding = json_copy(json_array_get(list, i));
