@@ -83,7 +83,8 @@ class RulesTest(unittest.TestCase):
                 ' unless on (alertname, job, instance, link, subject, severity) ALERTS{alertstate="firing"}')
         check = [{"expr": f"max_over_time(({lost})[21m:1m])", "eval_time": "20m", "exp_samples": []}]
         in_outage = "a silence during an outage does not raise the alert of the day's downtime, but the repair does"
-        for commit, corrected in (("871f0da", {"a silenced bridge may stop", in_outage}), ("fad1fe0", {in_outage})):
+        looks_back = "a silence also holds back the rules that look back, but that of one function hides no other"
+        for commit, corrected in (("871f0da", {"a silenced bridge may stop", in_outage, looks_back}), ("fad1fe0", {in_outage, looks_back})):
             old = subprocess.run(["git", "-c", "safe.directory=*", "show", f"{commit}:deploy/prometheus/alerts.yaml"], cwd=ROOT,
                                  capture_output=True, text=True, check=False).stdout
             if not old:
