@@ -58,7 +58,9 @@ groups:
           runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregBridgeCrashes
         # The range bridges the scrapes that fail. Siblings report the same subject, and raise one alert together.
-        expr: max by (job, namespace, subject) (max_over_time(mpreg_findings{id="bridge-crashing", explained_by!="silence"}[3m]) > 0)
+        expr: >-
+          max by (job, namespace, subject) (max_over_time(mpreg_findings{id="bridge-crashing", explained_by!="silence"}[3m]) > 0)
+          unless on (job, namespace, subject) mpreg_findings{id="bridge-crashing", explained_by="silence"}
         labels: {severity: error}
         annotations:
           summary: Bridge {{ $labels.subject }} crashes again and again
@@ -95,7 +97,11 @@ groups:
           action: mpregctl doctor names the function and the cause; if it is meant to be gone, retire it with mpregctl silence --function NAME --for 2h
           runbook: docs/runbook/symptoms.md#a-function-is-not-found
       - alert: MpregBreakersOpen
-        expr: label_replace(max_over_time(mpreg_findings{id="breakers-open", explained_by=""}[1m]) > 0, "port", "$1", "link", "(.*)")
+        # The range must not reach back before a silence. The series of a whole link can be silenced for one function only.
+        expr: >-
+          label_replace(max_over_time(mpreg_findings{id="breakers-open", explained_by=""}[1m]) > 0
+          unless ignoring (explained_by) (mpreg_findings{id="breakers-open", explained_by="silence"}
+          unless ignoring (explained_by) mpreg_findings{id="breakers-open", explained_by=""}), "port", "$1", "link", "(.*)")
         for: 2m
         labels: {severity: error}
         annotations:
@@ -103,7 +109,9 @@ groups:
           action: mpregctl usage shows the failing functions, and the log the provider (breaker.opened)
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregLinkOverloaded
-        expr: max_over_time(mpreg_findings{id="link-overloaded", explained_by=""}[3m]) > 0
+        expr: >-
+          max_over_time(mpreg_findings{id="link-overloaded", explained_by=""}[3m]) > 0
+          unless ignoring (explained_by) mpreg_findings{id="link-overloaded", explained_by="silence"}
         for: 270s
         labels: {severity: warning}
         annotations:
@@ -125,8 +133,8 @@ groups:
           or ALERTS{alertname="MpregFunctionDown", alertstate="firing"})
         labels: {severity: warning}
         annotations:
-          summary: All calls of {{ $labels.function }} over link {{ $labels.link }} of {{ $labels.instance }} fail
-          action: mpregctl doctor names the error and whose fault it is
+          summary: All calls of {{ $labels.function }} over link {{ $labels.link }} of {{ $labels.instance }} failed for a minute or longer
+          action: mpregctl doctor names the error and whose fault it is, or says that it has stopped; the alert ends about 5 minutes later
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregCallsNotDelivered
         expr: >-

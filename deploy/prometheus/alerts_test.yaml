@@ -446,3 +446,35 @@ tests:
               summary: us-1 reports certificate-refused
               action: mpregctl doctor names the cause and the remedy
               runbook: docs/runbook/alerts.md
+
+  - name: a silence also holds back the rules that look back, but that of one function hides no other
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_findings{instance="us-1", id="breakers-open", subject="eu"}', values: "1x1 stale"}
+      - {series: 'mpreg_findings{instance="us-1", id="breakers-open", subject="eu", explained_by="silence"}', values: "_x2 1x9"}
+      - {series: 'mpreg_findings{instance="us-1", id="link-overloaded", subject="eu"}', values: "1x1 stale"}
+      - {series: 'mpreg_findings{instance="us-1", id="link-overloaded", subject="eu", explained_by="silence"}', values: "_x2 1x9"}
+      - {series: 'mpreg_findings{instance="us-1", id="bridge-crashing", subject="us-1"}', values: "1x1 stale"}
+      - {series: 'mpreg_findings{instance="us-1", id="bridge-crashing", subject="us-1", explained_by="silence"}', values: "_x2 1x9"}
+      - {series: 'mpreg_findings{instance="us-2", id="breakers-open", subject="eu"}', values: "1x9"}
+      - {series: 'mpreg_findings{instance="us-2", id="breakers-open", subject="eu", explained_by="silence"}', values: "1x9"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertname!="MpregAbsent"})
+        eval_time: 2m
+        exp_samples: [{labels: '{alertname="MpregBreakersOpen", instance="us-2"}', value: 1}]
+
+  - name: the summary of a function that was down stays true after the repair
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_findings{instance="us-1", id="function-failing", link="eu", subject="s"}', values: "1x5"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="function-failing", subject="s", function="pay", harm="all_calls"}', values: "1 stale"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="function-failing", subject="s", function="pay"}', values: "_ 1x4"}
+    alert_rule_test:
+      - alertname: MpregFunctionDown
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {instance: us-1, link: eu, subject: s, function: pay, severity: warning}
+            exp_annotations:
+              summary: All calls of pay over link eu of us-1 failed for a minute or longer
+              action: mpregctl doctor names the error and whose fault it is, or says that it has stopped; the alert ends about 5 minutes later
+              runbook: docs/runbook/symptoms.md#calls-fail
