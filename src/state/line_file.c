@@ -49,6 +49,38 @@ close_file(struct line_file *file)
     }
 }
 
+/* Whether an earlier process has left a part of a line. The log's own descriptor cannot read. */
+static bool
+ends_within_line(int descriptor, const char *path)
+{
+    struct stat status;
+    char last = '\n';
+    if (fstat(descriptor, &status) != 0 || !S_ISREG(status.st_mode) || status.st_size == 0) {
+        return false;
+    }
+    int reader = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+    if (reader < 0) {
+        return false;
+    }
+    bool is_torn = pread(reader, &last, 1, status.st_size - 1) == 1 && last != '\n';
+    (void)close(reader);
+    return is_torn;
+}
+
+/* Remove the last `size` bytes that were written. false: they stay, as in a pipe or before another writer's bytes. Keeps errno. */
+static bool
+take_back(int descriptor, size_t size)
+{
+    int error = errno;
+    struct stat status;
+    off_t end = lseek(descriptor, 0, SEEK_CUR);
+    bool is_removed = fstat(descriptor, &status) == 0 && status.st_size == end &&
+                      ftruncate(descriptor, end - (off_t)size) == 0 &&
+                      lseek(descriptor, 0, SEEK_END) >= 0;
+    errno = error;
+    return is_removed;
+}
+
 /* false: errno says why. */
 static bool
 follow_path(struct line_file *file, const char *path)
@@ -60,10 +92,10 @@ follow_path(struct line_file *file, const char *path)
         return true;
     }
     close_file(file);
-    file->is_torn = false;
     /* Under systemd the standard output is a socket, which cannot be opened. */
     file->descriptor = strcmp(path, "/dev/stdout") == 0 ? fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0)
                                                         : log_opener_open(path);
+    file->is_torn = file->descriptor >= 0 && ends_within_line(file->descriptor, path);
     return file->descriptor >= 0;
 }
 
@@ -83,7 +115,11 @@ append(struct line_file *file, const struct lines *lines)
         }
         size += (size_t)written;
     }
-    file->is_torn = size > 0 && lines->bytes[size - 1] != '\n';
+    size_t whole_size = size;
+    while (whole_size > 0 && lines->bytes[whole_size - 1] != '\n') {
+        whole_size--;
+    }
+    file->is_torn = whole_size < size && !take_back(file->descriptor, size - whole_size);
     uint64_t count = lines->count;
     for (size_t i = size; i < lines->size; i++) {
         count -= lines->bytes[i] == '\n';
