@@ -132,6 +132,18 @@ note_outage(
     }
 }
 
+/* At a hub, the outage that keeps an export from working also explains the sums of the export's link. */
+static void
+pass_on_source_outage(struct findings *findings, const struct finding *symptom)
+{
+    struct outage source = find_source_outage(findings, symptom);
+    if (source.exists && !findings_has_lasted(findings, symptom, TIMER_OUTAGE, OUTAGE_NEW_S) &&
+        !symptom->has_ended) {
+        source.subject = round_notes_copy(&findings->notes, source.subject);
+        add_to_scope(findings, SCOPE_SOME_FUNCTIONS, symptom->link, SPAN_NONE, source);
+    }
+}
+
 /* A new outage in one of the symptom's scopes, whose kind comes before `limit`. */
 static struct outage
 find_new_outage(
@@ -238,6 +250,9 @@ findings_explain(struct findings *findings, const struct finding *finding,
         (cause == FINDING_KIND_COUNT || find_source_outage(findings, finding).exists) &&
         !is_intended && !is_covered) {
         note_outage(findings, finding, firing != NULL, true);
+    }
+    if (finding->kind == FINDING_CALLS_REFUSED && cause != FINDING_KIND_COUNT && !is_intended) {
+        pass_on_source_outage(findings, finding);
     }
     return cause == FINDING_KIND_COUNT ? NULL : finding_row(cause)->id;
 }

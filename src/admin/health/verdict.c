@@ -590,6 +590,14 @@ leads_before(const json_t *finding, const json_t *lead)
                : strcmp(admin_get_text(finding, "subject"), admin_get_text(lead, "subject")) < 0;
 }
 
+static bool
+has_listed_cause(const json_t *findings, const json_t *symptom)
+{
+    const json_t *harmed = find_refused_function(findings, symptom);
+    const json_t *cause = find_cause(findings, harmed);
+    return cause != harmed && weigh(cause) >= FINDING_SEVERITY_WARNING;
+}
+
 json_t *
 verdict_describe(const json_t *findings, const json_t *messages, struct wall now)
 {
@@ -601,9 +609,7 @@ verdict_describe(const json_t *findings, const json_t *messages, struct wall now
         known = known == NULL && weigh(finding) == FINDING_SEVERITY_ACKNOWLEDGED ? finding : known;
         if (weigh(finding) >= FINDING_SEVERITY_WARNING) {
             lead = lead == NULL || leads_before(finding, lead) ? finding : lead;
-            const json_t *cause =
-                has_text(finding, "explained_by", "") ? finding : find_cause(findings, finding);
-            count += cause == finding || weigh(cause) < FINDING_SEVERITY_WARNING;
+            count += has_text(finding, "explained_by", "") || !has_listed_cause(findings, finding);
         }
     }
     json_t *verdict =

@@ -623,6 +623,59 @@ TEST_LOOP(a_start_does_not_hide_that_the_link_was_lost_before_it, 0, 2)
     ck_assert(absences_was_link_lost(record, import, record->now_ms) == (_i == 1));
 }
 
+static void
+judge_flows(struct admin_bridge *self, struct now now)
+{
+    ledger_update(&self->state->usage.ledger, now.mono);
+    flows_check(self);
+    ledger_findings_evaluate(self->state, now);
+}
+
+static struct runtime_stats
+count_nothing(void *owner)
+{
+    (void)owner;
+    return (struct runtime_stats){ 0 };
+}
+
+/* The hub refuses calls before it loses the export, and their sum outlasts the outage. */
+TEST(the_outage_behind_a_hub_explains_the_sum_of_its_refusals)
+{
+    static struct config_alert rule = { .name = "failures",
+        .when = CONDITION_FAILURES,
+        .limit = "5%",
+        .limit_value = 50000,
+        .window_value = LINK_WINDOW_5_MINUTES,
+        .severity = "warning" };
+    static const struct config_alerts alerts = { .enabled = true, .rules = &rule, .rule_count = 1 };
+    rig.resume_window_ns = rig.stale_time_ns = 30 * SEC_NS;
+    open_flows(SITE_COUNT);
+    move_admin(HUB);
+    admin_alerts_follow(&admin.alerts, &alerts);
+    admin.alerts.judge_state = judge_flows;
+    admin.admin.source.stats = count_nothing;
+    admin_bridge_note_history(&admin, rig.now.mono);
+    use_function("a.f");
+    cut(AP, HUB);
+    for (int second = 0; second < 200; second++) {
+        if (second < 90) {
+            (void)rig_peer_call(&rig, nodes[US], "a.f", "[]");
+        }
+        rig.bridges[HUB].unreachable = second < 120;
+        wait_seconds(1);
+        admin_state_refresh(&admin);
+        admin_bridge_note_history(&admin, rig.now.mono);
+        admin_alerts_run_round(&admin, rig.now);
+        ck_assert_msg(!fires("failures"), "after %d s", second);
+        json_t *verdict = findings_describe_verdict(&admin, NULL, rig.now.wall);
+        ck_assert(second != 60 || json_integer_value(json_object_get(verdict, "count")) == 1);
+        json_decref(verdict);
+    }
+    ck_assert_ptr_null(find_finding("link-down"));
+    ck_assert_str_eq(admin_get_text(find_finding("failures"), "explained_by"), "link-down");
+    admin_history_free(&admin.history);
+}
+
 TEST(a_partner_that_blames_its_cluster_is_not_called_silent)
 {
     open_flows(SITE_COUNT);
