@@ -136,6 +136,12 @@ class MetricsAndAlertsTest(SharedTest):
         built_in = re.findall(r'mpreg_builtin_alerts_firing\{rule="([^"]+)"', self.world.us_bridge.get("/metrics"))
         self.assertEqual({NAME.search(row[0])[1] for row in rows(page["Built-in alerts"], "alert")}, set(built_in))
 
+    def test_the_runbook_names_the_alerts_that_a_sibling_makes_warnings(self):
+        table = Path(ROOT, "src/admin/health/findings_table.c").read_text(encoding="utf-8")
+        outages = set(re.findall(r'= \{ "([^"]+)".*HARM_CLUSTER,', table))
+        introduction = task_pages.sections("runbook/alerts.md")["Alerts about the cluster"].partition("|")[0]
+        self.assertEqual(set(NAME.findall(introduction)), outages)
+
     def test_the_address_of_a_merged_page_leads_to_its_chapter(self):
         self.assertIn("## Block a partner", self.world.us_bridge.get("/page/docs/reference/blocks.md"))
 
