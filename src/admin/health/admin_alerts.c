@@ -13,6 +13,7 @@
 #include "admin/stability/prunes.h"
 #include "admin/views/admin_topics.h"
 #include "admin/views/earlier_figures.h"
+#include "base/minmax.h"
 #include "base/printable.h"
 #include "host/link/link.h"
 
@@ -130,6 +131,22 @@ have_refusals_ceased(const struct round *round, uint64_t total)
     return growth.age_ns > baseline_silence_ns(0);
 }
 
+static uint64_t
+count_refusals(const struct bridge_link_stats *link)
+{
+    return admin_bridge_refused(&link->counters.to_link) +
+           admin_bridge_refused(&link->counters.from_link);
+}
+
+/* What a closed link refuses has ceased once it is enabled, so it is noted as that old. */
+static void
+note_intended_refusals(const struct findings *findings, const struct bridge_link_stats *link)
+{
+    uint64_t now_ns = findings->now.mono.ns;
+    (void)counter_log_read(&findings->counters, "refused calls", link->name, count_refusals(link),
+        0, (struct instant){ now_ns - min_u64(now_ns, baseline_silence_ns(0)) });
+}
+
 static void
 judge_calls(const struct round *round, const struct bridge_link_stats *link)
 {
@@ -138,7 +155,7 @@ judge_calls(const struct round *round, const struct bridge_link_stats *link)
     uint64_t limit_ppm = round->rule->limit_value;
     const struct bridge_call_stats *out = &link->counters.to_link;
     const struct bridge_call_stats *in = &link->counters.from_link;
-    uint64_t refused = admin_bridge_refused(out) + admin_bridge_refused(in);
+    uint64_t refused = count_refusals(link);
     /* Each round must ask: the share also rises when old successes leave the window, long after the last refusal. */
     struct round with_state = *round;
     with_state.has_recovered = findings_has_recovered(&round->admin->alerts.findings, link->name,
@@ -216,6 +233,9 @@ judge_link(struct admin_bridge *admin, uint32_t index)
     const struct config_alerts *config = admin->alerts.config;
     const struct bridge_link_stats link = bridge_link_stats(admin->bridge, index);
     bool is_link_watched = is_watched(admin, &link);
+    if (!is_link_watched) {
+        note_intended_refusals(&admin->alerts.findings, &link);
+    }
     for (size_t i = 0; config->enabled && i < config->rule_count; i++) {
         const struct config_alert *rule = &config->rules[i];
         const struct round round = { admin, rule, .now = admin->alerts.findings.now,

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_admin_alerts_closed_links.c - what the operator has closed leaves no fault behind. */
+#include "tests/support/alerts_world.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, close_world)
+
+TEST_LOOP(the_refusals_of_a_closed_link_are_no_fault_once_it_is_enabled, 0, 2)
+{
+    begin(CONDITION_FAILURES, 10000, LINK_WINDOW_5_MINUTES);
+    rule.for_ns = 300 * SEC_NS;
+    join_both();
+    judge_with_node(2);
+    uint64_t *calls = bridge_session(admin_us.bridge, 0)->counters.to_link.by_result;
+    ck_assert_int_eq(
+        bridge_link_command(admin_us.bridge, 0, _i == 0 ? LINK_VERB_DISABLE : LINK_VERB_DRAIN),
+        LINK_VERB_TAKEN);
+    judge_with_node(2);
+    calls[call_result_index(CALL_NOT_FOUND)]++;
+    judge_with_node(2);
+    ck_assert_int_eq(bridge_link_command(admin_us.bridge, 0, LINK_VERB_ENABLE), LINK_VERB_TAKEN);
+    judge_with_node(15);
+    json_t *json = asked("/v1/findings", "");
+    ck_assert_str_eq(text_at(json, "verdict.text"), "The bridges report no problem.");
+    json_decref(json);
+    calls[call_result_index(CALL_DEADLINE_EXCEEDED)]++;
+    judge_with_node(2);
+    json = asked("/v1/findings", "");
+    ck_assert_str_eq(text_at(json, "verdict.finding"), "failures");
+    json_decref(json);
+}
