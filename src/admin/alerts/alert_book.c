@@ -209,7 +209,7 @@ remember_item(struct alert *alert, struct span item)
 static void
 follow_items(struct alert *alert, const struct alert_fault *fault)
 {
-    if (fault->has_ended && alert->message[0] != '\0') {
+    if (fault->keeps_message && alert->message[0] != '\0') {
         return;
     }
     if (alert->item_count == 0) {
@@ -233,6 +233,7 @@ alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct
     if (alert == NULL) {
         return NULL;
     }
+    alert->has_stopped = fault->has_stopped && (alert->has_stopped || !alert->is_found);
     alert->is_found = true;
     alert->awaited_until.ns = 0;
     alert->part_of = fault->part_of;

@@ -43,7 +43,8 @@ struct alert_fault {
     const char *message; /* for people; cut to ALERT_MESSAGE_SIZE_MAX */
     uint64_t part_of;    /* the number of an alert that covers this fault and others; 0: none */
     bool is_summary;     /* it covers only faults that are its parts */
-    bool has_ended;      /* the alert keeps its message, of an earlier round or another part */
+    bool keeps_message;  /* of an earlier round or another part */
+    bool has_stopped;    /* the harm is over, and only a window of the last minutes still has it */
     struct span item;    /* what it harms, if several faults of a round share the alert; or empty */
 };
 
@@ -77,6 +78,7 @@ struct alert {
     struct wall acknowledged_at;
     bool is_found; /* in this round; set it to keep an alert whose subject cannot be judged */
     /* For alert_sender.h. */
+    bool has_stopped;      /* as have all its faults of the last round */
     bool is_sent;          /* that it fires */
     bool is_sent_resolved; /* that it is resolved */
     bool is_own;           /* this bridge has sent it, or tried to, so no sibling takes it over */

@@ -228,13 +228,17 @@ repeat_relabelled(const struct alert_sender *sender)
     }
 }
 
-/* An alert that the sibling no longer sends is news again. Its end is news only once this bridge has sent it. */
+/*
+ * An alert that the sibling no longer sends is news again, unless its harm has stopped: the siblings' windows end at different
+ * times, and the receiver would hear "firing" after "resolved". Its end is news only once this bridge has sent it.
+ */
 static void
 leave_to_siblings(const struct alert_sender *sender)
 {
     for (struct alert *alert = NULL; (alert = alert_next(&sender->book->now, alert)) != NULL;) {
         if (alert->state == ALERT_FIRING && !alert->is_own) {
-            alert->is_sent = sender->is_sent_by_sibling(sender, alert);
+            bool is_settled = alert->is_sent_resolved && alert->has_stopped;
+            alert->is_sent = is_settled || sender->is_sent_by_sibling(sender, alert);
             alert->is_sent_resolved |= alert->is_sent;
         }
     }

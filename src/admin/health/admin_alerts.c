@@ -51,7 +51,7 @@ static PRINTF(5) void tell(const struct round *round, struct span subject, int64
         .for_ns = round->rule->for_ns,
         .value_billionths = value,
         .limit_billionths = limit,
-        .has_ended = round->is_returning,
+        .keeps_message = round->is_returning,
         .message = message };
     enum config_condition when = round->rule->when;
     /* The other conditions have findings of their own, whatever the rules are. */

@@ -79,7 +79,7 @@ describe_alert(const struct admin_bridge *admin, const struct finding *finding,
         .subject =
             finding->alert_subject.size > 0 ? finding->alert_subject : subject_of(admin, finding),
         /* The finding with that subject may have the present fault. */
-        .has_ended = finding->alert_subject.size > 0 && finding->has_ended,
+        .keeps_message = finding->alert_subject.size > 0 && finding->has_ended,
         .condition = row->condition,
         .severity = finding->is_mild ? "warning" : row->severity,
         .for_ns =
@@ -88,12 +88,13 @@ describe_alert(const struct admin_bridge *admin, const struct finding *finding,
         .message = finding->alert_message != NULL ? finding->alert_message : finding->cause,
     };
     *fault = finding->rule != NULL ? *finding->rule : built_in;
+    fault->has_stopped = finding->has_ended;
     if (group != NULL && findings_find_group(&admin->alerts.findings, finding, group)) {
         fault->subject =
             subject_of(admin, &(struct finding){ .subject = span_from_text(group->subject.text) });
         fault->message = group->cause.text;
         fault->is_summary = true;
-        fault->has_ended = group->is_of_others;
+        fault->keeps_message = group->is_of_others;
     }
     if (waits_for_harm(finding)) {
         fault->for_ns = UINT64_MAX;

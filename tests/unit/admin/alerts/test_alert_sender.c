@@ -16,6 +16,8 @@ static struct alert_book book;
 static struct alert_sender sender;
 static struct now now;
 static const char *severity;
+static bool has_stopped;
+static bool sibling_sends;
 
 /* The server: what it heard last, and how it answers. */
 static json_t *heard;
@@ -60,6 +62,7 @@ set_up(void)
 {
     now = (struct now){ .mono = { 1000 * SEC_NS }, .wall = { (int64_t)(5000 * SEC_NS) } };
     severity = "critical";
+    has_stopped = false;
     alert_book_init(&book, &quiet);
     sender = (struct alert_sender){
         .book = &book,
@@ -114,6 +117,7 @@ judge(const char *link, const char *other)
                 .subject = span_from_text(links[i]),
                 .condition = "link_down",
                 .severity = severity,
+                .has_stopped = has_stopped,
                 .message = "no \"answer\"" };
             alert_book_tell(&book, &fault, now);
         }
@@ -303,6 +307,30 @@ TEST(another_url_hears_of_what_fires_before_it_hears_of_its_end)
     judge_for(20, NULL, NULL);
     ck_assert_uint_eq(heard_count, 3);
     ck_assert_str_eq(text_of("status", 0, NULL), "resolved");
+}
+
+static bool
+is_sent_by_sibling(const struct alert_sender *self, const struct alert *alert)
+{
+    (void)self;
+    (void)alert;
+    return sibling_sends;
+}
+
+TEST_LOOP(an_alert_that_a_sibling_has_resolved_is_sent_again_only_if_its_harm_goes_on, 0, 2)
+{
+    sender.target.format = _i == 0 ? CONFIG_WEBHOOK_ALERTMANAGER : sender.target.format;
+    sender.is_sent_by_sibling = is_sent_by_sibling;
+    sibling_sends = true;
+    judge_for(20, "eu", NULL);
+    has_stopped = true;
+    judge_for(1, "eu", NULL);
+    sibling_sends = false;
+    judge_for(200, "eu", NULL);
+    ck_assert_uint_eq(heard_count, 0);
+    has_stopped = false;
+    judge_for(20, "eu", NULL);
+    ck_assert_uint_gt(heard_count, 0);
 }
 
 TEST(only_another_ca_file_ends_the_pause_of_the_same_url)
