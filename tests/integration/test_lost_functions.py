@@ -75,7 +75,7 @@ class LostOnSiblingsTest(HostsCase):
         wire.break_off()
         await_that("the first bridge carries calls", lambda: us.node.call("eu.math.add", 1) and us.get_json("/v1/usage/recent")["functions"])
         eu.ctl("unshare us --export math.add --yes")
-        self.assertIn("withdrawn by the partner", await_that("it alerts", lambda: firing(us))[0]["message"])
+        self.assertRegex(await_that("it alerts", lambda: firing(us))[0]["message"], "calls? that us-1 carried .*: withdrawn by the partner")
         self.assertIn("eu.math.add", second.ctl("functions --side imported"))
 
     def test_one_acknowledgement_covers_both_siblings(self):

@@ -493,6 +493,15 @@ admin_siblings_notice(struct admin_bridge *admin, struct instant now)
                                                                   : ROUND_NS);
 }
 
+bool
+admin_siblings_exist(const struct admin_siblings *siblings)
+{
+    SIBLINGS_EACH (i, siblings) {
+        return true;
+    }
+    return false;
+}
+
 uint64_t
 admin_siblings_want_round(struct admin_siblings *siblings)
 {

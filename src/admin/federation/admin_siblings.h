@@ -108,6 +108,9 @@ struct admin_siblings {
     struct instant discovered_for; /* bridge_cluster_grew_at() at the last search for bridges */
 };
 
+/* Whether another bridge of our cluster is known, also one that does not answer. */
+bool admin_siblings_exist(const struct admin_siblings *siblings);
+
 /* Begin a round as soon as possible. Returns its number. */
 uint64_t admin_siblings_want_round(struct admin_siblings *siblings);
 

@@ -303,14 +303,18 @@ find_fault(struct flow_round *round, const struct used_function *used)
 /* ---- Findings ---- */
 
 static void
-add_calls(struct reason *message, const struct function_use *use, struct wall now)
+add_calls(struct reason *message, const struct admin_bridge *admin, const struct function_use *use)
 {
+    const struct wall now = admin->alerts.findings.now.wall;
     uint64_t minutes = wall_between(use->run_began_at, now) / (60 * SEC_NS) + 1;
     if (use->calls == 0) {
         reason_add(message, "calls that a sibling carried: ");
         return;
     }
     reason_add(message, "%" PRIu64 " call%s", use->calls, use->calls == 1 ? "" : "s");
+    if (admin_siblings_exist(&admin->siblings)) {
+        reason_add(message, " that %.*s carried", SPAN_ARGS(admin->name));
+    }
     if (use->clock.idle_ns >= 2 * USE_HOUR_NS) {
         reason_add(message, ", the last %" PRIu64 " h ago: ", use->clock.idle_ns / USE_HOUR_NS);
     } else if (use->run_began_at.ns == 0) {
@@ -368,7 +372,7 @@ report(struct flow_round *round, const struct used_function *used)
     finding.since = since;
     flow_conditions_date(round, &finding, finding.subject);
     finding.since = since.ns != 0 ? since : finding.since;
-    add_calls(&message, used->use, findings->now.wall);
+    add_calls(&message, admin, used->use);
     add_cause(&message, &finding, admin, used, &fault);
     findings_report(admin, &finding);
 }

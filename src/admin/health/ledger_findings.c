@@ -46,23 +46,13 @@ add_duration(struct reason *text, uint64_t time_us)
     }
 }
 
-static bool
-has_siblings(const struct admin_bridge *admin)
-{
-    bool is_found = false;
-    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX && !is_found; i++) {
-        is_found = admin->siblings.slots[i].entry != NULL;
-    }
-    return is_found;
-}
-
 /* "4 calls over link eu in the last 2 min". Siblings carry other calls of the function, so beside them the text names this bridge. */
 static void
 add_calls(struct reason *cause, const struct admin_bridge *admin, uint64_t calls, struct span link,
     uint64_t period_ns)
 {
     reason_add(cause, "%" PRIu64 " calls", calls);
-    if (has_siblings(admin)) {
+    if (admin_siblings_exist(&admin->siblings)) {
         reason_add(cause, " that %.*s carried", SPAN_ARGS(admin->name));
     }
     reason_add(cause, "%s%.*s in the last ", link.size > 0 ? " over link " : "", SPAN_ARGS(link));
@@ -440,7 +430,8 @@ evaluate_run(
 {
     const struct ledger_error *error = find_run(&row->ledger_item->entry, now);
     struct draft draft;
-    if (error == NULL || !has_siblings(state->admin) || !begin_draft(&draft, state, row)) {
+    if (error == NULL || !admin_siblings_exist(&state->admin->siblings) ||
+        !begin_draft(&draft, state, row)) {
         return;
     }
     const struct run run = share_run(state->admin, draft.finding.subject, error);
