@@ -236,6 +236,19 @@ explain_link(const struct bridge_fallback *fallback, size_t link)
     return why;
 }
 
+/* Name the links that use a failing file, for lack of another stored policy. */
+static void
+add_failing_in_use(const struct bridge_fallback *fallback, struct reason *refusal)
+{
+    const struct policy_set *used = &policy_store_in_use(fallback->admin->policies)->set;
+    for (size_t link = 0; link < used->bridge->link_count; link++) {
+        if (fallback->refused[link] != NULL && fallback->refused[link] == used->of_link[link]) {
+            reason_add(refusal, "%slink %s uses its policy file although a test or assert fails",
+                refusal->text[0] == '\0' ? "" : "; ", used->bridge->links[link].name);
+        }
+    }
+}
+
 /* Name the links that do not use their files. The names come first, since a long text is cut. */
 static void
 update_refusal(struct bridge_fallback *fallback)
@@ -253,9 +266,11 @@ update_refusal(struct bridge_fallback *fallback)
             reason_add(&causes, "; %s: %s", name, why.text);
         }
     }
+    reason_add(&refusal, "%s", causes.text);
+    add_failing_in_use(fallback, &refusal);
     if (refusal.text[0] != '\0') {
         const char *of_reload = reloader_status(admin->admin.reloader)->refusal.text;
-        reason_add(&refusal, "%s; %s", causes.text,
+        reason_add(&refusal, "; %s",
             of_reload[0] != '\0' ? of_reload : "mpregctl reload evaluates the files now");
     }
     if (strcmp(refusal.text, fallback->refusal.text) != 0) {

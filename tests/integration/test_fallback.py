@@ -331,7 +331,7 @@ class DefaultStartTest(FallbackCase):
         self.await_exports("math.square")
         self.await_unused("ap")
         self.assertNotIn("changed nothing", self.world.ctl("--admin", self.bridge.admin_url, "status").stdout)
-        await_that("the finding", lambda: "A change of the policies was refused" in self.bridge.get("/v1/findings"))
+        await_that("the finding", lambda: "The policies have not passed their checks" in self.bridge.get("/v1/findings"))
 
     def test_the_refusal_names_each_link_that_does_not_use_its_file(self):
         self.restart_with(NO_EXPORTS, AP % "a" + FAILING_TEST)
@@ -432,6 +432,16 @@ class DefaultStartTest(FallbackCase):
         self.await_refusal()
         self.assertIn("REFUSED; see mpregctl reload --dry-run\n", self.world.ctl("--admin", self.bridge.admin_url, "status").stdout)
         self.await_whole()
+
+    def test_the_alert_says_that_a_failing_file_is_in_use(self):
+        self.world.write("us.yaml", POLICY + FAILING_TEST)
+        for _ in range(2):  # the second start has that file as its stored policy
+            self.start()
+            self.await_whole()
+            self.await_refusal()
+            await_that("the finding", lambda: "link eu uses its policy file although a test or assert fails" in self.bridge.get("/v1/findings"))
+            self.assertNotRegex(self.bridge.get("/v1/findings"), "was refused|not in use")
+            self.assertEqual(self.bridge.stop(), 0)
 
     def test_an_outdated_test_stops_no_start_and_no_reload(self):
         self.world.write("us.yaml", POLICY.replace("import:", "    - {id: trial, match: {function: a}, valid: {until: 2020-01-01}, action: accept}\nimport:")

@@ -11,8 +11,8 @@ check_reloads(struct admin_bridge *admin)
     const struct admin *base = &admin->admin;
     const char *of_policies =
         admin->policies == NULL ? "" : policy_store_status(admin->policies)->refusal.text;
-    findings_report_error(
-        admin, FINDING_RELOAD_REFUSED, "A change of the policies was refused", of_policies, NULL);
+    findings_report_error(admin, FINDING_RELOAD_REFUSED,
+        "The policies have not passed their checks", of_policies, NULL);
     if (of_policies[0] == '\0' && base->reloader != NULL) {
         findings_report_error(admin, FINDING_RELOAD_REFUSED, "The last reload was refused",
             reloader_status(base->reloader)->refusal.text, NULL);
