@@ -1,70 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* policy_edit.c - chooses the steps of a change. Each step loads the policy again, so pointers to rules do not outlive one. */
+/* policy_edit.c - chooses the steps of a change. */
 #include "config/policy/policy_edit.h"
 
-#include <inttypes.h>
-
-#include "base/ascii.h"
+#include "config/policy/policy_edit_steps.h"
 #include "config/value/value.h"
-#include "config/yaml/yaml_edit.h"
 #include "policy/pattern.h"
 #include "policy/policy_rule_view.h"
 
-/* The part of an id that comes from the name. It leaves room for a start and a number. */
-#define ID_NAME_SIZE_MAX 40u
-
-struct editing {
-    struct policy_edit *edit;
-    struct policy_scope scope;
-    struct policy_edit_terms terms;
-    struct arena arena;
-    bool may_rename;     /* the rules in use have the wanted prefix already */
-    bool keeps_comments; /* a step fails if it would remove one */
-    struct buf value;    /* of the next step */
-};
-
 /* ---- Rules ---- */
-
-static uint32_t
-rule_count(const struct editing *editing)
-{
-    return policy_scope_rules(&editing->scope, editing->edit->loaded).count;
-}
-
-static const struct policy_rule_source *
-rule_at(const struct editing *editing, uint32_t rule)
-{
-    return &policy_scope_rules(&editing->scope, editing->edit->loaded).items[rule];
-}
-
-static const struct yaml_node *
-node_at(const struct editing *editing, uint32_t rule)
-{
-    return policy_scope_rule_node(&editing->scope, editing->edit->loaded, rule);
-}
-
-/* Without a line, since the steps move rules, and their text may never be written. */
-static struct reason
-name_rule(const struct policy_rule_source *rule)
-{
-    struct reason name;
-    reason_set(&name, "rule '%.*s' (%s)", SPAN_ARGS(rule->id), rule->file);
-    return name;
-}
-
-static void
-list_rule(const struct editing *editing, uint32_t rule, struct reason *list)
-{
-    reason_add(
-        list, "%s%s", list->text[0] == '\0' ? "" : ", ", name_rule(rule_at(editing, rule)).text);
-}
-
-static bool
-refuse_for_rule(const struct editing *editing, uint32_t rule, const char *what)
-{
-    reason_set(&editing->edit->remark, "%s %s", name_rule(rule_at(editing, rule)).text, what);
-    return false;
-}
 
 static bool
 is_only(struct text_list list, const char *text)
@@ -177,225 +120,6 @@ first_accepting(const struct editing *editing, const bool *decides)
     return rule;
 }
 
-/* ---- Steps ---- */
-
-/* The policy with `text` in place of that of `doc`. NULL: the remark has the first error. */
-static struct policy_yaml *
-load_with(struct policy_edit *edit, const struct yaml_doc *doc, struct span text)
-{
-    struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
-    struct policy_yaml_sent sent = policy_yaml_texts(edit->loaded, parts);
-    struct yaml_errors errors;
-    sent.text = doc == edit->loaded->doc ? text : sent.text;
-    for (size_t i = 0; i < sent.include_count; i++) {
-        parts[i].text = doc == edit->loaded->included[i] ? text : parts[i].text;
-    }
-    yaml_errors_init(&errors);
-    struct policy_yaml *loaded =
-        policy_yaml_load_sent(&sent, &yaml_process_environment, edit->mem, &errors);
-    for (size_t i = errors.count; i-- > 0;) {
-        const struct yaml_error *error = &errors.list[i];
-        if (error->severity == YAML_ERROR) {
-            reason_set(&edit->remark, "the policy would have an error: %s%s%s", error->message,
-                HINT_GAP(error->hint), error->hint);
-        }
-    }
-    yaml_errors_destroy(&errors);
-    return loaded;
-}
-
-static size_t
-count_comment_signs(struct span text)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        count += text.data[i] == '#';
-    }
-    return count;
-}
-
-/*
- * Apply yaml_edit() at the place of a rule, followed by the path `below`. The place rule_count() is the end of the policy's own
- * file. false: the policy is as before, and the remark says why.
- */
-static bool
-step(struct editing *editing, uint32_t rule, const char *below, const char *value)
-{
-    struct policy_edit *edit = editing->edit;
-    const struct yaml_node *node = rule < rule_count(editing) ? node_at(editing, rule) : NULL;
-    const struct yaml_doc *doc = node == NULL ? edit->loaded->doc : node->doc;
-    struct reason path;
-    struct buf text;
-    reason_set(&path, "%s.rules.%" PRIu32 "%s",
-        policy_side_name(editing->scope.subject, editing->scope.direction),
-        node == NULL ? rule : node->position, below);
-    reason_set(&edit->remark,
-        "the edit would change more than that, as through an anchor or a merge key; edit %s",
-        yaml_doc_name(doc));
-    buf_init(&text, edit->mem, 2 * YAML_FILE_SIZE_MAX);
-    bool is_edited = yaml_edit(yaml_doc_text(doc), path.text, value, &text) &&
-                     (!editing->keeps_comments || count_comment_signs(buf_span(&text)) ==
-                                                      count_comment_signs(yaml_doc_text(doc)));
-    struct policy_yaml *next = is_edited ? load_with(edit, doc, buf_span(&text)) : NULL;
-    buf_destroy(&text);
-    struct arena scratch;
-    arena_init(&scratch, edit->mem);
-    bool done =
-        next != NULL && policy_scope_confines(&editing->scope, edit->loaded, next, &scratch);
-    arena_destroy(&scratch);
-    policy_yaml_free(done ? edit->loaded : next);
-    edit->loaded = done ? next : edit->loaded;
-    return done;
-}
-
-/* ---- New rules ---- */
-
-static bool
-has_id(const struct editing *editing, const char *id)
-{
-    bool is_taken = strcmp(id, "default") == 0 || strcmp(id, POLICY_RESERVED_ID) == 0;
-    for (uint32_t i = 0; !is_taken && i < rule_count(editing); i++) {
-        is_taken = span_is(rule_at(editing, i)->id, id);
-    }
-    return is_taken;
-}
-
-/* An unused id of `start` and the words of the scope: stock.* gives "stock". */
-static struct reason
-choose_id(const struct editing *editing, const char *start)
-{
-    const char *origin = editing->scope.origin;
-    const char *name = origin != NULL ? origin : editing->scope.pattern;
-    struct reason words = { "" };
-    struct reason id;
-    for (size_t i = 0; name[i] != '\0' && i < ID_NAME_SIZE_MAX; i++) {
-        if (ascii_is_word((uint8_t)name[i])) {
-            bool has_gap = words.text[0] != '\0' && !ascii_is_word((uint8_t)name[i - 1]);
-            reason_add(&words, "%s%c", has_gap ? "-" : "", name[i]);
-        }
-    }
-    reason_set(&id, "%s%s%s", start, origin != NULL ? "transit-" : "",
-        words.text[0] == '\0' ? "names" : words.text);
-    size_t size = strlen(id.text);
-    for (unsigned number = 2; has_id(editing, id.text); number++) {
-        id.text[size] = '\0';
-        reason_add(&id, "-%u", number);
-    }
-    return id;
-}
-
-/* Apply step() with editing->value. */
-static bool
-step_with_value(struct editing *editing, uint32_t rule, const char *below)
-{
-    buf_add_u8(&editing->value, '\0');
-    reason_set(&editing->edit->remark, "there is no memory for the rule");
-    return !editing->value.overflowed &&
-           step(editing, rule, below, (const char *)editing->value.data);
-}
-
-/* Insert a rule for the scope at `place`. */
-static bool
-insert_rule(struct editing *editing, uint32_t place, enum policy_action action, const char *prefix)
-{
-    const struct reason id =
-        choose_id(editing, action == POLICY_REJECT ? POLICY_UNSHARED_PREFIX : "");
-    const struct policy_draft draft = { .subject = editing->scope.subject,
-        .id = id.text,
-        .pattern = editing->scope.pattern,
-        .origin = editing->scope.origin,
-        .prefix = prefix,
-        .action = action };
-    buf_reset(&editing->value);
-    policy_draft_write(&draft, &editing->value);
-    return step_with_value(editing, place, "");
-}
-
-/* The node at the same place in another reading of its document. */
-static const struct yaml_node *
-find_twin(const struct yaml_doc *doc, const struct yaml_node *node)
-{
-    if (node->parent == NULL) {
-        return yaml_doc_root(doc);
-    }
-    const struct yaml_node *parent = find_twin(doc, node->parent);
-    return node->key != NULL ? yaml_find(parent, node->key->text)
-                             : yaml_item(parent, node->position);
-}
-
-/* Whether the rule's conditions, as written, depend on a variable or a definition. */
-static bool
-has_reference(const struct editing *editing, uint32_t rule)
-{
-    const struct yaml_node *node = node_at(editing, rule);
-    struct yaml_errors errors;
-    yaml_errors_init(&errors);
-    struct yaml_doc *written = yaml_load_text("", yaml_doc_text(node->doc), NULL, &errors);
-    const struct yaml_node *match =
-        written == NULL ? NULL : yaml_find(find_twin(written, node), "match");
-    bool has =
-        written == NULL ||
-        (match != NULL && (policy_draft_has_variable(match) || policy_draft_has_definition(match)));
-    yaml_doc_free(written);
-    yaml_errors_destroy(&errors);
-    return has;
-}
-
-/*
- * Insert a copy of a rule at `place`: for the scope and with `prefix`, or whole if that
- * is NULL. Variables and definitions stay as written, so that the copy follows their changes.
- */
-static bool
-copy_rule(struct editing *editing, uint32_t rule, uint32_t place, const char *prefix)
-{
-    const struct yaml_node *node = node_at(editing, rule);
-    const char *noun = policy_subject_noun(editing->scope.subject);
-    const struct reason id = choose_id(editing, "");
-    struct yaml_errors errors;
-    yaml_errors_init(&errors);
-    struct yaml_doc *written = yaml_load_text("", yaml_doc_text(node->doc), NULL, &errors);
-    const struct policy_draft draft = { .subject = editing->scope.subject,
-        .id = id.text,
-        .pattern = prefix == NULL ? NULL : editing->scope.pattern,
-        .prefix = prefix,
-        .action = rule_at(editing, rule)->action,
-        .model = written == NULL ? NULL : find_twin(written, node) };
-    const char *fault = draft.model == NULL ? "cannot be read again" : NULL;
-    if (policy_draft_has_variable(yaml_find(yaml_find(draft.model, "match"), noun)) ||
-        policy_draft_has_variable(yaml_find(yaml_find(draft.model, "set"), noun)) ||
-        policy_draft_has_variable(yaml_find(draft.model, "action"))) {
-        fault = "has a variable in its names or its action, and cannot be split; edit it";
-    }
-    buf_reset(&editing->value);
-    policy_draft_write(&draft, &editing->value);
-    yaml_doc_free(written);
-    yaml_errors_destroy(&errors);
-    return fault == NULL ? step_with_value(editing, place, "")
-                         : refuse_for_rule(editing, rule, fault);
-}
-
-/* Move a rule up to `place`. It is only copied if its comments, anchors or file would be lost. */
-static bool
-raise_rule(struct editing *editing, uint32_t rule, uint32_t place)
-{
-    struct reason id;
-    reason_set(&id, "%.*s", SPAN_ARGS(rule_at(editing, rule)->id));
-    if (!copy_rule(editing, rule, place, NULL)) {
-        return false;
-    }
-    editing->keeps_comments = true;
-    bool is_moved = node_at(editing, place)->doc == node_at(editing, rule + 1)->doc &&
-                    step(editing, rule + 1, "", NULL);
-    editing->keeps_comments = false;
-    if (!is_moved) {
-        list_rule(editing, rule + 1, &editing->edit->copied);
-        return true;
-    }
-    buf_reset(&editing->value);
-    policy_draft_write_text(id.text, &editing->value);
-    return step_with_value(editing, place, ".id");
-}
-
 /* ---- Terms ---- */
 
 static bool
@@ -427,7 +151,7 @@ set_time(struct editing *editing, uint32_t rule, const char *key, const char *wa
     }
     bool removes = strcmp(wanted, POLICY_EDIT_OFF) == 0;
     reason_set(&path, ".%s%s", key, removes ? "" : ".for");
-    return step(editing, rule, path.text, removes ? NULL : wanted);
+    return editing_step(editing, rule, path.text, removes ? NULL : wanted);
 }
 
 static bool
@@ -458,14 +182,14 @@ split_rule(struct editing *editing, uint32_t rule, uint32_t place)
     if (editing->scope.pattern == NULL || (!is_suspended && yaml_find(node, "limits") != NULL) ||
         source->set_function_id.size > 0 || !policy_draft_find_prefix(source, &prefix) ||
         !includes(editing, source->functions, span_from_text(editing->scope.pattern))) {
-        return refuse_for_rule(editing, rule,
+        return editing_refuse(editing, rule,
             "accepts it together with other names, and cannot be split; give the rule's whole "
             "pattern, or edit it");
     }
-    if (!copy_rule(editing, rule, place, prefix.text)) {
+    if (!editing_copy_rule(editing, rule, place, prefix.text)) {
         return false;
     }
-    list_rule(editing, rule + 1, &editing->edit->copied);
+    editing_list_rule(editing, rule + 1, &editing->edit->copied);
     return true;
 }
 
@@ -477,7 +201,7 @@ set_name(struct editing *editing, uint32_t rule, const char *key, const char *na
     reason_set(&path, ".%s.%s", key, policy_subject_noun(editing->scope.subject));
     buf_reset(&editing->value);
     policy_draft_write_text(name, &editing->value);
-    return step_with_value(editing, rule, path.text);
+    return editing_step_with_value(editing, rule, path.text);
 }
 
 static bool
@@ -491,12 +215,12 @@ set_prefix(struct editing *editing, uint32_t rule)
         return true;
     }
     if (!editing->may_rename || !is_rule_inside(editing, source)) {
-        return refuse_for_rule(editing, rule,
+        return editing_refuse(editing, rule,
             "accepts it under another name, which may be in use; leave out --prefix, or first "
             "unshare the rule's whole pattern");
     }
     if (!has_prefix || source->functions.count != 1) {
-        return refuse_for_rule(editing, rule,
+        return editing_refuse(editing, rule,
             "can get a new prefix only if it has one pattern, and renames by no more than a "
             "prefix; leave out --prefix, or edit it");
     }
@@ -523,9 +247,9 @@ apply_terms(struct editing *editing, uint32_t rule)
            ((is_rule_inside(editing, rule_at(editing, rule)) || split_rule(editing, rule, rule)) &&
                set_time(editing, rule, "cache", terms->cache) &&
                set_time(editing, rule, "keep", terms->keep) &&
-               (!terms->replies || step(editing, rule, ".replies", "true")) &&
+               (!terms->replies || editing_step(editing, rule, ".replies", "true")) &&
                (has_terms(editing, rule) ||
-                   refuse_for_rule(editing, rule, "has that key from a merge key; edit it")));
+                   editing_refuse(editing, rule, "has that key from a merge key; edit it")));
 }
 
 /* ---- share ---- */
@@ -577,7 +301,7 @@ name_rejecting_rules(struct editing *editing, const bool *decides, const bool *l
             continue;
         }
         reason_add(remark, "%s%s rejects %s", remark->text[0] == '\0' ? "" : "; ",
-            name_rule(rule).text, accepts ? "a part of it" : "it");
+            editing_name_rule(rule).text, accepts ? "a part of it" : "it");
         if (rule->reason.size > 0) {
             reason_add(remark, ": %.*s", SPAN_ARGS(rule->reason));
         } else if (policy_rule_is_unshared(rule) && accepts && !hides_accepting_rule(editing, i)) {
@@ -626,7 +350,7 @@ add_rule(struct editing *editing, uint32_t place)
         if (scope.origin != NULL ||
             !policy_rule_view_init(rule_at(editing, i), scope.direction, &editing->arena, &view) ||
             !policy_rule_is_unconditional(&view)) {
-            list_rule(editing, i, &editing->edit->bypassed);
+            editing_list_rule(editing, i, &editing->edit->bypassed);
         }
     }
     for (uint32_t i = 0; editing->edit->bypassed.text[0] != '\0' && i < place; i++) {
@@ -636,7 +360,7 @@ add_rule(struct editing *editing, uint32_t place)
                 SPAN_ARGS(rule_at(editing, i)->id));
         }
     }
-    return insert_rule(editing, place, POLICY_ACCEPT, editing->terms.prefix);
+    return editing_insert_rule(editing, place, POLICY_ACCEPT, editing->terms.prefix);
 }
 
 /* Whether the rule is from an unshare of a pattern that includes the whole scope. */
@@ -654,7 +378,7 @@ note_lifted(struct editing *editing, uint32_t unshare)
 {
     const struct span reason = rule_at(editing, unshare)->reason;
     if (reason.size > 0) {
-        list_rule(editing, unshare, &editing->edit->lifted);
+        editing_list_rule(editing, unshare, &editing->edit->lifted);
         reason_add(&editing->edit->lifted, ": %.*s", SPAN_ARGS(reason));
     }
 }
@@ -684,8 +408,8 @@ add_exception(struct editing *editing, uint32_t place)
                       !includes(editing, rule->functions, span_from_text(editing->scope.pattern))) {
             return true; /* explain_rest() names the unshare to undo */
         }
-        if (!decides[i] && rule->action == POLICY_REJECT && has_reference(editing, i)) {
-            return refuse_for_rule(editing, i,
+        if (!decides[i] && rule->action == POLICY_REJECT && editing_has_reference(editing, i)) {
+            return editing_refuse(editing, i,
                 "rejects by a variable or a definition, which an exception above it would get "
                 "around; undo the wider unshare, or edit the policy");
         }
@@ -708,7 +432,7 @@ add_exception(struct editing *editing, uint32_t place)
         editing->edit->has_widened_include |=
             decides[i] && node_at(editing, rule)->doc != node_at(editing, place)->doc;
         if (decides[i] && !(is_rule_inside(editing, rule_at(editing, rule))
-                                  ? raise_rule(editing, rule, place + added)
+                                  ? editing_raise_rule(editing, rule, place + added)
                                   : split_rule(editing, rule, place + added))) {
             return false;
         }
@@ -756,7 +480,7 @@ apply_terms_to_all(struct editing *editing)
         if (decides[i] && rule_at(editing, i)->action == POLICY_ACCEPT &&
             (local[i] || !has_local || is_rule_inside(editing, rule_at(editing, i)))) {
             if (uncached[i] && is_on(editing->terms.cache)) {
-                list_rule(editing, i, &editing->edit->newly_cached);
+                editing_list_rule(editing, i, &editing->edit->newly_cached);
             }
             done = apply_terms(editing, i);
         }
@@ -801,7 +525,7 @@ share(struct editing *editing)
     if (undoes) {
         note_lifted(editing, find_own_unshare(editing));
     }
-    if ((undoes && !step(editing, find_own_unshare(editing), "", NULL)) ||
+    if ((undoes && !editing_step(editing, find_own_unshare(editing), "", NULL)) ||
         (widens && !widen(editing)) || !apply_terms_to_all(editing)) {
         return false;
     }
@@ -833,7 +557,8 @@ unshare(struct editing *editing)
     if (first == rule_count(editing)) {
         first = next_meeting(editing, editing->scope, 0);
     }
-    return find_own_unshare(editing) <= first || insert_rule(editing, first, POLICY_REJECT, NULL);
+    return find_own_unshare(editing) <= first ||
+           editing_insert_rule(editing, first, POLICY_REJECT, NULL);
 }
 
 struct policy_edit_state
