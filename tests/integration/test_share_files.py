@@ -316,6 +316,13 @@ class FilesTest(HostsCase):
         text = WILD.replace("accept", "accept, valid: {until: 2020-01-01}")
         self.assertEqual(self.edit(self.edit(text, "unshare eu --export 'orders.*'"), "share eu --export 'orders.*'"), text)
 
+    def test_an_unshare_outlasts_the_renewal_of_an_expired_rule(self):
+        old = "    - {id: trial, match: {function: 'orders.*'}, valid: {until: 2020-01-01}, action: accept}\n"
+        text = WILD.replace("    # Orders\n", old)
+        edited = self.edit(text, "unshare eu --export orders.get")
+        self.assertLess(edited.index("unshared-orders-get"), edited.index("id: trial"))
+        self.assertEqual(self.edit(edited, "share eu --export orders.get"), text)
+
     def test_a_warning_names_the_present_cause(self):
         text = self.edit(WILD, "unshare eu --export orders.get")
         self.assertNotIn("unshared", self.us.ctl("share eu --export 'orders.*' --export orders.get --files-only"))

@@ -545,6 +545,27 @@ explain(struct editing *editing)
 /* ---- unshare ---- */
 
 /* Other unshares do not count, so this one still holds after they are undone. */
+/*
+ * The first rule up to `first` that has ever accepted a part of the scope, so that renewing its period lifts no unshare.
+ * Only the file of `first` counts, since another one may belong to other partners too.
+ */
+static uint32_t
+first_ever_accepting(struct editing *editing, uint32_t first)
+{
+    struct policy_scope scope = before_unshares(editing->scope);
+    scope.since.ns = 0;
+    const bool *decided =
+        policy_scope_find_deciders(&scope, editing->edit->loaded, &editing->arena);
+    for (uint32_t rule = 0; decided != NULL && first < rule_count(editing) && rule < first;
+         rule++) {
+        if (decided[rule] && rule_at(editing, rule)->action == POLICY_ACCEPT &&
+            node_at(editing, rule)->doc == node_at(editing, first)->doc) {
+            return rule;
+        }
+    }
+    return first;
+}
+
 static bool
 unshare(struct editing *editing)
 {
@@ -558,7 +579,7 @@ unshare(struct editing *editing)
         first = next_meeting(editing, editing->scope, 0);
     }
     return find_own_unshare(editing) <= first ||
-           editing_insert_rule(editing, first, POLICY_REJECT, NULL);
+           editing_insert_rule(editing, first_ever_accepting(editing, first), POLICY_REJECT, NULL);
 }
 
 struct policy_edit_state
