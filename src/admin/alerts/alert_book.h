@@ -78,7 +78,7 @@ struct alert {
     struct wall acknowledged_at;
     bool is_found; /* in this round; set it to keep an alert whose subject cannot be judged */
     /* For alert_sender.h. */
-    bool has_stopped;      /* as have all its faults of the last round */
+    bool has_stopped;      /* the harm of all its faults of the last round is over */
     bool is_sent;          /* that it fires */
     bool is_sent_resolved; /* that it is resolved */
     bool is_own;           /* this bridge has sent it, or tried to, so no sibling takes it over */
@@ -88,6 +88,7 @@ struct alert {
     uint32_t message_severity; /* that of the message under way */
     bool has_former_name;      /* it was sent before this bridge or its federation was renamed */
     struct wall relabelled_at;
+    struct instant takeover_at; /* until then it stays with the sibling, if it has stopped */
     uint64_t part_of;
     /* Private. */
     uint64_t hash;

@@ -229,16 +229,20 @@ repeat_relabelled(const struct alert_sender *sender)
 }
 
 /*
- * An alert that the sibling no longer sends is news again, unless its harm has stopped: the siblings' windows end at different
- * times, and the receiver would hear "firing" after "resolved". Its end is news only once this bridge has sent it.
+ * An alert that the sibling no longer sends is news again. If its harm has stopped, that waits: the sibling's window may just have
+ * ended before ours, and the receiver would get "firing" after "resolved". Its end is news only once this bridge has sent it.
  */
 static void
-leave_to_siblings(const struct alert_sender *sender)
+leave_to_siblings(const struct alert_sender *sender, struct instant now)
 {
     for (struct alert *alert = NULL; (alert = alert_next(&sender->book->now, alert)) != NULL;) {
         if (alert->state == ALERT_FIRING && !alert->is_own) {
-            bool is_settled = alert->is_sent_resolved && alert->has_stopped;
-            alert->is_sent = is_settled || sender->is_sent_by_sibling(sender, alert);
+            bool is_left = sender->is_sent_by_sibling(sender, alert);
+            if (is_left) {
+                alert->takeover_at = instant_after(now, ALERT_TAKEOVER_NS);
+            }
+            alert->is_sent =
+                is_left || (alert->has_stopped && !instant_reached(alert->takeover_at, now));
             alert->is_sent_resolved |= alert->is_sent;
         }
     }
@@ -265,7 +269,7 @@ alert_sender_notice(struct alert_sender *sender, struct now now)
         repeat_relabelled(sender);
     }
     if (sender->is_sent_by_sibling != NULL) {
-        leave_to_siblings(sender);
+        leave_to_siblings(sender, now.mono);
     }
     if (next_news(sender->book, NULL) == NULL) {
         sender->due = (struct instant){ 0 };

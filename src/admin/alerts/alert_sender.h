@@ -29,6 +29,9 @@
 /* Alertmanager resolves an alert that is not repeated. */
 #define ALERT_REPEAT_NS (UINT64_C(60) * SEC_NS)
 
+/* An alert whose harm has stopped is taken over this long after a sibling has last listed it. */
+#define ALERT_TAKEOVER_NS (UINT64_C(60) * SEC_NS)
+
 /* Where to. Texts live until another target is given. */
 struct alert_target {
     const char *url;     /* NULL: nothing is sent */

@@ -326,11 +326,26 @@ TEST_LOOP(an_alert_that_a_sibling_has_resolved_is_sent_again_only_if_its_harm_go
     has_stopped = true;
     judge_for(1, "eu", NULL);
     sibling_sends = false;
-    judge_for(200, "eu", NULL);
+    judge_for(55, "eu", NULL);
     ck_assert_uint_eq(heard_count, 0);
     has_stopped = false;
     judge_for(20, "eu", NULL);
     ck_assert_uint_gt(heard_count, 0);
+}
+
+/* The sibling was about to send it, but then it has died, or its webhook has failed. */
+TEST(a_past_loss_that_a_sibling_gives_up_is_still_sent_and_resolved)
+{
+    sender.is_sent_by_sibling = is_sent_by_sibling;
+    has_stopped = true;
+    sibling_sends = true;
+    judge_for(5, "eu", NULL);
+    sibling_sends = false;
+    judge_for(100, "eu", NULL);
+    ck_assert_uint_eq(heard_count, 1);
+    ck_assert_str_eq(text_of("status", 0, NULL), "firing");
+    judge_for(20, NULL, NULL);
+    ck_assert_str_eq(text_of("status", 0, NULL), "resolved");
 }
 
 TEST(only_another_ca_file_ends_the_pause_of_the_same_url)
