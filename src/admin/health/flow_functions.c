@@ -122,14 +122,26 @@ find_reason(const struct rib *rib, const struct used_function *used)
     return used->loss.state;
 }
 
+static bool
+is_in_roster(const struct admin_bridge *admin, struct span url)
+{
+    const struct member *member = bridge_member(admin->bridge);
+    struct member_node node;
+    for (size_t cursor = 0; member_next_node(member, &cursor, admin->alerts.findings.now, &node);) {
+        if (span_equal(node.url, url)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A silent member that has just lost its connection. Once it is dead, the roster forgets it together with its exports. Empty: there is none. */
 static struct span
 find_forgotten_member(const struct admin_bridge *admin)
 {
     NOTES_EACH (member_notes, last, &admin->alerts.findings.notes.last) {
         const struct span url = round_notes_key(last)->name;
-        if (last->has_failed && !last->is_outlived &&
-            !member_connected(bridge_member(admin->bridge), url)) {
+        if (last->has_failed && !last->is_outlived && !is_in_roster(admin, url)) {
             return url;
         }
     }

@@ -428,3 +428,22 @@ TEST(a_silent_member_keeps_its_alert_until_its_export_returns)
     watch(15);
     ck_assert(!fires("member-silent"));
 }
+
+/* The other member runs, as its descriptors show, but has never had a connection with the bridge. */
+TEST(a_member_that_has_long_been_disconnected_is_not_blamed_for_a_loss)
+{
+    open_flows(SITE_COUNT);
+    move_admin(AP);
+    use(0);
+    for (int i = 0; i < 30; i++) {
+        rig_peer_tell_of_node(&rig, nodes[AP], SPAN("ws://other:1"));
+        if (i == 20) {
+            ck_assert(fires("member-disconnected"));
+            rig_peer_retract(&rig, nodes[AP], offer);
+        }
+        watch(10);
+    }
+    ck_assert(fires("function-lost"));
+    const char *cause = admin_get_text(find_finding("function-lost"), "cause");
+    ck_assert_msg(strstr(cause, "was lost at that time") == NULL, "%s", cause);
+}
