@@ -38,7 +38,10 @@ has_publications_at_risk(const struct admin_link *link)
     return false;
 }
 
-/* The words count, and not the party: siblings that do not send would keep that alive for each other. */
+/*
+ * Whether the sibling's own backlog lacks a subscriber. Its `party` cannot tell: a sibling that does not send copies that, so two
+ * of them would confirm each other for ever.
+ */
 static bool
 is_unread_at_sibling(const json_t *entry, struct span link, struct span rule_id)
 {

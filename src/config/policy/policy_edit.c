@@ -544,7 +544,6 @@ explain(struct editing *editing)
 
 /* ---- unshare ---- */
 
-/* Other unshares do not count, so this one still holds after they are undone. */
 /*
  * The first rule up to `first` that has ever accepted a part of the scope, so that renewing its period lifts no unshare.
  * Only the file of `first` counts, since another one may belong to other partners too.
@@ -566,6 +565,7 @@ first_ever_accepting(struct editing *editing, uint32_t first)
     return first;
 }
 
+/* Other unshares do not count, so this one still holds after they are undone. */
 static bool
 unshare(struct editing *editing)
 {
