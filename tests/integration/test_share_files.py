@@ -158,6 +158,15 @@ class FilesTest(HostsCase):
                 self.assertEqual(re.findall(r"rule '([\w-]+)' \S+ rejects", said), named)
                 self.assertEqual("only if it meets" in said, bool(named))
 
+    def test_a_rule_that_rejects_a_part_is_not_said_to_reject_all(self):
+        rules = "export:\n  rules:\n    - {id: first, match: %s, action: reject}\n"
+        for match in ("{tags: {any: internal}}", "{version: '<2.0.0'}", "{function: orders.delete}"):
+            with self.subTest(match):
+                self.refuse(rules % match, "share eu --export 'orders.*' --cache off", r"'first' \S+ rejects a part of it; no rule accepts it now")
+        self.refuse(rules % "{function: orders.delete}" + "    - {id: second, match: {function: orders.get}, action: reject}\n",
+                    "share eu --export 'orders.*' --cache off", r"'first' \S+ rejects a part of it; rule 'second' \S+ rejects a part of it")
+        self.refuse(rules % "{function: 'orders.*'}", "share eu --export 'orders.*'", r"'first' \S+ rejects it")
+
     def test_unshare_refuses_a_name_that_has_our_prefix(self):
         text = self.edit("", "share eu --import-topic 'tick.*' --prefix eu.")
         self.refuse(text, "unshare eu --import-topic 'eu.tick.*'", r"earlier name: --import-topic 'tick\.\*'")

@@ -300,8 +300,10 @@ name_rejecting_rules(struct editing *editing, const bool *decides, const bool *l
                               &editing->scope, editing->edit->loaded, i, editing->edit->mem))) {
             continue;
         }
+        bool decides_alone = memchr(local, true, i) == NULL &&
+                             memchr(&local[i + 1], true, rule_count(editing) - i) == NULL;
         reason_add(remark, "%s%s rejects %s", remark->text[0] == '\0' ? "" : "; ",
-            editing_name_rule(rule).text, accepts ? "a part of it" : "it");
+            editing_name_rule(rule).text, !accepts && decides_alone ? "it" : "a part of it");
         if (rule->reason.size > 0) {
             reason_add(remark, ": %.*s", SPAN_ARGS(rule->reason));
         } else if (policy_rule_is_unshared(rule) && accepts && !hides_accepting_rule(editing, i)) {
