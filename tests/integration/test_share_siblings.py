@@ -605,6 +605,15 @@ class InUseTest(SiblingsCase):
         us.ctl("sync")
         self.assertEqual(second.read(POLICY), us.read(POLICY))
 
+    def test_the_advice_to_sync_a_rollback_allows_for_an_unread_file(self):
+        us = self.us
+        self.add_siblings("us-2")
+        us.ctl("unshare eu --export math.add --yes --files-only")
+        self.assertIn("applied this policy alone", us.ctl("unshare eu --export math.add --yes --all"))
+        self.assertIn("mpregctl sync\nBut sync sends nothing if the files have changes that are not in use. Then repeat this change there.",
+                      us.ctl("policy rollback"))
+        self.assertIn("changes that are not in use", us.ctl("sync", 1))
+
     def test_the_advice_to_sync_names_an_applied_policy_that_stops_it(self):
         us = self.us
         self.pair(self.first_bridge("ap").start(), us, "--import '**' --prefix us.", "--export 'math.*'")

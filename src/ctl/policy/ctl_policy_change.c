@@ -253,6 +253,19 @@ tell(const struct ctl *ctl, const json_t *policy, bool may_revert, json_t *diffe
     return APP_OK;
 }
 
+static void
+print_sync_obstacle(const struct ctl *ctl, const json_t *policy)
+{
+    FILE *out = ctl->json ? stderr : stdout;
+    if (ctl_policy_outcome(policy, log_sink_now().wall).end == CTL_POLICY_UNCONFIRMED) {
+        (void)fprintf(out, "But sync sends nothing until you have confirmed the change.\n");
+    } else if (strcmp(ctl->command->name, "reload") != 0) {
+        /* The bridge has compared with the files as it last read them, which may be long ago. */
+        (void)fprintf(out, "But sync sends nothing if the files have changes that are not in use. "
+                           "Then repeat this change there.\n");
+    }
+}
+
 int
 ctl_policy_change_run(const struct ctl *ctl, json_t *body)
 {
@@ -274,10 +287,8 @@ ctl_policy_change_run(const struct ctl *ctl, json_t *body)
         bool is_in_files = strcmp(verb, "reload") == 0 ||
                            (json_is_array(differing) && json_array_size(differing) == 0);
         const char *config_file = is_in_files ? ctl_local_config_file(ctl) : NULL;
-        if (ctl_carry_print_differing(ctl, config_file, siblings) &&
-            ctl_policy_outcome(policy, log_sink_now().wall).end == CTL_POLICY_UNCONFIRMED) {
-            (void)fprintf(ctl->json ? stderr : stdout,
-                "But sync sends nothing until you have confirmed the change.\n");
+        if (ctl_carry_print_differing(ctl, config_file, siblings)) {
+            print_sync_obstacle(ctl, policy);
         }
         if (names_version && !is_in_files && json_object_size(siblings) > 0) {
             (void)fprintf(ctl->json ? stderr : stdout,
