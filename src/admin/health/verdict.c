@@ -143,6 +143,14 @@ is_same_event(const json_t *finding, const json_t *lead)
                        (finding_kind_of(lead) == FINDING_FUNCTION_LOST)));
 }
 
+/* The subject of `cluster-lost` is its bridge, so the list has one for each bridge that has lost the cluster. */
+static bool
+is_same_loss_of_cluster(const json_t *finding, const json_t *lead)
+{
+    return finding_kind_of(lead) == FINDING_CLUSTER_LOST && finding != lead &&
+           have_same(finding, lead, "id") && !has_stopped(finding);
+}
+
 /* The functions or topics of the lead's event. */
 struct extent {
     size_t function_count;
@@ -155,9 +163,10 @@ measure(const json_t *findings, const json_t *lead)
     struct extent extent = { .since = verdict_since_of(lead) };
     json_t *names = json_object();
     bool has_flows = !has_text(lead, "direction", "") || !has_text(lead, "topic", "");
-    for (size_t i = 0; i < json_array_size(findings) && has_flows; i++) {
+    for (size_t i = 0; i < json_array_size(findings); i++) {
         const json_t *finding = json_array_get(findings, i);
-        if (weigh(finding) >= FINDING_SEVERITY_WARNING && is_same_event(finding, lead)) {
+        if (weigh(finding) >= FINDING_SEVERITY_WARNING &&
+            (has_flows ? is_same_event(finding, lead) : is_same_loss_of_cluster(finding, lead))) {
             const struct wall since = verdict_since_of(finding);
             extent.since = since.ns != 0 && since.ns < extent.since.ns ? since : extent.since;
             extent.function_count = max_u64(extent.function_count,
@@ -215,15 +224,13 @@ add_topics(struct reason *text, const json_t *lead, size_t count)
     }
 }
 
-/* The other bridges with the lead's fault. The subject of `cluster-lost` is its bridge, so the list has one for each. */
+/* The other bridges with the lead's fault. */
 static size_t
 count_other_bridges(const json_t *findings, const json_t *lead)
 {
     size_t count = json_array_size(json_object_get(lead, "also_on"));
-    bool is_lost = finding_kind_of(lead) == FINDING_CLUSTER_LOST;
-    for (size_t i = 0; i < json_array_size(findings) && is_lost; i++) {
-        const json_t *finding = json_array_get(findings, i);
-        count += finding != lead && have_same(finding, lead, "id") && !has_stopped(finding);
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        count += is_same_loss_of_cluster(json_array_get(findings, i), lead);
     }
     return count;
 }

@@ -100,6 +100,10 @@ static const struct {
     { "two such bridges, and one that is back", "[" FINDING("cluster-lost", "failed", "") "," FINDING("cluster-lost", "warning", ",'bridge':'us-2'") ","
         FINDING("cluster-lost", "warning", ",'bridge':'us-3','stopped':true") "]", "failed", 3, "cluster",
         "Traffic between our cluster and 2 bridges is interrupted, since 09:42 UTC (4 min). The fault is in our cluster: why" },
+    { "two such bridges, and ours has restarted", "[" FINDING("cluster-lost", "failed", ",'since':'2026-03-05T09:45:00Z'") ","
+        FINDING("cluster-lost", "warning", ",'bridge':'us-2'") ","
+        FINDING("cluster-lost", "warning", ",'bridge':'us-3','stopped':true,'since':'2026-03-05T09:30:00Z'") "]", "failed", 3, "cluster",
+        "Traffic between our cluster and 2 bridges is interrupted, since 09:42 UTC (4 min). The fault is in our cluster: why" },
     { "a new partner", "[" FINDING("link-down", "failed", ",'explained_by':'new-partner','since':'2026-03-01T00:00:00Z'") "]", "warning", 1,
         "path", "Bridge us-1 needs attention, since 2026-03-01 (4 days). The fault is on the path to eu, or at its end: why" },
     { "a sibling's clock is ahead", "[" FINDING("partner-topics-failing", "failed", ",'since':'2026-03-05T10:00:00Z'") "]", "failed", 1,
