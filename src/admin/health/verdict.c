@@ -568,6 +568,17 @@ endangers_traffic(const json_t *finding)
            (flow_of(finding)[0] != '\0' && harm_of(finding) != HARM_NONE);
 }
 
+/* Whether its alert is graver than a warning, or a certificate may end before the morning. */
+static bool
+cannot_wait(const json_t *finding)
+{
+    uint32_t kind = finding_kind_of(finding);
+    const char *severity = kind == FINDING_KIND_COUNT ? NULL : finding_row(kind)->severity;
+    return kind == FINDING_CERTIFICATE_EXPIRING || kind == FINDING_TABLE_DIVERGED ||
+           (severity != NULL && strcmp(severity, "warning") != 0 &&
+               !json_is_true(json_object_get(finding, "covered")));
+}
+
 /* Each bridge lists its own findings first, so among functions the order must not count. Else siblings would say different things. */
 static bool
 leads_before(const json_t *finding, const json_t *lead)
@@ -581,7 +592,8 @@ leads_before(const json_t *finding, const json_t *lead)
     /* "Traffic passes" tells the operator that the repair can wait, so it must hide nothing urgent. */
     if (json_is_true(json_object_get(lead, "covered")) ||
         finding_kind_of(lead) == FINDING_ADDRESS_FAILING) {
-        return endangers_traffic(finding) && has_text(finding, "explained_by", "");
+        return (endangers_traffic(finding) || cannot_wait(finding)) &&
+               has_text(finding, "explained_by", "");
     }
     /* Another way had replaced this link, so the harm began when that way lost the origin. */
     if (finding_kind_of(lead) == FINDING_LINK_DOWN && !has_text(lead, "origin", "")) {
