@@ -214,7 +214,8 @@ add_topics(struct reason *text, const json_t *lead, size_t count)
 {
     const char *link = admin_get_text(lead, "link");
     if (has_text(lead, "origin", "")) {
-        reason_add(text, "Publications%s%s are %s", link[0] == '\0' ? "" : " over link ", link,
+        reason_add(text, "Publications%s%s %s %s", link[0] == '\0' ? "" : " over link ", link,
+            has_stopped(lead) ? "were" : "are",
             finding_kind_of(lead) == FINDING_TWO_CARRIERS ? "doubled" : "lost");
     } else if (count == 1) {
         reason_add(

@@ -67,6 +67,8 @@ static const struct {
         "warning", 3, "cluster", "Traffic passes with less redundancy, since 09:42 UTC (4 min). The fault is in our cluster: why" },
     { "lost publications beside it", "[" FINDING("link-down", "warning", ",'covered':true") "," FINDING("publications-lost", "warning", ",'party':'bridge'") "]",
         "warning", 2, "bridge", "Publications over link eu are lost, since 09:42 UTC (4 min). The fault is in our bridge us-1: why" },
+    { "a loss that is over", "[" FINDING("publications-lost", "warning", ",'party':'bridge','stopped':true") "]",
+        "warning", 1, "bridge", "Publications over link eu were lost, since 09:42 UTC (that has stopped). The fault is in our bridge us-1: why" },
     { "an export without a message", "[" FAILING("b", ",'direction':'export','party':'cluster'") "]", "failed", 1, "cluster",
         "b for eu is failing, since 09:42 UTC (4 min). The fault is in our cluster. Last error: ConnectionError" },
     { "a hub", "[" FAILING("b", ",'direction':'export','party_link':'ap'") "]", "failed", 1, "partner_cluster",
