@@ -287,6 +287,7 @@ create_service(struct bridge_settings *settings)
                      (state_dir == NULL || backlog_store_open(&admin->backlogs, admin->bridge,
                                                state_dir, &beside, &reason));
     if (has_state) {
+        policy_store_log_version(admin->policies);
         admin_state_restore_backlogs(admin);
     }
     return daemon_check(daemon, has_state, &reason);

@@ -84,7 +84,13 @@ remember(struct policy_store *store, const struct policy_version *version, struc
     store->versions[0].number = ++store->last_number;
     store->versions[0].applied_at = now;
     store->version_count++;
-    LOG_INFO(store->log, "policy.in_use", LOG_U64("version", store->last_number),
+}
+
+void
+policy_store_log_version(const struct policy_store *store)
+{
+    const struct policy_version *version = &store->versions[0];
+    LOG_INFO(store->log, "policy.in_use", LOG_U64("version", version->number),
         LOG_TEXT("origin", policy_origin_name(version->origin)),
         LOG_TEXT("author", version->author));
 }
@@ -397,6 +403,9 @@ end(struct policy_store *store, enum policy_store_outcome outcome, struct wall n
         adopt_files(store);
         store->config = job->config;
         commit(store, &job->version, store->diff.has_changes, now);
+        if (store->diff.has_changes) {
+            policy_store_log_version(store);
+        }
     } else {
         note_refusal(store, outcome);
         policy_set_destroy(&job->version.set);

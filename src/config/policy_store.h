@@ -121,6 +121,9 @@ struct policy_stored {
 MUST_CHECK bool policy_store_restore(
     struct policy_store *store, struct policy_stored *stored, struct now now);
 
+/* Log the newest version. A start calls it once, after any policy_store_restore(); later versions log themselves. */
+void policy_store_log_version(const struct policy_store *store);
+
 /* A change, other than a comparison, has ended or begins to wait for its confirmation. */
 struct policy_store_report {
     const char *outcome; /* policy_store_outcome_name(), "unconfirmed" or "confirmed" */

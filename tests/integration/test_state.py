@@ -99,6 +99,20 @@ class StateKeptTest(StateTest):
         self.ctl("policy", "rollback", "2")
         self.assert_blocked()
 
+    def test_a_start_logs_only_the_policy_version_that_it_uses(self):
+        def logged():
+            return [(fact["version"], fact["origin"]) for fact in self.bridge.facts("policy.in_use")]
+
+        self.start()
+        self.apply(BLOCK)
+        self.bridge.await_fact("policy.in_use", version=2)
+        self.assertEqual(logged(), [(1, "start"), (2, "apply")])
+        self.crash()
+        self.assertEqual(logged(), [(2, "apply")])
+        self.world.write("never.yaml", f"{NEVER}# edited\n")
+        self.crash()
+        self.assertEqual(logged(), [(3, "start")])
+
     def test_an_applied_policy_ends_with_a_warning_when_its_files_change(self):
         self.start()
         for number, read_files in enumerate((self.hang_up, self.crash)):
