@@ -117,7 +117,7 @@ class BackupOfState(BackupCase):
         Path(self.us.path("us-eu.yaml")).write_text(
             "policy: eu\nfederation: us\nlinks: eu\nexport:\n  rules:\n    - {id: math, match: {function: 'math.*'}, action: accept}\n")
         self.us.start()
-        self.assertIn("no call in the recorded part of the last 16 days", self.us.ctl("unshare eu --export math.add --yes"))
+        self.assertIn("The bridges that answer have seen no recent publication, and no call in the recorded part of the last 16 days", self.us.ctl("unshare eu --export math.add --yes"))
 
     def test_state_dir_may_be_a_link_to_another_disk(self):
         self.us.start().ctl("backup ../backup")

@@ -174,9 +174,10 @@ show_use(const struct sharing *sharing, const char *period)
         return;
     }
     if (json_array_size(sharing->use) == 0) {
-        (void)fprintf(out, "%s, and there was no call in %s.\n",
-            sharing->has_backlog ? "Publications wait for the partner"
-                                 : "The running bridges have seen no recent publication",
+        (void)fprintf(out, "%s no call in %s.\n",
+            sharing->has_backlog
+                ? "Publications wait for the partner. The bridges that answer have seen"
+                : "The bridges that answer have seen no recent publication, and",
             period);
     }
     print_use(sharing, POLICY_FUNCTIONS, period, out);
