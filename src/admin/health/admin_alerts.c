@@ -74,7 +74,11 @@ static PRINTF(5) void tell(const struct round *round, struct span subject, int64
         .has_ended = round->has_recovered,
         .rule = &fault,
     };
-    findings_report(round->admin, &finding);
+    if (when == CONDITION_FAILURES) {
+        ledger_findings_report_sum(round->admin, finding);
+    } else {
+        findings_report(round->admin, &finding);
+    }
 }
 
 /* ---- Links ---- */

@@ -419,6 +419,8 @@ void findings_check_transit(struct admin_bridge *admin, const struct admin_link 
 void findings_check_origins(struct admin_bridge *admin);
 void findings_check_records(struct admin_bridge *admin, struct now now);
 void ledger_findings_evaluate(struct admin_state *state, struct now now);
+/* Report `failures` with the party of its link's last refusal. Refusals that are usual for their function have no other finding. */
+void ledger_findings_report_sum(struct admin_bridge *admin, struct finding sum);
 
 /* Report a clock that differs by more than 5 s. `about` has the subject and the link, and for a sibling its name as `party_link`; `whose` follows "the clock of". */
 void findings_report_clock(

@@ -554,6 +554,55 @@ report_rule(struct admin_state *state, const struct usage_row *row,
     return true;
 }
 
+/* ---- The refusals of a link ---- */
+
+/* The link's last refusal, and the draft of its function. NULL: the ledger has none. */
+static const struct ledger_error *
+find_last_refusal(struct draft *draft, struct admin_state *state, struct span link)
+{
+    const struct ledger_error *last = NULL;
+    const struct usage_row *last_row = NULL;
+    LIST_EACH (struct usage_row, row, &state->usage.all, in_all) {
+        if (row->ledger_item == NULL || !span_equal(session_name_link(row->key.link), link)) {
+            continue;
+        }
+        for (const struct ledger_error *error = row->ledger_item->entry.errors; error != NULL;
+             error = error->next) {
+            if (error->is_refusal &&
+                (last == NULL || error->last_at.mono.ns > last->last_at.mono.ns) &&
+                begin_draft(draft, state, row)) {
+                last = error;
+                last_row = row;
+            }
+        }
+    }
+    return last != NULL && begin_draft(draft, state, last_row) ? last : NULL;
+}
+
+void
+ledger_findings_report_sum(struct admin_bridge *admin, struct finding sum)
+{
+    /* Each search walks all rows, so an outage of many links must not cause one for each. */
+    size_t count = 0;
+    for (size_t i = 0; i < FINDING_SEVERITY_COUNT; i++) {
+        count += admin->alerts.findings.next.counts[sum.kind][i];
+    }
+    struct draft draft;
+    const struct ledger_error *error = admin->state != NULL && count < FINDINGS_OF_KIND_MAX
+                                           ? find_last_refusal(&draft, admin->state, sum.link)
+                                           : NULL;
+    if (error != NULL) {
+        /* The notes of the function's own finding must stay as they are. */
+        draft.finding.subject = sum.subject;
+        blame_error(&draft, error);
+        sum.party = draft.finding.party;
+        sum.party_link = draft.finding.party_link;
+        sum.party_federation = draft.finding.party_federation;
+        sum.origin = draft.finding.origin;
+    }
+    findings_report(admin, &sum);
+}
+
 /* ---- Rounds ---- */
 
 /* The functions that each rule has named so far. A rule has its own count, so that no other fault hides its alert. */

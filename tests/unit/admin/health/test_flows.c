@@ -676,6 +676,42 @@ TEST(the_outage_behind_a_hub_explains_the_sum_of_its_refusals)
     admin_history_free(&admin.history);
 }
 
+/* A limit that has always refused some calls is usual for the function, so only the link's sum reports it. */
+TEST_LOOP(the_sum_of_usual_refusals_names_the_bridge_that_makes_them, 0, 2)
+{
+    static struct config_alert rule = { .name = "failures",
+        .when = CONDITION_FAILURES,
+        .limit = "5%",
+        .limit_value = 50000,
+        .window_value = LINK_WINDOW_5_MINUTES,
+        .severity = "warning" };
+    static const struct config_alerts alerts = { .enabled = true, .rules = &rule, .rule_count = 1 };
+    open_flows(SITE_COUNT);
+    move_admin(_i == 0 ? AP : US);
+    set_policy(AP, TO_HUB,
+        "export: {rules: [{id: r, match: {function: 'a.*'}, action: accept, "
+        "limits: {rate: 1/s, burst: 1}}]}\n");
+    rig_peer_offer(&rig, nodes[AP], (struct rib_facts){ .name = "a.f" });
+    watch(2);
+    admin_alerts_follow(&admin.alerts, &alerts);
+    admin.alerts.judge_state = judge_flows;
+    admin.admin.source.stats = count_nothing;
+    admin_bridge_note_history(&admin, rig.now.mono);
+    for (int second = 0; second < 60; second++) {
+        call("a.f", 10, NULL);
+        if (second % 10 == 0) {
+            (void)rig_peer_call(&rig, nodes[US], "a.f", "[]");
+        }
+        wait_seconds(1);
+        admin_state_refresh(&admin);
+        admin_bridge_note_history(&admin, rig.now.mono);
+        admin_alerts_run_round(&admin, rig.now);
+    }
+    ck_assert_ptr_null(find_finding("calls-refused"));
+    expect_verdict(_i == 0 ? "The fault is in our bridge" : "The fault is at the bridge of ap");
+    admin_history_free(&admin.history);
+}
+
 TEST(a_partner_that_blames_its_cluster_is_not_called_silent)
 {
     open_flows(SITE_COUNT);
