@@ -272,7 +272,13 @@ add_harm(struct reason *text, const json_t *findings, const json_t *lead, size_t
         }
         break;
     case HARM_CALLS:
-        add_functions(text, lead, function_count, "failing");
+        if (finding_kind_of(lead) == FINDING_FAILURES) {
+            /* The sum counts both directions, so the functions may be ours. */
+            reason_add(
+                text, "Calls over link %s %s failing", link, has_stopped(lead) ? "were" : "are");
+        } else {
+            add_functions(text, lead, function_count, "failing");
+        }
         break;
     case HARM_SPEED:
         add_functions(text, lead, function_count, "slow");

@@ -128,7 +128,7 @@ static const struct {
         "Functions for eu were failing, since 09:42 UTC (that has stopped). The fault is in our bridge us-1. Last error: rate_limited" },
     { "refusals that are not in that sum", "[" REFUSED("'party':'bridge','stopped':true") "," REFUSED("'party':'bridge','link':'ap'") ","
         FINDING("failures", "warning", "") "]", "warning", 1, "path",
-        "Functions of eu are failing, since 09:42 UTC (4 min). The fault is on the path to eu, or at its end: why" },
+        "Calls over link eu are failing, since 09:42 UTC (4 min). The fault is on the path to eu, or at its end: why" },
     { "a sum that outlasts its outage", "[" REFUSED("'party':'bridge','stopped':true") ","
         REFUSED("'party':'partner_cluster','direction':'import','stopped':true,'explained_by':'partner-unreachable'") ","
         FINDING("failures", "warning", ",'explained_by':'partner-unreachable'") "]", "warning", 1, "partner_cluster",
