@@ -125,6 +125,14 @@ class SiblingsTest(SiblingsCase):
         self.assertNotIn("numbers", us.ctl(f"policy rollback {good + 1}"))
         self.assertRegex(us.ctl("policy rollback"), r"repeat it there.\n$")
 
+    def test_applying_the_links_own_file_says_that_a_reload_lets_sync_carry_it(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        replace(us, POLICY, "math.*", "text.upper")
+        self.assertIn("not in the files, as the bridge last read them. If they have it now, reload", us.ctl(f"policy apply {POLICY}"))
+        self.assertIn("To carry the change over: mpregctl sync", us.ctl("reload"))
+        us.ctl("sync")
+        await_that("the sibling exports it", lambda: exported(second) == {"text.upper"})
+
     def test_sync_says_what_ends_a_siblings_rollback_when_no_file_changes(self):
         us, (second,) = self.us, self.add_siblings("us-2")
         us.ctl("share eu --export text.upper --all")

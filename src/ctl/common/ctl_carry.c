@@ -92,7 +92,8 @@ ctl_carry_print_differing(const struct ctl *ctl, const char *config_file, json_t
                                      : "cannot be asked, and may differ",
             is_source ? ""
             : config_file == NULL
-                ? " This change is not in the files, so repeat it there."
+                ? " This change is not in the files, as the bridge last read them. "
+                  "If they have it now, reload; otherwise repeat it there."
                 : " It does not get its files from here, so make each change on both.");
     }
     if (can_sync) {

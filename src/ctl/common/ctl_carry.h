@@ -18,8 +18,8 @@ void ctl_carry_print_command(const char *config_file, FILE *out);
 void ctl_carry_print_obstacle(const json_t *applied_links, FILE *out);
 
 /*
- * Print such names, and what to do. `config_file` is NULL for a change that is not in the files. With -o json the lines go to standard error.
- * Returns whether it has advised `sync`.
+ * Print such names, and what to do. `config_file` is NULL for a change that is not in the files that the bridge last read.
+ * With -o json the lines go to standard error. Returns whether it has advised `sync`.
  */
 bool ctl_carry_print_differing(const struct ctl *ctl, const char *config_file, json_t *names);
 
