@@ -76,6 +76,18 @@ class DiagnosisTest(HostsCase):
         self.assertRegex(us.ctl("doctor", 1), "failed +No MPREG server or node of the cluster is connected")
         await_that("the alert begins", lambda: re.search("critical .* cluster-lost", us.shell("mpregctl alerts || true")))
 
+    def test_a_restart_neither_resolves_a_lost_cluster_nor_ends_its_acknowledgement(self):
+        us, eu = self.linked()
+        us.node.kill()
+        firing = await_that("the alert fires", lambda: re.search(r"(cluster-lost:\S+) +firing", us.shell("mpregctl alerts || true")), 120)
+        us.ctl(f"alerts --acknowledge {firing[1]}")
+        eu.popen.send_signal(signal.SIGSTOP)  # so the stop lasts for some rounds of the alerts
+        us.stop()
+        eu.popen.send_signal(signal.SIGCONT)
+        self.assertNotRegex(us.text(), "alert.resolved.*cluster-lost")
+        us.start()
+        await_that("it returns as it was", lambda: re.search(r"cluster-lost:\S+ +acknowledged", us.shell("mpregctl alerts || true")))
+
     def test_siblings_that_have_only_each_other_raise_the_alert(self):
         us = self.first_bridge("us").start()
         self.second_bridge(us).start()

@@ -423,9 +423,10 @@ findings_check_cluster(struct admin_bridge *admin)
                         has_failure;
     findings_check_entry(admin);
     check_skipped(admin);
-    check_cluster_lost(admin,
-        !is_joining(admin) && lacks_member && !is_explained && !bridge_is_stopping(admin->bridge),
-        is_covered);
+    /* A stop neither loses the cluster, nor brings a lost one back. */
+    bool is_of_stop = bridge_is_stopping(admin->bridge) && !admin->alerts.findings.cluster.is_lost;
+    check_cluster_lost(
+        admin, !is_joining(admin) && lacks_member && !is_explained && !is_of_stop, is_covered);
     if (is_deferred) {
         findings_report(admin, &(struct finding){ .kind = FINDING_DEFERRED,
                                    .cause = cluster_verdict_reason(verdict) });
