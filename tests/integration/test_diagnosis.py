@@ -113,6 +113,23 @@ class DiagnosisTest(HostsCase):
         _, eu = self.linked(f"--address {{}}:9443 --address {wrong}:9443")
         await_finding(eu, f"warning +link us: another of the partner's addresses fails: .*{wrong}")
 
+    def test_an_address_with_a_refused_certificate_is_no_fault_of_the_path(self):
+        us = self.first_bridge("us").start()
+        second = self.second_bridge(us)
+        eu = self.first_bridge("eu").start()
+        self.pair(us, eu, f"--export 'math.*' --address {us.address}:9443 --address {second.address}:9443", "--import 'math.*' --prefix us.")
+        self.carry(us, code=2)  # us-2 does not run yet
+        second.ctl("cert ca --out other")
+        second.shell("mpregctl cert issue --ca other --federation us --bridge us-2 --out us-2 --force || true")
+        second.start()
+
+        def verdict():
+            found = eu.get_json("/v1/findings")["verdict"]
+            return found if found["finding"] == "address-failing" and "certificate verify failed" in found["text"] else None
+        found = await_that("eu refuses the certificate of us-2", verdict)
+        self.assertEqual(found["party"], "bridge")
+        self.assertIn("The fault is in our bridge eu-1, or in the certificate of us", found["text"])
+
     def test_a_sibling_that_is_not_ready_is_named(self):
         us, _ = self.linked()
         self.second_bridge(us).start()  # eu does not know its address

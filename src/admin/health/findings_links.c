@@ -149,16 +149,15 @@ has_unconnected_address(const struct admin_bridge *admin, const struct bridge_li
 
 /* As in party_of_end(), a refused certificate counts against the bridge that refuses. */
 static void
-report_redial(struct admin_bridge *admin, const struct bridge_link_stats *link, const char *text,
-    enum conn_cause cause)
+report_dial(struct admin_bridge *admin, enum finding_kind kind,
+    const struct bridge_link_stats *link, const char *text, enum conn_cause cause)
 {
     const struct span name = session_name_link(link->name);
-    findings_report(
-        admin, &(struct finding){ FINDING_RECONNECT_FAILING, name, .cause = text,
-                   .remedy = link_remedy(cause), .link = name,
-                   .party = cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER ? PARTY_PARTNER_BRIDGE
-                            : conn_cause_is_distrust(cause)          ? PARTY_BRIDGE
-                                                                     : PARTY_PATH });
+    findings_report(admin,
+        &(struct finding){ kind, name, .cause = text, .remedy = link_remedy(cause), .link = name,
+            .party = cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER ? PARTY_PARTNER_BRIDGE
+                     : conn_cause_is_distrust(cause)          ? PARTY_BRIDGE
+                                                              : PARTY_PATH });
 }
 
 static void
@@ -169,11 +168,11 @@ check_addresses(struct admin_bridge *admin, const struct bridge_link_stats *link
     if (search != NULL && admin_link_redial_error(admin, link) != NULL) {
         reason_set(&cause, "Link %.*s will stay down after its next break: %s",
             SPAN_ARGS(link->name), search->last_reason);
-        report_redial(admin, link, cause.text, search->last_cause);
+        report_dial(admin, FINDING_RECONNECT_FAILING, link, cause.text, search->last_cause);
     } else if (search != NULL && has_unconnected_address(admin, link)) {
         reason_set(&cause, "link %.*s: another of the partner's addresses fails: %s",
             SPAN_ARGS(link->name), search->last_reason);
-        report(admin, FINDING_ADDRESS_FAILING, link, cause.text, link_remedy(search->last_cause));
+        report_dial(admin, FINDING_ADDRESS_FAILING, link, cause.text, search->last_cause);
     }
 }
 
@@ -205,7 +204,8 @@ report_move(struct admin_bridge *admin, const struct bridge_link_stats *session)
     } else if (refusal[0] != '\0') {
         reason_add(&cause, "; the last refused handshake, perhaps of another link: %s", refusal);
     }
-    report_redial(admin, session, cause.text, session->session->dial_refusal_cause);
+    report_dial(admin, FINDING_RECONNECT_FAILING, session, cause.text,
+        session->session->dial_refusal_cause);
 }
 
 static void

@@ -364,7 +364,8 @@ is_distrust_of_link(const json_t *cause, enum conn_cause refusal)
     if (kind == FINDING_CERTIFICATE_NOT_ACCEPTED) {
         return refusal == CONN_CAUSE_UNTRUSTED_BY_PARTNER;
     }
-    return (kind == FINDING_LINK_DOWN || kind == FINDING_RECONNECT_FAILING) &&
+    return (kind == FINDING_LINK_DOWN || kind == FINDING_RECONNECT_FAILING ||
+               kind == FINDING_ADDRESS_FAILING) &&
            conn_cause_of_text(admin_get_text(cause, "cause")) == refusal;
 }
 
