@@ -578,6 +578,17 @@ class RefusalTest(PartnersCase):
             found = await_that(f"{bridge.name} tells", lambda bridge=bridge: alerts(bridge, "bridge-cloned"))
             self.assertIn("as one bridge: eu-1, ", found[0]["message"])
 
+    def test_the_breaks_that_a_clone_causes_are_no_fault_of_the_path(self):
+        hub = self.hub(self.link("eu"))
+        original = self.partner("eu-1")
+        original.await_link("us")
+        self.partner("eu-1")
+        for bridge, party in ((original, "bridge"), (hub, "partner_bridge")):
+            def parties(bridge=bridge):
+                return {one["id"]: one["party"] for one in bridge.get_json("/v1/findings")["findings"]}
+            await_that(f"{bridge.name} damps the link", lambda: {"bridge-cloned", "link-damped", "link-flaps"} <= set(parties()))
+            self.assertEqual([parties()["link-damped"], parties()["link-flaps"]], [party, party])
+
     def test_the_alert_of_a_certificate_outlasts_its_expiry(self):
         hub = self.hub(self.link("eu"), alerts={"rules": [{"name": "ends", "when": "certificate", "limit": "7d", "for": "0s"}]})
         self.ca["eu"].issue("eu-1", start=-30 * DAY, end=4)

@@ -208,6 +208,26 @@ report_move(struct admin_bridge *admin, const struct bridge_link_stats *session)
         session->session->dial_refusal_cause);
 }
 
+static enum finding_party
+party_of_clone(const struct link_session_stats *stats)
+{
+    return stats->is_own_clone ? PARTY_BRIDGE : PARTY_PARTNER_BRIDGE;
+}
+
+/* Damping and the count of breaks outlast a clone. They are its fault until the link breaks without it. */
+static void
+report_breaks(struct admin_bridge *admin, enum finding_kind kind,
+    const struct bridge_link_stats *session, const char *cause)
+{
+    const struct link_session_stats *stats = session->session;
+    const struct span name = session_name_link(session->name);
+    const struct instant changed_at =
+        stats->broke_at.ns == INSTANT_NEVER.ns ? stats->up_since : stats->broke_at;
+    bool is_of_clone = !instant_reached(stats->clone_until, changed_at);
+    findings_report(admin, &(struct finding){ kind, name, .cause = cause, .link = name,
+                               .party = is_of_clone ? party_of_clone(stats) : PARTY_OF_ROW });
+}
+
 static void
 report_clone(struct admin_bridge *admin, const struct bridge_link_stats *session)
 {
@@ -220,7 +240,7 @@ report_clone(struct admin_bridge *admin, const struct bridge_link_stats *session
         is_own ? "this" : "the partner's", SPAN_ARGS(session->name));
     findings_report(admin, &(struct finding){ .kind = FINDING_BRIDGE_CLONED,
                                .cause = cause.text,
-                               .party = is_own ? PARTY_BRIDGE : PARTY_PARTNER_BRIDGE,
+                               .party = party_of_clone(session->session),
                                .party_link = session_name_link(session->name) });
 }
 
@@ -258,7 +278,7 @@ check_counters(struct admin_bridge *admin, const struct bridge_link_stats *sessi
     if (is_open && flaps.age_ns < FLAPS_QUIET_NS && flaps.burst > FLAPS_MAX) {
         reason_set(&cause, "link %s has broken %" PRIu64 " times, the last %" PRIu64 " s ago",
             label_of(admin, session).text, flaps.burst, flaps.age_ns / SEC_NS);
-        report(admin, FINDING_LINK_FLAPS, session, cause.text, NULL);
+        report_breaks(admin, FINDING_LINK_FLAPS, session, cause.text);
     }
     if (is_open && refusals.age_ns < OVERLOADED_NS) {
         reason_set(&cause,
@@ -334,7 +354,7 @@ check_session(struct admin_bridge *admin, const struct bridge_link_stats *sessio
     if (session->damped) {
         reason_set(&cause, "link %s is damped for %" PRIu64 " s: it broke too often", label.text,
             session->damped_for_ns / SEC_NS);
-        report(admin, FINDING_LINK_DAMPED, session, cause.text, NULL);
+        report_breaks(admin, FINDING_LINK_DAMPED, session, cause.text);
     }
     if (session->diverged_ns != 0) {
         reason_set(
