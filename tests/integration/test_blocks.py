@@ -276,7 +276,7 @@ class Blocks(BlocksCase):
         second.kill()
         self.lose_state(second)
         second.start().await_link("eu")
-        self.assertRegex(second.text(), r"blocks\.unconfirmed silent=")
+        await_that("the log says so", lambda: "blocks.unconfirmed silent=" in second.text())
         self.assertIn("It learns of this from its siblings", second.ctl("link disable eu --all", 2))
         for verb in ("disable", "enable"):
             self.us.ctl(f"link {verb} eu --all", 2)
@@ -357,6 +357,7 @@ class Blocks(BlocksCase):
         lone.await_fact("node.ready")
         self.world.write("us-2/bridge.yaml", second.read("bridge.yaml").replace(self.us.node.url, lone.url))
         second.start().await_link("eu")
+        await_that("the log has caught up", lambda: "link.up" in second.text())
         self.assertRegex(second.text(), r"(?s)blocks\.unconfirmed silent=us-1.*link\.up")
         self.assertIn("may be incomplete: no answer since the start from us-1", second.ctl("status"))
 
