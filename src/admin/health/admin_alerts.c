@@ -142,7 +142,10 @@ count_refusals(const struct bridge_link_stats *link)
            admin_bridge_refused(&link->counters.from_link);
 }
 
-/* What a closed link refuses has ceased once it is enabled, so it is noted as that old. */
+/*
+ * Record the refusals of a disabled or drained link with a time so far back that they count as stopped. Otherwise the rule
+ * `failures` would take them for a new fault when the link is enabled.
+ */
 static void
 note_intended_refusals(const struct findings *findings, const struct bridge_link_stats *link)
 {
