@@ -572,7 +572,7 @@ TEST(calls_that_a_long_outage_left_without_a_function_are_not_put_on_the_origin)
     ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "partner_cluster");
 }
 
-/* The bridge no longer knows the import, as in a new process. So these calls have no link. */
+/* The bridge no longer knows the import, as in a new process. So these calls have no link, but their alert names the former one. */
 TEST(refusals_without_a_link_belong_to_the_outage_and_end_with_it)
 {
     open_flows(SITE_COUNT);
@@ -584,6 +584,8 @@ TEST(refusals_without_a_link_belong_to_the_outage_and_end_with_it)
         watch(10);
     }
     ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "subject"), ":import:a.f");
+    const char *id = admin_get_text(find_finding("calls-refused"), "alert");
+    ck_assert_msg(strstr(id, "function-failing:hub:import:a.f:") == id, "got %s", id);
     ck_assert(!json_is_true(json_object_get(find_finding("calls-refused"), "stopped")));
     rig.bridges[HUB].unreachable = false;
     for (int i = 0; i < 60 && find_finding("link-down") != NULL; i++) {
@@ -592,20 +594,6 @@ TEST(refusals_without_a_link_belong_to_the_outage_and_end_with_it)
     watch(3);
     ck_assert(json_is_true(json_object_get(find_finding("calls-refused"), "stopped")));
     ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "path");
-}
-
-TEST(the_alert_of_refusals_without_a_link_names_the_link_that_had_the_import)
-{
-    open_flows(SITE_COUNT);
-    use_function("a.f");
-    cut(US, HUB);
-    watch(400);
-    for (int i = 0; i < 5; i++) {
-        (void)rig_peer_call(&rig, nodes[US], "a.f", "[]");
-        watch(10);
-    }
-    const char *id = admin_get_text(find_finding("calls-refused"), "alert");
-    ck_assert_msg(strstr(id, "function-failing:hub:import:a.f:") == id, "got %s", id);
 }
 
 TEST_LOOP(a_start_does_not_hide_that_the_link_was_lost_before_it, 0, 2)
