@@ -577,6 +577,9 @@ class RefusalTest(PartnersCase):
         for bridge in (self.partner("eu-1"), original, hub):
             found = await_that(f"{bridge.name} tells", lambda bridge=bridge: alerts(bridge, "bridge-cloned"))
             self.assertIn("as one bridge: eu-1, ", found[0]["message"])
+        [finding] = [one for one in hub.get_json("/v1/findings")["findings"] if one["id"] == "bridge-cloned"]
+        self.assertEqual(finding["remedy"], "ask the partner to stop one of them")
+        self.assertRegex(finding["cause"], "^Two processes of the partner .* on link eu$")
 
     def test_the_breaks_that_a_clone_causes_are_no_fault_of_the_path(self):
         hub = self.hub(self.link("eu"))

@@ -198,7 +198,8 @@ report_move(struct admin_bridge *admin, const struct bridge_link_stats *session)
     const char *error = session->session->dial_refusal;
     const char *refusal = admin_bridge_recent_alert(admin, admin->alerts.findings.now.mono);
     struct reason cause;
-    reason_set(&cause, "Link %.*s cannot replace its connection", SPAN_ARGS(session->name));
+    reason_set(&cause, "Link %.*s cannot replace its connection",
+        SPAN_ARGS(session_name_link(session->name)));
     if (error[0] != '\0') {
         reason_add(&cause, ": %s", error);
     } else if (refusal[0] != '\0') {
@@ -232,16 +233,20 @@ static void
 report_clone(struct admin_bridge *admin, const struct bridge_link_stats *session)
 {
     bool is_own = session->session->is_own_clone;
+    const struct span link = session_name_link(session->name);
     struct reason cause;
     reason_set(&cause,
-        "Two processes displace each other as one bridge: %.*s, %s bridge of link %.*s; give each "
-        "its own name and certificate",
-        SPAN_ARGS(is_own ? admin->name : session->last_far_bridge),
-        is_own ? "this" : "the partner's", SPAN_ARGS(session->name));
-    findings_report(admin, &(struct finding){ .kind = FINDING_BRIDGE_CLONED,
-                               .cause = cause.text,
-                               .party = party_of_clone(session->session),
-                               .party_link = session_name_link(session->name) });
+        "Two processes%s run as one bridge: %.*s, and displace each other on link %.*s",
+        is_own ? "" : " of the partner", SPAN_ARGS(is_own ? admin->name : session->last_far_bridge),
+        SPAN_ARGS(link));
+    /* Our own clone displaces each session of the link. */
+    if (findings_mark(&admin->alerts.findings, FINDING_BRIDGE_CLONED, span_from_text(cause.text))) {
+        findings_report(admin, &(struct finding){ .kind = FINDING_BRIDGE_CLONED,
+                                   .cause = cause.text,
+                                   .remedy = is_own ? NULL : "ask the partner to stop one of them",
+                                   .party = party_of_clone(session->session),
+                                   .party_link = link });
+    }
 }
 
 /* "eu", or "eu (bridge eu-2)" if the link has several sessions. */

@@ -255,6 +255,8 @@ add_harm(struct reason *text, const json_t *findings, const json_t *lead, size_t
             reason_add(text, "Topic %s has no subscriber", flow_of(lead));
         } else if (finding_kind_of(lead) == FINDING_SIBLINGS_DIFFER) {
             reason_add(text, "Siblings differ");
+        } else if (finding_kind_of(lead) == FINDING_BRIDGE_CLONED) {
+            reason_add(text, "Two bridges have one name");
         }
         break;
     case HARM_CLUSTER:
