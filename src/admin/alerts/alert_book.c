@@ -112,6 +112,15 @@ copy_text(char *to, size_t size, struct span text)
     (void)snprintf(to, size, "%.*s", SPAN_ARGS(printable_cut(text, size - 1)));
 }
 
+static void
+set_message(struct alert *alert, const char *text)
+{
+    const struct span whole = span_from_text(text);
+    const char *mark = whole.size > ALERT_MESSAGE_SIZE_MAX ? "..." : "";
+    (void)snprintf(alert->message, sizeof(alert->message), "%.*s%s",
+        SPAN_ARGS(printable_cut(whole, ALERT_MESSAGE_SIZE_MAX - strlen(mark))), mark);
+}
+
 /* An alert with only the members by which the index finds it. */
 static struct alert
 key_of(const struct alert_fault *fault)
@@ -213,12 +222,12 @@ follow_items(struct alert *alert, const struct alert_fault *fault)
         return;
     }
     if (alert->item_count == 0) {
-        copy_text(alert->message, sizeof(alert->message), span_from_text(fault->message));
+        set_message(alert, fault->message);
     } else if (fault->item.size > 0) {
         struct reason text;
         reason_set(&text, "%s%s %s", alert->message,
             alert->item_count == 1 ? "; also affected:" : ",", reason_escape(fault->item).text);
-        copy_text(alert->message, sizeof(alert->message), span_from_text(text.text));
+        set_message(alert, text.text);
     }
     alert->item_count += fault->item.size > 0;
     if (fault->item.size > 0 && remember_item(alert, fault->item) && alert->had_items) {

@@ -40,7 +40,7 @@ struct alert_fault {
     uint64_t for_ns;          /* it fires when it has lasted for so long */
     int64_t value_billionths; /* what was measured, and what it was compared with */
     int64_t limit_billionths;
-    const char *message; /* for people; cut to ALERT_MESSAGE_SIZE_MAX */
+    const char *message; /* for people; cut to ALERT_MESSAGE_SIZE_MAX, with "..." */
     uint64_t part_of;    /* the number of an alert that covers this fault and others; 0: none */
     bool is_summary;     /* it covers only faults that are its parts */
     bool keeps_message;  /* of an earlier round or another part */

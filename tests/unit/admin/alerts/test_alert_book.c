@@ -58,6 +58,16 @@ judge(const char *link, uint64_t for_ns)
     alert_book_end_round(&book, now);
 }
 
+TEST_LOOP(a_message_shows_that_it_was_cut, 0, 2)
+{
+    char text[ALERT_MESSAGE_SIZE_MAX + 2] = "";
+    memset(text, 'x', ALERT_MESSAGE_SIZE_MAX + (size_t)_i);
+    struct alert_fault fault = fault_of("eu", 0);
+    fault.message = text;
+    const char *message = alert_book_tell(&book, &fault, now)->message;
+    ck_assert_str_eq(&message[ALERT_MESSAGE_SIZE_MAX - 4], _i == 0 ? "xxxx" : "x...");
+}
+
 TEST(a_fault_fires_when_it_has_lasted)
 {
     judge("eu", 60 * SEC_NS);
