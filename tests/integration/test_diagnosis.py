@@ -88,6 +88,20 @@ class DiagnosisTest(HostsCase):
         us.start()
         await_that("it returns as it was", lambda: re.search(r"cluster-lost:\S+ +acknowledged", us.shell("mpregctl alerts || true")))
 
+    def test_an_acknowledgement_names_the_sibling_that_has_the_same_fault_of_its_own(self):
+        us, _ = self.linked()
+        second = self.second_bridge(us).start()
+        await_that("they find each other", lambda: len(us.get_json("/v1/siblings?fresh=1")["bridges"]) == 2)
+
+        def refuse_reload(host):
+            host.append("bridge.yaml", "no_such_key: 1\n")
+            host.ctl("reload", 1)
+            return await_that("the alert fires", lambda: re.search(r"(reload-refused:\S+) +firing", host.shell("mpregctl alerts || true")))[1]
+
+        ours, theirs = refuse_reload(us), refuse_reload(second)
+        self.assertIn(f"also fires on us-2, as {theirs}", us.shell(f"mpregctl alerts --acknowledge {ours} 2>&1"))
+        self.assertNotIn("also fires", second.shell(f"mpregctl alerts --acknowledge {theirs} 2>&1"))
+
     def test_siblings_that_have_only_each_other_raise_the_alert(self):
         us = self.first_bridge("us").start()
         self.second_bridge(us).start()

@@ -222,6 +222,7 @@ class StateKeptTest(StateTest):
         self.ctl("link", "disable", "ap")
         await_that("the alert ends", lambda: "gone" not in self.firing())
         self.assertRegex(self.ctl("alerts", "--resolved"), f"{alert_id} +resolved ")
+        self.assertNotIn("What to do", self.ctl("alerts", "--resolved"))
 
     def test_the_history_of_a_further_session_is_added_once(self):
         self.start()

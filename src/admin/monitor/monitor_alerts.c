@@ -101,7 +101,7 @@ monitor_acknowledge(struct monitor_page *page)
         return;
     }
     if (!source->acknowledge(source->owner, id)) {
-        monitor_refuse(page, 404, "no alert of this id fires; see /alerts");
+        monitor_refuse(page, 404, "no alert of this id fires; see /alerts, or mpregctl alerts");
         return;
     }
     (void)snprintf(message, sizeof(message), "Alert %.*s acknowledged", SPAN_ARGS(id));

@@ -24,6 +24,7 @@ show(struct ctl *ctl, void *owner)
     bool fires = false;
     bool is_narrow = !ctl->json && ctl_screen_of(stdout).width != SIZE_MAX;
     size_t count = 0;
+    bool has_open = false;
     struct ctl_table table;
     json_t *answer = ctl_gather(ctl, "/v1/alerts", NULL);
     if (answer == NULL) {
@@ -41,6 +42,7 @@ show(struct ctl *ctl, void *owner)
             continue;
         }
         count++;
+        has_open = has_open || !is_resolved;
         if (is_narrow) {
             print_alert(alert, is_known ? "acknowledged" : state);
         } else {
@@ -55,7 +57,9 @@ show(struct ctl *ctl, void *owner)
         if (!is_narrow) {
             ctl_table_print(&table, stdout);
         }
-        (void)puts("What to do: mpregctl doctor, and docs/runbook/alerts.md");
+        if (has_open) {
+            (void)puts("What to do: mpregctl doctor, and docs/runbook/alerts.md");
+        }
     } else {
         (void)puts("no alert");
     }
@@ -72,13 +76,22 @@ print_acknowledged(const json_t *answer)
 
 /* An id is "RULE:SUBJECT:NUMBER", and each bridge numbers its own. */
 static bool
-is_same_alert(const char *id, const char *other)
+has_id(const char *rule, const char *subject, const char *id)
 {
     const char *number = strrchr(id, ':');
-    const char *other_number = strrchr(other, ':');
-    return number != NULL && other_number != NULL &&
-           span_equal(span_from(id, (size_t)(number - id)),
-               span_from(other, (size_t)(other_number - other)));
+    struct reason start;
+    reason_set(&start, "%s:%s", rule, subject);
+    return number != NULL && span_is(span_from(id, (size_t)(number - id)), start.text);
+}
+
+/* Whether a sibling's alert matches `id` of the bridge `own`. An alert about a bridge itself has that bridge as its subject. */
+static bool
+is_same_alert(const json_t *alert, const json_t *sibling, const char *id, const json_t *own)
+{
+    const char *rule = ctl_text(alert, "rule");
+    return has_id(rule, ctl_text(alert, "subject"), id) ||
+           (ctl_is(alert, "subject", ctl_text(sibling, "bridge")) &&
+               has_id(rule, ctl_text(own, "bridge"), id));
 }
 
 /* An acknowledgement holds on one bridge. */
@@ -93,7 +106,8 @@ warn_of_siblings(const struct ctl *ctl, const char *id)
         json_t *bridge = json_array_get(bridges, i);
         json_t *answer = ctl_siblings_get(&quiet, bridge, "/v1/alerts", NULL);
         CTL_EACH (alert, ctl_at(answer, "alerts")) {
-            if (is_same_alert(id, ctl_text(alert, "id")) && ctl_is(alert, "state", "firing") &&
+            if (is_same_alert(alert, bridge, id, json_array_get(bridges, 0)) &&
+                ctl_is(alert, "state", "firing") &&
                 !json_is_string(ctl_at(alert, "acknowledged_at"))) {
                 ctl_warn(ctl, "this alert also fires on %s, as %s: acknowledge it there too",
                     ctl_text(bridge, "bridge"), ctl_text(alert, "id"));
