@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/reason.h"
 #include "ctl/show/ctl_view.h"
 
 /* A terminal gets no table, which would break the id that --acknowledge needs. */
