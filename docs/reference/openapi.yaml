@@ -3883,6 +3883,7 @@ components:
                     section: {type: string, enum: [topics, services], description: absent for functions}
                     direction: {type: string, enum: [export, import], description: the direction}
                     function: {type: string, description: the name before policy}
+                    version: {type: string, description: the function's version before policy; absent for topics and services}
                     before: {type: [string, "null"], description: the old result}
                     after: {type: [string, "null"], description: the new result}
                     rule_before: {type: [string, "null"], description: the old rule}

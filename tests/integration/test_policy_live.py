@@ -10,6 +10,7 @@ import pubsub
 from case import SharedTest
 from hub_world import RULES, HubWorld
 from mpreg import CallError
+from terminal import Terminal
 from world import Federations, Watch, await_that, free_port
 
 TOKEN = "a-token-that-nobody-is-to-see"
@@ -170,9 +171,11 @@ class ApplyTest(LiveCase):
         answer = self.tell_json(2, "diff", self.candidate())
         self.assertEqual((answer["appear"], answer["vanish"], answer["alter"]), ([], [], []))
         self.assertEqual(answer["change"][0], {
-            "link": "eu", "direction": "export", "function": "math.add", "before": "us.math.add",
+            "link": "eu", "direction": "export", "function": "math.add", "version": "1.0.0", "before": "us.math.add",
             "after": "america.math.add", "rule_before": "public", "rule_after": "public"})
         self.assertEqual(answer["counts"], {"appear": 0, "vanish": 0, "change": 2, "alter": 0})
+        shown = Terminal(self.world.us_bridge, "-T", self.world.token_file, "policy", "diff", self.candidate()).end()
+        self.assertRegex(shown, r"VERSION.*\n.* math\.add .* 1\.0\.0")
         self.assertEqual(self.tell(2, "apply", "--dry-run", self.candidate()).stdout,
                          self.tell(2, "diff", self.candidate()).stdout)
         self.assertIn("no differences; ", self.tell(0, "diff", self.candidate(USUAL)).stdout)

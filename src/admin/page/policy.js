@@ -77,8 +77,8 @@ async function compare(event) {
 }
 
 /** @param {any} one @param {string} link */
-const differenceRow = (one, link) => row(`${link} ${one.direction} ${one.kind} ${one.function}`, [
-  one.function, link, one.direction, badge(one.kind, one.kind === "vanish" ? "bad" : one.kind === "appear" ? "good" : "part"),
+const differenceRow = (one, link) => row(`${link} ${one.direction} ${one.kind} ${one.function} ${one.version}`, [
+  one.function, one.version ?? "–", link, one.direction, badge(one.kind, one.kind === "vanish" ? "bad" : one.kind === "appear" ? "good" : "part"),
   `${one.rule_before ?? "–"} → ${one.rule_after ?? "–"}`]);
 
 /** @param {import("./main.js").Page} page */
@@ -92,7 +92,7 @@ function comparison(page) {
       onchange: (event) => page.act(() => compare(event)) })), " Choosing files only compares them. For files that include others, and for warnings of likely mistakes: ",
       h("code", {}, "mpregctl policy diff")),
     differences !== null && table(`What ${files.map((file) => file.path).join(", ")} would change`,
-      ["Function", "Link", "Direction", "Change", "Rule"], rows, "No present function would change."),
+      ["Function", "Version", "Link", "Direction", "Change", "Rule"], rows, "No present function would change."),
     differences !== null && h("div", {}, h("h3", {}, "Changed keys"), changesOf(differences.keys),
       differences.discards.map((/** @type {any} */ one) => h("p", { class: "worries" }, `The backlog of rule ${one.rule} for ${one.link} would lose publications.`)),
       h("p", { class: "hint" }, "The policy is applied only on this bridge. Its siblings keep theirs.")),

@@ -223,9 +223,10 @@ describe_counts(const struct rib_comparison *comparison)
 static json_t *
 describe_difference(const struct rib_difference *item, enum policy_subject subject)
 {
-    return json_pack("{s:s*,s:s,s:s,s:o,s:o,s:o,s:o,s:o,s:o*}", "section", section_name(subject),
-        "kind", rib_difference_kind_name(item->kind), "direction",
-        admin_bridge_direction(item->direction), "function", admin_text(item->function), "before",
+    return json_pack("{s:s*,s:s,s:s,s:o,s:o*,s:o,s:o,s:o,s:o,s:o*}", "section",
+        section_name(subject), "kind", rib_difference_kind_name(item->kind), "direction",
+        admin_bridge_direction(item->direction), "function", admin_text(item->function), "version",
+        subject == POLICY_FUNCTIONS ? admin_text(item->version) : NULL, "before",
         admin_text_or_null(item->before), "after", admin_text_or_null(item->after), "rule_before",
         admin_text_or_null(item->rule_before), "rule_after", admin_text_or_null(item->rule_after),
         "at", item->at.ns == 0 ? NULL : admin_time(item->at));

@@ -323,6 +323,7 @@ struct rib_difference {
     enum rib_difference_kind kind;
     enum policy_direction direction;
     struct span function; /* as it came to the policy */
+    struct span version;  /* of a function, likewise */
     struct span before;   /* the name it gets today; empty: rejected */
     struct span after;
     struct span rule_before;

@@ -339,6 +339,7 @@ rib_find_difference(const struct rib_comparer *comparer, const struct advertisem
             found = (struct rib_difference){ .kind = kind,
                 .direction = direction,
                 .function = facts->identity.name,
+                .version = facts->identity.version_text,
                 .before = before.action == POLICY_ACCEPT ? before.out.identity.name : SPAN_NONE,
                 .after = after.action == POLICY_ACCEPT ? after.out.identity.name : SPAN_NONE,
                 .rule_before = before.rule_id,
@@ -371,8 +372,8 @@ rib_count_difference(struct rib_comparison *counted, struct arena *kept,
     if (counted->items == NULL) {
         counted->items = arena_take(kept, RIB_DIFFERENCES_MAX * sizeof(found));
     }
-    struct span *texts[] = { &found.function, &found.before, &found.after, &found.rule_before,
-        &found.rule_after };
+    struct span *texts[] = { &found.function, &found.version, &found.before, &found.after,
+        &found.rule_before, &found.rule_after };
     bool fits = counted->items != NULL && counted->item_count < RIB_DIFFERENCES_MAX;
     for (size_t i = 0; fits && i < COUNT_OF(texts); i++) {
         *texts[i] = arena_copy(kept, *texts[i]);
@@ -704,6 +705,7 @@ compare_route(struct rib *rib, struct rib_link *link, const struct advertisement
         summary = (struct rib_difference){ .kind = RIB_VANISHES,
             .direction = POLICY_IMPORT,
             .function = in->identity.name,
+            .version = in->identity.version_text,
             .before = any.out.identity.name,
             .rule_before = any.rule_id,
             .rule_after = BY_LIMITS };

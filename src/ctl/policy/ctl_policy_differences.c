@@ -60,7 +60,8 @@ compare(const void *a, const void *b)
     order = order != 0 ? order : compare_member(first, second, "section");
     order = order != 0 ? order : compare_member(first, second, "direction");
     order = order != 0 ? order : (first->kind > second->kind) - (first->kind < second->kind);
-    return order != 0 ? order : compare_member(first, second, "function");
+    order = order != 0 ? order : compare_member(first, second, "function");
+    return order != 0 ? order : compare_member(first, second, "version");
 }
 
 /* .list, for free(), borrows from `answer`; NULL: there are none, or no memory. */
@@ -170,6 +171,7 @@ describe(const struct item *item)
         json_t *value = ctl_at(item->difference, keys[i]);
         (void)json_object_set_new(json, keys[i], value == NULL ? json_null() : json_incref(value));
     }
+    (void)json_object_set(json, "version", ctl_at(item->difference, "version"));
     (void)json_object_set(json, "section", ctl_at(item->difference, "section"));
     (void)json_object_set(json, "at", ctl_at(item->difference, "at"));
     return json;
@@ -206,10 +208,11 @@ static void
 print_table(const struct items *items, FILE *out)
 {
     static const char *const heads[] = { "LINK", "DIRECTION", "CHANGE", "FUNCTION", "BEFORE",
-        "AFTER", "RULE BEFORE", "RULE AFTER" };
-    static const uint8_t ranks[COUNT_OF(heads)] = { 0, 0, 0, 0, 0, 0, 2, 1 };
+        "AFTER", "RULE BEFORE", "RULE AFTER", "VERSION" };
+    static const uint8_t ranks[COUNT_OF(heads)] = { 0, 0, 0, 0, 0, 0, 2, 1, 0 };
     struct ctl_table table;
-    ctl_table_init(&table, heads, COUNT_OF(heads));
+    /* Scripts rely on the released columns, so only a terminal gets the last one. */
+    ctl_table_init(&table, heads, COUNT_OF(heads) - !ctl_screen_of(out).is_terminal);
     table.ranks = ranks;
     for (size_t i = 0; i < items->count; i++) {
         const struct item *item = &items->list[i];
@@ -222,7 +225,8 @@ print_table(const struct items *items, FILE *out)
             "%s%s%s", section, section[0] == '\0' ? "" : ".", ctl_text(difference, "direction"));
         CTL_ROW(&table, item->link, side.text, change.text, ctl_text(difference, "function"),
             ctl_text(difference, "before"), ctl_text(difference, "after"),
-            ctl_text(difference, "rule_before"), ctl_text(difference, "rule_after"));
+            ctl_text(difference, "rule_before"), ctl_text(difference, "rule_after"),
+            ctl_text(difference, "version"));
     }
     ctl_table_print(&table, out);
     ctl_table_destroy(&table);
