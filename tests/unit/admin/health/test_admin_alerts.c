@@ -775,6 +775,17 @@ TEST(a_certificate_is_told_of_before_it_ends)
     expect_state("firing", "CN=ca expires at ");
 }
 
+TEST_LOOP(an_overdue_renewal_says_whether_the_certificate_has_expired, 0, 2)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
+    admin_us.admin.source.list_expiries = list_expiry;
+    expiry = (struct tls_expiry){ .kind = TLS_ITEM_CERTIFICATE, .name = "CN=us-1" };
+    expiry.end.ns = rig->now.wall.ns + (_i == 0 ? 100 : -100) * (int64_t)SEC_NS;
+    judge();
+    expect_state("firing", _i == 0 ? "renewed and expires at " : "renewed and expired at ");
+}
+
 TEST(links_that_no_rule_means_or_that_are_taken_away_are_not_missed)
 {
     static const char *const others[] = { "ap" };
