@@ -371,6 +371,18 @@ is_distrust_of_link(const json_t *cause, enum conn_cause refusal)
            conn_cause_of_text(admin_get_text(cause, "cause")) == refusal;
 }
 
+/* We find the partner's certificate expired, not yet valid or revoked. Our clock or files may be wrong too, but our lists are ours. */
+static bool
+is_invalid_certificate_of_partner(const json_t *cause)
+{
+    const char *text = admin_get_text(cause, "cause");
+    enum conn_cause refusal = conn_cause_of_text(text);
+    return conn_cause_is_invalid_certificate(refusal) && is_distrust_of_link(cause, refusal) &&
+           (strstr(text, "verify failed") != NULL ||
+               strstr(text, "the other end's certificate") != NULL) &&
+           strstr(text, "our certificate") == NULL && strstr(text, "CRL ") == NULL;
+}
+
 /* No bridge can tell whose files are the right ones. `also_on` has a sibling once for each of its differences. */
 static void
 add_differing_siblings(struct reason *text, const json_t *cause)
@@ -400,7 +412,8 @@ add_party(struct reason *text, const json_t *cause)
             reason_add(text, " or %s", admin_get_text(cause, "bridge"));
         } else if (finding_kind_of(cause) == FINDING_SIBLINGS_DIFFER) {
             add_differing_siblings(text, cause);
-        } else if (is_distrust_of_link(cause, CONN_CAUSE_UNTRUSTED)) {
+        } else if (is_distrust_of_link(cause, CONN_CAUSE_UNTRUSTED) ||
+                   is_invalid_certificate_of_partner(cause)) {
             reason_add(text, ", or in the certificate of %s", partner);
         }
         break;
