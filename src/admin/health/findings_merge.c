@@ -15,13 +15,24 @@ is_same_on_other_bridge(const json_t *listed, const json_t *finding)
            !span_equal(admin_get_span(listed, "bridge"), admin_get_span(finding, "bridge"));
 }
 
+/* A bridge leaves its work to a sibling that reaches a member better, even if that sibling has a fault with the member too. */
+static bool
+would_hide_harm(const json_t *listed, const json_t *finding)
+{
+    uint32_t kind = finding_kind_of(finding);
+    return kind != FINDING_KIND_COUNT && finding_row(kind)->harm == HARM_CLUSTER &&
+           finding_severity_of(finding) >= FINDING_SEVERITY_WARNING &&
+           json_is_true(json_object_get(listed, "covered")) &&
+           !json_is_true(json_object_get(finding, "covered"));
+}
+
 /* The finding of another bridge that has the same subject, and is at least as grave; or NULL. */
 static json_t *
 find_original(const json_t *of_kind, const json_t *finding)
 {
     for (size_t i = 0; i < json_array_size(of_kind); i++) {
         json_t *listed = json_array_get(of_kind, i);
-        if (is_same_on_other_bridge(listed, finding) &&
+        if (is_same_on_other_bridge(listed, finding) && !would_hide_harm(listed, finding) &&
             finding_severity_of(listed) >= finding_severity_of(finding)) {
             return listed;
         }

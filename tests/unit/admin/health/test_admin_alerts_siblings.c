@@ -152,3 +152,28 @@ TEST(a_bridge_calls_no_traffic_interrupted_before_it_has_heard_from_its_siblings
     judge_with_node(1);
     expect_status("failed", "Traffic with eu is interrupted");
 }
+
+static void
+expect_verdict_beside(const char *severity, bool is_covered, const char *text)
+{
+    json_t *sibling =
+        json_pack("{s:[{s:s,s:s,s:s,s:s,s:b}]}", "findings", "id", "member-disconnected", "subject",
+            "ws://us-m:1", "bridge", "us-2", "severity", severity, "covered", is_covered);
+    admin_us.siblings.slots[0].entry = sibling;
+    json_t *verdict = findings_describe_verdict(&admin_us, NULL, rig->now.wall);
+    ck_assert_msg(strstr(text_at(verdict, "text"), text) != NULL, "%s", text_at(verdict, "text"));
+    admin_us.siblings.slots[0].entry = NULL;
+    json_decref(verdict);
+    json_decref(sibling);
+}
+
+TEST(a_sibling_that_misses_the_same_member_is_no_cover)
+{
+    const struct finding outage = { FINDING_MEMBER_DISCONNECTED, SPAN("ws://us-m:1"),
+        .cause = "why", .is_mild = true };
+    begin_rounds();
+    (void)symptom_alerts(&outage, NO_SYMPTOM, 1);
+    (void)symptom_alerts(&outage, NO_SYMPTOM, 30);
+    expect_verdict_beside("warning", true, "Traffic passes with less redundancy");
+    expect_verdict_beside("failed", false, "Bridge us-2 needs attention");
+}
