@@ -215,7 +215,7 @@ party_of_clone(const struct link_session_stats *stats)
     return stats->is_own_clone ? PARTY_BRIDGE : PARTY_PARTNER_BRIDGE;
 }
 
-/* Damping and the count of breaks outlast a clone. They are its fault until the link breaks without it. */
+/* Damping and the count of breaks outlast a clone or a lack of memory. They are its fault until the link breaks without it. */
 static void
 report_breaks(struct admin_bridge *admin, enum finding_kind kind,
     const struct bridge_link_stats *session, const char *cause)
@@ -225,8 +225,12 @@ report_breaks(struct admin_bridge *admin, enum finding_kind kind,
     const struct instant changed_at =
         stats->broke_at.ns == INSTANT_NEVER.ns ? stats->up_since : stats->broke_at;
     bool is_of_clone = !instant_reached(stats->clone_until, changed_at);
-    findings_report(admin, &(struct finding){ kind, name, .cause = cause, .link = name,
-                               .party = is_of_clone ? party_of_clone(stats) : PARTY_OF_ROW });
+    enum finding_party party = is_of_clone                                 ? party_of_clone(stats)
+                               : stats->last_cause != CONN_CAUSE_NO_MEMORY ? PARTY_OF_ROW
+                               : stats->ended_far                          ? PARTY_PARTNER_BRIDGE
+                                                                           : PARTY_BRIDGE;
+    findings_report(
+        admin, &(struct finding){ kind, name, .cause = cause, .link = name, .party = party });
 }
 
 static void
