@@ -27,12 +27,18 @@ refuse_overloaded(
     return false;
 }
 
+static bool
+exceeds_memory_max(const struct session *session, size_t args_size)
+{
+    const struct mem *mem = session->protocol.sender.queue.mem;
+    return mem->used + args_size + QUEUED_HEAD_SIZE > mem->cap;
+}
+
 /* A small call may exceed the link's share, but not memory_max. */
 static bool
 has_memory(const struct session *session, size_t args_size)
 {
-    const struct mem *mem = session->protocol.sender.queue.mem;
-    return mem->used + args_size + QUEUED_HEAD_SIZE <= mem->cap &&
+    return !exceeds_memory_max(session, args_size) &&
            link_session_has_room(&session->protocol, args_size);
 }
 
@@ -61,7 +67,8 @@ link_calls_accepts(
     }
     return link_calls_fits(session, args_size) ||
            refuse_overloaded(bridge, session,
-               has_memory(session, args_size)
+               exceeds_memory_max(session, args_size) ? CALL_TEXT_MEMORY_FULL
+               : has_memory(session, args_size)
                    ? "the link cannot take more calls right now; try again"
                    : "the link's share of memory_max has no room for the call; try again",
                error);

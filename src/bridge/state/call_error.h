@@ -44,6 +44,9 @@ enum call_fault {
     CALL_FAULT_ORIGIN_CLUSTER, /* the function has raised, or its provider has failed */
 };
 
+/* The text of CALL_OVERLOADED when the whole memory is full, and not only the share of a link. */
+#define CALL_TEXT_MEMORY_FULL "memory_max is reached; try again"
+
 struct call_error {
     enum call_code code;
     enum call_side side;

@@ -328,6 +328,8 @@ static const struct {
           .text = T("the result is larger than the partner's bridge takes") },
         "partner_bridge" },
     { { .code = CALL_OVERLOADED, .side = CALL_NEAR }, "path" },
+    { { .code = CALL_OVERLOADED, .side = CALL_NEAR, .text = T("memory_max is reached; try again") },
+        "bridge" },
     { { .code = CALL_LINK_DOWN, .side = CALL_NEAR }, "path" },
     { { .code = CALL_DEADLINE_EXCEEDED, .side = CALL_NEAR }, "partner_cluster" },
 };
