@@ -82,7 +82,9 @@ member_dial_opened(struct member *member, const struct event *event)
     const struct dialer *dialer = member->leaving ? NULL : member_dial_open(member, event);
     struct peer *peer = dialer == NULL ? NULL : add_peer(member, event->conn);
     if (peer == NULL) {
-        member_dial_fail(member, event->ticket, DIAL_END_CLOSED, SPAN("not needed any more"));
+        member_dial_fail(member, event->ticket, DIAL_END_CLOSED,
+            dialer == NULL ? SPAN("not needed any more")
+                           : SPAN("no memory or room here for another connection"));
         actions_close(member->actions, event->conn, CLOSE_NORMAL, SPAN("not needed any more"));
         return;
     }

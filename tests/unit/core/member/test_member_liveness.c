@@ -278,6 +278,19 @@ TEST(seed_where_nobody_answers_is_shown_until_somebody_does)
     ck_assert(!member_next_missing_seed(rig.member, &cursor, &seed));
 }
 
+TEST(seed_that_answers_while_memory_is_full_names_that_cause)
+{
+    struct member_seed seed;
+    size_t cursor = 0;
+    (void)rig_await_dial(&rig, A);
+    rig.mem.cap = rig.mem.used;
+    (void)rig_open(&rig, A);
+    rig.mem.cap = SIZE_MAX;
+    ck_assert(member_next_missing_seed(rig.member, &cursor, &seed));
+    ck_assert_msg(span_is(seed.reason, "no memory or room here for another connection"), "%.*s",
+        SPAN_ARGS(seed.reason));
+}
+
 TEST(seed_that_was_away_is_dialed_at_once_when_somebody_has_met_it)
 {
     for (uint32_t i = 0; i < 20; i++) {
