@@ -177,8 +177,8 @@ look_at_members(struct doctor *doctor)
         "40 s in a cluster of 20 or more");
     if (count_members_without_bridges(cluster) == 1) {
         doctor_find(doctor, DOCTOR_OK, NULL,
-            "the cluster has one MPREG server: a topic published within 0.4 s of its restart does "
-            "not cross for 30 s, unless the server has %s in its peers",
+            "the bridge reaches one MPREG server: a topic published within 0.4 s of its restart "
+            "does not cross for 30 s, unless the server has %s in its peers",
             ctl_text(cluster, "url"));
     }
 }
