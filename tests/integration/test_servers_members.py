@@ -101,7 +101,7 @@ class UnusualServersTest(SharedTest):
 
     def test_doctor_names_the_restart_of_a_clusters_only_server(self):
         world = self.world
-        self.assertRegex(self.doctor(world.eu_bridge), f"the cluster has one MPREG server: .* {world.eu_bridge.url} in its peers")
+        self.assertRegex(self.doctor(world.eu_bridge), f"the bridge reaches one MPREG server: .* {world.eu_bridge.url} in its peers")
         await_that("the bridge of two servers has no such finding", lambda: "one MPREG server" not in self.doctor(world.us_bridge))
 
     def test_a_server_of_another_cluster_is_told_to_forget_the_bridge(self):
