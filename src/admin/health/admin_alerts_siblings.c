@@ -29,8 +29,13 @@ key_of(
 static struct reason
 key_of_alert(const struct alert_sender *sender, const struct alert *alert)
 {
-    return key_of(
+    struct reason key = key_of(
         sender, alert->severity, span_from_text(alert->rule), span_from_text(alert->subject));
+    /* Each sibling has its own certificate under one subject. Only the message names it. */
+    if (strcmp(alert->condition, config_condition_name(CONDITION_CERTIFICATE)) == 0) {
+        reason_add(&key, " %s", alert->message);
+    }
+    return key;
 }
 
 static json_int_t

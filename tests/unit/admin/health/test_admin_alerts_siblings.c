@@ -94,6 +94,29 @@ TEST_LOOP(an_alert_is_sent_in_doubt, 0, 4)
     json_decref(sibling);
 }
 
+static void
+raise_certificate_alert(const char *message)
+{
+    const struct alert_fault fault = { SPAN("certificate"), SPAN("links:certificate"),
+        "certificate", "warning", .message = message };
+    (void)alert_book_tell(&admin_us.alerts.book, &fault, rig->now);
+}
+
+TEST_LOOP(an_alert_about_a_certificate_is_left_only_to_a_sibling_with_the_same_one, 0, 2)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    raise_certificate_alert("CN=us-0 expires");
+    json_t *sibling =
+        json_pack("{s:s,s:o}", "bridge", "us-0", "sends", admin_alerts_list_sent(&admin_us.alerts));
+    admin_us.siblings.slots[0].entry = sibling;
+    raise_certificate_alert(_i == 0 ? "CN=us-0 expires" : "CN=us-1 expires");
+    ck_assert_int_eq(admin_alerts_is_sent_by_sibling(
+                         &admin_us.alerts.sender, alert_next(&admin_us.alerts.book.now, NULL)),
+        _i == 0);
+    admin_us.siblings.slots[0].entry = NULL;
+    json_decref(sibling);
+}
+
 TEST(a_group_resolves_beside_an_alert_that_is_left_to_a_sibling)
 {
     json_t *sibling = add_sibling_with_alert("us-2", true, 0);
