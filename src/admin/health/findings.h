@@ -341,6 +341,10 @@ void findings_report_error(struct admin_bridge *admin, enum finding_kind kind, c
  */
 bool findings_is_new_partner(const struct findings *findings, const struct bridge_link_stats *link);
 
+/* The party that has caused the link's last break, also if the link is up again. */
+enum finding_party findings_party_of_end(
+    const struct admin_bridge *admin, const struct bridge_link_stats *link);
+
 void findings_end_round(struct admin_bridge *admin);
 
 /* The list of the last round, borrowed. If that round has lacked memory, this fails the task (json_memory.h). */

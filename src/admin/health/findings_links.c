@@ -66,12 +66,11 @@ is_ended_by_stop(struct admin_bridge *admin, const struct bridge_link_stats *lin
 }
 
 /* A refusal counts against the bridge that refuses. Silence, a reset or a closed port may be the work of a firewall. */
-static enum finding_party
-party_of_end(struct admin_bridge *admin, const struct bridge_link_stats *link)
+enum finding_party
+findings_party_of_end(const struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
     enum conn_cause cause = link->session->last_cause;
-    if (is_ended_by_stop(admin, link) || link->held ||
-        findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
+    if (link->held || findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
         return PARTY_BRIDGE;
     }
     if (link->session->ended_far || cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER) {
@@ -127,7 +126,9 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     const struct span name = session_name_link(link->name);
     struct findings *findings = &admin->alerts.findings;
     struct finding finding = { FINDING_LINK_DOWN, name, .cause = cause.text, .remedy = remedy,
-        .link = name, .party = party_of_end(admin, link), .is_mild = cover != NULL,
+        .link = name,
+        .party = is_ended_by_stop(admin, link) ? PARTY_BRIDGE : findings_party_of_end(admin, link),
+        .is_mild = cover != NULL,
         .origin = NOTED_LAST(findings, link_notes, link->name)->lost_origin,
         .is_of_new_partner = findings_is_new_partner(findings, link) };
     /* Traffic is interrupted only from the time when nothing else carries it. */
@@ -147,7 +148,7 @@ has_unconnected_address(const struct admin_bridge *admin, const struct bridge_li
     return config != NULL && link->bridges_up < config->connect_count;
 }
 
-/* As in party_of_end(), a refused certificate counts against the bridge that refuses. */
+/* As in findings_party_of_end(), a refused certificate counts against the bridge that refuses. */
 static void
 report_dial(struct admin_bridge *admin, enum finding_kind kind,
     const struct bridge_link_stats *link, const char *text, enum conn_cause cause)

@@ -148,6 +148,17 @@ is_by_lost_link(const struct draft *draft, const struct ledger_error *error)
                draft->admin->record, find_subject(draft), stored_time(error->last_at.wall));
 }
 
+/* Calls that an outage has refused keep the outage's party after the link has returned. */
+static enum finding_party
+party_of_outage(const struct draft *draft)
+{
+    if (draft->finding.link.size == 0) {
+        return PARTY_PATH;
+    }
+    const struct bridge_link_stats link = bridge_link_stats(draft->admin->bridge, draft->flow.link);
+    return findings_party_of_end(draft->admin, &link);
+}
+
 /* The calls of an import that has returned count for its link, so no success ends those that had none. */
 static bool
 has_returned(const struct draft *draft, const struct ledger_error *error)
@@ -175,7 +186,7 @@ blame_error(struct draft *draft, const struct ledger_error *error)
         if (is_by_our_setting(draft, error)) {
             finding->party = PARTY_BRIDGE;
         } else if (is_by_lost_link(draft, error)) {
-            finding->party = PARTY_PATH;
+            finding->party = party_of_outage(draft);
         } else {
             return;
         }
@@ -196,7 +207,9 @@ blame_error(struct draft *draft, const struct ledger_error *error)
         }
         break;
     case LEDGER_AT_PATH:
-        finding->party = is_by_our_setting(draft, error) ? PARTY_BRIDGE : PARTY_PATH;
+        finding->party = is_by_our_setting(draft, error)   ? PARTY_BRIDGE
+                         : has_code(error, CALL_LINK_DOWN) ? party_of_outage(draft)
+                                                           : PARTY_PATH;
         break;
     case LEDGER_AT_PARTNER_BRIDGE:
         if (error->hub[0] != '\0' && finding->link.size > 0) {

@@ -355,20 +355,35 @@ TEST(calls_for_a_link_that_we_have_removed_count_against_our_bridge)
     expect_verdict(NULL, "bridge", "not_found");
 }
 
-TEST_LOOP(a_refusal_counts_against_the_party_that_has_caused_it, 0, COUNT_OF(refusals))
+static void
+expect_party_of_refusals(const struct call_error *error, const char *party)
 {
     call_each(60, 10, NULL);
     struct call_record call = { .direction = POLICY_IMPORT,
         .function = SPAN("eu.render"),
-        .result = call_result_index(refusals[_i].error.code),
-        .error = &refusals[_i].error };
+        .result = call_result_index(error->code),
+        .error = error };
     for (int i = 0; i < 3; i++) {
         pass_seconds(60);
         call.started_at = now.mono;
         ck_assert_ptr_nonnull(usage_count(&admin_us.state->usage, &call, now));
         ledger_update(&admin_us.state->usage.ledger, now.mono);
     }
-    expect_verdict(NULL, refusals[_i].party, call_result_name(call.result));
+    expect_verdict(NULL, party, call_result_name(call.result));
+}
+
+TEST_LOOP(a_refusal_counts_against_the_party_that_has_caused_it, 0, COUNT_OF(refusals))
+{
+    expect_party_of_refusals(&refusals[_i].error, refusals[_i].party);
+}
+
+TEST_LOOP(calls_that_an_outage_has_refused_keep_its_party_after_the_repair, 0, 2)
+{
+    struct link_session_stats *stats = &bridge_session(admin_us.bridge, 0)->protocol.stats;
+    stats->last_cause = CONN_CAUSE_NO_MEMORY;
+    stats->ended_far = _i == 1;
+    expect_party_of_refusals(&(struct call_error){ .code = CALL_LINK_DOWN, .side = CALL_NEAR },
+        _i == 1 ? "partner_bridge" : "bridge");
 }
 
 TEST(a_steady_share_of_errors_is_no_finding_until_it_rises)
