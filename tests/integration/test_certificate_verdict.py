@@ -63,6 +63,23 @@ class Verdict(InitCase):
             self.assertIn(f"{place}.pem cannot be verified: CN=issuer has expired", said)
         host.start().end()
 
+    def test_a_root_that_ends_before_our_certificate_is_named_until_it_is_extended(self):
+        ending = Authority(self.world, "ending", end=2 * DAY)
+        host = self.company_bridge()
+        leaf = self.signed(host, ending)
+        self.world.write(f"{host.name}/own-authority.pem", ending.text())
+        self.use(host, leaf + ending.text())
+        bridge = host.start()
+
+        def found():
+            return [one for one in bridge.get_json("/v1/findings")["findings"] if one["id"] == "certificate-expiring"]
+        await_that("the root is found", found)
+        self.assertIn("The authority CN=ending expires", found()[0]["cause"])
+        self.assertIn("authority CN=ending expires", host.ctl("cert show", 2))
+        self.use(host, leaf + self.sign(ending, "ending", -DAY, 400 * DAY, "-selfsign"))
+        await_that("the extended root is in use", lambda: not found())
+        bridge.end()
+
     def test_a_file_that_init_has_not_named_may_have_another_root(self):
         """The chart checks a configuration with a throwaway tls.crt."""
         host = self.company_bridge()

@@ -229,14 +229,21 @@ same_own(const struct tls_own *a, const struct tls_own *b)
     return same;
 }
 
+/* A root that is not sent is no part of same_own(), but its end is watched. */
+static bool
+same_own_and_end(const struct tls_own *a, const struct tls_own *b)
+{
+    return same_own(a, b) && tls_expiries_end(&a->expiries).ns == tls_expiries_end(&b->expiries).ns;
+}
+
 bool
 tls_context_same(const struct tls_context *a, const struct tls_context *b)
 {
-    bool same = same_own(&a->own, &b->own) && tls_bundle_same(a->bundle, b->bundle);
+    bool same = same_own_and_end(&a->own, &b->own) && tls_bundle_same(a->bundle, b->bundle);
     for (size_t i = 0; same && i < a->settings.link_count; i++) {
         const struct tls_link *link = &a->links[i];
         const struct tls_link *other = tls_link_like(b, link);
-        same = same_own(tls_own_of(a, link), tls_own_of(b, other)) &&
+        same = same_own_and_end(tls_own_of(a, link), tls_own_of(b, other)) &&
                tls_bundle_same(tls_bundle_of(a, link), tls_bundle_of(b, other));
     }
     return same;

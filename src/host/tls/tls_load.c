@@ -149,6 +149,13 @@ static void
 note_dates(struct tls_context *context, const struct tls_chain *chain, struct tls_own *own)
 {
     tls_list_own_chain(own->ssl, tls_expiries_keep_first, &own->expiries);
+    /* A root that is not sent ends our links too. It needs a warning of its own only if it ends before the leaf. */
+    X509 *root =
+        count_sent(chain) < chain->useful_count ? sk_X509_value(chain->certificates, 1) : NULL;
+    if (root != NULL && tls_files_time(X509_get0_notAfter(root)).ns <
+                            tls_files_time(X509_get0_notAfter(chain->leaf)).ns) {
+        tls_list_certificate(root, tls_expiries_keep_first, &own->expiries);
+    }
     for (int i = 0; i < sk_X509_num(chain->certificates); i++) {
         const X509 *certificate = sk_X509_value(chain->certificates, i);
         struct wall start = tls_files_time(X509_get0_notBefore(certificate));
