@@ -75,6 +75,7 @@ class Verdict(InitCase):
             return [one for one in bridge.get_json("/v1/findings")["findings"] if one["id"] == "certificate-expiring"]
         await_that("the root is found", found)
         self.assertIn("The authority CN=ending expires", found()[0]["cause"])
+        self.assertIn("#replace-the-authority", found()[0]["remedy"])
         self.assertIn("authority CN=ending expires", host.ctl("cert show", 2))
         self.use(host, leaf + self.sign(ending, "ending", -DAY, 400 * DAY, "-selfsign"))
         await_that("the extended root is in use", lambda: not found())

@@ -70,7 +70,8 @@ check_expiry(void *owner, const struct tls_expiry *item)
         .cause = cause.text,
         .remedy = is_list         ? "fetch the authority's new list into `crl_file`"
                   : item->of_peer ? "tell the partner"
-                                  : NULL,
+                  : item->kind == TLS_ITEM_AUTHORITY ? TLS_AUTHORITY_REMEDY
+                                                     : NULL,
         .link = span_from_text(item->link),
         .party = item->of_peer && !is_list ? PARTY_PARTNER_BRIDGE : PARTY_BRIDGE,
     };

@@ -43,6 +43,9 @@ remedy_of(const struct tls_expiry *item)
     if (item->kind == TLS_ITEM_REVOCATIONS) {
         return "fetch the authority's new list into `crl_file`; the bridge takes it by itself";
     }
+    if (item->kind == TLS_ITEM_AUTHORITY && !item->of_peer) {
+        return TLS_AUTHORITY_REMEDY;
+    }
     return item->of_peer ? "tell the partner"
                          : "run mpregctl cert renew, or write a new one over it: a running "
                            "bridge takes it by itself (docs/tasks/certificates.md)";
