@@ -139,4 +139,16 @@ begin_rounds(void)
     (void)symptom_alerts(NULL, NO_SYMPTOM, 1);
 }
 
+/* The state of the only alert, or "(none)". */
+static inline void
+expect_state(const char *state, const char *message)
+{
+    json_t *json = asked("/v1/alerts", "");
+    ck_assert_str_eq(text_at(json, "alerts.0.state"), state);
+    ck_assert_msg(strstr(text_at(json, "alerts.0.message"), message) != NULL, "got %s",
+        text_at(json, "alerts.0.message"));
+    ck_assert_uint_le(json_array_size(at(json, "alerts")), 1);
+    json_decref(json);
+}
+
 #endif

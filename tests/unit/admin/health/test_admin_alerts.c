@@ -8,18 +8,6 @@
 
 TEST_FIXTURE(set_up, close_world)
 
-/* The state of the only alert, or "(none)". */
-static void
-expect_state(const char *state, const char *message)
-{
-    json_t *json = asked("/v1/alerts", "");
-    ck_assert_str_eq(text_at(json, "alerts.0.state"), state);
-    ck_assert_msg(strstr(text_at(json, "alerts.0.message"), message) != NULL, "got %s",
-        text_at(json, "alerts.0.message"));
-    ck_assert_uint_le(json_array_size(at(json, "alerts")), 1);
-    json_decref(json);
-}
-
 TEST(a_link_that_is_down_is_told_once_and_that_it_is_back_too)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
@@ -583,26 +571,6 @@ TEST(a_member_that_is_missed_for_its_exports_hides_no_later_loss_of_the_cluster)
     ck_assert_ptr_nonnull(strstr(told, "cluster-lost"));
 }
 
-static void
-list_expired_shared_certificate(
-    void *self, enum runtime_certificate_use use, tls_visit_expiry visit, void *owner)
-{
-    (void)self;
-    (void)use;
-    visit(owner, &(struct tls_expiry){ TLS_ITEM_CERTIFICATE, .end = { 1 } });
-    visit(owner, &(struct tls_expiry){ TLS_ITEM_CERTIFICATE, "ap", .end = { INT64_MAX } });
-}
-
-TEST(an_expired_shared_certificate_is_not_blamed_for_a_link_with_its_own)
-{
-    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
-    admin_us.admin.source.list_expiries = list_expired_shared_certificate;
-    judge();
-    findings_begin_round(&admin_us.alerts.findings, rig->now);
-    ck_assert(findings_has_expired_certificate(&admin_us.alerts.findings, SPAN("eu")));
-    ck_assert(!findings_has_expired_certificate(&admin_us.alerts.findings, SPAN("ap")));
-}
-
 TEST(a_node_that_crashes_again_and_again_is_told_as_a_lost_cluster)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
@@ -699,91 +667,6 @@ TEST(a_prune_stops_counting_when_it_leaves_the_window)
     }
     expect_state("resolved", "removed in the last 5m: ");
     admin_state_stop(&admin_us);
-}
-
-static struct tls_expiry expiry;
-
-static void
-list_expiry(void *owner, enum runtime_certificate_use use, tls_visit_expiry visit, void *visitor)
-{
-    (void)owner;
-    if (use == RUNTIME_CERTIFICATE_LINKS) {
-        visit(visitor, &expiry);
-    }
-}
-
-TEST(a_short_certificate_of_a_peer_alerts_in_its_last_tenth)
-{
-    begin(CONDITION_CERTIFICATE, 7 * 24 * 3600 * SEC_NS, LINK_WINDOW_5_MINUTES);
-    join_both();
-    admin_us.admin.source.list_expiries = list_expiry;
-    expiry = (struct tls_expiry){ .link = "eu",
-        .of_peer = true,
-        .start = rig->now.wall,
-        .end = wall_after(rig->now.wall, 100 * SEC_NS) };
-    pass_with_node(80);
-    judge();
-    expect_state("(none)", "");
-    pass_with_node(10);
-    judge();
-    expect_state("firing", "the partner's side of link eu");
-    char *text = metrics_text();
-    ck_assert(has_line(text, "mpreg_chain_expiry_seconds{use=\"links\",link=\"eu\",side=\"peer\","
-                             "kind=\"certificate\"} 8"));
-    ck_assert(has_line(text, "mpreg_chain_lifetime_seconds{use=\"links\",link=\"eu\",side=\"peer\","
-                             "kind=\"certificate\"} 100"));
-    free(text);
-
-    /* The connection has ended and the link is still up: only its authority file is listed. */
-    expiry.of_authority_file = true;
-    expiry.end = wall_after(rig->now.wall, 100000 * SEC_NS);
-    judge();
-    expect_state("firing", "the partner's side of link eu");
-    expiry.of_authority_file = false;
-    judge();
-    expect_state("resolved", "the partner's side of link eu");
-}
-
-TEST(the_end_of_a_revocation_list_is_not_that_of_its_issuer)
-{
-    begin(CONDITION_CERTIFICATE, 7 * 24 * 3600 * SEC_NS, LINK_WINDOW_5_MINUTES);
-    join_both();
-    admin_us.admin.source.list_expiries = list_expiry;
-    expiry = (struct tls_expiry){ .link = "eu",
-        .of_peer = true,
-        .kind = TLS_ITEM_REVOCATIONS,
-        .name = "CN=issuer",
-        .end = wall_after(rig->now.wall, 100 * SEC_NS) };
-    judge();
-    expect_state("firing", "The revocation list of CN=issuer expires at ");
-    expect_state("firing", "(link eu)");
-}
-
-TEST(a_certificate_is_told_of_before_it_ends)
-{
-    begin(CONDITION_CERTIFICATE, 7 * 24 * 3600 * SEC_NS, LINK_WINDOW_5_MINUTES);
-    join_both();
-    judge();
-    expect_state("(none)", "");
-    admin_us.admin.source.list_expiries = list_expiry;
-    expiry = (struct tls_expiry){ .kind = TLS_ITEM_AUTHORITY, .name = "CN=ca" };
-    expiry.end = wall_after(rig->now.wall, 8 * 24 * 3600 * SEC_NS);
-    judge();
-    expect_state("(none)", "");
-    expiry.end = wall_after(rig->now.wall, 6 * 24 * 3600 * SEC_NS);
-    judge();
-    expect_state("firing", "CN=ca expires at ");
-}
-
-TEST_LOOP(an_overdue_renewal_says_whether_the_certificate_has_expired, 0, 2)
-{
-    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
-    join_both();
-    admin_us.admin.source.list_expiries = list_expiry;
-    expiry = (struct tls_expiry){ .kind = TLS_ITEM_CERTIFICATE, .name = "CN=us-1" };
-    expiry.end.ns = rig->now.wall.ns + (_i == 0 ? 100 : -100) * (int64_t)SEC_NS;
-    judge();
-    expect_state("firing", _i == 0 ? "renewed and expires at " : "renewed and expired at ");
 }
 
 TEST(links_that_no_rule_means_or_that_are_taken_away_are_not_missed)
