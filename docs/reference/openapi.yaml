@@ -3590,6 +3590,7 @@ components:
             the bridge lacks a member of the cluster, and a sibling differs from it or has a link that is down or closed. Then
             `failed` holds on all bridges
           type: boolean
+        uncertain: {type: boolean, description: "true if publications may be lost, but the bridge cannot tell"}
         covered: {type: boolean, description: true for an outage during which a sibling or another path carries the traffic}
         party: {$ref: "#/components/schemas/Party", description: who has the fault}
         party_link:

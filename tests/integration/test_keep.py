@@ -428,6 +428,7 @@ class KeepTest(unittest.TestCase):
         self.near.start().await_fact("bridge.ready")
         self.await_backlog(waiting=20)
         await_that("the gap is reported", lambda: topics(self.near)["streams"]["gap"])
+        await_that("its finding claims no loss", lambda: any(one["uncertain"] for one in self.near.get_json("/v1/findings")["findings"]))
 
         config = pathlib.Path(self.near.config_file)
         config.write_text(config.read_text().replace("federation: eu,", "federation: eu, bridge: eu-1,"))

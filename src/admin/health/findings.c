@@ -167,6 +167,7 @@ append(struct admin_bridge *admin, const struct finding *finding, const struct a
         admin_string_or_null(alert == NULL ? NULL : alert->id), "explained_by", explained_by,
         "uncovered", finding->is_uncovered);
     (void)json_object_update_new(item, describe_fault(findings, finding));
+    (void)json_object_set_new(item, "uncertain", json_boolean(finding->is_uncertain));
     if (finding->function.error_message != NULL) {
         (void)json_object_set_new(findings->next.messages, admin_get_text(item, "subject"),
             json_pack("{s:o}", admin_get_text(item, "error_type"),

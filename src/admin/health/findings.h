@@ -195,6 +195,7 @@ struct finding {
     bool is_uncovered;      /* the siblings cannot take over, so a failure is one on them too */
     bool is_of_new_partner; /* findings_is_new_partner(); it raises no alert */
     bool has_ended;         /* it counts the last minutes, but the harm has stopped */
+    bool is_uncertain;      /* the bridge cannot tell whether the harm has happened */
     bool needs_repair;      /* it warns even then, and even if an outage has had the alert */
     uint32_t alert_delay_s; /* added to that of the row, when an outage may yet explain it */
     struct span alert_subject;      /* empty: `subject` */

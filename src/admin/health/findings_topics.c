@@ -273,6 +273,7 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
                              : FINDINGS_TOGETHER_S,
         .alert_message = cause.text,
         .has_ended = gap.cause != GAP_MEMBER_SILENT,
+        .is_uncertain = true,
         .needs_repair = gap.cause != GAP_MEMBER_DOWN,
     };
     findings_report(admin, &finding);
@@ -382,6 +383,7 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             .alert_message = message.text,
             .alert_delay_s = is_of_lost_member(result) ? FINDINGS_TOGETHER_S : 0,
             .has_ended = age_ns > ONGOING_NS,
+            .is_uncertain = is_result(result, TOPIC_UNCERTAIN),
             .needs_repair = is_result(result, TOPIC_DISK_FAILED),
         };
         if (direction == POLICY_EXPORT && was_of_unread_backlog(&admin->alerts.findings, link,

@@ -213,9 +213,10 @@ static void
 add_topics(struct reason *text, const json_t *lead, size_t count)
 {
     const char *link = admin_get_text(lead, "link");
+    static const char *const verbs[2][2] = { { "are", "were" }, { "may be", "may have been" } };
     if (has_text(lead, "origin", "")) {
         reason_add(text, "Publications%s%s %s %s", link[0] == '\0' ? "" : " over link ", link,
-            has_stopped(lead) ? "were" : "are",
+            verbs[json_is_true(json_object_get(lead, "uncertain"))][has_stopped(lead)],
             finding_kind_of(lead) == FINDING_TWO_CARRIERS ? "doubled" : "lost");
     } else if (count == 1) {
         reason_add(
