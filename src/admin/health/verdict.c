@@ -237,6 +237,19 @@ count_other_bridges(const json_t *findings, const json_t *lead)
     return count;
 }
 
+/* Whether the lead's bridge cannot ask a sibling, which may carry the traffic. */
+static bool
+misses_sibling(const json_t *findings, const json_t *lead)
+{
+    bool misses = false;
+    for (size_t i = 0; i < json_array_size(findings) && !misses; i++) {
+        const json_t *finding = json_array_get(findings, i);
+        misses = finding_kind_of(finding) == FINDING_SIBLING_UNREACHABLE &&
+                 have_same(finding, lead, "bridge");
+    }
+    return misses;
+}
+
 /* false: the lead harms no traffic, or does not say so. */
 static bool
 add_harm(struct reason *text, const json_t *findings, const json_t *lead, size_t function_count)
@@ -270,7 +283,10 @@ add_harm(struct reason *text, const json_t *findings, const json_t *lead, size_t
         }
         break;
     case HARM_LINK:
-        if (has_failed) {
+        if (has_failed && misses_sibling(findings, lead)) {
+            reason_add(text, "Traffic between %s and %s is interrupted",
+                admin_get_text(lead, "bridge"), link);
+        } else if (has_failed) {
             reason_add(text, "Traffic with %s is interrupted", link);
         }
         break;

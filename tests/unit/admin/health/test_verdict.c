@@ -86,6 +86,8 @@ static const struct {
         "Traffic passes with less redundancy, since 03:00 UTC (6 h). The fault is in our cluster: why" },
     { "a missing sibling", "[" FINDING("sibling-unreachable", "warning", ",'subject':'us-2'") "]", "warning", 1, "bridge",
         "Bridge us-2 needs attention, since 09:42 UTC (4 min). The fault is in our bridge us-2: why" },
+    { "a link that this sibling may cover", "[" FINDING("sibling-unreachable", "warning", ",'subject':'us-2'") "," FINDING("link-down", "failed", "") "]", "failed", 2, "path",
+        "Traffic between us-1 and eu is interrupted, since 09:42 UTC (4 min). The fault is on the path to eu, or at its end: why" },
     { "siblings of two authorities", "[" FINDING("sibling-unreachable", "warning", ",'subject':'us-2','cause':'certificate verify failed'") "]", "warning", 1, "bridge",
         "Bridge us-2 needs attention, since 09:42 UTC (4 min). The fault is in our bridge us-2 or us-1: certificate verify failed" },
     { "a partner's clone", "[" FINDING("bridge-cloned", "warning", ",'party':'partner_bridge'") "]", "warning", 1, "partner_bridge",
