@@ -5,6 +5,7 @@
 #include "admin/health/flows.h"
 #include "admin/views/admin_topics.h"
 #include "admin/views/earlier_figures.h"
+#include "bridge/topics/coverage/former_readers.h"
 
 /* A loss this recent is still going on. */
 #define ONGOING_NS (3 * SEC_NS)
@@ -338,7 +339,9 @@ was_of_unread_backlog(struct findings *findings, const struct admin_link *link, 
                                          ? link->now.mono
                                          : NOTED_LAST(findings, loss_notes, key)->unread_at;
     NOTE(findings, loss_notes, key)->unread_at = unread_at;
-    return unread_at.ns != 0 && instant_between(unread_at, link->now.mono) <= age_ns + ONGOING_NS;
+    /* Publications also expire while the backlog waits for further subscribers. */
+    return unread_at.ns != 0 &&
+           instant_between(unread_at, link->now.mono) <= age_ns + SUBSCRIBERS_WAIT_NS + ONGOING_NS;
 }
 
 /* All losses of a link share one alert, whose message grows in `summary`. true: one of them is recent, and not the partner's own fault. */

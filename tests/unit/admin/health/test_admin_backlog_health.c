@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_admin_backlog_health.c - a finding about the losses of a backlog names the party that has caused them. */
+#include "admin/views/admin_topics.h"
+#include "tests/support/check_failed.h"
+#include "tests/support/keep_world.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
+
+static const struct config_alerts no_alerts = { .enabled = false };
+static struct admin_bridge admin;
+
+/* Each second has a round of the checks. */
+static void
+run(uint32_t seconds)
+{
+    for (uint32_t i = 0; i < seconds; i++) {
+        pass(SEC_NS);
+        findings_begin_round(&admin.alerts.findings, rig.now);
+        findings_check_topics(&admin, rig.now);
+        findings_end_round(&admin);
+    }
+}
+
+static const char *
+party_of_loss(void)
+{
+    const json_t *list = findings_list(&admin.alerts.findings);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *finding = json_array_get(list, i);
+        if (strcmp(admin_get_text(finding, "id"), "publications-lost") == 0) {
+            return admin_get_text(finding, "party");
+        }
+    }
+    return "";
+}
+
+TEST(what_expires_during_the_wait_for_further_subscribers_is_no_fault_of_the_path)
+{
+    open_with_backlog("topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1m}, ") "}\n", "");
+    admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &no_alerts };
+    for (int i = 0; i < 16; i++) {
+        publish("x");
+        pass(500 * MS_NS);
+    }
+    pass(51 * SEC_NS);
+    run(3);
+    ck_assert_str_eq(party_of_loss(), "partner_cluster");
+    pass(500 * MS_NS);
+    send_interest("a.#");
+    run(4);
+    confirm_all();
+    run(1);
+    ck_assert_str_eq(party_of_loss(), "partner_cluster");
+    findings_destroy(&admin.alerts.findings);
+}
