@@ -96,4 +96,16 @@ cause_of(const char *id)
     return "";
 }
 
+static inline void
+expect_verdict(const struct admin_token *token, const char *party, const char *end)
+{
+    admin_alerts_run_round(&admin_us, now);
+    json_t *verdict = findings_describe_verdict(&admin_us, token, now.wall);
+    const char *text = text_at(verdict, "text");
+    const char *found = strstr(text, end);
+    ck_assert_msg(found != NULL && strcmp(found, end) == 0, "got %s", text);
+    ck_assert_str_eq(text_at(verdict, "party"), party);
+    json_decref(verdict);
+}
+
 #endif

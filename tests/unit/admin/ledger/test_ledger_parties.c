@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_ledger_parties.c - whose fault it is that calls are refused. */
+#include "tests/support/ledger_world.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(open_world, close_world)
+
+static const struct {
+    struct call_error error;
+    const char *party;
+} refusals[] = {
+    { { .code = CALL_RATE_LIMITED, .side = CALL_NEAR }, "bridge" },
+    { { .code = CALL_RATE_LIMITED, .side = CALL_FAR }, "partner_bridge" },
+    { { .code = CALL_OVERLOADED, .side = CALL_NEAR, .rule = T("limited") }, "bridge" },
+    { { CALL_PAYLOAD_TOO_LARGE, CALL_FAR, 1,
+          .text = T("the result is larger than the partner's bridge takes") },
+        "bridge" },
+    { { CALL_PAYLOAD_TOO_LARGE, CALL_FAR, 2,
+          .text = T("the result is larger than the partner's bridge takes") },
+        "partner_bridge" },
+    { { .code = CALL_OVERLOADED, .side = CALL_NEAR }, "path" },
+    { { .code = CALL_OVERLOADED, .side = CALL_NEAR, .text = T("memory_max is reached; try again") },
+        "bridge" },
+    { { .code = CALL_LINK_DOWN, .side = CALL_NEAR }, "path" },
+    { { .code = CALL_DEADLINE_EXCEEDED, .side = CALL_NEAR }, "partner_cluster" },
+};
+
+TEST(calls_for_a_link_that_we_have_removed_count_against_our_bridge)
+{
+    const struct record_key key = { RECORD_IMPORT, SPAN("gone"), .name = SPAN("gone.f") };
+    const struct call_error error = { .code = CALL_NOT_FOUND };
+    record_note(admin_us.record, record_ensure(admin_us.record, &key),
+        (struct record_state){ PRUNE_OPERATOR, RECORD_PARTY_BRIDGE, true },
+        admin_us.record->now_ms);
+    for (int i = 0; i < 30; i++) {
+        pass_seconds(1);
+        const struct call_record call = { .direction = POLICY_IMPORT,
+            .session = SESSION_NONE,
+            .function = key.name,
+            .started_at = now.mono,
+            .result = call_result_index(error.code),
+            .error = &error };
+        ck_assert_ptr_nonnull(usage_count(&admin_us.state->usage, &call, now));
+        ledger_update(&admin_us.state->usage.ledger, now.mono);
+    }
+    expect_verdict(NULL, "bridge", "not_found");
+}
+
+static void
+expect_party_of_refusals(const struct call_error *error, const char *party)
+{
+    call_each(60, 10, NULL);
+    struct call_record call = { .direction = POLICY_IMPORT,
+        .function = SPAN("eu.render"),
+        .result = call_result_index(error->code),
+        .error = error };
+    for (int i = 0; i < 3; i++) {
+        pass_seconds(60);
+        call.started_at = now.mono;
+        ck_assert_ptr_nonnull(usage_count(&admin_us.state->usage, &call, now));
+        ledger_update(&admin_us.state->usage.ledger, now.mono);
+    }
+    expect_verdict(NULL, party, call_result_name(call.result));
+}
+
+TEST_LOOP(a_refusal_counts_against_the_party_that_has_caused_it, 0, COUNT_OF(refusals))
+{
+    expect_party_of_refusals(&refusals[_i].error, refusals[_i].party);
+}
+
+TEST_LOOP(calls_that_an_outage_has_refused_keep_its_party_after_the_repair, 0, 2)
+{
+    struct link_session_stats *stats = &bridge_session(admin_us.bridge, 0)->protocol.stats;
+    stats->last_cause = CONN_CAUSE_NO_MEMORY;
+    stats->ended_far = _i == 1;
+    expect_party_of_refusals(&(struct call_error){ .code = CALL_LINK_DOWN, .side = CALL_NEAR },
+        _i == 1 ? "partner_bridge" : "bridge");
+}
