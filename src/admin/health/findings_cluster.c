@@ -102,9 +102,28 @@ note_failure(struct findings *findings, struct span url, enum finding_kind kind)
     return notes;
 }
 
+/* Whether a sibling that does the work has a fault with this member too. A deferral outlasts that, as when the only server freezes. */
+static bool
+fails_at_sibling(const struct admin_bridge *admin, struct span url)
+{
+    SIBLINGS_EACH (i, &admin->siblings) {
+        const json_t *entry = admin->siblings.slots[i].entry;
+        bool works = findings_find_at_sibling(
+                         entry, FINDING_DEFERRED, admin_get_span(entry, "bridge")) == NULL;
+        for (enum finding_kind kind = FINDING_MEMBER_DISCONNECTED;
+             works && kind <= FINDING_SERVER_NOT_DIALED; kind++) {
+            if (findings_find_at_sibling(entry, kind, url) != NULL) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static void
 report_member(struct admin_bridge *admin, struct finding finding)
 {
+    finding.is_mild = finding.is_mild && !fails_at_sibling(admin, finding.subject);
     finding.remedy = finding.remedy != NULL ? finding.remedy : finding_row(finding.kind)->remedy;
     finding.is_uncovered = !siblings_have_imports(admin);
     finding.kind = note_failure(&admin->alerts.findings, finding.subject, finding.kind)->kind;

@@ -372,6 +372,27 @@ TEST(a_deferral_does_not_end_the_loss_of_an_export)
     ck_assert(fires("function-lost"));
 }
 
+/* Row 0: the sibling misses another member. Row 1: the same one. Row 2: the same one, but it defers to a third bridge too. */
+TEST_LOOP(a_deferral_covers_no_member_that_the_working_sibling_misses_too, 0, 3)
+{
+    open_flows(SITE_COUNT);
+    admin.siblings.slots[0].entry = json_pack("{s:s,s:[{s:s,s:s},{s:s,s:s}]}", "bridge", "us-2",
+        "findings", "id", "member-silent", "subject", _i == 0 ? "ws://other:1" : "ws://gone:1",
+        "id", _i == 2 ? "deferred" : "link-flaps", "subject", "us-2");
+    struct member *member = bridge_member(admin.bridge);
+    member->rounds.rounds_behind = 10;
+    member->rounds.is_covered = true;
+    findings_begin_round(&admin.alerts.findings, rig.now);
+    findings_recall_member(&admin.alerts.findings, SPAN("ws://gone:1"));
+    findings_end_round(&admin);
+    run_round();
+    const struct alert *alert = alert_next(&admin.alerts.book.now, NULL);
+    ck_assert_str_eq(alert->subject, "ws://gone:1");
+    ck_assert_str_eq(alert->severity, _i == 1 ? "critical" : "warning");
+    json_decref(admin.siblings.slots[0].entry);
+    admin.siblings.slots[0].entry = NULL;
+}
+
 TEST(our_limit_has_the_fault_if_it_closes_the_link)
 {
     open_flows(SITE_COUNT);
