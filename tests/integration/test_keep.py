@@ -403,6 +403,7 @@ class KeepTest(unittest.TestCase):
         self.await_backlog(waiting=0, state="live")
         await_that("the loss has ended", lambda: "that has stopped" in self.near.get_json("/v1/findings")["verdict"]["text"])
         self.assertEqual(parties(self.near, "publications-lost"), {"partner_cluster"})
+        self.assertNotIn("partner_bridge", parties(self.far, "partner-topics-failing"))
 
     def test_a_backlog_that_was_full_is_named_after_it_has_left(self):
         self.begin(servers=False)

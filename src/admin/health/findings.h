@@ -270,7 +270,9 @@ struct link_notes {
     bool has_stopped_topic;
     bool has_stopped_exports; /* of topics, by our rules */
     bool has_other_way;       /* it has failed, and its flows take another link */
-    struct span lost_origin;  /* of such flows, once it is cut off there too */
+    struct instant
+        unread_until;        /* the partner's report of losses is our missing subscriber's fault */
+    struct span lost_origin; /* of such flows, once it is cut off there too */
 };
 
 /* By the member's URL. */

@@ -10,6 +10,9 @@
 /* A loss this recent is still going on. */
 #define ONGOING_NS (3 * SEC_NS)
 
+/* The partner still reports the losses of a backlog for so long after its subscriber has returned. */
+#define REPORT_OUTLASTS_NS (SUBSCRIBERS_WAIT_NS + FINDINGS_PRESENT_S * SEC_NS + ONGOING_NS)
+
 /* By link, and by a hash of the partner's interest. */
 struct interest_notes {
     bool was_served;
@@ -117,11 +120,19 @@ check_partner(struct admin_bridge *admin, const struct admin_link *link)
             SPAN_ARGS(link->stats.name));
         struct finding finding = { FINDING_PARTNER_TOPICS_FAILING, link->stats.name,
             .cause = cause.text, .link = link->stats.name };
-        if (lacks_subscriber(link)) {
+        struct findings *findings = &admin->alerts.findings;
+        bool is_unread = lacks_subscriber(link);
+        const struct instant until =
+            is_unread ? instant_after(link->now.mono, REPORT_OUTLASTS_NS)
+                      : NOTED_LAST(findings, link_notes, link->stats.name)->unread_until;
+        NOTE(findings, link_notes, link->stats.name)->unread_until = until;
+        if (!instant_reached(until, link->now.mono)) {
             reason_set(&cause,
-                "link %.*s: the partner's bridge loses publications for us, and a rule with keep "
-                "has no subscriber here",
-                SPAN_ARGS(link->stats.name));
+                "link %.*s: the partner's bridge %s publications for us, and a rule with keep "
+                "%s no subscriber here",
+                SPAN_ARGS(link->stats.name), is_unread ? "loses" : "has lost",
+                is_unread ? "has" : "had");
+            finding.has_ended = !is_unread;
             finding.party = PARTY_CLUSTER;
             finding.remedy = "start the subscriber, or take keep out of the import rule; mpregctl "
                              "topics names the rule";
