@@ -70,6 +70,9 @@
 #define PUBLICATIONS_QUEUE_MAX  ((size_t)32 * 1024 * 1024)
 #define PUBLICATION_WAIT_MAX_NS (UINT64_C(30) * 1000 * 1000 * 1000)
 
+/* Subscribers that restart come one after another, and each should get the whole backlog. */
+#define SUBSCRIBERS_WAIT_NS (UINT64_C(3) * 1000 * 1000 * 1000)
+
 /* The headers of a publication that crosses a link. A bridge reads them, and writes them anew. */
 #define PUBLICATION_HEADERS_MAX ((size_t)64 * 1024)
 

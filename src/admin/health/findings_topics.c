@@ -5,7 +5,6 @@
 #include "admin/health/flows.h"
 #include "admin/views/admin_topics.h"
 #include "admin/views/earlier_figures.h"
-#include "bridge/topics/coverage/former_readers.h"
 
 /* A loss this recent is still going on. */
 #define ONGOING_NS (3 * SEC_NS)

@@ -10,9 +10,7 @@
 #define BRIDGE_TOPICS_COVERAGE_FORMER_READERS_H
 
 #include "bridge/protocol/link_codec.h"
-
-/* Subscribers that restart come one after another, and each should get the whole backlog. */
-#define SUBSCRIBERS_WAIT_NS (3 * SEC_NS)
+#include "core/limits.h"
 
 /* A full table forgets the pattern that was read longest ago. */
 #define FORMER_READERS_MAX (2 * LINK_INTEREST_COUNT_MAX)
