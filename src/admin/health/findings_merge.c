@@ -26,6 +26,14 @@ would_hide_harm(const json_t *listed, const json_t *finding)
            !json_is_true(json_object_get(finding, "covered"));
 }
 
+/* Siblings can share a gap, but only the one that sends counts a loss to a rule's limits. */
+static bool
+would_hide_loss(const json_t *listed, const json_t *finding)
+{
+    return json_is_true(json_object_get(listed, "uncertain")) &&
+           !json_is_true(json_object_get(finding, "uncertain"));
+}
+
 /* The finding of another bridge that has the same subject, and is at least as grave; or NULL. */
 static json_t *
 find_original(const json_t *of_kind, const json_t *finding)
@@ -33,6 +41,7 @@ find_original(const json_t *of_kind, const json_t *finding)
     for (size_t i = 0; i < json_array_size(of_kind); i++) {
         json_t *listed = json_array_get(of_kind, i);
         if (is_same_on_other_bridge(listed, finding) && !would_hide_harm(listed, finding) &&
+            !would_hide_loss(listed, finding) &&
             finding_severity_of(listed) >= finding_severity_of(finding)) {
             return listed;
         }

@@ -640,6 +640,10 @@ leads_before(const json_t *finding, const json_t *lead)
         return flow_of(finding)[0] != '\0' && have_same(finding, lead, "origin") &&
                !have_same(finding, lead, "link");
     }
+    /* "May be lost" must hide no loss that is certain. */
+    if (have_same(finding, lead, "id") && json_is_true(json_object_get(lead, "uncertain"))) {
+        return !json_is_true(json_object_get(finding, "uncertain"));
+    }
     if (!have_same(finding, lead, "id") || has_text(finding, "function", "")) {
         return false;
     }

@@ -200,3 +200,22 @@ TEST(a_sibling_that_misses_the_same_member_is_no_cover)
     expect_verdict_beside("warning", true, "Traffic passes with less redundancy");
     expect_verdict_beside("failed", false, "Bridge us-2 needs attention");
 }
+
+/* Only the sibling that sends counts a loss to a rule's limits. */
+TEST(a_possible_loss_hides_no_certain_one_of_a_sibling)
+{
+    const struct finding gap = { FINDING_PUBLICATIONS_LOST, SPAN("eu"), .cause = "why",
+        .link = SPAN("eu"), .is_uncertain = true };
+    begin_rounds();
+    (void)symptom_alerts(&gap, NO_SYMPTOM, 1);
+    json_t *sibling =
+        json_pack("{s:[{s:s,s:s,s:s,s:s,s:s}]}", "findings", "id", "publications-lost", "subject",
+            "eu", "link", "eu", "bridge", "us-2", "severity", "warning");
+    admin_us.siblings.slots[0].entry = sibling;
+    json_t *verdict = findings_describe_verdict(&admin_us, NULL, rig->now.wall);
+    const char *text = text_at(verdict, "text");
+    ck_assert_msg(strstr(text, "Publications over link eu are lost") == text, "%s", text);
+    admin_us.siblings.slots[0].entry = NULL;
+    json_decref(verdict);
+    json_decref(sibling);
+}

@@ -71,6 +71,9 @@ static const struct {
         "warning", 1, "bridge", "Publications over link eu were lost, since 09:42 UTC (that has stopped). The fault is in our bridge us-1: why" },
     { "a gap", "[" FINDING("publications-lost", "warning", ",'party':'bridge','stopped':true,'uncertain':true") "]",
         "warning", 1, "bridge", "Publications over link eu may have been lost, since 09:42 UTC (that has stopped). The fault is in our bridge us-1: why" },
+    { "a certain loss beside a gap", "[" FINDING("publications-lost", "warning", ",'party':'cluster','stopped':true,'uncertain':true") ","
+        FINDING("publications-lost", "warning", ",'party':'bridge','stopped':true") "]",
+        "warning", 2, "bridge", "Publications over link eu were lost, since 09:42 UTC (that has stopped). The fault is in our bridge us-1: why" },
     { "an export without a message", "[" FAILING("b", ",'direction':'export','party':'cluster'") "]", "failed", 1, "cluster",
         "b for eu is failing, since 09:42 UTC (4 min). The fault is in our cluster. Last error: ConnectionError" },
     { "a hub", "[" FAILING("b", ",'direction':'export','party_link':'ap'") "]", "failed", 1, "partner_cluster",
