@@ -159,6 +159,18 @@ party_of_outage(const struct draft *draft)
     return findings_party_of_end(draft->admin, &link);
 }
 
+/* A hub refuses an export with link_down when the provider's link is down. The caller's link has then stayed up. */
+static bool
+is_by_further_link(const struct draft *draft, const struct ledger_error *error)
+{
+    if (draft->flow.direction != POLICY_EXPORT || draft->finding.link.size == 0 ||
+        !has_code(error, CALL_LINK_DOWN)) {
+        return false;
+    }
+    const struct bridge_link_stats link = bridge_link_stats(draft->admin->bridge, draft->flow.link);
+    return link.state == LINK_UP && link.session->up_since.ns < error->last_at.mono.ns;
+}
+
 /* The calls of an import that has returned count for its link, so no success ends those that had none. */
 static bool
 has_returned(const struct draft *draft, const struct ledger_error *error)
@@ -207,9 +219,14 @@ blame_error(struct draft *draft, const struct ledger_error *error)
         }
         break;
     case LEDGER_AT_PATH:
-        finding->party = is_by_our_setting(draft, error)   ? PARTY_BRIDGE
-                         : has_code(error, CALL_LINK_DOWN) ? party_of_outage(draft)
-                                                           : PARTY_PATH;
+        if (is_by_our_setting(draft, error)) {
+            finding->party = PARTY_BRIDGE;
+        } else if (is_by_further_link(draft, error)) {
+            finding->party = PARTY_PATH;
+            return;
+        } else {
+            finding->party = has_code(error, CALL_LINK_DOWN) ? party_of_outage(draft) : PARTY_PATH;
+        }
         break;
     case LEDGER_AT_PARTNER_BRIDGE:
         if (error->hub[0] != '\0' && finding->link.size > 0) {

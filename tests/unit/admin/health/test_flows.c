@@ -799,3 +799,26 @@ TEST(the_alert_of_an_unreachable_function_lasts_through_its_withdrawal)
     watch(6);
     ck_assert_ptr_null(find_finding("function-lost"));
 }
+
+/* The last end of the caller's link was its own doing, and was long before these calls. */
+TEST(a_hub_does_not_blame_the_caller_for_the_outage_of_its_other_link)
+{
+    rig.resume_window_ns = 10 * SEC_NS;
+    rig.stale_time_ns = 300 * SEC_NS;
+    open_flows(SITE_COUNT);
+    move_admin(HUB);
+    command(US, TO_HUB, LINK_VERB_DISABLE);
+    watch(2);
+    command(US, TO_HUB, LINK_VERB_ENABLE);
+    watch(120);
+    use_function("a.f");
+    cut(AP, HUB);
+    for (int i = 0; i < 45; i++) {
+        (void)rig_peer_call(&rig, nodes[US], "a.f", "[]");
+    }
+    watch(30);
+    rig.bridges[HUB].unreachable = false;
+    watch(20);
+    expect_verdict("a.f for us is failing");
+    expect_verdict("on the path to ap");
+}
