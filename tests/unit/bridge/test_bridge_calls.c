@@ -287,7 +287,8 @@ TEST(refusal_for_lack_of_memory_names_memory_max)
     struct span id = rig_peer_call(&rig, node, "eu.math.add", args);
     expect_near_error("no memory", id, CALL_OVERLOADED, "us-1", "near");
     const struct span error = rig_peer_answered(&rig, node, id)->error;
-    ck_assert_ptr_nonnull(memmem(error.data, error.size, "memory_max", strlen("memory_max")));
+    static const char text[] = "memory_max is reached";
+    ck_assert_ptr_nonnull(memmem(error.data, error.size, text, strlen(text)));
 }
 
 TEST(call_that_the_queue_cannot_take_is_counted_as_lost)
