@@ -249,6 +249,9 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
     reason_set(&cause, "link %.*s: %s, so publications between %s and %s may be missing",
         SPAN_ARGS(link->stats.name), stream_gap_text(&gap).text, admin_get_text(times, "from"),
         admin_get_text(times, "until"));
+    /* The monotonic clock reaches back only to the host's start. */
+    uint64_t age_ns = wall_between(gap.from, link->now.wall);
+    const struct instant since = { link->now.mono.ns > age_ns ? link->now.mono.ns - age_ns : 1 };
     const struct finding finding = {
         .kind = FINDING_PUBLICATIONS_LOST,
         .subject = link->stats.name,
@@ -283,6 +286,7 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
                              ? (uint32_t)(3 * ADMIN_TOPICS_LOSS_NS / SEC_NS)
                              : FINDINGS_TOGETHER_S,
         .alert_message = cause.text,
+        .since = since,
         .has_ended = gap.cause != GAP_MEMBER_SILENT,
         .is_uncertain = true,
         .needs_repair = gap.cause != GAP_MEMBER_DOWN,

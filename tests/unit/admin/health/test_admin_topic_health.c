@@ -96,6 +96,29 @@ TEST_LOOP(a_gap_has_the_party_of_its_cause, 0, COUNT_OF(gaps))
     expect_party("publications-lost", gaps[_i].party);
 }
 
+TEST(a_gap_is_dated_by_its_beginning_and_not_by_its_discovery)
+{
+    (void)begin(true);
+    const struct wall from = { rig.now.wall.ns - (int64_t)(4 * SEC_NS) };
+    gap_list_report(us(), bridge_link(us(), TO_EU),
+        (struct stream_gap){ .from = from, .until = rig.now.wall, .cause = GAP_MEMBER_APART });
+    findings_begin_round(&admin.alerts.findings, rig.now);
+    findings_check_topics(&admin, rig.now);
+    const json_t *list = admin.alerts.findings.next.list;
+    const char *since = "";
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *finding = json_array_get(list, i);
+        if (strcmp(admin_get_text(finding, "id"), "publications-lost") == 0) {
+            since = admin_get_text(finding, "since");
+        }
+    }
+    json_t *expected = admin_time(from);
+    ck_assert_str_eq(since, json_string_value(expected));
+    json_decref(expected);
+    findings_end_round(&admin);
+    findings_destroy(&admin.alerts.findings);
+}
+
 TEST(a_subscriber_that_does_not_read_is_a_fault_of_our_cluster)
 {
     struct feed_account *feed = &begin(true)->feed;
