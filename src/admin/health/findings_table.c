@@ -143,7 +143,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY("keep the bridge that has them running, with its link enabled, until they are sent; its sibling waits at most 5 minutes for it"),
         .shown_after_s = 5 },
     [FINDING_KEEP_UNUSED] = { "keep-unused", "topics", FINDING_WARNING, TOPICS, PARTY_BRIDGE, HARM_NONE,
-        REMEDY("give the rule keep on all siblings and in the partner's import rule, with bridges of 0.6.0 or later"),
+        REMEDY("give the rule keep on all siblings and in the partner's import rule, with bridges of 0.6.0 or later; let the siblings reach each other"),
         .shown_after_s = 5 },
     [FINDING_TOPICS_BLOCKED] = { "topics-blocked", "topics", FINDING_WARNING, TOPICS, PARTY_BRIDGE, HARM_NONE,
         REMEDY("mpregctl topics") },

@@ -29,7 +29,8 @@ admin_backlog_describe_state(const struct admin_link *link, const struct backlog
                    ? "catching up, but not shrinking; see limits.rate, and the partner's servers"
                    : "catching up";
     case KEEP_NO_CONSENT:
-        return stream->has_consent ? "live only: the sibling that sends does not keep"
+        return stream->has_consent
+                   ? "live only: the sibling that sends does not keep, or cannot be reached"
                : !link->is_up || (link->stats.has_streams && !stream->has_answer)
                    ? "live only, until the partner has consented"
                : link->stats.has_streams ? "live only: the partner's import rule has no keep"

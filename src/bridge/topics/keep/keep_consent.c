@@ -148,8 +148,10 @@ stop_keeping(struct bridge *bridge, struct kept_stream *stream, bool is_sent_liv
     }
     LOG_WARN(bridge->log, "keep.discarded", LOG_SPAN("link", link_name(stream->link)),
         LOG_SPAN("rule", stream->rule_id), LOG_U64("count", stream->books.waiting),
-        LOG_TEXT("reason", is_sent_live ? "the sibling that sends to the partner does not keep"
-                                        : "the partner's import rule has no keep any more"));
+        LOG_TEXT("reason",
+            is_sent_live
+                ? "the sibling that sends to the partner does not keep, or cannot be reached"
+                : "the partner's import rule has no keep any more"));
     keep_drop_all(bridge, stream, TOPIC_DISCARDED);
 }
 

@@ -23,16 +23,22 @@ run(uint32_t seconds)
 }
 
 static const char *
-party_of_loss(void)
+text_of(const char *id, const char *field)
 {
     const json_t *list = findings_list(&admin.alerts.findings);
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *finding = json_array_get(list, i);
-        if (strcmp(admin_get_text(finding, "id"), "publications-lost") == 0) {
-            return admin_get_text(finding, "party");
+        if (strcmp(admin_get_text(finding, "id"), id) == 0) {
+            return admin_get_text(finding, field);
         }
     }
     return "";
+}
+
+static const char *
+party_of_loss(void)
+{
+    return text_of("publications-lost", "party");
 }
 
 TEST(what_expires_during_the_wait_for_further_subscribers_is_no_fault_of_the_path)
@@ -52,5 +58,24 @@ TEST(what_expires_during_the_wait_for_further_subscribers_is_no_fault_of_the_pat
     confirm_all();
     run(1);
     ck_assert_str_eq(party_of_loss(), "partner_cluster");
+    findings_destroy(&admin.alerts.findings);
+}
+
+/* Only the partner's checkpoints show the other sender. Without its notes, nothing says whether it keeps. */
+TEST(a_sending_sibling_that_is_not_heard_may_keep)
+{
+    open_keep(ALL);
+    admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &no_alerts };
+    const struct link_consent consent = { SPAN("a.#"), 3600 * SEC_NS, MS_NS };
+    rig_far_interest(&rig, far[TO_EU],
+        (struct link_interest){
+            .imports = true, .knows_subscribers = true, .consents = &consent, .consent_count = 1 });
+    for (int i = 0; i < 30; i++) {
+        tell_checkpoint();
+        run(1);
+    }
+    ck_assert_str_eq(text_of("keep-unused", "cause"),
+        "link eu, rule all: delivery is live only: the sibling "
+        "that sends does not keep, or cannot be reached");
     findings_destroy(&admin.alerts.findings);
 }
