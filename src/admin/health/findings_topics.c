@@ -287,7 +287,9 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
                              : FINDINGS_TOGETHER_S,
         .alert_message = cause.text,
         .since = since,
-        .has_ended = gap.cause != GAP_MEMBER_SILENT,
+        /* The end can lie ahead, since a server keeps its routes. */
+        .has_ended = gap.cause != GAP_MEMBER_SILENT && gap.until.ns <= link->now.wall.ns,
+        .is_mild = gap.cause != GAP_MEMBER_SILENT,
         .is_uncertain = true,
         .needs_repair = gap.cause != GAP_MEMBER_DOWN,
     };

@@ -119,6 +119,26 @@ TEST(a_gap_is_dated_by_its_beginning_and_not_by_its_discovery)
     findings_destroy(&admin.alerts.findings);
 }
 
+/* A restarted server keeps the route of a publication that came before our subscription. */
+TEST(a_gap_has_not_stopped_before_its_end_and_only_warns_meanwhile)
+{
+    (void)begin(true);
+    const struct wall until = { rig.now.wall.ns + (int64_t)(31 * SEC_NS) };
+    gap_list_report(us(), bridge_link(us(), TO_EU),
+        (struct stream_gap){ .from = rig.now.wall, .until = until, .cause = GAP_MEMBER_DOWN });
+    for (int second = 0; second < 35; second++) {
+        findings_begin_round(&admin.alerts.findings, rig.now);
+        findings_check_topics(&admin, rig.now);
+        const json_t *finding = json_array_get(admin.alerts.findings.next.list, 0);
+        ck_assert_str_eq(admin_get_text(finding, "id"), "publications-lost");
+        ck_assert_int_eq(json_is_true(json_object_get(finding, "stopped")), second >= 31);
+        ck_assert_str_eq(admin_get_text(finding, "severity"), second < 31 ? "warning" : "note");
+        findings_end_round(&admin);
+        pass(SEC_NS);
+    }
+    findings_destroy(&admin.alerts.findings);
+}
+
 TEST(a_subscriber_that_does_not_read_is_a_fault_of_our_cluster)
 {
     struct feed_account *feed = &begin(true)->feed;
