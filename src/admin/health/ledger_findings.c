@@ -472,7 +472,7 @@ evaluate_run(
     }
     draft.finding.since = error->baseline.since;
     draft.finding.has_ended = has_run_ended(run, state->admin->alerts.findings.now.wall);
-    reason_add(&draft.cause, "the last %" PRIu64 " calls that this bridge and its siblings carried",
+    reason_add(&draft.cause, "%" PRIu64 " calls in a row that this bridge and its siblings carried",
         run.calls);
     describe_failures(
         &draft, &(struct ledger_status){ BASELINE_DEVIATES, &error->baseline, error });

@@ -178,7 +178,7 @@ TEST(a_quiet_function_is_named_by_its_third_failure_on_all_siblings_together)
     ck_assert_int_eq(json_object_set(sibling, "runs", admin_us.alerts.findings.shown.runs), 0);
     ck_assert_str_eq(cause_of("function-failing"), "");
     call_each(60, 1, DATABASE_DOWN);
-    ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), "the last 3 calls"));
+    ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), ": 3 calls in a row"));
     call_each(60, 1, NULL);
     ck_assert_str_eq(cause_of("function-failing"), "");
 }
