@@ -218,7 +218,8 @@ remember_item(struct alert *alert, struct span item)
 static void
 follow_items(struct alert *alert, const struct alert_fault *fault)
 {
-    if (fault->keeps_message && alert->message[0] != '\0') {
+    bool keeps = fault->keeps_message || (fault->yields_message && alert->is_found);
+    if (keeps && alert->message[0] != '\0') {
         return;
     }
     if (alert->item_count == 0) {
@@ -243,7 +244,6 @@ alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct
         return NULL;
     }
     alert->has_stopped = fault->has_stopped && (alert->has_stopped || !alert->is_found);
-    alert->is_found = true;
     alert->awaited_until.ns = 0;
     alert->part_of = fault->part_of;
     alert->is_summary = fault->is_summary;
@@ -251,6 +251,7 @@ alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct
     alert->value_billionths = fault->value_billionths;
     alert->limit_billionths = fault->limit_billionths;
     follow_items(alert, fault);
+    alert->is_found = true;
     if (alert->state == ALERT_PENDING &&
         instant_reached(instant_after(alert->since, fault->for_ns), now.mono)) {
         alert->state = ALERT_FIRING;

@@ -44,6 +44,7 @@ struct alert_fault {
     uint64_t part_of;    /* the number of an alert that covers this fault and others; 0: none */
     bool is_summary;     /* it covers only faults that are its parts */
     bool keeps_message;  /* of an earlier round or another part */
+    bool yields_message; /* to any other fault of this round */
     bool has_stopped;    /* the harm is over, and only a window of the last minutes still has it */
     struct span item;    /* what it harms, if several faults of a round share the alert; or empty */
 };

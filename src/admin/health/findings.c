@@ -79,7 +79,7 @@ describe_alert(const struct admin_bridge *admin, const struct finding *finding,
         .subject =
             finding->alert_subject.size > 0 ? finding->alert_subject : subject_of(admin, finding),
         /* The finding with that subject may have the present fault. */
-        .keeps_message = finding->alert_subject.size > 0 && finding->has_ended,
+        .yields_message = finding->alert_subject.size > 0 && finding->has_ended,
         .condition = row->condition,
         .severity = finding->is_mild ? "warning" : row->severity,
         .for_ns =
@@ -95,6 +95,7 @@ describe_alert(const struct admin_bridge *admin, const struct finding *finding,
         fault->message = group->cause.text;
         fault->is_summary = true;
         fault->keeps_message = group->is_of_others;
+        fault->yields_message = false;
     }
     if (waits_for_harm(finding)) {
         fault->for_ns = UINT64_MAX;

@@ -596,6 +596,28 @@ TEST(refusals_without_a_link_belong_to_the_outage_and_end_with_it)
     ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "path");
 }
 
+TEST(the_alert_of_refusals_without_a_link_keeps_no_old_figures)
+{
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    cut(US, HUB);
+    watch(400);
+    for (int i = 0; i < 5; i++) {
+        (void)rig_peer_call(&rig, nodes[US], "a.f", "[]");
+        watch(10);
+    }
+    rig.bridges[HUB].unreachable = false;
+    watch(120);
+    const json_t *finding = find_finding("calls-refused");
+    const struct alert *alert = alert_next(&admin.alerts.book.now, NULL);
+    while (alert != NULL && strcmp(alert->id, admin_get_text(finding, "alert")) != 0) {
+        alert = alert_next(&admin.alerts.book.now, alert);
+    }
+    ck_assert_ptr_nonnull(alert);
+    const char *cause = admin_get_text(finding, "cause");
+    ck_assert_msg(strstr(cause, alert->message) == cause, "%s, but %s", cause, alert->message);
+}
+
 TEST_LOOP(a_start_does_not_hide_that_the_link_was_lost_before_it, 0, 2)
 {
     open_flows(SITE_COUNT);
