@@ -126,15 +126,6 @@ judge_table(const struct round *round, const struct bridge_link_stats *link)
     }
 }
 
-/* Whether no call was refused for the ledger's shortest silence. A link that has become idle has no success to show its recovery. */
-static bool
-have_refusals_ceased(const struct round *round, uint64_t total)
-{
-    const struct counter_growth growth = counter_log_read(&round->admin->alerts.findings.counters,
-        "refused calls", round->link, total, 0, round->now.mono);
-    return growth.age_ns > baseline_silence_ns(0);
-}
-
 static uint64_t
 count_refusals(const struct bridge_link_stats *link)
 {
@@ -154,20 +145,31 @@ note_intended_refusals(const struct findings *findings, const struct bridge_link
         0, (struct instant){ now_ns - min_u64(now_ns, baseline_silence_ns(0)) });
 }
 
+/*
+ * Whether a link's refusals have stopped. Each round must ask, whatever the rules: a reload can bring a rule, and the share also
+ * rises when old successes leave the window, long after the last refusal.
+ */
+static bool
+have_refusals_ceased(const struct findings *findings, const struct bridge_link_stats *link)
+{
+    uint64_t refused = count_refusals(link);
+    uint64_t successes = link->counters.to_link.by_result[CALL_RESULT_OK] +
+                         link->counters.from_link.by_result[CALL_RESULT_OK];
+    /* A link that has become idle has no success to show its recovery, so the ledger's shortest silence counts too. */
+    const struct counter_growth growth = counter_log_read(
+        &findings->counters, "refused calls", link->name, refused, 0, findings->now.mono);
+    return findings_has_recovered(findings, link->name, successes, refused) ||
+           growth.age_ns > baseline_silence_ns(0);
+}
+
 static void
-judge_calls(const struct round *round, const struct bridge_link_stats *link)
+judge_calls(const struct round *round, const struct bridge_link_stats *link, bool has_recovered)
 {
     const struct admin_link_past past = admin_bridge_link_past(
         round->admin, link->index, round->rule->window_value, round->now.mono);
     uint64_t limit_ppm = round->rule->limit_value;
-    const struct bridge_call_stats *out = &link->counters.to_link;
-    const struct bridge_call_stats *in = &link->counters.from_link;
-    uint64_t refused = count_refusals(link);
-    /* Each round must ask: the share also rises when old successes leave the window, long after the last refusal. */
     struct round with_state = *round;
-    with_state.has_recovered = findings_has_recovered(&round->admin->alerts.findings, link->name,
-        out->by_result[CALL_RESULT_OK] + in->by_result[CALL_RESULT_OK], refused);
-    with_state.has_recovered |= have_refusals_ceased(round, refused);
+    with_state.has_recovered = has_recovered;
     if (past.calls > 0 && past.lost * PPM > past.calls * limit_ppm) {
         tell(&with_state, link->name, (int64_t)(past.lost * SEC_NS / past.calls),
             (int64_t)limit_ppm * 1000,
@@ -240,6 +242,7 @@ judge_link(struct admin_bridge *admin, uint32_t index)
     const struct config_alerts *config = admin->alerts.config;
     const struct bridge_link_stats link = bridge_link_stats(admin->bridge, index);
     bool is_link_watched = is_watched(admin, &link);
+    bool has_recovered = is_link_watched && have_refusals_ceased(&admin->alerts.findings, &link);
     if (!is_link_watched) {
         note_intended_refusals(&admin->alerts.findings, &link);
     }
@@ -262,7 +265,7 @@ judge_link(struct admin_bridge *admin, uint32_t index)
             judge_tables(&round, index);
             break;
         case CONDITION_FAILURES:
-            judge_calls(&round, &link);
+            judge_calls(&round, &link, has_recovered);
             break;
         case CONDITION_PRUNES:
             judge_prunes(&round, &link);

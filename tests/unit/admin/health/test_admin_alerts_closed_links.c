@@ -29,3 +29,26 @@ TEST_LOOP(the_refusals_of_a_closed_link_are_no_fault_once_it_is_enabled, 0, 2)
     ck_assert_str_eq(text_at(json, "verdict.finding"), "failures");
     json_decref(json);
 }
+
+/* Row 0: alerts were turned off. Row 1: the link had no rule for failures. */
+TEST_LOOP(old_refusals_are_no_fault_once_a_reload_brings_their_rule, 0, 2)
+{
+    begin(CONDITION_FAILURES, 10000, LINK_WINDOW_5_MINUTES);
+    rule.for_ns = 5 * SEC_NS;
+    config.enabled = _i != 0;
+    config.rule_count = _i != 1;
+    join_both();
+    judge_with_node(2);
+    uint64_t *calls = bridge_session(admin_us.bridge, 0)->counters.to_link.by_result;
+    calls[call_result_index(CALL_DEADLINE_EXCEEDED)]++;
+    judge_with_node(2);
+    calls[CALL_RESULT_OK]++;
+    judge_with_node(30);
+    config.enabled = true;
+    config.rule_count = 1;
+    judge_with_node(7);
+    json_t *json = asked("/v1/findings", "");
+    ck_assert_str_eq(text_at(json, "verdict.text"), "The bridges report no problem.");
+    json_decref(json);
+    expect_state("pending", "1 of 2 calls");
+}
