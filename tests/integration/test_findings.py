@@ -5,6 +5,7 @@ import pathlib
 import re
 import signal
 import socket
+import struct
 import unittest
 
 from hosts import HostsCase
@@ -118,6 +119,20 @@ class FindingsTest(HostsCase):
             dial.recv(1)
         await_that("the dial is counted", lambda: counts() != [silent, failed])
         self.assertEqual(counts(), [silent + 1, failed])
+        # A bridge that was frozen finds the dials given up, and learns of their ends by a failed write.
+        dials = [socket.create_connection((self.eu.address, 9443)) for _ in range(8)]
+        counts()
+        self.eu.popen.send_signal(signal.SIGSTOP)
+        try:
+            os.waitid(os.P_PID, self.eu.popen.pid, os.WSTOPPED)
+            for dial in dials:
+                dial.sendall(hello)
+                dial.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+                dial.close()
+        finally:
+            self.eu.popen.send_signal(signal.SIGCONT)
+        await_that("the dials are counted", lambda: sum(counts()) >= silent + failed + 9)
+        self.assertEqual(counts()[1], failed)
 
     def test_bridges_that_meet_only_each_other_miss_their_cluster(self):
         second = self.second_bridge(self.us).start()

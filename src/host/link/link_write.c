@@ -54,6 +54,15 @@ link_write_own(struct link_conn *conn, uint8_t flags, struct span payload)
     link_conn_touch(conn);
 }
 
+/* A write can learn of the peer's end before a read does. */
+static void
+drop_unwritable(struct link_conn *conn, int status)
+{
+    conn->was_closed_by_peer |=
+        (status == UV_EPIPE || status == UV_ECONNRESET) && conn->state != LINK_CONN_CLOSING;
+    link_conn_drop(conn, conn_cause_of_status(status), uv_strerror(status));
+}
+
 static void
 on_written(uv_write_t *request, int status)
 {
@@ -66,7 +75,7 @@ on_written(uv_write_t *request, int status)
         return;
     }
     if (status < 0) {
-        link_conn_drop(conn, conn_cause_of_status(status), uv_strerror(status));
+        drop_unwritable(conn, status);
         return;
     }
     link_conn_touch(conn);
@@ -86,7 +95,7 @@ write_later(struct link_conn *conn, size_t sent)
     int status =
         uv_write(&conn->socket->write, (uv_stream_t *)&conn->socket->tcp, &bytes, 1, on_written);
     if (status < 0) {
-        link_conn_drop(conn, conn_cause_of_status(status), uv_strerror(status));
+        drop_unwritable(conn, status);
         return;
     }
     conn->writing = true;
@@ -98,7 +107,7 @@ write_wire(struct link_conn *conn)
     uv_buf_t bytes = uv_buf_init((char *)conn->wire.data, (unsigned)conn->wire.size);
     int status = uv_try_write((uv_stream_t *)&conn->socket->tcp, &bytes, 1);
     if (status < 0 && status != UV_EAGAIN) {
-        link_conn_drop(conn, conn_cause_of_status(status), uv_strerror(status));
+        drop_unwritable(conn, status);
         return;
     }
     size_t sent = status < 0 ? 0 : (size_t)status;
@@ -116,7 +125,7 @@ on_shut_down(uv_shutdown_t *request, int status)
     struct link_socket *socket = request->data;
     struct link_conn *conn = socket->conn;
     if (conn->socket == socket && status < 0) {
-        link_conn_drop(conn, conn_cause_of_status(status), uv_strerror(status));
+        drop_unwritable(conn, status);
     }
 }
 
