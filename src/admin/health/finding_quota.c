@@ -5,6 +5,26 @@
 
 #define NAMED_MAX 5
 
+/* By function, link, and the rest of its group. */
+struct place_notes {
+    uint32_t rank; /* from 1 */
+};
+
+/* A function takes one place, although it has a finding for each provider whose breaker is open. */
+static bool
+take_place(struct findings *findings, const struct finding *finding, bool is_quiet)
+{
+    struct group_notes *group = finding_group_notes(findings, finding);
+    bool is_export = strcmp(finding->function.direction, "export") == 0;
+    struct place_notes *place = NOTE(findings, place_notes,
+        finding->function.name.size > 0 ? finding->function.name : finding->subject,
+        .detail = finding->link, .number = finding->kind * 4u + is_export * 2u + is_quiet);
+    if (place->rank == 0) {
+        place->rank = is_quiet ? ++group->quiet : ++group->open;
+    }
+    return place->rank <= (is_quiet ? FINDINGS_OF_KIND_MAX : NAMED_MAX);
+}
+
 bool
 findings_may_name(struct admin_bridge *admin, const struct finding *finding)
 {
@@ -13,7 +33,7 @@ findings_may_name(struct admin_bridge *admin, const struct finding *finding)
     /* A function that needs no attention takes no place from one that does. */
     bool is_quiet = findings_is_silenced(admin, finding) || finding->has_ended ||
                     findings_is_acknowledged(admin, finding);
-    bool has_place = is_quiet ? ++group->quiet <= FINDINGS_OF_KIND_MAX : ++group->open <= NAMED_MAX;
+    bool has_place = take_place(findings, finding, is_quiet);
     bool shares = finding_group_is_sharing(findings, finding);
     /* An alert that fires already must not look resolved. */
     if (has_place || findings_find_own_firing(admin, finding) != NULL) {
