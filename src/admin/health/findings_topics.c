@@ -184,16 +184,17 @@ duration_of(struct findings *findings, const struct admin_link *link, struct spa
     return instant_between(findings_first_seen(findings, &about, TIMER_ENDED), link->now.mono);
 }
 
-/* Whether an operator's closing of the link explains the result. A disable does not wait for confirmations. */
+/*
+ * Whether an operator's closing of the link explains the result. A disable does not wait for confirmations, and a drained bridge
+ * cannot tell what a sibling has sent that was closed just after it.
+ */
 static bool
 is_of_closed_link(
     const struct admin_link *link, enum policy_direction direction, const char *result)
 {
     enum bridge_link_view view = bridge_link_view(&link->stats);
-    if (is_result(result, TOPIC_UNCERTAIN)) {
-        return direction == POLICY_EXPORT && view == BRIDGE_LINK_DISABLED;
-    }
-    return is_result(result, TOPIC_LINK_DOWN) &&
+    return (is_result(result, TOPIC_LINK_DOWN) ||
+               (is_result(result, TOPIC_UNCERTAIN) && direction == POLICY_EXPORT)) &&
            (view == BRIDGE_LINK_DISABLED || view == BRIDGE_LINK_DRAINED);
 }
 

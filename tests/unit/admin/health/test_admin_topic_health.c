@@ -250,6 +250,22 @@ TEST(unconfirmed_publications_of_a_disabled_link_are_not_reported)
     findings_destroy(&admin.alerts.findings);
 }
 
+/* When both siblings are drained, neither knows at first whether the other has sent a publication. */
+TEST(unconfirmed_publications_of_a_drained_link_are_not_reported)
+{
+    begin_exporting();
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DRAIN), LINK_VERB_TAKEN);
+    ck_assert_str_eq(party_after(35 * SEC_NS), "");
+    lose(TOPIC_UNCERTAIN);
+    ck_assert_str_eq(party_after(SEC_NS), "");
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_ENABLE), LINK_VERB_TAKEN);
+    ck_assert_str_eq(party_after(SEC_NS), "");
+    ck_assert_str_eq(party_after(60 * SEC_NS), "");
+    lose(TOPIC_UNCERTAIN);
+    ck_assert_str_eq(party_after(SEC_NS), "path");
+    findings_destroy(&admin.alerts.findings);
+}
+
 TEST(the_remedy_for_a_large_publication_names_the_limit_of_the_link)
 {
     begin_exporting();
