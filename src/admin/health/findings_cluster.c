@@ -366,8 +366,11 @@ check_sibling(struct admin_bridge *admin, const struct admin_sibling *sibling)
             "; if it runs, it may carry the topics of %.*s too, and subscribers get two copies",
             SPAN_ARGS(carried));
     }
-    findings_report(admin, &(struct finding){ FINDING_SIBLING_UNREACHABLE, span_from_text(name),
-                               .cause = cause.text, .remedy = remedy.text });
+    bool is_ours = sibling->refusal.cause == CONN_CAUSE_EXPIRED &&
+                   findings_has_expired_certificate(&admin->alerts.findings, SPAN(""));
+    findings_report(admin,
+        &(struct finding){ FINDING_SIBLING_UNREACHABLE, span_from_text(name), .cause = cause.text,
+            .remedy = remedy.text, .party_link = is_ours ? admin->name : SPAN_NONE });
 }
 
 static void

@@ -341,7 +341,8 @@ static bool
 names_bridge(const json_t *cause)
 {
     uint32_t kind = finding_kind_of(cause);
-    return (kind == FINDING_CLOCK_DIFFERS || kind == FINDING_STILL_SHARED) &&
+    return (kind == FINDING_CLOCK_DIFFERS || kind == FINDING_STILL_SHARED ||
+               kind == FINDING_SIBLING_UNREACHABLE) &&
            !has_text(cause, "party_link", "");
 }
 
@@ -357,10 +358,10 @@ static const char *
 party_bridge_of(const json_t *cause)
 {
     uint32_t kind = finding_kind_of(cause);
-    return admin_get_text(cause, kind != FINDING_KIND_COUNT && finding_row(kind)->is_about_bridge
-                                     ? "subject"
-                                 : names_bridge(cause) ? "party_link"
-                                                       : "bridge");
+    bool is_subject = kind != FINDING_KIND_COUNT && finding_row(kind)->is_about_bridge;
+    return admin_get_text(cause, names_bridge(cause) ? "party_link"
+                                 : is_subject        ? "subject"
+                                                     : "bridge");
 }
 
 /* Siblings with different authorities refuse each other, and neither can tell which authority is the right one. */

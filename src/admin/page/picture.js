@@ -26,7 +26,7 @@ function blamedBy(finding, links) {
     return [""];
   }
   if (finding.party === "bridge" || finding.party === undefined) {
-    const sibling = ["sibling-unreachable", "bridge-crashing"].includes(finding.id) ? finding.subject : ["clock-differs", "still-shared"].includes(finding.id) && finding.party_link;
+    const sibling = ["sibling-unreachable", "bridge-crashing"].includes(finding.id) ? finding.party_link ?? finding.subject : ["clock-differs", "still-shared"].includes(finding.id) && finding.party_link;
     return sibling ? [sibling] : [finding.bridge, ...finding.also_on ?? []];
   }
   return [finding.party_federation ?? federationOf(finding.party_link ?? finding.link, finding, links)];

@@ -111,6 +111,8 @@ static const struct {
         "Bridge us-1 needs attention, since 09:42 UTC (4 min). The fault is at the bridge of eu, or in our certificate: it does not trust ours" },
     { "our new certificate that a partner refuses", "[" FINDING("certificate-not-accepted", "warning", "") "]", "warning", 1, "partner_bridge",
         "Bridge us-1 needs attention, since 09:42 UTC (4 min). The fault is at the bridge of eu, or in our certificate: why" },
+    { "our expired certificate, which a sibling refuses", "[" FINDING("sibling-unreachable", "warning", ",'subject':'us-2','party_link':'us-1'") "]", "warning", 1, "bridge",
+        "Bridge us-1 needs attention, since 09:42 UTC (4 min). The fault is in our bridge us-1: why" },
     { "a sibling's expired certificate", "[" FINDING("sibling-unreachable", "warning", ",'subject':'us-2','cause':'certificate verify failed: it has expired'") "]", "warning", 1, "bridge",
         "Bridge us-2 needs attention, since 09:42 UTC (4 min). The fault is in our bridge us-2: certificate verify failed: it has expired" },
     { "a sibling's wrong clock", "[" FINDING("clock-differs", "warning", ",'party':'bridge','party_link':'us-2'") "]", "warning", 1, "bridge",
