@@ -131,7 +131,8 @@ class ServerTopicsTest(Crossing, SharedTest):
         _, far = self.world.carrying_pair()
         stuck.stop_reading()
         sent = 0
-        while not far.metric("mpreg_publications_queued_bytes", direction="import") and sent < 1000:
+        # A queue also forms for a moment while the sockets still have room, so only the named stall shows that they are full.
+        while (topics(far)["import"]["obstacle"] or {}).get("name") != "slow_subscriber" and sent < 1000:
             sent += publisher.flood("news.stuck", ["x" * 100_000] * 20, window=4)
         self.assertLess(sent, 1000)
         self.assertEqual([self.world.us[0].call("eu.same", number) for number in range(12)], list(range(12)))
