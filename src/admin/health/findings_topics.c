@@ -5,9 +5,13 @@
 #include "admin/health/flows.h"
 #include "admin/views/admin_topics.h"
 #include "admin/views/earlier_figures.h"
+#include "base/minmax.h"
 
 /* A loss this recent is still going on. */
 #define ONGOING_NS (3 * SEC_NS)
+
+/* Losses that are further apart than this are separate events. */
+#define RECURS_WITHIN_NS (30 * SEC_NS)
 
 /* The partner still reports the losses of a backlog for so long after its subscriber has returned. */
 #define REPORT_OUTLASTS_NS (SUBSCRIBERS_WAIT_NS + FINDINGS_PRESENT_S * SEC_NS + ONGOING_NS)
@@ -21,6 +25,8 @@ struct interest_notes {
 struct loss_notes {
     bool is_intended;
     struct instant unread_at; /* when a backlog at this limit last had no subscriber; 0: never */
+    struct instant lost_at;   /* the latest loss; 0: none yet */
+    uint64_t pause_ns;        /* the longest between two losses of the present event */
 };
 
 /* Whether the partner still wants what it wanted when our rules last passed some of it. Each round must ask. */
@@ -361,6 +367,19 @@ was_of_unread_backlog(struct findings *findings, const struct admin_link *link, 
            instant_between(unread_at, link->now.mono) <= age_ns + SUBSCRIBERS_WAIT_NS + ONGOING_NS;
 }
 
+/* Whether the losses, the latest `age_ns` ago, have stayed away for twice their longest pause. A publisher in bursts has such pauses. Each round must ask. */
+static bool
+have_losses_stopped(struct findings *findings, struct span key, struct instant now, uint64_t age_ns)
+{
+    const struct loss_notes last = *NOTED_LAST(findings, loss_notes, key);
+    struct loss_notes *notes = NOTE(findings, loss_notes, key);
+    notes->lost_at.ns = now.ns - age_ns;
+    uint64_t pause_ns = instant_between(last.lost_at, notes->lost_at);
+    notes->pause_ns =
+        last.lost_at.ns == 0 || pause_ns > RECURS_WITHIN_NS ? 0 : max_u64(last.pause_ns, pause_ns);
+    return age_ns > max_u64(ONGOING_NS, 2 * notes->pause_ns);
+}
+
 /* All losses of a link share one alert, whose message grows in `summary`. true: one of them is recent, and not the partner's own fault. */
 static bool
 check_losses(struct admin_bridge *admin, const struct admin_link *link,
@@ -402,7 +421,8 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             .party = party_of_loss(result, direction),
             .alert_message = message.text,
             .alert_delay_s = is_of_lost_member(result) ? FINDINGS_TOGETHER_S : 0,
-            .has_ended = age_ns > ONGOING_NS,
+            .has_ended = have_losses_stopped(
+                &admin->alerts.findings, span_from_text(key.text), link->now.mono, age_ns),
             .is_uncertain = is_result(result, TOPIC_UNCERTAIN),
             .needs_repair = is_result(result, TOPIC_DISK_FAILED),
         };

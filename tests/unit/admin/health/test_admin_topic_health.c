@@ -266,6 +266,35 @@ TEST(unconfirmed_publications_of_a_drained_link_are_not_reported)
     findings_destroy(&admin.alerts.findings);
 }
 
+static bool
+has_loss_stopped_after(uint64_t seconds)
+{
+    ck_assert_str_eq(party_after(SEC_NS), "bridge");
+    ck_assert_str_eq(party_after((seconds - 1) * SEC_NS), "bridge");
+    const json_t *list = findings_list(&admin.alerts.findings);
+    size_t at = 0;
+    while (finding_kind_of(json_array_get(list, at)) != FINDING_PUBLICATIONS_LOST) {
+        at++;
+    }
+    return json_is_true(json_object_get(json_array_get(list, at), "stopped"));
+}
+
+TEST(losses_in_bursts_have_not_stopped_between_the_bursts)
+{
+    begin_exporting();
+    lose(TOPIC_RATE_LIMITED);
+    ck_assert(has_loss_stopped_after(10));
+    for (int burst = 0; burst < 3; burst++) {
+        lose(TOPIC_RATE_LIMITED);
+        ck_assert(!has_loss_stopped_after(10));
+    }
+    ck_assert(!has_loss_stopped_after(10));
+    ck_assert(has_loss_stopped_after(20));
+    lose(TOPIC_RATE_LIMITED);
+    ck_assert_msg(has_loss_stopped_after(5), "a later event has its own pauses");
+    findings_destroy(&admin.alerts.findings);
+}
+
 TEST(the_remedy_for_a_large_publication_names_the_limit_of_the_link)
 {
     begin_exporting();
