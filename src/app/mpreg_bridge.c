@@ -308,6 +308,7 @@ open_and_run(struct daemon *daemon, const struct config_bridge *config, const ch
         .siblings.channel = { .admin = &admin.admin,
             .url = config->cluster.advertise.text,
             .serve = admin_bridge_serve,
+            .on_news = admin_siblings_on_news,
             .on_blocks = admin_blocks_on_sibling },
     };
     const struct runtime_certificates links = {

@@ -139,6 +139,7 @@ world_open(void)
         .siblings.channel = { .admin = &admin->admin,
             .url = rig->bridges[0].url,
             .serve = admin_bridge_serve,
+            .on_news = admin_siblings_on_news,
             .on_blocks = admin_blocks_on_sibling },
     };
     admin_access_set(&admin->admin.access, &(struct config_admin){ .token = WORLD_TOKEN });

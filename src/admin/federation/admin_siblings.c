@@ -351,6 +351,7 @@ begin_round(struct admin_bridge *admin, struct instant now)
             ask(admin, sibling);
         }
     }
+    siblings->channel.has_news = false;
 }
 
 /* For a member that the answer of an older version lacks. */
@@ -508,6 +509,19 @@ admin_siblings_want_round(struct admin_siblings *siblings)
     siblings->rounds_wanted = siblings->rounds_begun + 1;
     siblings->due.ns = 0;
     return siblings->rounds_wanted;
+}
+
+void
+admin_siblings_announce_news(struct admin_siblings *siblings)
+{
+    siblings->channel.has_news = true;
+    (void)admin_siblings_want_round(siblings);
+}
+
+void
+admin_siblings_on_news(void *self)
+{
+    (void)admin_siblings_want_round(&((struct admin_bridge *)self)->siblings);
 }
 
 /* A server also sends its descriptor alone. Its snapshot has its built-in functions too. */

@@ -18,15 +18,17 @@
 #define SIBLING_ANSWER_SIZE_MAX ((size_t)16 * 1024 * 1024)
 #define SIBLING_MEMORY_MAX      (4 * SIBLING_ANSWER_SIZE_MAX)
 
-/* The owner sets the first five members. */
+/* The owner sets the first six members. */
 struct sibling_channel {
     struct admin *admin;
     const char *url; /* of this bridge in its cluster */
     void (*serve)(void *admin, const struct http_request *request, struct http_response *response);
-    json_t *blocks; /* block_set.h; borrowed */
+    void (*on_news)(void *admin); /* the findings of a sibling have changed */
+    json_t *blocks;               /* block_set.h; borrowed */
     void (*on_blocks)(void *admin, json_t *other, const char *via);
     json_t *silences; /* admin_silences.h, which sets these two; borrowed */
     void (*on_silences)(void *admin, json_t *other, const char *via);
+    bool has_news; /* our findings have changed since the last round of requests began */
     struct mem mem;
     struct list answers; /* that are being produced */
     struct instant due;  /* of their next pieces */
@@ -113,6 +115,12 @@ bool admin_siblings_exist(const struct admin_siblings *siblings);
 
 /* Begin a round as soon as possible. Returns its number. */
 uint64_t admin_siblings_want_round(struct admin_siblings *siblings);
+
+/* Our findings have changed: ask the siblings now, and have them ask us, since each judges by what it knows of the others. */
+void admin_siblings_announce_news(struct admin_siblings *siblings);
+
+/* sibling_channel.on_news; `self` is a struct admin_bridge. */
+void admin_siblings_on_news(void *self);
 
 /* Name those whose answer a starting bridge still lacks: the cluster, and known or expected siblings. false: there are none. */
 bool admin_siblings_name_awaited(const struct admin_bridge *admin, struct reason *names);

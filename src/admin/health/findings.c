@@ -373,6 +373,21 @@ append_rest(struct admin_bridge *admin, enum finding_kind kind, enum finding_sev
     }
 }
 
+/* Whether a warning or failure has begun, ended or changed its severity in the open round. */
+static bool
+have_problems_changed(const struct findings *findings)
+{
+    for (enum finding_kind kind = 0; kind < FINDING_KIND_COUNT; kind++) {
+        const uint32_t *before = findings->shown.counts[kind];
+        const uint32_t *after = findings->next.counts[kind];
+        if (before[FINDING_SEVERITY_WARNING] != after[FINDING_SEVERITY_WARNING] ||
+            before[FINDING_SEVERITY_FAILED] != after[FINDING_SEVERITY_FAILED]) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void
 findings_end_round(struct admin_bridge *admin)
 {
@@ -385,6 +400,9 @@ findings_end_round(struct admin_bridge *admin)
     round_notes_end_round(&findings->notes);
     counter_log_end_round(&findings->counters);
     findings->next.is_incomplete |= json_memory_has_failed();
+    if (have_problems_changed(findings) && admin_siblings_exist(&admin->siblings)) {
+        admin_siblings_announce_news(&admin->siblings);
+    }
     release_results(&findings->shown);
     findings->shown = findings->next;
     findings->next = (struct finding_results){ .list = NULL };

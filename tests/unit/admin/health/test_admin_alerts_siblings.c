@@ -55,6 +55,60 @@ TEST(the_outage_of_a_sibling_explains_symptoms_here)
     json_decref(sibling);
 }
 
+static bool
+is_round_wanted_after(const struct finding *outage)
+{
+    admin_us.siblings.channel.has_news = false;
+    admin_us.siblings.rounds_wanted = admin_us.siblings.rounds_ended;
+    (void)symptom_alerts(outage, NO_SYMPTOM, 1);
+    ck_assert(admin_us.siblings.channel.has_news ==
+              (admin_us.siblings.rounds_wanted > admin_us.siblings.rounds_ended));
+    return admin_us.siblings.channel.has_news;
+}
+
+TEST(the_start_and_end_of_a_problem_are_announced_to_the_siblings)
+{
+    const struct finding *outage = &ON_LINK(FINDING_LINK_DOWN, "eu");
+    begin_rounds();
+    json_t *sibling = json_pack("{s:s}", "bridge", "us-2");
+    admin_us.siblings.slots[0].entry = sibling;
+    ck_assert(!is_round_wanted_after(NULL));
+    ck_assert(is_round_wanted_after(outage));
+    ck_assert(!is_round_wanted_after(outage));
+    ck_assert(is_round_wanted_after(NULL));
+    admin_us.siblings.slots[0].entry = NULL;
+    json_decref(sibling);
+}
+
+static void
+ignore_set(void *admin, json_t *other, const char *via)
+{
+    (void)admin, (void)other, (void)via;
+}
+
+static void
+ignore_request(void *admin, const struct http_request *request, struct http_response *response)
+{
+    (void)admin, (void)request, (void)response;
+}
+
+/* Row 0: the request of an older sibling, or one without news. */
+TEST_LOOP(a_sibling_with_news_is_asked_at_once, 0, 2)
+{
+    const struct sibling_channel channel = { .admin = &admin_us.admin,
+        .serve = ignore_request,
+        .on_news = admin_siblings_on_news,
+        .on_blocks = ignore_set,
+        .on_silences = ignore_set };
+    json_t *message = _i == 0 ? json_object() : json_pack("{s:b}", "news", true);
+    begin_rounds();
+    sibling_channel_serve(&channel, message, "us-2", NULL);
+    ck_assert_uint_eq(admin_us.siblings.rounds_wanted, _i == 1);
+    ck_assert_msg(
+        !admin_us.siblings.channel.has_news, "else the two would ask each other without end");
+    json_decref(message);
+}
+
 /* The link goes down. This bridge's own list stands for that of a sibling, whose alert has fired `earlier_s` before. */
 static json_t *
 add_sibling_with_alert(const char *name, bool has_sent, json_int_t earlier_s)
