@@ -165,6 +165,27 @@ class EmergencyTest(SiblingsCase):
         us.ctl("sync")
         await_that("it has ended", lambda: not still_shared(us, second))
 
+    def test_the_stop_of_a_sibling_ends_still_shared_only_if_that_sibling_has_exported(self):
+        def misses_sibling(host):
+            return not all("partners" in one for one in host.get_json("/v1/siblings?fresh=1")["bridges"])
+
+        us, (second,) = self.us, self.add_siblings("us-2")
+        us.ctl("unshare eu --export math.add --yes")
+        await_that("both report it", lambda: still_shared(us) and still_shared(second))
+        us.stop()
+        await_that("us-1 is missed", lambda: misses_sibling(second))
+        self.assertEqual(still_shared(second), ["us-2 still has rules that export the functions math.add to eu, which us-1 has unshared"])
+        us.start()
+        await_that("us-1 reports it again", lambda: still_shared(us))
+        second.stop()
+        await_that("us-2 is missed", lambda: misses_sibling(us))
+        self.assertEqual(still_shared(us), [])
+        second.start()
+        await_that("us-2 reports it again", lambda: still_shared(second))
+        us.stop()
+        second.ctl("unshare eu --export math.add --yes")
+        self.assertEqual(still_shared(second), [])
+
     def test_a_sibling_is_not_said_to_share_a_function_that_fails_its_conditions(self):
         us = self.us
         replace(us, POLICY, "function: 'math.*'", "tags: {any: [absent]}")

@@ -74,7 +74,8 @@ forget(struct admin_sibling *sibling)
 {
     sibling_request_end(&sibling->request);
     json_decref(sibling->entry);
-    sibling->entry = NULL;
+    json_decref(sibling->last_partners);
+    sibling->entry = sibling->last_partners = NULL;
     set_unlisted(sibling, NULL);
 }
 
@@ -393,6 +394,8 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
         json_is_string(json_object_get(answer, "bridge"))) {
         set_proven(sibling->entry, json_object_get(answer, "bridge"));
         (void)json_object_set(sibling->entry, "partners", json_object_get(answer, "partners"));
+        json_decref(sibling->last_partners);
+        sibling->last_partners = json_incref(json_object_get(answer, "partners"));
         (void)json_object_set_new(sibling->entry, "shares_blocks",
             json_boolean(json_is_object(json_object_get(answer, "blocks"))));
         (void)json_object_del(sibling->entry, "error");

@@ -89,6 +89,7 @@ struct admin_sibling {
     json_t
         *error_messages; /* of its findings, or NULL; apart from `entry`, since they need a token */
     json_t *flows;       /* of its last answer, or NULL (admin/health/flows.h) */
+    json_t *last_partners;  /* of its last answer, also while it cannot be asked; or NULL */
     struct instant seen_at; /* when it last answered or was a member */
     struct sibling_request request;
     struct sibling_refusal refusal; /* behind the "error" of `entry` */

@@ -10,6 +10,12 @@
 
 #define PROOF_MEMORY_MAX ((size_t)16 * 1024 * 1024)
 
+/* The note of a partner. */
+struct still_shared {
+    struct span remark;    /* for the end of the cause of `siblings-differ` */
+    bool is_exported_here; /* this bridge exports what a sibling has unshared */
+};
+
 /* `item` is of admin_partners_list_unshared(), and may come from a sibling. */
 static bool
 prove_export(const struct policy_file *file, const json_t *item, struct wall now)
@@ -140,13 +146,21 @@ find_known_policy(const struct policy_store *store, uint32_t link, const json_t 
     return NULL;
 }
 
-/* Both bridges check both directions, since a sibling before 0.8.0 does not check itself. */
+/*
+ * Both bridges check both directions, since a sibling before 0.8.0 does not check itself. A sibling that has stopped exports nothing.
+ * Its unshares still count if they have been reported, since its stop does not end our exports.
+ */
 static bool
-check_sibling(struct admin_bridge *admin, uint32_t link, const json_t *entry)
+check_sibling(struct admin_bridge *admin, uint32_t link, const struct admin_sibling *slot)
 {
+    struct findings *findings = &admin->alerts.findings;
+    const json_t *entry = slot->entry;
     const struct policy_set *set = &policy_store_in_use(admin->policies)->set;
     const char *name = set->bridge->links[link].federation;
-    const json_t *partner = json_object_get(json_object_get(entry, "partners"), name);
+    bool has_answered = json_object_get(entry, "partners") != NULL;
+    bool was_found = NOTED_LAST(findings, still_shared, span_from_text(name))->is_exported_here;
+    const json_t *partner =
+        has_answered || was_found ? json_object_get(slot->last_partners, name) : NULL;
     const json_t *digests = json_object_get(partner, "policy");
     if (partner == NULL || has_policy(digests, set->of_link[link])) {
         return false;
@@ -157,9 +171,11 @@ check_sibling(struct admin_bridge *admin, uint32_t link, const json_t *entry)
         json_object_get(partner, "unshared") };
     const struct pair there = { name, sibling, find_known_policy(admin->policies, link, digests),
         admin->name, unshared };
+    bool is_here = !bridge_link_stats(admin->bridge, link).disabled && check_pair(admin, &here);
+    NOTE(findings, still_shared, span_from_text(name))->is_exported_here |= is_here;
     bool is_found =
-        (!bridge_link_stats(admin->bridge, link).disabled && check_pair(admin, &here)) ||
-        (json_is_false(json_object_get(partner, "blocked")) && check_pair(admin, &there));
+        is_here || (has_answered && json_is_false(json_object_get(partner, "blocked")) &&
+                       check_pair(admin, &there));
     json_decref(unshared);
     return is_found;
 }
@@ -185,11 +201,6 @@ exports_row(struct flow_round *round, const struct policy_file *file, const stru
     json_decref(key);
     return accepts;
 }
-
-/* The note of a partner. */
-struct still_shared {
-    struct span remark; /* for the end of the cause of `siblings-differ` */
-};
 
 bool
 flow_note_still_shared(struct flow_round *round, uint32_t link, const struct usage_row *row)
@@ -222,11 +233,14 @@ void
 findings_check_unshared(struct admin_bridge *admin)
 {
     const json_t *differences = admin->siblings.differences;
-    for (uint32_t link = 0; admin->policies != NULL && json_array_size(differences) > 0 &&
-                            admin_bridge_seek_link(admin, &link);
-         link++) {
+    bool may_share = json_array_size(differences) > 0;
+    NOTES_EACH (still_shared, last, &admin->alerts.findings.notes.last) {
+        may_share |= last->is_exported_here;
+    }
+    for (uint32_t link = 0;
+         admin->policies != NULL && may_share && admin_bridge_seek_link(admin, &link); link++) {
         SIBLINGS_EACH (i, &admin->siblings) {
-            if (check_sibling(admin, link, admin->siblings.slots[i].entry)) {
+            if (check_sibling(admin, link, &admin->siblings.slots[i])) {
                 break;
             }
         }
