@@ -400,10 +400,12 @@ class KeepTest(unittest.TestCase):
                 await_that(kind, lambda bridge=bridge, kind=kind: parties(bridge, kind))
                 self.assertEqual(parties(bridge, kind), {party})
         self.subscribe()
+        seen = set()
+        await_that("the partner's report has ended", lambda: seen.update(found := parties(self.far, "partner-topics-failing")) or not found)
+        self.assertEqual(seen, {"cluster"})
         self.await_backlog(waiting=0, state="live")
         await_that("the loss has ended", lambda: "that has stopped" in self.near.get_json("/v1/findings")["verdict"]["text"])
         self.assertEqual(parties(self.near, "publications-lost"), {"partner_cluster"})
-        self.assertNotIn("partner_bridge", parties(self.far, "partner-topics-failing"))
 
     def test_a_backlog_that_was_full_is_named_after_it_has_left(self):
         self.begin(servers=False)
