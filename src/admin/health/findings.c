@@ -274,6 +274,21 @@ tell_own_alert(struct admin_bridge *admin, const struct finding *finding,
     return own != NULL && own->acknowledged_at.ns != 0 ? own : shared;
 }
 
+/* A fault that has got worse must not look resolved, so `server-not-dialed` stays while the graver alert about its server is pending. */
+static void
+keep_milder_alert(struct admin_bridge *admin, struct finding finding)
+{
+    struct alert_fault fault;
+    if (finding.kind < FINDING_MEMBER_DISCONNECTED || finding.kind >= FINDING_SERVER_NOT_DIALED) {
+        return;
+    }
+    finding.kind = FINDING_SERVER_NOT_DIALED;
+    if (describe_alert(admin, &finding, &fault, NULL) &&
+        alert_book_find_firing(&admin->alerts.book, &fault) != NULL) {
+        (void)alert_book_tell(&admin->alerts.book, &fault, admin->alerts.findings.now);
+    }
+}
+
 void
 findings_report(struct admin_bridge *admin, const struct finding *finding)
 {
@@ -299,6 +314,9 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
                                     : NULL;
     const struct alert *deciding =
         fault.is_summary ? tell_own_alert(admin, finding, alert, is_inhibited) : alert;
+    if (alert == NULL || alert->state == ALERT_PENDING) {
+        keep_milder_alert(admin, *finding);
+    }
     if (has_alert) {
         /* After a restart, a function's own alert and its group's both fire before it has joined. */
         bool is_apart = firing != NULL && find_group_firing(admin, finding) == NULL;

@@ -792,3 +792,17 @@ TEST_LOOP(a_shared_alert_neither_counts_nor_names_a_function_that_has_recovered,
         ck_assert(round != 7 || strcmp(shared->message, "a fails") == 0);
     }
 }
+
+TEST(a_fault_of_a_server_that_gets_worse_has_a_firing_alert_throughout)
+{
+    const struct finding mild = { FINDING_SERVER_NOT_DIALED, SPAN("ws://a:1"), .cause = "test" };
+    const struct finding grave = { FINDING_MEMBER_SILENT, SPAN("ws://a:1"), .cause = "test" };
+    begin_rounds();
+    (void)symptom_alerts(&mild, NO_SYMPTOM, 1);
+    (void)symptom_alerts(&mild, NO_SYMPTOM, 60);
+    for (int second = 0; second < 35; second++) {
+        (void)symptom_alerts(&grave, NO_SYMPTOM, 1);
+        ck_assert_int_eq(findings_find_firing(&admin_us, &mild) != NULL, second < 30);
+        ck_assert_int_eq(findings_find_firing(&admin_us, &grave) != NULL, second >= 30);
+    }
+}
