@@ -241,7 +241,7 @@ class PageTest(SharedTest):
         self.browser.await_text("Compare other policy files")
         self.browser.choose_file("[type=file]", self.world.write("after.yaml", policy % "us.sum" + topics))
         self.browser.await_text("What after.yaml would change")
-        self.assertRegex(self.browser.text(), r"(?s)\+ topics.*only on this bridge")
+        self.assertRegex(self.browser.text(), r"(?s)math\.add\s+1\.0\.0\s+ap.*\+ topics.*only on this bridge")
         self.click("Apply, and go back after 2 min unless confirmed")
         self.browser.await_text("after going back")
         self.click("Confirm")
