@@ -802,7 +802,7 @@ TEST(a_silent_hub_is_not_taken_for_a_broken_link_behind_it)
     use_function("a.f");
     rib_mark_unreachable(us()->rib, TO_HUB, true);
     run_round();
-    expect_verdict("at the bridge of hub");
+    expect_verdict("on the path to hub, or at its end");
 }
 
 /* The node stands for a sibling, whose offer leaves the cluster a moment after ours. */
