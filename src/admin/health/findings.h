@@ -266,6 +266,7 @@ struct link_notes {
     bool has_expired_certificate;
     bool has_expired_list; /* in its `crl_file` */
     bool was_down_before_stop;
+    bool was_silent;        /* while `partner-unreachable` last held */
     bool has_failures_rule; /* that alerts for its refused calls */
     bool has_stopped_topic;
     bool has_stopped_exports; /* of topics, by our rules */

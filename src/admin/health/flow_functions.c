@@ -244,8 +244,10 @@ add_unreachable(struct reason *message, struct finding *finding, const struct ad
 {
     bool is_cached = may_lack_provider(bridge_rib(admin->bridge), used->import);
     finding->remedy = "ask the partner to run mpregctl doctor";
-    if (used->flow.origin.size > 0 &&
-        !rib_session_is_unreachable(bridge_rib(admin->bridge), used->session)) {
+    if (rib_session_is_unreachable(bridge_rib(admin->bridge), used->session)) {
+        reason_add(message, "the partner's bridge is silent, or the path to it is cut");
+        finding->party = PARTY_PATH;
+    } else if (used->flow.origin.size > 0) {
         reason_add(message, "a link on the way to federation %.*s is down%s",
             SPAN_ARGS(used->flow.origin), is_cached ? ", or its provider there is gone" : "");
         flow_blame(admin, &used->flow, finding, PARTY_PATH, used->flow.origin);
@@ -489,6 +491,7 @@ check_function(struct flow_round *round, const struct used_function *used)
     link->is_unreachable |= used->import != NULL && used->flow.origin.size == 0 &&
                             !may_lack_provider(bridge_rib(admin->bridge), used->import) &&
                             !rib_import_is_stale(bridge_rib(admin->bridge), used->import);
+    link->is_silent |= rib_session_is_unreachable(bridge_rib(admin->bridge), used->session);
     report(round, used);
     if (link->is_up && is_import && used->is_withdrawn) {
         tell_far_side(admin->bridge, used->session, used->use);
@@ -538,18 +541,24 @@ check_partner(struct flow_round *round, const struct flow_link *link, struct spa
     bool blames_cluster =
         link->blames_cluster || flow_conditions_has(round, FLOW_BLAMES_CLUSTER, name);
     struct finding finding = { FINDING_PARTNER_UNREACHABLE, name, .cause = cause.text, .link = name,
-        .party = blames_cluster ? PARTY_PARTNER_CLUSTER : PARTY_OF_ROW,
         .has_ended = !link->is_unreachable && !link->lacks_cluster };
-    if (finding.has_ended && findings_has_lasted(&round->admin->alerts.findings, &finding,
-                                 TIMER_ENDED, FINDINGS_PRESENT_S)) {
+    struct findings *findings = &round->admin->alerts.findings;
+    bool is_silent =
+        finding.has_ended ? NOTED_LAST(findings, link_notes, name)->was_silent : link->is_silent;
+    NOTE(findings, link_notes, name)->was_silent = is_silent;
+    finding.party = blames_cluster ? PARTY_PARTNER_CLUSTER : is_silent ? PARTY_PATH : PARTY_OF_ROW;
+    if (finding.has_ended &&
+        findings_has_lasted(findings, &finding, TIMER_ENDED, FINDINGS_PRESENT_S)) {
         return;
     }
     flow_conditions_date(round, &finding, name);
     if (blames_cluster) {
         flow_conditions_note(round, FLOW_BLAMES_CLUSTER, name);
     }
-    reason_set(&cause, "link %.*s: the partner's bridge %sgets no answer from its cluster",
-        SPAN_ARGS(name), blames_cluster ? "" : "is silent, or ");
+    reason_set(&cause, "link %.*s: the partner's bridge %s", SPAN_ARGS(name),
+        blames_cluster ? "gets no answer from its cluster"
+        : is_silent    ? "is silent, or the path to it is cut"
+                       : "is silent, or gets no answer from its cluster");
     if (link->is_up) {
         findings_report(round->admin, &finding);
     }

@@ -11,6 +11,7 @@ struct flow_link {
     bool is_up;
     bool is_needed;       /* it is not up, and an import in use has no other way */
     bool is_unreachable;  /* the partner cannot reach one of its own functions */
+    bool is_silent;       /* a session that had a lost function hears nothing from the partner */
     bool lacks_cluster;   /* a lost function suggests that the partner has no server or node */
     bool blames_cluster;  /* the partner's bridge has said so itself */
     uint32_t asked_count; /* of its idle topics */

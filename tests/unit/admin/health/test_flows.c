@@ -805,6 +805,22 @@ TEST(a_silent_hub_is_not_taken_for_a_broken_link_behind_it)
     expect_verdict("on the path to hub, or at its end");
 }
 
+/* A bridge that is frozen looks the same from here. */
+TEST(a_silent_link_is_a_fault_of_the_path_also_after_its_return)
+{
+    open_flows(SITE_COUNT);
+    move_admin(HUB);
+    use_function("a.f");
+    for (int is_silent = 1; is_silent >= 0; is_silent--) {
+        rib_mark_unreachable(admin.bridge->rib, UPSTREAM, is_silent);
+        run_round();
+        ck_assert_str_eq(admin_get_text(find_finding("partner-unreachable"), "party"), "path");
+        ck_assert_int_eq(
+            json_is_true(json_object_get(find_finding("partner-unreachable"), "stopped")),
+            !is_silent);
+    }
+}
+
 /* The node stands for a sibling, whose offer leaves the cluster a moment after ours. */
 TEST(the_alert_of_an_unreachable_function_lasts_through_its_withdrawal)
 {
