@@ -9,6 +9,7 @@
 
 #include "admin/health/flows.h"
 #include "admin/store/admin_state_parts.h"
+#include "bridge/control/inquiry/inquiries_view.h"
 #include "bridge/state/availability_view.h"
 
 /* Siblings lose an import together, and the cluster drops their offers within this time. */
@@ -178,6 +179,38 @@ add_lost_member(struct reason *message, struct admin_bridge *admin, const struct
     }
 }
 
+/* The link that has brought an export in transit. Without the event of its end, that is a link to its origin. false: none is known. */
+static bool
+find_source_link(const struct admin_bridge *admin, const struct flow *flow, uint32_t *link)
+{
+    if (bridge_find_source_link(admin->bridge, flow->link, flow->remote_name, link)) {
+        return bridge_link_is_there(admin->bridge, *link);
+    }
+    for (*link = 0; admin_bridge_seek_link(admin, link); ++*link) {
+        if (span_equal(bridge_link_stats(admin->bridge, *link).federation, flow->origin)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+add_lost_transit(struct reason *message, struct finding *finding, const struct admin_bridge *admin,
+    const struct flow *flow)
+{
+    uint32_t link = 0;
+    reason_add(
+        message, "this bridge no longer reaches it in federation %.*s", SPAN_ARGS(flow->origin));
+    if (!find_source_link(admin, flow, &link) || !bridge_link_stats(admin->bridge, link).disabled) {
+        flow_blame(admin, flow, finding, PARTY_PATH, flow->origin);
+        return;
+    }
+    reason_add(
+        message, ", since link %.*s is disabled", SPAN_ARGS(bridge_link_name(admin->bridge, link)));
+    flow_blame(admin, flow, finding, PARTY_BRIDGE, SPAN_NONE);
+    finding->remedy = "reopen that link; if it is meant to stay disabled, acknowledge the alert";
+}
+
 static void
 add_withdrawal(struct reason *message, struct finding *finding, struct admin_bridge *admin,
     const struct used_function *used)
@@ -214,9 +247,7 @@ add_withdrawal(struct reason *message, struct finding *finding, struct admin_bri
     } else if (loss.party == RECORD_PARTY_BRIDGE && !loss.is_gone) {
         reason_add(message, "%s", record_reason_name(loss.reason));
     } else if (is_export && flow->origin.size > 0) {
-        reason_add(message, "this bridge no longer reaches it in federation %.*s",
-            SPAN_ARGS(flow->origin));
-        flow_blame(admin, flow, finding, PARTY_PATH, flow->origin);
+        add_lost_transit(message, finding, admin, flow);
     } else {
         reason_add(message,
             is_export ? "its provider has withdrawn it or is gone" : "withdrawn by the partner");

@@ -68,6 +68,15 @@ bridge_inquire(
     return answer;
 }
 
+bool
+bridge_find_source_link(
+    const struct bridge *bridge, uint32_t link, struct span name, uint32_t *source_link)
+{
+    const struct rib_source source = rib_find_source(bridge->rib, link, name, false);
+    *source_link = source.link;
+    return source.kind == RIB_SOURCE_LINK;
+}
+
 /* ---- The questions of partners ---- */
 
 /* Ask the next link towards the origin, on which the function or topic has this name. */

@@ -15,4 +15,8 @@ struct bridge;
 struct link_answer bridge_inquire(
     struct bridge *bridge, uint32_t link, const struct link_question *question, struct instant now);
 
+/* The link that brings an export in transit, or has brought it. `name` is that on `link`. false: none is known. */
+bool bridge_find_source_link(
+    const struct bridge *bridge, uint32_t link, struct span name, uint32_t *source_link);
+
 #endif

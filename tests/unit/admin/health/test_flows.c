@@ -406,6 +406,17 @@ TEST_LOOP(a_hub_raises_no_alert_for_the_exports_of_a_lost_import, FAR_LINK, FAUL
     ck_assert(_i == FAR_LINK || fires("function-lost") || fires("partner-unreachable"));
 }
 
+TEST(a_hub_that_has_disabled_the_link_to_an_origin_blames_itself)
+{
+    open_flows(SITE_COUNT);
+    move_admin(HUB);
+    use_function("a.f");
+    command(HUB, UPSTREAM, LINK_VERB_DISABLE);
+    watch(20);
+    expect_verdict("The fault is in our bridge hub-1");
+    expect_verdict("link ap is disabled");
+}
+
 TEST(a_hub_raises_no_alert_when_the_origin_ends_a_topic)
 {
     open_flows(SITE_COUNT);
