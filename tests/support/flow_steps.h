@@ -72,6 +72,21 @@ restart_admin(void)
     json_decref(stored);
 }
 
+static inline void
+judge_flows(struct admin_bridge *self, struct now now)
+{
+    ledger_update(&self->state->usage.ledger, now.mono);
+    flows_check(self);
+    ledger_findings_evaluate(self->state, now);
+}
+
+static inline struct runtime_stats
+count_nothing(void *owner)
+{
+    (void)owner;
+    return (struct runtime_stats){ 0 };
+}
+
 enum fault { OUR_RULE, HUB_RULE, FAR_LINK, ORIGIN_RULE, ORIGIN_CLUSTER, FAULT_COUNT };
 
 /* Returns the party, in the words of the verdict. */

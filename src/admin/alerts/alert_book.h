@@ -78,6 +78,7 @@ struct alert {
     struct wall resolved_at;
     struct wall acknowledged_at;
     bool is_found; /* in this round; set it to keep an alert whose subject cannot be judged */
+    struct instant kept_until; /* the same for the coming rounds, until one finds it */
     /* For alert_sender.h. */
     bool has_stopped;      /* the harm of all its faults of the last round is over */
     bool is_sent;          /* that it fires */

@@ -20,6 +20,12 @@
 /* So long before a message, the siblings are asked in each round of the alerts. */
 #define ASK_BEFORE_NS (2 * ADMIN_ALERTS_ROUND_NS)
 
+/* A loss is reported only after the recorder has evaluated it. */
+#define LOSS_RECORDED_NS (3 * ADMIN_ALERTS_ROUND_NS)
+
+/* A hub that has just started names no obstacle, and its answer then takes a round for each link. */
+#define OBSTACLE_NAMED_NS (BRIDGE_STARTUP_NS + 5 * ADMIN_ALERTS_ROUND_NS)
+
 #define PPM 1000000u
 
 /* One rule in one round. */
@@ -373,9 +379,24 @@ has_alert_to_resolve(const struct alert_book *book)
     return alert != NULL;
 }
 
-/* The certificates, connection, table and functions of a link that is down cannot be judged, so their alerts must not resolve. */
+/* A link that returns does not show at once that a function or topic is still missed. */
+static uint64_t
+time_to_find_again_ns(
+    const struct admin_bridge *admin, const struct bridge_link_stats *link, struct span condition)
+{
+    if (span_is(condition, "function_lost")) {
+        return LOSS_RECORDED_NS;
+    }
+    /* Topics that have another path are judged there. */
+    return span_is(condition, "topics") &&
+                   !NOTED_LATELY(&admin->alerts.findings, link_notes, link->name)->has_other_way
+               ? OBSTACLE_NAMED_NS
+               : 0;
+}
+
+/* The certificates, connection, table and flows of a link that is down cannot be judged, so their alerts must not resolve. */
 static void
-keep_alerts(struct admin_bridge *admin, const struct bridge_link_stats *link)
+keep_alerts(struct admin_bridge *admin, const struct bridge_link_stats *link, struct instant now)
 {
     const struct span name = link->name;
     struct reason part;
@@ -388,13 +409,16 @@ keep_alerts(struct admin_bridge *admin, const struct bridge_link_stats *link)
         }
         const struct span condition = span_from_text(alert->condition);
         reason_set(&subject, ":%s:", alert->subject);
-        alert->is_found =
-            strstr(subject.text, part.text) != NULL &&
-            (span_is(condition, "certificate")
-                    ? link->state != LINK_UP || !has_far_chain(&admin->admin.source, name)
-                    : link->state != LINK_UP && (span_is(condition, "divergence") ||
-                                                    span_is(condition, "function_lost") ||
-                                                    span_is(condition, "connection")));
+        const char *place = strstr(subject.text, part.text);
+        if (place == NULL) {
+            continue;
+        }
+        if (span_is(condition, "certificate")) {
+            alert->is_found = link->state != LINK_UP || !has_far_chain(&admin->admin.source, name);
+        } else if (link->state != LINK_UP && place == subject.text) {
+            alert->is_found = span_is(condition, "divergence") || span_is(condition, "connection");
+            alert->kept_until = instant_after(now, time_to_find_again_ns(admin, link, condition));
+        }
     }
 }
 
@@ -463,7 +487,7 @@ end_round(struct admin_bridge *admin, struct now now)
         for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
             const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
             if (is_watched(admin, &link)) {
-                keep_alerts(admin, &link);
+                keep_alerts(admin, &link, now.mono);
             }
         }
     }

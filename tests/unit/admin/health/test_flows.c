@@ -644,21 +644,6 @@ TEST_LOOP(a_start_does_not_hide_that_the_link_was_lost_before_it, 0, 2)
     ck_assert(absences_was_link_lost(record, import, record->now_ms) == (_i == 1));
 }
 
-static void
-judge_flows(struct admin_bridge *self, struct now now)
-{
-    ledger_update(&self->state->usage.ledger, now.mono);
-    flows_check(self);
-    ledger_findings_evaluate(self->state, now);
-}
-
-static struct runtime_stats
-count_nothing(void *owner)
-{
-    (void)owner;
-    return (struct runtime_stats){ 0 };
-}
-
 /* The hub refuses calls before it loses the export, and their sum outlasts the outage. */
 TEST(the_outage_behind_a_hub_explains_the_sum_of_its_refusals)
 {
