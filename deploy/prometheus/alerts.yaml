@@ -183,7 +183,7 @@ groups:
         expr: mpreg_findings{id="handshakes-failed", explained_by!="silence"} > 0
         labels: {severity: warning}
         annotations:
-          summary: Somebody without a valid certificate dials {{ $labels.instance }}
+          summary: TLS handshakes with dialers of {{ $labels.instance }} fail
           action: the log names the address (link.rejected)
           runbook: docs/runbook/symptoms.md#strangers-connect
       - alert: MpregHandshakesLimited

@@ -219,6 +219,15 @@ on_peer_refused(void *owner, const struct link_failure *failure, bool dialed)
         reason_set(&admin->last_alert, "%s", failure->reason);
         admin->last_alert_at = admin_now(admin).mono;
     }
+    const char *claimed = by_peer ? failure->claimed_link : named;
+    if (claimed != NULL && is_distrust) {
+        struct refused_dial dial = {
+            .cause = failure->cause, .is_by_peer = by_peer, .at = admin_now(admin).mono
+        };
+        reason_set(&dial.link, "%s", claimed);
+        reason_set(&dial.reason, "%s", failure->reason);
+        refused_dials_note(&admin->refused_dials, &dial);
+    }
     if (named == NULL ||
         (failure->cause != CONN_CAUSE_EXPIRED && failure->cause != CONN_CAUSE_NOT_YET_VALID)) {
         return;

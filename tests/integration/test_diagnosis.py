@@ -157,7 +157,21 @@ class DiagnosisTest(HostsCase):
             Path(eu.path(f"eu-1.{suffix}")).write_bytes(Path(self.world.path(f"eu-1.{suffix}")).read_bytes())
         eu.start()
         await_finding(us, "at a recent dial of this bridge, .*certificate verify failed")
+        await_that("the verdict names the certificate", lambda: "in our bridge us-1, or in the certificate of eu" in us.get_json("/v1/findings")["verdict"]["text"])
         self.assertIn("mpregctl cert issue --force", eu.ctl("cert renew --force", 2))
+
+    def test_the_listener_says_that_the_dialer_refuses_its_certificate(self):
+        us, _ = self.linked()
+        us.stop()
+        us.ctl("cert ca --out other")
+        us.shell("mpregctl cert issue --ca other --federation us --bridge us-1 --out us-1 --force || true")
+        us.start()
+        await_that("the verdict names the certificate", lambda: "at the bridge of eu, or in our certificate" in us.get_json("/v1/findings")["verdict"]["text"])
+        alert, = (one for one in us.get_json("/v1/alerts")["alerts"] if one["rule"] == "link-down")
+        self.assertIn("it does not trust the authority of our certificate", alert["message"])
+        said = us.ctl("doctor", 1)
+        self.assertEqual(said.count("TLS alert 48"), 1)
+        self.assertIn("Dials whose TLS handshake has failed", said)
 
     def test_a_removed_partner_is_told_that_it_may_be_removed(self):
         us, eu = self.linked()

@@ -103,6 +103,7 @@ judge_state(const struct round *round, const struct bridge_link_stats *link)
     with_state.is_returning = link->state == LINK_GREETING || link->state == LINK_SYNCING;
     reason_set(&message, "Link %.*s is %s%s%s", SPAN_ARGS(link->name),
         bridge_link_view_name(bridge_link_view(link)), reason[0] == '\0' ? "" : ": ", reason);
+    findings_add_refused_dial(&message, round->admin, link);
     if (cover != NULL) {
         reason_add(&message, "; %s carries its traffic", cover);
     }

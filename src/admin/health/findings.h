@@ -349,6 +349,10 @@ bool findings_is_new_partner(const struct findings *findings, const struct bridg
 enum finding_party findings_party_of_end(
     const struct admin_bridge *admin, const struct bridge_link_stats *link);
 
+/* For a link that is down and that the partner dials: add why a recent dial has failed over a certificate, if one has. */
+void findings_add_refused_dial(
+    struct reason *text, const struct admin_bridge *admin, const struct bridge_link_stats *link);
+
 void findings_end_round(struct admin_bridge *admin);
 
 /* The list of the last round, borrowed. If that round has lacked memory, this fails the task (json_memory.h). */

@@ -61,7 +61,7 @@ findings_check_counters(struct admin_bridge *admin)
         { FINDING_DIALER_WITHOUT_LINK, runtime.link_handshakes[LINK_HANDSHAKE_NO_LINK],
             MINUTES_NS(1), "Refused dials of bridges whose federation has no link here" },
         { FINDING_HANDSHAKES_FAILED, runtime.link_handshakes[LINK_HANDSHAKE_FAILED], MINUTES_NS(5),
-            "Dials without a valid certificate that were refused" },
+            "Dials whose TLS handshake has failed" },
         { FINDING_STRANGERS_REFUSED, count_breaches(&engine.member), MINUTES_NS(5),
             "Connections and messages of foreign or misconfigured nodes that were refused" },
         { FINDING_CLOCK_STEPPED, engine.member.clock_steps, MINUTES_NS(60),

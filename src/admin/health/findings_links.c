@@ -65,6 +65,28 @@ is_ended_by_stop(struct admin_bridge *admin, const struct bridge_link_stats *lin
     return is_of_stop;
 }
 
+/* The refused dial that explains a link which is down and does not dial itself, unless its session names a certificate already; or NULL. */
+static const struct refused_dial *
+find_refused_dial(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    return link->state == LINK_UP || link->dials ||
+                   conn_cause_is_distrust(link->session->last_cause)
+               ? NULL
+               : refused_dials_find(&admin->refused_dials, session_name_link(link->name),
+                     link->session->heard_at, admin->alerts.findings.now.mono);
+}
+
+void
+findings_add_refused_dial(
+    struct reason *text, const struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    const struct refused_dial *dial = find_refused_dial(admin, link);
+    if (dial != NULL) {
+        reason_add(text, "; at a recent dial of this bridge, in the partner's name: %s",
+            dial->reason.text);
+    }
+}
+
 /* A refusal counts against the bridge that refuses. Silence, a reset or a closed port may be the work of a firewall. */
 enum finding_party
 findings_party_of_end(const struct admin_bridge *admin, const struct bridge_link_stats *link)
@@ -72,6 +94,10 @@ findings_party_of_end(const struct admin_bridge *admin, const struct bridge_link
     enum conn_cause cause = link->session->last_cause;
     if (link->held || findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
         return PARTY_BRIDGE;
+    }
+    const struct refused_dial *dial = find_refused_dial(admin, link);
+    if (dial != NULL) {
+        return dial->is_by_peer ? PARTY_PARTNER_BRIDGE : PARTY_BRIDGE;
     }
     if (link->session->ended_far || cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER) {
         return PARTY_PARTNER_BRIDGE;
@@ -100,6 +126,7 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     struct reason cause;
     reason_set(&cause, "link %.*s is %s%s%s", SPAN_ARGS(link->name),
         bridge_link_view_name(bridge_link_view(link)), error[0] == '\0' ? "" : ": ", error);
+    findings_add_refused_dial(&cause, admin, link);
     if (findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
         reason_add(&cause, "; our certificate has expired");
     }
@@ -110,7 +137,10 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     const char *remedy = error[0] == '\0' && link->dials
                              ? "look again when the first dial has ended"
                              : link_remedy(link->session->last_cause);
-    if (error[0] == '\0' && !link->dials && admin_partners_find_cover(admin, link) != NULL) {
+    const struct refused_dial *dial = find_refused_dial(admin, link);
+    if (dial != NULL) {
+        remedy = link_remedy(dial->cause);
+    } else if (error[0] == '\0' && !link->dials && admin_partners_find_cover(admin, link) != NULL) {
         remedy = "the partner has not dialed this bridge since its start: if the bridge is new, "
                  "announce its address with mpregctl peer update; else check the firewall";
     } else if (!link->dials && link->session->last_cause == CONN_CAUSE_FRONT_END) {

@@ -11,6 +11,7 @@
 #include "admin/federation/admin_siblings.h"
 #include "admin/health/admin_alerts.h"
 #include "admin/store/backlog_store.h"
+#include "admin/views/refused_dials.h"
 #include "bridge/bridge.h"
 #include "bridge/topics/topics_view.h"
 #include "config/config_bridge.h"
@@ -42,6 +43,7 @@ struct admin_bridge {
     struct reason
         last_alert; /* the last TLS alert from a far bridge that dialed; its link is unknown */
     struct instant last_alert_at;
+    struct refused_dials refused_dials;
     struct reason last_rejection; /* why the last refused dialer did not begin TLS; or empty */
     struct instant distrusted_until;
     struct admin_state *state; /* or NULL */

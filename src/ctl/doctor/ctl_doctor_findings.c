@@ -7,14 +7,18 @@
 
 /* The files show why a partner's dials may not arrive. */
 static void
-add_listener_hint(const struct doctor *doctor, const char *name, struct reason *remedy)
+add_listener_hint(const struct doctor *doctor, const json_t *finding, struct reason *remedy)
 {
+    const char *name = ctl_text(finding, "subject");
     const struct value_address *listen = &doctor->config->link_listen;
     const char *alert = ctl_text(doctor->status, "last_tls_alert");
     for (size_t i = 0; i < doctor->config->link_count; i++) {
         const struct config_link *link = &doctor->config->links[i];
         if (strcmp(link->name, name) != 0) {
             continue;
+        }
+        if (alert[0] != '\0' && strstr(ctl_text(finding, "cause"), alert) != NULL) {
+            return; /* the finding has it already */
         }
         if (link->accept && alert[0] != '\0') {
             reason_add(remedy, "; but at a recent dial of this bridge, %s", alert);
@@ -69,7 +73,7 @@ show_finding(struct doctor *doctor, const json_t *findings, const json_t *findin
     if (!is_own) {
         reason_set(&prefix, "on %s: ", ctl_text(finding, "bridge"));
     } else if (doctor->config != NULL && ctl_is(finding, "id", "link-down")) {
-        add_listener_hint(doctor, ctl_text(finding, "subject"), &remedy);
+        add_listener_hint(doctor, finding, &remedy);
     }
     if (doctor->ctl->json) {
         doctor_begin(doctor, ctl_text(finding, "group"));

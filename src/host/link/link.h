@@ -106,6 +106,7 @@ struct link_failure {
     /* The address that a dial has connected to, if it chose among several; otherwise NULL. */
     const char *address;
     const char *refusing_link; /* tls_session_refusing_link() */
+    const char *claimed_link;  /* tls_session_claimed_link() */
     bool is_by_peer;           /* the peer has refused us */
     bool is_alert;             /* it has done so with a TLS alert */
     bool stalled;              /* TCP connected, but the handshake hung */

@@ -270,7 +270,7 @@ counted_outcome(const struct link_conn *conn)
     if (conn->outcome != LINK_HANDSHAKE_FAILED || conn->stream.ssl == NULL) {
         return conn->outcome;
     }
-    if (conn->was_closed_by_peer && tls_session_claims_link(conn->stream.ssl)) {
+    if (conn->was_closed_by_peer && tls_session_claimed_link(conn->stream.ssl) != NULL) {
         return LINK_HANDSHAKE_SILENT;
     }
     return tls_session_lacks_link(conn->stream.ssl) ? LINK_HANDSHAKE_NO_LINK
@@ -288,6 +288,7 @@ report(struct link_conn *conn)
         .address = conn->setup.takes_many && conn->address[0] != '\0' ? address.text : NULL,
         .refusing_link =
             conn->stream.has_failed ? tls_session_refusing_link(conn->stream.ssl) : NULL,
+        .claimed_link = conn->stream.has_failed ? tls_session_claimed_link(conn->stream.ssl) : NULL,
         .is_by_peer = conn->was_refused || conn->stream.has_alert,
         .is_alert = conn->stream.has_alert,
         .stalled = conn->stalled,

@@ -161,8 +161,8 @@ size_t tls_session_link(const struct ssl_st *ssl);
 /* Whether the peer has named itself as a bridge of a federation that has no link here. Nothing proves that name. */
 bool tls_session_lacks_link(const struct ssl_st *ssl);
 
-/* Whether the peer's hello has named a federation that has a link here. Nothing proves that either. */
-bool tls_session_claims_link(const struct ssl_st *ssl);
+/* The link of the federation that the peer's hello has named, or NULL. Nothing proves that claim either. */
+const char *tls_session_claimed_link(const struct ssl_st *ssl);
 
 /*
  * After the handshake: who is the peer? `expected` is the federation it must name, empty: any.

@@ -530,12 +530,14 @@ tls_session_identify(const struct tls_context *context, const struct ssl_st *ssl
     return identify_peer(ssl, expected, identity, reason);
 }
 
-bool
-tls_session_claims_link(const struct ssl_st *ssl)
+const char *
+tls_session_claimed_link(const struct ssl_st *ssl)
 {
     const struct session *session = session_of(ssl);
-    return session != NULL && session->claim.federation[0] != '\0' &&
-           find_link_to(session->context, &session->claim) != NULL;
+    const struct tls_link *link = session != NULL && session->claim.federation[0] != '\0'
+                                      ? find_link_to(session->context, &session->claim)
+                                      : NULL;
+    return link == NULL ? NULL : link->settings->name;
 }
 
 bool
