@@ -262,7 +262,7 @@ def _(world):
     edit_and_reload(world, "us", POLICY, "'news.*", "'nwes.*")
 
 
-@case("topic-prefix-misspelt", "bridge", "no rule makes a topic that has a subscriber")
+@case("topic-prefix-misspelt", "bridge", "no import rule passes the partner's news.* to a subscriber")
 def _(world):
     edit_and_reload(world, "us", POLICY, "'eu.news", "'ue.news")
 

@@ -179,9 +179,13 @@ find_fault(struct flow_round *round, const struct flow *flow, const struct topic
     struct flow_link *link = &round->links[flow->link];
     struct flow_fault fault = { .cause = LINK_CAUSE_UNKNOWN };
     if (rule->id.size == 0) {
-        return (struct flow_fault){ LINK_CAUSE_POLICY, PARTY_BRIDGE,
-            .text = { "since a change of our policy, no rule makes a topic that has a subscriber" },
+        fault = (struct flow_fault){ LINK_CAUSE_POLICY, PARTY_BRIDGE,
             .remedy = "compare the import rules in mpregctl topics with the subscriptions" };
+        reason_set(&fault.text,
+            "since a change of our policy, no import rule passes the partner's %.*s to a "
+            "subscriber",
+            SPAN_ARGS(flow->remote_name));
+        return fault;
     }
     if (link->asked_count++ < ASKED_MAX) {
         fault = flow_find_fault(round->admin, flow);
