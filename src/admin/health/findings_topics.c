@@ -88,6 +88,10 @@ check_obstacle(
                 !admin_silences_cover(admin, (struct silence_subject){ .topic = finding.topic });
         }
     }
+    /* Rules that have never met the partner's present wishes may be wrong at either end. */
+    if (finding.kind == FINDING_TOPICS_BLOCKED && span_is(name, "no_common_topic")) {
+        finding.party_link = link->stats.name;
+    }
     if (finding.remedy[0] != '\0') {
         reason_set(&cause, "link %.*s: no topic is %sed: %s", SPAN_ARGS(link->stats.name),
             admin_bridge_direction(direction), admin_get_text(found, "reason"));

@@ -430,6 +430,9 @@ add_party(struct reason *text, const json_t *cause)
             reason_add(text, " or %s", admin_get_text(cause, "bridge"));
         } else if (finding_kind_of(cause) == FINDING_SIBLINGS_DIFFER) {
             add_differing_siblings(text, cause);
+        } else if (finding_kind_of(cause) == FINDING_TOPICS_BLOCKED &&
+                   !has_text(cause, "party_link", "")) {
+            reason_add(text, ", or in the import rules of %s", partner);
         } else if (is_distrust_of_link(cause, CONN_CAUSE_UNTRUSTED) ||
                    is_invalid_certificate_of_partner(cause)) {
             reason_add(text, ", or in the certificate of %s", partner);

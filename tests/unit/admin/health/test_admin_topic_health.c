@@ -352,7 +352,9 @@ TEST_LOOP(an_exporter_has_stopped_a_topic_only_if_the_partner_still_wants_it, 0,
         interest.patterns = (struct text_list){ &other, interest.imports };
         rig_far_interest(&rig, far[TO_EU], interest);
     }
-    pass(5 * SEC_NS);
+    (void)party_after(5 * SEC_NS);
+    const json_t *finding = json_array_get(findings_list(&admin.alerts.findings), 0);
+    ck_assert_str_eq(admin_get_text(finding, "party_link"), _i == 1 ? "eu" : "");
     expect_party(
         _i == 0 ? "topics-stopped" : "topics-blocked", _i == 2 ? "partner_bridge" : "bridge");
 }

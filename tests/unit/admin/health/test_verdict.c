@@ -93,6 +93,8 @@ static const struct {
         "Traffic between us-1 and eu is interrupted, since 09:42 UTC (4 min). The fault is on the path to eu, or at its end: why" },
     { "siblings of two authorities", "[" FINDING("sibling-unreachable", "warning", ",'subject':'us-2','cause':'certificate verify failed'") "]", "warning", 1, "bridge",
         "Bridge us-2 needs attention, since 09:42 UTC (4 min). The fault is in our bridge us-2 or us-1: certificate verify failed" },
+    { "rules that meet no wish of the partner", "[" FINDING("topics-blocked", "warning", ",'party_link':'eu'") "]", "warning", 1, "bridge",
+        "Bridge us-1 needs attention, since 09:42 UTC (4 min). The fault is in our bridge us-1, or in the import rules of eu: why" },
     { "a partner's clone", "[" FINDING("bridge-cloned", "warning", ",'party':'partner_bridge'") "]", "warning", 1, "partner_bridge",
         "Two bridges have one name, since 09:42 UTC (4 min). The fault is at the bridge of eu: why" },
     { "siblings that differ", "[" FINDING("siblings-differ", "warning", ",'also_on':['us-2','us-2','us-3']") "]", "warning", 1, "bridge",
