@@ -171,13 +171,13 @@ is_by_further_link(const struct draft *draft, const struct ledger_error *error)
     return link.state == LINK_UP && link.session->up_since.ns < error->last_at.mono.ns;
 }
 
-/* The calls of an import that has returned count for its link, so no success ends those that had none. */
+/* Once an import is served again, its calls count for its link, so no success ends those that had none. */
 static bool
 has_returned(const struct draft *draft, const struct ledger_error *error)
 {
     const struct rib_crossing any = { RIB_LINKS_MAX, POLICY_IMPORT, draft->finding.function.name,
         SPAN_NONE };
-    if (draft->finding.link.size > 0 || !has_code(error, CALL_NOT_FOUND) ||
+    if (draft->finding.link.size > 0 ||
         instant_between(error->last_at.mono, draft->admin->alerts.findings.now.mono) <
             FINDINGS_PRESENT_S * SEC_NS) {
         return false;

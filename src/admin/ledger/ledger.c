@@ -163,11 +163,7 @@ place_of_refusal(const struct call_record *call)
                    ? LEDGER_AT_ORIGIN_BRIDGE
                    : LEDGER_AT_PARTNER_BRIDGE;
     }
-    /* Without a rule's limit, the link itself is full. */
-    return call->error->code == CALL_OVERLOADED && call->error->rule.size == 0 &&
-                   !span_is(call->error->text, CALL_TEXT_MEMORY_FULL)
-               ? LEDGER_AT_PATH
-               : LEDGER_AT_OWN_BRIDGE;
+    return call->error->is_link_full ? LEDGER_AT_PATH : LEDGER_AT_OWN_BRIDGE;
 }
 
 /* The party whose rule has set a deadline that was too short. `otherwise` applies if that is not known. */

@@ -24,6 +24,7 @@ refuse_overloaded(
 {
     session->protocol.stats.traffic.calls_refused++;
     *error = bridge_call_error(bridge, CALL_OVERLOADED, text);
+    error->is_link_full = true;
     return false;
 }
 
@@ -65,13 +66,18 @@ link_calls_accepts(
             "the arguments are larger than the partner's bridge takes");
         return false;
     }
-    return link_calls_fits(session, args_size) ||
-           refuse_overloaded(bridge, session,
-               exceeds_memory_max(session, args_size) ? CALL_TEXT_MEMORY_FULL
-               : has_memory(session, args_size)
-                   ? "the link cannot take more calls right now; try again"
-                   : "the link's share of memory_max has no room for the call; try again",
-               error);
+    if (link_calls_fits(session, args_size)) {
+        return true;
+    }
+    bool is_memory_full = exceeds_memory_max(session, args_size);
+    (void)refuse_overloaded(bridge, session,
+        is_memory_full ? "memory_max is reached; try again"
+        : has_memory(session, args_size)
+            ? "the link cannot take more calls right now; try again"
+            : "the link's share of memory_max has no room for the call; try again",
+        error);
+    error->is_link_full = !is_memory_full;
+    return false;
 }
 
 bool

@@ -228,11 +228,13 @@ outbound_hold(
         return false;
     }
     if (!call_table_copy(&bridge->calls, call)) {
-        return refuse(bridge, CALL_OVERLOADED,
+        (void)refuse(bridge, CALL_OVERLOADED,
             call->origin == CALL_FROM_LINK
                 ? "the partner's bridge is out of memory"
                 : "the link is interrupted, and too many calls wait for it",
             error);
+        error->is_link_full = call->origin != CALL_FROM_LINK;
+        return false;
     }
     if (call->state != CALL_HELD) {
         enter(bridge, call, CALL_HELD);

@@ -44,9 +44,6 @@ enum call_fault {
     CALL_FAULT_ORIGIN_CLUSTER, /* the function has raised, or its provider has failed */
 };
 
-/* The text of CALL_OVERLOADED when the whole memory is full, and not only the share of a link. */
-#define CALL_TEXT_MEMORY_FULL "memory_max is reached; try again"
-
 struct call_error {
     enum call_code code;
     enum call_side side;
@@ -59,6 +56,8 @@ struct call_error {
         not_run; /* no function has seen the call, and no policy or limit refused it: it may go elsewhere */
     bool
         expects_way; /* the bridge would have held the call, but its caller has other ways to try */
+    bool
+        is_link_full; /* CALL_OVERLOADED of this bridge: the link lacks room, and not the bridge itself */
 };
 
 /* The codes that mean that the way is closed, not that the call is refused. */

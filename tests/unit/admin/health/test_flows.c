@@ -607,6 +607,28 @@ TEST(refusals_without_a_link_belong_to_the_outage_and_end_with_it)
     ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "path");
 }
 
+/* A bridge whose memory is full refuses calls before it has chosen their link. */
+TEST(overload_without_a_link_is_our_fault_and_ends_while_the_import_is_served)
+{
+    const struct call_error error = { .code = CALL_OVERLOADED };
+    struct call_record refused = { .direction = POLICY_IMPORT,
+        .session = SESSION_NONE,
+        .function = SPAN("a.f"),
+        .result = call_result_index(error.code),
+        .error = &error };
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    for (int i = 0; i < 30; i++) {
+        refused.started_at = rig.now.mono;
+        ck_assert_ptr_nonnull(usage_count(&admin.state->usage, &refused, rig.now));
+        watch(1);
+    }
+    ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "bridge");
+    ck_assert(!json_is_true(json_object_get(find_finding("calls-refused"), "stopped")));
+    watch(12);
+    ck_assert(json_is_true(json_object_get(find_finding("calls-refused"), "stopped")));
+}
+
 TEST(the_alert_of_refusals_without_a_link_keeps_no_old_figures)
 {
     open_flows(SITE_COUNT);
