@@ -289,6 +289,23 @@ check_skipped(struct admin_bridge *admin)
     }
 }
 
+/* A server would drop such an advertisement, so the bridge does not send it. Callers get "not found" from the server alone. */
+static void
+check_conflicts(struct admin_bridge *admin)
+{
+    const struct rib_offer *first = NULL;
+    size_t count = rib_count_conflicts(bridge_rib(admin->bridge), &first);
+    struct reason cause;
+    if (count > 0) {
+        reason_set(&cause,
+            "imports that are not offered, since their name or function_id conflicts with the "
+            "cluster's: %zu, such as %s",
+            count, reason_escape(rib_offer_identity(first).name).text);
+        findings_report(
+            admin, &(struct finding){ .kind = FINDING_IMPORT_CONFLICTS, .cause = cause.text });
+    }
+}
+
 /* The first federation whose topics this bridge imports, and that `entry` lists too unless it is NULL. Empty: there is none. */
 static struct span
 find_carried(const struct admin_bridge *admin, const json_t *entry)
@@ -445,6 +462,7 @@ findings_check_cluster(struct admin_bridge *admin)
                         has_failure;
     findings_check_entry(admin);
     check_skipped(admin);
+    check_conflicts(admin);
     /* A stop neither loses the cluster, nor brings a lost one back. */
     bool is_of_stop = bridge_is_stopping(admin->bridge) && !admin->alerts.findings.cluster.is_lost;
     check_cluster_lost(

@@ -101,6 +101,8 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         OUTAGE, SYMPTOM, ALERT("function_lost", "warning", 10), .fails_after_s = 10 },
     [FINDING_IMPORT_DISPLACED] = { "import-displaced", "alerts", FINDING_WARNING, "a-function-is-not-found", PARTY_CLUSTER, HARM_NONE,
         REMEDY("stop or rename the local function; if it is meant to take over: mpregctl silence --function NAME --for 2h") },
+    [FINDING_IMPORT_CONFLICTS] = { "import-conflicts", "alerts", FINDING_WARNING, "a-function-is-not-found", PARTY_BRIDGE, HARM_NONE,
+        REMEDY("rename the import, or set its function_id, in the import policy; mpregctl functions marks each with conflict") },
     [FINDING_STALE_ANSWERS] = { "stale-answers", "network", FINDING_WARNING, "calls-fail", PARTY_PATH, HARM_NONE,
         REMEDY("see mpregctl links, here and at any hub; if they are up, ask the owner to start the provider; calls without a stored answer fail meanwhile") },
     [FINDING_LINK_OVERLOADED] = { "link-overloaded", "network", FINDING_WARNING, SLOW, PARTY_PATH, HARM_CALLS,

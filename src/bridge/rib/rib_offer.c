@@ -293,6 +293,18 @@ rib_offer_done(struct rib *rib, struct rib_offer *offer, enum rib_offer_state st
     }
 }
 
+size_t
+rib_count_conflicts(const struct rib *rib, const struct rib_offer **first)
+{
+    size_t count = 0;
+    LIST_EACH (const struct rib_offer, offer, &rib->offers_waiting, change) {
+        if (offer->state == RIB_OFFER_CONFLICT && offer->chosen != NULL && count++ == 0) {
+            *first = offer;
+        }
+    }
+    return count;
+}
+
 void
 rib_retry_offers(struct rib *rib)
 {

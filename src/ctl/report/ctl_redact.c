@@ -46,7 +46,7 @@ static const struct {
     { "text", "kind", { "link", "clock" } },
     { "cause", "group", { "network", "ports", "topics", "siblings", "clocks", "calls", "state", "certificates" } },
     { "cause", "id", { "bridge-crashing", "partner-unreachable", "table-diverged", "function-lost", "function-failing",
-        "function-slow", "calls-refused", "import-displaced" } },
+        "function-slow", "calls-refused", "import-displaced", "import-conflicts" } },
 };
 /* clang-format on */
 

@@ -468,3 +468,16 @@ TEST(a_member_that_has_long_been_disconnected_is_not_blamed_for_a_loss)
     const char *cause = admin_get_text(find_finding("function-lost"), "cause");
     ck_assert_msg(strstr(cause, "was lost at that time") == NULL, "%s", cause);
 }
+
+TEST(an_import_whose_id_the_cluster_has_under_another_name_is_reported)
+{
+    const struct rib_facts local = { .name = "other", .id = "a.f" };
+    open_flows(SITE_COUNT);
+    rig_peer_offer(&rig, nodes[US], local);
+    watch(2);
+    provide("1.0.0");
+    expect_verdict("conflicts with the cluster's: 1, such as a.f");
+    rig_peer_retract(&rig, nodes[US], local);
+    watch(15);
+    ck_assert_ptr_null(find_finding("import-conflicts"));
+}
