@@ -307,7 +307,9 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     }
     explained_by = is_silenced && !finding->is_of_new_partner ? FINDING_SILENCED : explained_by;
     bool is_inhibited = explained_by != NULL || findings_has_rule_alert(findings, finding);
-    fault.item = is_inhibited ? SPAN_NONE : finding->topic;
+    fault.item = is_inhibited                   ? SPAN_NONE
+                 : finding->alert_item.size > 0 ? finding->alert_item
+                                                : finding->topic;
     /* An alert that fires already must not look resolved. */
     const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)
                                     ? alert_book_tell(&admin->alerts.book, &fault, findings->now)

@@ -199,8 +199,10 @@ struct finding {
     bool is_uncertain;      /* the bridge cannot tell whether the harm has happened */
     bool needs_repair;      /* it warns even then, and even if an outage has had the alert */
     uint32_t alert_delay_s; /* added to that of the row, when an outage may yet explain it */
-    struct span alert_subject;      /* empty: `subject` */
-    const char *alert_message;      /* where several findings share an alert; NULL: `cause` */
+    struct span alert_subject; /* empty: `subject` */
+    const char *alert_message; /* where several findings share an alert; NULL: `cause` */
+    struct span
+        alert_item; /* what it adds to an alert that it shares, which is then sent again; empty: `topic` */
     int64_t value_billionths;       /* of the alert */
     const struct alert_fault *rule; /* the alert of a configured rule, in place of the row's */
     enum finding_party party;

@@ -98,7 +98,8 @@ check_stream(
             " %% of keep.size or keep.for (%s)",
             stream->books.waiting, admin_backlog_used_percent(stream),
             admin_backlog_describe_state(link, stream));
-        struct finding finding = { FINDING_BACKLOG_FILLING, .cause = cause.text };
+        struct finding finding = { FINDING_BACKLOG_FILLING, .cause = cause.text,
+            .alert_item = stream->rule_id };
         if (findings_is_backlog_unread(link, stream)) {
             finding.party = PARTY_PARTNER_CLUSTER;
             finding.remedy = "unless a block keeps the topic from its readers, ask the partner to "

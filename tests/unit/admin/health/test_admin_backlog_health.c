@@ -79,3 +79,33 @@ TEST(a_sending_sibling_that_is_not_heard_may_keep)
         "that sends does not keep, or cannot be reached");
     findings_destroy(&admin.alerts.findings);
 }
+
+static const struct alert *
+run_alerts(uint32_t seconds)
+{
+    pass(seconds * SEC_NS);
+    run(1);
+    alert_book_end_round(&admin.alerts.book, rig.now);
+    return alert_next(&admin.alerts.book.now, NULL);
+}
+
+TEST(the_acknowledgement_of_one_filling_backlog_covers_no_later_one)
+{
+    static const struct config_alerts alerts = { .enabled = true };
+    static struct log quiet;
+    open_with_backlog("topics: {export: {rules: ["
+                      "{id: short, match: {topic: a.x}, keep: {for: 1m}, action: accept},"
+                      "{id: long, match: {topic: a.y}, keep: {for: 70s}, action: accept}]}}\n",
+        "xy");
+    admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &alerts };
+    alert_book_init(&admin.alerts.book, &quiet);
+    const struct alert *alert = run_alerts(46);
+    ck_assert_str_eq(alert->rule, "backlog-filling");
+    ck_assert_ptr_nonnull(
+        alert_book_acknowledge(&admin.alerts.book, span_from_text(alert->id), rig.now.wall));
+    ck_assert_int_ne(run_alerts(0)->acknowledged_at.ns, 0);
+    ck_assert_int_eq(run_alerts(6)->acknowledged_at.ns, 0);
+    ck_assert_ptr_nonnull(strstr(alert->message, "also affected"));
+    alert_book_destroy(&admin.alerts.book);
+    findings_destroy(&admin.alerts.findings);
+}
