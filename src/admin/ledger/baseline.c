@@ -72,9 +72,9 @@ best_log_likelihood(struct baseline_counts counts)
  * still be compared with the highest share that may be usual.
  */
 static double
-evidence_of(const struct baseline *baseline, const struct baseline_rule *rule)
+evidence_of(const struct baseline *baseline, const struct baseline_rule *rule,
+    struct baseline_counts deviation)
 {
-    const struct baseline_counts deviation = baseline->deviation;
     double own = best_log_likelihood(deviation);
     double against_usual = own + best_log_likelihood(baseline->usual) -
                            best_log_likelihood(sum_of(baseline->usual, deviation));
@@ -134,6 +134,7 @@ extend_deviation(struct baseline *baseline, const struct baseline_rule *rule,
         baseline->since = baseline->resumed_at = began_at;
         baseline->last_bad_at = now;
         baseline->longest_pause_ns = 0;
+        baseline->has_returned = false;
     }
     if (counts.bad > 0) {
         baseline->longest_pause_ns =
@@ -142,9 +143,11 @@ extend_deviation(struct baseline *baseline, const struct baseline_rule *rule,
     }
     *deviation = sum_of(*deviation, counts);
     bool is_above = is_above_limit(baseline, rule, *deviation);
-    bool stays = baseline->is_significant && baseline->usual.calls >= TRUSTED_CALLS;
-    baseline->is_significant = is_above && (stays || is_first_run(baseline, rule) ||
-                                               evidence_of(baseline, rule) >= EVIDENCE_MIN);
+    bool stays = baseline->is_significant &&
+                 (baseline->usual.calls >= TRUSTED_CALLS || baseline->has_returned);
+    baseline->is_significant =
+        is_above && (stays || is_first_run(baseline, rule) ||
+                        evidence_of(baseline, rule, *deviation) >= EVIDENCE_MIN);
     bool may_be_usual = baseline_share(*deviation) <= rule->usual_max;
     if (!is_above || (!baseline->is_significant && may_be_usual &&
                          deviation->calls >= max_u64(baseline->usual.calls, LEARNING_CALLS))) {
@@ -164,6 +167,35 @@ has_recovered(const struct baseline *baseline, struct instant now)
            missed_bad >= MISSED_BAD_MIN;
 }
 
+/* Add the calls to the relapse, which ends once its share is below the limit. true: it is significant. */
+static bool
+extend_relapse(struct baseline *baseline, const struct baseline_rule *rule,
+    struct baseline_counts counts, struct instant began_at)
+{
+    if (baseline->relapse.calls == 0) {
+        baseline->relapse_since = began_at;
+    }
+    baseline->relapse = sum_of(baseline->relapse, counts);
+    if (!is_above_limit(baseline, rule, baseline->relapse)) {
+        baseline->relapse = (struct baseline_counts){ 0 };
+    }
+    return baseline->relapse.calls > 0 &&
+           evidence_of(baseline, rule, baseline->relapse) >= EVIDENCE_MIN;
+}
+
+/* The relapse becomes a deviation of its own, and the calls of the recovery before it become usual. */
+static void
+begin_anew(struct baseline *baseline, const struct baseline_rule *rule, struct instant now)
+{
+    const struct baseline_counts all = baseline->recovery;
+    const struct baseline_counts relapse = baseline->relapse;
+    struct baseline_counts before = { all.calls - relapse.calls, all.bad - relapse.bad,
+        all.value_sum - relapse.value_sum };
+    baseline->deviation = baseline->recovery = baseline->relapse = (struct baseline_counts){ 0 };
+    learn(baseline, &before, now);
+    extend_deviation(baseline, rule, relapse, baseline->relapse_since, now);
+}
+
 void
 baseline_add(struct baseline *baseline, const struct baseline_rule *rule,
     struct baseline_counts counts, uint64_t waited_ns, struct instant now)
@@ -179,17 +211,25 @@ baseline_add(struct baseline *baseline, const struct baseline_rule *rule,
     if (baseline->recovery.calls == 0) {
         baseline->recovery_since = now;
     }
-    if (counts.bad > 0 && baseline->recovery.calls > 0 &&
-        baseline_state(baseline, rule, now) != BASELINE_DEVIATES) {
-        baseline->resumed_at = began_at;
+    const enum baseline_state state = baseline_state(baseline, rule, now);
+    bool relapses = extend_relapse(baseline, rule, counts, began_at);
+    if (counts.bad > 0 && baseline->recovery.calls > 0 && state != BASELINE_DEVIATES) {
+        baseline->resumed_at = baseline->relapse.calls > 0 ? baseline->relapse_since : began_at;
     }
     baseline->recovery = sum_of(baseline->recovery, counts);
     if (is_above_limit(baseline, rule, baseline->recovery)) {
         counts = baseline->recovery;
-        baseline->recovery = (struct baseline_counts){ 0 };
+        baseline->recovery = baseline->relapse = (struct baseline_counts){ 0 };
+        /* A first run alone may be chance. */
+        baseline->has_returned |= state == BASELINE_ENDED &&
+                                  evidence_of(baseline, rule, baseline->deviation) >= EVIDENCE_MIN;
         extend_deviation(baseline, rule, counts, began_at, now);
+    } else if (relapses) {
+        if (counts.bad > 0 && instant_between(baseline->relapse_since, now) >= rule->lasts_ns) {
+            begin_anew(baseline, rule, now);
+        }
     } else if (has_recovered(baseline, now)) {
-        baseline->deviation = (struct baseline_counts){ 0 };
+        baseline->deviation = baseline->relapse = (struct baseline_counts){ 0 };
         baseline->is_significant = false;
         learn(baseline, &baseline->recovery, now);
     }

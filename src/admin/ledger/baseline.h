@@ -7,6 +7,7 @@
  *
  * Calls collect in `deviation` while their share stays above the limit, and move to `usual` once it falls below. This is a CUSUM
  * test, so `since` estimates when the change began. The calls of a significant deviation never become usual.
+ * The same test runs on the calls of a recovery, so that its many good calls do not hide the next deviation.
  */
 #ifndef ADMIN_LEDGER_BASELINE_H
 #define ADMIN_LEDGER_BASELINE_H
@@ -36,13 +37,17 @@ struct baseline {
     struct baseline_counts usual;
     struct baseline_counts deviation;
     struct baseline_counts recovery; /* the calls after a significant deviation, below the limit */
-    struct instant since;            /* the first bad call of the deviation */
-    struct instant last_bad_at;      /* and its last one */
-    struct instant resumed_at; /* `since`, or the first bad call after the deviation had ended */
+    struct baseline_counts
+        relapse; /* the latest calls of `recovery`, while they are above the limit */
+    struct instant relapse_since;
+    struct instant since;       /* the first bad call of the deviation */
+    struct instant last_bad_at; /* and its last one */
+    struct instant resumed_at;  /* `since`, or the first bad call after the deviation had ended */
     struct instant recovery_since;
     struct instant halved_at;  /* `usual` is halved each day, so that it follows slow changes */
     uint64_t longest_pause_ns; /* between bad calls of the deviation */
     bool is_significant;
+    bool has_returned; /* the deviation had ended, and bad calls have come again */
 };
 
 /* In the order of urgency. */

@@ -36,3 +36,33 @@ TEST(a_slow_first_call_does_not_hide_a_slowdown)
     ck_assert(!becomes_slow(&entry, &now, 10, 2000));
     ck_assert(becomes_slow(&entry, &now, 100, 800000));
 }
+
+/* In row 0 the earlier slowdown is too short to be reported. */
+TEST_LOOP(the_quick_calls_after_a_slowdown_do_not_hide_the_next_one, 0, 2)
+{
+    struct ledger_entry entry = { 0 };
+    struct instant now = { 0 };
+    ck_assert(!becomes_slow(&entry, &now, 300, 2000));
+    ck_assert(becomes_slow(&entry, &now, _i == 0 ? 15 : 90, 800000) == (_i == 1));
+    (void)becomes_slow(&entry, &now, 270, 2000);
+    const struct instant began_at = now;
+    (void)becomes_slow(&entry, &now, 62, 800000);
+    const struct ledger_status status = ledger_entry_speed_status(&entry, now);
+    ck_assert_int_eq(status.state, BASELINE_DEVIATES);
+    ck_assert_uint_le(instant_between(began_at, status.baseline->resumed_at), SEC_NS);
+}
+
+TEST(a_young_function_that_fails_again_never_counts_as_usual_meanwhile)
+{
+    static const struct baseline_rule rule = {
+        .factor = 1.2, .margin = 0.05, .usual_max = 0.35, .lasts_ns = 10 * SEC_NS, .run_min = 3
+    };
+    struct baseline baseline = { 0 };
+    for (uint64_t second = 1; second <= 300; second++) {
+        const struct instant now = { second * SEC_NS };
+        bool fails = (second > 15 && second <= 105) || second > 190;
+        baseline_add(&baseline, &rule, (struct baseline_counts){ 1, fails, 0 }, 0, now);
+        ck_assert_msg(second < 30 || baseline_state(&baseline, &rule, now) != BASELINE_USUAL,
+            "at %d s", (int)second);
+    }
+}
