@@ -129,6 +129,17 @@ percentile_ns(const struct part_sum *sum, uint64_t percent)
 }
 
 uint64_t
+latency_calls(const struct latency *latency)
+{
+    const struct latency_histogram *total = &latency->of[LATENCY_TOTAL];
+    uint64_t calls = 0;
+    for (uint32_t at = 0; at < total->size; at++) {
+        calls += total->counts[at];
+    }
+    return calls;
+}
+
+uint64_t
 latency_percentile_ns(
     const struct latency *latencies, size_t count, enum latency_part part, uint64_t percent)
 {

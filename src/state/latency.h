@@ -47,6 +47,9 @@ void latency_encode(struct buf *out, const struct latency *latency);
 /* Add encoded histograms, as far as they are intact. */
 void latency_add_encoded(struct latency *latency, struct mem *mem, struct span encoded);
 
+/* The calls that were timed. */
+uint64_t latency_calls(const struct latency *latency);
+
 /* A percentile of one part, over the sum of `count` histograms. 0: they have no call. */
 uint64_t latency_percentile_ns(
     const struct latency *latencies, size_t count, enum latency_part part, uint64_t percent);

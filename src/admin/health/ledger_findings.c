@@ -535,8 +535,14 @@ describe_latency(struct draft *draft, struct alert_fault *fault, const struct co
 {
     const struct usage_group *group = &draft->group;
     uint64_t p95_ns = ledger_rules_p95_ns(group, LATENCY_TOTAL);
+    uint64_t timed_count = 0; /* refused calls have no time */
+    for (size_t i = 0; i < group->count; i++) {
+        for (size_t period = 0; period < COUNT_OF(group->rows[i]->latency); period++) {
+            timed_count += latency_calls(&group->rows[i]->latency[period]);
+        }
+    }
     reason_add(&draft->cause, "the p95 of ");
-    add_calls(&draft->cause, draft->admin, group->recent.calls, group->link, period_ns);
+    add_calls(&draft->cause, draft->admin, timed_count, group->link, period_ns);
     reason_add(&draft->cause, " is ");
     add_duration(&draft->cause, p95_ns / US_NS);
     reason_add(&draft->cause, "; rule %s allows %s", rule->name, rule->limit);

@@ -646,6 +646,13 @@ TEST(a_rule_limits_the_p95_of_a_function)
         ck_assert_str_eq(cause_of("function-slow"), "");
         end_call(NULL, 400, 390);
     }
+    const struct call_error error = { .code = CALL_RATE_LIMITED };
+    const struct call_record refused = { .direction = POLICY_IMPORT,
+        .function = SPAN("eu.render"),
+        .started_at = now.mono,
+        .result = call_result_index(error.code),
+        .error = &error };
+    ck_assert_ptr_nonnull(usage_count(&admin_us.state->usage, &refused, now));
     ck_assert_ptr_nonnull(strstr(cause_of("function-slow"), "the p95 of 101 calls over link eu"));
     ck_assert_ptr_nonnull(
         strstr(cause_of("function-slow"), "rule render allows 300ms. The provider is slow"));
