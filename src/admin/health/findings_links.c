@@ -87,6 +87,20 @@ findings_add_refused_dial(
     }
 }
 
+static enum finding_party
+party_of_clone(const struct link_session_stats *stats)
+{
+    return stats->is_own_clone ? PARTY_BRIDGE : PARTY_PARTNER_BRIDGE;
+}
+
+/* Whether two processes with one name displaced each other at the session's last break. */
+static bool
+has_clone_broken(const struct link_session_stats *stats)
+{
+    return !instant_reached(stats->clone_until,
+        stats->broke_at.ns == INSTANT_NEVER.ns ? stats->up_since : stats->broke_at);
+}
+
 /* A refusal counts against the bridge that refuses. Silence, a reset or a closed port may be the work of a firewall. */
 enum finding_party
 findings_party_of_end(const struct admin_bridge *admin, const struct bridge_link_stats *link)
@@ -94,6 +108,11 @@ findings_party_of_end(const struct admin_bridge *admin, const struct bridge_link
     enum conn_cause cause = link->session->last_cause;
     if (link->held || findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
         return PARTY_BRIDGE;
+    }
+    /* A dial that fails afterwards has a cause of its own. */
+    if (has_clone_broken(link->session) &&
+        (link->state == LINK_UP || !link->session->has_dial_failed)) {
+        return party_of_clone(link->session);
     }
     const struct refused_dial *dial = find_refused_dial(admin, link);
     if (dial != NULL) {
@@ -240,12 +259,6 @@ report_move(struct admin_bridge *admin, const struct bridge_link_stats *session)
         session->session->dial_refusal_cause);
 }
 
-static enum finding_party
-party_of_clone(const struct link_session_stats *stats)
-{
-    return stats->is_own_clone ? PARTY_BRIDGE : PARTY_PARTNER_BRIDGE;
-}
-
 /* Damping and the count of breaks outlast a clone or a lack of memory. They are its fault until the link breaks without it. */
 static void
 report_breaks(struct admin_bridge *admin, enum finding_kind kind,
@@ -253,10 +266,7 @@ report_breaks(struct admin_bridge *admin, enum finding_kind kind,
 {
     const struct link_session_stats *stats = session->session;
     const struct span name = session_name_link(session->name);
-    const struct instant changed_at =
-        stats->broke_at.ns == INSTANT_NEVER.ns ? stats->up_since : stats->broke_at;
-    bool is_of_clone = !instant_reached(stats->clone_until, changed_at);
-    enum finding_party party = is_of_clone                                 ? party_of_clone(stats)
+    enum finding_party party = has_clone_broken(stats)                     ? party_of_clone(stats)
                                : stats->last_cause != CONN_CAUSE_NO_MEMORY ? PARTY_OF_ROW
                                : stats->ended_far                          ? PARTY_PARTNER_BRIDGE
                                                                            : PARTY_BRIDGE;

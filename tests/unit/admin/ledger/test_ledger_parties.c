@@ -78,3 +78,14 @@ TEST_LOOP(calls_that_an_outage_has_refused_keep_its_party_after_the_repair, 0, 2
     expect_party_of_refusals(&(struct call_error){ .code = CALL_LINK_DOWN, .side = CALL_NEAR },
         _i == 1 ? "partner_bridge" : "bridge");
 }
+
+TEST_LOOP(calls_that_a_clone_has_interrupted_count_against_its_side, 0, 2)
+{
+    struct link_session_stats *stats = &bridge_session(admin_us.bridge, 0)->protocol.stats;
+    stats->broke_at = now.mono;
+    stats->clone_until = instant_after(now.mono, 120 * SEC_NS);
+    stats->is_own_clone = _i == 0;
+    stats->has_dial_failed = false;
+    expect_party_of_refusals(&(struct call_error){ .code = CALL_LINK_DOWN, .side = CALL_NEAR },
+        _i == 0 ? "bridge" : "partner_bridge");
+}
