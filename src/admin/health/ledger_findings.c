@@ -10,6 +10,7 @@
 #include "admin/health/flow.h"
 #include "admin/store/admin_state_parts.h"
 #include "admin/usage/ledger_rules.h"
+#include "host/link/link_remedy.h"
 
 /* If the share of errors is so much above the usual one, doctor fails. Below, it warns. */
 #define OUTAGE_SHARE 0.15
@@ -159,6 +160,19 @@ party_of_outage(const struct draft *draft)
     return findings_party_of_end(draft->admin, &link);
 }
 
+/* Either end may be wrong about a certificate, so the verdict needs the link's error also after the repair. */
+static void
+add_refused_certificate(struct draft *draft)
+{
+    const struct link_session_stats *session =
+        draft->finding.link.size == 0
+            ? NULL
+            : bridge_link_stats(draft->admin->bridge, draft->flow.link).session;
+    if (session != NULL && conn_cause_is_distrust(session->last_cause)) {
+        reason_add(&draft->cause, ", after this error of the link: %s", session->last_reason);
+    }
+}
+
 /* A hub refuses an export with link_down when the provider's link is down. The caller's link has then stayed up. */
 static bool
 is_by_further_link(const struct draft *draft, const struct ledger_error *error)
@@ -241,6 +255,9 @@ blame_error(struct draft *draft, const struct ledger_error *error)
                 "ask the partner to raise the timeout of its callers or its import rule";
         }
         break;
+    }
+    if (has_code(error, CALL_LINK_DOWN)) {
+        add_refused_certificate(draft);
     }
     finding->party_link = finding->party_federation = SPAN_NONE;
 }

@@ -385,7 +385,7 @@ is_distrust_of_link(const json_t *cause, enum conn_cause refusal)
         return refusal == CONN_CAUSE_UNTRUSTED_BY_PARTNER;
     }
     return (kind == FINDING_LINK_DOWN || kind == FINDING_RECONNECT_FAILING ||
-               kind == FINDING_ADDRESS_FAILING) &&
+               kind == FINDING_ADDRESS_FAILING || kind == FINDING_CALLS_REFUSED) &&
            conn_cause_of_text(admin_get_text(cause, "cause")) == refusal;
 }
 

@@ -89,3 +89,17 @@ TEST_LOOP(calls_that_a_clone_has_interrupted_count_against_its_side, 0, 2)
     expect_party_of_refusals(&(struct call_error){ .code = CALL_LINK_DOWN, .side = CALL_NEAR },
         _i == 0 ? "bridge" : "partner_bridge");
 }
+
+TEST(calls_that_a_refused_certificate_has_stopped_name_it_after_the_repair)
+{
+    struct link_session_stats *stats = &bridge_session(admin_us.bridge, 0)->protocol.stats;
+    stats->last_cause = CONN_CAUSE_EXPIRED;
+    (void)snprintf(stats->last_reason, sizeof(stats->last_reason),
+        "certificate verify failed: certificate has expired");
+    expect_party_of_refusals(
+        &(struct call_error){ .code = CALL_LINK_DOWN, .side = CALL_NEAR }, "bridge");
+    json_t *verdict = findings_describe_verdict(&admin_us, NULL, now.wall);
+    ck_assert_msg(strstr(admin_get_text(verdict, "text"), ", or in the certificate of eu") != NULL,
+        "got %s", admin_get_text(verdict, "text"));
+    json_decref(verdict);
+}
