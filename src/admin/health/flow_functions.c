@@ -248,6 +248,15 @@ add_withdrawal(struct reason *message, struct finding *finding, struct admin_bri
         reason_add(message, "%s", record_reason_name(loss.reason));
     } else if (is_export && flow->origin.size > 0) {
         add_lost_transit(message, finding, admin, flow);
+    } else if (!is_export && flow->origin.size == 0 &&
+               (loss.reason == PRUNE_LINK_DOWN || loss.reason == PRUNE_STALE_TIMEOUT)) {
+        /* The partner has named no reason, so its rule and its cluster are both possible once the link is up. */
+        const struct bridge_link_stats link = bridge_link_stats(admin->bridge, flow->link);
+        reason_add(message,
+            "it went with a connection of the link, and the partner has not offered it since");
+        flow_blame(admin, flow, finding,
+            link.state == LINK_UP ? PARTY_PARTNER_CLUSTER : findings_party_of_end(admin, &link),
+            SPAN_NONE);
     } else {
         reason_add(message,
             is_export ? "its provider has withdrawn it or is gone" : "withdrawn by the partner");

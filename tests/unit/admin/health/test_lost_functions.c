@@ -481,3 +481,24 @@ TEST(an_import_whose_id_the_cluster_has_under_another_name_is_reported)
     watch(15);
     ck_assert_ptr_null(find_finding("import-conflicts"));
 }
+
+TEST(an_import_that_went_with_its_link_is_not_called_withdrawn)
+{
+    open_flows(SITE_COUNT);
+    move_admin(HUB);
+    use_function("a.f");
+    cut(AP, HUB);
+    watch(200);
+    ck_assert_int_eq(bridge_link_command(admin.bridge, UPSTREAM, LINK_VERB_DRAIN), LINK_VERB_TAKEN);
+    watch(15);
+    ck_assert_int_eq(
+        bridge_link_command(admin.bridge, UPSTREAM, LINK_VERB_ENABLE), LINK_VERB_TAKEN);
+    watch(5);
+    json_t *own = json_pack("{s:O}", "findings", findings_list(&admin.alerts.findings));
+    const json_t *finding =
+        findings_find_at_sibling(own, FINDING_FUNCTION_LOST, SPAN("ap:import:a.f"));
+    json_decref(own);
+    ck_assert_msg(strstr(admin_get_text(finding, "cause"), "went with a connection") != NULL,
+        "got %s", admin_get_text(finding, "cause"));
+    ck_assert_str_eq(admin_get_text(finding, "party"), "path");
+}
