@@ -191,9 +191,11 @@ has_returned(const struct draft *draft, const struct ledger_error *error)
 {
     const struct rib_crossing any = { RIB_LINKS_MAX, POLICY_IMPORT, draft->finding.function.name,
         SPAN_NONE };
+    /* Other refusals can recur while the import is served, so their pauses count. */
+    uint64_t pause_ns = has_code(error, CALL_NOT_FOUND) ? 0 : 2 * error->baseline.longest_pause_ns;
     if (draft->finding.link.size > 0 ||
         instant_between(error->last_at.mono, draft->admin->alerts.findings.now.mono) <
-            FINDINGS_PRESENT_S * SEC_NS) {
+            max_u64(FINDINGS_PRESENT_S * SEC_NS, pause_ns)) {
         return false;
     }
     return bridge_function_availability(draft->admin->bridge, &any).service == FUNCTION_SERVES;

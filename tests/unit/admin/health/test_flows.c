@@ -607,9 +607,10 @@ TEST(refusals_without_a_link_belong_to_the_outage_and_end_with_it)
     ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "path");
 }
 
-/* A bridge whose memory is full refuses calls before it has chosen their link. */
-TEST(overload_without_a_link_is_our_fault_and_ends_while_the_import_is_served)
+/* A bridge whose memory is full refuses calls before it has chosen their link. In row 1 the function is rarely called. */
+TEST_LOOP(overload_without_a_link_is_our_fault_and_ends_while_the_import_is_served, 0, 2)
 {
+    const uint32_t pause_s = _i == 0 ? 1 : 20;
     const struct call_error error = { .code = CALL_OVERLOADED };
     struct call_record refused = { .direction = POLICY_IMPORT,
         .session = SESSION_NONE,
@@ -618,14 +619,14 @@ TEST(overload_without_a_link_is_our_fault_and_ends_while_the_import_is_served)
         .error = &error };
     open_flows(SITE_COUNT);
     use_function("a.f");
-    for (int i = 0; i < 30; i++) {
+    for (int i = 0; i < (_i == 0 ? 30 : 5); i++) {
         refused.started_at = rig.now.mono;
         ck_assert_ptr_nonnull(usage_count(&admin.state->usage, &refused, rig.now));
-        watch(1);
+        watch(pause_s);
     }
     ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"), "bridge");
     ck_assert(!json_is_true(json_object_get(find_finding("calls-refused"), "stopped")));
-    watch(12);
+    watch(pause_s + 11);
     ck_assert(json_is_true(json_object_get(find_finding("calls-refused"), "stopped")));
 }
 
