@@ -157,6 +157,9 @@ class DiagnosisTest(HostsCase):
             Path(eu.path(f"eu-1.{suffix}")).write_bytes(Path(self.world.path(f"eu-1.{suffix}")).read_bytes())
         eu.start()
         await_finding(us, "at a recent dial of this bridge, .*certificate verify failed")
+        self.assertEqual(us.get_json("/v1/findings")["verdict"]["party"], "partner_bridge", "its goodbye is proven, and the dial is not")
+        us.stop()
+        us.start()
         await_that("the verdict names the certificate", lambda: "in our bridge us-1, or in the certificate of eu" in us.get_json("/v1/findings")["verdict"]["text"])
         self.assertIn("mpregctl cert issue --force", eu.ctl("cert renew --force", 2))
 

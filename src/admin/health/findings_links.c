@@ -109,14 +109,13 @@ findings_party_of_end(const struct admin_bridge *admin, const struct bridge_link
     if (link->held || findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
         return PARTY_BRIDGE;
     }
-    /* A dial that fails afterwards has a cause of its own. */
-    if (has_clone_broken(link->session) &&
-        (link->state == LINK_UP || !link->session->has_dial_failed)) {
+    /* A link that stays down after the clone has gone has another cause. */
+    if (has_clone_broken(link->session) && cause != CONN_CAUSE_SHUTDOWN &&
+        cause != CONN_CAUSE_DISABLED &&
+        (link->state == LINK_UP ||
+            (!link->session->has_dial_failed &&
+                !instant_reached(link->session->clone_until, admin->alerts.findings.now.mono)))) {
         return party_of_clone(link->session);
-    }
-    const struct refused_dial *dial = find_refused_dial(admin, link);
-    if (dial != NULL) {
-        return dial->is_by_peer ? PARTY_PARTNER_BRIDGE : PARTY_BRIDGE;
     }
     if (link->session->ended_far || cause == CONN_CAUSE_UNTRUSTED_BY_PARTNER) {
         return PARTY_PARTNER_BRIDGE;
@@ -157,8 +156,10 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
                              ? "look again when the first dial has ended"
                              : link_remedy(link->session->last_cause);
     const struct refused_dial *dial = find_refused_dial(admin, link);
+    struct reason of_dial;
     if (dial != NULL) {
-        remedy = link_remedy(dial->cause);
+        reason_set(&of_dial, "if the partner confirms that dial: %s", link_remedy(dial->cause));
+        remedy = of_dial.text;
     } else if (error[0] == '\0' && !link->dials && admin_partners_find_cover(admin, link) != NULL) {
         remedy = "the partner has not dialed this bridge since its start: if the bridge is new, "
                  "announce its address with mpregctl peer update; else check the firewall";
@@ -180,6 +181,10 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
         .is_mild = cover != NULL,
         .origin = NOTED_LAST(findings, link_notes, link->name)->lost_origin,
         .is_of_new_partner = findings_is_new_partner(findings, link) };
+    /* Nothing proves who has dialed, so that counts only where no bridge has named a cause. */
+    if (dial != NULL && finding.party == PARTY_PATH) {
+        finding.party = dial->is_by_peer ? PARTY_PARTNER_BRIDGE : PARTY_BRIDGE;
+    }
     /* Traffic is interrupted only from the time when nothing else carries it. */
     const struct instant down_at = findings_first_seen(findings, &finding, TIMER_FOUND);
     finding.since = cover != NULL ? down_at : findings_first_seen(findings, &finding, TIMER_GRAVE);

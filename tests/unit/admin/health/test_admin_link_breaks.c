@@ -21,3 +21,20 @@ TEST_LOOP(breaks_for_lack_of_memory_count_against_the_bridge_that_lacked_it, 0, 
     ck_assert_str_eq(text_at(json, "findings.0.party"), parties[_i]);
     json_decref(json);
 }
+
+/* Row 0: the clone may still run. Row 1: the partner has stopped. Row 2: the clone's time is over. */
+TEST_LOOP(a_clone_is_not_blamed_for_an_outage_that_outlasts_it, 0, 3)
+{
+    static const enum finding_party parties[] = { PARTY_BRIDGE, PARTY_PARTNER_BRIDGE, PARTY_PATH };
+    begin_rounds();
+    const struct instant now = admin_us.alerts.findings.now.mono;
+    const struct link_session_stats stats = { .broke_at = { now.ns - 2 },
+        .clone_until = { _i == 2 ? now.ns - 1 : now.ns + 1 },
+        .is_own_clone = true,
+        .ended_far = _i == 1,
+        .last_cause = _i == 1 ? CONN_CAUSE_SHUTDOWN : CONN_CAUSE_NONE };
+    const struct bridge_link_stats link = {
+        .name = SPAN("eu"), .state = LINK_DOWN, .session = &stats
+    };
+    ck_assert_int_eq(findings_party_of_end(&admin_us, &link), parties[_i]);
+}
