@@ -294,8 +294,15 @@ static void
 check_conflicts(struct admin_bridge *admin)
 {
     const struct rib_offer *first = NULL;
-    size_t count = rib_count_conflicts(bridge_rib(admin->bridge), &first);
+    size_t count = 0;
     struct reason cause;
+    for (const struct rib_offer *offer = NULL;
+         (offer = rib_next_conflict(bridge_rib(admin->bridge), offer)) != NULL;) {
+        if (!admin_silences_cover(
+                admin, (struct silence_subject){ .function = rib_offer_identity(offer).name })) {
+            first = count++ == 0 ? offer : first;
+        }
+    }
     if (count > 0) {
         reason_set(&cause,
             "imports that are not offered, since their name or function_id conflicts with the "

@@ -608,8 +608,8 @@ struct link_table rib_announced_table(const struct rib *rib, uint32_t session);
  */
 struct rib_offer *rib_next_offer(struct rib *rib);
 void rib_offer_done(struct rib *rib, struct rib_offer *offer, enum rib_offer_state state);
-/* The number of offers that are kept out of the cluster as RIB_OFFER_CONFLICT. Sets `*first` if there is one. */
-size_t rib_count_conflicts(const struct rib *rib, const struct rib_offer **first);
+/* The offers that are kept out of the cluster as RIB_OFFER_CONFLICT; start with `after` NULL, and NULL ends. */
+const struct rib_offer *rib_next_conflict(const struct rib *rib, const struct rib_offer *after);
 
 #define RIB_ROUTE_EXCLUDED UINT32_MAX
 

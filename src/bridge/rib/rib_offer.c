@@ -293,16 +293,18 @@ rib_offer_done(struct rib *rib, struct rib_offer *offer, enum rib_offer_state st
     }
 }
 
-size_t
-rib_count_conflicts(const struct rib *rib, const struct rib_offer **first)
+const struct rib_offer *
+rib_next_conflict(const struct rib *rib, const struct rib_offer *after)
 {
-    size_t count = 0;
-    LIST_EACH (const struct rib_offer, offer, &rib->offers_waiting, change) {
-        if (offer->state == RIB_OFFER_CONFLICT && offer->chosen != NULL && count++ == 0) {
-            *first = offer;
+    const struct list *end = &rib->offers_waiting;
+    for (struct list *at = after == NULL ? end->next : after->change.next; at != end;
+         at = at->next) {
+        const struct rib_offer *offer = CONTAINER_OF(at, struct rib_offer, change);
+        if (offer->state == RIB_OFFER_CONFLICT && offer->chosen != NULL) {
+            return offer;
         }
     }
-    return count;
+    return NULL;
 }
 
 void

@@ -477,6 +477,13 @@ TEST(an_import_whose_id_the_cluster_has_under_another_name_is_reported)
     watch(2);
     provide("1.0.0");
     expect_verdict("conflicts with the cluster's: 1, such as a.f");
+    admin.alerts.silences.active = json_pack("{s:b}", "function a.f", true);
+    run_round();
+    json_decref(admin.alerts.silences.active);
+    admin.alerts.silences.active = NULL;
+    ck_assert_ptr_null(find_finding("import-conflicts"));
+    watch(1);
+    ck_assert_ptr_nonnull(find_finding("import-conflicts"));
     rig_peer_retract(&rig, nodes[US], local);
     watch(15);
     ck_assert_ptr_null(find_finding("import-conflicts"));
