@@ -393,7 +393,7 @@ append_rest(struct admin_bridge *admin, enum finding_kind kind, enum finding_sev
     }
 }
 
-/* Whether a warning or failure has begun, ended or changed its severity in the open round. */
+/* Whether the open round has another number of warnings or failures of some kind. */
 static bool
 have_problems_changed(const struct findings *findings)
 {

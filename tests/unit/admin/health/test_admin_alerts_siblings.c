@@ -273,3 +273,23 @@ TEST(a_possible_loss_hides_no_certain_one_of_a_sibling)
     json_decref(verdict);
     json_decref(sibling);
 }
+
+TEST(the_gap_of_a_sibling_does_not_date_a_certain_loss)
+{
+    begin_rounds();
+    (void)symptom_alerts(NULL, LOSSES, 1);
+    json_t *own = json_array_get(admin_us.alerts.findings.shown.list, 0);
+    json_t *gap = json_deep_copy(own);
+    ck_assert_int_eq(
+        json_object_update_new(gap, json_pack("{s:s,s:b,s:s}", "bridge", "us-2", "uncertain", true,
+                                        "since", "1970-01-01T00:00:01.000Z")),
+        0);
+    json_t *sibling = json_pack("{s:s,s:[o]}", "bridge", "us-2", "findings", gap);
+    admin_us.siblings.slots[0].entry = sibling;
+    json_t *all = findings_merge(&admin_us);
+    ck_assert_str_eq(text_at(all, "0.also_on.0"), "us-2");
+    ck_assert_str_eq(text_at(all, "0.since"), admin_get_text(own, "since"));
+    admin_us.siblings.slots[0].entry = NULL;
+    json_decref(all);
+    json_decref(sibling);
+}
