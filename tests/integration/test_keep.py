@@ -3,6 +3,7 @@
 import contextlib
 import glob
 import hashlib
+import itertools
 import json
 import os
 import pathlib
@@ -406,6 +407,22 @@ class KeepTest(unittest.TestCase):
         self.await_backlog(waiting=0, state="live")
         await_that("the loss has ended", lambda: "that has stopped" in self.near.get_json("/v1/findings")["verdict"]["text"])
         self.assertEqual(parties(self.near, "publications-lost"), {"partner_cluster"})
+
+    def test_a_rule_that_has_lost_its_subscriber_is_blamed_beside_one_that_is_read(self):
+        def parties():
+            return {one["party"] for one in self.far.get_json("/v1/findings")["findings"] if one["id"] == "partner-topics-failing"}
+
+        other = '{id: news, match: {topic: "news.**"}, action: accept}'
+        self.begin(servers=False, rules=RULES.replace("for: 1h", "for: 1h, size: 1MiB").replace("accept}]", "accept}, " + other + "]"))
+        reader = pubsub.Subscriber(self.world.eu[0], "news.x")
+        self.addCleanup(reader.close)
+        subscriber = self.subscribe()
+        self.publish(range(3))
+        subscriber.await_count(3)
+        await_that("the topic is in use", lambda: self.far.get_json("/v1/findings?fresh=1") and "orders.new" in str(self.far.get_json("/v1/partners")["flows"]))
+        subscriber.close()
+        numbers = itertools.count()
+        await_that("the loss is ours", lambda: self.publish([next(numbers)], padding=100_000) or parties() == {"cluster"}, 60)
 
     def test_a_backlog_that_was_full_is_named_after_it_has_left(self):
         self.begin(servers=False)

@@ -130,7 +130,8 @@ check_partner(struct admin_bridge *admin, const struct admin_link *link)
         struct finding finding = { FINDING_PARTNER_TOPICS_FAILING, link->stats.name,
             .cause = cause.text, .link = link->stats.name };
         struct findings *findings = &admin->alerts.findings;
-        bool is_unread = lacks_subscriber(link);
+        bool is_unread = lacks_subscriber(link) ||
+                         NOTED_LATELY(findings, link_notes, link->stats.name)->has_unread_topic;
         const struct instant until =
             is_unread ? instant_after(link->now.mono, REPORT_OUTLASTS_NS)
                       : NOTED_LAST(findings, link_notes, link->stats.name)->unread_until;

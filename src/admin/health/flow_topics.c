@@ -399,6 +399,7 @@ check_unread(struct flow_round *round, struct known_flow *known, const struct to
     if (instant_between(known->pace.used_at, round->now) < 23 * FLOW_IN_USE_NS) {
         keep_in_use(known, round->now);
     }
+    NOTE(&round->admin->alerts.findings, link_notes, finding.link)->has_unread_topic = true;
     report(round->admin, &finding);
 }
 
