@@ -200,18 +200,48 @@ follow_severity(struct alert *alert, const struct alert_fault *fault, struct now
     copy_text(alert->severity, sizeof(alert->severity), span_from_text(fault->severity));
 }
 
-/* false: the alert has had this item before, or has no room for it. */
+/* false: the alert has had this item before. Items that find no room are only counted, so a higher number of them is news. */
 static bool
 remember_item(struct alert *alert, struct span item)
 {
     uint32_t hash = (uint32_t)hash_bytes(&(struct hash_key){ 0 }, item) | 1u;
-    for (size_t i = 0; i < COUNT_OF(alert->item_hashes) && alert->item_hashes[i] != hash; i++) {
-        if (alert->item_hashes[i] == 0) {
-            alert->item_hashes[i] = hash;
-            return true;
+    struct alert_item *place = NULL;
+    for (size_t i = 0; i < COUNT_OF(alert->items); i++) {
+        struct alert_item *known = &alert->items[i];
+        if (known->hash == hash) {
+            known->is_found = true;
+            return false;
         }
+        place = place == NULL && known->hash == 0 ? known : place;
     }
-    return false;
+    if (place != NULL) {
+        *place = (struct alert_item){ hash, .is_found = true };
+        return true;
+    }
+    bool is_news = ++alert->unlisted_count > alert->unlisted_max;
+    alert->unlisted_max += is_news;
+    return is_news;
+}
+
+static void
+end_round_of_items(struct alert *alert)
+{
+    for (size_t i = 0; i < COUNT_OF(alert->items); i++) {
+        alert->items[i].was_found = alert->items[i].is_found;
+        alert->items[i].is_found = false;
+    }
+    alert->had_items |= alert->item_count > 0;
+    alert->item_count = alert->unlisted_count = 0;
+}
+
+/* An acknowledgement covers the present items, so one that has left is news when it returns. */
+static void
+forget_absent_items(struct alert *alert)
+{
+    for (size_t i = 0; i < COUNT_OF(alert->items); i++) {
+        struct alert_item *item = &alert->items[i];
+        item->hash = item->was_found || item->is_found ? item->hash : 0;
+    }
 }
 
 /* The round's first item gives the message, and the others add their names. An item that joins later is news. */
@@ -231,7 +261,8 @@ follow_items(struct alert *alert, const struct alert_fault *fault)
         set_message(alert, text.text);
     }
     alert->item_count += fault->item.size > 0;
-    if (fault->item.size > 0 && remember_item(alert, fault->item) && alert->had_items) {
+    if (fault->item.size > 0 && remember_item(alert, fault->item) && alert->had_items &&
+        !fault->is_item_known) {
         reopen(alert);
     }
 }
@@ -314,8 +345,7 @@ alert_book_end_round(struct alert_book *book, struct now now)
             resolve(book, alert, now);
         } else {
             alert->is_found = false;
-            alert->had_items |= alert->item_count > 0;
-            alert->item_count = 0;
+            end_round_of_items(alert);
         }
     }
     trim_past(book, false);
@@ -326,6 +356,7 @@ acknowledge(const struct alert_book *book, struct alert *alert, struct wall now)
 {
     if (alert->state == ALERT_FIRING && alert->acknowledged_at.ns == 0) {
         alert->acknowledged_at = now;
+        forget_absent_items(alert);
         LOG_INFO(book->log, "alert.acknowledged", LOG_TEXT("alert", alert->id));
     }
 }

@@ -47,6 +47,13 @@ struct alert_fault {
     bool yields_message; /* to any other fault of this round */
     bool has_stopped;    /* the harm is over, and only a window of the last minutes still has it */
     struct span item;    /* what it harms, if several faults of a round share the alert; or empty */
+    bool is_item_known;  /* the previous process may have had it, so it is no news */
+};
+
+struct alert_item {
+    uint32_t hash;  /* 0: the place is free */
+    bool is_found;  /* in this round */
+    bool was_found; /* in the last one */
 };
 
 enum alert_state {
@@ -94,9 +101,11 @@ struct alert {
     uint64_t part_of;
     /* Private. */
     uint64_t hash;
-    uint32_t item_count;      /* in this round */
-    bool had_items;           /* in an earlier round */
-    uint32_t item_hashes[16]; /* of the first items that it has had; 0: free */
+    uint32_t item_count;         /* in this round */
+    bool had_items;              /* in an earlier round */
+    struct alert_item items[16]; /* the first that it has had */
+    uint32_t unlisted_count;     /* of the further ones, in this round */
+    uint32_t unlisted_max;
     bool is_summary;
     struct instant since;
     struct instant awaited_until; /* restored and not found yet: it stays until then */

@@ -310,6 +310,8 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     fault.item = is_inhibited                   ? SPAN_NONE
                  : finding->alert_item.size > 0 ? finding->alert_item
                                                 : finding->topic;
+    fault.is_item_known =
+        instant_between(admin->admin.started.mono, findings->now.mono) < ALERT_RESTORED_NS;
     /* An alert that fires already must not look resolved. */
     const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)
                                     ? alert_book_tell(&admin->alerts.book, &fault, findings->now)

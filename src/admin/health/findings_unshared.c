@@ -118,7 +118,8 @@ check_pair(struct admin_bridge *admin, const struct pair *pair)
             SPAN_ARGS(pair->exporter), names.text, pair->partner, SPAN_ARGS(pair->other));
         findings_report(
             admin, &(struct finding){ FINDING_STILL_SHARED, span_from_text(pair->partner),
-                       .cause = cause.text, .party_link = pair->exporter });
+                       .cause = cause.text, .party_link = pair->exporter,
+                       .alert_item = span_from_text(names.text) });
     }
     return count > 0;
 }

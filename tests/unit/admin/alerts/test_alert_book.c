@@ -206,3 +206,24 @@ TEST(only_an_item_that_the_alert_has_never_had_reopens_it)
     (void)find_items("ad");
     ck_assert(!alert->is_sent && alert->acknowledged_at.ns == 0);
 }
+
+static void
+expect_news(const char *acknowledged, const char *then, bool is_news)
+{
+    struct alert *alert = find_items(acknowledged);
+    ck_assert_ptr_nonnull(alert_book_acknowledge(&book, span_from_text(alert->id), now.wall));
+    ck_assert_int_eq(find_items(then)->acknowledged_at.ns == 0, is_news);
+}
+
+TEST(an_item_that_was_absent_at_the_acknowledgement_is_news)
+{
+    (void)find_items("abc");
+    expect_news("ac", "abc", true);
+    expect_news("abc", "abc", false);
+}
+
+TEST(an_item_beyond_those_that_are_remembered_is_news_once)
+{
+    expect_news("abcdefghijklmnop", "abcdefghijklmnopq", true);
+    expect_news("abcdefghijklmnopq", "abcdefghijklmnopq", false);
+}

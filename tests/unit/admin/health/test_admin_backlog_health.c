@@ -89,7 +89,8 @@ run_alerts(uint32_t seconds)
     return alert_next(&admin.alerts.book.now, NULL);
 }
 
-TEST(the_acknowledgement_of_one_filling_backlog_covers_no_later_one)
+/* In row 1 the process has just started, so the acknowledgement is a stored one. */
+TEST_LOOP(the_acknowledgement_of_one_filling_backlog_covers_no_later_one, 0, 2)
 {
     static const struct config_alerts alerts = { .enabled = true };
     static struct log quiet;
@@ -104,7 +105,8 @@ TEST(the_acknowledgement_of_one_filling_backlog_covers_no_later_one)
     ck_assert_ptr_nonnull(
         alert_book_acknowledge(&admin.alerts.book, span_from_text(alert->id), rig.now.wall));
     ck_assert_int_ne(run_alerts(0)->acknowledged_at.ns, 0);
-    ck_assert_int_eq(run_alerts(6)->acknowledged_at.ns, 0);
+    admin.admin.started.mono.ns = _i == 1 ? rig.now.mono.ns : 0;
+    ck_assert_int_eq(run_alerts(6)->acknowledged_at.ns != 0, _i == 1);
     ck_assert_ptr_nonnull(strstr(alert->message, "also affected"));
     alert_book_destroy(&admin.alerts.book);
     findings_destroy(&admin.alerts.findings);
