@@ -143,6 +143,23 @@ alert_book_find_firing(const struct alert_book *book, const struct alert_fault *
     return alert != NULL && alert->state == ALERT_FIRING ? alert : NULL;
 }
 
+bool
+alert_book_is_acknowledged(
+    const struct alert_book *book, const char *condition, struct span subject)
+{
+    bool is_acknowledged = false;
+    for (const struct alert *alert = NULL; (alert = alert_next(&book->now, alert)) != NULL;) {
+        if (alert->state == ALERT_FIRING && strcmp(alert->condition, condition) == 0 &&
+            span_is(subject, alert->subject)) {
+            if (alert->acknowledged_at.ns == 0) {
+                return false;
+            }
+            is_acknowledged = true;
+        }
+    }
+    return is_acknowledged;
+}
+
 /* NULL: no memory. */
 static struct alert *
 find_or_begin(struct alert_book *book, const struct alert_fault *fault, struct now now)

@@ -133,6 +133,9 @@ const struct alert *alert_book_tell(
 /* NULL: no alert of this rule and subject fires. */
 const struct alert *alert_book_find_firing(
     const struct alert_book *book, const struct alert_fault *fault);
+/* Whether alerts with this condition and subject fire, of whatever rules, and all of them are acknowledged. */
+bool alert_book_is_acknowledged(
+    const struct alert_book *book, const char *condition, struct span subject);
 void alert_book_end_round(struct alert_book *book, struct now now);
 
 /* An alert that fired in the previous process. It is resolved unless a round finds it within ALERT_RESTORED_NS. NULL: no memory. */

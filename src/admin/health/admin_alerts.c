@@ -298,20 +298,17 @@ judge_expiry(void *owner, const struct tls_expiry *item)
 {
     const struct chain_round *chains = owner;
     const struct round *round = chains->round;
-    struct reason subject;
     struct reason message;
     if (item->end.ns == INT64_MAX ||
         !tls_ends_soon(item->start, item->end, round->now.wall, round->rule->limit_value)) {
         return;
     }
-    reason_set(&subject, "%s:%s", runtime_certificate_use_name(chains->use),
-        tls_item_kind_name(item->kind));
+    const struct reason subject = findings_subject_of_expiry(chains->use, item);
     bool is_list = item->kind == TLS_ITEM_REVOCATIONS;
     reason_set(&message, "%s%s %s at %s", is_list ? "The revocation list of " : "", item->name,
         item->end.ns < round->now.wall.ns ? "expired" : "expires",
         value_write_time(item->end).text);
     if (item->link != NULL) {
-        reason_add(&subject, ":%s%s", item->link, item->of_peer ? ":peer" : "");
         const char *side = item->of_peer ? "the partner's side of " : "this side of ";
         /* Our operator keeps `crl_file` current, although its lists are the partner's. */
         reason_add(&message, " (%slink %s)", is_list ? "" : side, item->link);

@@ -422,6 +422,9 @@ void findings_check_path(
     struct admin_bridge *admin, const struct bridge_link_stats *session, const char *label);
 void findings_check_process(struct admin_bridge *admin);
 void findings_check_certificates(struct admin_bridge *admin);
+/* The subject of the alerts about it: "links:certificate:eu:peer". */
+struct reason findings_subject_of_expiry(
+    enum runtime_certificate_use use, const struct tls_expiry *item);
 /* Whether the previous round has found our certificate for this link expired. */
 bool findings_has_expired_certificate(const struct findings *findings, struct span link);
 void findings_check_counters(struct admin_bridge *admin);

@@ -42,10 +42,28 @@ check_renewal(void *owner, const struct tls_expiry *item)
         admin, &(struct finding){ .kind = FINDING_RENEWAL_OVERDUE, .cause = cause.text });
 }
 
+struct reason
+findings_subject_of_expiry(enum runtime_certificate_use use, const struct tls_expiry *item)
+{
+    struct reason subject;
+    reason_set(
+        &subject, "%s:%s", runtime_certificate_use_name(use), tls_item_kind_name(item->kind));
+    if (item->link != NULL) {
+        reason_add(&subject, ":%s%s", item->link, item->of_peer ? ":peer" : "");
+    }
+    return subject;
+}
+
+struct expiry_check {
+    struct admin_bridge *admin;
+    enum runtime_certificate_use use;
+};
+
 static void
 check_expiry(void *owner, const struct tls_expiry *item)
 {
-    struct admin_bridge *admin = owner;
+    const struct expiry_check *check = owner;
+    struct admin_bridge *admin = check->admin;
     struct wall now = admin->alerts.findings.now.wall;
     struct reason cause;
     if (item->end.ns == INT64_MAX || !tls_ends_soon(item->start, item->end, now, TLS_WARNING_NS)) {
@@ -62,7 +80,10 @@ check_expiry(void *owner, const struct tls_expiry *item)
     }
     reason_add(&cause, " %s at %s", item->end.ns < now.ns ? "expired" : "expires",
         value_write_time(item->end).text);
+    const struct reason of_alert = findings_subject_of_expiry(check->use, item);
     const struct finding finding = {
+        .is_acknowledged = alert_book_is_acknowledged(&admin->alerts.book,
+            config_condition_name(CONDITION_CERTIFICATE), span_from_text(of_alert.text)),
         .kind = tls_ends_soon(item->start, item->end, now, EXPIRING_NS)
                     ? FINDING_CERTIFICATE_EXPIRING
                     : FINDING_CERTIFICATE_ENDING,
@@ -116,7 +137,8 @@ findings_check_certificates(struct admin_bridge *admin)
             "New certificate files are refused",
             runtime == NULL ? NULL : runtime_certificates_fault(runtime, use), NULL);
         if (source->list_expiries != NULL) {
-            source->list_expiries(source->owner, use, check_expiry, admin);
+            source->list_expiries(
+                source->owner, use, check_expiry, &(struct expiry_check){ admin, use });
         }
     }
     if (runtime != NULL && runtime_link_certificates(runtime) != NULL) {

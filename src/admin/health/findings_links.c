@@ -414,7 +414,11 @@ check_session(struct admin_bridge *admin, const struct bridge_link_stats *sessio
     if (session->diverged_ns != 0) {
         reason_set(
             &cause, "The functions of link %s differ from the partner's exports", label.text);
-        report(admin, FINDING_TABLE_DIVERGED, session, cause.text, NULL);
+        const struct span link = session_name_link(session->name);
+        findings_report(admin,
+            &(struct finding){ FINDING_TABLE_DIVERGED, link, .cause = cause.text, .link = link,
+                .is_acknowledged = alert_book_is_acknowledged(
+                    &admin->alerts.book, config_condition_name(CONDITION_DIVERGENCE), link) });
     }
     if (session->moves && !repeats_move(admin, session)) {
         report_move(admin, session);

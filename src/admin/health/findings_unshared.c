@@ -253,6 +253,8 @@ findings_check_unshared(struct admin_bridge *admin)
         reason_set(&cause, "%s%.*s", admin_get_text(difference, "message"),
             SPAN_ARGS(NOTED_LAST(&admin->alerts.findings, still_shared, partner)->remark));
         findings_report(
-            admin, &(struct finding){ FINDING_SIBLINGS_DIFFER, partner, .cause = cause.text });
+            admin, &(struct finding){ FINDING_SIBLINGS_DIFFER, partner, .cause = cause.text,
+                       .is_acknowledged = alert_book_is_acknowledged(&admin->alerts.book,
+                           config_condition_name(CONDITION_SIBLINGS), partner) });
     }
 }

@@ -109,3 +109,24 @@ TEST_LOOP(an_overdue_renewal_says_whether_the_certificate_has_expired, 0, 2)
     judge();
     expect_state("firing", _i == 0 ? "renewed and expires at " : "renewed and expired at ");
 }
+
+TEST(the_acknowledgement_of_a_rules_alert_reaches_its_finding)
+{
+    begin(CONDITION_CERTIFICATE, 7 * 24 * 3600 * SEC_NS, LINK_WINDOW_5_MINUTES);
+    join_both();
+    admin_us.admin.source.list_expiries = list_expiry;
+    expiry = (struct tls_expiry){
+        .link = "eu", .of_peer = true, .end = wall_after(rig->now.wall, 100 * SEC_NS)
+    };
+    for (int is_known = 0; is_known <= 1; is_known++) {
+        judge();
+        json_t *json = asked("/v1/findings", "");
+        ck_assert_str_eq(text_at(json, "findings.0.id"), "certificate-expiring");
+        ck_assert_str_eq(
+            text_at(json, "findings.0.severity"), is_known ? "acknowledged" : "warning");
+        json_decref(json);
+        const struct alert *alert = alert_next(&admin_us.alerts.book.now, NULL);
+        ck_assert_ptr_nonnull(alert_book_acknowledge(
+            &admin_us.alerts.book, span_from_text(alert->id), rig->now.wall));
+    }
+}
