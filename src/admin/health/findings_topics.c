@@ -439,8 +439,9 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
         if (direction == POLICY_EXPORT && is_result(result, TOPIC_UNCERTAIN) &&
             has_carried_well(link, up_ns, age_ns)) {
             finding.party = PARTY_PARTNER_CLUSTER;
-            finding.remedy = "ask the partner to run mpregctl doctor: one of its subscribers does "
-                             "not read, or one of its servers or bridges has failed";
+            finding.remedy =
+                "ask the partner to run mpregctl doctor: one of its subscribers does "
+                "not read, one of its servers or bridges has failed, or an import rule has changed";
         } else {
             is_recent = is_recent || age_ns < FINDINGS_PRESENT_S * SEC_NS;
         }

@@ -451,7 +451,8 @@ add_party(struct reason *text, const json_t *cause)
         break;
     case PARTY_PARTNER_CLUSTER:
         reason_add(text, "The link is fine; the fault is %s %s",
-            !has_text(cause, "origin", "") && has_text(cause, "party_federation", "")
+            (!has_text(cause, "origin", "") && has_text(cause, "party_federation", "")) ||
+                    json_is_true(json_object_get(cause, "uncertain"))
                 ? "at or behind"
                 : "in the cluster of",
             partner);

@@ -36,8 +36,9 @@ static const struct {
                                        "withdrawn its consent" },
     [TOPIC_DISK_FAILED] = { "disk_failed",
         "the disk of its backlog was full, too slow, failing or damaged" },
-    [TOPIC_UNCERTAIN] = { "uncertain", "it may have arrived, but a bridge or connection failed, or "
-                                       "the link was closed, before the confirmation" },
+    [TOPIC_UNCERTAIN] = { "uncertain",
+        "it may have arrived, but a bridge or connection failed, another bridge took over, or the "
+        "link was closed, before the confirmation" },
 };
 
 const char *
