@@ -357,6 +357,31 @@ tests:
           - {labels: '{function="shop:get"}', value: 1}
           - {labels: '{function="price.get"}', value: 1}
 
+  - name: a dead bridge has no inhibiting warning while its sibling has closed a link that it carried
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="us-2"}', values: "1 0x19"}
+      - {series: 'mpreg_build_info{instance="us-2"}', values: "1 stale"}
+      - {series: 'mpreg_bridge_info{instance="us-2", bridge="b2", federation="us"}', values: "1 stale"}
+      - {series: 'mpreg_sibling_differences{instance="us-2"}', values: "0 stale"}
+      - {series: 'mpreg_link_up{instance="us-2", link="eu"}', values: "1 stale"}
+      - {series: 'mpreg_link_up{instance="us-2", link="ap"}', values: "0 stale"}
+      - {series: 'mpreg_bridge_info{instance="us-1", bridge="b1", federation="us"}', values: "1x20"}
+      - {series: 'mpreg_ready{instance="us-1"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="sibling-unreachable", subject="b2"}', values: "_ 1x19"}
+      - {series: 'mpreg_findings{instance="us-1", id="link-closed", link="eu", subject="eu"}', values: "1x10 stale"}
+      - {series: 'mpreg_findings{instance="us-1", id="link-closed", link="ap", subject="ap"}', values: "1x20"}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="MpregDown"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="MpregBridgeRedundancyLost"}', value: 1}
+          - {labels: '{alertname="MpregDown"}', value: 1}
+
   - name: a dead bridge has an inhibiting warning for as long as its sibling is ready
     interval: 1m
     input_series:
