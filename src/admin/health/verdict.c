@@ -151,14 +151,28 @@ is_same_loss_of_cluster(const json_t *finding, const json_t *lead)
            have_same(finding, lead, "id") && !has_stopped(finding);
 }
 
+/* Whether the lead's event has this function or topic. It may have findings of other kinds too. */
+static bool
+has_flow(const json_t *findings, const json_t *lead, const char *flow)
+{
+    bool has = strcmp(flow, flow_of(lead)) == 0;
+    for (size_t i = 0; i < json_array_size(findings) && !has; i++) {
+        const json_t *finding = json_array_get(findings, i);
+        has = strcmp(flow, flow_of(finding)) == 0 && weigh(finding) >= FINDING_SEVERITY_WARNING &&
+              is_same_event(finding, lead);
+    }
+    return has;
+}
+
 /* The functions or topics of the lead's event. */
 struct extent {
     size_t function_count;
     struct wall since; /* the earliest */
 };
 
+/* Those of the event of `said`, which may be NULL, are not counted. */
 static struct extent
-measure(const json_t *findings, const json_t *lead)
+measure(const json_t *findings, const json_t *lead, const json_t *said)
 {
     struct extent extent = { .since = verdict_since_of(lead) };
     json_t *names = json_object();
@@ -171,7 +185,8 @@ measure(const json_t *findings, const json_t *lead)
             extent.since = since.ns != 0 && since.ns < extent.since.ns ? since : extent.since;
             extent.function_count = max_u64(extent.function_count,
                 (uint64_t)json_integer_value(json_object_get(finding, "function_count")));
-            if (flow_of(finding)[0] != '\0') {
+            if (flow_of(finding)[0] != '\0' &&
+                (said == NULL || !has_flow(findings, said, flow_of(finding)))) {
                 (void)json_object_set_new(names, flow_of(finding), json_true());
             }
         }
@@ -495,19 +510,6 @@ add_stale_answers(struct reason *text, const json_t *findings, const json_t *cau
     }
 }
 
-/* Whether the lead's event has this function or topic. It may have findings of other kinds too. */
-static bool
-has_flow(const json_t *findings, const json_t *lead, const char *flow)
-{
-    bool has = strcmp(flow, flow_of(lead)) == 0;
-    for (size_t i = 0; i < json_array_size(findings) && !has; i++) {
-        const json_t *finding = json_array_get(findings, i);
-        has = strcmp(flow, flow_of(finding)) == 0 && weigh(finding) >= FINDING_SEVERITY_WARNING &&
-              is_same_event(finding, lead);
-    }
-    return has;
-}
-
 /*
  * The harm of the first function or topic that is no part of the lead's event, that no outage explains, and that reads
  * differently from `said`. Empty: there is none.
@@ -521,7 +523,7 @@ describe_other_harm(const json_t *findings, const json_t *lead, const char *said
         if (weigh(finding) >= FINDING_SEVERITY_WARNING && flow_of(finding)[0] != '\0' &&
             !has_stopped(finding) && has_text(finding, "explained_by", "") &&
             !is_same_event(finding, lead) && !has_flow(findings, lead, flow_of(finding)) &&
-            add_harm(&text, findings, finding, measure(findings, finding).function_count) &&
+            add_harm(&text, findings, finding, measure(findings, finding, lead).function_count) &&
             strcmp(text.text, said) != 0) {
             return text;
         }
@@ -535,7 +537,7 @@ describe_problem(
 {
     const json_t *harmed = find_refused_function(findings, lead);
     const json_t *cause = find_cause(findings, harmed);
-    struct extent extent = measure(findings, lead);
+    struct extent extent = measure(findings, lead, NULL);
     const struct wall since = verdict_since_of(harmed);
     extent.since = since.ns != 0 && since.ns < extent.since.ns ? since : extent.since;
     struct reason text = { "" };

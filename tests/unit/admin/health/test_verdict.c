@@ -97,6 +97,10 @@ static const struct {
         "Bridge us-1 needs attention, since 09:42 UTC (4 min). The fault is in our bridge us-1, or in the import rules of eu: why" },
     { "publications that a partner has not confirmed", "[" FINDING("publications-lost", "warning", ",'party':'partner_cluster','uncertain':true") "]", "warning", 1, "partner_cluster",
         "Publications over link eu may be lost, since 09:42 UTC (4 min). The link is fine; the fault is at or behind eu: why" },
+    { "a lost function beside a failing one", "[" FINDING("function-lost", "failed", ",'function':'eu.a','direction':'import'") ","
+        FINDING("calls-refused", "failed", ",'function':'eu.a','direction':'import','party':'partner_cluster','explained_by':'function-lost'") ","
+        FINDING("function-failing", "failed", ",'function':'eu.b','direction':'import'") "]", "failed", 2, "partner_cluster",
+        "eu.a is failing, since 09:42 UTC (4 min). The link is fine; the fault is in the cluster of eu: why. Also: eu.b is failing" },
     { "a partner's clone", "[" FINDING("bridge-cloned", "warning", ",'party':'partner_bridge'") "]", "warning", 1, "partner_bridge",
         "Two bridges have one name, since 09:42 UTC (4 min). The fault is at the bridge of eu: why" },
     { "siblings that differ", "[" FINDING("siblings-differ", "warning", ",'also_on':['us-2','us-2','us-3']") "]", "warning", 1, "bridge",
