@@ -130,6 +130,8 @@ enum finding_party {
 };
 
 const char *finding_party_name(enum finding_party party);
+/* The party of an item of /v1/findings. An older sibling names none, so the row's applies. */
+enum finding_party finding_party_of(const json_t *item);
 
 /* The traffic that a finding affects, as the verdict names it. */
 enum finding_harm {

@@ -269,3 +269,15 @@ finding_severity_of(const json_t *item)
     }
     return FINDING_SEVERITY_WARNING;
 }
+
+enum finding_party
+finding_party_of(const json_t *item)
+{
+    for (enum finding_party party = PARTY_CLUSTER; party <= PARTY_PARTNER_CLUSTER; party++) {
+        if (span_is(admin_get_span(item, "party"), finding_party_name(party))) {
+            return party;
+        }
+    }
+    uint32_t kind = finding_kind_of(item);
+    return kind == FINDING_KIND_COUNT ? PARTY_BRIDGE : rows[kind].party;
+}

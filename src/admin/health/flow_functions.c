@@ -299,6 +299,29 @@ add_unreachable(struct reason *message, struct finding *finding, const struct ad
     }
 }
 
+/* A drain is not to blame if the sibling that should carry the function has lost its link. */
+static void
+add_drain(struct reason *message, struct finding *finding, const struct admin_bridge *admin,
+    const struct flow *flow)
+{
+    reason_add(message,
+        "the link is drained on this bridge, and no other link or sibling has the function");
+    flow_blame(admin, flow, finding, PARTY_BRIDGE, SPAN_NONE);
+    finding->remedy = "mpregctl link enable LINK ends the drain";
+    SIBLINGS_EACH (i, &admin->siblings) {
+        const json_t *entry = admin->siblings.slots[i].entry;
+        const json_t *down = findings_find_at_sibling(entry, FINDING_LINK_DOWN, finding->link);
+        if (down != NULL) {
+            reason_add(message, "; on %s, %s", admin_get_text(entry, "bridge"),
+                admin_get_text(down, "cause"));
+            finding->party = finding_party_of(down);
+            finding->remedy = "repair the sibling's link; if the fault is only there, mpregctl "
+                              "link enable LINK helps meanwhile";
+            return;
+        }
+    }
+}
+
 /* Follow the path from our side on. Also sets the finding's party and remedy, which borrow from `fault`. */
 static void
 add_cause(struct reason *message, struct finding *finding, struct admin_bridge *admin,
@@ -308,10 +331,7 @@ add_cause(struct reason *message, struct finding *finding, struct admin_bridge *
     /* An unreachable route leaves the cause open, so evidence replaces its text. */
     bool has_own_text = used->is_withdrawn || !has_fault;
     if (is_drained(admin, used->flow.link)) {
-        reason_add(message,
-            "the link is drained on this bridge, and no other link or sibling has the function");
-        flow_blame(admin, &used->flow, finding, PARTY_BRIDGE, SPAN_NONE);
-        finding->remedy = "mpregctl link enable LINK ends the drain";
+        add_drain(message, finding, admin, &used->flow);
     } else if (used->is_withdrawn) {
         add_withdrawal(message, finding, admin, used);
     } else if (used->flow.direction == POLICY_EXPORT) {

@@ -49,19 +49,6 @@ harm_of(const json_t *finding)
     return kind == FINDING_KIND_COUNT ? HARM_NONE : finding_row(kind)->harm;
 }
 
-/* An older sibling names no party, so the row's applies. */
-static enum finding_party
-party_of(const json_t *finding)
-{
-    for (enum finding_party party = PARTY_CLUSTER; party <= PARTY_PARTNER_CLUSTER; party++) {
-        if (has_text(finding, "party", finding_party_name(party))) {
-            return party;
-        }
-    }
-    uint32_t kind = finding_kind_of(finding);
-    return kind == FINDING_KIND_COUNT ? PARTY_BRIDGE : finding_row(kind)->party;
-}
-
 struct wall
 verdict_since_of(const json_t *finding)
 {
@@ -138,7 +125,8 @@ is_same_event(const json_t *finding, const json_t *lead)
     return harm_of(finding) == harm_of(lead) && have_same(finding, lead, "link") &&
            have_same(finding, lead, "direction") && has_stopped(finding) == has_stopped(lead) &&
            (flow_of(finding)[0] == '\0' ||
-               (party_of(finding) == party_of(lead) && have_same(finding, lead, "party_link") &&
+               (finding_party_of(finding) == finding_party_of(lead) &&
+                   have_same(finding, lead, "party_link") &&
                    (finding_kind_of(finding) == FINDING_FUNCTION_LOST) ==
                        (finding_kind_of(lead) == FINDING_FUNCTION_LOST)));
 }
@@ -434,7 +422,7 @@ static void
 add_party(struct reason *text, const json_t *cause)
 {
     const char *partner = party_link_of(cause)[0] == '\0' ? "a partner" : party_link_of(cause);
-    switch (party_of(cause)) {
+    switch (finding_party_of(cause)) {
     case PARTY_OF_ROW:
     case PARTY_BRIDGE:
         reason_add(text, "The fault is in our bridge %s%s", party_bridge_of(cause),
@@ -563,8 +551,8 @@ describe_problem(
     }
     return json_pack("{s:s,s:o,s:o,s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "state",
         finding_severity_name(weigh(lead)), "text", admin_string(text.text), "since",
-        admin_time_or_null(extent.since), "party", finding_party_name(party_of(cause)), "bridge",
-        admin_text(admin_get_span(cause, "bridge")), "link",
+        admin_time_or_null(extent.since), "party", finding_party_name(finding_party_of(cause)),
+        "bridge", admin_text(admin_get_span(cause, "bridge")), "link",
         admin_string_or_null(party_link_of(cause)), "finding",
         admin_text(admin_get_span(cause, "id")), "origin",
         admin_text_or_null(admin_get_span(lead, "origin")), "function",

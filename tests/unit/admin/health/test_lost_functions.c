@@ -509,3 +509,19 @@ TEST(an_import_that_went_with_its_link_is_not_called_withdrawn)
         "got %s", admin_get_text(finding, "cause"));
     ck_assert_str_eq(admin_get_text(finding, "party"), "path");
 }
+
+TEST(a_drain_is_not_blamed_while_the_link_of_the_sibling_is_down)
+{
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    ck_assert_int_eq(bridge_link_command(us(), TO_HUB, LINK_VERB_DRAIN), LINK_VERB_TAKEN);
+    watch(20);
+    ck_assert_str_eq(admin_get_text(find_finding("function-lost"), "party"), "bridge");
+    admin.siblings.slots[0].entry =
+        json_pack("{s:s,s:[{s:s,s:s,s:s,s:s}]}", "bridge", "us-2", "findings", "id", "link-down",
+            "subject", "hub", "party", "path", "cause", "link hub is down");
+    watch(1);
+    ck_assert_str_eq(admin_get_text(find_finding("function-lost"), "party"), "path");
+    ck_assert_ptr_nonnull(strstr(
+        admin_get_text(find_finding("function-lost"), "cause"), "on us-2, link hub is down"));
+}
