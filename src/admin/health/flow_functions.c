@@ -603,6 +603,8 @@ check_partner(struct flow_round *round, const struct flow_link *link, struct spa
     struct finding finding = { FINDING_PARTNER_UNREACHABLE, name, .cause = cause.text, .link = name,
         .has_ended = !link->is_unreachable && !link->lacks_cluster };
     struct findings *findings = &round->admin->alerts.findings;
+    /* A link that is down cannot show a repair. Its return may find the functions withdrawn, and so no longer unreachable. */
+    finding.has_ended &= link->is_up || findings_find_firing(round->admin, &finding) == NULL;
     bool is_silent =
         finding.has_ended ? NOTED_LAST(findings, link_notes, name)->was_silent : link->is_silent;
     NOTE(findings, link_notes, name)->was_silent = is_silent;

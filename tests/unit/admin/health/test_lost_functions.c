@@ -525,3 +525,29 @@ TEST(a_drain_is_not_blamed_while_the_link_of_the_sibling_is_down)
     ck_assert_ptr_nonnull(strstr(
         admin_get_text(find_finding("function-lost"), "cause"), "on us-2, link hub is down"));
 }
+
+TEST(the_alert_of_a_silent_cluster_outlasts_a_break_of_the_link)
+{
+    open_flows(SITE_COUNT);
+    move_admin(HUB);
+    use_function("a.f");
+    for (int second = 0; second < 220; second++) {
+        if (second == 40) {
+            cut(AP, HUB);
+        } else if (second == 120) {
+            rig.bridges[HUB].unreachable = rig.bridges[AP].unreachable = false;
+        }
+        rig_pass(&rig, SEC_NS);
+        serve(nodes[HUB]);
+        /* These rounds lack the step that keeps the alerts of a link that is down. */
+        for (struct alert *alert = NULL;
+             (alert = alert_next(&admin.alerts.book.now, alert)) != NULL;) {
+            alert->is_found = bridge_link_stats(admin.bridge, UPSTREAM).state != LINK_UP &&
+                              strcmp(alert->condition, "function_lost") == 0;
+        }
+        admin_state_refresh(&admin);
+        run_round();
+        ck_assert_msg(second < 35 || fires("partner-unreachable"), "at %d s", second);
+    }
+    ck_assert_ptr_null(find_finding("link-down"));
+}
