@@ -358,7 +358,7 @@ has_far_chain(const struct admin_source *source, struct span name)
          source->list_expiries != NULL && use < RUNTIME_CERTIFICATE_USE_COUNT; use++) {
         source->list_expiries(source->owner, use, strike_link, &name);
     }
-    return name.size == 0;
+    return name.size == 0 || source->list_expiries == NULL;
 }
 
 static bool
@@ -411,10 +411,11 @@ keep_alerts(struct admin_bridge *admin, const struct bridge_link_stats *link, st
         if (place == NULL) {
             continue;
         }
-        if (span_is(condition, "certificate")) {
+        if (span_is(condition, "certificate") ||
+            (span_is(condition, "connection") && place == subject.text)) {
             alert->is_found = link->state != LINK_UP || !has_far_chain(&admin->admin.source, name);
         } else if (link->state != LINK_UP && place == subject.text) {
-            alert->is_found = span_is(condition, "divergence") || span_is(condition, "connection");
+            alert->is_found = span_is(condition, "divergence");
             alert->kept_until = instant_after(now, time_to_find_again_ns(admin, link, condition));
         }
     }
