@@ -99,8 +99,8 @@ follow_row(struct function_uses *uses, struct usage_row *row, struct now now)
             use->calls = is_restored ? use->calls : 0;
             use->run_began_at.ns = is_restored ? 0 : now.wall.ns - (int64_t)age_ns;
         }
-        /* Each bridge of the partner has rows of its own. */
-        use->calls += row->total.calls - row->followed_calls;
+        /* Each bridge of the partner has rows of its own. The count is that before a loss. */
+        use->calls += use->is_lost && use->calls > 0 ? 0 : row->total.calls - row->followed_calls;
         row->followed_calls = row->total.calls;
         use->session = row->last_session;
         use_clock_note_call(&use->clock, 0, now.wall);

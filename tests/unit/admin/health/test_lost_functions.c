@@ -551,3 +551,14 @@ TEST(the_alert_of_a_silent_cluster_outlasts_a_break_of_the_link)
     }
     ck_assert_ptr_null(find_finding("link-down"));
 }
+
+TEST(the_calls_after_a_loss_are_not_counted_as_those_before_it)
+{
+    begin_loss(0);
+    for (int i = 0; i < 5; i++) {
+        (void)rig_peer_call(&rig, nodes[US], "a.f", "[]");
+        watch(1);
+    }
+    const char *cause = admin_get_text(find_finding("function-lost"), "cause");
+    ck_assert_msg(strstr(cause, "is gone after 1 call ") != NULL, "got %s", cause);
+}
