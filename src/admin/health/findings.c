@@ -324,8 +324,9 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     if (has_alert) {
         /* After a restart, a function's own alert and its group's both fire before it has joined. */
         bool is_apart = firing != NULL && find_group_firing(admin, finding) == NULL;
-        findings_join_group(findings, finding,
-            !is_apart && !is_silenced && !findings_is_group_acknowledged(admin, finding));
+        /* An acknowledged group takes only losses that are acknowledged themselves, as its own are after a restart. */
+        bool is_later = !finding->is_acknowledged && findings_is_group_acknowledged(admin, finding);
+        findings_join_group(findings, finding, !is_apart && !is_silenced && !is_later);
     }
     if (!findings_has_lasted(
             findings, finding, TIMER_FOUND, finding_row(finding->kind)->shown_after_s)) {

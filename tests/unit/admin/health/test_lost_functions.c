@@ -562,3 +562,29 @@ TEST(the_calls_after_a_loss_are_not_counted_as_those_before_it)
     const char *cause = admin_get_text(find_finding("function-lost"), "cause");
     ck_assert_msg(strstr(cause, "is gone after 1 call ") != NULL, "got %s", cause);
 }
+
+TEST(acknowledged_losses_share_their_alert_again_after_a_restart)
+{
+    static const char *const names[] = { "a.f", "a.g" };
+    open_flows(SITE_COUNT);
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        use_function(names[i]);
+    }
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        rig_peer_retract(&rig, nodes[AP], (struct rib_facts){ .name = names[i] });
+    }
+    watch(15);
+    const struct finding shared = { FINDING_FUNCTION_LOST, SPAN("hub"), .cause = "" };
+    const struct alert *alert = findings_find_firing(&admin, &shared);
+    ck_assert_ptr_nonnull(
+        alert_book_acknowledge(&admin.alerts.book, span_from_text(alert->id), rig.now.wall));
+    watch(2);
+    json_t *stored = store_uses(0);
+    restart_admin();
+    json_decref(admin.state->awaited_alerts);
+    admin.state->awaited_alerts = json_pack("{s:i}", "function-lost:hub", 1);
+    stored_uses_restore(admin.state, stored, rig.now);
+    json_decref(stored);
+    watch(20);
+    ck_assert_ptr_nonnull(findings_find_firing(&admin, &shared));
+}
