@@ -240,14 +240,19 @@ remember_item(struct alert *alert, struct span item)
     return is_news;
 }
 
+/* A round without items, as while the link is down, says nothing about them. */
 static void
 end_round_of_items(struct alert *alert)
 {
+    if (alert->item_count == 0) {
+        return;
+    }
     for (size_t i = 0; i < COUNT_OF(alert->items); i++) {
         alert->items[i].was_found = alert->items[i].is_found;
         alert->items[i].is_found = false;
     }
-    alert->had_items |= alert->item_count > 0;
+    alert->had_items = true;
+    alert->unlisted_last = alert->unlisted_count;
     alert->item_count = alert->unlisted_count = 0;
 }
 
@@ -255,7 +260,9 @@ end_round_of_items(struct alert *alert)
 static void
 forget_absent_items(struct alert *alert)
 {
-    for (size_t i = 0; i < COUNT_OF(alert->items); i++) {
+    alert->unlisted_max = alert->unlisted_last;
+    /* An item that is only counted would take a free place, and so look new. */
+    for (size_t i = 0; i < COUNT_OF(alert->items) && alert->unlisted_last == 0; i++) {
         struct alert_item *item = &alert->items[i];
         item->hash = item->was_found || item->is_found ? item->hash : 0;
     }

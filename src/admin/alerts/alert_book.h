@@ -105,6 +105,7 @@ struct alert {
     bool had_items;              /* in an earlier round */
     struct alert_item items[16]; /* the first that it has had */
     uint32_t unlisted_count;     /* of the further ones, in this round */
+    uint32_t unlisted_last;      /* in the last round with items */
     uint32_t unlisted_max;
     bool is_summary;
     struct instant since;

@@ -227,3 +227,18 @@ TEST(an_item_beyond_those_that_are_remembered_is_news_once)
     expect_news("abcdefghijklmnop", "abcdefghijklmnopq", true);
     expect_news("abcdefghijklmnopq", "abcdefghijklmnopq", false);
 }
+
+/* An alert that is kept while its link is down has no items. */
+TEST(an_acknowledgement_in_a_round_without_items_covers_the_last_ones)
+{
+    struct alert *alert = find_items("ab");
+    alert->is_found = true;
+    expect_news("", "ab", false);
+}
+
+TEST(an_acknowledgement_covers_as_many_items_beyond_the_remembered_ones_as_it_had)
+{
+    (void)find_items("abcdefghijklmnopqrst");
+    expect_news("abcdefghijklmnop", "abcdefghijklmnopu", true);
+    expect_news("bcdefghijklmnopu", "bcdefghijklmnopu", false);
+}
