@@ -10,7 +10,12 @@ groups:
   - name: mpreg-links
     rules:
       - alert: MpregLinkDown
-        expr: mpreg_findings{id="link-down", explained_by!~"new-partner|covered|silence"} > 0
+        # A closed link counts if the bridge that had it up does not answer, and no other has it up.
+        expr: >-
+          mpreg_findings{id="link-down", explained_by!~"new-partner|covered|silence"} > 0
+          or (mpreg_findings{id="link-closed", explained_by!="silence"} > 0
+          and on (job, link) (last_over_time(mpreg_link_up[7d]) == 1 and on (job, instance) up == 0)
+          unless on (job, link) mpreg_link_up == 1)
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -367,7 +372,6 @@ groups:
           runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregBridgeRedundancyLost
         # The bridge had the same partners as its siblings, and one of them is ready and misses it.
-        # None of the links that it had up is closed or down on another bridge.
         # It begins in the same evaluation as MpregDown, and so in time to inhibit it.
         expr: >-
           up == 0 and on (job, instance) (last_over_time(mpreg_bridge_info[7d]) and on (job, federation, bridge) label_replace(
@@ -375,11 +379,9 @@ groups:
           * on (job, instance) group_left (federation) mpreg_bridge_info, "bridge", "$1", "subject", "(.*)"))
           and on (job, instance) last_over_time(mpreg_sibling_differences[7d]) == 0
           and on (job, instance) ALERTS{alertname="MpregDown", alertstate="firing"}
-          unless on (job, instance) (last_over_time(mpreg_link_up[7d]) == 1
-          and on (job, link) mpreg_findings{id=~"link-closed|link-down", explained_by!="covered"} > 0)
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not answer, and a sibling carries its traffic"
+          summary: "{{ $labels.instance }} does not answer, and a sibling is ready"
           action: systemctl status and the log say why; repair it before you stop that sibling
           runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregAbsent

@@ -357,7 +357,7 @@ tests:
           - {labels: '{function="shop:get"}', value: 1}
           - {labels: '{function="price.get"}', value: 1}
 
-  - name: a dead bridge has no inhibiting warning while its sibling has closed a link that it carried
+  - name: a closed link is down while the bridge that carried it is dead
     interval: 1m
     input_series:
       - {series: 'up{instance="us-2"}', values: "1 0x19"}
@@ -375,7 +375,9 @@ tests:
       - expr: count by (alertname) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
         eval_time: 9m
         exp_samples:
+          - {labels: '{alertname="MpregBridgeRedundancyLost"}', value: 1}
           - {labels: '{alertname="MpregDown"}', value: 1}
+          - {labels: '{alertname="MpregLinkDown"}', value: 1}
       - expr: count by (alertname) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
         eval_time: 14m
         exp_samples:
