@@ -158,7 +158,10 @@ struct extent {
     struct wall since; /* the earliest */
 };
 
-/* Those of the event of `said`, which may be NULL, are not counted. */
+/*
+ * Count the functions or topics of the event of `lead`, and find its start. `said` is a finding that the verdict has named already,
+ * or NULL. The functions and topics of its event are left out, so that none is counted twice.
+ */
 static struct extent
 measure(const json_t *findings, const json_t *lead, const json_t *said)
 {
