@@ -555,8 +555,20 @@ TEST(the_alert_of_a_silent_cluster_outlasts_a_break_of_the_link)
 TEST(the_calls_after_a_loss_are_not_counted_as_those_before_it)
 {
     begin_loss(0);
+    const struct function_use *lost =
+        LIST_FIRST(struct function_use, &admin.state->uses.all, in_all);
+    const struct call_error error = { .code = CALL_LINK_DOWN };
+    /* Refusals count for the link while an import is only unreachable. */
+    struct call_record refused = { .direction = POLICY_IMPORT,
+        .session = lost->session,
+        .function = SPAN("a.f"),
+        .route_id = lost->row->route_id,
+        .result = call_result_index(error.code),
+        .error = &error };
     for (int i = 0; i < 5; i++) {
         (void)rig_peer_call(&rig, nodes[US], "a.f", "[]");
+        refused.started_at = rig.now.mono;
+        ck_assert_ptr_nonnull(usage_count(&admin.state->usage, &refused, rig.now));
         watch(1);
     }
     const char *cause = admin_get_text(find_finding("function-lost"), "cause");
