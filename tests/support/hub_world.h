@@ -75,7 +75,7 @@ publish_at_ap(void)
 
 /* All pass `a.*`. The bridge `old` agrees on no feature; SITE_COUNT: there is none. */
 static inline void
-open_hubs(uint32_t old)
+start_hubs(uint32_t old)
 {
     static const char *const names[] = { "us", "hub", "spare", "ap" };
     struct policy *in = load_policy(PASSES("import", "a.*", ""));
@@ -94,6 +94,13 @@ open_hubs(uint32_t old)
     for (uint32_t site = 0; site < SITE_COUNT; site++) {
         nodes[site] = rig_peer_join(&rig, site, "ws://node:1");
     }
+}
+
+/* Likewise, and the bridges have had time to check their nodes. */
+static inline void
+open_hubs(uint32_t old)
+{
+    start_hubs(old);
     wait_seconds(3);
 }
 

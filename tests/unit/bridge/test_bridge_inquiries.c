@@ -103,6 +103,15 @@ TEST(a_lost_provider_differs_from_a_lost_cluster)
     expect_both("a.x", "cluster ap");
 }
 
+TEST(a_bridge_that_no_member_has_answered_does_not_confirm_the_path)
+{
+    start_hubs(SITE_COUNT);
+    rig_disconnect(&rig, nodes[AP]->conn, SPAN("frozen"));
+    cut(US, SPARE);
+    wait_seconds(25);
+    expect_both("a.x", "cluster ap");
+}
+
 TEST(a_new_session_gets_the_same_answer)
 {
     open_flows(SITE_COUNT);

@@ -102,7 +102,8 @@ judge_cluster(const struct bridge *bridge, enum link_cause cause)
     switch (cluster_verdict(bridge->member)) {
     case CLUSTER_USABLE:
     case CLUSTER_ONE_WAY:
-        return found_here(bridge, cause);
+        /* A bridge that has only ever met its siblings counts as usable, but knows nothing about providers. */
+        return found_here(bridge, member_has_provider(bridge->member) ? cause : LINK_CAUSE_CLUSTER);
     case CLUSTER_DEFERRED:
         return found_here(bridge, LINK_CAUSE_UNKNOWN);
     case CLUSTER_ISOLATED:
