@@ -39,9 +39,10 @@ receive_opened(struct link_session *session, const struct link_turn *turn)
 
 /* The dial has found no bridge for this session. It has probably reached another bridge. */
 static void
-receive_unneeded(struct link_session *session, struct instant now)
+receive_unneeded(struct link_session *session, bool has_yielded, struct instant now)
 {
-    if (!session->stopping) {
+    /* An address that another dial still tries may fail as before, so the last failure stays. */
+    if (!session->stopping && !has_yielded) {
         link_session_recall_end(session);
     }
     /* The path works again, and calls wait for this session. */
@@ -66,7 +67,7 @@ receive_refused(struct link_session *session, const struct link_turn *turn)
     session->retry_asked_ns = asked_pause_ns(session, turn->event);
     session->found_no_bridge = turn->event->reason.size == 0;
     if (session->found_no_bridge) {
-        receive_unneeded(session, turn->now.mono);
+        receive_unneeded(session, turn->event->has_yielded, turn->now.mono);
         return;
     }
     if (config->address_count > 1) {

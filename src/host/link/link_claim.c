@@ -229,6 +229,7 @@ link_claim_claim(struct link_conn *conn, const char *address)
     LIST_EACH (const struct link_conn, other, &conn->host->conns, link) {
         if (conn->setup.takes_many && is_sibling(conn, other) && excludes(other, conn, place)) {
             conn->setup.has_skipped |= other->state == LINK_CONN_OPEN;
+            conn->setup.has_yielded |= other->state != LINK_CONN_OPEN;
             return false;
         }
     }

@@ -292,6 +292,7 @@ report(struct link_conn *conn)
         .is_by_peer = conn->was_refused || conn->stream.has_alert,
         .is_alert = conn->stream.has_alert,
         .stalled = conn->stalled,
+        .has_yielded = conn->setup.has_yielded,
         .retry_after_ns = conn->retry_after_ns,
     };
     if (conn->was_open) {

@@ -62,6 +62,7 @@ dial_refused(void *owner, void *user, const struct link_failure *failure)
         .cause = failure->cause,
         .retry_after_ns = failure->retry_after_ns,
         .stalled = failure->stalled,
+        .has_yielded = failure->has_yielded,
     };
     if (dial->port == PORT_LINK) {
         runtime_report_refusal(runtime, failure, true);

@@ -344,6 +344,18 @@ TEST(next_session_does_not_drain)
     ck_assert(link_session_carries_calls(&session));
 }
 
+TEST_LOOP(a_failure_stays_while_another_dial_tries_its_address, 0, 2)
+{
+    bool has_yielded = _i == 1;
+    start();
+    refuse("no answer");
+    pass_to_deadline();
+    step(&(struct event){
+        .kind = EVENT_REFUSED, .ticket = session.dial_ticket, .has_yielded = has_yielded });
+    ck_assert(session.stats.has_dial_failed == has_yielded);
+    ck_assert_str_eq(session.stats.last_reason, has_yielded ? "cannot connect: no answer" : "");
+}
+
 /* ---- whose events */
 
 TEST_LOOP(events_of_others_are_not_heard, 0, 9)
