@@ -204,7 +204,7 @@ class ViewsTest(SiblingsCase):
 
 class BlocksTest(SiblingsCase):
     def test_a_block_of_one_bridge_names_the_other(self):
-        self.assertIn("sibling us-2 still serves eu; for all bridges: mpregctl link disable eu --all", self.disable(0))
+        self.assertIn("sibling us-2 still allows eu; for all bridges: mpregctl link disable eu --all", self.disable(0))
         self.assertEqual(self.world.two.link("europe")["state"], "up")
         self.assertEqual(self.differences(), [], "maintenance of one bridge must raise no alert")
         await_that("the sibling names it", lambda: "link eu is disabled on us-1" in self.world.run(self.world.two, "doctor").stdout)
@@ -229,11 +229,11 @@ class BlocksTest(SiblingsCase):
 
     def test_a_removed_partner_is_blocked_on_the_sibling(self):
         world = self.world
-        self.assertIn("sibling us-2 still serves eu", self.ctl(0, "peer", "remove", "eu"))
+        self.assertIn("sibling us-2 still allows eu", self.ctl(0, "peer", "remove", "eu"))
         self.assertEqual(self.differences(), ["Partner eu is served by us-2, but not configured on us-1"])
         self.assertIn("sibling us-2 blocks eu", self.ctl(0, "peer", "remove", "eu", "--all"))
         self.assertEqual((world.two.link("europe")["state"], self.differences()), ("disabled", []))
-        self.assertIn("sibling us-2 serves eu", self.ctl(0, "link", "enable", "eu", "--all"))
+        self.assertIn("sibling us-2 allows eu", self.ctl(0, "link", "enable", "eu", "--all"))
         self.ctl(1, "link", "disable", "asia", "--all")
         self.ctl(64, "peer", "remove", "eu", "--all", "--files-only")
         world.write_link("us-1", "eu")
@@ -409,7 +409,7 @@ class InstallationTest(HostsCase):
                              f"sibling {other.name} cannot be asked, and may still serve eu.*\n.*Run this command on that bridge too")
         self.carry(us)
         await_answers([True])
-        self.assertIn("sibling us-2 serves eu", us.ctl("link enable eu --all"))
+        self.assertIn("sibling us-2 allows eu", us.ctl("link enable eu --all"))
 
 
 @contextlib.contextmanager

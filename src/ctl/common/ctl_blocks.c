@@ -333,7 +333,7 @@ print_change(const struct ctl_block *block, const json_t *bridge)
     } else if (!is_served && !disables(block)) {
         ctl_print_line("sibling %s still blocks %s: its link has enabled: false", name, federation);
     } else {
-        ctl_print_line("sibling %s %s %s%s", name, is_served ? "serves" : "blocks", federation,
+        ctl_print_line("sibling %s %s %s%s", name, is_served ? "allows" : "blocks", federation,
             ctl_at(bridge, "not_stored") != NULL            ? ", but has not stored the change:"
             : is_served || ctl_at(bridge, "stored") != NULL ? ""
             : is_shared ? "; it has no state_dir, so after a restart it depends on its siblings"
@@ -365,7 +365,7 @@ print_sibling(const struct ctl *ctl, const struct ctl_block *block, const json_t
     const char *federation = block->federation.text;
     struct reason deed;
     if (ctl_flag(bridge, "serves")) {
-        reason_set(&deed, "serves %s", federation);
+        reason_set(&deed, "allows %s", federation);
     } else if (ctl_flag(partner_on(bridge, block), "in_maintenance")) {
         reason_set(&deed, "has its link to %s disabled", federation);
     } else {
