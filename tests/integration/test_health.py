@@ -288,6 +288,18 @@ class HealthTest(StateTest):
         self.assertNotIn("REFUSED", self.ctl("status"))
         await_that("the alert ends", lambda: not alerts(self.bridge, "reload-refused"))
 
+    def test_an_acknowledged_refusal_covers_no_other(self):
+        self.start()
+        await_that("the bridge no longer expects the faults of a previous process", lambda: self.bridge.get_json("/v1/status")["uptime_seconds"] > 15, 30)
+        self.configure("wrong_key: 1\n")
+        self.ctl("reload", code=1)
+        [alert] = await_that("the alert fires", lambda: alerts(self.bridge, "reload-refused"))
+        self.ctl("alerts", "--acknowledge", alert["id"])
+        self.assertIsNotNone(alerts(self.bridge, "reload-refused")[0]["acknowledged_at"])
+        self.configure("\n\nother_key: 1\n")
+        self.ctl("reload", code=1)
+        await_that("the acknowledgement ends", lambda: alerts(self.bridge, "reload-refused")[0]["acknowledged_at"] is None)
+
     def test_a_refused_policy_reload_shows_until_the_files_are_accepted(self):
         self.start()
         for cure in (["policy", "reload"], ["reload"]):

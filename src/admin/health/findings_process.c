@@ -5,17 +5,24 @@
 #include "admin/views/admin_bridge.h"
 #include "config/policy_store.h"
 
+/* The error is the alert's item, so that an acknowledgement covers no later, different refusal. */
 static void
 check_reloads(struct admin_bridge *admin)
 {
-    const struct admin *base = &admin->admin;
-    const char *of_policies =
+    const struct reloader *reloader = admin->admin.reloader;
+    const char *what = "The policies have not passed their checks";
+    const char *error =
         admin->policies == NULL ? "" : policy_store_status(admin->policies)->refusal.text;
-    findings_report_error(admin, FINDING_RELOAD_REFUSED,
-        "The policies have not passed their checks", of_policies, NULL);
-    if (of_policies[0] == '\0' && base->reloader != NULL) {
-        findings_report_error(admin, FINDING_RELOAD_REFUSED, "The last reload was refused",
-            reloader_status(base->reloader)->refusal.text, NULL);
+    if (error[0] == '\0' && reloader != NULL) {
+        what = "The last reload was refused";
+        error = reloader_status(reloader)->refusal.text;
+    }
+    if (error[0] != '\0') {
+        struct reason cause;
+        reason_set(&cause, "%s: %s", what, error);
+        findings_report(admin, &(struct finding){ .kind = FINDING_RELOAD_REFUSED,
+                                   .cause = cause.text,
+                                   .alert_item = span_from_text(error) });
     }
 }
 
