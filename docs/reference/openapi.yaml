@@ -3594,7 +3594,7 @@ components:
         covered: {type: boolean, description: true for an outage during which a sibling or another path carries the traffic}
         party: {$ref: "#/components/schemas/Party", description: who has the fault}
         party_link:
-          description: the link or federation of that party, if it is not `link`. For the clock of a sibling, its name. For `still-shared`, the bridge that exports. For `sibling-unreachable`, the reporting bridge if its own certificate has expired
+          description: the link or federation of that party, if it is not `link`. For the clock of a sibling, its name. For `still-shared`, the bridge that exports. For `function-lost` during a drain, the sibling that has the fault. For `sibling-unreachable`, the reporting bridge if its own certificate has expired
           type: [string, "null"]
         party_federation:
           description: the federation of a flow's party. Null if that is ours or unknown, or if `link` says all that is known

@@ -261,7 +261,9 @@ add_withdrawal(struct reason *message, struct finding *finding, struct admin_bri
         reason_add(message,
             is_export ? "its provider has withdrawn it or is gone" : "withdrawn by the partner");
         reason_add(message, "%s",
-            !is_export && loss.reason == PRUNE_NODE_DEAD ? ", since its server is dead" : "");
+            !is_export && loss.reason == PRUNE_NODE_DEAD
+                ? ", since its server has died or does not answer"
+                : "");
     }
     if (loss.is_gone && finding->party == PARTY_CLUSTER) {
         add_lost_member(message, admin, finding, stored_wall(used->loss.at_ms));
@@ -315,6 +317,8 @@ add_drain(struct reason *message, struct finding *finding, const struct admin_br
             reason_add(message, "; on %s, %s", admin_get_text(entry, "bridge"),
                 admin_get_text(down, "cause"));
             finding->party = finding_party_of(down);
+            finding->party_link =
+                finding->party == PARTY_BRIDGE ? admin_get_span(entry, "bridge") : SPAN_NONE;
             finding->remedy = "repair the sibling's link; if the fault is only there, mpregctl "
                               "link enable LINK helps meanwhile";
             return;

@@ -348,7 +348,8 @@ names_bridge(const json_t *cause)
 {
     uint32_t kind = finding_kind_of(cause);
     return (kind == FINDING_CLOCK_DIFFERS || kind == FINDING_STILL_SHARED ||
-               kind == FINDING_SIBLING_UNREACHABLE) &&
+               kind == FINDING_SIBLING_UNREACHABLE ||
+               (kind == FINDING_FUNCTION_LOST && finding_party_of(cause) == PARTY_BRIDGE)) &&
            !has_text(cause, "party_link", "");
 }
 
@@ -359,7 +360,7 @@ party_link_of(const json_t *cause)
     return admin_get_text(cause, has_own ? "party_link" : "link");
 }
 
-/* A sibling that cannot be asked, whose clock differs, or that still shares, has the fault, not the bridge that reports it. */
+/* A sibling that cannot be asked, whose clock differs, that still shares, or that fails to cover a drain, has the fault, not the bridge that reports it. */
 static const char *
 party_bridge_of(const json_t *cause)
 {

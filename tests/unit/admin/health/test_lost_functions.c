@@ -524,6 +524,11 @@ TEST(a_drain_is_not_blamed_while_the_link_of_the_sibling_is_down)
     ck_assert_str_eq(admin_get_text(find_finding("function-lost"), "party"), "path");
     ck_assert_ptr_nonnull(strstr(
         admin_get_text(find_finding("function-lost"), "cause"), "on us-2, link hub is down"));
+    json_object_set_new(
+        json_array_get(json_object_get(admin.siblings.slots[0].entry, "findings"), 0), "party",
+        json_string("bridge"));
+    watch(1);
+    expect_verdict("in our bridge us-2: Import");
 }
 
 TEST(the_alert_of_a_silent_cluster_outlasts_a_break_of_the_link)
