@@ -306,10 +306,30 @@ weigh_failures(struct finding *finding, struct reason *cause, const struct basel
                        instant_between(baseline->since, baseline->last_bad_at) < LEDGER_RUN_NS;
 }
 
+/* Calls wait while two processes with one name displace each other on their link. That time looks like the path's. */
+static bool
+blame_clone(const struct admin_bridge *admin, struct finding *finding, struct reason *cause,
+    const struct usage_row *row)
+{
+    if (finding->link.size == 0) {
+        return false;
+    }
+    const struct bridge_link_stats link =
+        bridge_link_stats(admin->bridge, session_id_link(row->last_session));
+    if (link.session->clone_until.ns == 0 ||
+        instant_between(link.session->clone_until, admin->alerts.findings.now.mono) > RECENT_NS) {
+        return false;
+    }
+    reason_add(cause, ". They have waited while two processes with one name broke the link");
+    finding->party = link.session->is_own_clone ? PARTY_BRIDGE : PARTY_PARTNER_BRIDGE;
+    finding->remedy = "stop one of the two processes, if bridge-cloned still fires";
+    return true;
+}
+
 /* Say whether the path or the provider is slow. provider_us is 0 if the partner has not told it. */
 static void
-blame_time(struct finding *finding, struct reason *cause, const struct usage_row *row,
-    uint64_t path_us, uint64_t provider_us)
+blame_time(const struct admin_bridge *admin, struct finding *finding, struct reason *cause,
+    const struct usage_row *row, uint64_t path_us, uint64_t provider_us)
 {
     finding->kind = FINDING_FUNCTION_SLOW;
     if (row->direction == POLICY_EXPORT) {
@@ -317,6 +337,9 @@ blame_time(struct finding *finding, struct reason *cause, const struct usage_row
         finding->remedy = "ask the function's owner; mpregctl trace shows the hops of a call";
     } else if (provider_us > 0) {
         bool is_path = provider_us < path_us;
+        if (is_path && blame_clone(admin, finding, cause, row)) {
+            return;
+        }
         /* The time of a hub includes its further links. */
         const char *rest = row->key.origin.size > 0 ? "part behind the hub" : "provider";
         reason_add(cause, ". The %s is slow: the path took ", is_path ? "path" : rest);
@@ -330,7 +353,8 @@ blame_time(struct finding *finding, struct reason *cause, const struct usage_row
 }
 
 static void
-describe_slowness(struct finding *finding, struct reason *cause, const struct usage_row *row)
+describe_slowness(const struct admin_bridge *admin, struct finding *finding, struct reason *cause,
+    const struct usage_row *row)
 {
     const struct ledger_entry *entry = &row->ledger_item->entry;
     const struct ledger_slow_time time = entry->slow_time;
@@ -339,8 +363,8 @@ describe_slowness(struct finding *finding, struct reason *cause, const struct us
     add_duration(cause, time.total_us / calls);
     reason_add(cause, " on average; usually ");
     add_duration(cause, ledger_entry_typical_us(entry));
-    blame_time(
-        finding, cause, row, (time.total_us - time.provider_us) / calls, time.provider_us / calls);
+    blame_time(admin, finding, cause, row, (time.total_us - time.provider_us) / calls,
+        time.provider_us / calls);
 }
 
 /* Calls without a link raise the alert of the link that had their import, so that it keeps its name after a restart. */
@@ -400,7 +424,7 @@ report_deviation(struct admin_state *state, const struct usage_row *row,
     add_calls(&draft.cause, state->admin, baseline->deviation.calls + baseline->recovery.calls,
         draft.group.link, instant_between(baseline->since, now));
     if (of_speed) {
-        describe_slowness(&draft.finding, &draft.cause, row);
+        describe_slowness(draft.admin, &draft.finding, &draft.cause, row);
     } else {
         describe_failures(&draft, status);
         weigh_failures(&draft.finding, &draft.cause, baseline, &draft.group, now);
@@ -565,7 +589,7 @@ describe_latency(struct draft *draft, struct alert_fault *fault, const struct co
     reason_add(&draft->cause, " is ");
     add_duration(&draft->cause, p95_ns / US_NS);
     reason_add(&draft->cause, "; rule %s allows %s", rule->name, rule->limit);
-    blame_time(&draft->finding, &draft->cause, group->rows[0],
+    blame_time(draft->admin, &draft->finding, &draft->cause, group->rows[0],
         ledger_rules_p95_ns(group, LATENCY_PATH) / US_NS,
         ledger_rules_p95_ns(group, LATENCY_FAR) / US_NS);
     fault->value_billionths = (int64_t)p95_ns;

@@ -198,6 +198,8 @@ ledger_count_failure(
     if (call->result == call_result_index(CALL_TIMED_OUT) ||
         call->result == call_result_index(CALL_DEADLINE_EXCEEDED)) {
         failure.waited_ns = instant_between(call->started_at, now.mono);
+        /* A round trip that takes most of the call's time leaves too little for any provider. */
+        failure.place = 2 * call->rtt_ns > failure.waited_ns ? LEDGER_AT_PATH : failure.place;
     }
     /* A partner cancels a call at its deadline, which the exporter counts as timed out. */
     bool is_cancelled = call->result == call_result_index(CALL_TIMED_OUT) &&

@@ -69,6 +69,8 @@ call_faults_assign(const struct bridge *bridge, const struct call *call,
     const struct text_list path =
         route == NULL ? (struct text_list){ .count = 0 } : kept_attributes(&route->in)->path;
     uint32_t distance = 0;
+    record->rtt_ns =
+        route == NULL ? 0 : bridge_session(bridge, call->out.session)->protocol.stats.rtt_ns;
     if (error == NULL) {
         record->fault = record->result == CALL_RESULT_FAILED && route != NULL
                             ? CALL_FAULT_ORIGIN_CLUSTER

@@ -113,6 +113,7 @@ struct call_record {
     struct span function_error;     /* the error object of a CALL_RESULT_FAILED */
     enum call_fault fault;          /* an export has only CALL_FAULT_OWN_RULE */
     struct span fault_at;           /* the federation of that party, or empty */
+    uint64_t rtt_ns;                /* of the link of an import that has failed; 0: unknown */
     uint64_t route_id;
     struct rib_rule export_rule; /* of its provider; zeroed: that of the export */
     bool is_probe;

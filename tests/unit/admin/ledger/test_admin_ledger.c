@@ -686,6 +686,18 @@ TEST_LOOP(a_slowdown_names_the_path_or_the_provider, 0, COUNT_OF(slowdowns))
         "got %s", cause);
 }
 
+TEST(calls_that_a_clone_delays_are_no_fault_of_the_path)
+{
+    call_each(1, 100, NULL);
+    for (uint32_t i = 0; i < 7; i++) {
+        pass_seconds(12);
+        end_call(NULL, 12000, 10);
+    }
+    bridge_session(admin_us.bridge, 0)->protocol.stats.clone_until =
+        instant_after(now.mono, SEC_NS);
+    ck_assert_ptr_nonnull(strstr(cause_of("function-slow"), "two processes with one name"));
+}
+
 static void
 call_with(const char *constraint, struct text_list resources)
 {

@@ -70,6 +70,24 @@ TEST_LOOP(a_refusal_counts_against_the_party_that_has_caused_it, 0, COUNT_OF(ref
     expect_party_of_refusals(&refusals[_i].error, refusals[_i].party);
 }
 
+TEST_LOOP(a_timeout_counts_against_a_path_that_takes_most_of_it, 0, 2)
+{
+    const struct call_error error = { .code = CALL_DEADLINE_EXCEEDED, .side = CALL_NEAR };
+    struct call_record call = { .direction = POLICY_IMPORT,
+        .function = SPAN("eu.render"),
+        .result = call_result_index(error.code),
+        .rtt_ns = _i == 0 ? 100 * MS_NS : 2 * SEC_NS,
+        .error = &error };
+    call_each(60, 10, NULL);
+    for (int i = 0; i < 3; i++) {
+        pass_seconds(60);
+        call.started_at.ns = now.mono.ns - 1500 * MS_NS;
+        ck_assert_ptr_nonnull(usage_count(&admin_us.state->usage, &call, now));
+        ledger_update(&admin_us.state->usage.ledger, now.mono);
+    }
+    expect_verdict(NULL, _i == 0 ? "partner_cluster" : "path", "deadline_exceeded");
+}
+
 TEST_LOOP(calls_that_an_outage_has_refused_keep_its_party_after_the_repair, 0, 2)
 {
     struct link_session_stats *stats = &bridge_session(admin_us.bridge, 0)->protocol.stats;
