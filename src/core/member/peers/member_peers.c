@@ -174,6 +174,16 @@ member_note_refusal(struct member *member, const struct peer *peer, struct span 
     }
 }
 
+/* A server that has lost its connections with us, as in our pause, opens one for its next call or publication, and sends no STATUS there. */
+static bool
+is_early_call(const struct member *member, const struct peer *peer, enum isolation_reason reason,
+    const struct peer_claim *claim)
+{
+    const struct roster_node *node = roster_find(&member->roster, claim->url);
+    return reason == ISOLATION_FIRST_FABRIC && peer->url.size == 0 && node != NULL &&
+           node->status.is_server && span_equal(claim->cluster_id, member->config.cluster_id);
+}
+
 void
 member_refuse(struct member *member, struct peer *peer, enum isolation_reason reason,
     const struct peer_claim *claim, struct span u)
@@ -182,7 +192,7 @@ member_refuse(struct member *member, struct peer *peer, enum isolation_reason re
         member_dial_fail(
             member, peer->dial_ticket, DIAL_END_STRANGER, span_from_text(isolation_hint(reason)));
     }
-    if (isolation_is_breach(reason)) {
+    if (isolation_is_breach(reason) && !is_early_call(member, peer, reason, claim)) {
         member->stats.isolation[reason]++;
     } else {
         member->stats.outdated_statuses++;

@@ -162,6 +162,22 @@ TEST(an_answer_in_another_name_is_refused)
     rig_forget(&rig);
 }
 
+TEST(a_call_of_a_server_that_has_lost_its_connection_is_no_breach)
+{
+    rig_hear(&rig, b,
+        "{\"role\":\"server\",\"u\":\"u1\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"" B
+        "\","
+        "\"cluster_id\":\"c1\",\"instance_id\":\"" B "\",\"metrics\":{\"route_metrics\":{}}}}");
+    rig_end(&rig, b);
+    const struct conn_id early = rig_accept(&rig);
+    request(early);
+    ck_assert_uint_eq(rig.call_count, 1); /* that of start() */
+    ck_assert(rig_conn(&rig, early)->closing);
+    ck_assert_uint_eq(rig_isolated(&rig, ISOLATION_FIRST_FABRIC), 0);
+    ck_assert_uint_eq(member_stats(rig.member).outdated_statuses, 1);
+    rig_forget(&rig);
+}
+
 TEST(what_is_no_call_or_cannot_be_read_is_left)
 {
     rig_hear(&rig, borrowed,
