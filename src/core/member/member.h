@@ -370,6 +370,9 @@ uint64_t member_silence_ns(const struct member *member, struct span node_id);
 /* Whether a sibling is connected, and has sent something within three of its STATUS intervals. */
 bool member_is_present(const struct member *member, struct span node_id);
 
+/* Whether this process was paused, as in a frozen VM, for most of the time between two instants. */
+bool member_was_paused(const struct member *member, struct instant from, struct instant until);
+
 /* Whether a forwarded call has kept its id, so that its answer can reach the caller without us. */
 bool member_can_be_bypassed(const struct member *member, uint64_t ticket);
 

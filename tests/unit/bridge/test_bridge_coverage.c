@@ -157,6 +157,16 @@ TEST_LOOP(a_member_that_does_not_return_leaves_a_gap_only_by_a_crash, 0, 2)
     ck_assert_int_eq(gap()->from.ns != 0, _i == 1);
 }
 
+TEST(a_pause_of_the_bridge_is_not_blamed_on_the_member)
+{
+    open_exporter();
+    publish(node);
+    rig.now = (struct now){ instant_after(rig.now.mono, 70 * SEC_NS),
+        wall_after(rig.now.wall, 70 * SEC_NS) };
+    interrupt(SEC_NS);
+    ck_assert_int_eq(gap()->cause, GAP_NO_EXPORTER);
+}
+
 TEST(the_gap_of_a_silent_member_is_open_until_it_returns)
 {
     open_exporter();

@@ -415,6 +415,18 @@ TEST(a_new_process_reports_a_gap_since_the_last_delivery)
 }
 
 /* In row 0 the term before has begun before the start, and in row 1 after it. */
+/* Of the minute without deliveries, the process has spent 10 s or 50 s waiting for its cluster. */
+TEST_LOOP(a_gap_that_was_mostly_a_wait_for_the_cluster_is_not_that_of_the_bridge, 0, 2)
+{
+    open_streams(EXPORTS);
+    us()->started_at.ns -= (_i == 0 ? 10 : 50) * SEC_NS;
+    (void)confirm_before_start();
+    begin_term(3, true);
+    pass(2 * SEC_NS);
+    ck_assert_int_eq(newest_gap(bridge_link_topics(us(), TO_EU))->cause,
+        _i == 0 ? GAP_NO_EXPORTER : GAP_MEMBER_APART);
+}
+
 TEST_LOOP(a_subscriber_that_has_got_nothing_yet_has_a_gap_too, 0, 2)
 {
     open_streams(EXPORTS);

@@ -211,6 +211,9 @@ lapse_of(const struct bridge *bridge, const struct source *source)
 {
     bool is_silent =
         source->lapse == LAPSE_ONGOING && coverage_is_silent(source->lapsed_at, source->changed_at);
+    /* A member closes its connections with a bridge that is paused, which is no fault of the member. */
+    bool is_of_pause = source->lapse != LAPSE_OF_START &&
+                       member_was_paused(bridge->member, source->lapsed_at, source->changed_at);
     return (struct lapse){
         .from = source->lapsed_at,
         .until = source->lapse == LAPSE_OF_START  ? coverage_start_of(bridge, source)
@@ -219,6 +222,7 @@ lapse_of(const struct bridge *bridge, const struct source *source)
         .cause = source->answer == ANSWER_HAS_IT                             ? GAP_BESIDE_SIBLING
                  : source->first_published_at.ns == 0                        ? GAP_CUT_OFF
                  : source->is_hidden                                         ? GAP_MEMBER_CLOCK
+                 : is_of_pause                                               ? GAP_NO_EXPORTER
                  : source->lapse == LAPSE_OF_BREAK && !source->has_restarted ? GAP_MEMBER_APART
                  : is_silent                                                 ? GAP_MEMBER_SILENT
                                                                              : GAP_MEMBER_DOWN,

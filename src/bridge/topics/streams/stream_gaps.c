@@ -126,14 +126,34 @@ review_start(const struct bridge *bridge, struct link *link)
     }
 }
 
+/* If this process has waited for its cluster through most of the gap, the cluster was away, and not the bridge. */
+static enum gap_cause
+cause_of_start(const struct bridge *bridge, const struct link_streams *streams)
+{
+    const struct wall started_at = coverage_wall_of(bridge, bridge->started_at);
+    uint64_t waited_ns = wall_between(started_at, bridge->topics.joined_at);
+    if (bridge->topics.has_met_sibling) {
+        return GAP_BESIDE_SIBLING;
+    }
+    if (waited_ns < BRIDGE_STARTUP_NS ||
+        waited_ns < wall_between((struct wall){ (int64_t)streams->resumed_stamp }, started_at)) {
+        return GAP_NO_EXPORTER;
+    }
+    EACH_SOURCE (bridge, source) {
+        if (source->recent_start.ns > started_at.ns) {
+            return GAP_MEMBER_DOWN;
+        }
+    }
+    return GAP_MEMBER_APART;
+}
+
 /* The report stands for all links to that federation. */
 static void
 report_start(struct bridge *bridge, struct link *link)
 {
     const struct link_streams *streams = &link->topics.streams;
     stream_gaps_report(bridge, link, (struct wall){ (int64_t)streams->resumed_stamp },
-        (struct wall){ (int64_t)streams->lacks_until },
-        bridge->topics.has_met_sibling ? GAP_BESIDE_SIBLING : GAP_NO_EXPORTER);
+        (struct wall){ (int64_t)streams->lacks_until }, cause_of_start(bridge, streams));
     BRIDGE_EACH_LINK (bridge, other) {
         if (other->topics.checkpoints[POLICY_EXPORT] == link->topics.checkpoints[POLICY_EXPORT]) {
             other->topics.streams.lacks_until = 0;

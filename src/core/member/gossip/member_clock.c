@@ -85,6 +85,14 @@ member_reads_backlog(const struct member *member)
     return !instant_reached(member->backlog_until, member->now->mono);
 }
 
+bool
+member_was_paused(const struct member *member, struct instant from, struct instant until)
+{
+    const struct instant start = from.ns > member->paused_at.ns ? from : member->paused_at;
+    return 2 * instant_between(start, instant_earlier(until, member->backlog_until)) >
+           instant_between(from, until);
+}
+
 struct instant
 member_stall_threshold(const struct member *member, struct instant now)
 {
