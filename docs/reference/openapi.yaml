@@ -2976,7 +2976,7 @@ components:
               comment: {type: [string, "null"], description: why}
               ended: {type: boolean, description: whether it was ended early}
         sends:
-          description: "by alert: whether this bridge sends it, and when it fired"
+          description: "by alert: whether this bridge sends it, when it fired, and the hashes of its topics or rules"
           x-siblings-only: true
           type: object
           additionalProperties: {type: array, items: {}}

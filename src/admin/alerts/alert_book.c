@@ -299,7 +299,7 @@ alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct
         return NULL;
     }
     alert->has_stopped = fault->has_stopped && (alert->has_stopped || !alert->is_found);
-    alert->awaited_until.ns = alert->kept_until.ns = 0;
+    alert->awaited_until.ns = 0;
     alert->part_of = fault->part_of;
     alert->is_summary = fault->is_summary;
     follow_severity(alert, fault, now);
@@ -359,7 +359,6 @@ alert_book_end_round(struct alert_book *book, struct now now)
         } else {
             alert->is_found = true;
         }
-        alert->is_found |= !instant_reached(alert->kept_until, now.mono);
         if (!alert->is_found) {
             (void)map_remove(&book->index, alert->hash, alert);
         }

@@ -85,7 +85,6 @@ struct alert {
     struct wall resolved_at;
     struct wall acknowledged_at;
     bool is_found; /* in this round; set it to keep an alert whose subject cannot be judged */
-    struct instant kept_until; /* the same for the coming rounds, until one finds it */
     /* For alert_sender.h. */
     bool has_stopped;      /* the harm of all its faults of the last round is over */
     bool is_sent;          /* that it fires */
@@ -99,16 +98,16 @@ struct alert {
     struct wall relabelled_at;
     struct instant takeover_at; /* until then it stays with the sibling, if it has stopped */
     uint64_t part_of;
+    struct instant since;        /* began_at, or its restoration */
+    struct alert_item items[16]; /* the first that it has had */
     /* Private. */
     uint64_t hash;
-    uint32_t item_count;         /* in this round */
-    bool had_items;              /* in an earlier round */
-    struct alert_item items[16]; /* the first that it has had */
-    uint32_t unlisted_count;     /* of the further ones, in this round */
-    uint32_t unlisted_last;      /* in the last round with items */
+    uint32_t item_count;     /* in this round */
+    bool had_items;          /* in an earlier round */
+    uint32_t unlisted_count; /* of those beyond `items`, in this round */
+    uint32_t unlisted_last;  /* in the last round with items */
     uint32_t unlisted_max;
     bool is_summary;
-    struct instant since;
     struct instant awaited_until; /* restored and not found yet: it stays until then */
     struct instant critical_at;   /* of a warning whose fault is critical now; else .ns 0 */
 };

@@ -20,8 +20,8 @@
 /* So long before a message, the siblings are asked in each round of the alerts. */
 #define ASK_BEFORE_NS (2 * ADMIN_ALERTS_ROUND_NS)
 
-/* A loss is reported only after the recorder has evaluated it. */
-#define LOSS_RECORDED_NS (3 * ADMIN_ALERTS_ROUND_NS)
+/* A loss is reported only after the recorder has evaluated it. The partner's rejection needs its recorder, and then a report. */
+#define LOSS_RECORDED_NS (10 * ADMIN_ALERTS_ROUND_NS)
 
 /* A hub that has just started names no obstacle, and its answer then takes a round for each link. */
 #define OBSTACLE_NAMED_NS (BRIDGE_STARTUP_NS + 5 * ADMIN_ALERTS_ROUND_NS)
@@ -414,9 +414,12 @@ keep_alerts(struct admin_bridge *admin, const struct bridge_link_stats *link, st
         if (span_is(condition, "certificate") ||
             (span_is(condition, "connection") && place == subject.text)) {
             alert->is_found = link->state != LINK_UP || !has_far_chain(&admin->admin.source, name);
-        } else if (link->state != LINK_UP && place == subject.text) {
-            alert->is_found = span_is(condition, "divergence");
-            alert->kept_until = instant_after(now, time_to_find_again_ns(admin, link, condition));
+        } else if (place == subject.text) {
+            /* A break can be shorter than a round, so this goes by the age of the connection. */
+            uint64_t up_ns =
+                link->state == LINK_UP ? instant_between(link->session->up_since, now) : 0;
+            alert->is_found = up_ns < time_to_find_again_ns(admin, link, condition) ||
+                              (link->state != LINK_UP && span_is(condition, "divergence"));
         }
     }
 }

@@ -66,7 +66,7 @@ json_t *admin_alerts_describe_status(
 /* After the loop. */
 void admin_alerts_end(struct admin_alerts *alerts);
 
-/* admin_alerts_siblings.c: the member "sends" of /v1/partners, {key of an alert: [whether it has been sent, when it has fired in ms]}. */
+/* admin_alerts_siblings.c: the member "sends" of /v1/partners, {key of an alert: [whether it has been sent, when it has fired in ms, the hashes of its items]}. */
 json_t *admin_alerts_list_sent(const struct admin_alerts *alerts);
 bool admin_alerts_is_sent_by_sibling(const struct alert_sender *sender, const struct alert *alert);
 /* Whether this bridge has a webhook, and the sibling with this entry does not send its alert to it. */

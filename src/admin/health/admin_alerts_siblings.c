@@ -44,6 +44,33 @@ fired_ms_of(const struct alert *alert)
     return alert->fired_at.ns / (int64_t)MS_NS;
 }
 
+static json_t *
+list_items(const struct alert *alert)
+{
+    json_t *hashes = json_array();
+    for (size_t i = 0; i < COUNT_OF(alert->items); i++) {
+        if (alert->items[i].hash != 0) {
+            (void)json_array_append_new(hashes, json_integer(alert->items[i].hash));
+        }
+    }
+    return hashes;
+}
+
+/* Whether a sibling's alert has had each topic or rule that ours has now. An older sibling lists none, and counts as having all. */
+static bool
+has_our_items(const json_t *hashes, const struct alert *alert)
+{
+    bool has_all = true;
+    for (size_t i = 0; i < COUNT_OF(alert->items) && hashes != NULL; i++) {
+        bool has = !alert->items[i].was_found;
+        for (size_t k = 0; k < json_array_size(hashes) && !has; k++) {
+            has = json_integer_value(json_array_get(hashes, k)) == alert->items[i].hash;
+        }
+        has_all = has_all && has;
+    }
+    return has_all;
+}
+
 json_t *
 admin_alerts_list_sent(const struct admin_alerts *alerts)
 {
@@ -55,7 +82,7 @@ admin_alerts_list_sent(const struct admin_alerts *alerts)
     for (struct alert *alert = NULL; (alert = alert_next(&alerts->book.now, alert)) != NULL;) {
         if (alert->state == ALERT_FIRING && (alert->is_own || !alert->is_sent)) {
             (void)json_object_set_new(sent, key_of_alert(sender, alert).text,
-                json_pack("[b,I]", alert->is_own, fired_ms_of(alert)));
+                json_pack("[b,I,o]", alert->is_own, fired_ms_of(alert), list_items(alert)));
         }
     }
     return sent;
@@ -71,7 +98,8 @@ admin_alerts_is_sent_by_sibling(const struct alert_sender *sender, const struct 
         const json_t *listed = json_object_get(json_object_get(entry, "sends"), key.text);
         json_int_t fired_ms = json_integer_value(json_array_get(listed, 1));
         bool is_same_event = listed != NULL && fired_ms >= fired_ms_of(alert) - SAME_EVENT_MS &&
-                             fired_ms <= fired_ms_of(alert) + SAME_EVENT_MS;
+                             fired_ms <= fired_ms_of(alert) + SAME_EVENT_MS &&
+                             has_our_items(json_array_get(listed, 2), alert);
         /* Leave nothing to a process with our name: once it is stopped for good, nobody would send the end. */
         int order = span_compare(admin_get_span(entry, "bridge"), admin->name);
         if (is_same_event && order != 0 && (json_is_true(json_array_get(listed, 0)) || order < 0)) {

@@ -125,15 +125,28 @@ severity_of(struct findings *findings, const struct finding *finding, const stru
     return fails ? FINDING_SEVERITY_FAILED : FINDING_SEVERITY_WARNING;
 }
 
+/* The finding of a lost function or stopped topic pauses while its link is down, and its alert does not. */
+static struct instant
+find_start(struct admin_bridge *admin, const struct finding *finding)
+{
+    const struct instant since =
+        finding->since.ns != 0 ? finding->since
+                               : findings_first_seen(&admin->alerts.findings, finding, TIMER_FOUND);
+    const struct alert *alert =
+        finding->kind == FINDING_FUNCTION_LOST || finding->kind == FINDING_TOPICS_STOPPED
+            ? findings_find_own_firing(admin, finding)
+            : NULL;
+    return alert == NULL ? since : instant_earlier(since, alert->since);
+}
+
 /* The members that the verdict is made of. */
 static json_t *
-describe_fault(struct findings *findings, const struct finding *finding)
+describe_fault(struct admin_bridge *admin, const struct finding *finding)
 {
+    const struct findings *findings = &admin->alerts.findings;
     const struct finding_row *row = finding_row(finding->kind);
     const struct finding_function *function = &finding->function;
-    const struct instant since = finding->since.ns != 0
-                                     ? finding->since
-                                     : findings_first_seen(findings, finding, TIMER_FOUND);
+    const struct instant since = find_start(admin, finding);
     const struct wall since_at = { findings->now.wall.ns -
                                    (int64_t)instant_between(since, findings->now.mono) };
     return json_pack("{s:s,s:o,s:o,s:b,s:o,s:s?,s:o,s:o,s:b,s:o,s:o,s:o}", "party",
@@ -167,7 +180,7 @@ append(struct admin_bridge *admin, const struct finding *finding, const struct a
         "docs/runbook/symptoms.md#", row->runbook, "alert",
         admin_string_or_null(alert == NULL ? NULL : alert->id), "explained_by", explained_by,
         "uncovered", finding->is_uncovered);
-    (void)json_object_update_new(item, describe_fault(findings, finding));
+    (void)json_object_update_new(item, describe_fault(admin, finding));
     (void)json_object_set_new(item, "uncertain", json_boolean(finding->is_uncertain));
     if (finding->function.error_message != NULL) {
         (void)json_object_set_new(findings->next.messages, admin_get_text(item, "subject"),

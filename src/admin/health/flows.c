@@ -5,6 +5,16 @@
 #include "admin/ledger/requirements_codec.h"
 #include "admin/store/admin_state_parts.h"
 
+/* Long enough for a sibling to read the item, and over before that sibling takes the flow over. */
+#define ACKNOWLEDGED_USE_NS (FINDINGS_PRESENT_S * SEC_NS / 2)
+
+/* A sibling must not inherit a loss that is acknowledged, since it would alert again. */
+static uint64_t
+shared_use_ns(const struct use_clock *clock)
+{
+    return clock->state == USE_ACKNOWLEDGED ? ACKNOWLEDGED_USE_NS : clock->left_ns;
+}
+
 static void
 list_called_functions(const struct admin_bridge *admin, json_t *list, struct instant now)
 {
@@ -22,7 +32,7 @@ list_called_functions(const struct admin_bridge *admin, json_t *list, struct ins
                 .origin = use->names.origin },
             .partner = bridge_link_stats(admin->bridge, link).federation,
             .pace = { .used_at = { now.ns - min_u64(use->clock.idle_ns, now.ns) },
-                .in_use_until = instant_after(now, use->clock.left_ns) },
+                .in_use_until = instant_after(now, shared_use_ns(&use->clock)) },
         };
         (void)json_array_append_new(list, flow_table_write(&known, now));
     }

@@ -171,6 +171,30 @@ TEST_LOOP(an_alert_about_a_certificate_is_left_only_to_a_sibling_with_the_same_o
     json_decref(sibling);
 }
 
+static void
+stop_topic(struct span topic)
+{
+    const struct alert_fault fault = { SPAN("topics-stopped"), SPAN("eu"), "topics", "warning",
+        .message = "", .item = topic };
+    (void)alert_book_tell(&admin_us.alerts.book, &fault, rig->now);
+    alert_book_end_round(&admin_us.alerts.book, rig->now);
+}
+
+TEST_LOOP(an_alert_about_topics_is_left_only_to_a_sibling_that_has_them, 0, 2)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    stop_topic(SPAN("eu.old"));
+    json_t *sibling =
+        json_pack("{s:s,s:o}", "bridge", "us-0", "sends", admin_alerts_list_sent(&admin_us.alerts));
+    admin_us.siblings.slots[0].entry = sibling;
+    stop_topic(_i == 0 ? SPAN("eu.old") : SPAN("eu.new"));
+    ck_assert_int_eq(admin_alerts_is_sent_by_sibling(
+                         &admin_us.alerts.sender, alert_next(&admin_us.alerts.book.now, NULL)),
+        _i == 0);
+    admin_us.siblings.slots[0].entry = NULL;
+    json_decref(sibling);
+}
+
 TEST(a_group_resolves_beside_an_alert_that_is_left_to_a_sibling)
 {
     json_t *sibling = add_sibling_with_alert("us-2", true, 0);

@@ -358,6 +358,21 @@ TEST(a_lost_version_outlasts_the_sibling_that_carried_the_calls)
     ck_assert(!fires("function-lost"));
 }
 
+TEST_LOOP(a_sibling_inherits_a_loss_unless_that_is_acknowledged, 0, 2)
+{
+    begin_loss(0);
+    if (_i == 1) {
+        acknowledge();
+    }
+    json_t *flows = flows_describe(&admin, rig.now.mono);
+    stop_admin();
+    start_admin();
+    admin.siblings.slots[0] =
+        (struct admin_sibling){ .flows = flows, .seen_at = rig.now.mono, .entry = json_object() };
+    watch(30);
+    ck_assert(fires("function-lost") == (_i == 0));
+}
+
 TEST(a_deferral_does_not_end_the_loss_of_an_export)
 {
     open_flows(SITE_COUNT);
