@@ -237,6 +237,10 @@ struct span policy_rule_origin_header(const struct policy *section, uint32_t rul
 bool policy_rule_renames(
     const struct policy *section, enum policy_direction direction, uint32_t rule);
 
+/* Whether a rule's match looks at more than the name. */
+bool policy_rule_has_conditions(
+    const struct policy *policy, enum policy_direction direction, uint32_t rule);
+
 /* Whether this export rule accepts and has `transit`. */
 bool policy_rule_passes_through(const struct policy *section, uint32_t rule);
 

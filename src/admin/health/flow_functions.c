@@ -10,6 +10,7 @@
 #include "admin/health/flows.h"
 #include "admin/store/admin_state_parts.h"
 #include "bridge/control/inquiry/inquiries_view.h"
+#include "bridge/rib/rib_source.h"
 #include "bridge/state/availability_view.h"
 
 /* Siblings lose an import together, and the cluster drops their offers within this time. */
@@ -211,6 +212,20 @@ add_lost_transit(struct reason *message, struct finding *finding, const struct a
     finding->remedy = "reopen that link; if it is meant to stay disabled, acknowledge the alert";
 }
 
+/* Whether no rule keeps the function out any more. Its provider has then gone while it was rejected. */
+static bool
+is_rejection_over(const struct admin_bridge *admin, const struct used_function *used)
+{
+    const struct flow *flow = &used->flow;
+    const struct rib *rib = bridge_rib(admin->bridge);
+    if (flow->direction == POLICY_EXPORT) {
+        return flow->origin.size == 0 &&
+               rib_find_source(rib, flow->link, flow->remote_name, true).kind == RIB_SOURCE_CLUSTER;
+    }
+    return bridge_link_stats(admin->bridge, flow->link).state == LINK_UP &&
+           !rib_rejects_name(rib, flow->link, flow->remote_name);
+}
+
 static void
 add_withdrawal(struct reason *message, struct finding *finding, struct admin_bridge *admin,
     const struct used_function *used)
@@ -230,6 +245,11 @@ add_withdrawal(struct reason *message, struct finding *finding, struct admin_bri
         }
         reason_add(message, "renamed to %.*s", SPAN_ARGS(used->subject->renamed_to));
         flow_blame(admin, flow, finding, PARTY_BRIDGE, SPAN_NONE);
+    } else if (loss.party == RECORD_PARTY_BRIDGE && loss.reason == PRUNE_POLICY_REJECTED &&
+               is_rejection_over(admin, used)) {
+        reason_add(message, "our %s policy had rejected it, and now %s",
+            finding->function.direction,
+            is_export ? "it has no provider" : "the partner does not offer it");
     } else if (loss.party == RECORD_PARTY_BRIDGE && setting != NULL) {
         /* An export in transit ends for the same reason when the link that brings it rejects it. */
         bool is_transit = is_export && flow->origin.size > 0;
@@ -249,7 +269,8 @@ add_withdrawal(struct reason *message, struct finding *finding, struct admin_bri
     } else if (is_export && flow->origin.size > 0) {
         add_lost_transit(message, finding, admin, flow);
     } else if (!is_export && flow->origin.size == 0 &&
-               (loss.reason == PRUNE_LINK_DOWN || loss.reason == PRUNE_STALE_TIMEOUT)) {
+               (loss.reason == PRUNE_LINK_DOWN || loss.reason == PRUNE_STALE_TIMEOUT ||
+                   loss.reason == PRUNE_OPERATOR)) {
         /* The partner has named no reason, so its rule and its cluster are both possible once the link is up. */
         const struct bridge_link_stats link = bridge_link_stats(admin->bridge, flow->link);
         reason_add(message,

@@ -145,6 +145,16 @@ TEST(an_answer_does_not_show_that_a_denied_function_has_returned)
     ck_assert_str_eq(ask(false, "ap", "a.x"), "no_provider ap");
 }
 
+TEST(a_denial_that_is_undone_is_not_named)
+{
+    open_flows(SITE_COUNT);
+    set_policy(AP, TO_HUB, PASSES("export", "a.y", ""));
+    rig_peer_retract(&rig, nodes[AP], function);
+    ck_assert_str_eq(ask(false, "ap", "a.x"), "policy ap");
+    set_policy(AP, TO_HUB, PASSES("export", "a.*", ""));
+    ck_assert_str_eq(ask(false, "ap", "a.x"), "no_provider ap");
+}
+
 TEST(an_answer_does_not_show_whether_a_denied_name_exists)
 {
     open_flows(SITE_COUNT);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_flow_breaks.c - a break of the link to a hub ends no alert about a fault behind it. */
+#include "admin/health/verdict.h"
 #include "tests/support/flow_steps.h"
 #include "tests/support/test.h"
 
@@ -62,4 +63,68 @@ TEST(the_alert_of_an_unreachable_function_outlasts_the_return_of_its_link)
         ck_assert_msg(fires("function-lost"), "after %d s", second);
     }
     expect_verdict("withdrawn by the partner");
+}
+
+static void
+break_briefly(uint32_t site, uint32_t hub)
+{
+    cut(site, hub);
+    rig.bridges[hub].unreachable = false;
+    wait_seconds(3);
+}
+
+/* No round sees the link down, and the partner reports its rejection only later. */
+TEST(a_break_between_two_rounds_ends_no_loss)
+{
+    open_flows(SITE_COUNT);
+    move_admin(HUB);
+    use_function("a.f");
+    set_policy(US, TO_HUB, PASSES("import", "a.y", ""));
+    bridge_report_missed(us(), TO_HUB, SPAN("a.f"));
+    judge_for(40);
+    ck_assert(fires("function-lost"));
+    const struct wall since = verdict_since_of(find_finding("function-lost"));
+    break_briefly(US, HUB);
+    for (int second = 0; second < 30; second++) {
+        if (second == 3) {
+            bridge_report_missed(us(), TO_HUB, SPAN("a.f"));
+        }
+        judge_for(1);
+        ck_assert_msg(fires("function-lost"), "after %d s", second);
+    }
+    ck_assert_int_eq(verdict_since_of(find_finding("function-lost")).ns, since.ns);
+}
+
+/* Row 0: the hub's import rule. Row 1: the export rule of ap. */
+TEST_LOOP(a_rule_that_is_undone_is_not_blamed_for_a_provider_that_has_gone, 0, 2)
+{
+    uint32_t site = _i == 0 ? HUB : AP;
+    uint32_t link = _i == 0 ? (uint32_t)UPSTREAM : (uint32_t)TO_HUB;
+    open_flows(SITE_COUNT);
+    move_admin(site);
+    use_function("a.f");
+    set_policy(site, link, _i == 0 ? PASSES("import", "a.y", "") : PASSES("export", "a.y", ""));
+    judge_for(20);
+    expect_verdict("policy rejects it");
+    rig_peer_retract(&rig, nodes[AP], (struct rib_facts){ .name = "a.f" });
+    set_policy(site, link, _i == 0 ? PASSES("import", "a.*", "") : PASSES("export", "a.*", ""));
+    judge_for(20);
+    expect_verdict(_i == 0 ? "the fault is in the cluster of ap" : "The fault is in our cluster");
+}
+
+TEST(a_function_that_went_with_a_drain_is_not_called_withdrawn)
+{
+    open_flows(SITE_COUNT);
+    move_admin(HUB);
+    use_function("a.f");
+    command(HUB, UPSTREAM, LINK_VERB_DRAIN);
+    judge_for(60);
+    cut(AP, HUB);
+    command(HUB, UPSTREAM, LINK_VERB_ENABLE);
+    judge_for(5);
+    json_t *own = json_pack("{s:O}", "findings", findings_list(&admin.alerts.findings));
+    const char *cause = admin_get_text(
+        findings_find_at_sibling(own, FINDING_FUNCTION_LOST, SPAN("ap:import:a.f")), "cause");
+    ck_assert_msg(strstr(cause, "went with a connection") != NULL, "got %s", cause);
+    json_decref(own);
 }
