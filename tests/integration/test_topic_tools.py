@@ -104,7 +104,7 @@ class OnePairTest(Tools):
         self.use_rules(RULES[:RULES.index("topics:")], self.far)
         self.await_obstacle(self.near, "import", "partner_has_no_rules")
         self.assertRegex(self.ctl(self.near, "topics"), r"export .* the partner imports no topics\n.*import .* the partner exports no topics")
-        self.assertIn("warning link eu: no topic is imported: the partner exports no topics > ask", self.findings(self.near))
+        self.assertIn("warning link eu: no topic is imported: the partner exports no topics, or its bridge has not joined its cluster > ask", self.findings(self.near))
         self.assertNotIn("warning", self.findings(self.far))
 
     def test_a_link_that_is_down_is_named(self):

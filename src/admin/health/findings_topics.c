@@ -443,7 +443,9 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
                 "ask the partner to run mpregctl doctor: one of its subscribers does "
                 "not read, one of its servers or bridges has failed, or an import rule has changed";
         } else {
-            is_recent = is_recent || age_ns < FINDINGS_PRESENT_S * SEC_NS;
+            /* The partner knows of the link's outage, so it is not told of what that has cost. */
+            bool is_of_outage = finding.party == PARTY_PATH && up_ns < age_ns + ONGOING_NS;
+            is_recent = is_recent || (age_ns < FINDINGS_PRESENT_S * SEC_NS && !is_of_outage);
         }
         findings_report(admin, &finding);
     }

@@ -422,8 +422,23 @@ add_differing_siblings(struct reason *text, const json_t *cause)
     reason_add(text, "%s", json_array_size(others) == 0 ? " or a sibling" : "");
 }
 
+/* Whether some bridge reports the link of `cause` as closed, down or stalling. */
+static bool
+has_link_fault(const json_t *findings, const json_t *cause)
+{
+    bool has = false;
+    for (size_t i = 0; i < json_array_size(findings) && !has; i++) {
+        const json_t *finding = json_array_get(findings, i);
+        uint32_t kind = finding_kind_of(finding);
+        has = (kind == FINDING_LINK_CLOSED || kind == FINDING_LINK_DOWN ||
+                  kind == FINDING_LINK_STALLS) &&
+              have_same(finding, cause, "link");
+    }
+    return has;
+}
+
 static void
-add_party(struct reason *text, const json_t *cause)
+add_party(struct reason *text, const json_t *findings, const json_t *cause)
 {
     const char *partner = party_link_of(cause)[0] == '\0' ? "a partner" : party_link_of(cause);
     switch (finding_party_of(cause)) {
@@ -455,9 +470,14 @@ add_party(struct reason *text, const json_t *cause)
         reason_add(text, "The fault is at the bridge of %s%s", partner,
             is_distrust_of_link(cause, CONN_CAUSE_UNTRUSTED_BY_PARTNER) ? ", or in our certificate"
                                                                         : "");
+        /* The partner's report names no cause, and it also loses publications to a slow link. */
+        if (finding_kind_of(cause) == FINDING_PARTNER_TOPICS_FAILING && flow_of(cause)[0] == '\0') {
+            reason_add(text, ", or on the path to it");
+        }
         break;
     case PARTY_PARTNER_CLUSTER:
-        reason_add(text, "The link is fine; the fault is %s %s",
+        reason_add(text, "%s fault is %s %s",
+            has_link_fault(findings, cause) ? "The" : "The link is fine; the",
             (!has_text(cause, "origin", "") && has_text(cause, "party_federation", "")) ||
                     json_is_true(json_object_get(cause, "uncertain"))
                 ? "at or behind"
@@ -548,7 +568,7 @@ describe_problem(
     add_since(&text, extent.since, has_stopped(harmed), now);
     reason_add(&text, ". ");
     add_stale_answers(&text, findings, cause);
-    add_party(&text, cause);
+    add_party(&text, findings, cause);
     add_detail(&text, cause, extent.function_count, messages);
     if (other.text[0] != '\0') {
         reason_add(&text, ". Also: %s", other.text);

@@ -155,7 +155,8 @@ admin_topics_obstacle(const struct admin_link *link, enum policy_direction direc
     }
     if (!(is_export ? session.heard->imports : session.heard->exports)) {
         return obstacle("partner_has_no_rules",
-            is_export ? "the partner imports no topics" : "the partner exports no topics",
+            is_export ? "the partner imports no topics"
+                      : "the partner exports no topics, or its bridge has not joined its cluster",
             "ask the partner to run mpregctl doctor: its bridge is not ready, or its policy has no "
             "rule for these topics");
     }

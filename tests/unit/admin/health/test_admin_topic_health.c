@@ -316,6 +316,18 @@ TEST(the_losses_during_a_silence_are_not_reported_after_it)
     findings_destroy(&admin.alerts.findings);
 }
 
+/* In row 0 the link has just returned. */
+TEST_LOOP(the_partner_is_not_told_of_the_losses_of_an_outage, 0, 2)
+{
+    begin_exporting();
+    (void)party_after(0);
+    (void)party_after(_i == 0 ? 0 : 20 * SEC_NS);
+    lose(TOPIC_LINK_DOWN);
+    ck_assert_str_eq(party_after(SEC_NS), "path");
+    ck_assert(bridge_link_topics(admin.bridge, 0)->export_fails == (_i == 1));
+    findings_destroy(&admin.alerts.findings);
+}
+
 /* In row 1 publications expire too, so the link is slow. */
 TEST_LOOP(uncertain_publications_on_a_link_that_stays_up_are_the_partners_fault, 0, 2)
 {

@@ -44,6 +44,8 @@ static const struct {
         "Last error of a: ConnectionError: database is down" },
     { "a function that has recovered", "[" FAILING("a", ",'stopped':true") "," FAILING("eu.b", "") "]", "failed", 2, "partner_cluster",
         "eu.b is failing, since 09:42 UTC (4 min). The link is fine; the fault is in the cluster of eu. Last error: ConnectionError" },
+    { "a failing function on a closed link", "[" FAILING("eu.b", "") "," FINDING("link-closed", "warning", "") "]", "failed", 2, "partner_cluster",
+        "eu.b is failing, since 09:42 UTC (4 min). The fault is in the cluster of eu. Last error: ConnectionError" },
     { "only that one", "[" FAILING("b", ",'stopped':true") "]", "failed", 1, "partner_cluster",
         "b of eu was failing, since 09:42 UTC (that has stopped). The link is fine; the fault is in the cluster of eu. Last error: ConnectionError" },
     { "its breaker is still open", "[" FAILING("b", ",'severity':'warning','stopped':true") "," FINDING("breakers-open", "warning", ",'function':'b'") "]",
@@ -145,7 +147,7 @@ static const struct {
     { "a new partner", "[" FINDING("link-down", "failed", ",'explained_by':'new-partner','since':'2026-03-01T00:00:00Z'") "]", "warning", 1,
         "path", "Bridge us-1 needs attention, since 2026-03-01 (4 days). The fault is on the path to eu, or at its end: why" },
     { "a sibling's clock is ahead", "[" FINDING("partner-topics-failing", "failed", ",'since':'2026-03-05T10:00:00Z'") "]", "failed", 1,
-        "partner_bridge", "Publications over link eu are lost, since 10:00 UTC (0 s). The fault is at the bridge of eu: why" },
+        "partner_bridge", "Publications over link eu are lost, since 10:00 UTC (0 s). The fault is at the bridge of eu, or on the path to it: why" },
     { "an older sibling", "[" FINDING("function-failing", "failed", ",'since':null") "]", "failed", 1, "partner_cluster",
         "Functions of eu are failing. The link is fine; the fault is in the cluster of eu: why" },
     { "the refusals behind a link's sum", "[" REFUSED("'direction':'export','party':'bridge','stopped':true") ","
