@@ -595,15 +595,6 @@ policy_rule_origin_header(const struct policy *section, uint32_t rule)
 }
 
 bool
-policy_rule_has_conditions(
-    const struct policy *policy, enum policy_direction direction, uint32_t rule)
-{
-    CHECK(rule < policy->rules[direction].count);
-    const struct policy_rule *compiled = policy->rules[direction].items[rule];
-    return compiled->more != NULL || compiled->function_ids.count > 0;
-}
-
-bool
 policy_rule_passes_through(const struct policy *section, uint32_t rule)
 {
     CHECK(rule < section->rules[POLICY_EXPORT].count);

@@ -237,10 +237,6 @@ struct span policy_rule_origin_header(const struct policy *section, uint32_t rul
 bool policy_rule_renames(
     const struct policy *section, enum policy_direction direction, uint32_t rule);
 
-/* Whether a rule's match looks at more than the name. */
-bool policy_rule_has_conditions(
-    const struct policy *policy, enum policy_direction direction, uint32_t rule);
-
 /* Whether this export rule accepts and has `transit`. */
 bool policy_rule_passes_through(const struct policy *section, uint32_t rule);
 
@@ -342,6 +338,10 @@ MUST_CHECK enum policy_evaluation policy_evaluate_item(const struct policy *sect
 MUST_CHECK enum policy_evaluation policy_evaluate_name(const struct policy *section,
     enum policy_direction direction, struct span name, struct wall at, struct arena *arena,
     struct policy_verdict *verdict);
+
+/* Whether the first rule that has this function's name looks at nothing else, so that all functions of that name get its verdict. */
+bool policy_goes_by_name(
+    const struct policy *policy, enum policy_direction direction, struct span name);
 
 enum policy_topic_side {
     POLICY_TOPICS_MATCHED = 0,

@@ -379,6 +379,19 @@ policy_evaluate_name(const struct policy *section, enum policy_direction directi
         section, direction, (struct policy_item){ .name = name }, at, arena, verdict);
 }
 
+bool
+policy_goes_by_name(const struct policy *policy, enum policy_direction direction, struct span name)
+{
+    const struct policy_rules *rules = &policy->rules[direction];
+    for (uint32_t i = 0; i < rules->count; i++) {
+        const struct policy_rule *rule = rules->items[i];
+        if (name_matches(&rule->functions, name)) {
+            return rule->more == NULL && rule->function_ids.count == 0;
+        }
+    }
+    return false;
+}
+
 /* Whether the rule rejects every name that has this origin and path, at all times. */
 static bool
 rejects_path(const struct policy_rule *rule, const struct advertisement *routed)

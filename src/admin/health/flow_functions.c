@@ -10,7 +10,6 @@
 #include "admin/health/flows.h"
 #include "admin/store/admin_state_parts.h"
 #include "bridge/control/inquiry/inquiries_view.h"
-#include "bridge/rib/rib_source.h"
 #include "bridge/state/availability_view.h"
 
 /* Siblings lose an import together, and the cluster drops their offers within this time. */
@@ -217,13 +216,11 @@ static bool
 is_rejection_over(const struct admin_bridge *admin, const struct used_function *used)
 {
     const struct flow *flow = &used->flow;
-    const struct rib *rib = bridge_rib(admin->bridge);
-    if (flow->direction == POLICY_EXPORT) {
-        return flow->origin.size == 0 &&
-               rib_find_source(rib, flow->link, flow->remote_name, true).kind == RIB_SOURCE_CLUSTER;
-    }
-    return bridge_link_stats(admin->bridge, flow->link).state == LINK_UP &&
-           !rib_rejects_name(rib, flow->link, flow->remote_name);
+    bool can_tell = flow->direction == POLICY_EXPORT
+                        ? flow->origin.size == 0
+                        : bridge_link_stats(admin->bridge, flow->link).state == LINK_UP;
+    return can_tell &&
+           !bridge_may_reject(admin->bridge, flow->link, flow->direction, flow->remote_name);
 }
 
 static void

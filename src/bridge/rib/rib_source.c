@@ -22,32 +22,15 @@ find_end(const struct rib *rib, enum policy_direction direction, uint32_t link, 
     return NULL;
 }
 
-static bool
-has_export_rule(const struct policy *policy, struct span id)
-{
-    for (uint32_t i = 0; i < policy_rule_count(policy, POLICY_EXPORT); i++) {
-        if (span_equal(policy_rule_id(policy, POLICY_EXPORT, i), id)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /*
- * Whether the denial that has ended an export is undone: its rule is gone, and a rule accepts the name without conditions. This reads only the
- * policy, so that the partner cannot learn from it whether a denied function has a provider.
+ * Whether the denial that has ended an export is undone: the policy accepts each function of its name. This reads only the policy, so
+ * that the partner cannot learn from it whether a denied function has a provider.
  */
 static bool
 is_denial_undone(const struct rib *rib, uint32_t link, const struct rib_event *end)
 {
     const struct policy *policy = rib->links[link].policy;
-    const struct rib_event *denial = rib_newest_event(rib, RIB_EVENT_REJECTED);
-    while (denial != NULL &&
-           (denial->direction != POLICY_EXPORT || session_id_link(denial->session) != link ||
-               !span_equal(denial->function, end->function))) {
-        denial = rib_older_event(denial);
-    }
-    if (policy == NULL || denial == NULL || has_export_rule(policy, denial->rule_id)) {
+    if (policy == NULL || !policy_goes_by_name(policy, POLICY_EXPORT, end->function)) {
         return false;
     }
     const struct advertisement named = { .identity = { .name = end->function,
@@ -58,7 +41,6 @@ is_denial_undone(const struct rib *rib, uint32_t link, const struct rib_event *e
     bool accepts = policy_evaluate(policy, POLICY_EXPORT, &named, rib->now, &scratch, &verdict) ==
                        POLICY_EVALUATED &&
                    verdict.action == POLICY_ACCEPT &&
-                   !policy_rule_has_conditions(policy, POLICY_EXPORT, verdict.rule) &&
                    span_equal(verdict.out.identity.name, end->passed_as);
     arena_destroy(&scratch);
     return accepts;

@@ -155,6 +155,19 @@ TEST(a_denial_that_is_undone_is_not_named)
     ck_assert_str_eq(ask(false, "ap", "a.x"), "no_provider ap");
 }
 
+#define REJECTS_VERSIONS(id)                                                                       \
+    "export: {rules: [{id: " id ", match: {function: a.x, version: '>=0.0.1'}, action: reject}, "  \
+    "{id: rest, match: {function: 'a.*'}, action: accept}]}\n"
+
+TEST(a_denial_with_conditions_is_named_with_or_without_a_provider)
+{
+    open_flows(SITE_COUNT);
+    set_policy(AP, TO_HUB, REJECTS_VERSIONS("one"));
+    rig_peer_retract(&rig, nodes[AP], function);
+    set_policy(AP, TO_HUB, REJECTS_VERSIONS("renamed"));
+    ck_assert_str_eq(ask(false, "ap", "a.x"), "policy ap");
+}
+
 TEST(an_answer_does_not_show_whether_a_denied_name_exists)
 {
     open_flows(SITE_COUNT);

@@ -77,6 +77,15 @@ bridge_find_source_link(
     return source.kind == RIB_SOURCE_LINK;
 }
 
+bool
+bridge_may_reject(
+    const struct bridge *bridge, uint32_t link, enum policy_direction direction, struct span name)
+{
+    return direction == POLICY_IMPORT
+               ? rib_rejects_name(bridge->rib, link, name)
+               : rib_find_source(bridge->rib, link, name, true).kind != RIB_SOURCE_CLUSTER;
+}
+
 /* ---- The questions of partners ---- */
 
 /* Ask the next link towards the origin, on which the function or topic has this name. */

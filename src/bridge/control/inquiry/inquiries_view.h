@@ -19,4 +19,8 @@ struct link_answer bridge_inquire(
 bool bridge_find_source_link(
     const struct bridge *bridge, uint32_t link, struct span name, uint32_t *source_link);
 
+/* Whether our policy may still keep a function from crossing the link. `name` is that on the link; an export must be of our cluster. */
+bool bridge_may_reject(
+    const struct bridge *bridge, uint32_t link, enum policy_direction direction, struct span name);
+
 #endif
