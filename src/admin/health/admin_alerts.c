@@ -392,6 +392,18 @@ time_to_find_again_ns(
                : 0;
 }
 
+/* A sync can take many rounds, and a break can be shorter than one. */
+static uint64_t
+time_up_ns(
+    const struct admin_bridge *admin, const struct bridge_link_stats *link, struct instant now)
+{
+    const struct instant down_at =
+        NOTED_LATELY(&admin->alerts.findings, link_notes, link->name)->down_at;
+    return link->state != LINK_UP ? 0
+                                  : min_u64(instant_between(link->session->up_since, now),
+                                        instant_between(down_at, now));
+}
+
 /* The certificates, connection, table and flows of a link that is down cannot be judged, so their alerts must not resolve. */
 static void
 keep_alerts(struct admin_bridge *admin, const struct bridge_link_stats *link, struct instant now)
@@ -415,9 +427,7 @@ keep_alerts(struct admin_bridge *admin, const struct bridge_link_stats *link, st
             (span_is(condition, "connection") && place == subject.text)) {
             alert->is_found = link->state != LINK_UP || !has_far_chain(&admin->admin.source, name);
         } else if (place == subject.text) {
-            /* A break can be shorter than a round, so this goes by the age of the connection. */
-            uint64_t up_ns =
-                link->state == LINK_UP ? instant_between(link->session->up_since, now) : 0;
+            uint64_t up_ns = time_up_ns(admin, link, now);
             alert->is_found = up_ns < time_to_find_again_ns(admin, link, condition) ||
                               (link->state != LINK_UP && span_is(condition, "divergence"));
         }

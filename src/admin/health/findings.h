@@ -280,6 +280,7 @@ struct link_notes {
     struct instant
         unread_until;        /* the partner's report of losses is our missing subscriber's fault */
     struct span lost_origin; /* of such flows, once it is cut off there too */
+    struct instant down_at;  /* the last round in which it was not up */
 };
 
 /* By the member's URL. */

@@ -487,6 +487,11 @@ void
 findings_check_link(struct admin_bridge *admin, uint32_t index)
 {
     const struct bridge_link_stats link = bridge_link_stats(admin->bridge, index);
+    struct findings *findings = &admin->alerts.findings;
+    const struct instant down_at = link.state == LINK_UP
+                                       ? NOTED_LAST(findings, link_notes, link.name)->down_at
+                                       : findings->now.mono;
+    NOTE(findings, link_notes, link.name)->down_at = down_at;
     if (link.state == LINK_UP) {
         check_addresses(admin, &link);
     } else if (link.disabled || link.drained) {

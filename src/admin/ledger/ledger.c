@@ -199,7 +199,11 @@ ledger_count_failure(
         call->result == call_result_index(CALL_DEADLINE_EXCEEDED)) {
         failure.waited_ns = instant_between(call->started_at, now.mono);
         /* A round trip that takes most of the call's time leaves too little for any provider. */
-        failure.place = 2 * call->rtt_ns > failure.waited_ns ? LEDGER_AT_PATH : failure.place;
+        bool is_of_far_rule =
+            call->fault == CALL_FAULT_HUB || call->fault == CALL_FAULT_ORIGIN_BRIDGE;
+        if (2 * call->rtt_ns > failure.waited_ns && !is_of_far_rule) {
+            failure.place = LEDGER_AT_PATH;
+        }
     }
     /* A partner cancels a call at its deadline, which the exporter counts as timed out. */
     bool is_cancelled = call->result == call_result_index(CALL_TIMED_OUT) &&
