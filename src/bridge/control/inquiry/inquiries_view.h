@@ -4,6 +4,7 @@
 #define BRIDGE_CONTROL_INQUIRY_INQUIRIES_VIEW_H
 
 #include "bridge/protocol/link_codec.h"
+#include "policy/policy.h"
 
 struct bridge;
 
