@@ -409,6 +409,17 @@ begin_draft(struct draft *draft, struct admin_state *state, const struct usage_r
     return true;
 }
 
+/* Whether the status is that of one error type, whose counts lack calls that have failed with another. */
+static bool
+omits_calls(const struct ledger_entry *entry, const struct ledger_status *status)
+{
+    bool omits = false;
+    for (const struct ledger_error *error = entry->errors; error != NULL; error = error->next) {
+        omits |= error != status->error && error->last_at.mono.ns >= status->baseline->since.ns;
+    }
+    return omits && status->baseline != &entry->failures;
+}
+
 static void
 report_deviation(struct admin_state *state, const struct usage_row *row,
     const struct ledger_status *status, bool of_speed, struct instant now)
@@ -427,6 +438,9 @@ report_deviation(struct admin_state *state, const struct usage_row *row,
         describe_slowness(draft.admin, &draft.finding, &draft.cause, row);
     } else {
         describe_failures(&draft, status);
+        if (omits_calls(&row->ledger_item->entry, status)) {
+            reason_add(&draft.cause, "; calls with other errors are left out");
+        }
         weigh_failures(&draft.finding, &draft.cause, baseline, &draft.group, now);
         draft.finding.function.is_down = ledger_entry_is_down(&row->ledger_item->entry, now);
     }
@@ -568,6 +582,8 @@ describe_success_rate(struct draft *draft, struct alert_fault *fault,
         recent->refused > recent->failed ? FINDING_CALLS_REFUSED : FINDING_FUNCTION_FAILING;
     draft->finding.is_mild = (double)rule->limit_value / 1e6 - rate < OUTAGE_SHARE;
     draft->finding.has_ended = has_recovered(draft);
+    draft->finding.function.is_down = ledger_entry_is_down(
+        &draft->group.rows[0]->ledger_item->entry, draft->admin->alerts.findings.now.mono);
     fault->value_billionths = (int64_t)(rate * 1e9);
     fault->limit_billionths = (int64_t)rule->limit_value * 1000;
 }

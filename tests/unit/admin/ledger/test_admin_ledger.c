@@ -627,6 +627,31 @@ TEST(a_blip_that_is_over_does_not_outlast_the_delay_of_a_rule)
     ck_assert_int_eq(alert_next(&admin_us.alerts.book.now, NULL)->state, ALERT_FIRING);
 }
 
+TEST(a_function_with_a_rule_shows_that_all_its_calls_fail)
+{
+    set_rule(CONDITION_SUCCESS_RATE, "99%", 990000, "eu.render");
+    call_each(1, 50, NULL);
+    call_each(1, 70, DATABASE_DOWN);
+    admin_alerts_run_round(&admin_us, now);
+    struct buf text;
+    buf_init(&text, &admin_us.state->mem, SIZE_MAX);
+    findings_add_metrics(&(struct admin_metrics){ .out = &text }, &admin_us.alerts.findings);
+    buf_add_u8(&text, 0);
+    ck_assert_ptr_nonnull(strstr((const char *)text.data, "harm=\"all_calls\""));
+    buf_destroy(&text);
+}
+
+TEST(the_counts_of_one_error_type_say_what_they_lack)
+{
+    for (int i = 0; i < 1020; i++) {
+        call_each(60, 2, NULL);
+        call_each(60, 1, KEY_ERROR);
+        call_each(1, i >= 1000 && i % 2 == 1, DATABASE_DOWN);
+    }
+    const char *cause = cause_of("function-failing");
+    ck_assert_msg(strstr(cause, "; calls with other errors are left out") != NULL, "got %s", cause);
+}
+
 TEST(a_rule_replaces_the_baseline)
 {
     set_rule(CONDITION_SUCCESS_RATE, "50%", 500000, "eu.render");
