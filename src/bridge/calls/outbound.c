@@ -512,7 +512,7 @@ call_member(struct bridge *bridge, struct call *call, const struct hop *hop,
         return false;
     case MEMBER_CALL_TOO_LARGE:
         return refuse(bridge, CALL_PAYLOAD_TOO_LARGE,
-            "the arguments are larger than the partner's node accepts", error);
+            "the arguments are larger than the provider's node accepts", error);
     }
     return false;
 }

@@ -290,7 +290,7 @@ why_expired(const struct call *call)
 {
     switch (call_awaits_handover(call) ? CALL_HELD : call->state) {
     case CALL_AT_NODE:
-        return "the partner's node did not answer in time";
+        return "the provider's node did not answer in time";
     case CALL_AT_SIBLING:
         return "the sibling bridge that took the call did not answer; it may have been executed";
     case CALL_ANSWERED:
@@ -364,7 +364,7 @@ take_refusal(struct bridge *bridge, struct call *call, struct span body)
         error.text = SPAN("all connections to the partner's server are busy; the call did not run");
     } else if (!overloaded) {
         error.code = CALL_NOT_FOUND;
-        error.text = SPAN("the partner's node does not serve it now; the call did not run");
+        error.text = SPAN("the provider's node does not serve it now; the call did not run");
     }
     end_attempt(bridge, call, &error);
 }
@@ -462,7 +462,7 @@ retry_take_answer(
             call->state == CALL_AT_SIBLING
                 ? bridge_call_error(bridge, CALL_LINK_DOWN, why_expired(call))
                 : bridge_call_error(bridge, CALL_REMOTE_FAILED,
-                      "the connection to the partner's node broke before it answered");
+                      "the connection to the provider's node broke before it answered");
         end_attempt(bridge, call, &error);
         break;
     }

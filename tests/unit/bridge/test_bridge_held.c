@@ -238,7 +238,7 @@ TEST(node_has_what_is_left_of_the_time)
     rig_pass(&rig, 2 * SEC_NS - 1);
     expect_held(1);
     rig_pass(&rig, 1);
-    expect_error(1, 7, CALL_DEADLINE_EXCEEDED, "the partner's node did not answer in time");
+    expect_error(1, 7, CALL_DEADLINE_EXCEEDED, "the provider's node did not answer in time");
 }
 
 static void
