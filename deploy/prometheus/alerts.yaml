@@ -110,7 +110,7 @@ groups:
         for: 2m
         labels: {severity: error}
         annotations:
-          summary: Calls over link {{ $labels.link }} of {{ $labels.instance }} avoid a provider that keeps failing
+          summary: A provider keeps failing, so calls over link {{ $labels.link }} of {{ $labels.instance }} prefer any other
           action: mpregctl usage shows the failing functions, and the log the provider (breaker.opened)
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregLinkOverloaded

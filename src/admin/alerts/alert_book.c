@@ -121,6 +121,16 @@ set_message(struct alert *alert, const char *text)
         SPAN_ARGS(printable_cut(whole, ALERT_MESSAGE_SIZE_MAX - strlen(mark))), mark);
 }
 
+void
+alert_add_remark(struct alert *alert, const char *remark)
+{
+    if (!span_starts_with(span_from_text(alert->message), span_from_text(remark))) {
+        struct reason text;
+        reason_set(&text, "%s%s", remark, alert->message);
+        set_message(alert, text.text);
+    }
+}
+
 /* An alert with only the members by which the index finds it. */
 static struct alert
 key_of(const struct alert_fault *fault)

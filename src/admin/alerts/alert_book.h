@@ -136,6 +136,8 @@ const struct alert *alert_book_find_firing(
 /* Whether alerts with this condition and subject fire, of whatever rules, and all of them are acknowledged. */
 bool alert_book_is_acknowledged(
     const struct alert_book *book, const char *condition, struct span subject);
+/* Put a remark before the alert's message, unless it is there already. It stays until a round finds the fault again. */
+void alert_add_remark(struct alert *alert, const char *remark);
 void alert_book_end_round(struct alert_book *book, struct now now);
 
 /* An alert that fired in the previous process. It is resolved unless a round finds it within ALERT_RESTORED_NS. NULL: no memory. */

@@ -430,6 +430,9 @@ keep_alerts(struct admin_bridge *admin, const struct bridge_link_stats *link, st
             uint64_t up_ns = time_up_ns(admin, link, now);
             alert->is_found = up_ns < time_to_find_again_ns(admin, link, condition) ||
                               (link->state != LINK_UP && span_is(condition, "divergence"));
+            if (alert->is_found && link->state != LINK_UP) {
+                alert_add_remark(alert, "As last seen before the link was found down: ");
+            }
         }
     }
 }

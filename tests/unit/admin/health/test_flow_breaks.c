@@ -30,6 +30,8 @@ TEST_LOOP(the_alert_of_a_stopped_topic_outlasts_a_break_unless_it_takes_another_
     cut(US, HUB);
     judge_for(40);
     ck_assert(fires("topics-stopped"));
+    ck_assert_ptr_nonnull(
+        strstr(alert_next(&admin.alerts.book.now, NULL)->message, "found down: link hub: topic"));
     if (_i == 0) {
         set_policy(HUB, DOWNSTREAM, PASSES("export", "a.*", TRANSIT));
         rig.bridges[HUB].unreachable = false;
