@@ -12,8 +12,9 @@
 
 /* The note of a partner. */
 struct still_shared {
-    struct span remark;    /* for the end of the cause of `siblings-differ` */
-    bool is_exported_here; /* this bridge exports what a sibling has unshared */
+    struct span remark; /* for the end of the cause of `siblings-differ` */
+    bool
+        is_exported_here; /* this bridge exports what a sibling has unshared, or may once its link is enabled */
 };
 
 /* `item` is of admin_partners_list_unshared(), and may come from a sibling. */
@@ -172,8 +173,9 @@ check_sibling(struct admin_bridge *admin, uint32_t link, const struct admin_sibl
         json_object_get(partner, "unshared") };
     const struct pair there = { name, sibling, find_known_policy(admin->policies, link, digests),
         admin->name, unshared };
-    bool is_here = !bridge_link_stats(admin->bridge, link).disabled && check_pair(admin, &here);
-    NOTE(findings, still_shared, span_from_text(name))->is_exported_here |= is_here;
+    bool is_disabled = bridge_link_stats(admin->bridge, link).disabled;
+    bool is_here = !is_disabled && check_pair(admin, &here);
+    NOTE(findings, still_shared, span_from_text(name))->is_exported_here |= is_here || is_disabled;
     bool is_found =
         is_here || (has_answered && json_is_false(json_object_get(partner, "blocked")) &&
                        check_pair(admin, &there));
