@@ -118,6 +118,22 @@ class AlertTest(SharedTest):
 
 
 class SiblingsTest(HostsCase):
+    def test_a_restart_does_not_revive_an_alert_whose_end_is_unsent(self):
+        def states():
+            return [one["state"] for one in us.get_json("/v1/alerts")["alerts"] if one["rule"] == "reload-refused"]
+        us = self.first_bridge("us")
+        us.append("bridge.yaml", f"alerts:\n  webhook: {{url: 'http://127.0.0.1:{free_port()}/'}}\n")
+        us.start()
+        us.append("bridge.yaml", "no_such_key: 1\n")
+        us.ctl("reload", 1)
+        await_that("it fires", lambda: states() == ["firing"])
+        us.shell(f"sed -i /no_such_key/d {us.path('bridge.yaml')}")
+        us.ctl("reload")
+        await_that("it ends", lambda: states() == ["resolved"])
+        us.stop()
+        us.start()
+        self.assertEqual(states(), ["resolved"])
+
     def test_siblings_send_a_shared_alert_once_until_its_sender_is_gone(self):
         def watch(host, *names):
             rules = "".join(f"    - {{name: {name}, when: link_down, for: 0s, severity: warning}}\n" for name in names)

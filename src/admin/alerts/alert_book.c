@@ -209,8 +209,9 @@ reopen(struct alert *alert)
 static void
 follow_severity(struct alert *alert, const struct alert_fault *fault, struct now now)
 {
-    bool rises = alert->state == ALERT_FIRING && strcmp(alert->severity, "warning") == 0 &&
-                 strcmp(fault->severity, "critical") == 0;
+    bool rises =
+        alert->state == ALERT_FIRING && strcmp(alert->severity, "warning") == 0 &&
+        (strcmp(fault->severity, "critical") == 0 || strcmp(fault->severity, "error") == 0);
     if (!rises) {
         alert->critical_at.ns = 0;
     } else if (alert->critical_at.ns == 0) {
@@ -343,14 +344,21 @@ alert_book_restore(
     return alert;
 }
 
-static void
-resolve(struct alert_book *book, struct alert *alert, struct now now)
+void
+alert_book_close(struct alert_book *book, struct alert *alert, struct wall resolved_at)
 {
+    (void)map_remove(&book->index, alert->hash, alert);
     alert->state = ALERT_RESOLVED;
-    alert->resolved_at = now.wall;
+    alert->resolved_at = resolved_at;
     list_remove(&alert->link);
     list_push(&book->past, &alert->link);
     book->past_count++;
+}
+
+static void
+resolve(struct alert_book *book, struct alert *alert, struct now now)
+{
+    alert_book_close(book, alert, now.wall);
     LOG_INFO(book->log, "alert.resolved", LOG_TEXT("alert", alert->id),
         LOG_MS("lasted_ms", instant_between(alert->since, now.mono)));
 }
@@ -369,10 +377,8 @@ alert_book_end_round(struct alert_book *book, struct now now)
         } else {
             alert->is_found = true;
         }
-        if (!alert->is_found) {
-            (void)map_remove(&book->index, alert->hash, alert);
-        }
         if (!alert->is_found && alert->state == ALERT_PENDING) {
+            (void)map_remove(&book->index, alert->hash, alert);
             forget(book, alert);
         } else if (!alert->is_found) {
             resolve(book, alert, now);

@@ -26,7 +26,7 @@
 #define ALERT_RESTORED_NS (15 * SEC_NS)
 
 /*
- * A firing warning becomes critical when the graver fault has lasted so long. So one missed answer of the sibling that carries a
+ * A firing warning becomes critical or an error when the graver fault has lasted so long. So one missed answer of the sibling that carries a
  * link's traffic pages nobody.
  */
 #define ALERT_RISE_NS (15 * SEC_NS)
@@ -109,7 +109,7 @@ struct alert {
     uint32_t unlisted_max;
     bool is_summary;
     struct instant awaited_until; /* restored and not found yet: it stays until then */
-    struct instant critical_at;   /* of a warning whose fault is critical now; else .ns 0 */
+    struct instant critical_at;   /* of a warning whose fault is graver now; else .ns 0 */
 };
 
 struct alert_book {
@@ -143,6 +143,9 @@ void alert_book_end_round(struct alert_book *book, struct now now);
 /* An alert that fired in the previous process. It is resolved unless a round finds it within ALERT_RESTORED_NS. NULL: no memory. */
 struct alert *alert_book_restore(
     struct alert_book *book, const struct alert_fault *fault, struct wall fired_at, struct now now);
+
+/* Move a firing alert to the resolved ones, as for a restored one whose end the webhook has not got. */
+void alert_book_close(struct alert_book *book, struct alert *alert, struct wall resolved_at);
 
 /* Somebody cares for it, and so for its parts. A summary is acknowledged with its last part. NULL: no alert of this id fires. */
 const struct alert *alert_book_acknowledge(

@@ -175,10 +175,11 @@ list_firing(const struct admin_state *state, bool with_messages)
         if (sender->target.url != NULL && alert->state != ALERT_PENDING &&
             !alert->is_sent_resolved) {
             (void)json_array_append_new(
-                alerts, json_pack("{s:o,s:o,s:s,s:s,s:I,s:o*,s:i,s:o,s:o}", "rule",
+                alerts, json_pack("{s:o,s:o,s:s,s:s,s:I,s:I,s:o*,s:i,s:o,s:o}", "rule",
                             admin_string(alert->rule), "subject", admin_string(alert->subject),
                             "condition", alert->condition, "severity", alert->severity, "fired_at",
-                            (json_int_t)stored_time(alert->fired_at), "message",
+                            (json_int_t)stored_time(alert->fired_at), "resolved_at",
+                            (json_int_t)stored_time(alert->resolved_at), "message",
                             with_messages ? admin_string(alert->message) : NULL, "open_severities",
                             (int)alert->open_severities, "bridge",
                             alert->has_former_name ? admin_string(sender->former_bridge.text)
@@ -220,6 +221,10 @@ restore_firing(struct admin_state *state, const json_t *alerts, struct now now)
             &state->admin->alerts.book, &fault, stored_wall(stored_number(alert, "fired_at")), now);
         if (restored != NULL) {
             restore_labels(&state->admin->alerts.sender, restored, alert);
+        }
+        if (restored != NULL && stored_number(alert, "resolved_at") > 0) {
+            alert_book_close(&state->admin->alerts.book, restored,
+                stored_wall(stored_number(alert, "resolved_at")));
         }
         /* An alert that was never sent has waited already. This process too may crash before another wait ends. */
         const json_t *sent_as = json_object_get(alert, "open_severities");

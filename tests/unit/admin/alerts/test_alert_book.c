@@ -126,6 +126,20 @@ TEST(an_alert_never_ends_before_it_starts)
     ck_assert_int_eq(past->began_at.ns, now.wall.ns);
 }
 
+TEST(an_acknowledged_warning_that_becomes_an_error_is_news)
+{
+    struct alert_fault fault = fault_of("eu", 0);
+    fault.severity = "warning";
+    const struct alert *alert = alert_book_tell(&book, &fault, now);
+    ck_assert_ptr_nonnull(alert_book_acknowledge(&book, SPAN("link-down:eu:1"), now.wall));
+    fault.severity = "error";
+    alert_book_tell(&book, &fault, now);
+    pass(ALERT_RISE_NS / SEC_NS);
+    alert_book_tell(&book, &fault, now);
+    ck_assert_str_eq(alert->severity, "error");
+    ck_assert_int_eq(alert->acknowledged_at.ns, 0);
+}
+
 TEST(only_what_fires_can_be_acknowledged)
 {
     judge("eu", SEC_NS);
