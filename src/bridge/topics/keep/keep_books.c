@@ -195,9 +195,9 @@ keep_drop_all(struct bridge *bridge, struct kept_stream *stream, enum topic_resu
 {
     struct spool_cursor cursor = stream->spool.head;
     struct spool_record record;
-    while (stream->link != NULL && spool_peek(&stream->spool, &cursor, &record) &&
-           record.number < stream->sent_end) {
-        keep_settle(bridge, stream, &record, TOPIC_UNCERTAIN);
+    while (stream->link != NULL && spool_peek(&stream->spool, &cursor, &record)) {
+        keep_settle(
+            bridge, stream, &record, record.number < stream->sent_end ? TOPIC_UNCERTAIN : result);
     }
     keep_count_unread(bridge, stream, stream->books.waiting, result);
     spool_clear(&stream->spool);
