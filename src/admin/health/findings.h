@@ -268,8 +268,9 @@ struct finding_notes {
 /* By the link's name. The certificate of all links has the empty name. */
 struct link_notes {
     bool has_certificate;
-    bool has_expired_certificate;
-    bool has_expired_list; /* in its `crl_file` */
+    bool has_expired_certificate;         /* or an expired authority in its chain */
+    bool has_expired_cluster_certificate; /* likewise of `cluster.tls`; only with the empty name */
+    bool has_expired_list;                /* in its `crl_file` */
     bool was_down_before_stop;
     bool was_silent;        /* while `partner-unreachable` last held */
     bool has_failures_rule; /* that alerts for its refused calls */

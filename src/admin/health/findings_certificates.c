@@ -29,7 +29,6 @@ check_renewal(void *owner, const struct tls_expiry *item)
     struct link_notes *notes =
         NOTE(&admin->alerts.findings, link_notes, span_from_text(item->link));
     notes->has_certificate = true;
-    notes->has_expired_certificate |= item->end.ns < admin->alerts.findings.now.wall.ns;
     uint64_t lifetime_ns = (uint64_t)item->end.ns - (uint64_t)item->start.ns;
     if (lifetime_ns < TLS_WARNING_NS ||
         admin->alerts.findings.now.wall.ns < item->end.ns - (int64_t)(lifetime_ns / 4)) {
@@ -71,8 +70,16 @@ check_expiry(void *owner, const struct tls_expiry *item)
     }
     /* Our operator keeps `crl_file` current, although its lists are the partner's. */
     bool is_list = item->kind == TLS_ITEM_REVOCATIONS;
-    NOTE(&admin->alerts.findings, link_notes, span_from_text(item->link))->has_expired_list |=
-        is_list && item->end.ns < now.ns;
+    struct link_notes *notes =
+        NOTE(&admin->alerts.findings, link_notes, span_from_text(item->link));
+    if (item->end.ns < now.ns) {
+        bool is_of_own_chain = !is_list && !item->of_peer && !item->of_authority_file;
+        notes->has_expired_list |= is_list;
+        notes->has_expired_certificate |=
+            is_of_own_chain && check->use == RUNTIME_CERTIFICATE_LINKS;
+        notes->has_expired_cluster_certificate |=
+            is_of_own_chain && check->use == RUNTIME_CERTIFICATE_CLUSTER;
+    }
     reason_set(&cause, "The %s %s", is_list ? "revocation list of" : tls_item_kind_name(item->kind),
         item->name);
     if (item->link != NULL) {

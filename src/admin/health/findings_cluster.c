@@ -23,8 +23,13 @@ describe_check(const struct member_node *node, struct span own_url, enum finding
         SPAN_ARGS(node->url));
     switch (node->check) {
     case MEMBER_CHECK_ABSENT:
-    case MEMBER_CHECK_PASSED:
         break;
+    case MEMBER_CHECK_PASSED:
+        /* A firewall that refuses new connections leaves the open ones, on which the checks pass. */
+        *kind = FINDING_SERVER_NOT_DIALED;
+        reason_add(cause, "takes no new connection, so it gets no publications: %s",
+            reason_escape(node->feed_error).text);
+        return node->feed_error.size > 0;
     case MEMBER_CHECK_DISCONNECTED:
         *kind = FINDING_MEMBER_DISCONNECTED;
         reason_add(
@@ -120,9 +125,26 @@ fails_at_sibling(const struct admin_bridge *admin, struct span url)
     return false;
 }
 
+/* No member accepts a connection with our expired certificate, so a fault of connections is then ours. `cause` gets the finding's text. */
+static void
+blame_own_certificate(
+    const struct findings *findings, struct finding *finding, struct reason *cause)
+{
+    if (NOTED_LAST(findings, link_notes, SPAN_NONE)->has_expired_cluster_certificate) {
+        reason_set(cause, "%s; our certificate of cluster.tls has expired", finding->cause);
+        finding->cause = cause->text;
+        finding->party = PARTY_BRIDGE;
+        finding->remedy = "renew that certificate";
+    }
+}
+
 static void
 report_member(struct admin_bridge *admin, struct finding finding)
 {
+    struct reason cause;
+    if (finding.kind != FINDING_MEMBER_SILENT && finding.kind != FINDING_OFFERS_NOT_LISTED) {
+        blame_own_certificate(&admin->alerts.findings, &finding, &cause);
+    }
     finding.is_mild = finding.is_mild && !fails_at_sibling(admin, finding.subject);
     finding.remedy = finding.remedy != NULL ? finding.remedy : finding_row(finding.kind)->remedy;
     finding.is_uncovered = !siblings_have_imports(admin);
@@ -420,7 +442,8 @@ static void
 check_cluster_lost(struct admin_bridge *admin, bool is_lost, bool is_covered)
 {
     struct findings *findings = &admin->alerts.findings;
-    const struct finding finding = { .kind = FINDING_CLUSTER_LOST,
+    struct reason cause;
+    struct finding finding = { .kind = FINDING_CLUSTER_LOST,
         .cause = "No MPREG server or node of the cluster is connected",
         .is_mild = is_covered,
         .is_uncovered = !siblings_have_imports(admin),
@@ -433,6 +456,7 @@ check_cluster_lost(struct admin_bridge *admin, bool is_lost, bool is_covered)
                                              ? is_lost || findings->cluster.is_back
                                              : is_lost && was_back;
     if (is_lost || findings->cluster.is_in_crash_loop) {
+        blame_own_certificate(findings, &finding, &cause);
         findings_report(admin, &finding);
     }
 }

@@ -146,7 +146,7 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
         bridge_link_view_name(bridge_link_view(link)), error[0] == '\0' ? "" : ": ", error);
     findings_add_refused_dial(&cause, admin, link);
     if (findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
-        reason_add(&cause, "; our certificate has expired");
+        reason_add(&cause, "; our certificate has expired, or its authority has");
     }
     const char *cover = flow_ways_find_cover(admin, link);
     if (cover != NULL) {

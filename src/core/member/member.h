@@ -487,6 +487,7 @@ struct member_node {
     enum member_check_result check; /* on a bridge */
     const struct addresses *addresses;
     struct span dial_error; /* of our last dial, if that has failed */
+    struct span feed_error; /* feeds_dial_error() */
     bool known_status;      /* a STATUS was seen */
     struct wall status_at;
     bool status_ok;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* member_nodes.c - questions about other nodes. */
 #include "core/member/member_state.h"
+#include "core/member/topics/feeds.h"
 
 static struct conn_id
 connection_to(const struct member *member, struct span url)
@@ -113,6 +114,7 @@ member_next_node(
         .is_server = status->is_server,
         .check = member_check_result(member, node),
         .dial_error = dial_error(member, node),
+        .feed_error = feeds_dial_error(member, peer_text_span(&node->url)),
         .addresses = &node->addresses,
         .known_status = status->known,
         .status_at = status->timestamp,

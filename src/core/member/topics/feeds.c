@@ -46,6 +46,9 @@ struct label_count {
     struct span label; /* follows the struct */
 };
 
+/* So many refused dials in a row are no restart of the server. */
+#define REFUSALS_MAX 3u
+
 struct feed {
     struct list in_member;
     const struct peer *peer; /* NULL: the feed is parked */
@@ -60,8 +63,10 @@ struct feed {
     size_t queued_size;
     /* The connection of its own, to a server: */
     struct conn_id conn;
-    uint64_t dial_ticket;   /* 0: no dial is under way */
-    struct instant dial_at; /* no dial begins sooner */
+    uint64_t dial_ticket;     /* 0: no dial is under way */
+    struct instant dial_at;   /* no dial begins sooner */
+    uint32_t refusal_count;   /* of dials, in a row */
+    struct peer_text refusal; /* of the last one */
     bool congested;
     struct instant
         silence_counts_until; /* until then, a silence of the whole server explains a missed ping */
@@ -624,12 +629,25 @@ feeds_abandon(struct member *member, struct span node_id)
     }
 }
 
+struct span
+feeds_dial_error(const struct member *member, struct span node_id)
+{
+    LIST_EACH (const struct feed, feed, &member->feeds, in_member) {
+        if (feed->refusal_count >= REFUSALS_MAX &&
+            span_equal(peer_text_span(&feed->url), node_id)) {
+            return peer_text_span(&feed->refusal);
+        }
+    }
+    return SPAN_NONE;
+}
+
 static void
 take_event(struct member *member, struct feed *feed, const struct event *event)
 {
     feed->dial_ticket = 0;
     feed->congested = event->kind == EVENT_CONGESTED;
     if (event->kind == EVENT_OPENED) {
+        feed->refusal_count = 0;
         feed->conn = event->conn;
         feed->is_stalled = false;
         feed->used_at = member->now->mono;
@@ -638,6 +656,10 @@ take_event(struct member *member, struct feed *feed, const struct event *event)
                            (span_starts_with(event->reason, SPAN("keepalive ping timeout")) ||
                                span_starts_with(event->reason, SPAN("nothing heard")));
         bool refused = event->kind == EVENT_REFUSED;
+        if (refused) {
+            feed->refusal_count++;
+            peer_text_set_cut(&feed->refusal, event->reason);
+        }
         /* Drop the queued kept publications. The exporter sends them again, in order with those that the connection has lost. */
         if (feed->confirmed < feed->sent) {
             lose_queue(member, feed, true);

@@ -112,4 +112,7 @@ void feeds_sweep(struct member *member);
 /* The peer goes. With `actions`, its feeds close their connections, and are parked if it was silent. */
 void feeds_free(struct member *member, const struct peer *peer, struct actions *actions);
 
+/* Why the connection for a server's publications keeps failing to open; empty if it does not. */
+struct span feeds_dial_error(const struct member *member, struct span node_id);
+
 #endif

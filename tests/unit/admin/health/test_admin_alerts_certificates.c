@@ -68,6 +68,17 @@ TEST(a_short_certificate_of_a_peer_alerts_in_its_last_tenth)
     expect_state("resolved", "the partner's side of link eu");
 }
 
+/* Row 0: the authority is in our chain. Row 1: it is only in the file of trusted ones. */
+TEST_LOOP(our_expired_authority_counts_as_our_expired_certificate, 0, 2)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    admin_us.admin.source.list_expiries = list_expiry;
+    expiry = (struct tls_expiry){ TLS_ITEM_AUTHORITY, .of_authority_file = _i == 1, .end = { 1 } };
+    judge();
+    findings_begin_round(&admin_us.alerts.findings, rig->now);
+    ck_assert(findings_has_expired_certificate(&admin_us.alerts.findings, SPAN("eu")) == (_i == 0));
+}
+
 TEST(the_end_of_a_revocation_list_is_not_that_of_its_issuer)
 {
     begin(CONDITION_CERTIFICATE, 7 * 24 * 3600 * SEC_NS, LINK_WINDOW_5_MINUTES);

@@ -168,6 +168,20 @@ TEST(another_close_and_a_refused_dial_are_followed_by_a_dial)
     ck_assert_uint_eq(rig_count(&rig, rig_open_identified(&rig, SERVER), "\"later\""), 1);
 }
 
+TEST(dials_that_keep_failing_are_shown_until_one_succeeds)
+{
+    tell(EVENT_CLOSED, "reset");
+    ck_assert_int_eq(publish("\"later\"", true), MEMBER_CALL_OK);
+    for (int i = 0; i < 3; i++) {
+        ck_assert_uint_eq(feeds_dial_error(rig.member, SPAN(SERVER)).size, 0);
+        (void)rig_await_dial(&rig, SERVER);
+        rig_refuse(&rig, SERVER);
+    }
+    ck_assert_uint_gt(feeds_dial_error(rig.member, SPAN(SERVER)).size, 0);
+    (void)rig_open_identified(&rig, SERVER);
+    ck_assert_uint_eq(feeds_dial_error(rig.member, SPAN(SERVER)).size, 0);
+}
+
 TEST(a_fence_follows_the_queue_and_confirms_only_what_was_before_it)
 {
     tell(EVENT_CONGESTED, NULL);
