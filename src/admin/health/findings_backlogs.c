@@ -66,6 +66,11 @@ findings_is_backlog_unread(const struct admin_link *link, const struct backlog_v
     if (stream->state != KEEP_NO_CARRIER || !link->is_up) {
         return stream->state == KEEP_NO_SUBSCRIBER;
     }
+    /* A partner that has lost its cluster takes nothing, and knows of no subscriber. */
+    if (link->stats.has_streams &&
+        !admin_session_topics(link, POLICY_EXPORT).heard->knows_subscribers) {
+        return true;
+    }
     const struct admin_siblings *siblings = &link->admin->siblings;
     SIBLINGS_EACH (i, siblings) {
         if (is_unread_at_sibling(siblings->slots[i].entry, link->stats.name, stream->rule_id)) {

@@ -25,6 +25,7 @@ struct interest_notes {
 struct loss_notes {
     bool is_intended;
     struct instant unread_at; /* when a backlog at this limit last had no subscriber; 0: never */
+    struct instant closed_at; /* when an operator last had the link closed; 0: never */
     struct instant lost_at;   /* the latest loss; 0: none yet */
     uint64_t pause_ns;        /* the longest between two losses of the present event */
 };
@@ -372,6 +373,18 @@ was_of_unread_backlog(struct findings *findings, const struct admin_link *link, 
            instant_between(unread_at, link->now.mono) <= age_ns + SUBSCRIBERS_WAIT_NS + ONGOING_NS;
 }
 
+/* Whether the latest loss, `age_ns` ago, came while an operator had the link closed. Each round must ask. */
+static bool
+was_while_closed(
+    struct findings *findings, const struct admin_link *link, struct span key, uint64_t age_ns)
+{
+    const struct instant closed_at = link->stats.disabled || link->stats.drained
+                                         ? link->now.mono
+                                         : NOTED_LAST(findings, loss_notes, key)->closed_at;
+    NOTE(findings, loss_notes, key)->closed_at = closed_at;
+    return closed_at.ns != 0 && instant_between(closed_at, link->now.mono) <= age_ns + ONGOING_NS;
+}
+
 /* Whether the losses, the latest `age_ns` ago, have stayed away for twice their longest pause. A publisher in bursts has such pauses. Each round must ask. */
 static bool
 have_losses_stopped(struct findings *findings, struct span key, struct instant now, uint64_t age_ns)
@@ -431,6 +444,12 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             .is_uncertain = is_result(result, TOPIC_UNCERTAIN),
             .needs_repair = is_result(result, TOPIC_DISK_FAILED),
         };
+        if (was_while_closed(&admin->alerts.findings, link, span_from_text(key.text), age_ns) &&
+            finding.party == PARTY_PATH) {
+            finding.party = PARTY_BRIDGE;
+            finding.remedy = "a backlog reaches its limits also while its link is disabled or "
+                             "drained: enable the link, or raise them";
+        }
         if (direction == POLICY_EXPORT && was_of_unread_backlog(&admin->alerts.findings, link,
                                               result, span_from_text(key.text), age_ns)) {
             finding.party = PARTY_PARTNER_CLUSTER;

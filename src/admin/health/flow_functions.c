@@ -352,7 +352,15 @@ add_cause(struct reason *message, struct finding *finding, struct admin_bridge *
     bool has_fault = fault->party != PARTY_OF_ROW && !fault->is_own_link;
     /* An unreachable route leaves the cause open, so evidence replaces its text. */
     bool has_own_text = used->is_withdrawn || !has_fault;
-    if (is_drained(admin, used->flow.link)) {
+    bool is_of_drain = is_drained(admin, used->flow.link);
+    if (is_of_drain &&
+        (absences_is_of_provider(used->loss.state) ||
+            used->loss.state.reason == PRUNE_POLICY_REJECTED) &&
+        used->loss.state.is_gone) {
+        add_withdrawal(message, finding, admin, used);
+        reason_add(message,
+            "; the link has been drained on this bridge since, so it would not see a return");
+    } else if (is_of_drain) {
         add_drain(message, finding, admin, &used->flow);
     } else if (used->is_withdrawn) {
         add_withdrawal(message, finding, admin, used);

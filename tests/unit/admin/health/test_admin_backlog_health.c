@@ -61,6 +61,22 @@ TEST(what_expires_during_the_wait_for_further_subscribers_is_no_fault_of_the_pat
     findings_destroy(&admin.alerts.findings);
 }
 
+/* Row 0: we disable the link. Row 1: the partner loses its cluster, and so ends its term. */
+TEST_LOOP(what_expires_while_nobody_takes_it_is_no_fault_of_the_path, 0, 2)
+{
+    open_with_backlog("topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1m}, ") "}\n", "ab");
+    admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &no_alerts };
+    if (_i == 0) {
+        ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
+    } else {
+        rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .imports = true });
+    }
+    pass(55 * SEC_NS);
+    run(6);
+    ck_assert_str_eq(party_of_loss(), _i == 0 ? "bridge" : "partner_cluster");
+    findings_destroy(&admin.alerts.findings);
+}
+
 /* Only the partner's checkpoints show the other sender. Without its notes, nothing says whether it keeps. */
 TEST(a_sending_sibling_that_is_not_heard_may_keep)
 {

@@ -130,3 +130,14 @@ TEST(a_function_that_went_with_a_drain_is_not_called_withdrawn)
     ck_assert_msg(strstr(cause, "went with a connection") != NULL, "got %s", cause);
     json_decref(own);
 }
+
+TEST(a_drain_is_not_blamed_for_an_earlier_loss)
+{
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    rig_peer_retract(&rig, nodes[AP], (struct rib_facts){ .name = "a.f" });
+    judge_for(70);
+    command(US, TO_HUB, LINK_VERB_DRAIN);
+    judge_for(20);
+    ck_assert_str_eq(admin_get_text(find_finding("function-lost"), "party"), "partner_cluster");
+}
