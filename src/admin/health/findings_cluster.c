@@ -27,7 +27,7 @@ describe_check(const struct member_node *node, struct span own_url, enum finding
     case MEMBER_CHECK_PASSED:
         /* A firewall that refuses new connections leaves the open ones, on which the checks pass. */
         *kind = FINDING_SERVER_NOT_DIALED;
-        reason_add(cause, "takes no new connection, so it gets no publications: %s",
+        reason_add(cause, "takes no new connection, so it misses publications: %s",
             reason_escape(node->feed_error).text);
         return node->feed_error.size > 0;
     case MEMBER_CHECK_DISCONNECTED:

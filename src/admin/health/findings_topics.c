@@ -25,9 +25,12 @@ struct interest_notes {
 struct loss_notes {
     bool is_intended;
     struct instant unread_at; /* when a backlog at this limit last had no subscriber; 0: never */
-    struct instant closed_at; /* when an operator last had the link closed; 0: never */
-    struct instant lost_at;   /* the latest loss; 0: none yet */
-    uint64_t pause_ns;        /* the longest between two losses of the present event */
+    struct instant
+        closed_since; /* the last time in which an operator had the link closed; 0: none */
+    struct instant closed_until;
+    bool is_closed;
+    struct instant lost_at; /* the latest loss; 0: none yet */
+    uint64_t pause_ns;      /* the longest between two losses of the present event */
 };
 
 /* Whether the partner still wants what it wanted when our rules last passed some of it. Each round must ask. */
@@ -378,11 +381,16 @@ static bool
 was_while_closed(
     struct findings *findings, const struct admin_link *link, struct span key, uint64_t age_ns)
 {
-    const struct instant closed_at = link->stats.disabled || link->stats.drained
-                                         ? link->now.mono
-                                         : NOTED_LAST(findings, loss_notes, key)->closed_at;
-    NOTE(findings, loss_notes, key)->closed_at = closed_at;
-    return closed_at.ns != 0 && instant_between(closed_at, link->now.mono) <= age_ns + ONGOING_NS;
+    const struct loss_notes last = *NOTED_LAST(findings, loss_notes, key);
+    struct loss_notes *notes = NOTE(findings, loss_notes, key);
+    const struct instant lost_at = { link->now.mono.ns - age_ns };
+    notes->is_closed = link->stats.disabled || link->stats.drained;
+    /* The notes begin with the first loss, which may be younger than the closing. */
+    const struct instant start = last.lost_at.ns == 0 ? lost_at : link->now.mono;
+    notes->closed_since = notes->is_closed && !last.is_closed ? start : last.closed_since;
+    notes->closed_until = notes->is_closed ? link->now.mono : last.closed_until;
+    return notes->closed_since.ns != 0 && lost_at.ns >= notes->closed_since.ns &&
+           instant_between(notes->closed_until, lost_at) <= ONGOING_NS;
 }
 
 /* Whether the losses, the latest `age_ns` ago, have stayed away for twice their longest pause. A publisher in bursts has such pauses. Each round must ask. */

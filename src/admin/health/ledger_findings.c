@@ -562,6 +562,23 @@ has_recovered(const struct draft *draft)
         draft->group.total_calls - bad, bad);
 }
 
+/* Whether all calls fail in some row, and no row's latest call of that time has succeeded. */
+static bool
+is_group_down(const struct usage_group *group, struct instant now)
+{
+    bool is_down = false;
+    bool works = false;
+    for (size_t i = 0; i < group->count; i++) {
+        const struct ledger_item *item = group->rows[i]->ledger_item;
+        if (item != NULL) {
+            is_down |= ledger_entry_is_down(&item->entry, now);
+            works |= item->entry.run.calls == 0 &&
+                     instant_between(item->entry.run.last_at, now) < LEDGER_DOWN_NS;
+        }
+    }
+    return is_down && !works;
+}
+
 static void
 describe_success_rate(struct draft *draft, struct alert_fault *fault,
     const struct config_alert *rule, uint64_t period_ns)
@@ -582,8 +599,8 @@ describe_success_rate(struct draft *draft, struct alert_fault *fault,
         recent->refused > recent->failed ? FINDING_CALLS_REFUSED : FINDING_FUNCTION_FAILING;
     draft->finding.is_mild = (double)rule->limit_value / 1e6 - rate < OUTAGE_SHARE;
     draft->finding.has_ended = has_recovered(draft);
-    draft->finding.function.is_down = ledger_entry_is_down(
-        &draft->group.rows[0]->ledger_item->entry, draft->admin->alerts.findings.now.mono);
+    draft->finding.function.is_down =
+        is_group_down(&draft->group, draft->admin->alerts.findings.now.mono);
     fault->value_billionths = (int64_t)(rate * 1e9);
     fault->limit_billionths = (int64_t)rule->limit_value * 1000;
 }

@@ -548,6 +548,13 @@ TEST(publications_expire_in_time_after_a_step_of_the_clock)
     expect_books(0, 1, TOPIC_EXPIRED, 1);
     pass(20 * SEC_NS);
     expect_books(0, 0, TOPIC_EXPIRED, 2);
+    struct recent_topics recent;
+    bridge_view_recent_topics(us(), TO_EU, POLICY_EXPORT, &recent);
+    uint64_t dropped = 0;
+    for (uint32_t i = 0; i < recent.count; i++) {
+        dropped += recent.items[i].use.dropped;
+    }
+    ck_assert_uint_eq(dropped, 2);
 }
 
 TEST(a_clock_that_was_behind_for_a_moment_prolongs_no_older_publication)

@@ -77,6 +77,19 @@ TEST_LOOP(what_expires_while_nobody_takes_it_is_no_fault_of_the_path, 0, 2)
     findings_destroy(&admin.alerts.findings);
 }
 
+TEST(closing_a_link_takes_no_blame_for_an_earlier_loss)
+{
+    open_with_backlog("topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1m}, ") "}\n", "");
+    admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &no_alerts };
+    run(1);
+    bridge_session(us(), TO_EU)->topics.counters[POLICY_EXPORT].results[TOPIC_EXPIRED]++;
+    run(5);
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
+    run(5);
+    ck_assert_str_eq(party_of_loss(), "path");
+    findings_destroy(&admin.alerts.findings);
+}
+
 /* Only the partner's checkpoints show the other sender. Without its notes, nothing says whether it keeps. */
 TEST(a_sending_sibling_that_is_not_heard_may_keep)
 {
