@@ -26,6 +26,9 @@
 #define FORGOTTEN_NS   (5 * MINUTE_NS)
 #define MISSED_BAD_MIN 4.0
 
+/* Bad calls that come more often, as the trials of a breaker do, continue the earlier ones and get no new start. */
+#define QUIET_NS (2 * ENDED_NS)
+
 /* Good calls show an end only if the deviation would rarely give so many in a row. */
 #define LULL_CHANCE_MAX 0.05
 
@@ -204,6 +207,8 @@ baseline_add(struct baseline *baseline, const struct baseline_rule *rule,
         return;
     }
     const struct instant began_at = { now.ns - min_u64(waited_ns, now.ns) };
+    bool was_quiet = instant_between(baseline->any_bad_at, now) >= QUIET_NS;
+    baseline->any_bad_at = counts.bad > 0 ? now : baseline->any_bad_at;
     if (!baseline->is_significant) {
         extend_deviation(baseline, rule, counts, began_at, now);
         return;
@@ -213,7 +218,7 @@ baseline_add(struct baseline *baseline, const struct baseline_rule *rule,
     }
     const enum baseline_state state = baseline_state(baseline, rule, now);
     bool relapses = extend_relapse(baseline, rule, counts, began_at);
-    if (counts.bad > 0 && baseline->recovery.calls > 0 && state != BASELINE_DEVIATES) {
+    if (counts.bad > 0 && baseline->recovery.calls > 0 && state != BASELINE_DEVIATES && was_quiet) {
         baseline->resumed_at = baseline->relapse.calls > 0 ? baseline->relapse_since : began_at;
     }
     baseline->recovery = sum_of(baseline->recovery, counts);

@@ -42,6 +42,7 @@ struct baseline {
     struct instant relapse_since;
     struct instant since;       /* the first bad call of the deviation */
     struct instant last_bad_at; /* and its last one */
+    struct instant any_bad_at;  /* the last bad call of the deviation or its recovery; not stored */
     struct instant resumed_at;  /* `since`, or the first bad call after the deviation had ended */
     struct instant recovery_since;
     struct instant halved_at;  /* `usual` is halved each day, so that it follows slow changes */

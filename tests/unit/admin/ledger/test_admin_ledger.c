@@ -339,6 +339,19 @@ expect_ledger_state(const char *state)
     json_decref(part);
 }
 
+TEST(the_trials_of_a_breaker_do_not_restart_an_outage)
+{
+    call_each(1, 100, NULL);
+    call_each(1, 150, DATABASE_DOWN);
+    call_each(1, 12, NULL);
+    call_each(1, 2, DATABASE_DOWN);
+    admin_alerts_run_round(&admin_us, now);
+    json_t *verdict = findings_describe_verdict(&admin_us, NULL, now.wall);
+    ck_assert_msg(
+        strstr(text_at(verdict, "text"), "(2 min)") != NULL, "%s", text_at(verdict, "text"));
+    json_decref(verdict);
+}
+
 TEST(a_new_outage_after_a_repair_has_its_own_start)
 {
     call_each(1, 100, NULL);
