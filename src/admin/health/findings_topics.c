@@ -25,12 +25,8 @@ struct interest_notes {
 struct loss_notes {
     bool is_intended;
     struct instant unread_at; /* when a backlog at this limit last had no subscriber; 0: never */
-    struct instant
-        closed_since; /* the last time in which an operator had the link closed; 0: none */
-    struct instant closed_until;
-    bool is_closed;
-    struct instant lost_at; /* the latest loss; 0: none yet */
-    uint64_t pause_ns;      /* the longest between two losses of the present event */
+    struct instant lost_at;   /* the latest loss; 0: none yet */
+    uint64_t pause_ns;        /* the longest between two losses of the present event */
 };
 
 /* Whether the partner still wants what it wanted when our rules last passed some of it. Each round must ask. */
@@ -376,21 +372,44 @@ was_of_unread_backlog(struct findings *findings, const struct admin_link *link, 
            instant_between(unread_at, link->now.mono) <= age_ns + SUBSCRIBERS_WAIT_NS + ONGOING_NS;
 }
 
-/* Whether the latest loss, `age_ns` ago, came while an operator had the link closed. Each round must ask. */
-static bool
-was_while_closed(
-    struct findings *findings, const struct admin_link *link, struct span key, uint64_t age_ns)
+/* By link: the last time in which an operator of either end had it disabled or drained. */
+struct closing_notes {
+    struct instant since;
+    struct instant until;
+    enum finding_party party; /* of that operator; PARTY_OF_ROW: there was no such time */
+    bool is_closed;
+};
+
+static void
+note_closing(struct findings *findings, const struct admin_link *link)
 {
-    const struct loss_notes last = *NOTED_LAST(findings, loss_notes, key);
-    struct loss_notes *notes = NOTE(findings, loss_notes, key);
+    const struct link_session_stats *session = link->stats.session;
+    struct closing_notes notes = *NOTED_LAST(findings, closing_notes, link->stats.name);
+    bool is_here = link->stats.disabled || link->stats.drained;
+    bool is_closed = is_here || (!link->is_up && session->ended_far &&
+                                    session->last_cause == CONN_CAUSE_DISABLED);
+    if (is_closed) {
+        notes.since = notes.is_closed ? notes.since : link->now.mono;
+        notes.until = link->now.mono;
+        notes.party = is_here ? PARTY_BRIDGE : PARTY_PARTNER_BRIDGE;
+    }
+    notes.is_closed = is_closed;
+    *NOTE(findings, closing_notes, link->stats.name) = notes;
+}
+
+/* A loss that came, `age_ns` ago, while an operator had the link closed is no fault of the path. */
+static void
+blame_closing(const struct findings *findings, const struct admin_link *link, uint64_t age_ns,
+    struct finding *finding)
+{
+    const struct closing_notes *notes = NOTED(findings, closing_notes, link->stats.name);
     const struct instant lost_at = { link->now.mono.ns - age_ns };
-    notes->is_closed = link->stats.disabled || link->stats.drained;
-    /* The notes begin with the first loss, which may be younger than the closing. */
-    const struct instant start = last.lost_at.ns == 0 ? lost_at : link->now.mono;
-    notes->closed_since = notes->is_closed && !last.is_closed ? start : last.closed_since;
-    notes->closed_until = notes->is_closed ? link->now.mono : last.closed_until;
-    return notes->closed_since.ns != 0 && lost_at.ns >= notes->closed_since.ns &&
-           instant_between(notes->closed_until, lost_at) <= ONGOING_NS;
+    if (finding->party == PARTY_PATH && notes->party != PARTY_OF_ROW &&
+        lost_at.ns >= notes->since.ns && instant_between(notes->until, lost_at) <= ONGOING_NS) {
+        finding->party = notes->party;
+        finding->remedy = "the link was disabled or drained at that time. A backlog reaches its "
+                          "limits then too, so enable the link sooner, or raise them";
+    }
 }
 
 /* Whether the losses, the latest `age_ns` ago, have stayed away for twice their longest pause. A publisher in bursts has such pauses. Each round must ask. */
@@ -452,12 +471,7 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             .is_uncertain = is_result(result, TOPIC_UNCERTAIN),
             .needs_repair = is_result(result, TOPIC_DISK_FAILED),
         };
-        if (was_while_closed(&admin->alerts.findings, link, span_from_text(key.text), age_ns) &&
-            finding.party == PARTY_PATH) {
-            finding.party = PARTY_BRIDGE;
-            finding.remedy = "a backlog reaches its limits also while its link is disabled or "
-                             "drained: enable the link, or raise them";
-        }
+        blame_closing(&admin->alerts.findings, link, age_ns, &finding);
         if (direction == POLICY_EXPORT && was_of_unread_backlog(&admin->alerts.findings, link,
                                               result, span_from_text(key.text), age_ns)) {
             finding.party = PARTY_PARTNER_CLUSTER;
@@ -527,6 +541,7 @@ note_link(struct admin_bridge *admin, const struct admin_link *link)
     if (findings_is_new_partner(&admin->alerts.findings, &link->stats)) {
         bridge_report_new_partner(admin->bridge, link->stats.index);
     }
+    note_closing(&admin->alerts.findings, link);
     check_partner(admin, link);
     check_gap(admin, link);
     findings_check_transit(admin, link);

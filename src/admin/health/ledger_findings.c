@@ -111,6 +111,15 @@ ask_path(struct draft *draft, const struct ledger_error *error)
         return;
     }
     draft->fault = flow_find_fault(draft->admin, &draft->flow);
+    if (draft->fault.is_own_link) {
+        const struct bridge_link_stats link =
+            bridge_link_stats(draft->admin->bridge, draft->flow.link);
+        draft->fault.party = link.disabled || link.drained               ? PARTY_BRIDGE
+                             : draft->fault.cause == LINK_CAUSE_DISABLED ? PARTY_PARTNER_BRIDGE
+                                                                         : PARTY_PATH;
+        draft->fault.federation =
+            draft->fault.party == PARTY_BRIDGE ? (struct reason){ "" } : draft->fault.federation;
+    }
     if (draft->fault.party != PARTY_OF_ROW) {
         NOTE(findings, obstacle_notes, finding->subject)->error_at_ns = error->last_at.mono.ns;
         flow_blame(draft->admin, &draft->flow, finding, draft->fault.party,

@@ -141,3 +141,27 @@ TEST(a_drain_is_not_blamed_for_an_earlier_loss)
     judge_for(20);
     ck_assert_str_eq(admin_get_text(find_finding("function-lost"), "party"), "partner_cluster");
 }
+
+TEST(refusals_are_not_blamed_on_the_path_while_we_have_disabled_the_link)
+{
+    const struct call_error error = { .code = CALL_NOT_FOUND };
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    const struct function_use *use =
+        LIST_FIRST(struct function_use, &admin.state->uses.all, in_all);
+    struct call_record refused = { .direction = POLICY_IMPORT,
+        .session = use->session,
+        .function = SPAN("a.f"),
+        .route_id = use->row->route_id,
+        .result = call_result_index(error.code),
+        .error = &error };
+    for (int i = 0; i < 30; i++) {
+        refused.started_at = rig.now.mono;
+        ck_assert_ptr_nonnull(usage_count(&admin.state->usage, &refused, rig.now));
+        judge_for(1);
+    }
+    command(US, TO_HUB, LINK_VERB_DISABLE);
+    judge_for(3);
+    ck_assert_str_ne(admin_get_text(find_finding("calls-refused"), "party"), "path");
+    ck_assert_ptr_nonnull(find_finding("calls-refused"));
+}
