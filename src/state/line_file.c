@@ -211,6 +211,9 @@ line_file_move(struct line_file *file, const char *path)
 {
     log_opener_announce(path);
     state_sync_lock(&file->sync);
+    if (strcmp(file->path, path) != 0 && !file->status.has_lost_opener) {
+        file->status.fault.text[0] = '\0'; /* it is about the former file */
+    }
     (void)snprintf(file->path, sizeof(file->path), "%s", path);
     state_sync_unlock(&file->sync);
 }

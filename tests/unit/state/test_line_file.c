@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include <sched.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -70,4 +71,20 @@ TEST(a_torn_line_of_an_earlier_process_is_ended)
     ck_assert_int_eq(fclose(file), 0);
     run_with(SPAN("three\n"), SPAN("four\n"), 60);
     expect_text("one\ntw\nthree\nfour\n");
+}
+
+TEST(the_fault_of_a_file_ends_with_the_move_to_another)
+{
+    struct line_file *file = line_file_create("/dev/full");
+    line_file_put(file, SPAN("one\n"));
+    while (line_file_status(file).dropped == 0) {
+        (void)sched_yield();
+    }
+    line_file_move(file, "/dev/full");
+    struct line_file_status status = line_file_status(file);
+    ck_assert_str_eq(status.fault.text, "/dev/full: No space left on device");
+    line_file_move(file, path);
+    status = line_file_status(file);
+    ck_assert_str_eq(status.fault.text, "");
+    line_file_free(file);
 }
