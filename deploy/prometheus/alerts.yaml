@@ -255,7 +255,7 @@ groups:
           or (mpreg_chain_expiry_seconds < clamp_max(mpreg_chain_lifetime_seconds / 10, 7 * 86400) and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: error}
         annotations:
-          summary: A certificate that {{ $labels.instance }} uses expires soon
+          summary: A certificate that {{ $labels.instance }} uses expires soon, or has expired
           action: mpregctl cert show names it. Put a new one into its file; it is used at once. If it is a partner's, tell the partner
           runbook: docs/runbook/symptoms.md#a-certificate-expires-or-is-refused
       - alert: MpregStrangersInCluster

@@ -228,11 +228,29 @@ follow_severity(struct alert *alert, const struct alert_fault *fault, struct now
     copy_text(alert->severity, sizeof(alert->severity), span_from_text(fault->severity));
 }
 
+static uint32_t
+hash_item(struct span item)
+{
+    return (uint32_t)hash_bytes(&(struct hash_key){ 0 }, item) | 1u;
+}
+
+/* Whether this round has named the item already, as when two connections use one certificate. */
+static bool
+is_repeated(const struct alert *alert, struct span item)
+{
+    uint32_t hash = hash_item(item);
+    bool is_found = false;
+    for (size_t i = 0; i < COUNT_OF(alert->items); i++) {
+        is_found |= alert->items[i].hash == hash && alert->items[i].is_found;
+    }
+    return is_found;
+}
+
 /* false: the alert has had this item before. Items that find no room are only counted, so a higher number of them is news. */
 static bool
 remember_item(struct alert *alert, struct span item)
 {
-    uint32_t hash = (uint32_t)hash_bytes(&(struct hash_key){ 0 }, item) | 1u;
+    uint32_t hash = hash_item(item);
     struct alert_item *place = NULL;
     for (size_t i = 0; i < COUNT_OF(alert->items); i++) {
         struct alert_item *known = &alert->items[i];
@@ -284,7 +302,7 @@ static void
 follow_items(struct alert *alert, const struct alert_fault *fault)
 {
     bool keeps = fault->keeps_message || (fault->yields_message && alert->is_found);
-    if (keeps && alert->message[0] != '\0') {
+    if ((keeps && alert->message[0] != '\0') || is_repeated(alert, fault->item)) {
         return;
     }
     if (alert->item_count == 0) {

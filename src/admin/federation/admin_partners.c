@@ -165,10 +165,10 @@ admin_partners_agree(const struct admin_bridge *admin, struct span federation)
 }
 
 static void
-add_difference(json_t *differences, const char *partner, json_t *message)
+add_difference(json_t *differences, const char *partner, const char *part, json_t *message)
 {
-    (void)json_array_append_new(
-        differences, json_pack("{s:s,s:o}", "partner", partner, "message", message));
+    (void)json_array_append_new(differences,
+        json_pack("{s:s,s:s,s:o}", "partner", partner, "part", part, "message", message));
 }
 
 void
@@ -185,13 +185,13 @@ admin_partners_compare(json_t *differences, const json_t *a, const json_t *b, bo
         if (json_is_false(json_object_get(ours, "blocked")) &&
             !json_is_true(json_object_get(theirs, "in_maintenance")) &&
             !json_is_false(json_object_get(theirs, "blocked"))) {
-            add_difference(differences, name,
+            add_difference(differences, name, "block",
                 json_sprintf("Partner %s is served by %s, but %s on %s", name, names[0],
                     theirs == NULL ? "not configured" : "disabled or blocked", names[1]));
         }
         for (size_t i = 0; rules && theirs != NULL && i < COUNT_OF(sets); i++) {
             if (!json_equal(json_object_get(ours, sets[i]), json_object_get(theirs, sets[i]))) {
-                add_difference(differences, name,
+                add_difference(differences, name, sets[i],
                     json_sprintf("The %s for partner %s differs between %s and %s", sets[i], name,
                         names[0], names[1]));
             }

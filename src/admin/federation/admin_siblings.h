@@ -98,7 +98,7 @@ struct admin_sibling {
 struct admin_siblings {
     struct sibling_channel channel;
     struct admin_sibling slots[ADMIN_SIBLINGS_MAX];
-    json_t *differences; /* of the last round: [{partner, message}] */
+    json_t *differences; /* of the last round: [{partner, part, message}] */
     json_t *
         expected; /* expected_siblings_read() at the start, less those that were forgotten or have sent their blocks */
     json_t *

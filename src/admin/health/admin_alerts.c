@@ -34,6 +34,7 @@ struct round {
     const struct config_alert *rule;
     struct now now;
     struct span link;   /* empty: the rule concerns no single link */
+    struct span item;   /* tells apart the faults of one subject; or empty */
     bool is_returning;  /* the link has a connection again, but is not up yet */
     bool has_recovered; /* the rule's window still has the fault, but the link works again */
     bool
@@ -58,6 +59,8 @@ static PRINTF(5) void tell(const struct round *round, struct span subject, int64
         .value_billionths = value,
         .limit_billionths = limit,
         .keeps_message = round->is_returning,
+        .item = round->item,
+        .is_item_known = findings_may_be_restored(round->admin),
         .message = message };
     enum config_condition when = round->rule->when;
     /* The other conditions have findings of their own, whatever the rules are. */
@@ -313,7 +316,9 @@ judge_expiry(void *owner, const struct tls_expiry *item)
         /* Our operator keeps `crl_file` current, although its lists are the partner's. */
         reason_add(&message, " (%slink %s)", is_list ? "" : side, item->link);
     }
-    tell(round, span_from_text(subject.text), item->end.ns - round->now.wall.ns,
+    struct round with_item = *round;
+    with_item.item = span_from_text(item->name);
+    tell(&with_item, span_from_text(subject.text), item->end.ns - round->now.wall.ns,
         (int64_t)round->rule->limit_value, "%s", message.text);
 }
 
@@ -335,7 +340,9 @@ judge_siblings(const struct round *round)
     const json_t *item = NULL;
     json_array_foreach(round->admin->siblings.differences, index, item)
     {
-        tell(round, admin_get_span(item, "partner"), (int64_t)SEC_NS, 0, "%s",
+        struct round with_item = *round;
+        with_item.item = admin_get_span(item, "part");
+        tell(&with_item, admin_get_span(item, "partner"), (int64_t)SEC_NS, 0, "%s",
             admin_get_text(item, "message"));
     }
 }

@@ -302,6 +302,13 @@ keep_milder_alert(struct admin_bridge *admin, struct finding finding)
     }
 }
 
+bool
+findings_may_be_restored(const struct admin_bridge *admin)
+{
+    return instant_between(admin->admin.started.mono, admin->alerts.findings.now.mono) <
+           ALERT_RESTORED_NS;
+}
+
 void
 findings_report(struct admin_bridge *admin, const struct finding *finding)
 {
@@ -323,8 +330,7 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     fault.item = is_inhibited                   ? SPAN_NONE
                  : finding->alert_item.size > 0 ? finding->alert_item
                                                 : finding->topic;
-    fault.is_item_known =
-        instant_between(admin->admin.started.mono, findings->now.mono) < ALERT_RESTORED_NS;
+    fault.is_item_known = findings_may_be_restored(admin);
     /* An alert that fires already must not look resolved. */
     const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)
                                     ? alert_book_tell(&admin->alerts.book, &fault, findings->now)

@@ -313,6 +313,8 @@ void findings_pause_round(struct findings *findings);
 void findings_resume_round(struct findings *findings, struct now now);
 
 void findings_report(struct admin_bridge *admin, const struct finding *finding);
+/* Whether the process is so young that the previous one may have had the faults of this round. */
+bool findings_may_be_restored(const struct admin_bridge *admin);
 /* The finding's alert, if that fires. */
 const struct alert *findings_find_firing(
     const struct admin_bridge *admin, const struct finding *finding);

@@ -141,3 +141,32 @@ TEST(the_acknowledgement_of_a_rules_alert_reaches_its_finding)
             &admin_us.alerts.book, span_from_text(alert->id), rig->now.wall));
     }
 }
+
+static void
+list_expiry_twice(
+    void *owner, enum runtime_certificate_use use, tls_visit_expiry visit, void *visitor)
+{
+    list_expiry(owner, use, visit, visitor);
+    list_expiry(owner, use, visit, visitor);
+}
+
+TEST(an_acknowledgement_covers_no_other_certificate)
+{
+    begin(CONDITION_CERTIFICATE, 7 * 24 * 3600 * SEC_NS, LINK_WINDOW_5_MINUTES);
+    join_both();
+    admin_us.admin.source.list_expiries = list_expiry_twice;
+    expiry = (struct tls_expiry){ .link = "eu",
+        .of_peer = true,
+        .name = "CN=eu-1",
+        .end = wall_after(rig->now.wall, 100 * SEC_NS) };
+    judge_with_node(20);
+    const struct alert *alert = alert_next(&admin_us.alerts.book.now, NULL);
+    ck_assert_ptr_null(strstr(alert->message, "also affected"));
+    (void)alert_book_acknowledge(&admin_us.alerts.book, span_from_text(alert->id), rig->now.wall);
+    judge_with_node(2);
+    ck_assert_int_ne(alert->acknowledged_at.ns, 0);
+    strcpy(expiry.name, "CN=eu-2");
+    judge_with_node(2);
+    ck_assert_int_eq(alert->acknowledged_at.ns, 0);
+    ck_assert_ptr_nonnull(strstr(told, "CN=eu-2 expires"));
+}

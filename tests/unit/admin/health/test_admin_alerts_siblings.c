@@ -317,3 +317,35 @@ TEST(the_gap_of_a_sibling_does_not_date_a_certain_loss)
     json_decref(all);
     json_decref(sibling);
 }
+
+static void
+compare_with_sibling(const char *policy, const char *trust)
+{
+    static const char format[] = "{s:s,s:{s:{s:s,s:s}}}";
+    json_t *own =
+        json_pack(format, "bridge", "us-1", "partners", "eu", "policy", "a", "trust", "a");
+    json_t *other =
+        json_pack(format, "bridge", "us-2", "partners", "eu", "policy", policy, "trust", trust);
+    json_decref(admin_us.siblings.differences);
+    admin_us.siblings.differences = json_array();
+    admin_partners_compare(admin_us.siblings.differences, own, other, true);
+    json_decref(own);
+    json_decref(other);
+    judge_with_node(20);
+}
+
+TEST(an_acknowledged_difference_covers_no_other)
+{
+    begin(CONDITION_SIBLINGS, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
+    compare_with_sibling("b", "a");
+    const struct alert *alert = alert_next(&admin_us.alerts.book.now, NULL);
+    (void)alert_book_acknowledge(&admin_us.alerts.book, span_from_text(alert->id), rig->now.wall);
+    compare_with_sibling("c", "a");
+    ck_assert_int_ne(alert->acknowledged_at.ns, 0);
+    compare_with_sibling("c", "b");
+    ck_assert_int_eq(alert->acknowledged_at.ns, 0);
+    ck_assert_ptr_nonnull(strstr(told, "differs between us-1 and us-2; also affected: trust"));
+    compare_with_sibling("a", "a");
+    expect_state("resolved", "differs");
+}
