@@ -170,3 +170,29 @@ TEST(an_acknowledgement_covers_no_other_certificate)
     ck_assert_int_eq(alert->acknowledged_at.ns, 0);
     ck_assert_ptr_nonnull(strstr(told, "CN=eu-2 expires"));
 }
+
+static void
+list_cluster_expiry(
+    void *owner, enum runtime_certificate_use use, tls_visit_expiry visit, void *visitor)
+{
+    (void)owner;
+    if (use == RUNTIME_CERTIFICATE_CLUSTER) {
+        visit(visitor, &expiry);
+    }
+}
+
+/* Row 0: the certificate is valid. Row 1: it has expired. */
+TEST_LOOP(a_lost_cluster_is_our_fault_if_our_certificate_for_it_has_expired, 0, 2)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
+    admin_us.admin.source.list_expiries = list_cluster_expiry;
+    expiry = (struct tls_expiry){ TLS_ITEM_CERTIFICATE, .end = { _i == 0 ? INT64_MAX : 1 } };
+    judge_with_node(3);
+    rig_pass(rig, 60 * SEC_NS);
+    judge();
+    json_t *json = asked("/v1/findings", "");
+    ck_assert_str_eq(text_at(json, "findings.0.id"), "cluster-lost");
+    ck_assert_str_eq(text_at(json, "findings.0.party"), _i == 0 ? "cluster" : "bridge");
+    json_decref(json);
+}
