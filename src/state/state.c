@@ -69,7 +69,7 @@ prepare_writing(struct state *state)
 {
     struct state_db *db = &state->db;
     state->exists = state->exists || state_db_create(db);
-    if (db->is_damaged || !state->exists ||
+    if (db->is_damaged || !state->exists || !state_db_check_index(db) ||
         (db->handle == NULL && !state_db_open_writer(db, state->size_max))) {
         return false;
     }
@@ -362,7 +362,8 @@ run_query(void *self)
     struct state_command command;
     size_t offset = 0;
     state_flush(state);
-    if (!state_batch_next(query->batch, &offset, &command) || !state_db_open_reader(&db) ||
+    if (!state_batch_next(query->batch, &offset, &command) ||
+        !(state_db_check_index(&db) ? state_db_open_reader(&db) : state_db_open_unlocked(&db)) ||
         !state_db_run(&db, &command, keep_result, &query->result)) {
         buf_reset(&query->result);
         buf_add_text(&query->result, "{\"error\":");

@@ -223,9 +223,29 @@ open_file(struct state_db *db, const char *path, const char *parameters)
                              SQLITE_UTF8 | SQLITE_DETERMINISTIC, NULL, sql_sha256, NULL, NULL));
 }
 
+/* Why the journal's index cannot be written, as an errno; or 0. Permissions do not matter to a file that is mapped already. */
+static int
+index_error(const struct state_db *db)
+{
+    bool is_fine = db->directory == NULL || access(path_of(db, "-shm").text, W_OK) == 0 ||
+                   errno == ENOENT || errno == EACCES;
+    return is_fine ? 0 : errno;
+}
+
+bool
+state_db_check_index(struct state_db *db)
+{
+    int error = index_error(db);
+    return error == 0 || fail(db, strerror(error));
+}
+
 void
 state_db_close(struct state_db *db)
 {
+    /* The last connection would copy the journal into the database, and note that in the index. */
+    if (db->handle != NULL && index_error(db) != 0) {
+        (void)sqlite3_db_config(db->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+    }
     for (size_t i = 0; i < STATE_STATEMENT_COUNT; i++) {
         (void)sqlite3_finalize(db->prepared[i]);
         db->prepared[i] = NULL;
@@ -272,23 +292,28 @@ state_db_create(struct state_db *db)
     return done;
 }
 
+static const char first_read[] = "PRAGMA temp_store = MEMORY; SELECT count(*) FROM sqlite_schema";
+
+bool
+state_db_open_unlocked(struct state_db *db)
+{
+    return open_file(db, path_of(db, "").text,
+               has_journal(db) ? "mode=ro&vfs=unix-none" : "mode=ro&immutable=1") &&
+           execute(db, "PRAGMA locking_mode = EXCLUSIVE; %s", first_read);
+}
+
 bool
 state_db_open_reader(struct state_db *db)
 {
-    static const char first_read[] =
-        "PRAGMA temp_store = MEMORY; SELECT count(*) FROM sqlite_schema";
-    const struct path path = path_of(db, "");
-    if (open_file(db, path.text, "mode=ro") && execute(db, "%s", first_read)) {
+    if (open_file(db, path_of(db, "").text, "mode=ro") && execute(db, "%s", first_read)) {
         return true;
     }
     if (db->is_damaged || sqlite3_errcode(db->handle) == SQLITE_BUSY) {
         return false;
     }
-    /* The disk has no room for the journal's index, or is read-only. Then nobody can write, and no lock is needed. */
+    /* The disk has no room for the journal's index, or is read-only. */
     state_db_close(db);
-    return open_file(
-               db, path.text, has_journal(db) ? "mode=ro&vfs=unix-none" : "mode=ro&immutable=1") &&
-           execute(db, "PRAGMA locking_mode = EXCLUSIVE; %s", first_read);
+    return state_db_open_unlocked(db);
 }
 
 bool

@@ -38,6 +38,13 @@ MUST_CHECK bool state_db_create(struct state_db *db);
 
 /* Works on a full or read-only disk too, and does not change the database. */
 MUST_CHECK bool state_db_open_reader(struct state_db *db);
+/* Read without locks and without the journal's index. Only for a database that nobody can write. */
+MUST_CHECK bool state_db_open_unlocked(struct state_db *db);
+/*
+ * false: the journal's index has become read-only, or its disk has failed. SQLite maps that file, so the next use of an open
+ * database, also by another connection of this process, would end it with SIGBUS.
+ */
+MUST_CHECK bool state_db_check_index(struct state_db *db);
 MUST_CHECK bool state_db_open_writer(struct state_db *db, uint64_t size_max);
 void state_db_close(struct state_db *db);
 

@@ -9,6 +9,7 @@ import random
 import re
 import signal
 import sqlite3
+import subprocess
 import threading
 import time
 from pathlib import Path
@@ -329,6 +330,25 @@ class StateDiskTest(StateTest):
 
     def test_a_read_only_disk_stops_neither_calls_nor_a_block(self):
         self.check_fault("readonly", "readonly|Read-only|I/O error")
+
+    def test_files_that_become_immutable_do_not_end_the_bridge(self):
+        self.start()
+        self.await_whole()
+        self.apply(BLOCK)
+        files = [f"{self.database}{suffix}" for suffix in ("", "-wal", "-shm")]
+        if subprocess.run(["chattr", "+i", *files], capture_output=True, check=False).returncode != 0:
+            self.skipTest("chattr needs root, and a file system that has the attribute")
+        try:
+            self.assertTrue(self.bridge.get_json("/v1/audit")["records"])
+            self.assertIn("not stored", self.ctl("link", "disable", "ap", code=2))
+            await_that("the alert fires", lambda: "state-not-stored" in self.firing())
+            self.assertEqual(self.world.eu_node.call("us.math.square", 3), 9)
+        finally:
+            subprocess.run(["chattr", "-i", *files], check=True)
+        await_that("it catches up", lambda: "state-not-stored" not in self.firing())
+        self.crash()
+        self.assertEqual(self.bridge.link("ap")["state"], "disabled")
+        self.ctl("audit", "verify")
 
     def test_a_hanging_disk_stops_neither_calls_nor_a_block(self):
         self.check_fault("slow", "more than 5 s")
