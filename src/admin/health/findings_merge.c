@@ -49,13 +49,12 @@ find_original(const json_t *of_kind, const json_t *finding)
     return NULL;
 }
 
-/* The times have one format, so they compare as texts. A link that is covered has not begun an outage, nor a gap a certain loss. */
+/* The times have one format, so they compare as texts. A fault that is covered has not begun an outage, nor a gap a certain loss. */
 static void
 take_earlier_start(json_t *original, const json_t *finding)
 {
     const char *since = admin_get_text(finding, "since");
-    bool is_milder = finding_kind_of(finding) == FINDING_LINK_DOWN &&
-                     json_is_true(json_object_get(finding, "covered")) &&
+    bool is_milder = json_is_true(json_object_get(finding, "covered")) &&
                      !json_is_true(json_object_get(original, "covered"));
     if (!is_milder && !would_hide_loss(finding, original) && since[0] != '\0' &&
         strcmp(since, admin_get_text(original, "since")) < 0) {

@@ -173,7 +173,11 @@ measure(const json_t *findings, const json_t *lead, const json_t *said)
         if (weigh(finding) >= FINDING_SEVERITY_WARNING &&
             (has_flows ? is_same_event(finding, lead) : is_same_loss_of_cluster(finding, lead))) {
             const struct wall since = verdict_since_of(finding);
-            extent.since = since.ns != 0 && since.ns < extent.since.ns ? since : extent.since;
+            bool is_milder = json_is_true(json_object_get(finding, "covered")) &&
+                             !json_is_true(json_object_get(lead, "covered"));
+            if (!is_milder && since.ns != 0 && since.ns < extent.since.ns) {
+                extent.since = since;
+            }
             extent.function_count = max_u64(extent.function_count,
                 (uint64_t)json_integer_value(json_object_get(finding, "function_count")));
             if (flow_of(finding)[0] != '\0' &&
