@@ -138,30 +138,27 @@ blame_own_certificate(
     }
 }
 
-/* Whether a sibling has been connected for long enough to have checked the members. Each round of a fault must ask. */
+/* Whether a sibling has been connected for long enough to have checked the members. */
 static bool
-has_settled_sibling(struct admin_bridge *admin)
+has_settled_sibling(const struct admin_bridge *admin)
 {
-    struct findings *findings = &admin->alerts.findings;
+    const struct findings *findings = &admin->alerts.findings;
     const struct member *member = bridge_member(admin->bridge);
     struct member_node node;
     bool has = false;
     for (size_t cursor = 0; member_next_node(member, &cursor, findings->now, &node);) {
-        has |= member_is_bridge(member, node.url) && (node.dialed_up || node.inbound_up) &&
-               findings_has_lasted(findings,
-                   &(struct finding){ FINDING_DEFERRED, .subject = node.url }, TIMER_COVERED,
-                   FINDINGS_TOGETHER_S) &&
-               (node.lost_at.ns == 0 || node.lost_ns >= FINDINGS_TOGETHER_S * SEC_NS);
+        has |=
+            member_is_bridge(member, node.url) && node.connected_ns >= FINDINGS_TOGETHER_S * SEC_NS;
     }
     return has;
 }
 
 /* A sibling that has just started takes all members for usable until its checks fail, so it ends no outage yet. */
 static bool
-is_cover_unproven(struct admin_bridge *admin, const struct finding *finding)
+is_cover_unproven(const struct admin_bridge *admin, const struct finding *finding)
 {
     const struct alert *alert = findings_find_firing(admin, finding);
-    return !has_settled_sibling(admin) && alert != NULL && strcmp(alert->severity, "warning") != 0;
+    return alert != NULL && strcmp(alert->severity, "warning") != 0 && !has_settled_sibling(admin);
 }
 
 /* The outage of a bridge that a sibling has covered begins when that cover ends. */
@@ -184,7 +181,7 @@ report_member(struct admin_bridge *admin, struct finding finding)
     finding.remedy = finding.remedy != NULL ? finding.remedy : finding_row(finding.kind)->remedy;
     finding.is_uncovered = !siblings_have_imports(admin);
     finding.kind = note_failure(&admin->alerts.findings, finding.subject, finding.kind)->kind;
-    finding.is_mild = !is_cover_unproven(admin, &finding) && finding.is_mild &&
+    finding.is_mild = finding.is_mild && !is_cover_unproven(admin, &finding) &&
                       !fails_at_sibling(admin, finding.subject);
     report_outage(admin, finding);
 }

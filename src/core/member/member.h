@@ -483,6 +483,7 @@ struct member_node {
     struct span cluster_id;
     bool dialed_up;
     bool inbound_up;
+    uint64_t connected_ns; /* the age of the older of these connections; 0: it has none */
     bool is_server;
     enum member_check_result check; /* on a bridge */
     const struct addresses *addresses;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* member_nodes.c - questions about other nodes. */
+#include "base/minmax.h"
 #include "core/member/member_state.h"
 #include "core/member/topics/feeds.h"
 
@@ -94,6 +95,13 @@ dial_error(const struct member *member, const struct roster_node *node)
     return dialer->failures > 0 ? peer_text_span(&dialer->error) : SPAN_NONE;
 }
 
+static uint64_t
+connection_age_ns(const struct member *member, struct conn_id conn, struct instant now)
+{
+    const struct peer *peer = member_peer(member, conn);
+    return peer_is_up(peer) ? instant_between(peer->up_at, now) : 0;
+}
+
 bool
 member_next_node(
     const struct member *member, size_t *cursor, struct now now, struct member_node *shown)
@@ -111,6 +119,8 @@ member_next_node(
         .cluster_id = peer_text_span(&node->cluster_id),
         .dialed_up = peer_is_up(member_peer(member, node->dialed)),
         .inbound_up = peer_is_up(member_peer(member, node->inbound)),
+        .connected_ns = max_u64(connection_age_ns(member, node->dialed, now.mono),
+            connection_age_ns(member, node->inbound, now.mono)),
         .is_server = status->is_server,
         .check = member_check_result(member, node),
         .dial_error = dial_error(member, node),
