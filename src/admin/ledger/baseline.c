@@ -128,6 +128,16 @@ learn(struct baseline *baseline, struct baseline_counts *counts, struct instant 
     move_counts(usual, counts);
 }
 
+/* Whether more calls are unlikely to make the deviation significant. Against few usual calls, its evidence grows slowly. */
+static bool
+has_had_its_chance(const struct baseline *baseline, const struct baseline_rule *rule)
+{
+    uint64_t calls = max_u64(baseline->usual.calls, LEARNING_CALLS);
+    return baseline->deviation.calls >= calls &&
+           (baseline->deviation.calls >= rule->patience * calls ||
+               evidence_of(baseline, rule, baseline->deviation) < EVIDENCE_MIN / 2);
+}
+
 static void
 extend_deviation(struct baseline *baseline, const struct baseline_rule *rule,
     struct baseline_counts counts, struct instant began_at, struct instant now)
@@ -152,8 +162,8 @@ extend_deviation(struct baseline *baseline, const struct baseline_rule *rule,
         is_above && (stays || is_first_run(baseline, rule) ||
                         evidence_of(baseline, rule, *deviation) >= EVIDENCE_MIN);
     bool may_be_usual = baseline_share(*deviation) <= rule->usual_max;
-    if (!is_above || (!baseline->is_significant && may_be_usual &&
-                         deviation->calls >= max_u64(baseline->usual.calls, LEARNING_CALLS))) {
+    if (!is_above ||
+        (!baseline->is_significant && may_be_usual && has_had_its_chance(baseline, rule))) {
         learn(baseline, deviation, now);
     } else if (baseline->is_significant && has_lasted(baseline, DAY_NS) && may_be_usual) {
         /* The function has changed for good, so its baseline is learned anew. */

@@ -30,6 +30,8 @@ struct baseline_rule {
     double usual_max;  /* a higher share is never taken as usual */
     uint64_t lasts_ns; /* a shorter deviation is not reported */
     uint32_t run_min;  /* bad calls in a row that are enough if they are the first; 0: no run is */
+    /* A deviation with half of the evidence gets so many times as many calls before it becomes usual; 0: no more. */
+    uint32_t patience;
 };
 
 /* Zeroed, it has seen no call. */

@@ -12,7 +12,8 @@ static const struct baseline_rule error_rule = { .factor = 1.2,
     .margin = 0.05,
     .usual_max = 0.35,
     .lasts_ns = LEDGER_RUN_NS,
-    .run_min = LEDGER_RUN_CALLS };
+    .run_min = LEDGER_RUN_CALLS,
+    .patience = 10 };
 /* Refusals are no habit of a function, so hardly any share of them is usual. */
 static const struct baseline_rule refusal_rule = { .factor = 1.2,
     .margin = 0.05,
@@ -253,18 +254,32 @@ is_worse(const struct ledger_status *a, const struct ledger_status *b)
                                 : a->baseline->deviation.bad > b->baseline->deviation.bad;
 }
 
-struct ledger_status
-ledger_entry_failure_status(const struct ledger_entry *entry, struct instant now)
+/* The worst of the error types that have occurred from `since` on. */
+static struct ledger_status
+find_worst_error(const struct ledger_entry *entry, struct instant since, struct instant now)
 {
     struct ledger_status worst = { .baseline = &entry->failures };
     for (const struct ledger_error *error = entry->errors; error != NULL; error = error->next) {
         const struct ledger_status own = { baseline_state(&error->baseline, rule_of(error), now),
             &error->baseline, error };
-        if (worst.error == NULL || is_worse(&own, &worst)) {
+        if (error->last_at.mono.ns >= since.ns && (worst.error == NULL || is_worse(&own, &worst))) {
             worst = own;
         }
     }
+    return worst;
+}
+
+struct ledger_status
+ledger_entry_failure_status(const struct ledger_entry *entry, struct instant now)
+{
+    struct ledger_status worst = find_worst_error(entry, (struct instant){ 0 }, now);
     enum baseline_state of_all = baseline_state(&entry->failures, &error_rule, now);
+    if (of_all == worst.state && of_all != BASELINE_USUAL) {
+        /* The counts are those of all errors, and the type of an earlier outage has no part in them. */
+        const struct ledger_error *error =
+            find_worst_error(entry, entry->failures.since, now).error;
+        worst.error = error != NULL ? error : worst.error;
+    }
     /* A new error is not significant yet on its own, and the type of an earlier outage must not take the blame for it. */
     for (const struct ledger_error *error = entry->errors; of_all > worst.state && error != NULL;
          error = error->next) {

@@ -66,3 +66,50 @@ TEST(a_young_function_that_fails_again_never_counts_as_usual_meanwhile)
             "at %d s", (int)second);
     }
 }
+
+/* Four calls a second, of which `bad` fail with this error. */
+static void
+call_for(struct ledger_entry *entry, struct mem *mem, struct now *now, uint32_t seconds,
+    uint32_t bad, const char *type)
+{
+    for (uint32_t second = 0; second < seconds; second++) {
+        now->mono = instant_after(now->mono, SEC_NS);
+        for (uint32_t call = bad; call < 4; call++) {
+            ledger_entry_count_success(entry, latency_bucket(2000), 2000, 0);
+        }
+        if (bad > 0) {
+            ledger_entry_count_failure(entry, mem,
+                &(struct ledger_failure){ .type = span_from_text(type), .count = bad }, *now);
+        }
+        ledger_entry_update(entry, now->mono);
+    }
+}
+
+TEST(an_outage_is_not_named_after_the_error_of_an_earlier_one)
+{
+    struct ledger_entry entry = { 0 };
+    struct now now = { 0 };
+    struct mem mem;
+    mem_init(&mem, 1000000);
+    call_for(&entry, &mem, &now, 45, 0, NULL);
+    call_for(&entry, &mem, &now, 130, 1, "ConnectionError");
+    call_for(&entry, &mem, &now, 220, 0, NULL);
+    call_for(&entry, &mem, &now, 11, 4, "link_down");
+    call_for(&entry, &mem, &now, 15, 0, NULL);
+    const struct ledger_status status = ledger_entry_failure_status(&entry, now.mono);
+    ck_assert_uint_eq(status.baseline->deviation.bad, 44);
+    ck_assert_str_eq(status.error->type, "link_down");
+    ledger_entry_destroy(&entry, &mem);
+}
+
+TEST(a_young_function_does_not_take_a_new_share_of_errors_for_usual)
+{
+    struct ledger_entry entry = { 0 };
+    struct now now = { 0 };
+    struct mem mem;
+    mem_init(&mem, 1000000);
+    call_for(&entry, &mem, &now, 21, 0, NULL);
+    call_for(&entry, &mem, &now, 100, 1, "ValueError");
+    ck_assert_int_eq(ledger_entry_failure_status(&entry, now.mono).state, BASELINE_DEVIATES);
+    ledger_entry_destroy(&entry, &mem);
+}
