@@ -142,9 +142,14 @@ groups:
           action: mpregctl doctor names the error and whose fault it is, or says that it has stopped; the alert ends about 5 minutes later
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregCallsNotDelivered
+        # A breaker's alert stands for its function, or for the whole link if an older bridge names no function.
         expr: >-
-          label_replace(max without (subject) (mpreg_findings{id="calls-refused", explained_by=""} > 0), "port", "$1", "link", "(.*)")
-          unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregBreakersOpen|MpregProbeFails", alertstate="firing"}
+          label_replace(max without (subject) (mpreg_findings{id="calls-refused", explained_by=""} > 0
+          unless on (job, instance, id, subject) (mpreg_finding_info and on (job, instance, function) (mpreg_finding_info
+          and on (job, instance, id, subject) ALERTS{alertname="MpregBreakersOpen", alertstate="firing"}))
+          unless on (job, instance, link) (ALERTS{alertname="MpregBreakersOpen", alertstate="firing"} unless on (job, instance) mpreg_finding_info)),
+          "port", "$1", "link", "(.*)")
+          unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregProbeFails", alertstate="firing"}
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -154,7 +159,10 @@ groups:
       - alert: MpregFunctionFails
         expr: >-
           mpreg_findings{id="function-failing", explained_by=""} > 0
-          unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregBreakersOpen|MpregProbeFails", alertstate="firing"}
+          unless on (job, instance, id, subject) (mpreg_finding_info and on (job, instance, function) (mpreg_finding_info
+          and on (job, instance, id, subject) ALERTS{alertname="MpregBreakersOpen", alertstate="firing"}))
+          unless on (job, instance, link) (ALERTS{alertname="MpregBreakersOpen", alertstate="firing"} unless on (job, instance) mpreg_finding_info)
+          unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregProbeFails", alertstate="firing"}
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -342,7 +342,27 @@ tests:
           - {labels: '{alertname="MpregBreakersOpen"}', value: 1}
           - {labels: '{alertname="MpregLinkOverloaded"}', value: 1}
           - {labels: '{alertname="MpregFunctionDown", function="other"}', value: 1}
+          - {labels: '{alertname="MpregCallsNotDelivered"}', value: 1} # for that function
           - {labels: '{alertname="MpregFunctionDown", function="raises"}', value: 1}
+
+  - name: the breaker of one function hides no partial failure of another
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_findings{instance="us-1", link="eu", id="breakers-open", subject="eu"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", link="eu", id="breakers-open", subject="eu:pay:a"}', values: "1x20"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="breakers-open", subject="eu:pay:a", function="pay"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", link="eu", id="function-failing", subject="eu:import:pay"}', values: "1x20"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="function-failing", subject="eu:import:pay", function="pay"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", link="eu", id="function-failing", subject="eu:import:some"}', values: "1x20"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="function-failing", subject="eu:import:some", function="some"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", link="eu", id="calls-refused", subject="eu:import:slow"}', values: "1x20"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="calls-refused", subject="eu:import:slow", function="slow"}', values: "1x20"}
+    promql_expr_test:
+      - expr: count by (alertname, subject) (ALERTS{alertname!~"MpregAbsent|MpregBreakersOpen", alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="MpregFunctionFails", subject="eu:import:some"}', value: 1}
+          - {labels: '{alertname="MpregCallsNotDelivered"}', value: 1}
 
   - name: the name of a latency rule is no part of the function's
     interval: 1m
