@@ -406,9 +406,9 @@ time_up_ns(
 {
     const struct instant down_at =
         NOTED_LATELY(&admin->alerts.findings, link_notes, link->name)->down_at;
-    return link->state != LINK_UP ? 0
-                                  : min_u64(instant_between(link->session->up_since, now),
-                                        instant_between(down_at, now));
+    return !findings_is_link_heard(link) ? 0
+                                         : min_u64(instant_between(link->session->up_since, now),
+                                               instant_between(down_at, now));
 }
 
 /* The certificates, connection, table and flows of a link that is down cannot be judged, so their alerts must not resolve. */

@@ -281,7 +281,7 @@ struct link_notes {
     struct instant
         unread_until;        /* the partner's report of losses is our missing subscriber's fault */
     struct span lost_origin; /* of such flows, once it is cut off there too */
-    struct instant down_at;  /* the last round in which it was not up */
+    struct instant down_at;  /* the last round in which it was down or silent */
 };
 
 /* By the member's URL. */
@@ -354,6 +354,9 @@ void findings_report_error(struct admin_bridge *admin, enum finding_kind kind, c
  * wait for the other side for days.
  */
 bool findings_is_new_partner(const struct findings *findings, const struct bridge_link_stats *link);
+
+/* Whether the link is up and not silent. Otherwise the partner can tell nothing about its flows. */
+bool findings_is_link_heard(const struct bridge_link_stats *link);
 
 /* The party that has caused the link's last break, also if the link is up again. */
 enum finding_party findings_party_of_end(

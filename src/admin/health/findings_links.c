@@ -483,12 +483,18 @@ check_cache(struct admin_bridge *admin, const struct bridge_link_stats *link)
     }
 }
 
+bool
+findings_is_link_heard(const struct bridge_link_stats *link)
+{
+    return link->state == LINK_UP && !link->is_silent;
+}
+
 void
 findings_check_link(struct admin_bridge *admin, uint32_t index)
 {
     const struct bridge_link_stats link = bridge_link_stats(admin->bridge, index);
     struct findings *findings = &admin->alerts.findings;
-    const struct instant down_at = link.state == LINK_UP
+    const struct instant down_at = findings_is_link_heard(&link)
                                        ? NOTED_LAST(findings, link_notes, link.name)->down_at
                                        : findings->now.mono;
     NOTE(findings, link_notes, link.name)->down_at = down_at;

@@ -45,6 +45,20 @@ TEST_LOOP(the_alert_of_a_stopped_topic_outlasts_a_break_unless_it_takes_another_
     ck_assert(!fires("topics-stopped"));
 }
 
+TEST(the_alert_of_a_stopped_topic_outlasts_a_silence_of_the_link)
+{
+    open_flows(SITE_COUNT);
+    use_topic();
+    (void)plant(HUB_RULE);
+    judge_for(80);
+    struct reachability *reachability = &bridge_session(us(), TO_HUB)->reachability;
+    reachability->state = REACHABILITY_SILENT;
+    reachability->unreachable_at = INSTANT_NEVER;
+    admin_alerts_run_round(&admin, rig.now);
+    ck_assert_ptr_null(find_finding("topics-stopped"));
+    ck_assert(fires("topics-stopped"));
+}
+
 /* The hub withdraws the function when the link returns, and a round comes before the recorder has seen that. */
 TEST(the_alert_of_an_unreachable_function_outlasts_the_return_of_its_link)
 {
