@@ -3037,6 +3037,7 @@ components:
             required: [partner, message]
             properties:
               partner: {type: string, description: the federation}
+              part: {type: string, description: "`policy`, `trust` or `block`"}
               message: {type: string, description: what differs}
 
     Forgotten:
