@@ -223,29 +223,17 @@ open_file(struct state_db *db, const char *path, const char *parameters)
                              SQLITE_UTF8 | SQLITE_DETERMINISTIC, NULL, sql_sha256, NULL, NULL));
 }
 
-/* Why the journal's index cannot be written, as an errno; or 0. Permissions do not matter to a file that is mapped already. */
-static int
-index_error(const struct state_db *db)
-{
-    bool is_fine = db->directory == NULL || access(path_of(db, "-shm").text, W_OK) == 0 ||
-                   errno == ENOENT || errno == EACCES;
-    return is_fine ? 0 : errno;
-}
-
+/* Permissions do not matter to a file that is mapped already. */
 bool
 state_db_check_index(struct state_db *db)
 {
-    int error = index_error(db);
-    return error == 0 || fail(db, strerror(error));
+    return access(path_of(db, "-shm").text, W_OK) == 0 || errno == ENOENT || errno == EACCES ||
+           fail(db, strerror(errno));
 }
 
 void
 state_db_close(struct state_db *db)
 {
-    /* The last connection would copy the journal into the database, and note that in the index. */
-    if (db->handle != NULL && index_error(db) != 0) {
-        (void)sqlite3_db_config(db->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
-    }
     for (size_t i = 0; i < STATE_STATEMENT_COUNT; i++) {
         (void)sqlite3_finalize(db->prepared[i]);
         db->prepared[i] = NULL;
