@@ -131,8 +131,9 @@ groups:
           max without (id) ((mpreg_findings{id=~"function-failing|calls-refused", explained_by=""} > 0)
           * on (job, instance, id, subject) group_left (function) mpreg_finding_info)
           and on (job, instance, subject) (mpreg_finding_info{harm="all_calls"}
-          unless on (job, instance, function) (mpreg_finding_info
-          and on (job, instance, id, subject) ALERTS{alertname="MpregBreakersOpen", alertstate="firing"})
+          unless on (job, instance, id, subject) (mpreg_findings * on (job, instance, id, subject) group_left (function) mpreg_finding_info
+          and on (job, instance, link, function) (ALERTS{alertname="MpregBreakersOpen", alertstate="firing"}
+          * on (job, instance, id, subject) group_left (function) mpreg_finding_info))
           unless on (job, instance, id, subject) (mpreg_findings{id="calls-refused"}
           and on (job, instance, link) ALERTS{alertname="MpregLinkOverloaded", alertstate="firing"})
           or ALERTS{alertname="MpregFunctionDown", alertstate="firing"})
@@ -145,8 +146,9 @@ groups:
         # A breaker's alert stands for its function, or for the whole link if an older bridge names no function.
         expr: >-
           label_replace(max without (subject) (mpreg_findings{id="calls-refused", explained_by=""} > 0
-          unless on (job, instance, id, subject) (mpreg_finding_info and on (job, instance, function) (mpreg_finding_info
-          and on (job, instance, id, subject) ALERTS{alertname="MpregBreakersOpen", alertstate="firing"}))
+          unless on (job, instance, id, subject) (mpreg_findings * on (job, instance, id, subject) group_left (function) mpreg_finding_info
+          and on (job, instance, link, function) (ALERTS{alertname="MpregBreakersOpen", alertstate="firing"}
+          * on (job, instance, id, subject) group_left (function) mpreg_finding_info))
           unless on (job, instance, link) (ALERTS{alertname="MpregBreakersOpen", alertstate="firing"} unless on (job, instance) mpreg_finding_info)),
           "port", "$1", "link", "(.*)")
           unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregProbeFails", alertstate="firing"}
@@ -159,8 +161,9 @@ groups:
       - alert: MpregFunctionFails
         expr: >-
           mpreg_findings{id="function-failing", explained_by=""} > 0
-          unless on (job, instance, id, subject) (mpreg_finding_info and on (job, instance, function) (mpreg_finding_info
-          and on (job, instance, id, subject) ALERTS{alertname="MpregBreakersOpen", alertstate="firing"}))
+          unless on (job, instance, id, subject) (mpreg_findings * on (job, instance, id, subject) group_left (function) mpreg_finding_info
+          and on (job, instance, link, function) (ALERTS{alertname="MpregBreakersOpen", alertstate="firing"}
+          * on (job, instance, id, subject) group_left (function) mpreg_finding_info))
           unless on (job, instance, link) (ALERTS{alertname="MpregBreakersOpen", alertstate="firing"} unless on (job, instance) mpreg_finding_info)
           unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregProbeFails", alertstate="firing"}
         for: 5m

@@ -345,9 +345,11 @@ tests:
           - {labels: '{alertname="MpregCallsNotDelivered"}', value: 1} # for that function
           - {labels: '{alertname="MpregFunctionDown", function="raises"}', value: 1}
 
-  - name: the breaker of one function hides no partial failure of another
+  - name: the breaker of one function hides no partial failure of another, or on another link
     interval: 1m
     input_series:
+      - {series: 'mpreg_findings{instance="us-1", link="ap", id="function-failing", subject="ap:import:pay"}', values: "1x20"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="function-failing", subject="ap:import:pay", function="pay"}', values: "1x20"}
       - {series: 'mpreg_findings{instance="us-1", link="eu", id="breakers-open", subject="eu"}', values: "1x20"}
       - {series: 'mpreg_findings{instance="us-1", link="eu", id="breakers-open", subject="eu:pay:a"}', values: "1x20"}
       - {series: 'mpreg_finding_info{instance="us-1", id="breakers-open", subject="eu:pay:a", function="pay"}', values: "1x20"}
@@ -362,6 +364,7 @@ tests:
         eval_time: 6m
         exp_samples:
           - {labels: '{alertname="MpregFunctionFails", subject="eu:import:some"}', value: 1}
+          - {labels: '{alertname="MpregFunctionFails", subject="ap:import:pay"}', value: 1}
           - {labels: '{alertname="MpregCallsNotDelivered"}', value: 1}
 
   - name: the name of a latency rule is no part of the function's
