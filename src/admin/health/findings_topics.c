@@ -397,16 +397,24 @@ note_closing(struct findings *findings, const struct admin_link *link)
     *NOTE(findings, closing_notes, link->stats.name) = notes;
 }
 
+enum finding_party
+findings_party_of_closing(const struct findings *findings, struct span link, struct instant at)
+{
+    const struct closing_notes *notes = NOTED_LATELY(findings, closing_notes, link);
+    return at.ns >= notes->since.ns && instant_between(notes->until, at) <= ONGOING_NS
+               ? notes->party
+               : PARTY_OF_ROW;
+}
+
 /* A loss that came, `age_ns` ago, while an operator had the link closed is no fault of the path. */
 static void
 blame_closing(const struct findings *findings, const struct admin_link *link, uint64_t age_ns,
     struct finding *finding)
 {
-    const struct closing_notes *notes = NOTED(findings, closing_notes, link->stats.name);
-    const struct instant lost_at = { link->now.mono.ns - age_ns };
-    if (finding->party == PARTY_PATH && notes->party != PARTY_OF_ROW &&
-        lost_at.ns >= notes->since.ns && instant_between(notes->until, lost_at) <= ONGOING_NS) {
-        finding->party = notes->party;
+    const enum finding_party party = findings_party_of_closing(
+        findings, link->stats.name, (struct instant){ link->now.mono.ns - age_ns });
+    if (finding->party == PARTY_PATH && party != PARTY_OF_ROW) {
+        finding->party = party;
         finding->remedy = "the link was disabled or drained at that time. A backlog reaches its "
                           "limits then too, so enable the link sooner, or raise them";
     }
@@ -471,9 +479,11 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             .is_uncertain = is_result(result, TOPIC_UNCERTAIN),
             .needs_repair = is_result(result, TOPIC_DISK_FAILED),
         };
+        bool is_of_path = finding.party == PARTY_PATH;
         blame_closing(&admin->alerts.findings, link, age_ns, &finding);
         if (direction == POLICY_EXPORT && was_of_unread_backlog(&admin->alerts.findings, link,
                                               result, span_from_text(key.text), age_ns)) {
+            is_of_path = false;
             finding.party = PARTY_PARTNER_CLUSTER;
             finding.remedy = "ask the partner to keep its subscriber running, or raise that limit";
         }
@@ -485,7 +495,7 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
                 "not read, one of its servers or bridges has failed, or an import rule has changed";
         } else {
             /* The partner knows of the link's outage, so it is not told of what that has cost. */
-            bool is_of_outage = finding.party == PARTY_PATH && up_ns < age_ns + ONGOING_NS;
+            bool is_of_outage = is_of_path && up_ns < age_ns + ONGOING_NS;
             is_recent = is_recent || (age_ns < FINDINGS_PRESENT_S * SEC_NS && !is_of_outage);
         }
         findings_report(admin, &finding);

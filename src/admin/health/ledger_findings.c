@@ -95,6 +95,19 @@ has_code(const struct ledger_error *error, enum call_code code)
     return strcmp(error->type, call_result_name(call_result_index(code))) == 0;
 }
 
+/* Who has closed the way that the error's calls took. PARTY_OF_ROW: the errors came before that. */
+static enum finding_party
+party_of_closing(const struct draft *draft, const struct ledger_error *error)
+{
+    const struct bridge_link_stats link = bridge_link_stats(draft->admin->bridge, draft->flow.link);
+    if (link.state == LINK_UP && !link.drained) {
+        return PARTY_BRIDGE; /* a block of the origin */
+    }
+    /* A round notes the closing only after the calls that it has ended. */
+    return findings_party_of_closing(&draft->admin->alerts.findings, link.name,
+        instant_after(error->last_at.mono, 2 * ADMIN_ALERTS_ROUND_NS));
+}
+
 /*
  * A refusal that names no party may come from an obstacle on the path, and then ends with that obstacle. If each bridge up to the
  * origin answers, a call that gets no answer hangs in the origin's cluster.
@@ -111,12 +124,8 @@ ask_path(struct draft *draft, const struct ledger_error *error)
         return;
     }
     draft->fault = flow_find_fault(draft->admin, &draft->flow);
-    if (draft->fault.is_own_link) {
-        const struct bridge_link_stats link =
-            bridge_link_stats(draft->admin->bridge, draft->flow.link);
-        draft->fault.party = link.disabled || link.drained               ? PARTY_BRIDGE
-                             : draft->fault.cause == LINK_CAUSE_DISABLED ? PARTY_PARTNER_BRIDGE
-                                                                         : PARTY_PATH;
+    if (draft->fault.is_own_link && draft->fault.cause == LINK_CAUSE_DISABLED) {
+        draft->fault.party = party_of_closing(draft, error);
         draft->fault.federation =
             draft->fault.party == PARTY_BRIDGE ? (struct reason){ "" } : draft->fault.federation;
     }

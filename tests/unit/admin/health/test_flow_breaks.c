@@ -156,7 +156,8 @@ TEST(a_drain_is_not_blamed_for_an_earlier_loss)
     ck_assert_str_eq(admin_get_text(find_finding("function-lost"), "party"), "partner_cluster");
 }
 
-TEST(refusals_are_not_blamed_on_the_path_while_we_have_disabled_the_link)
+/* Row 0: calls are refused after the closing too. Row 1: only some seconds before it. */
+TEST_LOOP(a_closed_link_has_the_fault_only_for_later_refusals, 0, 2)
 {
     const struct call_error error = { .code = CALL_NOT_FOUND };
     open_flows(SITE_COUNT);
@@ -174,8 +175,12 @@ TEST(refusals_are_not_blamed_on_the_path_while_we_have_disabled_the_link)
         ck_assert_ptr_nonnull(usage_count(&admin.state->usage, &refused, rig.now));
         judge_for(1);
     }
+    judge_for(5);
     command(US, TO_HUB, LINK_VERB_DISABLE);
+    if (_i == 0) {
+        ck_assert_ptr_nonnull(usage_count(&admin.state->usage, &refused, rig.now));
+    }
     judge_for(3);
-    ck_assert_str_ne(admin_get_text(find_finding("calls-refused"), "party"), "path");
-    ck_assert_ptr_nonnull(find_finding("calls-refused"));
+    ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"),
+        _i == 0 ? "bridge" : "partner_cluster");
 }
