@@ -147,7 +147,7 @@ visit(void *owner, const struct tls_expiry *item)
 {
     struct listing *listing = owner;
     int64_t *first_ns = &listing->first_end_ns[item->kind];
-    if (item->end.ns == INT64_MAX) {
+    if (item->end.ns == INT64_MAX || item->is_further) {
         return;
     }
     if (listing->metric != ADMIN_EXPIRY_FIRST) {

@@ -276,7 +276,7 @@ bool link_host_is_stranded(const struct link_host *host, struct span link);
 void link_host_end_expired(struct link_host *host, struct now now,
     void (*on_expired)(void *owner, const char *link), void *owner);
 
-/* The chains in use, own ones and those of peers: at most one item for each link, side and kind. */
+/* The chains in use, own ones and those of peers: one item for each link, side and kind, and others with `is_further`. */
 void link_host_list_expiries(const struct link_host *host, tls_visit_expiry visit, void *owner);
 
 /* Each connected bridge of a link, which is an index into the TLS settings, with the authority that vouches for it. */

@@ -121,27 +121,59 @@ link_host_end_expired(struct link_host *host, struct now now,
     }
 }
 
-void
-link_host_list_expiries(const struct link_host *host, tls_visit_expiry visit, void *owner)
+/* SIZE_MAX: the connection is not open, or has no link. */
+static size_t
+link_of_open(const struct link_conn *conn)
+{
+    return conn->state == LINK_CONN_OPEN ? tls_session_link(conn->stream.ssl) : SIZE_MAX;
+}
+
+static void
+list_far_items(
+    const struct link_host *host, enum tls_item_kind kind, tls_visit_expiry visit, void *owner)
 {
     const struct tls_settings *settings = tls_context_settings(host->tls);
-    const struct tls_expiries *first[LINK_LINKS_MAX] = { NULL };
-    bool connected[LINK_LINKS_MAX];
-    CHECK(settings->link_count <= LINK_LINKS_MAX);
-    /* Of a link's connections, the one that ends first. */
+    const struct tls_expiry *first[LINK_LINKS_MAX] = { NULL };
     LIST_EACH (const struct link_conn, conn, &host->conns, link) {
-        size_t link = conn->state == LINK_CONN_OPEN ? tls_session_link(conn->stream.ssl) : SIZE_MAX;
-        if (link != SIZE_MAX &&
-            (first[link] == NULL ||
-                tls_expiries_end(link_conn_expiries(conn)).ns < tls_expiries_end(first[link]).ns)) {
-            first[link] = link_conn_expiries(conn);
+        size_t link = link_of_open(conn);
+        const struct tls_expiry *item =
+            link == SIZE_MAX ? NULL : &link_conn_expiries(conn)->of[kind];
+        if (item != NULL && item->end.ns != 0 &&
+            (first[link] == NULL || item->end.ns < first[link]->end.ns)) {
+            first[link] = item;
         }
     }
     for (size_t link = 0; link < settings->link_count; link++) {
-        connected[link] = first[link] != NULL;
-        if (connected[link]) {
-            tls_expiries_list(first[link], settings->links[link].name, true, visit, owner);
+        if (first[link] != NULL) {
+            tls_expiry_list(*first[link], settings->links[link].name, true, visit, owner);
         }
+    }
+    /* A short-lived item ends first without ending soon, so it must not hide those of the partner's other bridges. */
+    LIST_EACH (const struct link_conn, conn, &host->conns, link) {
+        size_t link = link_of_open(conn);
+        if (link == SIZE_MAX || first[link] == NULL) {
+            continue;
+        }
+        struct tls_expiry item = link_conn_expiries(conn)->of[kind];
+        item.is_further = true;
+        if (item.end.ns != first[link]->end.ns || strcmp(item.name, first[link]->name) != 0) {
+            tls_expiry_list(item, settings->links[link].name, true, visit, owner);
+        }
+    }
+}
+
+void
+link_host_list_expiries(const struct link_host *host, tls_visit_expiry visit, void *owner)
+{
+    bool connected[LINK_LINKS_MAX] = { false };
+    CHECK(tls_context_settings(host->tls)->link_count <= LINK_LINKS_MAX);
+    LIST_EACH (const struct link_conn, conn, &host->conns, link) {
+        if (link_of_open(conn) != SIZE_MAX) {
+            connected[link_of_open(conn)] = true;
+        }
+    }
+    for (enum tls_item_kind kind = 0; kind <= TLS_ITEM_REVOCATIONS; kind++) {
+        list_far_items(host, kind, visit, owner);
     }
     tls_context_list_expiries(host->tls, connected, visit, owner);
 }

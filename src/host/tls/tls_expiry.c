@@ -47,16 +47,22 @@ tls_expiries_end(const struct tls_expiries *expiries)
 }
 
 void
+tls_expiry_list(
+    struct tls_expiry expiry, const char *link, bool of_peer, tls_visit_expiry visit, void *owner)
+{
+    if (expiry.end.ns != 0 && expiry.end.ns != INT64_MAX) {
+        expiry.link = link;
+        expiry.of_peer = of_peer;
+        visit(owner, &expiry);
+    }
+}
+
+void
 tls_expiries_list(const struct tls_expiries *expiries, const char *link, bool of_peer,
     tls_visit_expiry visit, void *owner)
 {
     for (size_t i = 0; i < COUNT_OF(expiries->of); i++) {
-        if (expiries->of[i].end.ns != 0 && expiries->of[i].end.ns != INT64_MAX) {
-            struct tls_expiry expiry = expiries->of[i];
-            expiry.link = link;
-            expiry.of_peer = of_peer;
-            visit(owner, &expiry);
-        }
+        tls_expiry_list(expiries->of[i], link, of_peer, visit, owner);
     }
 }
 

@@ -10,9 +10,10 @@
 
 struct tls_expiry {
     enum tls_item_kind kind;
-    const char *link;              /* NULL: it belongs to the program, not to one link */
-    bool of_peer;                  /* it is part of the check of a far bridge */
-    bool of_authority_file;        /* no connection has shown it */
+    const char *link;       /* NULL: it belongs to the program, not to one link */
+    bool of_peer;           /* it is part of the check of a far bridge */
+    bool of_authority_file; /* no connection has shown it */
+    bool is_further; /* another one of its link, side and kind ends no later, and is listed too */
     char name[TLS_ITEM_NAME_SIZE]; /* the subject; of a revocation list the issuer */
     char serial[TLS_ITEM_SERIAL_SIZE];
     struct wall start;
@@ -45,7 +46,9 @@ void tls_expiries_keep_last(void *expiries, const struct tls_item *item);
 /* The earliest end; .ns == INT64_MAX: there is none. */
 struct wall tls_expiries_end(const struct tls_expiries *expiries);
 
-/* Visit those that have an end, with `link` and `of_peer` filled in. */
+/* Visit one item, or all of a set, with `link` and `of_peer` filled in. An item without an end is left out. */
+void tls_expiry_list(
+    struct tls_expiry expiry, const char *link, bool of_peer, tls_visit_expiry visit, void *owner);
 void tls_expiries_list(const struct tls_expiries *expiries, const char *link, bool of_peer,
     tls_visit_expiry visit, void *owner);
 
