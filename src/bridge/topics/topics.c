@@ -220,7 +220,10 @@ follow_policies(struct bridge *bridge)
         /* A carrier needs its checkpoint. */
         bool has_checkpoint = checkpoints_assign(bridge, link, POLICY_IMPORT, imports);
         whole = carriers_assign(bridge, link, imports && has_checkpoint) && has_checkpoint && whole;
-        whole = checkpoints_assign(bridge, link, POLICY_EXPORT, exports) && whole;
+        /* Publications that have left under the last rule still need their confirmation. */
+        bool awaits_confirmation = !link_is_removed(link) && topics->streams.books.waiting > 0;
+        whole = checkpoints_assign(bridge, link, POLICY_EXPORT, exports || awaits_confirmation) &&
+                whole;
         if (exports) {
             bridge->topics.exporting[bridge->topics.exporting_count++] = link->index;
             transit->has_rules = transit->has_rules || topics->sides[POLICY_EXPORT].passes_through;

@@ -298,6 +298,17 @@ TEST(an_older_checkpoint_confirms_nothing)
     expect_books(0, 0, TOPIC_UNCERTAIN, 1);
 }
 
+TEST(a_publication_is_confirmed_also_after_the_last_rule_has_gone)
+{
+    open_streams(EXPORTS);
+    begin_term(5, true);
+    publish("1");
+    reload("");
+    confirm(position_at(TO_EU, '1'), LINK_TERM_OPEN);
+    pass(31 * SEC_NS);
+    expect_books(1, 0, TOPIC_UNCERTAIN, 0);
+}
+
 TEST(a_carrier_that_has_forgotten_the_epoch_hears_it_again)
 {
     open_streams(EXPORTS);
