@@ -335,6 +335,11 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)
                                     ? alert_book_tell(&admin->alerts.book, &fault, findings->now)
                                     : NULL;
+    if (alert == NULL && has_alert && is_inhibited && explained_by == NULL) {
+        /* The rule may end before it fires, so the time of this alert runs meanwhile. */
+        fault.for_ns = UINT64_MAX;
+        (void)alert_book_tell(&admin->alerts.book, &fault, findings->now);
+    }
     const struct alert *deciding =
         fault.is_summary ? tell_own_alert(admin, finding, alert, is_inhibited) : alert;
     if (alert == NULL || alert->state == ALERT_PENDING) {

@@ -467,6 +467,18 @@ TEST(refused_calls_raise_the_alert_of_a_rule_or_the_built_in_one)
     ck_assert_str_eq(alert_next(&admin_us.alerts.book.now, NULL)->rule, "function-failing");
 }
 
+TEST(a_rule_that_holds_for_a_while_does_not_delay_the_built_in_alert)
+{
+    begin_rounds();
+    const struct finding refused = ON_LINK(FINDING_CALLS_REFUSED, "eu");
+    (void)symptom_alerts(NULL, refused, 1);
+    (void)symptom_alerts(&ON_LINK(FINDING_FAILURES, "eu"), refused, 280);
+    (void)symptom_alerts(&ON_LINK(FINDING_FAILURES, "eu"), refused, 60);
+    ck_assert_ptr_null(findings_find_firing(&admin_us, &refused));
+    (void)symptom_alerts(NULL, refused, 1);
+    ck_assert_ptr_nonnull(findings_find_firing(&admin_us, &refused));
+}
+
 TEST(calls_have_recovered_only_after_a_success_and_ten_quiet_seconds)
 {
     static const struct {
