@@ -276,6 +276,7 @@ struct link_notes {
     bool has_failures_rule; /* that alerts for its refused calls */
     bool has_stopped_topic;
     bool has_unread_topic;    /* a kept one has lost its subscribers */
+    bool has_partner_fault;   /* it reports losses that no missing subscriber explains */
     bool has_stopped_exports; /* of topics, by our rules */
     bool has_other_way;       /* it has failed, and its flows take another link */
     struct instant

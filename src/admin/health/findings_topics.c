@@ -77,11 +77,12 @@ check_obstacle(
                  : span_is(name, "partner_has_no_rules") ? PARTY_PARTNER_BRIDGE
                                                          : PARTY_OF_ROW };
     if (direction == POLICY_EXPORT && is_interest_unchanged(findings, link, name.size == 0) &&
-        span_is(name, "no_common_topic")) {
+        (span_is(name, "no_common_topic") || span_is(name, "no_rules"))) {
         finding.topic = find_exported_topic(link);
         if (finding.topic.size > 0 ||
             NOTED_LAST(findings, link_notes, finding.link)->has_stopped_exports) {
             finding.kind = FINDING_TOPICS_STOPPED;
+            finding.remedy = ADMIN_COMPARE_RULES_TEXT;
             /* The kind is not kept for a silenced topic, or the alert would fire once the topic has gone out of use. */
             NOTE(findings, link_notes, finding.link)->has_stopped_exports =
                 finding.topic.size == 0 ||
@@ -130,8 +131,11 @@ check_partner(struct admin_bridge *admin, const struct admin_link *link)
         struct finding finding = { FINDING_PARTNER_TOPICS_FAILING, link->stats.name,
             .cause = cause.text, .link = link->stats.name };
         struct findings *findings = &admin->alerts.findings;
-        bool is_unread = lacks_subscriber(link) ||
-                         NOTED_LATELY(findings, link_notes, link->stats.name)->has_unread_topic;
+        /* The report names no topic. If it was there before a subscriber left, it has another cause. */
+        bool is_earlier = NOTED_LAST(findings, link_notes, link->stats.name)->has_partner_fault;
+        bool is_unread =
+            lacks_subscriber(link) ||
+            (!is_earlier && NOTED_LATELY(findings, link_notes, link->stats.name)->has_unread_topic);
         const struct instant until =
             is_unread ? instant_after(link->now.mono, REPORT_OUTLASTS_NS)
                       : NOTED_LAST(findings, link_notes, link->stats.name)->unread_until;
@@ -146,6 +150,9 @@ check_partner(struct admin_bridge *admin, const struct admin_link *link)
             finding.party = PARTY_CLUSTER;
             finding.remedy = "start the subscriber, or take keep out of the import rule; mpregctl "
                              "topics names the rule";
+        } else {
+            NOTE(findings, link_notes, link->stats.name)->has_partner_fault =
+                findings_has_lasted(findings, &finding, TIMER_COVERED, FINDINGS_PRESENT_S);
         }
         findings_report(admin, &finding);
     }

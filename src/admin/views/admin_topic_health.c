@@ -97,7 +97,7 @@ export_obstacle(const struct admin_link *link, struct session_topics_view sessio
     return wanted->count == 0
                ? obstacle("no_interest", "the partner has no subscriber", NULL)
                : obstacle("no_common_topic", "no export rule makes a topic that the partner wants",
-                     "compare the rules with PARTNER WANTS in mpregctl topics");
+                     ADMIN_COMPARE_RULES_TEXT);
 }
 
 /* Likewise. */

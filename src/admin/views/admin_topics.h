@@ -57,6 +57,8 @@ admin_topics_is_used(const struct admin_link *link)
            topics.sides[POLICY_EXPORT].recent_count + topics.sides[POLICY_IMPORT].recent_count > 0;
 }
 
+#define ADMIN_COMPARE_RULES_TEXT "compare the rules with PARTNER WANTS in mpregctl topics"
+
 void admin_topics_serve(void *self, const struct admin_call *call);
 void admin_services_serve(void *self, const struct admin_call *call);
 

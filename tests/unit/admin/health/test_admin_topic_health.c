@@ -371,6 +371,35 @@ TEST_LOOP(an_exporter_has_stopped_a_topic_only_if_the_partner_still_wants_it, 0,
         _i == 0 ? "topics-stopped" : "topics-blocked", _i == 2 ? "partner_bridge" : "bridge");
 }
 
+TEST(the_removal_of_the_last_export_rule_stops_a_topic_too)
+{
+    open_world(EXPORTS);
+    admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &no_alerts };
+    rig_far_interest(&rig, far[TO_EU],
+        (struct link_interest){ .term = 1, .imports = true, .patterns = LIST(T("a.x")) });
+    rig_peer_publish(&rig, node, (struct fabric_publication){ .published.topic = SPAN("a.x") });
+    (void)party_after(SEC_NS);
+    reload("");
+    (void)party_after(5 * SEC_NS);
+    expect_party("topics-stopped", "bridge");
+}
+
+/* Row 0: the partner reports losses before a kept topic loses its subscriber. Row 1: only afterwards. */
+TEST_LOOP(a_missing_subscriber_explains_no_earlier_loss_of_the_partner, 0, 2)
+{
+    (void)begin(true);
+    for (int second = 0; second < 30; second++) {
+        rig_far_interest(&rig, far[TO_EU],
+            (struct link_interest){ .exports = true, .export_fails = _i == 0 || second > 20 });
+        pass(SEC_NS);
+        findings_begin_round(&admin.alerts.findings, rig.now);
+        NOTE(&admin.alerts.findings, link_notes, SPAN("eu"))->has_unread_topic = second >= 15;
+        findings_check_topics(&admin, rig.now);
+        findings_end_round(&admin);
+    }
+    expect_party("partner-topics-failing", _i == 0 ? "partner_bridge" : "cluster");
+}
+
 TEST(a_silenced_export_is_no_stopped_topic_once_it_is_out_of_use)
 {
     open_world(EXPORTS);
