@@ -287,6 +287,20 @@ tell_own_alert(struct admin_bridge *admin, const struct finding *finding,
     return own != NULL && own->acknowledged_at.ns != 0 ? own : shared;
 }
 
+/* A rule that stands for the finding's alerts may end before it fires, so their time runs meanwhile. */
+static void
+keep_pending(struct admin_bridge *admin, const struct finding *finding, struct alert_fault fault)
+{
+    struct alert_book *book = &admin->alerts.book;
+    fault.for_ns = UINT64_MAX;
+    const struct alert *shared = alert_book_tell(book, &fault, admin->alerts.findings.now);
+    if (shared != NULL && fault.is_summary && describe_alert(admin, finding, &fault, NULL)) {
+        fault.for_ns = UINT64_MAX;
+        fault.part_of = shared->number;
+        (void)alert_book_tell(book, &fault, admin->alerts.findings.now);
+    }
+}
+
 /* A fault that has got worse must not look resolved, so `server-not-dialed` stays while the graver alert about its server is pending. */
 static void
 keep_milder_alert(struct admin_bridge *admin, struct finding finding)
@@ -335,10 +349,8 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)
                                     ? alert_book_tell(&admin->alerts.book, &fault, findings->now)
                                     : NULL;
-    if (alert == NULL && has_alert && is_inhibited && explained_by == NULL) {
-        /* The rule may end before it fires, so the time of this alert runs meanwhile. */
-        fault.for_ns = UINT64_MAX;
-        (void)alert_book_tell(&admin->alerts.book, &fault, findings->now);
+    if (has_alert && is_inhibited && explained_by == NULL) {
+        keep_pending(admin, finding, fault);
     }
     const struct alert *deciding =
         fault.is_summary ? tell_own_alert(admin, finding, alert, is_inhibited) : alert;

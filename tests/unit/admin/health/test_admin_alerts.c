@@ -479,6 +479,32 @@ TEST(a_rule_that_holds_for_a_while_does_not_delay_the_built_in_alert)
     ck_assert_ptr_nonnull(findings_find_firing(&admin_us, &refused));
 }
 
+TEST(a_rule_that_holds_for_a_while_does_not_delay_the_own_alerts_of_a_group)
+{
+    const struct finding refused[] = {
+        { FINDING_CALLS_REFUSED, SPAN("eu:import:a"), .cause = "test", .link = SPAN("eu"),
+            .function = { .name = SPAN("a"), .direction = "import" } },
+        { FINDING_CALLS_REFUSED, SPAN("eu:import:b"), .cause = "test", .link = SPAN("eu"),
+            .function = { .name = SPAN("b"), .direction = "import" } },
+    };
+    begin_rounds();
+    for (int second = 0; second < 320; second++) {
+        struct findings *findings = &admin_us.alerts.findings;
+        struct now now = findings->now;
+        now.mono = instant_after(now.mono, SEC_NS);
+        findings_begin_round(findings, now);
+        if (second % 100 == 50) {
+            findings_report(&admin_us, &ON_LINK(FINDING_FAILURES, "eu"));
+        }
+        findings_report(&admin_us, &refused[0]);
+        findings_report(&admin_us, &refused[1]);
+        findings_end_round(&admin_us);
+        alert_book_end_round(&admin_us.alerts.book, now);
+    }
+    ck_assert(findings_find_firing(&admin_us, &refused[0])->is_summary);
+    ck_assert_ptr_nonnull(findings_find_own_firing(&admin_us, &refused[0]));
+}
+
 TEST(calls_have_recovered_only_after_a_success_and_ten_quiet_seconds)
 {
     static const struct {
