@@ -254,6 +254,7 @@ enum finding_timer {
     TIMER_SYMPTOM,
     TIMER_AFTERMATH,
     TIMER_COVERED,
+    TIMER_CLOSED,
     TIMER_COUNT,
 };
 
@@ -358,10 +359,6 @@ bool findings_is_new_partner(const struct findings *findings, const struct bridg
 
 /* Whether the link is up and not silent. Otherwise the partner can tell nothing about its flows. */
 bool findings_is_link_heard(const struct bridge_link_stats *link);
-
-/* The party whose operator had the link disabled or drained at that time, as the rounds have seen it; else PARTY_OF_ROW. */
-enum finding_party findings_party_of_closing(
-    const struct findings *findings, struct span link, struct instant at);
 
 /* The party that has caused the link's last break, also if the link is up again. */
 enum finding_party findings_party_of_end(

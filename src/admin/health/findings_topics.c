@@ -77,7 +77,7 @@ check_obstacle(
                  : span_is(name, "partner_has_no_rules") ? PARTY_PARTNER_BRIDGE
                                                          : PARTY_OF_ROW };
     if (direction == POLICY_EXPORT && is_interest_unchanged(findings, link, name.size == 0) &&
-        (span_is(name, "no_common_topic") || span_is(name, "no_rules"))) {
+        (span_is(name, "no_common_topic") || (span_is(name, "no_rules") && link->is_up))) {
         finding.topic = find_exported_topic(link);
         if (finding.topic.size > 0 ||
             NOTED_LAST(findings, link_notes, finding.link)->has_stopped_exports) {
@@ -404,8 +404,9 @@ note_closing(struct findings *findings, const struct admin_link *link)
     *NOTE(findings, closing_notes, link->stats.name) = notes;
 }
 
-enum finding_party
-findings_party_of_closing(const struct findings *findings, struct span link, struct instant at)
+/* The party whose operator had the link closed at that time, as the rounds have seen it; else PARTY_OF_ROW. */
+static enum finding_party
+party_of_closing(const struct findings *findings, struct span link, struct instant at)
 {
     const struct closing_notes *notes = NOTED_LATELY(findings, closing_notes, link);
     return at.ns >= notes->since.ns && instant_between(notes->until, at) <= ONGOING_NS
@@ -418,7 +419,7 @@ static void
 blame_closing(const struct findings *findings, const struct admin_link *link, uint64_t age_ns,
     struct finding *finding)
 {
-    const enum finding_party party = findings_party_of_closing(
+    const enum finding_party party = party_of_closing(
         findings, link->stats.name, (struct instant){ link->now.mono.ns - age_ns });
     if (finding->party == PARTY_PATH && party != PARTY_OF_ROW) {
         finding->party = party;

@@ -95,17 +95,20 @@ has_code(const struct ledger_error *error, enum call_code code)
     return strcmp(error->type, call_result_name(call_result_index(code))) == 0;
 }
 
-/* Who has closed the way that the error's calls took. PARTY_OF_ROW: the errors came before that. */
+/* Who has closed or blocked the way that the error's calls took. PARTY_OF_ROW: the errors came before that. */
 static enum finding_party
 party_of_closing(const struct draft *draft, const struct ledger_error *error)
 {
     const struct bridge_link_stats link = bridge_link_stats(draft->admin->bridge, draft->flow.link);
-    if (link.state == LINK_UP && !link.drained) {
-        return PARTY_BRIDGE; /* a block of the origin */
+    const struct instant closed_at =
+        findings_first_seen(&draft->admin->alerts.findings, &draft->finding, TIMER_CLOSED);
+    /* A round sees the closing only after the calls that it has ended. */
+    if (instant_between(error->last_at.mono, closed_at) > 2 * ADMIN_ALERTS_ROUND_NS) {
+        return PARTY_OF_ROW;
     }
-    /* A round notes the closing only after the calls that it has ended. */
-    return findings_party_of_closing(&draft->admin->alerts.findings, link.name,
-        instant_after(error->last_at.mono, 2 * ADMIN_ALERTS_ROUND_NS));
+    /* On a link that is up, the obstacle is our block of the origin. */
+    return link.state == LINK_UP || link.disabled || link.drained ? PARTY_BRIDGE
+                                                                  : PARTY_PARTNER_BRIDGE;
 }
 
 /*

@@ -384,6 +384,23 @@ TEST(the_removal_of_the_last_export_rule_stops_a_topic_too)
     expect_party("topics-stopped", "bridge");
 }
 
+TEST(the_removal_of_the_last_export_rule_stops_nothing_on_a_disabled_link)
+{
+    open_world(EXPORTS);
+    admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &no_alerts };
+    rig_far_interest(&rig, far[TO_EU],
+        (struct link_interest){ .term = 1, .imports = true, .patterns = LIST(T("a.x")) });
+    rig_peer_publish(&rig, node, (struct fabric_publication){ .published.topic = SPAN("a.x") });
+    (void)party_after(SEC_NS);
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
+    reload("");
+    (void)party_after(5 * SEC_NS);
+    const json_t *list = findings_list(&admin.alerts.findings);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        ck_assert_str_ne(admin_get_text(json_array_get(list, i), "id"), "topics-stopped");
+    }
+}
+
 /* Row 0: the partner reports losses before a kept topic loses its subscriber. Row 1: only afterwards. */
 TEST_LOOP(a_missing_subscriber_explains_no_earlier_loss_of_the_partner, 0, 2)
 {

@@ -156,11 +156,26 @@ TEST(a_drain_is_not_blamed_for_an_earlier_loss)
     ck_assert_str_eq(admin_get_text(find_finding("function-lost"), "party"), "partner_cluster");
 }
 
-/* Row 0: calls are refused after the closing too. Row 1: only some seconds before it. */
-TEST_LOOP(a_closed_link_has_the_fault_only_for_later_refusals, 0, 2)
+static bool
+blocks_ap(const void *owner, struct span federation)
+{
+    (void)owner;
+    return span_is(federation, "ap");
+}
+
+/*
+ * Even rows: calls are refused after the closing too. Odd rows: only some seconds before it. In pairs of rows: we disable the link,
+ * we and then the partner disable one without topics, and we block the origin.
+ */
+TEST_LOOP(a_closed_link_has_the_fault_only_for_later_refusals, 0, 8)
 {
     const struct call_error error = { .code = CALL_NOT_FOUND };
+    const int way = _i / 2;
     open_flows(SITE_COUNT);
+    if (way == 1 || way == 2) {
+        set_policy(US, TO_HUB,
+            "import: {rules: [{id: calls, match: {function: 'a.*'}, action: accept}]}\n");
+    }
     use_function("a.f");
     const struct function_use *use =
         LIST_FIRST(struct function_use, &admin.state->uses.all, in_all);
@@ -176,11 +191,18 @@ TEST_LOOP(a_closed_link_has_the_fault_only_for_later_refusals, 0, 2)
         judge_for(1);
     }
     judge_for(5);
-    command(US, TO_HUB, LINK_VERB_DISABLE);
-    if (_i == 0) {
+    if (way == 3) {
+        bridge_use_block_list(us(), (struct block_list){ .has = blocks_ap });
+        bridge_note_blocks(us());
+    } else {
+        command(way == 2 ? HUB : US, way == 2 ? DOWNSTREAM : TO_HUB, LINK_VERB_DISABLE);
+    }
+    if (_i % 2 == 0) {
         ck_assert_ptr_nonnull(usage_count(&admin.state->usage, &refused, rig.now));
     }
     judge_for(3);
-    ck_assert_str_eq(admin_get_text(find_finding("calls-refused"), "party"),
-        _i == 0 ? "bridge" : "partner_cluster");
+    ck_assert_str_eq(
+        admin_get_text(find_finding("calls-refused"), "party"), _i % 2 == 1 ? "partner_cluster"
+                                                                : way == 2  ? "partner_bridge"
+                                                                            : "bridge");
 }
