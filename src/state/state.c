@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "core/json/json_write.h"
@@ -22,6 +23,9 @@
 #define EXPIRE_NS           (3600 * SEC_NS)
 #define LOCK_WAIT_NS        (5 * SEC_NS)
 #define LOCK_PAUSE_NS       (10 * MS_NS)
+
+/* After a failed write, the disk counts as full until this much is free. */
+#define FREE_SIZE_MIN (UINT64_C(1024) * 1024)
 
 struct state {
     char directory[PATH_MAX - 32];
@@ -80,11 +84,22 @@ prepare_writing(struct state *state)
     return state_db_expire(db, (int64_t)time(NULL) * 1000);
 }
 
+/* A failed write leaves room in the journal, so small writes succeed on a disk that is still full. */
+static bool
+is_disk_full(const struct state *state)
+{
+    struct statvfs disk;
+    return statvfs(state->directory, &disk) == 0 && disk.f_blocks > 0 &&
+           (uint64_t)(geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize <
+               FREE_SIZE_MIN;
+}
+
 /* Called with the lock, which is released meanwhile. Without a batch, it caches a day of usage. */
 static bool
 write_batch(struct state *state, const struct state_batch *batch, bool durable)
 {
     int64_t size = (int64_t)state->size;
+    bool was_failing = state->fault.text[0] != '\0';
     state->slow_at = state_sync_after(STATE_SLOW_NS);
     state_sync_unlock(&state->sync);
     bool done = prepare_writing(state) && state_db_make_room(&state->db, state->size_max, &size) &&
@@ -95,12 +110,13 @@ write_batch(struct state *state, const struct state_batch *batch, bool durable)
         /* This rolls back, and the next attempt notices a disk that has become writable. */
         state_db_close(&state->db);
     }
+    bool is_still_full = was_failing && is_disk_full(state);
     state_sync_lock(&state->sync);
     state->slow_at = INSTANT_NEVER;
     state->size = (uint64_t)size;
     if (!done) {
         state->fault = state->db.fault;
-    } else if (durable || state->change == NULL) {
+    } else if ((durable || state->change == NULL) && !is_still_full) {
         state->fault.text[0] = '\0';
     }
     state_sync_notify(&state->sync);

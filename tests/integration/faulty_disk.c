@@ -2,6 +2,7 @@
 /*
  * faulty_disk.c - preloaded into a bridge: writes below the folder MPREG_FAULTY_DISK fail or hang while a file exists that has
  * the folder's name and the suffix .full, .readonly or .slow. With .nfs, the folder seems to be on NFS. With .sync, each sync takes 5 ms more.
+ * With .tight, it seems to have no free space, although writes succeed.
  */
 #include <errno.h>
 #include <limits.h>
@@ -12,6 +13,7 @@
 
 #include <fcntl.h>
 #include <linux/magic.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -73,6 +75,24 @@ faulty_open(const char *path, int flags, mode_t mode)
         return -1;
     }
     return (int)syscall(SYS_openat, AT_FDCWD, path, flags, mode);
+}
+
+int faulty_statvfs(const char *path, struct statvfs *status) __asm__("statvfs");
+
+int
+faulty_statvfs(const char *path, struct statvfs *status)
+{
+    char real[PATH_MAX];
+    struct statfs disk;
+    if (realpath(path, real) == NULL || syscall(SYS_statfs, path, &disk) != 0) {
+        return -1;
+    }
+    bool is_tight = has_fault(real, "tight");
+    *status = (struct statvfs){ .f_frsize = (unsigned long)disk.f_frsize,
+        .f_blocks = disk.f_blocks,
+        .f_bfree = is_tight ? 0 : disk.f_bfree,
+        .f_bavail = is_tight ? 0 : disk.f_bavail };
+    return 0;
 }
 
 int faulty_statfs(const char *path, struct statfs *status) __asm__("statfs");

@@ -350,6 +350,21 @@ class StateDiskTest(StateTest):
         self.assertEqual(self.bridge.link("ap")["state"], "disabled")
         self.ctl("audit", "verify")
 
+    def test_a_small_write_that_succeeds_on_a_full_disk_ends_no_alert(self):
+        self.start(faulty=True)
+        self.await_whole()
+        self.break_disk("tight")
+        self.break_disk("full")
+        self.assertIn("not stored", self.ctl("link", "disable", "ap", code=2))
+        await_that("the alert fires", lambda: "state-not-stored" in self.firing())
+        Path(self.world.path("disk.full")).unlink()
+        await_that("the change is stored", lambda: self.bridge.get_json("/v1/policy")["stored"])
+        self.ctl("link", "enable", "ap")
+        self.assertEqual(self.bridge.metric("mpreg_state_failing"), 1)
+        self.mend_disk()
+        self.ctl("link", "disable", "ap")
+        await_that("the alert ends", lambda: "state-not-stored" not in self.firing())
+
     def test_a_hanging_disk_stops_neither_calls_nor_a_block(self):
         self.check_fault("slow", "more than 5 s")
 
