@@ -125,17 +125,52 @@ fails_at_sibling(const struct admin_bridge *admin, struct span url)
     return false;
 }
 
-/* No member accepts a connection with our expired certificate, so a fault of connections is then ours. `cause` gets the finding's text. */
-static void
-blame_own_certificate(
-    const struct findings *findings, struct finding *finding, struct reason *cause)
+/* What the bridge has lately had no memory for. Members dial and are checked within FINDINGS_AFTERMATH_S. */
+struct shortage_notes {
+    bool of_connections;
+    bool of_messages;
+};
+
+static bool
+has_grown_lately(const struct findings *findings, const char *name, uint64_t count)
 {
-    if (NOTED_LAST(findings, link_notes, SPAN_NONE)->has_expired_cluster_certificate) {
+    return counter_log_read(&findings->counters, name, SPAN_NONE, count, 0, findings->now.mono)
+               .age_ns < FINDINGS_AFTERMATH_S * SEC_NS;
+}
+
+static void
+note_shortage(struct admin_bridge *admin)
+{
+    struct findings *findings = &admin->alerts.findings;
+    const struct member_stats stats = bridge_stats(admin->bridge).member;
+    *NOTE(findings, shortage_notes, SPAN_NONE) = (struct shortage_notes){
+        has_grown_lately(findings, "connections without memory", stats.connections_without_memory),
+        has_grown_lately(findings, "messages without memory", stats.actions_lost),
+    };
+}
+
+/* A member's fault is ours if our certificate or our lack of memory explains it. `cause` gets the finding's text. */
+static void
+blame_own_bridge(const struct findings *findings, struct finding *finding, struct reason *cause)
+{
+    const struct shortage_notes *shortage = NOTED(findings, shortage_notes, SPAN_NONE);
+    bool is_of_connections =
+        finding->kind != FINDING_MEMBER_SILENT && finding->kind != FINDING_OFFERS_NOT_LISTED;
+    if (is_of_connections &&
+        NOTED_LAST(findings, link_notes, SPAN_NONE)->has_expired_cluster_certificate) {
         reason_set(cause, "%s; our certificate of cluster.tls has expired", finding->cause);
-        finding->cause = cause->text;
-        finding->party = PARTY_BRIDGE;
         finding->remedy = "renew that certificate";
+    } else if (is_of_connections
+                   ? shortage->of_connections
+                   : finding->kind == FINDING_OFFERS_NOT_LISTED && shortage->of_messages) {
+        reason_set(cause, "%s; the bridge lacks memory for %s", finding->cause,
+            is_of_connections ? "connections" : "messages");
+        finding->remedy = finding_row(FINDING_MESSAGES_DROPPED)->remedy;
+    } else {
+        return;
     }
+    finding->cause = cause->text;
+    finding->party = PARTY_BRIDGE;
 }
 
 /* Whether a sibling has been connected for long enough to have checked the members. */
@@ -175,9 +210,7 @@ static void
 report_member(struct admin_bridge *admin, struct finding finding)
 {
     struct reason cause;
-    if (finding.kind != FINDING_MEMBER_SILENT && finding.kind != FINDING_OFFERS_NOT_LISTED) {
-        blame_own_certificate(&admin->alerts.findings, &finding, &cause);
-    }
+    blame_own_bridge(&admin->alerts.findings, &finding, &cause);
     finding.remedy = finding.remedy != NULL ? finding.remedy : finding_row(finding.kind)->remedy;
     finding.is_uncovered = !siblings_have_imports(admin);
     finding.kind = note_failure(&admin->alerts.findings, finding.subject, finding.kind)->kind;
@@ -490,7 +523,7 @@ check_cluster_lost(struct admin_bridge *admin, bool is_lost, bool is_covered)
                                              ? is_lost || findings->cluster.is_back
                                              : is_lost && was_back;
     if (is_lost || findings->cluster.is_in_crash_loop) {
-        blame_own_certificate(findings, &finding, &cause);
+        blame_own_bridge(findings, &finding, &cause);
         report_outage(admin, finding);
     }
 }
@@ -521,6 +554,7 @@ findings_check_cluster(struct admin_bridge *admin)
         verdict == CLUSTER_LOST
             ? !has_only_siblings(admin)
             : !member_has_provider(member) && (verdict != CLUSTER_USABLE || expects_member(admin));
+    note_shortage(admin);
     bool has_failure = check_members(admin, is_covered);
     bool is_explained = report_lost_members(admin, !has_failure && (lacks_member || is_deferred),
                             !lacks_member && member_has_provider(member), is_covered) ||

@@ -44,15 +44,17 @@ static struct peer *
 add_peer(struct member *member, struct conn_id conn)
 {
     uint32_t slot = conn_slot(conn);
-    if (member->peer_count >= MEMBER_CONNECTIONS_MAX || !make_room(member, slot)) {
+    if (member->peer_count >= MEMBER_CONNECTIONS_MAX) {
+        return NULL;
+    }
+    struct peer *peer = make_room(member, slot) ? mem_take(member->mem, sizeof(*peer)) : NULL;
+    if (peer == NULL) {
+        member->stats.connections_without_memory++;
         return NULL;
     }
     CHECK(member->peers[slot] == NULL);
-    struct peer *peer = mem_take(member->mem, sizeof(*peer));
-    if (peer != NULL) {
-        member->peers[slot] = peer;
-        member->peer_count++;
-    }
+    member->peers[slot] = peer;
+    member->peer_count++;
     return peer;
 }
 
@@ -62,7 +64,10 @@ member_accept(struct member *member, const struct event *event)
     struct peer *peer = member->leaving ? NULL : add_peer(member, event->conn);
     if (peer == NULL) {
         LOG_WARN(member->log, "peer.turned_away", LOG_SPAN("peer", event->address),
-            LOG_TEXT("reason", member->leaving ? "shutting down" : "too many connections"));
+            LOG_TEXT("reason", member->leaving ? "shutting down"
+                               : member->peer_count < MEMBER_CONNECTIONS_MAX
+                                   ? "no memory; raise memory_max"
+                                   : "too many connections"));
         actions_close(member->actions, event->conn, CLOSE_AGAIN,
             member->leaving ? SPAN("shutting down; try another node")
                             : SPAN("too many connections; try another node"));

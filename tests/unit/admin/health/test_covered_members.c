@@ -81,3 +81,24 @@ TEST(a_sibling_that_has_just_started_ends_no_outage)
     miss_member(10, true);
     ck_assert_str_eq(alert->severity, "warning");
 }
+
+/* In row 1 a member has dialed, and the bridge had no memory for the connection. */
+TEST_LOOP(a_lost_cluster_is_our_fault_if_its_connections_find_no_memory, 0, 2)
+{
+    open_flows(SITE_COUNT);
+    rig_disconnect(&rig, nodes[US]->conn, SPAN("killed"));
+    watch(120);
+    struct member *member = bridge_member(admin.bridge);
+    if (_i == 1) {
+        const size_t cap = member->mem->cap;
+        member->mem->cap = member->mem->used;
+        (void)rig_client_connect(&rig, US);
+        rig_pass(&rig, 100 * MS_NS);
+        member->mem->cap = cap;
+    }
+    watch(1);
+    ck_assert_str_eq(
+        admin_get_text(find_finding("cluster-lost"), "party"), _i == 1 ? "bridge" : "cluster");
+    watch(FINDINGS_AFTERMATH_S);
+    ck_assert_str_eq(admin_get_text(find_finding("cluster-lost"), "party"), "cluster");
+}
