@@ -20,6 +20,19 @@ crashes_add(struct crashes *crashes, uint64_t age_ns)
     }
 }
 
+/* Whether two running processes have this name. A copy of a running bridge takes that bridge's start for a crash. */
+static bool
+is_cloned(const struct admin_bridge *admin, struct span name)
+{
+    uint32_t count = span_equal(name, admin->name);
+    SIBLINGS_EACH (i, &admin->siblings) {
+        const json_t *entry = admin->siblings.slots[i].entry;
+        count += json_object_get(entry, "findings") != NULL &&
+                 span_equal(name, admin_get_span(entry, "bridge"));
+    }
+    return count > 1;
+}
+
 /* The series is over when the next crash is overdue, by the ledger's rule for a series of failed calls. */
 static void
 check_own(struct admin_bridge *admin, const struct crashes *crashes)
@@ -50,6 +63,9 @@ check_sibling(struct admin_bridge *admin, const json_t *sibling)
     const char *reported = admin_get_text(
         findings_find_at_sibling(sibling, FINDING_BRIDGE_CRASHING, span_from_text(name)), "cause");
     struct reason cause;
+    if (is_cloned(admin, span_from_text(name))) {
+        return;
+    }
     if (reported[0] != '\0') {
         /* The text after a semicolon is the remark on a silence, which findings_report() adds again. */
         reason_set(&cause, "%.*s", (int)strcspn(reported, ";"), reported);
@@ -70,7 +86,9 @@ check_sibling(struct admin_bridge *admin, const json_t *sibling)
 void
 crashes_check(struct admin_bridge *admin, const struct crashes *own)
 {
-    check_own(admin, own);
+    if (!is_cloned(admin, admin->name)) {
+        check_own(admin, own);
+    }
     SIBLINGS_EACH (i, &admin->siblings) {
         check_sibling(admin, admin->siblings.slots[i].entry);
     }
