@@ -26,7 +26,16 @@
 /* A hub that has just started names no obstacle, and its answer then takes a round for each link. */
 #define OBSTACLE_NAMED_NS (BRIDGE_STARTUP_NS + 5 * ADMIN_ALERTS_ROUND_NS)
 
+/* So long may one of a partner's bridges be away, as for a restart, before the alert about its certificate ends. */
+#define BRIDGE_AWAY_NS (300 * SEC_NS)
+
 #define PPM 1000000u
+
+/* By link: how many of the partner's bridges it has lately been connected to. */
+struct bridge_count_notes {
+    uint32_t count;
+    struct instant seen_at;
+};
 
 /* One rule in one round. */
 struct round {
@@ -245,6 +254,16 @@ judge_tables(const struct round *round, uint32_t link)
     }
 }
 
+static void
+note_bridge_count(struct findings *findings, const struct bridge_link_stats *link)
+{
+    const struct bridge_count_notes last = *NOTED_LAST(findings, bridge_count_notes, link->name);
+    bool is_one_away = link->bridges_up < last.count &&
+                       instant_between(last.seen_at, findings->now.mono) < BRIDGE_AWAY_NS;
+    *NOTE(findings, bridge_count_notes, link->name) =
+        is_one_away ? last : (struct bridge_count_notes){ link->bridges_up, findings->now.mono };
+}
+
 /* Apply the rules that concern single links. */
 static void
 judge_link(struct admin_bridge *admin, uint32_t index)
@@ -253,6 +272,7 @@ judge_link(struct admin_bridge *admin, uint32_t index)
     const struct bridge_link_stats link = bridge_link_stats(admin->bridge, index);
     bool is_link_watched = is_watched(admin, &link);
     bool has_recovered = is_link_watched && have_refusals_ceased(&admin->alerts.findings, &link);
+    note_bridge_count(&admin->alerts.findings, &link);
     if (!is_link_watched) {
         note_intended_refusals(&admin->alerts.findings, &link);
     }
@@ -432,7 +452,12 @@ keep_alerts(struct admin_bridge *admin, const struct bridge_link_stats *link, st
         }
         if (span_is(condition, "certificate") ||
             (span_is(condition, "connection") && place == subject.text)) {
-            alert->is_found = link->state != LINK_UP || !has_far_chain(&admin->admin.source, name);
+            bool is_owner_away =
+                strcmp(place + strlen(part.text), "peer:") == 0 &&
+                link->bridges_up <
+                    NOTED_LATELY(&admin->alerts.findings, bridge_count_notes, name)->count;
+            alert->is_found = link->state != LINK_UP || is_owner_away ||
+                              !has_far_chain(&admin->admin.source, name);
         } else if (place == subject.text) {
             uint64_t up_ns = time_up_ns(admin, link, now);
             alert->is_found = up_ns < time_to_find_again_ns(admin, link, condition) ||

@@ -53,6 +53,34 @@ findings_subject_of_expiry(enum runtime_certificate_use use, const struct tls_ex
     return subject;
 }
 
+/* By the cause of a finding about an end of validity. */
+struct expiry_notes {
+    struct instant since;
+    struct instant seen_at;
+};
+
+static struct instant
+note_expiry(struct findings *findings, struct span cause)
+{
+    const struct instant known = NOTED_LAST(findings, expiry_notes, cause)->since;
+    const struct instant since = known.ns != 0 ? known : findings->now.mono;
+    *NOTE(findings, expiry_notes, cause) = (struct expiry_notes){ since, findings->now.mono };
+    return since;
+}
+
+/* A partner's certificate is seen only while a connection uses it, and a break must not date its finding anew. */
+static void
+keep_unseen_expiries(struct findings *findings)
+{
+    NOTES_EACH (expiry_notes, last, &findings->notes.last) {
+        const struct span cause = round_notes_key(last)->name;
+        if (NOTED(findings, expiry_notes, cause)->since.ns == 0 &&
+            instant_between(last->seen_at, findings->now.mono) < EXPIRING_NS) {
+            *NOTE(findings, expiry_notes, cause) = *last;
+        }
+    }
+}
+
 struct expiry_check {
     struct admin_bridge *admin;
     enum runtime_certificate_use use;
@@ -88,7 +116,7 @@ check_expiry(void *owner, const struct tls_expiry *item)
     reason_add(&cause, " %s at %s", item->end.ns < now.ns ? "expired" : "expires",
         value_write_time(item->end).text);
     const struct reason of_alert = findings_subject_of_expiry(check->use, item);
-    const struct finding finding = {
+    struct finding finding = {
         .is_acknowledged = alert_book_is_acknowledged(&admin->alerts.book,
             config_condition_name(CONDITION_CERTIFICATE), span_from_text(of_alert.text)),
         .kind = tls_ends_soon(item->start, item->end, now, EXPIRING_NS)
@@ -103,6 +131,9 @@ check_expiry(void *owner, const struct tls_expiry *item)
         .link = span_from_text(item->link),
         .party = item->of_peer && !is_list ? PARTY_PARTNER_BRIDGE : PARTY_BRIDGE,
     };
+    if (item->of_peer && finding.kind == FINDING_CERTIFICATE_EXPIRING) {
+        finding.since = note_expiry(&admin->alerts.findings, span_from_text(cause.text));
+    }
     findings_report(admin, &finding);
 }
 
@@ -148,6 +179,7 @@ findings_check_certificates(struct admin_bridge *admin)
                 source->owner, use, check_expiry, &(struct expiry_check){ admin, use });
         }
     }
+    keep_unseen_expiries(&admin->alerts.findings);
     if (runtime != NULL && runtime_link_certificates(runtime) != NULL) {
         check_link_renewals(admin, runtime_link_certificates(runtime));
     }

@@ -196,3 +196,53 @@ TEST_LOOP(a_lost_cluster_is_our_fault_if_our_certificate_for_it_has_expired, 0, 
     ck_assert_str_eq(text_at(json, "findings.0.party"), _i == 0 ? "cluster" : "bridge");
     json_decref(json);
 }
+
+TEST(a_break_does_not_date_a_partners_certificate_anew)
+{
+    begin(CONDITION_CERTIFICATE, 7 * 24 * 3600 * SEC_NS, LINK_WINDOW_5_MINUTES);
+    join_both();
+    admin_us.admin.source.list_expiries = list_expiry;
+    const struct tls_expiry ending = {
+        .link = "eu", .of_peer = true, .end = wall_after(rig->now.wall, 100 * SEC_NS)
+    };
+    expiry = ending;
+    judge();
+    json_t *before = asked("/v1/findings", "");
+    ck_assert_str_eq(text_at(before, "findings.0.id"), "certificate-expiring");
+    expiry = (struct tls_expiry){ .end = { INT64_MAX } };
+    pass_with_node(10);
+    judge();
+    expiry = ending;
+    judge();
+    json_t *after = asked("/v1/findings", "");
+    ck_assert_str_eq(text_at(after, "findings.0.since"), text_at(before, "findings.0.since"));
+    json_decref(before);
+    json_decref(after);
+}
+
+TEST(the_alert_of_a_partners_certificate_outlasts_the_restart_of_its_bridge)
+{
+    const struct rig_link places[] = { { .federation = "eu" } };
+    rig->max_bridges = 2;
+    uint32_t hub = rig_add_bridge(rig, "ap", places, COUNT_OF(places));
+    admin_us.bridge = rig->bridges[hub].bridge;
+    begin(CONDITION_CERTIFICATE, 7 * 24 * 3600 * SEC_NS, LINK_WINDOW_5_MINUTES);
+    rig_start(rig);
+    rig_far_join(rig, hub, "eu", "eu-1");
+    uint32_t second = rig_far_join(rig, hub, "eu", "eu-2");
+    admin_us.admin.source.list_expiries = list_expiry;
+    expiry = (struct tls_expiry){
+        .link = "eu", .of_peer = true, .end = wall_after(rig->now.wall, 1000 * SEC_NS)
+    };
+    judge();
+    rig_disconnect(rig, second, SPAN("stopped"));
+    rig_pass(rig, SEC_NS);
+    expiry.end.ns = INT64_MAX;
+    judge();
+    ck_assert_int_eq(rig_link_stats(rig, hub, 0).bridges_up, 1);
+    expect_state("firing", "the partner's side of link eu");
+    /* It returns with a renewed certificate. */
+    rig_far_join(rig, hub, "eu", "eu-2");
+    judge();
+    expect_state("resolved", "the partner's side of link eu");
+}
