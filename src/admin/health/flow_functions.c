@@ -50,8 +50,9 @@ is_rejected_there(const struct bridge *bridge, uint32_t session, uint64_t route_
 }
 
 /* By the finding's subject. */
-struct lost_member {
-    struct span url;
+struct lost_members {
+    struct span urls[4];
+    uint32_t count;
 };
 
 /* Whether the recorder has yet to evaluate the function's removal. */
@@ -136,47 +137,85 @@ is_in_roster(const struct admin_bridge *admin, struct span url)
     return false;
 }
 
-/* A silent member that has just lost its connection. Once it is dead, the roster forgets it together with its exports. Empty: there is none. */
-static struct span
-find_forgotten_member(const struct admin_bridge *admin)
+static void
+list_member(struct lost_members *members, struct span url)
+{
+    if (members->count < COUNT_OF(members->urls) &&
+        !text_list_has(&(struct text_list){ members->urls, members->count }, url)) {
+        members->urls[members->count++] = url;
+    }
+}
+
+/* Add the silent members that have just lost their connections. Once one is dead, the roster forgets it together with its exports. */
+static void
+list_forgotten_members(struct lost_members *members, const struct admin_bridge *admin)
 {
     NOTES_EACH (member_notes, last, &admin->alerts.findings.notes.last) {
         const struct span url = round_notes_key(last)->name;
         if (last->has_failed && !last->is_outlived && !is_in_roster(admin, url)) {
-            return url;
+            list_member(members, url);
         }
     }
-    return SPAN_NONE;
 }
 
-/* Name a member that was lost just before the export. The roster soon forgets it, so the rounds remember it. */
+/*
+ * Name the members that were lost at about the same time as the export, since nothing records which of them provided it. The roster
+ * soon forgets them, so the rounds remember them.
+ */
 static void
-add_lost_member(struct reason *message, struct admin_bridge *admin, const struct finding *finding,
+add_lost_members(struct reason *message, struct admin_bridge *admin, const struct finding *finding,
     struct wall pruned_at)
 {
     struct findings *findings = &admin->alerts.findings;
     struct member_node node;
-    struct span url = NOTED_LAST(findings, lost_member, finding->subject)->url;
-    for (size_t cursor = 0; url.size == 0 && member_next_node(bridge_member(admin->bridge), &cursor,
-                                                 findings->now, &node);) {
+    struct lost_members members = *NOTED_LAST(findings, lost_members, finding->subject);
+    for (size_t cursor = 0;
+         member_next_node(bridge_member(admin->bridge), &cursor, findings->now, &node);) {
         /* Only a silent member keeps its connection for long after its exports have gone. */
         bool left_later = wall_between(pruned_at, node.lost_at) > FINDINGS_PRESENT_S * SEC_NS &&
                           !NOTED_LAST(findings, member_notes, node.url)->has_failed;
         if (!node.dialed_up && !node.inbound_up && node.lost_at.ns != 0 && !left_later &&
+            !member_is_bridge(bridge_member(admin->bridge), node.url) &&
             llabs(pruned_at.ns - node.lost_at.ns) <= (int64_t)(FINDINGS_AFTERMATH_S * SEC_NS)) {
-            url = node.url;
+            list_member(&members, node.url);
         }
     }
-    if (url.size == 0 &&
-        wall_between(pruned_at, findings->now.wall) <= FINDINGS_PRESENT_S * SEC_NS) {
-        url = find_forgotten_member(admin);
+    if (wall_between(pruned_at, findings->now.wall) <= FINDINGS_PRESENT_S * SEC_NS) {
+        list_forgotten_members(&members, admin);
     }
-    if (url.size > 0) {
+    bool are_several = members.count > 1;
+    for (uint32_t i = 0; i < members.count; i++) {
+        const struct span url = members.urls[i];
         NOTE(findings, member_notes, url)->is_missed |= !findings_is_silenced(admin, finding);
-        reason_add(message, "; member %s was lost at that time", reason_escape(url).text);
-        NOTE(findings, lost_member, finding->subject)->url =
-            round_notes_copy(&findings->notes, url);
+        reason_add(message, "%s %s",
+            i > 0         ? ","
+            : are_several ? "; members"
+                          : "; member",
+            reason_escape(url).text);
+        members.urls[i] = round_notes_copy(&findings->notes, url);
     }
+    if (members.count > 0) {
+        reason_add(message, " %s lost at that time", are_several ? "were" : "was");
+        *NOTE(findings, lost_members, finding->subject) = members;
+    }
+}
+
+/* Whether one of the members has an alert that fires, and all such alerts are acknowledged. */
+static bool
+are_acknowledged(const struct admin_bridge *admin, const struct lost_members *members)
+{
+    bool is_acknowledged = false;
+    for (uint32_t i = 0; i < members->count; i++) {
+        const struct span url = members->urls[i];
+        const struct finding finding = { NOTED(&admin->alerts.findings, member_notes, url)->kind,
+            url, .cause = "" };
+        if (findings_is_acknowledged(admin, &finding)) {
+            is_acknowledged = true;
+        } else if (findings_find_firing(admin, &finding) != NULL) {
+            return false;
+        }
+    }
+    return is_acknowledged;
 }
 
 /* The link that has brought an export in transit. Without the event of its end, that is a link to its origin. false: none is known. */
@@ -284,7 +323,7 @@ add_withdrawal(struct reason *message, struct finding *finding, struct admin_bri
                 : "");
     }
     if (loss.is_gone && finding->party == PARTY_CLUSTER) {
-        add_lost_member(message, admin, finding, stored_wall(used->loss.at_ms));
+        add_lost_members(message, admin, finding, stored_wall(used->loss.at_ms));
     }
 }
 
@@ -450,11 +489,8 @@ report(struct flow_round *round, const struct used_function *used)
     finding.subject = span_from_text(subject.text);
     finding.cause = message.text;
     /* While a lost member explains the loss, only that member has an alert to acknowledge. */
-    const struct span member = NOTED_LAST(findings, lost_member, finding.subject)->url;
     finding.is_acknowledged =
-        member.size > 0 &&
-        findings_is_acknowledged(admin,
-            &(struct finding){ NOTED(findings, member_notes, member)->kind, member, .cause = "" });
+        are_acknowledged(admin, NOTED_LAST(findings, lost_members, finding.subject));
     /* A function may be in use under several names on the link, but has one finding. */
     if (!flow_losses_is_missed(admin, &finding, &used->use->clock, subject.text) ||
         !findings_mark(findings, finding.kind, finding.subject) ||

@@ -465,6 +465,28 @@ TEST(a_silent_member_keeps_its_alert_until_its_export_returns)
     ck_assert(!fires("member-silent"));
 }
 
+TEST(an_export_names_each_member_that_was_lost_with_it)
+{
+    open_flows(SITE_COUNT);
+    move_admin(AP);
+    struct rig_peer *idle = rig_peer_join(&rig, AP, "ws://idle:1");
+    struct rig_peer *other = rig_peer_join(&rig, AP, "ws://other:1");
+    rig_peer_offer(&rig, other, (struct rib_facts){ .name = "a.f" });
+    serve(idle);
+    serve(other);
+    watch(2);
+    (void)rig_peer_call(&rig, nodes[US], "a.f", "[]");
+    rig_peer_answer(&rig, other, rig_peer_called(&rig, other), true, SPAN("1"));
+    watch(20);
+    rig_disconnect(&rig, idle->conn, SPAN("timed out"));
+    rig_disconnect(&rig, other->conn, SPAN("timed out"));
+    watch(120);
+    const char *cause = admin_get_text(find_finding("function-lost"), "cause");
+    ck_assert_msg(strstr(cause, "ws://idle:1") != NULL && strstr(cause, "ws://other:1") != NULL &&
+                      strstr(cause, "were lost at that time") != NULL,
+        "%s", cause);
+}
+
 /* The other member runs, as its descriptors show, but has never had a connection with the bridge. */
 TEST(a_member_that_has_long_been_disconnected_is_not_blamed_for_a_loss)
 {
