@@ -465,6 +465,10 @@ report_deviation(struct admin_state *state, const struct usage_row *row,
         weigh_failures(&draft.finding, &draft.cause, baseline, &draft.group, now);
         draft.finding.function.is_down = ledger_entry_is_down(&row->ledger_item->entry, now);
     }
+    /* The ledger is stored only every few minutes. */
+    if (state->crashes.count > 0 && baseline->since.ns < state->admin->admin.started.mono.ns) {
+        reason_add(&draft.cause, "; these counts can lack calls from before the bridge's crash");
+    }
     if (findings_may_name(state->admin, &draft.finding)) {
         findings_report(state->admin, &draft.finding);
     }

@@ -881,3 +881,13 @@ TEST(an_unused_function_keeps_its_baseline_for_some_days)
     ledger_update(&usage->ledger, now.mono);
     ck_assert_uint_eq(usage->ledger.items.count, 0);
 }
+
+TEST(the_counts_of_a_fault_say_that_a_crash_has_interrupted_them)
+{
+    call_each(1, 100, NULL);
+    call_each(1, 100, DATABASE_DOWN);
+    admin_us.admin.started = now;
+    ck_assert_ptr_null(strstr(cause_of("function-failing"), "crash"));
+    crashes_add(&admin_us.state->crashes, 200 * SEC_NS);
+    ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), "before the bridge's crash"));
+}
