@@ -307,10 +307,12 @@ follow_items(struct alert *alert, const struct alert_fault *fault)
     }
     if (alert->item_count == 0) {
         set_message(alert, fault->message);
+        alert->item_cause = fault->item_cause;
     } else if (fault->item.size > 0) {
         struct reason text;
-        reason_set(&text, "%s%s %s", alert->message,
-            alert->item_count == 1 ? "; also affected:" : ",", reason_escape(fault->item).text);
+        reason_set(&text, "%s%s %s%s", alert->message,
+            alert->item_count == 1 ? "; also affected:" : ",", reason_escape(fault->item).text,
+            fault->item_cause == alert->item_cause ? "" : " (another cause)");
         set_message(alert, text.text);
     }
     alert->item_count += fault->item.size > 0;

@@ -47,7 +47,9 @@ struct alert_fault {
     bool yields_message; /* to any other fault of this round */
     bool has_stopped;    /* the harm is over, and only a window of the last minutes still has it */
     struct span item;    /* what it harms, if several faults of a round share the alert; or empty */
-    bool is_item_known;  /* the previous process may have had it, so it is no news */
+    uint32_t
+        item_cause; /* tells apart the causes of the items, since the message has only the first */
+    bool is_item_known; /* the previous process may have had it, so it is no news */
 };
 
 struct alert_item {
@@ -103,6 +105,7 @@ struct alert {
     /* Private. */
     uint64_t hash;
     uint32_t item_count;     /* in this round */
+    uint32_t item_cause;     /* of this round's first item */
     bool had_items;          /* in an earlier round */
     uint32_t unlisted_count; /* of those beyond `items`, in this round */
     uint32_t unlisted_last;  /* in the last round with items */

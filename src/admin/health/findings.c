@@ -301,15 +301,21 @@ keep_pending(struct admin_bridge *admin, const struct finding *finding, struct a
     }
 }
 
-/* A fault that has got worse must not look resolved, so `server-not-dialed` stays while the graver alert about its server is pending. */
+/*
+ * A fault that has changed its form must not look resolved, so its former alert stays while the new one is pending. A server's fault
+ * can get worse, and a partner's report ends when another of its bridges takes over.
+ */
 static void
-keep_milder_alert(struct admin_bridge *admin, struct finding finding)
+keep_former_alert(struct admin_bridge *admin, struct finding finding)
 {
     struct alert_fault fault;
-    if (finding.kind < FINDING_MEMBER_DISCONNECTED || finding.kind >= FINDING_SERVER_NOT_DIALED) {
+    if (finding.kind >= FINDING_MEMBER_DISCONNECTED && finding.kind < FINDING_SERVER_NOT_DIALED) {
+        finding.kind = FINDING_SERVER_NOT_DIALED;
+    } else if (finding.kind == FINDING_TOPICS_STOPPED && finding.party == PARTY_PARTNER_BRIDGE) {
+        finding.kind = FINDING_PARTNER_TOPICS_FAILING;
+    } else {
         return;
     }
-    finding.kind = FINDING_SERVER_NOT_DIALED;
     if (describe_alert(admin, &finding, &fault, NULL) &&
         alert_book_find_firing(&admin->alerts.book, &fault) != NULL) {
         (void)alert_book_tell(&admin->alerts.book, &fault, admin->alerts.findings.now);
@@ -344,6 +350,8 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     fault.item = is_inhibited                   ? SPAN_NONE
                  : finding->alert_item.size > 0 ? finding->alert_item
                                                 : finding->topic;
+    fault.item_cause =
+        finding->party != PARTY_OF_ROW ? finding->party : finding_row(finding->kind)->party;
     fault.is_item_known = findings_may_be_restored(admin);
     /* An alert that fires already must not look resolved. */
     const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)
@@ -355,7 +363,7 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     const struct alert *deciding =
         fault.is_summary ? tell_own_alert(admin, finding, alert, is_inhibited) : alert;
     if (alert == NULL || alert->state == ALERT_PENDING) {
-        keep_milder_alert(admin, *finding);
+        keep_former_alert(admin, *finding);
     }
     if (has_alert) {
         /* After a restart, a function's own alert and its group's both fire before it has joined. */

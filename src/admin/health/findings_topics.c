@@ -16,7 +16,7 @@
 /* The partner still reports the losses of a backlog for so long after its subscriber has returned. */
 #define REPORT_OUTLASTS_NS (SUBSCRIBERS_WAIT_NS + FINDINGS_PRESENT_S * SEC_NS + ONGOING_NS)
 
-/* By link, and by a hash of the partner's interest. */
+/* By key_of_interest(). */
 struct interest_notes {
     bool was_served;
 };
@@ -29,15 +29,23 @@ struct loss_notes {
     uint64_t pause_ns;        /* the longest between two losses of the present event */
 };
 
+/* The link's name, and a hash of the patterns that the partner wants. */
+static struct reason
+key_of_interest(const struct admin_link *link)
+{
+    struct reason key;
+    reason_set(&key, "%.*s %" PRIx64, SPAN_ARGS(session_name_link(link->stats.name)),
+        text_list_fold(&(struct hash_key){ 0 }, 0,
+            &admin_session_topics(link, POLICY_EXPORT).heard->patterns));
+    return key;
+}
+
 /* Whether the partner still wants what it wanted when our rules last passed some of it. Each round must ask. */
 static bool
-is_interest_unchanged(struct findings *findings, const struct admin_link *link, bool is_open)
+is_interest_unchanged(struct findings *findings, struct span interest, bool is_open)
 {
-    const struct span name = session_name_link(link->stats.name);
-    uint64_t hash = text_list_fold(
-        &(struct hash_key){ 0 }, 0, &admin_session_topics(link, POLICY_EXPORT).heard->patterns);
-    is_open = is_open || NOTED_LAST(findings, interest_notes, name, .number = hash)->was_served;
-    NOTE(findings, interest_notes, name, .number = hash)->was_served = is_open;
+    is_open = is_open || NOTED_LAST(findings, interest_notes, interest)->was_served;
+    NOTE(findings, interest_notes, interest)->was_served = is_open;
     return is_open;
 }
 
@@ -76,10 +84,15 @@ check_obstacle(
         .party = span_is(name, "slow_subscriber")        ? PARTY_CLUSTER
                  : span_is(name, "partner_has_no_rules") ? PARTY_PARTNER_BRIDGE
                                                          : PARTY_OF_ROW };
-    if (direction == POLICY_EXPORT && is_interest_unchanged(findings, link, name.size == 0) &&
+    const struct reason key = key_of_interest(link);
+    const struct span interest = span_from_text(key.text);
+    /* A bridge that has started or taken over has seen no topic pass, so it goes by its predecessor. */
+    bool was_stopped = flow_conditions_are_kept(admin, FLOW_EXPORTS_STOPPED, interest);
+    if (direction == POLICY_EXPORT &&
+        is_interest_unchanged(findings, interest, name.size == 0 || was_stopped) &&
         (span_is(name, "no_common_topic") || (span_is(name, "no_rules") && link->is_up))) {
         finding.topic = find_exported_topic(link);
-        if (finding.topic.size > 0 ||
+        if (finding.topic.size > 0 || was_stopped ||
             NOTED_LAST(findings, link_notes, finding.link)->has_stopped_exports) {
             finding.kind = FINDING_TOPICS_STOPPED;
             finding.remedy = ADMIN_COMPARE_RULES_TEXT;
@@ -88,6 +101,10 @@ check_obstacle(
                 finding.topic.size == 0 ||
                 !admin_silences_cover(admin, (struct silence_subject){ .topic = finding.topic });
         }
+    }
+    if (direction == POLICY_EXPORT &&
+        NOTED(findings, link_notes, finding.link)->has_stopped_exports) {
+        flow_conditions_keep(admin, FLOW_EXPORTS_STOPPED, interest);
     }
     /* Rules that have never met the partner's present wishes may be wrong at either end. */
     if (finding.kind == FINDING_TOPICS_BLOCKED && span_is(name, "no_common_topic")) {

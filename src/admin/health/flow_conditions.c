@@ -6,9 +6,13 @@
  */
 #include "admin/health/flows.h"
 
+#include "admin/store/admin_state_parts.h"
+#include "base/minmax.h"
+
 struct condition {
-    struct instant since; /* .ns 0: it does not hold */
-    bool is_restored;     /* and no round has noted it since */
+    struct instant since;        /* .ns 0: it does not hold */
+    bool is_restored;            /* and no round has noted it since */
+    struct instant shared_until; /* a sibling has listed it, so it stays until then; else .ns 0 */
 };
 
 bool
@@ -19,27 +23,42 @@ flow_conditions_has(const struct flow_round *round, uint32_t what, struct span n
 
 /* Returns the start of the condition, which is `since` for a new one. */
 static struct instant
-note(struct flow_round *round, uint32_t what, struct span name, struct instant since)
+note(struct flow_table *table, uint32_t what, struct span name, struct instant since)
 {
-    const struct instant known = NOTED_LATELY(round->table, condition, name, .number = what)->since;
-    round->table->has_news |= known.ns == 0;
+    const struct instant known = NOTED_LATELY(table, condition, name, .number = what)->since;
+    table->has_news |= known.ns == 0;
     since = known.ns != 0 ? known : since;
-    NOTE(round->table, condition, name, .number = what)->since = since;
+    NOTE(table, condition, name, .number = what)->since = since;
     return since;
 }
 
 void
 flow_conditions_note(struct flow_round *round, uint32_t what, struct span name)
 {
-    (void)note(round, what, name, round->now);
+    (void)note(round->table, what, name, round->now);
+}
+
+void
+flow_conditions_keep(struct admin_bridge *admin, uint32_t what, struct span name)
+{
+    if (admin->state != NULL) {
+        (void)note(&admin->state->flows, what, name, admin->alerts.findings.now.mono);
+    }
+}
+
+bool
+flow_conditions_are_kept(const struct admin_bridge *admin, uint32_t what, struct span name)
+{
+    return admin->state != NULL &&
+           NOTED_LATELY(&admin->state->flows, condition, name, .number = what)->since.ns != 0;
 }
 
 void
 flow_conditions_date(struct flow_round *round, struct finding *finding, struct span name)
 {
     struct findings *findings = &round->admin->alerts.findings;
-    finding->since =
-        note(round, finding->kind, name, finding->since.ns != 0 ? finding->since : round->now);
+    finding->since = note(
+        round->table, finding->kind, name, finding->since.ns != 0 ? finding->since : round->now);
     if (NOTED_LAST(round->table, condition, name, .number = finding->kind)->is_restored) {
         findings_backdate(findings, finding);
     }
@@ -57,7 +76,8 @@ flow_conditions_expire(struct flow_round *round)
     NOTES_EACH (condition, last, &table->notes.last) {
         const struct note_key *key = round_notes_key(last);
         bool is_noted = NOTED(table, condition, key->name, .number = key->number)->since.ns != 0;
-        if (!is_noted && (keeps_all || (is_young && last->is_restored))) {
+        if (!is_noted && (keeps_all || (is_young && last->is_restored) ||
+                             !instant_reached(last->shared_until, round->now))) {
             *NOTE(table, condition, key->name, .number = key->number) = *last;
         } else {
             table->has_news |= !is_noted;
@@ -66,11 +86,38 @@ flow_conditions_expire(struct flow_round *round)
     round_notes_end_round(&table->notes);
 }
 
+json_t *
+flow_conditions_list(const struct flow_table *table, uint32_t what)
+{
+    json_t *names = json_array();
+    NOTES_EACH (condition, condition, &table->notes.last) {
+        const struct note_key *key = round_notes_key(condition);
+        if (key->number == what && !condition->is_restored && condition->shared_until.ns == 0) {
+            (void)json_array_append_new(names, admin_text(key->name));
+        }
+    }
+    return names;
+}
+
+/* A condition that is only shared is not listed again, so two siblings cannot keep it alive for each other. */
+void
+flow_conditions_merge(struct flow_round *round, uint32_t what, const json_t *names)
+{
+    for (size_t i = 0; i < min_u64(json_array_size(names), RIB_LINKS_MAX); i++) {
+        const struct span name = span_from_text(json_string_value(json_array_get(names, i)));
+        if (NOTED(round->table, condition, name, .number = what)->since.ns == 0) {
+            flow_conditions_note(round, what, name);
+            NOTE(round->table, condition, name, .number = what)->shared_until =
+                instant_after(round->now, FINDINGS_AFTERMATH_S * SEC_NS);
+        }
+    }
+}
+
 static struct reason
 stored_key_of(uint64_t what, struct span name)
 {
-    static const char *const words[] = { "cut off", "was covered", "flapping",
-        "blames its cluster" };
+    static const char *const words[] = { "cut off", "was covered", "flapping", "blames its cluster",
+        "exports stopped" };
     struct reason key;
     reason_set(&key, "condition %s %.*s",
         what < FLOW_CUT_OFF ? finding_row((enum finding_kind)what)->id : words[what - FLOW_CUT_OFF],

@@ -52,9 +52,10 @@ flows_describe(const struct admin_bridge *admin, struct instant now)
         }
     }
     list_called_functions(admin, list, now);
-    return json_pack("{s:o,s:O*,s:O*,s:O*,s:o*}", "list", list, "origins", table->origins, "taken",
-        table->taken, "acknowledged", admin->alerts.findings.shown.acknowledged, "requirements",
-        requirements_list_missed(&admin->state->requirements, &admin->state->mem));
+    return json_pack("{s:o,s:O*,s:O*,s:O*,s:o*,s:o}", "list", list, "origins", table->origins,
+        "taken", table->taken, "acknowledged", admin->alerts.findings.shown.acknowledged,
+        "requirements", requirements_list_missed(&admin->state->requirements, &admin->state->mem),
+        "stopped_exports", flow_conditions_list(table, FLOW_EXPORTS_STOPPED));
 }
 
 /* A sibling evaluates its flows while it has a working link to their partner. Each of its lists is read once. */
@@ -74,7 +75,10 @@ merge_sibling(struct flow_round *round, const struct admin_sibling *sibling)
     }
     round->admin->state->uses.has_news |= requirements_merge(&round->admin->state->requirements,
         json_object_get(sibling->flows, "requirements"), 0, round->now);
+    flow_conditions_merge(
+        round, FLOW_EXPORTS_STOPPED, json_object_get(sibling->flows, "stopped_exports"));
     (void)json_object_del(sibling->flows, "list");
+    (void)json_object_del(sibling->flows, "stopped_exports");
     (void)json_object_del(sibling->flows, "requirements");
 }
 

@@ -39,7 +39,8 @@ enum {
     FLOW_CUT_OFF = FINDING_KIND_COUNT, /* of an origin behind a hub's broken link */
     FLOW_WAS_COVERED,                  /* of a link that has had another way since it went down */
     FLOW_FLAPPING,                     /* of a topic whose path has broken twice in a short time */
-    FLOW_BLAMES_CLUSTER, /* of a link whose partner has named its own cluster as the cause */
+    FLOW_BLAMES_CLUSTER,  /* of a link whose partner has named its own cluster as the cause */
+    FLOW_EXPORTS_STOPPED, /* of a link whose partner has got topics that our rules no longer pass */
     FLOW_CONDITION_COUNT,
 };
 
@@ -47,6 +48,13 @@ void flow_conditions_note(struct flow_round *round, uint32_t what, struct span n
 bool flow_conditions_has(const struct flow_round *round, uint32_t what, struct span name);
 /* Note a finding as a condition, with its kind as `what`, and give it the condition's start. */
 void flow_conditions_date(struct flow_round *round, struct finding *finding, struct span name);
+/* The same for a check that runs after flows_check(). Without the bridge's records, no condition holds. */
+void flow_conditions_keep(struct admin_bridge *admin, uint32_t what, struct span name);
+bool flow_conditions_are_kept(const struct admin_bridge *admin, uint32_t what, struct span name);
+/* The names of the conditions of one kind that this bridge finds itself, for its siblings. */
+json_t *flow_conditions_list(const struct flow_table *table, uint32_t what);
+/* Hold those of a sibling for long enough to take over from it. */
+void flow_conditions_merge(struct flow_round *round, uint32_t what, const json_t *names);
 /* Last in a round. */
 void flow_conditions_expire(struct flow_round *round);
 

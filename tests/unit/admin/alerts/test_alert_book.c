@@ -256,3 +256,15 @@ TEST(an_acknowledgement_covers_as_many_items_beyond_the_remembered_ones_as_it_ha
     expect_news("abcdefghijklmnop", "abcdefghijklmnopu", true);
     expect_news("bcdefghijklmnopu", "bcdefghijklmnopu", false);
 }
+
+TEST(an_item_with_another_cause_is_not_put_under_the_first)
+{
+    struct alert_fault fault = { SPAN("stopped"), SPAN("eu"), "topics", "warning", .message = "m" };
+    for (const char *item = "abc"; *item != '\0'; item++) {
+        fault.item = span_from(item, 1);
+        fault.item_cause = *item == 'b' ? 1 : 2;
+        alert_book_tell(&book, &fault, now);
+    }
+    ck_assert_str_eq(
+        alert_next(&book.now, NULL)->message, "m; also affected: b (another cause), c");
+}

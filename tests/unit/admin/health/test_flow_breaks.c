@@ -206,3 +206,44 @@ TEST_LOOP(a_closed_link_has_the_fault_only_for_later_refusals, 0, 8)
                                                                 : way == 2  ? "partner_bridge"
                                                                             : "bridge");
 }
+
+/* In row 0 the bridge restarts. In row 1 it has only a sibling's list. */
+TEST_LOOP(an_export_that_our_rules_have_stopped_is_known_to_a_successor, 0, 2)
+{
+    open_flows(SITE_COUNT);
+    move_admin(AP);
+    use_topic();
+    set_policy(AP, TO_HUB, PASSES("export", "b.y", ""));
+    watch(80);
+    ck_assert(fires("topics-stopped"));
+    if (_i == 0) {
+        restart_admin();
+    } else {
+        json_t *flows = flows_describe(&admin, rig.now.mono);
+        move_admin(AP);
+        admin.siblings.slots[0] = (struct admin_sibling){
+            .flows = flows, .seen_at = rig.now.mono, .entry = json_object()
+        };
+    }
+    watch(120);
+    ck_assert(fires("topics-stopped"));
+    set_policy(AP, TO_HUB, PASSES("export", "a.x", ""));
+    watch(5);
+    ck_assert(!fires("topics-stopped"));
+}
+
+TEST(a_partners_report_that_ends_without_a_repair_alerts_until_the_topic_does)
+{
+    const struct alert_fault report = { SPAN("partner-topics-failing"), SPAN("hub"),
+        finding_row(FINDING_PARTNER_TOPICS_FAILING)->condition, "warning", .message = "" };
+    open_flows(SITE_COUNT);
+    use_topic();
+    (void)plant(HUB_RULE);
+    watch(20);
+    (void)alert_book_tell(&admin.alerts.book, &report, rig.now);
+    for (int second = 0; second < 70; second++) {
+        watch(1);
+        ck_assert(fires("partner-topics-failing") != fires("topics-stopped"));
+    }
+    ck_assert(fires("topics-stopped"));
+}
