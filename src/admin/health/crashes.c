@@ -10,6 +10,9 @@
 /* Fewer may be a power cut, or a start from a backup. */
 #define CRASHES_MIN 3u
 
+/* A new process waits so long for its siblings, whose answers show whether it is a copy. */
+#define SIBLINGS_WAIT_NS (2 * SEC_NS)
+
 void
 crashes_add(struct crashes *crashes, uint64_t age_ns)
 {
@@ -31,6 +34,17 @@ is_cloned(const struct admin_bridge *admin, struct span name)
                  span_equal(name, admin_get_span(entry, "bridge"));
     }
     return count > 1;
+}
+
+/* An alert that the previous process has left must not wait, since this one may crash before it is sent. */
+static bool
+awaits_siblings(const struct admin_bridge *admin)
+{
+    return admin->blocks.is_waiting &&
+           instant_between(admin->admin.started.mono, admin->alerts.findings.now.mono) <
+               SIBLINGS_WAIT_NS &&
+           findings_find_firing(admin,
+               &(struct finding){ FINDING_BRIDGE_CRASHING, admin->name, .cause = "" }) == NULL;
 }
 
 /* The series is over when the next crash is overdue, by the ledger's rule for a series of failed calls. */
@@ -86,7 +100,7 @@ check_sibling(struct admin_bridge *admin, const json_t *sibling)
 void
 crashes_check(struct admin_bridge *admin, const struct crashes *own)
 {
-    if (!is_cloned(admin, admin->name)) {
+    if (!awaits_siblings(admin) && !is_cloned(admin, admin->name)) {
         check_own(admin, own);
     }
     SIBLINGS_EACH (i, &admin->siblings) {

@@ -36,6 +36,10 @@ TEST(neither_a_bridge_nor_its_copy_has_crashed)
 {
     const struct crashes own = { .count = 3, .period_ns = 60 * SEC_NS };
     open_flows(SITE_COUNT);
+    admin.admin.started = rig.now;
+    admin.blocks.is_waiting = true;
+    ck_assert(!finds_crashes(&own));
+    admin.blocks.is_waiting = false;
     ck_assert(finds_crashes(&own));
     admin.siblings.slots[0].entry = crashing_sibling("us-1");
     ck_assert(!finds_crashes(&own));
