@@ -132,9 +132,9 @@ find_start(struct admin_bridge *admin, const struct finding *finding)
     const struct instant since =
         finding->since.ns != 0 ? finding->since
                                : findings_first_seen(&admin->alerts.findings, finding, TIMER_FOUND);
-    /* Imported topics share their alert, and each has its own start. */
+    /* Imported topics, which have an origin, share their alert, and each has its own start. */
     bool has_own_alert = finding->kind == FINDING_FUNCTION_LOST ||
-                         (finding->kind == FINDING_TOPICS_STOPPED && finding->since.ns == 0);
+                         (finding->kind == FINDING_TOPICS_STOPPED && finding->origin.size == 0);
     const struct alert *alert = has_own_alert ? findings_find_own_firing(admin, finding) : NULL;
     return alert == NULL ? since : instant_earlier(since, alert->since);
 }

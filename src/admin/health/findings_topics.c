@@ -104,7 +104,7 @@ check_obstacle(
     }
     if (direction == POLICY_EXPORT &&
         NOTED(findings, link_notes, finding.link)->has_stopped_exports) {
-        flow_conditions_keep(admin, FLOW_EXPORTS_STOPPED, interest);
+        finding.since = flow_conditions_keep(admin, FLOW_EXPORTS_STOPPED, interest);
     }
     /* Rules that have never met the partner's present wishes may be wrong at either end. */
     if (finding.kind == FINDING_TOPICS_BLOCKED && span_is(name, "no_common_topic")) {

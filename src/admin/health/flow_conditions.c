@@ -38,12 +38,12 @@ flow_conditions_note(struct flow_round *round, uint32_t what, struct span name)
     (void)note(round->table, what, name, round->now);
 }
 
-void
+struct instant
 flow_conditions_keep(struct admin_bridge *admin, uint32_t what, struct span name)
 {
-    if (admin->state != NULL) {
-        (void)note(&admin->state->flows, what, name, admin->alerts.findings.now.mono);
-    }
+    return admin->state == NULL
+               ? (struct instant){ 0 }
+               : note(&admin->state->flows, what, name, admin->alerts.findings.now.mono);
 }
 
 bool

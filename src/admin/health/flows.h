@@ -48,8 +48,8 @@ void flow_conditions_note(struct flow_round *round, uint32_t what, struct span n
 bool flow_conditions_has(const struct flow_round *round, uint32_t what, struct span name);
 /* Note a finding as a condition, with its kind as `what`, and give it the condition's start. */
 void flow_conditions_date(struct flow_round *round, struct finding *finding, struct span name);
-/* The same for a check that runs after flows_check(). Without the bridge's records, no condition holds. */
-void flow_conditions_keep(struct admin_bridge *admin, uint32_t what, struct span name);
+/* For a check that runs after flows_check(): note a condition, and return its start. Without the bridge's records, none holds. */
+struct instant flow_conditions_keep(struct admin_bridge *admin, uint32_t what, struct span name);
 bool flow_conditions_are_kept(const struct admin_bridge *admin, uint32_t what, struct span name);
 /* The names of the conditions of one kind that this bridge finds itself, for its siblings. */
 json_t *flow_conditions_list(const struct flow_table *table, uint32_t what);

@@ -217,7 +217,12 @@ TEST_LOOP(an_export_that_our_rules_have_stopped_is_known_to_a_successor, 0, 2)
     watch(80);
     ck_assert(fires("topics-stopped"));
     if (_i == 0) {
+        json_t *before = json_deep_copy(find_finding("topics-stopped"));
         restart_admin();
+        watch(2);
+        ck_assert_str_eq(admin_get_text(find_finding("topics-stopped"), "since"),
+            admin_get_text(before, "since"));
+        json_decref(before);
     } else {
         json_t *flows = flows_describe(&admin, rig.now.mono);
         move_admin(AP);
