@@ -36,15 +36,13 @@ is_cloned(const struct admin_bridge *admin, struct span name)
     return count > 1;
 }
 
-/* An alert that the previous process has left must not wait, since this one may crash before it is sent. */
+/* A copy counts one crash too many, so more than CRASHES_MIN need no wait. A bridge that dies at each start could never end it. */
 static bool
-awaits_siblings(const struct admin_bridge *admin)
+awaits_siblings(const struct admin_bridge *admin, const struct crashes *crashes)
 {
-    return admin->blocks.is_waiting &&
+    return crashes->count == CRASHES_MIN && admin->blocks.is_waiting &&
            instant_between(admin->admin.started.mono, admin->alerts.findings.now.mono) <
-               SIBLINGS_WAIT_NS &&
-           findings_find_firing(admin,
-               &(struct finding){ FINDING_BRIDGE_CRASHING, admin->name, .cause = "" }) == NULL;
+               SIBLINGS_WAIT_NS;
 }
 
 /* The series is over when the next crash is overdue, by the ledger's rule for a series of failed calls. */
@@ -100,7 +98,7 @@ check_sibling(struct admin_bridge *admin, const json_t *sibling)
 void
 crashes_check(struct admin_bridge *admin, const struct crashes *own)
 {
-    if (!awaits_siblings(admin) && !is_cloned(admin, admin->name)) {
+    if (!awaits_siblings(admin, own) && !is_cloned(admin, admin->name)) {
         check_own(admin, own);
     }
     SIBLINGS_EACH (i, &admin->siblings) {

@@ -39,6 +39,7 @@ TEST(neither_a_bridge_nor_its_copy_has_crashed)
     admin.admin.started = rig.now;
     admin.blocks.is_waiting = true;
     ck_assert(!finds_crashes(&own));
+    ck_assert(finds_crashes(&(struct crashes){ .count = 4, .period_ns = 60 * SEC_NS }));
     admin.blocks.is_waiting = false;
     ck_assert(finds_crashes(&own));
     admin.siblings.slots[0].entry = crashing_sibling("us-1");
