@@ -105,6 +105,9 @@ check_obstacle(
     if (direction == POLICY_EXPORT &&
         NOTED(findings, link_notes, finding.link)->has_stopped_exports) {
         finding.since = flow_conditions_keep(admin, FLOW_EXPORTS_STOPPED, interest);
+    } else if (direction == POLICY_EXPORT && !link->is_up) {
+        flow_conditions_hold(admin, FLOW_EXPORTS_STOPPED,
+            span_from(key.text, session_name_link(link->stats.name).size + 1));
     }
     /* Rules that have never met the partner's present wishes may be wrong at either end. */
     if (finding.kind == FINDING_TOPICS_BLOCKED && span_is(name, "no_common_topic")) {

@@ -10,9 +10,10 @@
 #include "base/minmax.h"
 
 struct condition {
-    struct instant since;        /* .ns 0: it does not hold */
-    bool is_restored;            /* and no round has noted it since */
-    struct instant shared_until; /* a sibling has listed it, so it stays until then; else .ns 0 */
+    struct instant since; /* .ns 0: it does not hold */
+    bool is_restored;     /* and no round has noted it since */
+    struct instant
+        held_until; /* this bridge cannot check it, and holds it until then; else .ns 0 */
 };
 
 bool
@@ -77,7 +78,7 @@ flow_conditions_expire(struct flow_round *round)
         const struct note_key *key = round_notes_key(last);
         bool is_noted = NOTED(table, condition, key->name, .number = key->number)->since.ns != 0;
         if (!is_noted && (keeps_all || (is_young && last->is_restored) ||
-                             !instant_reached(last->shared_until, round->now))) {
+                             !instant_reached(last->held_until, round->now))) {
             *NOTE(table, condition, key->name, .number = key->number) = *last;
         } else {
             table->has_news |= !is_noted;
@@ -92,14 +93,31 @@ flow_conditions_list(const struct flow_table *table, uint32_t what)
     json_t *names = json_array();
     NOTES_EACH (condition, condition, &table->notes.last) {
         const struct note_key *key = round_notes_key(condition);
-        if (key->number == what && !condition->is_restored && condition->shared_until.ns == 0) {
+        if (key->number == what && !condition->is_restored && condition->held_until.ns == 0) {
             (void)json_array_append_new(names, admin_text(key->name));
         }
     }
     return names;
 }
 
-/* A condition that is only shared is not listed again, so two siblings cannot keep it alive for each other. */
+void
+flow_conditions_hold(struct admin_bridge *admin, uint32_t what, struct span prefix)
+{
+    if (admin->state == NULL) {
+        return;
+    }
+    struct flow_table *table = &admin->state->flows;
+    NOTES_EACH (condition, last, &table->notes.last) {
+        const struct note_key *key = round_notes_key(last);
+        if (key->number == what && span_starts_with(key->name, prefix)) {
+            *NOTE(table, condition, key->name, .number = what) = (struct condition){ last->since,
+                .held_until =
+                    instant_after(admin->alerts.findings.now.mono, FINDINGS_AFTERMATH_S * SEC_NS) };
+        }
+    }
+}
+
+/* A condition that is only held is not listed again, so two siblings cannot keep it alive for each other. */
 void
 flow_conditions_merge(struct flow_round *round, uint32_t what, const json_t *names)
 {
@@ -107,7 +125,7 @@ flow_conditions_merge(struct flow_round *round, uint32_t what, const json_t *nam
         const struct span name = span_from_text(json_string_value(json_array_get(names, i)));
         if (NOTED(round->table, condition, name, .number = what)->since.ns == 0) {
             flow_conditions_note(round, what, name);
-            NOTE(round->table, condition, name, .number = what)->shared_until =
+            NOTE(round->table, condition, name, .number = what)->held_until =
                 instant_after(round->now, FINDINGS_AFTERMATH_S * SEC_NS);
         }
     }

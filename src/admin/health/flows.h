@@ -51,6 +51,8 @@ void flow_conditions_date(struct flow_round *round, struct finding *finding, str
 /* For a check that runs after flows_check(): note a condition, and return its start. Without the bridge's records, none holds. */
 struct instant flow_conditions_keep(struct admin_bridge *admin, uint32_t what, struct span name);
 bool flow_conditions_are_kept(const struct admin_bridge *admin, uint32_t what, struct span name);
+/* Hold the conditions whose names have this prefix while they cannot be checked, and for some time after. */
+void flow_conditions_hold(struct admin_bridge *admin, uint32_t what, struct span prefix);
 /* The names of the conditions of one kind that this bridge finds itself, for its siblings. */
 json_t *flow_conditions_list(const struct flow_table *table, uint32_t what);
 /* Hold those of a sibling for long enough to take over from it. */

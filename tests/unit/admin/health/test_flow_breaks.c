@@ -232,6 +232,16 @@ TEST_LOOP(an_export_that_our_rules_have_stopped_is_known_to_a_successor, 0, 2)
     }
     watch(120);
     ck_assert(fires("topics-stopped"));
+    /* The topic is out of use when the link breaks. */
+    for (int half = 0; half < 2; half++) {
+        subscribe_to("a.#");
+        wait_seconds((uint32_t)(FLOW_IN_USE_NS / SEC_NS / 2));
+    }
+    cut(AP, HUB);
+    watch(100);
+    rig.bridges[HUB].unreachable = false;
+    watch(200);
+    ck_assert(fires("topics-stopped"));
     set_policy(AP, TO_HUB, PASSES("export", "a.x", ""));
     watch(5);
     ck_assert(!fires("topics-stopped"));
