@@ -7,6 +7,9 @@
 /* From here on, a certificate's end is worth a page. */
 #define EXPIRING_NS (UINT64_C(7) * 86400 * SEC_NS)
 
+/* So many certificates that no connection uses keep their dates, the newest first. */
+#define UNSEEN_EXPIRIES_MAX 256u
+
 bool
 findings_has_expired_certificate(const struct findings *findings, struct span link)
 {
@@ -72,10 +75,12 @@ note_expiry(struct findings *findings, struct span cause)
 static void
 keep_unseen_expiries(struct findings *findings)
 {
+    uint32_t count = 0;
     NOTES_EACH (expiry_notes, last, &findings->notes.last) {
         const struct span cause = round_notes_key(last)->name;
         if (NOTED(findings, expiry_notes, cause)->since.ns == 0 &&
-            instant_between(last->seen_at, findings->now.mono) < EXPIRING_NS) {
+            instant_between(last->seen_at, findings->now.mono) < EXPIRING_NS &&
+            count++ < UNSEEN_EXPIRIES_MAX) {
             *NOTE(findings, expiry_notes, cause) = *last;
         }
     }

@@ -106,9 +106,10 @@ party_of_closing(const struct draft *draft, const struct ledger_error *error)
     if (instant_between(error->last_at.mono, closed_at) > 2 * ADMIN_ALERTS_ROUND_NS) {
         return PARTY_OF_ROW;
     }
-    /* On a link that is up, the obstacle is our block of the origin. */
-    return link.state == LINK_UP || link.disabled || link.drained ? PARTY_BRIDGE
-                                                                  : PARTY_PARTNER_BRIDGE;
+    /* Unless the partner has closed the link, we have, or have blocked the origin. */
+    bool is_by_partner = link.state != LINK_UP && !link.disabled && !link.drained &&
+                         link.session->last_error == LINK_ERROR_DISABLED;
+    return is_by_partner ? PARTY_PARTNER_BRIDGE : PARTY_BRIDGE;
 }
 
 /*

@@ -82,7 +82,7 @@ TEST(a_sibling_that_has_just_started_ends_no_outage)
     ck_assert_str_eq(alert->severity, "warning");
 }
 
-/* In row 1 a member has dialed, and the bridge had no memory for the connection. */
+/* In row 1 the bridge has had no memory for a connection, so it cannot tell whether a member has dialed. */
 TEST_LOOP(a_lost_cluster_is_our_fault_if_its_connections_find_no_memory, 0, 2)
 {
     open_flows(SITE_COUNT);
