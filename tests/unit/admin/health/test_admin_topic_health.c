@@ -399,6 +399,7 @@ TEST(the_removal_of_the_last_export_rule_stops_nothing_on_a_disabled_link)
     for (size_t i = 0; i < json_array_size(list); i++) {
         ck_assert_str_ne(admin_get_text(json_array_get(list, i), "id"), "topics-stopped");
     }
+    findings_destroy(&admin.alerts.findings);
 }
 
 /* Row 0: the partner reports losses before a kept topic loses its subscriber. Row 1: only afterwards. */
