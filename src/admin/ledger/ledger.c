@@ -151,7 +151,8 @@ place_of_refusal(const struct call_record *call)
                    : LEDGER_AT_PATH;
     }
     if (call->error == NULL || call->direction == POLICY_EXPORT) {
-        return LEDGER_AT_OWN_BRIDGE;
+        return call->error != NULL && call->error->is_provider_busy ? LEDGER_AT_PROVIDER
+                                                                    : LEDGER_AT_OWN_BRIDGE;
     }
     /* The partner enforces our frame_max. All releases tell that from its own limits only by this text. */
     if (call->error->code == CALL_PAYLOAD_TOO_LARGE && call->error->distance == 1 &&

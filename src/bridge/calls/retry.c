@@ -356,6 +356,7 @@ take_refusal(struct bridge *bridge, struct call *call, struct span body)
         dispatch_call(bridge, call);
         return;
     }
+    error.is_provider_busy = overloaded && call->state != CALL_AT_SIBLING;
     if (call->state == CALL_AT_SIBLING) {
         /* The sibling knows whether the function, a link or a bridge is overloaded. */
         struct span text = call_error_text(body, &bridge->tape, error.text);

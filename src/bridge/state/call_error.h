@@ -58,6 +58,7 @@ struct call_error {
         expects_way; /* the bridge would have held the call, but its caller has other ways to try */
     bool
         is_link_full; /* CALL_OVERLOADED of this bridge: the link lacks room, and not the bridge itself */
+    bool is_provider_busy; /* likewise: the provider's node, or all connections to it */
 };
 
 /* The codes that mean that the way is closed, not that the call is refused. */

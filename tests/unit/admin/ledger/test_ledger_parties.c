@@ -27,6 +27,22 @@ static const struct {
     { { .code = CALL_DEADLINE_EXCEEDED, .side = CALL_NEAR }, "partner_cluster" },
 };
 
+TEST(a_busy_provider_of_an_export_is_no_fault_of_the_bridge)
+{
+    const struct call_error error = { .code = CALL_OVERLOADED, .is_provider_busy = true };
+    for (int i = 0; i < 30; i++) {
+        pass_seconds(1);
+        const struct call_record call = { .direction = POLICY_EXPORT,
+            .function = SPAN("us.f"),
+            .started_at = now.mono,
+            .result = call_result_index(error.code),
+            .error = &error };
+        ck_assert_ptr_nonnull(usage_count(&admin_us.state->usage, &call, now));
+        ledger_update(&admin_us.state->usage.ledger, now.mono);
+    }
+    expect_verdict(NULL, "cluster", "overloaded");
+}
+
 TEST(calls_for_a_link_that_we_have_removed_count_against_our_bridge)
 {
     const struct record_key key = { RECORD_IMPORT, SPAN("gone"), .name = SPAN("gone.f") };
