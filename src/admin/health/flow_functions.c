@@ -49,6 +49,14 @@ is_rejected_there(const struct bridge *bridge, uint32_t session, uint64_t route_
     return found;
 }
 
+/* A member that has lost its connection is remembered for longer than its exports take to go. */
+#define MEMBER_REMEMBERED_NS (120 * SEC_NS)
+
+/* By the member's URL. */
+struct seen_member {
+    struct wall at; /* the last round in which it was connected */
+};
+
 /* By the finding's subject. */
 struct lost_members {
     struct span urls[4];
@@ -124,17 +132,23 @@ find_reason(const struct rib *rib, const struct used_function *used)
     return used->loss.state;
 }
 
-static bool
-is_in_roster(const struct admin_bridge *admin, struct span url)
+/* The roster forgets a member that has left or is dead, unless it is a seed. So the rounds remember who was connected. */
+static void
+note_members(struct admin_bridge *admin)
 {
+    struct findings *findings = &admin->alerts.findings;
     const struct member *member = bridge_member(admin->bridge);
     struct member_node node;
-    for (size_t cursor = 0; member_next_node(member, &cursor, admin->alerts.findings.now, &node);) {
-        if (span_equal(node.url, url)) {
-            return true;
+    NOTES_EACH (seen_member, last, &findings->notes.last) {
+        if (wall_between(last->at, findings->now.wall) < MEMBER_REMEMBERED_NS) {
+            *NOTE(findings, seen_member, round_notes_key(last)->name) = *last;
         }
     }
-    return false;
+    for (size_t cursor = 0; member_next_node(member, &cursor, findings->now, &node);) {
+        if ((node.dialed_up || node.inbound_up) && !member_is_bridge(member, node.url)) {
+            NOTE(findings, seen_member, node.url)->at = findings->now.wall;
+        }
+    }
 }
 
 static void
@@ -146,42 +160,22 @@ list_member(struct lost_members *members, struct span url)
     }
 }
 
-/* Add the silent members that have just lost their connections. Once one is dead, the roster forgets it together with its exports. */
-static void
-list_forgotten_members(struct lost_members *members, const struct admin_bridge *admin)
-{
-    NOTES_EACH (member_notes, last, &admin->alerts.findings.notes.last) {
-        const struct span url = round_notes_key(last)->name;
-        if (last->has_failed && !last->is_outlived && !is_in_roster(admin, url)) {
-            list_member(members, url);
-        }
-    }
-}
-
-/*
- * Name the members that were lost at about the same time as the export, since nothing records which of them provided it. The roster
- * soon forgets them, so the rounds remember them.
- */
+/* Name the members that were lost at about the same time as the export, since nothing records which of them provided it. */
 static void
 add_lost_members(struct reason *message, struct admin_bridge *admin, const struct finding *finding,
     struct wall pruned_at)
 {
     struct findings *findings = &admin->alerts.findings;
-    struct member_node node;
     struct lost_members members = *NOTED_LAST(findings, lost_members, finding->subject);
-    for (size_t cursor = 0;
-         member_next_node(bridge_member(admin->bridge), &cursor, findings->now, &node);) {
+    NOTES_EACH (seen_member, seen, &findings->notes.last) {
+        const struct span url = round_notes_key(seen)->name;
         /* Only a silent member keeps its connection for long after its exports have gone. */
-        bool left_later = wall_between(pruned_at, node.lost_at) > FINDINGS_PRESENT_S * SEC_NS &&
-                          !NOTED_LAST(findings, member_notes, node.url)->has_failed;
-        if (!node.dialed_up && !node.inbound_up && node.lost_at.ns != 0 && !left_later &&
-            !member_is_bridge(bridge_member(admin->bridge), node.url) &&
-            llabs(pruned_at.ns - node.lost_at.ns) <= (int64_t)(FINDINGS_AFTERMATH_S * SEC_NS)) {
-            list_member(&members, node.url);
+        bool left_later = wall_between(pruned_at, seen->at) > FINDINGS_PRESENT_S * SEC_NS &&
+                          !NOTED_LAST(findings, member_notes, url)->has_failed;
+        if (!member_connected(bridge_member(admin->bridge), url) && !left_later &&
+            llabs(pruned_at.ns - seen->at.ns) <= (int64_t)(FINDINGS_AFTERMATH_S * SEC_NS)) {
+            list_member(&members, url);
         }
-    }
-    if (wall_between(pruned_at, findings->now.wall) <= FINDINGS_PRESENT_S * SEC_NS) {
-        list_forgotten_members(&members, admin);
     }
     bool are_several = members.count > 1;
     for (uint32_t i = 0; i < members.count; i++) {
@@ -691,6 +685,7 @@ check_partner(struct flow_round *round, const struct flow_link *link, struct spa
 void
 flow_functions_check(struct flow_round *round)
 {
+    note_members(round->admin);
     LIST_EACH (struct function_use, use, &round->admin->state->uses.all, in_all) {
         if (use->session != SESSION_NONE && use_clock_is_watched(&use->clock)) {
             check_use(round, use);

@@ -465,6 +465,23 @@ TEST(a_silent_member_keeps_its_alert_until_its_export_returns)
     ck_assert(!fires("member-silent"));
 }
 
+TEST(an_export_names_a_killed_member_that_the_roster_has_forgotten)
+{
+    open_flows(SITE_COUNT);
+    move_admin(AP);
+    struct rig_peer *other = rig_peer_join(&rig, AP, "ws://other:1");
+    rig_peer_offer(&rig, other, (struct rib_facts){ .name = "a.f" });
+    serve(other);
+    watch(2);
+    (void)rig_peer_call(&rig, nodes[US], "a.f", "[]");
+    rig_peer_answer(&rig, other, rig_peer_called(&rig, other), true, SPAN("1"));
+    serve(other);
+    rig_disconnect(&rig, other->conn, SPAN("killed"));
+    watch(80);
+    const char *cause = admin_get_text(find_finding("function-lost"), "cause");
+    ck_assert_msg(strstr(cause, "member ws://other:1 was lost") != NULL, "%s", cause);
+}
+
 TEST(an_export_names_each_member_that_was_lost_with_it)
 {
     open_flows(SITE_COUNT);
