@@ -98,14 +98,18 @@ check_stream(
             stream->rule_id);
     }
     if (admin_backlog_used_percent(stream) >= FILLING_PERCENT) {
+        bool is_unread = findings_is_backlog_unread(link, stream);
+        /* A bridge that does not send must not use the words by which is_unread_at_sibling() knows one that does. */
+        const char *state = is_unread && stream->state == KEEP_NO_CARRIER
+                                ? "waits: nobody in the partner's cluster reads it"
+                                : admin_backlog_describe_state(link, stream);
         reason_set(&cause,
             "the backlog of %" PRIu64 " publications has used %" PRIu64
             " %% of keep.size or keep.for (%s)",
-            stream->books.waiting, admin_backlog_used_percent(stream),
-            admin_backlog_describe_state(link, stream));
+            stream->books.waiting, admin_backlog_used_percent(stream), state);
         struct finding finding = { FINDING_BACKLOG_FILLING, .cause = cause.text,
             .alert_item = stream->rule_id };
-        if (findings_is_backlog_unread(link, stream)) {
+        if (is_unread) {
             finding.party = PARTY_PARTNER_CLUSTER;
             finding.remedy = "unless a block keeps the topic from its readers, ask the partner to "
                              "start its subscriber, or raise keep.size and "

@@ -372,11 +372,13 @@ has_carried_well(const struct admin_link *link, uint64_t up_ns, uint64_t age_ns)
     return up_ns > age_ns + PUBLICATION_WAIT_MAX_NS && expired_ns >= ADMIN_TOPICS_LOSS_NS;
 }
 
-/* Whether a backlog that waits for a subscriber has reached the limit that `result` stands for. */
+/* Whether a backlog that waits for a subscriber has lost publications with `result`. Those that were sent once end as uncertain. */
 static bool
 is_of_unread_backlog(const struct admin_link *link, const char *result)
 {
-    enum topic_result limit = is_result(result, TOPIC_EXPIRED) ? TOPIC_EXPIRED : TOPIC_QUEUE_FULL;
+    enum topic_result limit = is_result(result, TOPIC_EXPIRED)     ? TOPIC_EXPIRED
+                              : is_result(result, TOPIC_UNCERTAIN) ? TOPIC_UNCERTAIN
+                                                                   : TOPIC_QUEUE_FULL;
     EACH_BACKLOG (link, stream) {
         if (stream.books.results[limit] > 0 && findings_is_backlog_unread(link, &stream)) {
             return is_result(result, limit);
@@ -509,13 +511,15 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
         };
         bool is_of_path = finding.party == PARTY_PATH;
         blame_closing(&admin->alerts.findings, link, age_ns, &finding);
-        if (direction == POLICY_EXPORT && was_of_unread_backlog(&admin->alerts.findings, link,
-                                              result, span_from_text(key.text), age_ns)) {
+        bool is_unread =
+            direction == POLICY_EXPORT && was_of_unread_backlog(&admin->alerts.findings, link,
+                                              result, span_from_text(key.text), age_ns);
+        if (is_unread) {
             is_of_path = false;
             finding.party = PARTY_PARTNER_CLUSTER;
             finding.remedy = "ask the partner to keep its subscriber running, or raise that limit";
         }
-        if (direction == POLICY_EXPORT && is_result(result, TOPIC_UNCERTAIN) &&
+        if (direction == POLICY_EXPORT && is_result(result, TOPIC_UNCERTAIN) && !is_unread &&
             has_carried_well(link, up_ns, age_ns)) {
             finding.party = PARTY_PARTNER_CLUSTER;
             finding.remedy =

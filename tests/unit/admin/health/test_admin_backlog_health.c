@@ -28,7 +28,8 @@ text_of(const char *id, const char *field)
     const json_t *list = findings_list(&admin.alerts.findings);
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *finding = json_array_get(list, i);
-        if (strcmp(admin_get_text(finding, "id"), id) == 0) {
+        if (strcmp(admin_get_text(finding, "id"), id) == 0 &&
+            strcmp(admin_get_text(finding, "link"), "ap") != 0) {
             return admin_get_text(finding, field);
         }
     }
@@ -138,5 +139,23 @@ TEST_LOOP(the_acknowledgement_of_one_filling_backlog_covers_no_later_one, 0, 2)
     ck_assert_int_eq(run_alerts(6)->acknowledged_at.ns != 0, _i == 1);
     ck_assert_ptr_nonnull(strstr(alert->message, "also affected"));
     alert_book_destroy(&admin.alerts.book);
+    findings_destroy(&admin.alerts.findings);
+}
+
+TEST(the_partner_hears_of_sent_publications_that_expire_for_lack_of_its_subscriber)
+{
+    open_with_backlog("topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1m}, ") "}\n", "ab");
+    admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &no_alerts };
+    /* Both have gone to a bridge of the partner that never confirmed them. */
+    LIST_EACH (struct kept_stream, stream, &us()->keep.streams, in_all) {
+        stream->sent_end = stream->spool.next.number;
+    }
+    pass(20 * SEC_NS);
+    publish("c");
+    pass(35 * SEC_NS);
+    run(6);
+    ck_assert_ptr_nonnull(strstr(text_of("publications-lost", "cause"), "uncertain"));
+    ck_assert_ptr_nonnull(strstr(text_of("publications-lost", "remedy"), "subscriber running"));
+    ck_assert(bridge_link(us(), TO_EU)->topics.export_fails);
     findings_destroy(&admin.alerts.findings);
 }
