@@ -104,7 +104,7 @@ static PRINTF(5) void tell(const struct round *round, struct span subject, int64
 static void
 judge_state(const struct round *round, const struct bridge_link_stats *link)
 {
-    if (link->state == LINK_UP) {
+    if (!findings_is_link_down(&round->admin->alerts.findings, link)) {
         return;
     }
     const char *reason = link->session->last_reason;
@@ -114,7 +114,7 @@ judge_state(const struct round *round, const struct bridge_link_stats *link)
     with_state.is_covered = cover != NULL;
     with_state.is_returning = link->state == LINK_GREETING || link->state == LINK_SYNCING;
     reason_set(&message, "Link %.*s is %s%s%s", SPAN_ARGS(link->name),
-        bridge_link_view_name(bridge_link_view(link)), reason[0] == '\0' ? "" : ": ", reason);
+        findings_name_down_state(link), reason[0] == '\0' ? "" : ": ", reason);
     findings_add_refused_dial(&message, round->admin, link);
     if (cover != NULL) {
         reason_add(&message, "; %s carries its traffic", cover);

@@ -364,6 +364,21 @@ bool findings_is_link_heard(const struct bridge_link_stats *link);
 enum finding_party findings_party_of_end(
     const struct admin_bridge *admin, const struct bridge_link_stats *link);
 
+/* What `link-down` last said of a link. The session forgets part of that at the link's return. */
+struct link_outage {
+    enum finding_party party; /* PARTY_OF_ROW: the link has not been down */
+    struct instant since;     /* when its traffic stopped; .ns 0: something else has carried that */
+    struct instant until;
+    struct span refused_dial; /* the error of the dial that has decided the party; or empty */
+};
+
+const struct link_outage *findings_last_outage(const struct findings *findings, struct span link);
+
+/* Whether the link counts as down. One that keeps breaking does until a connection has lasted for a moment. */
+bool findings_is_link_down(const struct findings *findings, const struct bridge_link_stats *link);
+/* The state of such a link, for "link eu is …". */
+const char *findings_name_down_state(const struct bridge_link_stats *link);
+
 /* For a link that is down and that the partner dials: add why a recent dial has failed over a certificate, if one has. */
 void findings_add_refused_dial(
     struct reason *text, const struct admin_bridge *admin, const struct bridge_link_stats *link);

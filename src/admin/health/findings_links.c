@@ -18,6 +18,9 @@
 /* A reload can replace a link in several steps, so a removed partner stays known for this long. */
 #define REMOVED_PARTNER_NS (10 * SEC_NS)
 
+/* A damped link counts as up again once it has lasted for so long. */
+#define STEADY_NS (2 * SEC_NS)
+
 /* A link counts as overloaded for so long after it has refused a call. */
 #define OVERLOADED_NS (60 * SEC_NS)
 
@@ -134,6 +137,48 @@ findings_party_of_end(const struct admin_bridge *admin, const struct bridge_link
                : PARTY_PATH;
 }
 
+const struct link_outage *
+findings_last_outage(const struct findings *findings, struct span link)
+{
+    return NOTED_LATELY(findings, link_outage, link);
+}
+
+static void
+note_outage(struct findings *findings, struct span link, struct link_outage outage)
+{
+    outage.refused_dial = round_notes_copy(&findings->notes, outage.refused_dial);
+    *NOTE(findings, link_outage, link) = outage;
+}
+
+/* The outage stays until the link breaks again, which can pass between two rounds. */
+static void
+keep_outage(struct findings *findings, const struct bridge_link_stats *link)
+{
+    const struct link_outage *last = NOTED_LAST(findings, link_outage, link->name);
+    const struct instant broke_at = link->session->broke_at;
+    if (last->party != PARTY_OF_ROW &&
+        (broke_at.ns == INSTANT_NEVER.ns || broke_at.ns <= last->until.ns)) {
+        note_outage(findings, link->name, *last);
+    }
+}
+
+bool
+findings_is_link_down(const struct findings *findings, const struct bridge_link_stats *link)
+{
+    return link->state != LINK_UP ||
+           (link->damped && !link->disabled &&
+               instant_between(link->session->up_since, findings->now.mono) < STEADY_NS &&
+               instant_between(NOTED_LAST(findings, link_outage, link->name)->until,
+                   findings->now.mono) < STEADY_NS);
+}
+
+const char *
+findings_name_down_state(const struct bridge_link_stats *link)
+{
+    return link->state == LINK_UP ? "up only for moments"
+                                  : bridge_link_view_name(bridge_link_view(link));
+}
+
 static void
 report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
@@ -142,8 +187,8 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     const char *error = drains ? "it waits for its calls, or for publications that a sibling lacks"
                                : link->session->last_reason;
     struct reason cause;
-    reason_set(&cause, "link %.*s is %s%s%s", SPAN_ARGS(link->name),
-        bridge_link_view_name(bridge_link_view(link)), error[0] == '\0' ? "" : ": ", error);
+    reason_set(&cause, "link %.*s is %s%s%s", SPAN_ARGS(link->name), findings_name_down_state(link),
+        error[0] == '\0' ? "" : ": ", error);
     findings_add_refused_dial(&cause, admin, link);
     if (findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
         reason_add(&cause, "; our certificate has expired, or its authority has");
@@ -182,12 +227,27 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
         .origin = NOTED_LAST(findings, link_notes, link->name)->lost_origin,
         .is_of_new_partner = findings_is_new_partner(findings, link) };
     /* Nothing proves who has dialed, so that counts only where no bridge has named a cause. */
-    if (dial != NULL && finding.party == PARTY_PATH) {
+    bool is_by_dial = dial != NULL && finding.party == PARTY_PATH;
+    if (is_by_dial) {
         finding.party = dial->is_by_peer ? PARTY_PARTNER_BRIDGE : PARTY_BRIDGE;
     }
     /* Traffic is interrupted only from the time when nothing else carries it. */
     const struct instant down_at = findings_first_seen(findings, &finding, TIMER_FOUND);
     finding.since = cover != NULL ? down_at : findings_first_seen(findings, &finding, TIMER_GRAVE);
+    struct link_outage outage = *NOTED_LAST(findings, link_outage, link->name);
+    if (instant_between(outage.until, findings->now.mono) > FINDINGS_PRESENT_S * SEC_NS) {
+        outage = (struct link_outage){ 0 };
+    }
+    /* A link that is returning has forgotten the refused dial. */
+    if (outage.party == PARTY_OF_ROW ||
+        (link->state != LINK_GREETING && link->state != LINK_SYNCING)) {
+        outage.party = finding.party;
+        outage.refused_dial = is_by_dial ? span_from_text(dial->reason.text) : SPAN_NONE;
+    }
+    /* A sibling's link may return just before ours. */
+    outage.since = cover != NULL ? outage.since : finding.since;
+    outage.until = findings->now.mono;
+    note_outage(findings, link->name, outage);
     findings_report(admin, &finding);
 }
 
@@ -498,7 +558,8 @@ findings_check_link(struct admin_bridge *admin, uint32_t index)
                                        ? NOTED_LAST(findings, link_notes, link.name)->down_at
                                        : findings->now.mono;
     NOTE(findings, link_notes, link.name)->down_at = down_at;
-    if (link.state == LINK_UP) {
+    if (!findings_is_link_down(findings, &link)) {
+        keep_outage(findings, &link);
         check_addresses(admin, &link);
     } else if (link.disabled || link.drained) {
         report_closed(admin, &link);

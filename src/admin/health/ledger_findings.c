@@ -179,7 +179,10 @@ party_of_outage(const struct draft *draft)
         return PARTY_PATH;
     }
     const struct bridge_link_stats link = bridge_link_stats(draft->admin->bridge, draft->flow.link);
-    return findings_party_of_end(draft->admin, &link);
+    const enum finding_party party = findings_party_of_end(draft->admin, &link);
+    const struct link_outage *outage =
+        findings_last_outage(&draft->admin->alerts.findings, link.name);
+    return party == PARTY_PATH && outage->party != PARTY_OF_ROW ? outage->party : party;
 }
 
 /* Either end may be wrong about a certificate, so the verdict needs the link's error also after the repair. */
@@ -190,8 +193,24 @@ add_refused_certificate(struct draft *draft)
         draft->finding.link.size == 0
             ? NULL
             : bridge_link_stats(draft->admin->bridge, draft->flow.link).session;
+    const struct span dial =
+        findings_last_outage(&draft->admin->alerts.findings, draft->finding.link)->refused_dial;
     if (session != NULL && conn_cause_is_distrust(session->last_cause)) {
         reason_add(&draft->cause, ", after this error of the link: %s", session->last_reason);
+    } else if (dial.size > 0) {
+        reason_add(&draft->cause, ", after this error of the link: %.*s", SPAN_ARGS(dial));
+    }
+}
+
+/* The first calls of an outage wait for the link, and their callers give up. So its refusals begin later than the harm. */
+static void
+date_from_outage(struct draft *draft)
+{
+    const struct link_outage *outage =
+        findings_last_outage(&draft->admin->alerts.findings, draft->finding.link);
+    struct instant *since = &draft->finding.since;
+    if (outage->since.ns != 0 && outage->since.ns < since->ns && since->ns <= outage->until.ns) {
+        *since = outage->since;
     }
 }
 
@@ -282,6 +301,7 @@ blame_error(struct draft *draft, const struct ledger_error *error)
     }
     if (has_code(error, CALL_LINK_DOWN)) {
         add_refused_certificate(draft);
+        date_from_outage(draft);
     }
     finding->party_link = finding->party_federation = SPAN_NONE;
 }
@@ -370,7 +390,7 @@ blame_time(const struct admin_bridge *admin, struct finding *finding, struct rea
         add_duration(cause, provider_us);
         finding->party = is_path ? PARTY_PATH : finding->party;
         finding->remedy = is_path ? "mpregctl links --wide shows the link's throughput and queue"
-                                  : "the link is fine: ask the partner";
+                                  : "the path was not slow, so ask the partner";
     }
 }
 

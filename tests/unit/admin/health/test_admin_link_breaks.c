@@ -38,3 +38,19 @@ TEST_LOOP(a_clone_is_not_blamed_for_an_outage_that_outlasts_it, 0, 3)
     };
     ck_assert_int_eq(findings_party_of_end(&admin_us, &link), parties[_i]);
 }
+
+/* Row 0: the link is damped. Row 1: it is not. */
+TEST_LOOP(a_link_that_keeps_breaking_is_not_up_after_a_moment, 0, 2)
+{
+    begin_rounds();
+    struct findings *findings = &admin_us.alerts.findings;
+    struct link_session_stats stats = { .up_since = findings->now.mono };
+    const struct bridge_link_stats link = {
+        .name = SPAN("eu"), .state = LINK_UP, .damped = _i == 0, .session = &stats
+    };
+    NOTE(findings, link_outage, link.name)->until = findings->now.mono;
+    round_notes_end_round(&findings->notes);
+    ck_assert(findings_is_link_down(findings, &link) == (_i == 0));
+    findings->now.mono.ns += 2 * SEC_NS;
+    ck_assert(!findings_is_link_down(findings, &link));
+}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_flow_breaks.c - a break of the link to a hub ends no alert about a fault behind it. */
 #include "admin/health/verdict.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/support/flow_steps.h"
 #include "tests/support/test.h"
 
@@ -261,4 +262,42 @@ TEST(a_partners_report_that_ends_without_a_repair_alerts_until_the_topic_does)
         ck_assert(fires("partner-topics-failing") != fires("topics-stopped"));
     }
     ck_assert(fires("topics-stopped"));
+}
+
+/* The partner says why it ends the link only while it is down, as with a refused dial. */
+TEST(the_refusals_of_an_outage_keep_its_party_and_start_after_the_repair)
+{
+    const struct call_error error = { .code = CALL_LINK_DOWN };
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    const struct function_use *use =
+        LIST_FIRST(struct function_use, &admin.state->uses.all, in_all);
+    struct call_record refused = { .direction = POLICY_IMPORT,
+        .session = use->session,
+        .function = SPAN("a.f"),
+        .route_id = use->row->route_id,
+        .result = call_result_index(error.code),
+        .error = &error };
+    struct link_session_stats *stats = &bridge_session(us(), TO_HUB)->protocol.stats;
+    cut(US, HUB);
+    watch(10);
+    for (int i = 0; i < 15; i++) {
+        wait_seconds(1);
+        refused.started_at = rig.now.mono;
+        ck_assert_ptr_nonnull(usage_count(&admin.state->usage, &refused, rig.now));
+        stats->ended_far = true;
+        run_round();
+    }
+    json_t *down = json_deep_copy(find_finding("link-down"));
+    ck_assert_str_eq(admin_get_text(down, "party"), "partner_bridge");
+    rig.bridges[HUB].unreachable = false;
+    while (bridge_link_stats(us(), TO_HUB).state != LINK_UP) {
+        wait_seconds(1);
+    }
+    stats->ended_far = false;
+    watch(2);
+    const json_t *found = find_finding("calls-refused");
+    ck_assert_str_eq(admin_get_text(found, "party"), "partner_bridge");
+    ck_assert_str_eq(admin_get_text(found, "since"), admin_get_text(down, "since"));
+    json_decref(down);
 }
