@@ -112,7 +112,7 @@ judge_state(const struct round *round, const struct bridge_link_stats *link)
     struct round with_state = *round;
     struct reason message;
     with_state.is_covered = cover != NULL;
-    with_state.is_returning = link->state == LINK_GREETING || link->state == LINK_SYNCING;
+    with_state.is_returning = findings_is_link_returning(link);
     reason_set(&message, "Link %.*s is %s%s%s", SPAN_ARGS(link->name),
         findings_name_down_state(link), reason[0] == '\0' ? "" : ": ", reason);
     findings_add_refused_dial(&message, round->admin, link);

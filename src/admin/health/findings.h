@@ -376,6 +376,8 @@ const struct link_outage *findings_last_outage(const struct findings *findings, 
 
 /* Whether the link counts as down. One that keeps breaking does until a connection has lasted for a moment. */
 bool findings_is_link_down(const struct findings *findings, const struct bridge_link_stats *link);
+/* Whether such a link has a connection again. */
+bool findings_is_link_returning(const struct bridge_link_stats *link);
 /* The state of such a link, for "link eu is …". */
 const char *findings_name_down_state(const struct bridge_link_stats *link);
 

@@ -150,14 +150,13 @@ note_outage(struct findings *findings, struct span link, struct link_outage outa
     *NOTE(findings, link_outage, link) = outage;
 }
 
-/* The outage stays until the link breaks again, which can pass between two rounds. */
+/* The outage stays with the connection that has ended it. A later break can pass between two rounds. */
 static void
 keep_outage(struct findings *findings, const struct bridge_link_stats *link)
 {
     const struct link_outage *last = NOTED_LAST(findings, link_outage, link->name);
-    const struct instant broke_at = link->session->broke_at;
     if (last->party != PARTY_OF_ROW &&
-        (broke_at.ns == INSTANT_NEVER.ns || broke_at.ns <= last->until.ns)) {
+        instant_between(last->until, link->session->up_since) <= FINDINGS_PRESENT_S * SEC_NS) {
         note_outage(findings, link->name, *last);
     }
 }
@@ -170,6 +169,12 @@ findings_is_link_down(const struct findings *findings, const struct bridge_link_
                instant_between(link->session->up_since, findings->now.mono) < STEADY_NS &&
                instant_between(NOTED_LAST(findings, link_outage, link->name)->until,
                    findings->now.mono) < STEADY_NS);
+}
+
+bool
+findings_is_link_returning(const struct bridge_link_stats *link)
+{
+    return link->state == LINK_GREETING || link->state == LINK_SYNCING || link->state == LINK_UP;
 }
 
 const char *
@@ -239,8 +244,7 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
         outage = (struct link_outage){ 0 };
     }
     /* A link that is returning has forgotten the refused dial. */
-    if (outage.party == PARTY_OF_ROW ||
-        (link->state != LINK_GREETING && link->state != LINK_SYNCING)) {
+    if (outage.party == PARTY_OF_ROW || !findings_is_link_returning(link)) {
         outage.party = finding.party;
         outage.refused_dial = is_by_dial ? span_from_text(dial->reason.text) : SPAN_NONE;
     }

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "admin/health/flows.h"
+#include "admin/views/admin_backlogs.h"
 #include "admin/views/admin_topics.h"
 #include "admin/views/earlier_figures.h"
 #include "base/minmax.h"
@@ -15,6 +16,9 @@
 
 /* The partner still reports the losses of a backlog for so long after its subscriber has returned. */
 #define REPORT_OUTLASTS_NS (SUBSCRIBERS_WAIT_NS + FINDINGS_PRESENT_S * SEC_NS + ONGOING_NS)
+
+/* Uncertain publications have other causes too, so a backlog explains them only while it has used this much of a limit. */
+#define AT_LIMIT_PERCENT 95u
 
 /* By key_of_interest(). */
 struct interest_notes {
@@ -380,7 +384,10 @@ is_of_unread_backlog(const struct admin_link *link, const char *result)
                               : is_result(result, TOPIC_UNCERTAIN) ? TOPIC_UNCERTAIN
                                                                    : TOPIC_QUEUE_FULL;
     EACH_BACKLOG (link, stream) {
-        if (stream.books.results[limit] > 0 && findings_is_backlog_unread(link, &stream)) {
+        bool may_be_cause =
+            limit != TOPIC_UNCERTAIN || admin_backlog_used_percent(&stream) >= AT_LIMIT_PERCENT;
+        if (may_be_cause && stream.books.results[limit] > 0 &&
+            findings_is_backlog_unread(link, &stream)) {
             return is_result(result, limit);
         }
     }

@@ -194,18 +194,22 @@ add_lost_members(struct reason *message, struct admin_bridge *admin, const struc
     }
 }
 
-/* Any of the members may have been the provider, so the alerts of all must be acknowledged. */
+/* Whether one of the members has an alert that fires, and all such alerts are acknowledged. A member that has left has none. */
 static bool
 are_acknowledged(const struct admin_bridge *admin, const struct lost_members *members)
 {
-    bool are_all = members->count > 0;
-    for (uint32_t i = 0; i < members->count && are_all; i++) {
+    bool is_acknowledged = false;
+    for (uint32_t i = 0; i < members->count; i++) {
         const struct span url = members->urls[i];
-        are_all = findings_is_acknowledged(
-            admin, &(struct finding){
-                       NOTED(&admin->alerts.findings, member_notes, url)->kind, url, .cause = "" });
+        const struct finding finding = { NOTED(&admin->alerts.findings, member_notes, url)->kind,
+            url, .cause = "" };
+        if (findings_is_acknowledged(admin, &finding)) {
+            is_acknowledged = true;
+        } else if (findings_find_firing(admin, &finding) != NULL) {
+            return false;
+        }
     }
-    return are_all;
+    return is_acknowledged;
 }
 
 /* The link that has brought an export in transit. Without the event of its end, that is a link to its origin. false: none is known. */

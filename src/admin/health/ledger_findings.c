@@ -198,7 +198,8 @@ add_refused_certificate(struct draft *draft)
     if (session != NULL && conn_cause_is_distrust(session->last_cause)) {
         reason_add(&draft->cause, ", after this error of the link: %s", session->last_reason);
     } else if (dial.size > 0) {
-        reason_add(&draft->cause, ", after this error of the link: %.*s", SPAN_ARGS(dial));
+        reason_add(
+            &draft->cause, ", after a refused dial in the partner's name: %.*s", SPAN_ARGS(dial));
     }
 }
 

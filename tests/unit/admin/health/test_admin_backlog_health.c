@@ -150,10 +150,10 @@ TEST(the_partner_hears_of_sent_publications_that_expire_for_lack_of_its_subscrib
     LIST_EACH (struct kept_stream, stream, &us()->keep.streams, in_all) {
         stream->sent_end = stream->spool.next.number;
     }
-    pass(20 * SEC_NS);
+    pass(SEC_NS);
     publish("c");
-    pass(35 * SEC_NS);
-    run(6);
+    pass(54 * SEC_NS);
+    run(5);
     ck_assert_ptr_nonnull(strstr(text_of("publications-lost", "cause"), "uncertain"));
     ck_assert_ptr_nonnull(strstr(text_of("publications-lost", "remedy"), "subscriber running"));
     ck_assert(bridge_link(us(), TO_EU)->topics.export_fails);

@@ -51,6 +51,6 @@ TEST_LOOP(a_link_that_keeps_breaking_is_not_up_after_a_moment, 0, 2)
     NOTE(findings, link_outage, link.name)->until = findings->now.mono;
     round_notes_end_round(&findings->notes);
     ck_assert(findings_is_link_down(findings, &link) == (_i == 0));
-    findings->now.mono.ns += 2 * SEC_NS;
+    stats.up_since.ns -= 2 * SEC_NS;
     ck_assert(!findings_is_link_down(findings, &link));
 }

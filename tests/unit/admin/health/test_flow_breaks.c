@@ -299,5 +299,11 @@ TEST(the_refusals_of_an_outage_keep_its_party_and_start_after_the_repair)
     const json_t *found = find_finding("calls-refused");
     ck_assert_str_eq(admin_get_text(found, "party"), "partner_bridge");
     ck_assert_str_eq(admin_get_text(found, "since"), admin_get_text(down, "since"));
+    /* A later break has passed between two rounds. */
+    watch(15);
+    stats->up_since = rig.now.mono;
+    watch(2);
+    ck_assert_int_eq(
+        findings_last_outage(&admin.alerts.findings, SPAN("hub"))->party, PARTY_OF_ROW);
     json_decref(down);
 }

@@ -482,6 +482,32 @@ TEST(an_export_names_a_killed_member_that_the_roster_has_forgotten)
     ck_assert_msg(strstr(cause, "member ws://other:1 was lost") != NULL, "%s", cause);
 }
 
+TEST(a_bystander_that_has_left_does_not_keep_a_loss_from_being_acknowledged)
+{
+    open_flows(SITE_COUNT);
+    move_admin(AP);
+    struct rig_peer *idle = rig_peer_join(&rig, AP, "ws://idle:1");
+    struct rig_peer *other = rig_peer_join(&rig, AP, "ws://other:1");
+    rig_peer_offer(&rig, other, (struct rib_facts){ .name = "a.f" });
+    serve(other);
+    watch(2);
+    (void)rig_peer_call(&rig, nodes[US], "a.f", "[]");
+    rig_peer_answer(&rig, other, rig_peer_called(&rig, other), true, SPAN("1"));
+    for (int i = 0; i < 20; i++) {
+        serve(idle);
+        watch(1);
+    }
+    rig_disconnect(&rig, idle->conn, SPAN("killed"));
+    rig_disconnect(&rig, other->conn, SPAN("timed out"));
+    watch(120);
+    ck_assert_ptr_nonnull(
+        strstr(admin_get_text(find_finding("function-lost"), "cause"), "ws://idle:1"));
+    ck_assert_ptr_nonnull(alert_book_acknowledge(
+        &admin.alerts.book, admin_get_span(find_finding("member-silent"), "alert"), rig.now.wall));
+    watch(2);
+    ck_assert_str_eq(admin_get_text(find_finding("function-lost"), "severity"), "acknowledged");
+}
+
 TEST(an_export_names_each_member_that_was_lost_with_it)
 {
     open_flows(SITE_COUNT);
