@@ -3002,6 +3002,7 @@ components:
             taken: {description: the routes in use}
             acknowledged: {description: "by lost function or version: for how many ms it has been acknowledged or retired"}
             requirements: {type: array, items: {}, description: what callers ask of the functions that have lost a version}
+            stopped_exports: {type: array, items: {type: string}, description: "for each link whose topics its export rules have stopped: the name of the link, and a hash of the patterns that the partner wants"}
         former_urls:
           description: "by URL: when a sibling has moved or was forgotten"
           x-siblings-only: true
