@@ -36,7 +36,7 @@ is_cloned(const struct admin_bridge *admin, struct span name)
     return count > 1;
 }
 
-/* A copy counts one crash too many, so more than CRASHES_MIN need no wait. A bridge that dies at each start could never end it. */
+/* Whether to delay the finding until the siblings answer. Only at CRASHES_MIN, or a bridge that dies at each start would never report. */
 static bool
 awaits_siblings(const struct admin_bridge *admin, const struct crashes *crashes)
 {

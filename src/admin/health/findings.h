@@ -364,7 +364,7 @@ bool findings_is_link_heard(const struct bridge_link_stats *link);
 enum finding_party findings_party_of_end(
     const struct admin_bridge *admin, const struct bridge_link_stats *link);
 
-/* What `link-down` last said of a link. The session forgets part of that at the link's return. */
+/* The party, times and refused dial of a link's last outage. Later findings need them, and the session forgets them once it is up. */
 struct link_outage {
     enum finding_party party; /* PARTY_OF_ROW: the link has not been down */
     struct instant since;     /* when its traffic stopped; .ns 0: something else has carried that */

@@ -125,7 +125,7 @@ fails_at_sibling(const struct admin_bridge *admin, struct span url)
     return false;
 }
 
-/* What the bridge has lately had no memory for. Members dial and are checked within FINDINGS_AFTERMATH_S. */
+/* The kinds of allocation that have failed in the last FINDINGS_AFTERMATH_S. That time covers a member's next dial or check. */
 struct shortage_notes {
     bool of_connections;
     bool of_messages;

@@ -554,7 +554,7 @@ struct member_stats {
     uint64_t gossip_passed_on;
     uint64_t answers_rerouted; /* sent or relayed off the path of their call */
     uint64_t actions_lost;
-    uint64_t connections_without_memory; /* with members; closed at once */
+    uint64_t connections_without_memory; /* of members and clients; closed at once */
     uint64_t clock_steps;                /* of our own wall clock */
     uint64_t calls_in_flight;
     uint64_t calls_cancelled;             /* by the node that called us */
