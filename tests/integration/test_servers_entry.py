@@ -179,6 +179,28 @@ class RetiredSeedTest(unittest.TestCase):
         self.assertEqual(world.us.call("eu.where"), "second")
 
 
+class StartAfterCrashTest(unittest.TestCase):
+    def test_a_starting_bridge_does_not_export_what_the_cluster_still_lists_of_a_dead_server(self):
+        self.world = world = TwoServers()
+        self.addCleanup(world.close)
+        bridge = world.eu_bridge
+
+        def restart():
+            self.assertEqual(bridge.stop(), 0)
+            bridge.start()
+            bridge.await_dialed(world.first)
+
+        world.second.kill()
+        restart()
+        await_that("the new process finds the server dead", lambda: bridge.facts("node.dead", node=world.second.url), 60)
+        restart()
+        world.us.await_offers(world.us_bridge, "eu.first")
+        await_that("the partner lacks the dead server's function", lambda: not world.us.providers("eu.where"))
+        await_that("the third process finds the server dead", lambda: bridge.facts("node.dead", node=world.second.url))
+        self.assertIn("job.where", str(world.first.call("rpc_list", {})))
+        self.assertEqual(bridge.metric("mpreg_prunes_total", reason="node_dead"), 0)
+
+
 class TakenSeedTest(unittest.TestCase):
     def test_doctor_warns_of_a_seed_that_another_cluster_has_taken_over(self):
         self.world = world = TwoServers()

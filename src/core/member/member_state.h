@@ -432,6 +432,11 @@ void member_stale_dial_due(struct member *member);
 /* member_check.c */
 enum member_check_result member_check_result(
     const struct member *member, const struct roster_node *node);
+/*
+ * Whether a server or node that this bridge has never met has stopped refreshing its descriptor. The others list a crashed
+ * server for 120 s, so their word on its functions and items does not count, and a failed round of dials makes it dead.
+ */
+bool member_check_is_overdue(const struct member *member, struct span node_id);
 void member_check_reset(struct member *member, struct roster_node *node);
 /* A new descriptor of the node has arrived. */
 void member_check_note_descriptor(
@@ -459,7 +464,7 @@ bool member_is_invitation(const struct node_descriptor *descriptor);
 bool member_seed_is_missing(const struct member *member, const struct seed *seed);
 
 /* member_presence.c */
-/* A round of dials to a lost member has failed: it is dead, and its functions with it. */
+/* A round of dials to a lost or overdue member has failed: it is dead, and its functions with it. */
 void member_note_death(struct member *member, struct roster_node *node);
 void member_note_goodbye(struct member *member, struct roster_node *node, const struct peer *peer);
 /* `met` has connected. If it is a server or node, the cluster names its members from now on. */

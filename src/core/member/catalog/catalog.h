@@ -160,6 +160,9 @@ bool catalog_entry_alive(const struct catalog_entry *entry, struct instant now);
 /* Of its descriptor. */
 bool catalog_node_alive(const struct catalog_node *node, struct instant now);
 
+/* The time since the node has advertised its descriptor. 0: it has none. */
+uint64_t catalog_node_age_ns(const struct catalog_node *node, struct instant now);
+
 /* Give an entry its context, or take it away. CATALOG_OK or CATALOG_UNKNOWN. */
 enum catalog_result catalog_set_context(
     struct catalog *catalog, const struct function_key *key, void *context);

@@ -36,6 +36,14 @@ catalog_node_alive(const struct catalog_node *node, struct instant now)
     return node->described && !hearing_is_over(&node->expiry, now);
 }
 
+uint64_t
+catalog_node_age_ns(const struct catalog_node *node, struct instant now)
+{
+    const uint64_t left_ns = instant_between(now, (struct instant){ (uint64_t)node->expiry.at });
+    return node->described && node->descriptor.ttl_ns > left_ns ? node->descriptor.ttl_ns - left_ns
+                                                                : 0;
+}
+
 const char *
 catalog_result_name(enum catalog_result result)
 {

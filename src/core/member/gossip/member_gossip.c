@@ -215,7 +215,8 @@ apply_functions(struct member *member, const struct peer *peer, const struct del
             reject(member, PRUNE_POLICY_REJECTED, peer, key);
             continue;
         }
-        if (member_said_goodbye(member, key->node_id) || is_outlived(member, peer, endpoint)) {
+        if (member_said_goodbye(member, key->node_id) || is_outlived(member, peer, endpoint) ||
+            member_check_is_overdue(member, key->node_id)) {
             continue;
         }
         const struct catalog_hearing hearing = member_hearing(member, peer, key->node_id);

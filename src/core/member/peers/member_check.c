@@ -68,6 +68,18 @@ member_check_result(const struct member *member, const struct roster_node *node)
                : MEMBER_CHECK_PASSED;
 }
 
+bool
+member_check_is_overdue(const struct member *member, struct span node_id)
+{
+    const struct roster_node *node = roster_find(&member->roster, node_id);
+    if (node == NULL || node->status.known || node->check.relayed_descriptors >= RELAYED_MIN ||
+        !member_runs_bridge(member) || !is_checked(member, node)) {
+        return false;
+    }
+    const struct catalog_node *listed = catalog_find_node(member->catalog, node_id);
+    return listed != NULL && catalog_node_age_ns(listed, member->now->mono) >= RELAYED_FRESH_NS;
+}
+
 void
 member_check_reset(struct member *member, struct roster_node *node)
 {

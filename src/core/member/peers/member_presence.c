@@ -10,7 +10,8 @@
 static uint64_t
 server_wait_ns(const struct member *member, const struct roster_node *node)
 {
-    return node->status.is_server && member_runs_bridge(member) ? MEMBER_SERVER_AWAITED_NS : 0;
+    const bool may_be_server = node->status.is_server || !node->status.known;
+    return may_be_server && member_runs_bridge(member) ? MEMBER_SERVER_AWAITED_NS : 0;
 }
 
 void
@@ -42,6 +43,10 @@ void
 member_sync_roster(struct member *member)
 {
     LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
+        if (node->dialer.failures > 0 &&
+            member_check_is_overdue(member, peer_text_span(&node->url))) {
+            member_note_death(member, node);
+        }
         const struct catalog_node *known =
             catalog_find_node(member->catalog, peer_text_span(&node->url));
         if (known == NULL || !known->described) {

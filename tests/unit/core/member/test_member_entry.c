@@ -579,6 +579,74 @@ TEST_LOOP(a_remembered_address_of_another_cluster_is_forgotten, 0, 2)
     ck_assert_uint_eq(count_known(), 0);
 }
 
+/* ---- A start after a server's crash ---- */
+
+/* `sender` lists SECOND with a function and a subscription, all advertised `age_s` ago. */
+static void
+list_second(struct conn_id conn, const char *sender, int64_t age_s)
+{
+    const int64_t offset_ns = -age_s * (int64_t)SEC_NS;
+    rig_gossip(&rig, conn, sender,
+        rig_text(&rig,
+            "\"nodes\":[%s],\"functions\":[%s],\"topics\":[{\"subscription_id\":\"s\","
+            "\"node_id\":\"" SECOND "\",\"cluster_id\":\"" RIG_CLUSTER "\",\"patterns\":[\"t\"],"
+            "\"advertised_at\":%s,\"ttl_seconds\":120}]",
+            rig_node(&rig, SECOND, RIG_CLUSTER, offset_ns),
+            rig_function(&rig, "f", SECOND, RIG_CLUSTER, offset_ns), rig_seconds(&rig, offset_ns)));
+}
+
+static void
+assert_counts_on_second(bool is_expected)
+{
+    ck_assert_int_eq(rig_entry(&rig, "f", SECOND) != NULL, is_expected);
+    ck_assert_int_eq(
+        items_next_of_node(member_items(rig.member), SPAN(SECOND), NULL) != NULL, is_expected);
+}
+
+TEST(a_server_with_an_overdue_descriptor_counts_only_once_it_answers)
+{
+    start(FIRST);
+    list_second(meet(FIRST, FIRST), FIRST, 40);
+    assert_counts_on_second(false);
+    /* Its clock is behind. */
+    list_second(meet(SECOND, SECOND), SECOND, 40);
+    assert_counts_on_second(true);
+}
+
+TEST(a_server_that_has_crashed_just_before_the_start_is_dead_when_its_descriptor_is_overdue)
+{
+    start(FIRST);
+    struct conn_id first = meet(FIRST, FIRST);
+    list_second(first, FIRST, 12);
+    rig_refuse(&rig, SECOND);
+    rig_run(&rig, 15 * SEC_NS);
+    assert_counts_on_second(true);
+    rig_run(&rig, 10 * SEC_NS);
+    assert_counts_on_second(false);
+    ck_assert_uint_eq(catalog_prunes(member_catalog(rig.member))[PRUNE_NODE_DEAD], 1);
+    list_second(first, FIRST, 37);
+    assert_counts_on_second(false);
+    /* It is dialed until it returns. */
+    rig_refuse(&rig, SECOND);
+    list_second(meet(SECOND, SECOND), SECOND, 0);
+    assert_counts_on_second(true);
+}
+
+/* The second round has a clock that is behind, so each descriptor looks overdue. */
+TEST_LOOP(a_server_that_is_only_cut_off_counts_while_it_refreshes_its_descriptor, 0, 2)
+{
+    start(FIRST);
+    struct conn_id first = meet(FIRST, FIRST);
+    for (int refresh = 0; refresh < 6; refresh++) {
+        list_second(first, FIRST, _i == 0 ? 0 : 40);
+        if (refresh == 0) {
+            rig_refuse(&rig, SECOND);
+        }
+        rig_run(&rig, 10 * SEC_NS);
+        assert_counts_on_second(_i == 0 || refresh > 0);
+    }
+}
+
 /* ---- MPREG's own federation ---- */
 
 TEST(a_cluster_whose_entries_are_relayed_is_recorded_until_they_stop)
