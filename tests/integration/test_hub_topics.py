@@ -200,8 +200,10 @@ class TwoHubsTest(HubTest):
                 await_newer(subscriber, sent)
                 self.world.operate(name, "link", "enable", far)
                 self.world.await_whole()
-                await_that("the bridge has settled the time without the link", lambda: streams()["waiting"] == 0)
+                accepted = streams()["accepted"]
+                await_that("the bridge has settled the time without the link", lambda: (now := streams())["accepted"] - now["waiting"] >= accepted)
             self.assert_all_arrived(subscriber, sent)
+        await_that("nothing waits", lambda: streams()["waiting"] == 0)
         self.assertEqual(streams()["lost"], before["lost"])
 
     def test_a_hub_that_disables_a_link_counts_no_loss_while_the_other_hub_carries(self):
