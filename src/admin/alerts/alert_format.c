@@ -107,6 +107,20 @@ put_ends(const struct alert_batch *batch, const struct alert *alert, struct labe
     }
 }
 
+/* Only Alertmanager hears that an alert has become milder. Other receivers may route by severity, so the end needs the one that they hold. */
+static const char *
+severity_to_send(const struct alert_sender *sender, const struct alert *alert)
+{
+    bool is_held =
+        alert->state == ALERT_RESOLVED && sender->target.format != CONFIG_WEBHOOK_ALERTMANAGER;
+    for (uint32_t i = 0; is_held && i < ALERT_SEVERITY_COUNT; i++) {
+        if ((alert->open_severities & (1u << i)) != 0) {
+            return alert_severities[i];
+        }
+    }
+    return alert->severity;
+}
+
 static void
 write_alerts(const struct alert_batch *batch, struct json_writer *json)
 {
@@ -117,7 +131,7 @@ write_alerts(const struct alert_batch *batch, struct json_writer *json)
     for (size_t i = 0; i < batch->count; i++) {
         const struct alert *alert = batch->alerts[i];
         const struct labels labels = { sender->bridge, sender->federation,
-            .severity = alert->severity };
+            .severity = severity_to_send(sender, alert) };
         if (alert->has_former_name) {
             put_ends(batch, alert, former, alert->open_severities, json);
         }
@@ -207,7 +221,8 @@ write_slack(const struct alert_batch *batch, struct buf *body)
         }
         reason_set(&line, "%s*%s* %s on %.*s (%s): %s", separator,
             alert->state == ALERT_FIRING ? "Firing" : "Resolved", alert->rule,
-            SPAN_ARGS(batch->sender->bridge), alert->severity, alert->message);
+            SPAN_ARGS(batch->sender->bridge), severity_to_send(batch->sender, alert),
+            alert->message);
         add_slack_text(body, line.text);
         separator = "\n";
     }

@@ -502,6 +502,16 @@ TEST(a_webhook_gets_no_end_of_an_alert_that_has_become_critical)
     ck_assert_str_eq(text_of("status", 0, NULL), "firing");
 }
 
+TEST(a_webhook_gets_the_end_of_a_critical_alert_as_critical_although_it_has_become_a_warning)
+{
+    (void)await_message("eu", NULL);
+    severity = "warning";
+    judge("eu", NULL);
+    (void)await_message(NULL, NULL);
+    ck_assert_str_eq(text_of("status", 0, NULL), "resolved");
+    ck_assert_str_eq(text_of("severity", 0, "labels"), "critical");
+}
+
 /* The state stores the alerts whose end is not sent. In row 1 the alert ends just before the stop. */
 TEST_LOOP(a_stop_leaves_an_unsent_end_to_the_next_process, 0, 2)
 {
