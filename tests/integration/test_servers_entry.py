@@ -215,6 +215,18 @@ class TakenSeedTest(unittest.TestCase):
         self.assertIn(AT_STAKE, said)
 
 
+class WrongClusterTest(unittest.TestCase):
+    def test_a_bridge_with_a_wrong_cluster_id_blames_itself(self):
+        self.world = world = TwoServers()
+        self.addCleanup(world.close)
+        self.assertEqual(world.eu_bridge.stop(), 0)
+        world.edit_eu(lambda text: text.replace("cluster_id: eu", "cluster_id: ue"))
+        world.eu_bridge.start()
+        finding = world.await_finding(world.eu_bridge, "cluster-lost")
+        self.assertEqual(finding["party"], "bridge")
+        self.assertIn(f"the seed {world.first.url} has another cluster_id", finding["cause"])
+
+
 class FindingsTest(SharedTest):
     make_world = TwoServers
 

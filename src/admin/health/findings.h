@@ -443,6 +443,9 @@ void findings_add_dial_errors(struct reason *cause, const struct member_node *no
 /* For a server that cannot be dialed; NULL for a node. */
 const char *findings_address_remedy(
     const struct member_node *node, const struct member_config *config);
+/* Make the finding our bridge's fault if a seed answers with another cluster_id. `cause` then gets the finding's text. */
+void findings_blame_foreign_seed(
+    const struct admin_bridge *admin, struct finding *finding, struct reason *cause);
 
 void findings_update_known_partners(struct admin_bridge *admin);
 void findings_check_link(struct admin_bridge *admin, uint32_t index);

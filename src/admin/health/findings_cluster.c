@@ -524,6 +524,10 @@ check_cluster_lost(struct admin_bridge *admin, bool is_lost, bool is_covered)
                                              : is_lost && was_back;
     if (is_lost || findings->cluster.is_in_crash_loop) {
         blame_own_bridge(findings, &finding, &cause);
+        if (finding.party == PARTY_OF_ROW &&
+            !cluster_verdict_rounds(bridge_member(admin->bridge))->had_member) {
+            findings_blame_foreign_seed(admin, &finding, &cause);
+        }
         report_outage(admin, finding);
     }
 }

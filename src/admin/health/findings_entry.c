@@ -79,6 +79,8 @@ findings_address_remedy(const struct member_node *node, const struct member_conf
 
 /* Seeds. */
 
+#define FOREIGN_SEED_REMEDY "correct cluster.cluster_id or cluster.seeds, and restart the bridge"
+
 /* Whether the seed has answered, and the bridge has refused it (core/member/peers/isolation.c). */
 static bool
 is_of_other_cluster(const char *error)
@@ -94,11 +96,30 @@ seed_remedy(const char *error, bool has_joined)
         reason_set(&remedy, "start that server or node, or replace it in cluster.seeds: "
                             "docs/tasks/seeds.md#replace-a-seed");
     } else if (is_of_other_cluster(error)) {
-        reason_set(&remedy, "correct cluster.cluster_id or cluster.seeds, and restart the bridge");
+        reason_set(&remedy, FOREIGN_SEED_REMEDY);
     } else if (error[0] == '\0') {
         reason_set(&remedy, "%s", finding_row(FINDING_SEED_NOT_JOINED)->remedy);
     }
     return remedy;
+}
+
+void
+findings_blame_foreign_seed(
+    const struct admin_bridge *admin, struct finding *finding, struct reason *cause)
+{
+    const struct member *member = bridge_member(admin->bridge);
+    struct member_seed seed;
+    for (size_t cursor = 0; member_next_missing_seed(member, &cursor, &seed);) {
+        const struct reason error = without_url(seed.reason, seed.url);
+        if (is_of_other_cluster(error.text) || strstr(error.text, "cluster_id mismatch") != NULL) {
+            reason_set(cause, "%s; the seed %.*s has another cluster_id than this bridge",
+                finding->cause, SPAN_ARGS(seed.url));
+            finding->cause = cause->text;
+            finding->remedy = FOREIGN_SEED_REMEDY;
+            finding->party = PARTY_BRIDGE;
+            return;
+        }
+    }
 }
 
 static void
