@@ -33,10 +33,15 @@ class HubTest(SharedTest):
         bridge.start()
         self.world.await_whole()
 
+    def describe_books(self):
+        """Shows whether a bridge has counted a loss, which its log does not."""
+        return {f"{name} to {link['name']}": {key: link["streams"][key] for key in ("lost", "uncertain", "gap")}
+                for name, bridge in self.world.bridges.items() if bridge.is_running() for link in bridge.get_json("/v1/topics")["links"]}
+
     def assert_all_arrived(self, subscriber, sent):
         subscriber.await_payload(sent[-1])
         arrived = without_probes(subscriber)
-        self.assertEqual((sorted(set(sent) - set(arrived)), len(arrived)), ([], len(sent)))
+        self.assertEqual((sorted(set(sent) - set(arrived)), len(arrived)), ([], len(sent)), self.describe_books())
         self.assertTrue(arrived == sent, "the order differs")
 
 
