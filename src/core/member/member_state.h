@@ -432,11 +432,13 @@ void member_stale_dial_due(struct member *member);
 /* member_check.c */
 enum member_check_result member_check_result(
     const struct member *member, const struct roster_node *node);
+/* Whether a server or node that this bridge has never met has stopped refreshing its descriptor. A failed round of dials makes it dead. */
+bool member_check_is_overdue(const struct member *member, const struct roster_node *node);
 /*
- * Whether a server or node that this bridge has never met has stopped refreshing its descriptor. The others list a crashed
- * server for 120 s, so their word on its functions and items does not count, and a failed round of dials makes it dead.
+ * Whether a server has gone or is overdue, and has shown no life since. The word of others on its functions and items then does not
+ * count: they list a crashed server for 120 s, and may have a newer advertisement of it than the last one that reached this bridge.
  */
-bool member_check_is_overdue(const struct member *member, struct span node_id);
+bool member_check_doubts(const struct member *member, struct span node_id);
 void member_check_reset(struct member *member, struct roster_node *node);
 /* A new descriptor of the node has arrived. */
 void member_check_note_descriptor(

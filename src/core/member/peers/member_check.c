@@ -68,16 +68,31 @@ member_check_result(const struct member *member, const struct roster_node *node)
                : MEMBER_CHECK_PASSED;
 }
 
-bool
-member_check_is_overdue(const struct member *member, struct span node_id)
+static bool
+lacks_sign_of_life(const struct member *member, const struct roster_node *node)
 {
-    const struct roster_node *node = roster_find(&member->roster, node_id);
-    if (node == NULL || node->status.known || node->check.relayed_descriptors >= RELAYED_MIN ||
-        !member_runs_bridge(member) || !is_checked(member, node)) {
+    return roster_connection(node).v == 0 && node->check.relayed_descriptors < RELAYED_MIN &&
+           member_runs_bridge(member) && is_checked(member, node);
+}
+
+bool
+member_check_is_overdue(const struct member *member, const struct roster_node *node)
+{
+    if (node->status.known || !lacks_sign_of_life(member, node)) {
         return false;
     }
-    const struct catalog_node *listed = catalog_find_node(member->catalog, node_id);
+    const struct catalog_node *listed =
+        catalog_find_node(member->catalog, peer_text_span(&node->url));
     return listed != NULL && catalog_node_age_ns(listed, member->now->mono) >= RELAYED_FRESH_NS;
+}
+
+bool
+member_check_doubts(const struct member *member, struct span node_id)
+{
+    const struct roster_node *node = roster_find(&member->roster, node_id);
+    return node != NULL &&
+           (node->presence.state == PRESENCE_AWAITED ? lacks_sign_of_life(member, node)
+                                                     : member_check_is_overdue(member, node));
 }
 
 void

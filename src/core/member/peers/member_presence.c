@@ -43,8 +43,7 @@ void
 member_sync_roster(struct member *member)
 {
     LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
-        if (node->dialer.failures > 0 &&
-            member_check_is_overdue(member, peer_text_span(&node->url))) {
+        if (node->dialer.failures > 0 && member_check_is_overdue(member, node)) {
             member_note_death(member, node);
         }
         const struct catalog_node *known =

@@ -579,7 +579,7 @@ TEST_LOOP(a_remembered_address_of_another_cluster_is_forgotten, 0, 2)
     ck_assert_uint_eq(count_known(), 0);
 }
 
-/* ---- A start after a server's crash ---- */
+/* ---- What others say of a crashed server ---- */
 
 /* `sender` lists SECOND with a function and a subscription, all advertised `age_s` ago. */
 static void
@@ -629,6 +629,25 @@ TEST(a_server_that_has_crashed_just_before_the_start_is_dead_when_its_descriptor
     /* It is dialed until it returns. */
     rig_refuse(&rig, SECOND);
     list_second(meet(SECOND, SECOND), SECOND, 0);
+    assert_counts_on_second(true);
+}
+
+TEST(the_last_advertisement_of_a_crashed_server_does_not_raise_it)
+{
+    start(FIRST);
+    struct conn_id first = meet(FIRST, FIRST);
+    list_second(first, FIRST, 0);
+    struct conn_id second = meet(SECOND, SECOND);
+    rig_run(&rig, 5 * SEC_NS);
+    rig_end(&rig, second);
+    rig_refuse(&rig, SECOND);
+    assert_counts_on_second(false);
+    /* Only the other server has got that refresh. */
+    list_second(first, FIRST, 1);
+    assert_counts_on_second(false);
+    /* A further one shows that the server is only cut off. */
+    rig_run(&rig, 10 * SEC_NS);
+    list_second(first, FIRST, 0);
     assert_counts_on_second(true);
 }
 
