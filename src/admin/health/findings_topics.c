@@ -524,7 +524,8 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
         if (is_unread) {
             is_of_path = false;
             finding.party = PARTY_PARTNER_CLUSTER;
-            finding.remedy = "ask the partner to keep its subscriber running, or raise that limit";
+            finding.remedy =
+                "ask the partner to keep its subscriber running, or raise the limits of keep";
         }
         if (direction == POLICY_EXPORT && is_result(result, TOPIC_UNCERTAIN) && !is_unread &&
             has_carried_well(link, up_ns, age_ns)) {
