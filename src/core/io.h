@@ -120,7 +120,7 @@ struct event {
     bool can_hand_over; /* EVENT_STOP */
     bool success;       /* EVENT_RESULT */
     bool stalled;       /* EVENT_REFUSED on PORT_LINK: TCP connected, but the handshake hung */
-    bool has_yielded;   /* likewise: it has left an address to a dial that is still under way */
+    bool has_yielded; /* likewise: it has left an address to a session without an open connection */
     enum conn_cause cause;   /* of `reason`, on PORT_LINK */
     uint64_t retry_after_ns; /* EVENT_REFUSED: the far side asks for this pause; 0: for none */
 };

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """max_bridges: one link to several bridges of a federation."""
+import json
 import signal
 
 from browser import Browser
@@ -189,3 +190,29 @@ class MaxBridges(PartnersCase):
         self.assertEqual((partners(hub)[0]["name"], partners(hub)[0]["state"]), ("eu", "up"))
         self.assertEqual(hub.metric("mpreg_partner_up", link="eu"), 1)
         self.assertNotIn("eu~2", ctl("links"))
+
+    def test_the_refusal_of_our_certificate_stays_the_reason_while_sessions_search_for_their_bridges(self):
+        """A dial that reaches the other session's bridge is closed before that bridge has judged our certificate."""
+        ports = {name: free_port() for name in ("eu-1", "eu-2")}
+        far = [self.bridge(name, [self.link("us")], link_listen=f"127.0.0.1:{port}") for name, port in ports.items()]
+        hub = self.hub(self.link("eu", max_bridges=2, connect=[f"127.0.0.1:{port}" for port in ports.values()]))
+        await_that("both are up", lambda: held(hub) == list(ports))
+        for bridge in far:
+            bridge.kill()
+        for bridge in far:
+            bridge.config["links"][0]["ca_file"] = "ap-ca.pem"
+            self.world.write(f"{bridge.name}.yaml", json.dumps(bridge.config))
+            bridge.start()
+
+        def sessions():
+            return [link["session"] for link in hub.get_json("/v1/links")["links"]]
+
+        def read_reasons():
+            now = sessions()
+            reasons.update(session["last_reason"] for session in now)
+            return sum(session["dials"] for session in now) > dials + 40
+
+        refused = await_that("both are refused", lambda: all("TLS alert" in session["last_reason"] for session in sessions()) and sessions())
+        dials, reasons = sum(session["dials"] for session in refused), set()
+        await_that("the sessions dial on", read_reasons)
+        self.assertEqual([reason for reason in reasons if not reason.startswith("cannot connect")], [])

@@ -110,8 +110,8 @@ struct link_failure {
     bool is_by_peer;           /* the peer has refused us */
     bool is_alert;             /* it has done so with a TLS alert */
     bool stalled;              /* TCP connected, but the handshake hung */
-    bool has_yielded;          /* it has left an address to a dial that is still under way */
-    uint64_t retry_after_ns;   /* the least pause that the peer asks for; 0: none */
+    bool has_yielded; /* it has left an address to a session that has no open connection yet */
+    uint64_t retry_after_ns; /* the least pause that the peer asks for; 0: none */
 };
 
 struct link_callbacks {

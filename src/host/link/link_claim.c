@@ -275,6 +275,17 @@ may_hold(const struct link_conn *conn)
 }
 
 static bool
+has_open_sibling(const struct link_conn *conn)
+{
+    LIST_EACH (const struct link_conn, other, &conn->host->conns, link) {
+        if (is_sibling(conn, other) && other->state == LINK_CONN_OPEN) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
 is_needed(const struct link_conn *conn)
 {
     /* When dials cross, that of the federation that orders lower survives, as in the session. */
@@ -318,6 +329,8 @@ link_claim_admit(struct link_conn *conn)
     }
     conn->outcome = LINK_HANDSHAKE_SILENT;
     if (conn->dialed) {
+        /* In TLS 1.3 the listener judges our certificate after our handshake has ended, so it may yet refuse the other session's dial. */
+        conn->setup.has_yielded |= !has_open_sibling(conn);
         /* The listener needs the end of our handshake, or it takes us for a stranger. */
         link_close(conn, "");
     } else {

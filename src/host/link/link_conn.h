@@ -151,7 +151,7 @@ struct link_setup {
     size_t alias_count;
     bool has_two_addresses; /* two dialed addresses of one family have led to this bridge */
     bool has_skipped;       /* this dial has left an address to another session */
-    bool has_yielded;       /* it has left one to a dial that is still under way */
+    bool has_yielded;       /* it has left one to a session that has no open connection yet */
     bool
         is_stranded; /* open, but the link's last dial found neither its address nor a working one */
     struct instant
