@@ -168,7 +168,8 @@ struct bridge_link_stats {
     bool is_vacant; /* a session without a bridge, whose absence is no outage of the link */
     uint32_t max_bridges;
     uint32_t bridges_up;
-    bool moves; /* the session waits for a new connection, as after a renewal */
+    uint32_t bridges_connected; /* without those that count as up while they reconnect */
+    bool moves;                 /* the session waits for a new connection, as after a renewal */
     const struct link_session_stats *session;
     const struct link_health *availability; /* a link is up while any session is */
     uint64_t exported;                      /* announced or about to be */

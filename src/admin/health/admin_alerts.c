@@ -258,10 +258,11 @@ static void
 note_bridge_count(struct findings *findings, const struct bridge_link_stats *link)
 {
     const struct bridge_count_notes last = *NOTED_LAST(findings, bridge_count_notes, link->name);
-    bool is_one_away = link->bridges_up < last.count &&
+    bool is_one_away = link->bridges_connected < last.count &&
                        instant_between(last.seen_at, findings->now.mono) < BRIDGE_AWAY_NS;
     *NOTE(findings, bridge_count_notes, link->name) =
-        is_one_away ? last : (struct bridge_count_notes){ link->bridges_up, findings->now.mono };
+        is_one_away ? last
+                    : (struct bridge_count_notes){ link->bridges_connected, findings->now.mono };
 }
 
 /* Apply the rules that concern single links. */
@@ -454,7 +455,7 @@ keep_alerts(struct admin_bridge *admin, const struct bridge_link_stats *link, st
             (span_is(condition, "connection") && place == subject.text)) {
             bool is_owner_away =
                 strcmp(place + strlen(part.text), "peer:") == 0 &&
-                link->bridges_up <
+                link->bridges_connected <
                     NOTED_LATELY(&admin->alerts.findings, bridge_count_notes, name)->count;
             alert->is_found = link->state != LINK_UP || is_owner_away ||
                               !has_far_chain(&admin->admin.source, name);

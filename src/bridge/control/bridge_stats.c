@@ -149,6 +149,7 @@ describe_state(const struct bridge *bridge, const struct session *session)
         .dials = protocol->config.address_count > 0,
         .max_bridges = (uint32_t)max_u64(link->config.max_bridges, 1),
         .bridges_up = link_session_shown_state(protocol) == LINK_UP,
+        .bridges_connected = protocol->state == LINK_UP,
         .moves = link_session_is_greeted(protocol) && protocol->move_at.ns != INSTANT_NEVER.ns,
         .session = &protocol->stats,
         .availability = &protocol->stats.health,
@@ -203,7 +204,7 @@ bridge_link_stats(const struct bridge *bridge, uint32_t index)
     stats.name = link_name(link);
     stats.availability = &link->health;
     stats.counters = link_sum_counters(link);
-    stats.bridges_up = 0;
+    stats.bridges_up = stats.bridges_connected = 0;
     stats.stale = 0;
     LINK_EACH_SESSION (link, session) {
         /* While a bridge of the partner is up, the table of one that has left is only a reserve. */
@@ -214,6 +215,7 @@ bridge_link_stats(const struct bridge *bridge, uint32_t index)
         }
         stats.ignores_path_limits |= ignores_path_limits(&session->protocol);
         stats.bridges_up += link_session_shown_state(&session->protocol) == LINK_UP;
+        stats.bridges_connected += session->protocol.state == LINK_UP;
     }
     /* Several sessions may have the same function. */
     stats.stale = min_u64(stats.stale, stats.import_accepted + stats.import_rejected);

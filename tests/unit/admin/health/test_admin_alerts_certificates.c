@@ -220,9 +220,11 @@ TEST(a_break_does_not_date_a_partners_certificate_anew)
     json_decref(after);
 }
 
-TEST(the_alert_of_a_partners_certificate_outlasts_the_restart_of_its_bridge)
+/* In row 1 the session can resume, so its bridge still counts as up in the first second. */
+TEST_LOOP(the_alert_of_a_partners_certificate_outlasts_the_restart_of_its_bridge, 0, 2)
 {
     const struct rig_link places[] = { { .federation = "eu" } };
+    rig->resume_window_ns = _i == 1 ? 30 * SEC_NS : 0;
     rig->max_bridges = 2;
     uint32_t hub = rig_add_bridge(rig, "ap", places, COUNT_OF(places));
     admin_us.bridge = rig->bridges[hub].bridge;
@@ -235,11 +237,12 @@ TEST(the_alert_of_a_partners_certificate_outlasts_the_restart_of_its_bridge)
         .link = "eu", .of_peer = true, .end = wall_after(rig->now.wall, 1000 * SEC_NS)
     };
     judge();
+    rig_pass(rig, SEC_NS / 2);
     rig_disconnect(rig, second, SPAN("stopped"));
-    rig_pass(rig, SEC_NS);
+    rig_pass(rig, SEC_NS / 2);
     expiry.end.ns = INT64_MAX;
-    judge();
-    ck_assert_int_eq(rig_link_stats(rig, hub, 0).bridges_up, 1);
+    admin_alerts_notice(&admin_us, rig->now);
+    ck_assert_int_eq(rig_link_stats(rig, hub, 0).bridges_up, 1 + _i);
     expect_state("firing", "the partner's side of link eu");
     /* It returns with a renewed certificate. */
     rig_far_join(rig, hub, "eu", "eu-2");
