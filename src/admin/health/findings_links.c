@@ -328,17 +328,32 @@ report_move(struct admin_bridge *admin, const struct bridge_link_stats *session)
         session->session->dial_refusal_cause);
 }
 
-/* Damping and the count of breaks outlast a clone or a lack of memory. They are its fault until the link breaks without it. */
+/* By session. */
+struct break_notes {
+    enum finding_party party;
+};
+
+/*
+ * Damping and the count of breaks outlast a clone or a lack of memory. They are its fault until the link breaks without it. A restart,
+ * which is the usual repair, is no such break.
+ */
 static void
 report_breaks(struct admin_bridge *admin, enum finding_kind kind,
     const struct bridge_link_stats *session, const char *cause)
 {
     const struct link_session_stats *stats = session->session;
     const struct span name = session_name_link(session->name);
-    enum finding_party party = has_clone_broken(stats)                     ? party_of_clone(stats)
-                               : stats->last_cause != CONN_CAUSE_NO_MEMORY ? PARTY_OF_ROW
-                               : stats->ended_far                          ? PARTY_PARTNER_BRIDGE
-                                                                           : PARTY_BRIDGE;
+    struct findings *findings = &admin->alerts.findings;
+    enum finding_party party = PARTY_OF_ROW;
+    if (has_clone_broken(stats)) {
+        party = party_of_clone(stats);
+    } else if (stats->last_cause == CONN_CAUSE_NO_MEMORY) {
+        party = stats->ended_far ? PARTY_PARTNER_BRIDGE : PARTY_BRIDGE;
+    } else if (stats->last_cause == CONN_CAUSE_SHUTDOWN ||
+               stats->last_cause == CONN_CAUSE_DISABLED || stats->has_dial_failed) {
+        party = NOTED_LAST(findings, break_notes, session->name)->party;
+    }
+    NOTE(findings, break_notes, session->name)->party = party;
     findings_report(
         admin, &(struct finding){ kind, name, .cause = cause, .link = name, .party = party });
 }

@@ -5,6 +5,15 @@
 
 TEST_FIXTURE(set_up, close_world)
 
+static void
+expect_flaps_of(const char *party)
+{
+    json_t *json = asked("/v1/findings", "");
+    ck_assert_str_eq(text_at(json, "findings.0.id"), "link-flaps");
+    ck_assert_str_eq(text_at(json, "findings.0.party"), party);
+    json_decref(json);
+}
+
 TEST_LOOP(breaks_for_lack_of_memory_count_against_the_bridge_that_lacked_it, 0, 3)
 {
     static const char *const parties[] = { "bridge", "partner_bridge", "path" };
@@ -16,10 +25,16 @@ TEST_LOOP(breaks_for_lack_of_memory_count_against_the_bridge_that_lacked_it, 0, 
     stats->last_cause = _i == 2 ? CONN_CAUSE_UNREACHABLE : CONN_CAUSE_NO_MEMORY;
     stats->ended_far = _i == 1;
     judge_with_node(1);
-    json_t *json = asked("/v1/findings", "");
-    ck_assert_str_eq(text_at(json, "findings.0.id"), "link-flaps");
-    ck_assert_str_eq(text_at(json, "findings.0.party"), parties[_i]);
-    json_decref(json);
+    expect_flaps_of(parties[_i]);
+    /* The partner restarts. */
+    stats->last_cause = CONN_CAUSE_SHUTDOWN;
+    stats->ended_far = true;
+    judge_with_node(1);
+    expect_flaps_of(parties[_i]);
+    stats->last_cause = CONN_CAUSE_SILENT;
+    stats->ended_far = false;
+    judge_with_node(1);
+    expect_flaps_of("path");
 }
 
 /* Row 0: the clone may still run. Row 1: the partner has stopped. Row 2: the clone's time is over. */
