@@ -194,9 +194,9 @@ class StartAfterCrashTest(unittest.TestCase):
         restart()
         await_that("the new process finds the server dead", lambda: bridge.facts("node.dead", node=world.second.url), 60)
         restart()
-        world.us.await_offers(world.us_bridge, "eu.first")
-        await_that("the partner lacks the dead server's function", lambda: not world.us.providers("eu.where"))
-        await_that("the third process finds the server dead", lambda: bridge.facts("node.dead", node=world.second.url))
+        bridge.await_link("us")
+        await_that("a call crosses", lambda: world.us.call("eu.first") == "first")
+        self.assertEqual({item["source_name"] for item in bridge.get_json("/v1/functions?link=us&side=exported")["functions"]}, {"job.first"})
         self.assertIn("job.where", str(world.first.call("rpc_list", {})))
         self.assertEqual(bridge.metric("mpreg_prunes_total", reason="node_dead"), 0)
 

@@ -432,13 +432,16 @@ void member_stale_dial_due(struct member *member);
 /* member_check.c */
 enum member_check_result member_check_result(
     const struct member *member, const struct roster_node *node);
-/* Whether a server or node that this bridge has never met has stopped refreshing its descriptor. A failed round of dials makes it dead. */
-bool member_check_is_overdue(const struct member *member, const struct roster_node *node);
 /*
- * Whether a server has gone or is overdue, and has shown no life since. The word of others on its functions and items then does not
- * count: they list a crashed server for 120 s, and may have a newer advertisement of it than the last one that reached this bridge.
+ * Whether the word of others on a member's functions does not count, since it has died or its descriptor is overdue, and it has shown no
+ * life since. Servers list a crashed one for 120 s, and may have a newer advertisement of it than the last one that reached this bridge.
  */
-bool member_check_doubts(const struct member *member, struct span node_id);
+bool member_check_doubts_functions(const struct member *member, struct span node_id);
+/*
+ * Whether a member has died before this bridge met it: its descriptor is overdue, and a round of dials has failed. Its subscriptions
+ * count until then, since the subscribers of a silent member are awaited.
+ */
+bool member_check_has_missed_death(const struct member *member, struct span node_id);
 void member_check_reset(struct member *member, struct roster_node *node);
 /* A new descriptor of the node has arrived. */
 void member_check_note_descriptor(
@@ -466,8 +469,10 @@ bool member_is_invitation(const struct node_descriptor *descriptor);
 bool member_seed_is_missing(const struct member *member, const struct seed *seed);
 
 /* member_presence.c */
-/* A round of dials to a lost or overdue member has failed: it is dead, and its functions with it. */
+/* A round of dials to a lost member has failed: it is dead, and its functions with it. */
 void member_note_death(struct member *member, struct roster_node *node);
+/* Drop the functions and items of a member that has died before this bridge met it. */
+void member_catch_up_on_death(struct member *member, const struct roster_node *node);
 void member_note_goodbye(struct member *member, struct roster_node *node, const struct peer *peer);
 /* `met` has connected. If it is a server or node, the cluster names its members from now on. */
 void member_end_remembering(struct member *member, const struct roster_node *met);

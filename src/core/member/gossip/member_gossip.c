@@ -216,7 +216,7 @@ apply_functions(struct member *member, const struct peer *peer, const struct del
             continue;
         }
         if (member_said_goodbye(member, key->node_id) || is_outlived(member, peer, endpoint) ||
-            member_check_doubts(member, key->node_id)) {
+            member_check_doubts_functions(member, key->node_id)) {
             continue;
         }
         const struct catalog_hearing hearing = member_hearing(member, peer, key->node_id);

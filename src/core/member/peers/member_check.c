@@ -39,6 +39,13 @@ is_checked(const struct member *member, const struct roster_node *node)
            !node->status.has_coverage && !member_is_bridge(member, peer_text_span(&node->url));
 }
 
+static bool
+is_seen_to_refresh(const struct member *member, const struct roster_node *node)
+{
+    return node->check.relayed_descriptors >= RELAYED_MIN &&
+           instant_between(node->check.relayed_at, member->now->mono) < RELAYED_FRESH_NS;
+}
+
 enum member_check_result
 member_check_result(const struct member *member, const struct roster_node *node)
 {
@@ -47,9 +54,7 @@ member_check_result(const struct member *member, const struct roster_node *node)
         return MEMBER_CHECK_ABSENT;
     }
     if (member_connection(member, node).v == 0) {
-        bool is_alive = check->relayed_descriptors >= RELAYED_MIN &&
-                        instant_between(check->relayed_at, member->now->mono) < RELAYED_FRESH_NS;
-        return is_alive ? MEMBER_CHECK_DISCONNECTED : MEMBER_CHECK_ABSENT;
+        return is_seen_to_refresh(member, node) ? MEMBER_CHECK_DISCONNECTED : MEMBER_CHECK_ABSENT;
     }
     /* A member of another implementation may never answer `echos`. Its STATUS is the only evidence then. */
     if (check->unanswered_rounds > SILENT_ROUNDS &&
@@ -71,12 +76,13 @@ member_check_result(const struct member *member, const struct roster_node *node)
 static bool
 lacks_sign_of_life(const struct member *member, const struct roster_node *node)
 {
-    return roster_connection(node).v == 0 && node->check.relayed_descriptors < RELAYED_MIN &&
+    return roster_connection(node).v == 0 && !is_seen_to_refresh(member, node) &&
            member_runs_bridge(member) && is_checked(member, node);
 }
 
-bool
-member_check_is_overdue(const struct member *member, const struct roster_node *node)
+/* Whether a member that this bridge has never met has stopped refreshing its descriptor. */
+static bool
+is_overdue(const struct member *member, const struct roster_node *node)
 {
     if (node->status.known || !lacks_sign_of_life(member, node)) {
         return false;
@@ -87,12 +93,19 @@ member_check_is_overdue(const struct member *member, const struct roster_node *n
 }
 
 bool
-member_check_doubts(const struct member *member, struct span node_id)
+member_check_doubts_functions(const struct member *member, struct span node_id)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);
     return node != NULL &&
            (node->presence.state == PRESENCE_AWAITED ? lacks_sign_of_life(member, node)
-                                                     : member_check_is_overdue(member, node));
+                                                     : is_overdue(member, node));
+}
+
+bool
+member_check_has_missed_death(const struct member *member, struct span node_id)
+{
+    const struct roster_node *node = roster_find(&member->roster, node_id);
+    return node != NULL && node->dialer.failures > 0 && is_overdue(member, node);
 }
 
 void

@@ -288,6 +288,7 @@ fail_node(struct member *member, struct roster_node *node, enum dial_end end, st
     }
     dialer_fail(dialer, pause_cap_ns(node, end), &member->jitter, member->now->mono);
     log_failure(member, &node->url, dialer);
+    member_catch_up_on_death(member, node);
     if (addresses_next(&node->addresses, false) == NULL) {
         /* All its addresses belong to others now. Another cluster would count each further dial as a breach. */
         presence_give_up(&node->presence);

@@ -10,8 +10,7 @@
 static uint64_t
 server_wait_ns(const struct member *member, const struct roster_node *node)
 {
-    const bool may_be_server = node->status.is_server || !node->status.known;
-    return may_be_server && member_runs_bridge(member) ? MEMBER_SERVER_AWAITED_NS : 0;
+    return node->status.is_server && member_runs_bridge(member) ? MEMBER_SERVER_AWAITED_NS : 0;
 }
 
 void
@@ -21,6 +20,28 @@ member_note_death(struct member *member, struct roster_node *node)
     node->listing = ROSTER_UNLISTED;
     presence_end(&node->presence, server_wait_ns(member, node), member->now->mono);
     if (member_drop_node(member, url, PRUNE_NODE_DEAD)) {
+        LOG_WARN(member->log, "node.dead", LOG_SPAN("node", url));
+    }
+}
+
+/* It leaves no tombstone: the member may only have a clock that is behind, and then its own snapshot must count. */
+void
+member_catch_up_on_death(struct member *member, const struct roster_node *node)
+{
+    const struct span url = peer_text_span(&node->url);
+    if (!member_check_has_missed_death(member, url)) {
+        return;
+    }
+    const struct catalog_node *listed = catalog_find_node(member->catalog, url);
+    const struct catalog_entry *entry;
+    bool had_entries = items_remove_node(member->items, url);
+    while ((entry = catalog_next_of_node(listed, NULL)) != NULL) {
+        const struct function_key key = catalog_key(entry);
+        enum catalog_result result = catalog_remove(member->catalog, &key, PRUNE_NODE_DEAD);
+        CHECK(result == CATALOG_OK);
+        had_entries = true;
+    }
+    if (had_entries) {
         LOG_WARN(member->log, "node.dead", LOG_SPAN("node", url));
     }
 }
@@ -43,9 +64,7 @@ void
 member_sync_roster(struct member *member)
 {
     LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
-        if (node->dialer.failures > 0 && member_check_is_overdue(member, node)) {
-            member_note_death(member, node);
-        }
+        member_catch_up_on_death(member, node);
         const struct catalog_node *known =
             catalog_find_node(member->catalog, peer_text_span(&node->url));
         if (known == NULL || !known->described) {

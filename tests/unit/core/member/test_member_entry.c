@@ -595,44 +595,65 @@ list_second(struct conn_id conn, const char *sender, int64_t age_s)
             rig_function(&rig, "f", SECOND, RIG_CLUSTER, offset_ns), rig_seconds(&rig, offset_ns)));
 }
 
+/* Servers refresh a descriptor more often than their entries, and send it alone. */
 static void
-assert_counts_on_second(bool is_expected)
+describe_second(struct conn_id conn, int64_t age_s)
 {
-    ck_assert_int_eq(rig_entry(&rig, "f", SECOND) != NULL, is_expected);
-    ck_assert_int_eq(
-        items_next_of_node(member_items(rig.member), SPAN(SECOND), NULL) != NULL, is_expected);
+    rig_gossip(&rig, conn, FIRST,
+        rig_text(
+            &rig, "\"nodes\":[%s]", rig_node(&rig, SECOND, RIG_CLUSTER, -age_s * (int64_t)SEC_NS)));
 }
 
-TEST(a_server_with_an_overdue_descriptor_counts_only_once_it_answers)
+static void
+assert_of_second(bool has_function, bool has_subscription)
+{
+    ck_assert_int_eq(rig_entry(&rig, "f", SECOND) != NULL, has_function);
+    ck_assert_int_eq(
+        items_next_of_node(member_items(rig.member), SPAN(SECOND), NULL) != NULL, has_subscription);
+}
+
+TEST(a_server_with_an_overdue_descriptor_has_subscribers_only_until_a_dial_fails)
+{
+    start(FIRST);
+    struct conn_id first = meet(FIRST, FIRST);
+    list_second(first, FIRST, 40);
+    assert_of_second(false, true);
+    rig_refuse(&rig, SECOND);
+    assert_of_second(false, false);
+    list_second(first, FIRST, 40);
+    assert_of_second(false, false);
+}
+
+TEST(a_server_whose_clock_is_behind_counts_as_soon_as_it_dials_us)
 {
     start(FIRST);
     list_second(meet(FIRST, FIRST), FIRST, 40);
-    assert_counts_on_second(false);
-    /* Its clock is behind. */
-    list_second(meet(SECOND, SECOND), SECOND, 40);
-    assert_counts_on_second(true);
+    rig_refuse(&rig, SECOND);
+    rig_run(&rig, 6 * SEC_NS);
+    list_second(greet(rig_accept(&rig), SECOND), SECOND, 47);
+    assert_of_second(true, true);
 }
 
-TEST(a_server_that_has_crashed_just_before_the_start_is_dead_when_its_descriptor_is_overdue)
+/* In row 1 the bridge gets a second descriptor, which only one server had. */
+TEST_LOOP(
+    a_server_that_has_crashed_just_before_the_start_is_dead_when_its_descriptor_is_overdue, 0, 2)
 {
     start(FIRST);
     struct conn_id first = meet(FIRST, FIRST);
     list_second(first, FIRST, 12);
+    if (_i == 1) {
+        describe_second(first, 2);
+    }
     rig_refuse(&rig, SECOND);
     rig_run(&rig, 15 * SEC_NS);
-    assert_counts_on_second(true);
-    rig_run(&rig, 10 * SEC_NS);
-    assert_counts_on_second(false);
+    assert_of_second(true, true);
+    rig_run(&rig, (_i == 1 ? 20 : 10) * SEC_NS);
+    assert_of_second(false, false);
     ck_assert_uint_eq(catalog_prunes(member_catalog(rig.member))[PRUNE_NODE_DEAD], 1);
-    list_second(first, FIRST, 37);
-    assert_counts_on_second(false);
-    /* It is dialed until it returns. */
-    rig_refuse(&rig, SECOND);
-    list_second(meet(SECOND, SECOND), SECOND, 0);
-    assert_counts_on_second(true);
 }
 
-TEST(the_last_advertisement_of_a_crashed_server_does_not_raise_it)
+/* Its subscribers count, since it may only be cut off, and then what they miss is a loss. */
+TEST(the_last_advertisement_of_a_crashed_server_does_not_raise_its_functions)
 {
     start(FIRST);
     struct conn_id first = meet(FIRST, FIRST);
@@ -641,28 +662,26 @@ TEST(the_last_advertisement_of_a_crashed_server_does_not_raise_it)
     rig_run(&rig, 5 * SEC_NS);
     rig_end(&rig, second);
     rig_refuse(&rig, SECOND);
-    assert_counts_on_second(false);
+    assert_of_second(false, false);
     /* Only the other server has got that refresh. */
     list_second(first, FIRST, 1);
-    assert_counts_on_second(false);
-    /* A further one shows that the server is only cut off. */
+    assert_of_second(false, true);
+    /* A further one shows that the server runs. */
     rig_run(&rig, 10 * SEC_NS);
     list_second(first, FIRST, 0);
-    assert_counts_on_second(true);
+    assert_of_second(true, true);
 }
 
-/* The second round has a clock that is behind, so each descriptor looks overdue. */
-TEST_LOOP(a_server_that_is_only_cut_off_counts_while_it_refreshes_its_descriptor, 0, 2)
+TEST(a_server_that_is_only_cut_off_counts_while_it_refreshes_its_descriptor)
 {
     start(FIRST);
     struct conn_id first = meet(FIRST, FIRST);
+    list_second(first, FIRST, 0);
+    rig_refuse(&rig, SECOND);
     for (int refresh = 0; refresh < 6; refresh++) {
-        list_second(first, FIRST, _i == 0 ? 0 : 40);
-        if (refresh == 0) {
-            rig_refuse(&rig, SECOND);
-        }
         rig_run(&rig, 10 * SEC_NS);
-        assert_counts_on_second(_i == 0 || refresh > 0);
+        assert_of_second(true, true);
+        describe_second(first, 0);
     }
 }
 
