@@ -134,12 +134,15 @@ end(void *self)
 
 /* What the message told of is no news any more; or else it is still. */
 static void
-settle(struct alert_book *book, bool is_sent)
+settle(const struct alert_sender *sender, bool is_sent)
 {
+    const struct alert_book *book = sender->book;
+    bool ends_other_severities = sender->target.format == CONFIG_WEBHOOK_ALERTMANAGER;
     for (struct alert *alert = NULL; (alert = alert_book_next(book, alert)) != NULL;) {
         if (is_sent && alert->message_state != ALERT_PENDING) {
             alert->is_sent = true;
-            alert->open_severities = alert->message_severity;
+            alert->open_severities =
+                ends_other_severities ? alert->message_severity : alert->open_severities;
             alert->has_former_name = false;
         }
         alert->is_sent_resolved |= is_sent && alert->message_state == ALERT_RESOLVED;
@@ -164,7 +167,7 @@ static void
 conclude(struct alert_sender *sender, struct now now)
 {
     struct alert_message *message = sender->message;
-    settle(sender->book, message->is_sent);
+    settle(sender, message->is_sent);
     sender->message = NULL;
     sender->due = (struct instant){ 0 };
     if (message->is_sent) {
@@ -188,7 +191,7 @@ begin(struct alert_sender *sender, struct now now)
     struct alert_message *message = make_message(sender, now.wall);
     if (message == NULL || !sender->beside.run(sender->beside.owner, message, work, end)) {
         free_message(message);
-        settle(sender->book, false);
+        settle(sender, false);
         fail(sender, "no memory for the message", 0, now);
         return;
     }

@@ -502,11 +502,18 @@ TEST(a_webhook_gets_no_end_of_an_alert_that_has_become_critical)
     ck_assert_str_eq(text_of("status", 0, NULL), "firing");
 }
 
-TEST(a_webhook_gets_the_end_of_a_critical_alert_as_critical_although_it_has_become_a_warning)
+/* In row 1 it is sent again as a warning, as when a further topic joins it. */
+TEST_LOOP(
+    a_webhook_gets_the_end_of_a_critical_alert_as_critical_although_it_has_become_a_warning, 0, 2)
 {
     (void)await_message("eu", NULL);
     severity = "warning";
     judge("eu", NULL);
+    if (_i == 1) {
+        alert_next(&sender.book->now, NULL)->is_sent = false;
+        (void)await_message("eu", NULL);
+        ck_assert_str_eq(text_of("severity", 0, "labels"), "warning");
+    }
     (void)await_message(NULL, NULL);
     ck_assert_str_eq(text_of("status", 0, NULL), "resolved");
     ck_assert_str_eq(text_of("severity", 0, "labels"), "critical");
