@@ -501,6 +501,15 @@ check_block_gaps(struct admin_bridge *admin)
     json_decref(gaps);
 }
 
+/* A remembered member shows that an earlier process has. */
+static bool
+has_ever_joined(const struct member *member)
+{
+    struct member_known known;
+    return cluster_verdict_rounds(member)->had_member ||
+           member_next_known(member, &(size_t){ 0 }, &known);
+}
+
 /*
  * A member that crashes again and again is never gone for as long as the alert waits. So after a second loss, the finding stays
  * between the losses as one that has stopped, which keeps its alert pending.
@@ -524,8 +533,7 @@ check_cluster_lost(struct admin_bridge *admin, bool is_lost, bool is_covered)
                                              : is_lost && was_back;
     if (is_lost || findings->cluster.is_in_crash_loop) {
         blame_own_bridge(findings, &finding, &cause);
-        if (finding.party == PARTY_OF_ROW &&
-            !cluster_verdict_rounds(bridge_member(admin->bridge))->had_member) {
+        if (finding.party == PARTY_OF_ROW && !has_ever_joined(bridge_member(admin->bridge))) {
             findings_blame_foreign_seed(admin, &finding, &cause);
         }
         report_outage(admin, finding);

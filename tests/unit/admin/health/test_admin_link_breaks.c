@@ -31,8 +31,14 @@ TEST_LOOP(breaks_for_lack_of_memory_count_against_the_bridge_that_lacked_it, 0, 
     stats->ended_far = true;
     judge_with_node(1);
     expect_flaps_of(parties[_i]);
-    stats->last_cause = CONN_CAUSE_SILENT;
+    stats->last_cause = CONN_CAUSE_PORT_CLOSED;
     stats->ended_far = false;
+    stats->has_dial_failed = true;
+    judge_with_node(1);
+    expect_flaps_of(parties[_i]);
+    /* The path breaks the next connection. */
+    stats->last_cause = CONN_CAUSE_SILENT;
+    stats->has_dial_failed = false;
     judge_with_node(1);
     expect_flaps_of("path");
 }
