@@ -438,10 +438,12 @@ enum member_check_result member_check_result(
  */
 bool member_check_doubts_functions(const struct member *member, struct span node_id);
 /*
- * Whether a member has died before this bridge met it: its descriptor is overdue, and a round of dials has failed. Its subscriptions
- * count until then, since the subscribers of a silent member are awaited.
+ * Likewise for the items of an overdue member, if its host refuses our dials. The subscribers of a silent member may still be there,
+ * and what they miss must count as lost.
  */
-bool member_check_has_missed_death(const struct member *member, struct span node_id);
+bool member_check_doubts_items(const struct member *member, struct span node_id);
+/* A round of dials has failed. Call this before dialer_fail(). */
+void member_check_note_failed_dial(const struct member *member, struct roster_node *node);
 void member_check_reset(struct member *member, struct roster_node *node);
 /* A new descriptor of the node has arrived. */
 void member_check_note_descriptor(
@@ -471,7 +473,7 @@ bool member_seed_is_missing(const struct member *member, const struct seed *seed
 /* member_presence.c */
 /* A round of dials to a lost member has failed: it is dead, and its functions with it. */
 void member_note_death(struct member *member, struct roster_node *node);
-/* Drop the functions and items of a member that has died before this bridge met it. */
+/* Drop the doubted functions and items of a member that may have died before this bridge met it. */
 void member_catch_up_on_death(struct member *member, const struct roster_node *node);
 void member_note_goodbye(struct member *member, struct roster_node *node, const struct peer *peer);
 /* `met` has connected. If it is a server or node, the cluster names its members from now on. */

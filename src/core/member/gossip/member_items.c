@@ -174,7 +174,7 @@ apply_item(struct member *member, const struct peer *peer, const struct catalog_
     }
     const struct catalog_hearing hearing = member_hearing(member, peer, node.node_id);
     if (member_said_goodbye(member, node.node_id) || dead_subscriptions_include(member, item) ||
-        member_check_has_missed_death(member, node.node_id) ||
+        member_check_doubts_items(member, node.node_id) ||
         catalog_is_dead(member->catalog, node.node_id, item->advertised_at, &hearing)) {
         return false;
     }

@@ -102,6 +102,12 @@ dialer_retry(struct dialer *dialer, struct instant at)
     dialer->at = at;
 }
 
+bool
+dialer_has_met_silence(const struct dialer *dialer, struct instant now)
+{
+    return instant_between(dialer->at, now) > SEC_NS;
+}
+
 void
 dialer_fail(struct dialer *dialer, uint64_t cap_ns, struct prng *prng, struct instant now)
 {

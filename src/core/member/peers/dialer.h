@@ -63,6 +63,9 @@ void dialer_connect(struct dialer *dialer);
 /* Record why the dial has ended. The error of a rejection stays, since a server then closes without a reason. */
 void dialer_note_error(struct dialer *dialer, struct span error);
 
+/* Whether the dial that is failing has waited for an answer. A host that runs refuses a closed port at once. */
+bool dialer_has_met_silence(const struct dialer *dialer, struct instant now);
+
 /* The round has failed: pause with decorrelated jitter, for `cap_ns` at most. */
 void dialer_fail(struct dialer *dialer, uint64_t cap_ns, struct prng *prng, struct instant now);
 

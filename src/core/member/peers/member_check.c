@@ -102,10 +102,16 @@ member_check_doubts_functions(const struct member *member, struct span node_id)
 }
 
 bool
-member_check_has_missed_death(const struct member *member, struct span node_id)
+member_check_doubts_items(const struct member *member, struct span node_id)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);
-    return node != NULL && node->dialer.failures > 0 && is_overdue(member, node);
+    return node != NULL && node->check.was_refused && is_overdue(member, node);
+}
+
+void
+member_check_note_failed_dial(const struct member *member, struct roster_node *node)
+{
+    node->check.was_refused = !dialer_has_met_silence(&node->dialer, member->now->mono);
 }
 
 void

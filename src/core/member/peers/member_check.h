@@ -38,6 +38,7 @@ struct member_check {
     uint32_t relayed_descriptors; /* since it has last answered */
     struct instant relayed_at;
     struct wall advertised_at; /* of the last one that counted */
+    bool was_refused;          /* the last round of dials has failed, and not by silence */
 };
 
 #endif

@@ -283,6 +283,7 @@ fail_node(struct member *member, struct roster_node *node, enum dial_end end, st
     if (end == DIAL_END_UNANSWERED) {
         sending_note_failed_dial(member, node);
     }
+    member_check_note_failed_dial(member, node);
     if (node->presence.state == PRESENCE_LOST && node->stop.state != STOP_RESTARTING) {
         member_note_death(member, node);
     }

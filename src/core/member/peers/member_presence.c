@@ -29,12 +29,14 @@ void
 member_catch_up_on_death(struct member *member, const struct roster_node *node)
 {
     const struct span url = peer_text_span(&node->url);
-    if (!member_check_has_missed_death(member, url)) {
+    const struct catalog_node *listed = catalog_find_node(member->catalog, url);
+    if (node->status.known || node->dialer.failures == 0 || listed == NULL || !listed->described ||
+        !member_check_doubts_functions(member, url)) {
         return;
     }
-    const struct catalog_node *listed = catalog_find_node(member->catalog, url);
     const struct catalog_entry *entry;
-    bool had_entries = items_remove_node(member->items, url);
+    bool had_entries =
+        member_check_doubts_items(member, url) && items_remove_node(member->items, url);
     while ((entry = catalog_next_of_node(listed, NULL)) != NULL) {
         const struct function_key key = catalog_key(entry);
         enum catalog_result result = catalog_remove(member->catalog, &key, PRUNE_NODE_DEAD);

@@ -167,7 +167,7 @@ void
 sending_note_failed_dial(const struct member *member, const struct roster_node *node)
 {
     if (member->events.sending_changed != NULL && roster_connection(node).v == 0 &&
-        instant_between(node->dialer.at, member->now->mono) > SEC_NS) {
+        dialer_has_met_silence(&node->dialer, member->now->mono)) {
         tell(member, node, SENDING_IS_UNREACHED);
     }
 }

@@ -612,7 +612,7 @@ assert_of_second(bool has_function, bool has_subscription)
         items_next_of_node(member_items(rig.member), SPAN(SECOND), NULL) != NULL, has_subscription);
 }
 
-TEST(a_server_with_an_overdue_descriptor_has_subscribers_only_until_a_dial_fails)
+TEST(a_server_with_an_overdue_descriptor_has_subscribers_only_until_a_dial_is_refused)
 {
     start(FIRST);
     struct conn_id first = meet(FIRST, FIRST);
@@ -622,6 +622,16 @@ TEST(a_server_with_an_overdue_descriptor_has_subscribers_only_until_a_dial_fails
     assert_of_second(false, false);
     list_second(first, FIRST, 40);
     assert_of_second(false, false);
+}
+
+TEST(a_silent_server_with_an_overdue_descriptor_keeps_its_subscribers)
+{
+    start(FIRST);
+    list_second(meet(FIRST, FIRST), FIRST, 28);
+    (void)rig_await_dial(&rig, SECOND);
+    rig_run(&rig, MEMBER_DIAL_TIMEOUT_NS);
+    rig_refuse(&rig, SECOND);
+    assert_of_second(false, true);
 }
 
 TEST(a_server_whose_clock_is_behind_counts_as_soon_as_it_dials_us)
