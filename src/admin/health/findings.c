@@ -7,6 +7,7 @@
 #include "admin/health/finding_groups.h"
 #include "admin/store/admin_state_parts.h"
 #include "admin/views/admin_bridge.h"
+#include "base/minmax.h"
 #include "core/member/peers/roster.h"
 
 #define CLOCK_OFFSET_MAX_NS ((int64_t)ROSTER_CLOCK_OFFSET_MAX_NS)
@@ -136,7 +137,14 @@ find_start(struct admin_bridge *admin, const struct finding *finding)
     bool has_own_alert = finding->kind == FINDING_FUNCTION_LOST ||
                          (finding->kind == FINDING_TOPICS_STOPPED && finding->origin.size == 0);
     const struct alert *alert = has_own_alert ? findings_find_own_firing(admin, finding) : NULL;
-    return alert == NULL ? since : instant_earlier(since, alert->since);
+    if (alert == NULL) {
+        return since;
+    }
+    /* Only the wall time of a restored alert goes back before this process. */
+    const struct now started = admin->admin.started;
+    uint64_t earlier_ns = min_u64(wall_between(alert->began_at, started.wall), started.mono.ns - 1);
+    return instant_earlier(
+        since, earlier_ns > 0 ? (struct instant){ started.mono.ns - earlier_ns } : alert->since);
 }
 
 /* The members that the verdict is made of. */

@@ -75,7 +75,15 @@ add_description(struct reason *text, struct span version, struct text_list resou
     }
 }
 
-/* false: another finding explains the loss, as when the link is down or the whole function is gone. */
+/* By a requirement that has been found lost. */
+struct version_notes {
+    uint32_t link; /* its index plus 1 */
+};
+
+/*
+ * false: another finding explains the loss, as when the link is down or the whole function has gone at once. If the function goes
+ * later, the finding stays, since only the sibling that has carried its calls last reports the function.
+ */
 static bool
 report(struct admin_bridge *admin, const struct required_function *function,
     struct requirement *requirement, const char *key)
@@ -83,18 +91,22 @@ report(struct admin_bridge *admin, const struct required_function *function,
     const struct catalog_query query = query_of(function, requirement);
     const struct rib_import *other = find_import(
         bridge_rib(admin->bridge), &(struct catalog_query){ .function = function->name });
-    if (other == NULL ||
-        is_met_in_cluster(admin->bridge, &query, admin->alerts.findings.now.mono)) {
+    struct findings *findings = &admin->alerts.findings;
+    uint32_t known_link = NOTED_LAST(findings, version_notes, span_from_text(key))->link;
+    if ((other == NULL && known_link == 0) ||
+        is_met_in_cluster(admin->bridge, &query, findings->now.mono)) {
         return false;
     }
     /* A requirement that was unmet at its first check has no link of its own. */
-    uint32_t index = requirement->link == 0 ? rib_import_link(other) : requirement->link - 1;
+    uint32_t index = requirement->link > 0 ? requirement->link - 1
+                     : other != NULL       ? rib_import_link(other)
+                                           : known_link - 1;
     if (!bridge_link_is_there(admin->bridge, index) ||
         bridge_link_stats(admin->bridge, index).state != LINK_UP) {
         return false;
     }
     const struct span link = bridge_link_stats(admin->bridge, index).name;
-    const struct advertisement offered = rib_import_out(other);
+    NOTE(findings, version_notes, span_from_text(key))->link = index + 1;
     struct reason subject;
     struct reason cause;
     reason_set(&subject, "%.*s:import:%.*s", SPAN_ARGS(link), SPAN_ARGS(function->name));
@@ -104,7 +116,12 @@ report(struct admin_bridge *admin, const struct required_function *function,
     add_description(&cause, requirement->constraint, query.resources);
     reason_add(&cause, ", which %" PRIu64 " call%s asked for; it now has ", requirement->calls,
         requirement->calls == 1 ? "" : "s");
-    add_description(&cause, offered.identity.version_text, offered.resources);
+    if (other != NULL) {
+        const struct advertisement offered = rib_import_out(other);
+        add_description(&cause, offered.identity.version_text, offered.resources);
+    } else {
+        reason_add(&cause, "no provider");
+    }
     const struct flow flow = flow_of_import(admin, index, function->name);
     struct finding finding = flow_begin_finding(admin, &flow, FINDING_FUNCTION_LOST);
     finding.subject = span_from_text(subject.text);
@@ -118,7 +135,7 @@ report(struct admin_bridge *admin, const struct required_function *function,
         absences_note_missed_version(admin->record, flow_subject(admin, &flow), &query.constraint);
     }
     if (flow_losses_is_missed(admin, &finding, &requirement->clock, key) &&
-        findings_mark(&admin->alerts.findings, finding.kind, finding.subject) &&
+        findings_mark(findings, finding.kind, finding.subject) &&
         findings_may_name(admin, &finding)) {
         findings_report(admin, &finding);
     }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_ledger.c - calls in simulated time become findings and /v1/ledger, and the ledgers of siblings add up. */
+#include "admin/health/verdict.h"
 #include "admin/ledger/ledger_merge.h"
 #include "admin/ledger/ledger_store.h"
 #include "policy/pattern.h"
@@ -774,6 +775,47 @@ static const struct {
     { ">=1.0.0", { 0 }, "" },
     { "", { 0 }, "" },
 };
+
+TEST(a_lost_version_stays_lost_when_its_function_goes_while_a_sibling_watches_that)
+{
+    const struct rib_facts next = { .name = "eu.render", .version = "2.0.0" };
+    call_with("<2.0.0", (struct text_list){ 0 });
+    ck_assert_str_eq(cause_of("function-lost"), "");
+    rig_peer_offer(rig, eu_node, next);
+    rig_peer_retract(rig, eu_node, render);
+    rig_pass(rig, SEC_NS);
+    now = rig->now;
+    ck_assert_ptr_nonnull(strstr(cause_of("function-lost"), "it now has version 2.0.0"));
+    /* A bridge does not watch a function that a sibling has carried last. */
+    LIST_EACH (struct function_use, use, &admin_us.state->uses.all, in_all) {
+        use->session = SESSION_NONE;
+    }
+    rig_peer_retract(rig, eu_node, next);
+    rig_pass(rig, SEC_NS);
+    now = rig->now;
+    ck_assert_ptr_nonnull(strstr(cause_of("function-lost"), "it now has no provider"));
+}
+
+TEST(a_loss_counts_from_its_alert_in_the_previous_process)
+{
+    const struct alert_fault stored = { .rule = SPAN("function-lost"),
+        .subject = SPAN("eu:import:eu.render"),
+        .condition = finding_row(FINDING_FUNCTION_LOST)->condition,
+        .severity = "warning",
+        .message = "" };
+    const struct wall fired_at = { admin_us.admin.started.wall.ns - 100 * (int64_t)SEC_NS };
+    call_with("<2.0.0", (struct text_list){ 0 });
+    ck_assert_str_eq(cause_of("function-lost"), "");
+    ck_assert_ptr_nonnull(alert_book_restore(&admin_us.alerts.book, &stored, fired_at, now));
+    rig_peer_offer(rig, eu_node, (struct rib_facts){ .name = "eu.render", .version = "2.0.0" });
+    rig_peer_retract(rig, eu_node, render);
+    rig_pass(rig, SEC_NS);
+    now = rig->now;
+    ck_assert_str_ne(cause_of("function-lost"), "");
+    json_t *verdict = findings_describe_verdict(&admin_us, NULL, now.wall);
+    ck_assert_int_eq(verdict_since_of(verdict).ns, fired_at.ns);
+    json_decref(verdict);
+}
 
 TEST_LOOP(a_deployment_is_named_if_it_drops_what_callers_ask_for, 0, COUNT_OF(deployments))
 {
