@@ -73,6 +73,8 @@ class LostOnSiblingsTest(HostsCase):
         await_that("the sibling has the import", lambda: "eu.math.add" in second.ctl("functions --side imported"))
         us.node.await_knows("eu.math.add")
         wire.break_off()
+        # A call that the sibling sends before it has seen the break waits 30 s for the session to resume.
+        await_that("the sibling has seen the break", lambda: all(link["state"] != "up" for link in second.get_json("/v1/links")["links"]))
         await_that("the first bridge carries calls", lambda: us.node.call("eu.math.add", 1) and us.get_json("/v1/usage/recent")["functions"])
         eu.ctl("unshare us --export math.add --yes")
         self.assertRegex(await_that("it alerts", lambda: firing(us))[0]["message"], "calls? that us-1 carried .*: withdrawn by the partner")
