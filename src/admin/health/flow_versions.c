@@ -101,12 +101,15 @@ report(struct admin_bridge *admin, const struct required_function *function,
     uint32_t index = requirement->link > 0 ? requirement->link - 1
                      : other != NULL       ? rib_import_link(other)
                                            : known_link - 1;
-    if (!bridge_link_is_there(admin->bridge, index) ||
-        bridge_link_stats(admin->bridge, index).state != LINK_UP) {
+    if (!bridge_link_is_there(admin->bridge, index)) {
+        return false;
+    }
+    bool is_up = bridge_link_stats(admin->bridge, index).state == LINK_UP;
+    NOTE(findings, version_notes, span_from_text(key))->link = is_up ? index + 1 : known_link;
+    if (!is_up) {
         return false;
     }
     const struct span link = bridge_link_stats(admin->bridge, index).name;
-    NOTE(findings, version_notes, span_from_text(key))->link = index + 1;
     struct reason subject;
     struct reason cause;
     reason_set(&subject, "%.*s:import:%.*s", SPAN_ARGS(link), SPAN_ARGS(function->name));
@@ -128,9 +131,11 @@ report(struct admin_bridge *admin, const struct required_function *function,
     finding.cause = cause.text;
     finding.since = absences_since(admin->record, flow_subject(admin, &flow), true);
     finding.remedy =
-        "these callers get \"not found\": change what they ask for, or undo the change "
-        "in our import rule or at the partner; if it was intended, acknowledge the "
-        "alert";
+        other == NULL
+            ? NULL
+            : "these callers get \"not found\": change what they ask for, or undo the change "
+              "in our import rule or at the partner; if it was intended, acknowledge the "
+              "alert";
     if (requirement->clock.left_ns > 0) {
         absences_note_missed_version(admin->record, flow_subject(admin, &flow), &query.constraint);
     }
