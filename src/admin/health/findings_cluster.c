@@ -501,7 +501,7 @@ check_block_gaps(struct admin_bridge *admin)
     json_decref(gaps);
 }
 
-/* A remembered member shows that an earlier process has. */
+/* Whether this bridge has ever been in its cluster. A remembered member shows that an earlier process was. */
 static bool
 has_ever_joined(const struct member *member)
 {

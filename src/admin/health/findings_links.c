@@ -328,7 +328,7 @@ report_move(struct admin_bridge *admin, const struct bridge_link_stats *session)
         session->session->dial_refusal_cause);
 }
 
-/* By session. */
+/* By session: whose fault its repeated breaks are. */
 struct break_notes {
     enum finding_party party;
 };

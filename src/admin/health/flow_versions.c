@@ -75,7 +75,7 @@ add_description(struct reason *text, struct span version, struct text_list resou
     }
 }
 
-/* By a requirement that has been found lost. */
+/* By a lost version or set of resources: the link on which it was reported, which no import names once the whole function has gone. */
 struct version_notes {
     uint32_t link; /* its index plus 1 */
 };

@@ -438,8 +438,8 @@ enum member_check_result member_check_result(
  */
 bool member_check_doubts_functions(const struct member *member, struct span node_id);
 /*
- * Likewise for the items of an overdue member, if its host refuses our dials. The subscribers of a silent member may still be there,
- * and what they miss must count as lost.
+ * Whether the word of others on a member's items does not count, since its descriptor is overdue and our last dial has failed at once.
+ * The subscribers of a silent member may still be there, and what they miss must count as lost.
  */
 bool member_check_doubts_items(const struct member *member, struct span node_id);
 /* A round of dials has failed. Call this before dialer_fail(). */

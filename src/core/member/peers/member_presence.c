@@ -24,7 +24,10 @@ member_note_death(struct member *member, struct roster_node *node)
     }
 }
 
-/* It leaves no tombstone: the member may only have a clock that is behind, and then its own snapshot must count. */
+/*
+ * Remove the entries one by one, since member_drop_node() would leave a tombstone. The member may run with a clock that is behind,
+ * and a tombstone would refuse the snapshot that it sends when it connects.
+ */
 void
 member_catch_up_on_death(struct member *member, const struct roster_node *node)
 {
