@@ -495,7 +495,9 @@ class TrustTest(TrustCase):
             with self.subTest(certificate), socket.create_server(("127.0.0.1", port)) as listener, \
                     ws_member(self.world, port, self.BRIDGE) as (url, _):
                 threading.Thread(target=serve, args=(listener, self.context(ssl.PROTOCOL_TLS_SERVER, certificate)), daemon=True).start()
-                self.assertIn("certificate verify failed", await_that("it is listed", lambda url=url: self.world.errors(self.world.one).get(url)))
+                error = await_that("it is listed", lambda url=url: self.world.errors(self.world.one).get(url))
+                self.assertIn("certificate verify failed", error)
+                self.assertEqual("need a URI" in error, certificate != "expired", error)
                 listener.shutdown(socket.SHUT_RDWR)
         self.assertEqual(heard, [])
 

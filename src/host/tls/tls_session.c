@@ -583,14 +583,23 @@ cause_of_refusal(const struct session *session, long verdict)
     return bundle->store == NULL ? bundle->cause : tls_cause_of_verdict(verdict);
 }
 
+/* Whether a certificate is refused for its dates, which advice about names and issuers would hide. */
+static bool
+is_out_of_date(long verdict)
+{
+    return verdict == X509_V_ERR_CERT_HAS_EXPIRED || verdict == X509_V_ERR_CERT_NOT_YET_VALID;
+}
+
 /* `session` is NULL on a connection of the cluster. */
 static void
-explain_link(const struct session *session, struct reason *reason)
+explain_link(const struct session *session, long verdict, struct reason *reason)
 {
     if (session != NULL && session->is_sibling) {
-        reason_add(reason, "; a sibling's certificate and its intermediate authorities need a URI "
-                           "of this federation, "
-                           "and our authority must follow our certificate in tls.cert_file");
+        if (!is_out_of_date(verdict)) {
+            reason_add(reason, "; a sibling's certificate and its intermediate authorities need a "
+                               "URI of this federation, and our authority must follow our "
+                               "certificate in tls.cert_file");
+        }
         return;
     }
     if (session == NULL || session->context->settings.link_count == 0) {
@@ -622,7 +631,7 @@ is_still_trusted(const SSL *ssl, struct reason *reason)
     if (verdict != X509_V_OK) {
         reason_set(reason, "the other end's certificate is not trusted any more: %s",
             X509_verify_cert_error_string(verdict));
-        explain_link(session, reason);
+        explain_link(session, verdict, reason);
         session->cause = cause_of_refusal(session, verdict);
     }
     return verdict == X509_V_OK;
@@ -727,8 +736,10 @@ tls_session_explain(const struct ssl_st *ssl, struct reason *reason)
         reason_set(reason, "TLS failed: %s", text == NULL ? "the reason is unknown" : text);
     } else if (code == SSL_R_CERTIFICATE_VERIFY_FAILED) {
         reason_set(reason, "certificate verify failed: %s", X509_verify_cert_error_string(verdict));
-        explain_issuers(ssl, reason);
-        explain_link(session_of(ssl), reason);
+        if (!is_out_of_date(verdict)) {
+            explain_issuers(ssl, reason);
+        }
+        explain_link(session_of(ssl), verdict, reason);
         cause = cause_of_refusal(session_of(ssl), verdict);
     } else if (code == SSL_R_CALLBACK_FAILED || code == SSL_R_NO_APPLICATION_PROTOCOL) {
         bool is_sibling = session_of(ssl) != NULL && session_of(ssl)->is_sibling;
