@@ -2,6 +2,7 @@
 """A bridge that crashes again and again is named, by itself and by its sibling."""
 import contextlib
 import sqlite3
+from datetime import datetime, timezone
 
 from hosts import HostsCase
 from test_alerts import Webhook
@@ -38,6 +39,7 @@ class CrashFindingTest(HostsCase):
             self.restart(second, end)
             self.assertEqual(crashing(second), [])
 
+        before_third_crash = datetime.now(timezone.utc)
         self.restart(second, second.kill)
         for bridge in (second, first):
             await_that("the crashes are found", lambda bridge=bridge: crashing(bridge) == ["us-2"])
@@ -48,6 +50,7 @@ class CrashFindingTest(HostsCase):
             second.kill()
             await_that("the verdict names the dead bridge", lambda: "our bridge us-2: us-2 has crashed or was killed repeatedly"
                        in first.get_json("/v1/findings")["verdict"]["text"])
+            self.assertLess(datetime.fromisoformat(first.get_json("/v1/findings")["verdict"]["since"]), before_third_crash)
         self.restart(second, stay_away)
         self.restart(second, second.stop)
         await_that("an orderly restart ends the finding", lambda: crashing(first) + crashing(second) == [])

@@ -4,8 +4,10 @@
 
 #include <inttypes.h>
 
+#include "admin/health/verdict.h"
 #include "admin/ledger/baseline.h"
 #include "admin/views/admin_bridge.h"
+#include "base/minmax.h"
 
 /* Fewer may be a power cut, or a start from a backup. */
 #define CRASHES_MIN 3u
@@ -72,8 +74,9 @@ check_sibling(struct admin_bridge *admin, const json_t *sibling)
 {
     struct findings *findings = &admin->alerts.findings;
     const char *name = admin_get_text(sibling, "bridge");
-    const char *reported = admin_get_text(
-        findings_find_at_sibling(sibling, FINDING_BRIDGE_CRASHING, span_from_text(name)), "cause");
+    const json_t *found =
+        findings_find_at_sibling(sibling, FINDING_BRIDGE_CRASHING, span_from_text(name));
+    const char *reported = admin_get_text(found, "cause");
     struct reason cause;
     if (is_cloned(admin, span_from_text(name))) {
         return;
@@ -91,8 +94,14 @@ check_sibling(struct admin_bridge *admin, const json_t *sibling)
         return;
     }
     (void)findings_mark(findings, FINDING_BRIDGE_CRASHING, span_from_text(name));
-    findings_report(admin,
-        &(struct finding){ FINDING_BRIDGE_CRASHING, span_from_text(name), .cause = cause.text });
+    struct finding finding = { FINDING_BRIDGE_CRASHING, span_from_text(name), .cause = cause.text };
+    /* The finding keeps the sibling's start, also for the rounds in which that sibling is down. */
+    if (verdict_since_of(found).ns != 0) {
+        uint64_t age_ns = wall_between(verdict_since_of(found), findings->now.wall);
+        finding.since.ns = findings->now.mono.ns - min_u64(age_ns, findings->now.mono.ns - 1);
+        findings_backdate(findings, &finding);
+    }
+    findings_report(admin, &finding);
 }
 
 void
