@@ -122,7 +122,7 @@ class OnePairTest(Tools):
         self.publish("ticks.fast", 5)
         self.assertEqual(count(self.near, "export", "rate_limited"), 2)
         self.assertRegex(self.ctl(self.near, "topics"), r"eu +export +2 +rate_limited +publish less, or raise limits\.rate")
-        self.assertRegex(self.findings(self.near), r"warning link eu has lost publications on export \(2 since the start\): .* > publish less")
+        self.assertRegex(self.findings(self.near), r"warning link eu has lost publications on export \(2 for this reason since the start\): .* > publish less")
         self.assertRegex(self.findings(self.near), r"; of \d+ accepted in all: \d+ delivered, [1-9]\d* lost, ")
         await_that("the alert fires", lambda: self.near.metric("mpreg_builtin_alerts_firing", rule="publications-lost") == 1)
         self.assertIn("Link eu has lost publications in the last 5m: rate_limited on export", self.near.get("/v1/alerts"))

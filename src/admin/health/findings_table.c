@@ -134,7 +134,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         SYMPTOM, ALERT("topics", "warning", 30), .fails_after_s = 30 },
     [FINDING_TOPIC_UNREAD] = { "topic-unread", "topics", FINDING_WARNING, TOPICS, PARTY_CLUSTER, HARM_NONE,
         REMEDY("start its subscriber; if nobody needs the topic any more, take it out of the import rule with keep"),
-        SYMPTOM, ALERT("backlog", "warning", 180), .shown_after_s = 60 },
+        SYMPTOM, ALERT("backlog", "warning", 0), .shown_after_s = 60 },
     [FINDING_BACKLOG_FILLING] = { "backlog-filling", "topics", FINDING_WARNING, TOPICS, PARTY_BRIDGE, HARM_NONE,
         REMEDY("end the wait that mpregctl topics names, or raise keep.size and keep.for; else the oldest publications will be lost"),
         ALERT("backlog", "warning", 0) },

@@ -496,7 +496,8 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             "Link %.*s has lost publications in the last 5m%s; see mpregctl doctor",
             SPAN_ARGS(link->stats.name), summary->text);
         reason_set(&cause,
-            "link %.*s has lost publications on %s (%" JSON_INTEGER_FORMAT " since the start): %s",
+            "link %.*s has lost publications on %s (%" JSON_INTEGER_FORMAT
+            " for this reason since the start): %s",
             SPAN_ARGS(link->stats.name), admin_bridge_direction(direction), count,
             admin_get_text(loss, "reason"));
         if (direction == POLICY_EXPORT) {

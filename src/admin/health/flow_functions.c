@@ -315,6 +315,10 @@ add_withdrawal(struct reason *message, struct finding *finding, struct admin_bri
             !is_export && loss.reason == PRUNE_NODE_DEAD
                 ? ", since its server has died or does not answer"
                 : "");
+        /* A withdrawal does not tell a rule from a lost provider. The answer to an inquiry does, and then replaces this party. */
+        if (!is_export && loss.reason != PRUNE_NODE_DEAD) {
+            flow_blame(admin, flow, finding, PARTY_PARTNER_CLUSTER, SPAN_NONE);
+        }
     }
     if (loss.is_gone && finding->party == PARTY_CLUSTER) {
         add_lost_members(message, admin, finding, stored_wall(used->loss.at_ms));

@@ -20,6 +20,9 @@
 #define OVERDUE_PAUSES 5u
 #define QUIET_MIN_NS   (120 * SEC_NS)
 
+/* A kept topic may lack its subscriber for so long before it raises an alert. */
+#define UNREAD_ALERT_S 180u
+
 /* The most topics of a link that a round asks about. The link's other questions are left to functions. */
 #define ASKED_MAX 96u
 #define NAMED_MAX 5
@@ -387,19 +390,24 @@ check_unread(struct flow_round *round, struct known_flow *known, const struct to
     finding.cause = cause.text;
     /* The time runs on while a sibling reports the topic, or the partner restarts. */
     flow_conditions_date(round, &finding, known->key);
-    if (!instant_reached(known->left_until, round->now)) {
-        return;
-    }
     const struct flow_fault fault = find_fault(round, &known->is, rule);
     if (fault.party == PARTY_PARTNER_BRIDGE || fault.cause == LINK_CAUSE_POLICY ||
         fault.cause == LINK_CAUSE_DISABLED) {
+        return;
+    }
+    /* The partner reports its losses to the link's carrier, which may leave this finding to an earlier carrier. */
+    NOTE(&round->admin->alerts.findings, link_notes, finding.link)->has_unread_topic = true;
+    if (!instant_reached(known->left_until, round->now)) {
         return;
     }
     /* The publisher may be gone too, which this side cannot see. So the warning ends after a day. */
     if (instant_between(known->pace.used_at, round->now) < 23 * FLOW_IN_USE_NS) {
         keep_in_use(known, round->now);
     }
-    NOTE(&round->admin->alerts.findings, link_notes, finding.link)->has_unread_topic = true;
+    /* The alert's delay runs from the subscriber's leaving. A new process still needs time to learn of the subscribers. */
+    finding.alert_delay_s = instant_between(finding.since, round->now) < UNREAD_ALERT_S * SEC_NS
+                                ? UNREAD_ALERT_S
+                                : FINDINGS_TOGETHER_S;
     report(round->admin, &finding);
 }
 

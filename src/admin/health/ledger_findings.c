@@ -463,6 +463,30 @@ omits_calls(const struct ledger_entry *entry, const struct ledger_status *status
     return omits && status->baseline != &entry->failures;
 }
 
+static const struct ledger_error *
+find_last_error(const struct ledger_entry *entry)
+{
+    const struct ledger_error *last = entry->errors;
+    for (const struct ledger_error *error = last; error != NULL; error = error->next) {
+        last = error->last_at.mono.ns > last->last_at.mono.ns ? error : last;
+    }
+    return last;
+}
+
+/* Whether the function's last error was a refusal during an outage of its link, which has since been up for some seconds. */
+static bool
+has_outage_ended(const struct draft *draft, const struct ledger_entry *entry)
+{
+    const struct ledger_error *error = find_last_error(entry);
+    if (draft->finding.link.size == 0 || error == NULL || !has_code(error, CALL_LINK_DOWN)) {
+        return false;
+    }
+    const struct bridge_link_stats link = bridge_link_stats(draft->admin->bridge, draft->flow.link);
+    return findings_is_link_heard(&link) && error->last_at.mono.ns < link.session->up_since.ns &&
+           instant_between(link.session->up_since, draft->admin->alerts.findings.now.mono) >=
+               FINDINGS_PRESENT_S * SEC_NS;
+}
+
 static void
 report_deviation(struct admin_state *state, const struct usage_row *row,
     const struct ledger_status *status, bool of_speed, struct instant now)
@@ -481,6 +505,7 @@ report_deviation(struct admin_state *state, const struct usage_row *row,
         describe_slowness(draft.admin, &draft.finding, &draft.cause, row);
     } else {
         describe_failures(&draft, status);
+        draft.finding.has_ended |= has_outage_ended(&draft, &row->ledger_item->entry);
         if (omits_calls(&row->ledger_item->entry, status)) {
             reason_add(&draft.cause, "; calls with other errors are left out");
         }
@@ -586,16 +611,6 @@ evaluate_run(
 }
 
 /* ---- Rules ---- */
-
-static const struct ledger_error *
-find_last_error(const struct ledger_entry *entry)
-{
-    const struct ledger_error *last = entry->errors;
-    for (const struct ledger_error *error = last; error != NULL; error = error->next) {
-        last = error->last_at.mono.ns > last->last_at.mono.ns ? error : last;
-    }
-    return last;
-}
 
 /* A few failures keep the recent rate below a strict limit for minutes after they have stopped. */
 static bool

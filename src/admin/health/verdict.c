@@ -426,7 +426,7 @@ add_differing_siblings(struct reason *text, const json_t *cause)
     reason_add(text, "%s", json_array_size(others) == 0 ? " or a sibling" : "");
 }
 
-/* Whether some bridge reports the link of `cause` as closed, down or stalling. */
+/* Whether some bridge reports the link of `cause` as closed, down, stalling or damped. */
 static bool
 has_link_fault(const json_t *findings, const json_t *cause)
 {
@@ -435,7 +435,7 @@ has_link_fault(const json_t *findings, const json_t *cause)
         const json_t *finding = json_array_get(findings, i);
         uint32_t kind = finding_kind_of(finding);
         has = (kind == FINDING_LINK_CLOSED || kind == FINDING_LINK_DOWN ||
-                  kind == FINDING_LINK_STALLS) &&
+                  kind == FINDING_LINK_STALLS || kind == FINDING_LINK_DAMPED) &&
               have_same(finding, cause, "link");
     }
     return has;

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_after_changes.c - findings keep their party and times across a repair, a restart or a change of the carrier. */
+#include "tests/support/check_failed.h"
+#include "tests/support/flow_steps.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, close_flows)
+
+static void
+lose_subscriber_of_kept_topic(void)
+{
+    open_flows(SITE_COUNT);
+    set_policy(US, TO_HUB,
+        "topics: {import: {rules: [{id: k, match: {topic: 'a.*'}, keep: {for: 1h}, action: "
+        "accept}]}}\n");
+    use_topic();
+    rig_peer_unadvertise(&rig, nodes[US], subscription);
+}
+
+/* This bridge's own list stands for that of the sibling which has carried the topic. */
+TEST(a_bridge_that_leaves_an_unread_topic_to_a_sibling_knows_of_it)
+{
+    lose_subscriber_of_kept_topic();
+    watch(20);
+    json_t *flows = flows_describe(&admin, rig.now.mono);
+    stop_admin();
+    start_admin();
+    admin.siblings.slots[0] = (struct admin_sibling){ .flows = flows,
+        .seen_at = rig.now.mono,
+        .entry = json_pack("{s:{s:{s:{s:b}}}}", "partners", "hub", "working", "0", true) };
+    watch(5);
+    ck_assert_ptr_null(alert_book_next(&admin.alerts.book, NULL));
+    ck_assert(NOTED_LAST(&admin.alerts.findings, link_notes, SPAN("hub"))->has_unread_topic);
+}
+
+TEST(a_restart_does_not_delay_the_alert_of_an_unread_topic)
+{
+    lose_subscriber_of_kept_topic();
+    watch(100);
+    restart_admin();
+    watch(75);
+    ck_assert(!fires("topic-unread"));
+    watch(10);
+    ck_assert(fires("topic-unread"));
+}
+
+TEST(a_new_process_waits_for_the_subscribers_of_a_long_unread_topic)
+{
+    lose_subscriber_of_kept_topic();
+    watch(175);
+    restart_admin();
+    watch(20);
+    subscribe_to("a.#");
+    ck_assert(!fires("topic-unread"));
+}
+
+static void
+watch_calls(int seconds)
+{
+    for (int second = 0; second < seconds; second++) {
+        wait_seconds(1);
+        admin_state_refresh(&admin);
+        admin_bridge_note_history(&admin, rig.now.mono);
+        admin_alerts_run_round(&admin, rig.now);
+    }
+}
+
+/* Row 0 has one refusal, which only the link's sum reports. Row 1 has enough for a finding of the function. */
+TEST_LOOP(the_refusals_of_an_outage_have_stopped_once_the_link_is_back, 0, 2)
+{
+    static struct config_alert rule = { .name = "failures",
+        .when = CONDITION_FAILURES,
+        .limit = "5%",
+        .limit_value = 50000,
+        .window_value = LINK_WINDOW_5_MINUTES,
+        .for_ns = 300 * SEC_NS,
+        .severity = "warning" };
+    static const struct config_alerts alerts = { .enabled = true, .rules = &rule, .rule_count = 1 };
+    rig.resume_window_ns = 5 * SEC_NS;
+    rig.stale_time_ns = 120 * SEC_NS;
+    open_flows(SITE_COUNT);
+    admin_alerts_follow(&admin.alerts, &alerts);
+    admin.alerts.judge_state = judge_flows;
+    admin.admin.source.stats = count_nothing;
+    admin_bridge_note_history(&admin, rig.now.mono);
+    use_function("a.f");
+    cut(US, HUB);
+    watch_calls(10);
+    for (int i = 0; i < (_i == 0 ? 1 : 20); i++) {
+        (void)rig_peer_call(&rig, nodes[US], "a.f", "[]");
+        watch_calls(1);
+    }
+    watch_calls(10);
+    rig.bridges[HUB].unreachable = false;
+    for (int i = 0; i < 30 && find_finding("link-down") != NULL; i++) {
+        watch_calls(1);
+    }
+    watch_calls(12);
+    ck_assert(json_is_true(
+        json_object_get(find_finding(_i == 0 ? "failures" : "calls-refused"), "stopped")));
+    admin_history_free(&admin.history);
+}
+
+/* The first finding comes before the answer to its inquiry. */
+TEST(a_withdrawal_blames_no_cluster_before_the_partner_has_named_its_cause)
+{
+    open_flows(SITE_COUNT);
+    move_admin(HUB);
+    use_function("a.f");
+    (void)plant(ORIGIN_RULE);
+    for (int i = 0; i < 5 && find_finding("function-lost") == NULL; i++) {
+        watch(1);
+    }
+    expect_verdict("the fault is at or behind ap");
+    watch(5);
+    expect_verdict("The fault is at the bridge of ap");
+}
