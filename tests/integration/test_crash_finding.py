@@ -2,7 +2,7 @@
 """A bridge that crashes again and again is named, by itself and by its sibling."""
 import contextlib
 import sqlite3
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 from hosts import HostsCase
 from test_alerts import Webhook
@@ -39,7 +39,7 @@ class CrashFindingTest(HostsCase):
             self.restart(second, end)
             self.assertEqual(crashing(second), [])
 
-        before_third_crash = datetime.now(timezone.utc)
+        before_third_crash = datetime.now(UTC)
         self.restart(second, second.kill)
         for bridge in (second, first):
             await_that("the crashes are found", lambda bridge=bridge: crashing(bridge) == ["us-2"])
