@@ -547,6 +547,20 @@ describe_other_harm(const json_t *findings, const json_t *lead, const char *said
     return (struct reason){ "" };
 }
 
+/* End a text that has filled its room with a whole word and a mark, so that no half of a number or name is taken for the whole. */
+static void
+mark_cut(struct reason *text)
+{
+    static const char mark[] = " ...";
+    if (strlen(text->text) == sizeof(text->text) - 1) {
+        text->text[sizeof(text->text) - sizeof(mark) + 1] = '\0';
+        char *space = strrchr(text->text, ' ');
+        if (space != NULL) {
+            memcpy(space, mark, sizeof(mark));
+        }
+    }
+}
+
 static json_t *
 describe_problem(
     const json_t *findings, const json_t *lead, const json_t *messages, struct wall now)
@@ -577,6 +591,7 @@ describe_problem(
     if (other.text[0] != '\0') {
         reason_add(&text, ". Also: %s", other.text);
     }
+    mark_cut(&text);
     return json_pack("{s:s,s:o,s:o,s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "state",
         finding_severity_name(weigh(lead)), "text", admin_string(text.text), "since",
         admin_time_or_null(extent.since), "party", finding_party_name(finding_party_of(cause)),

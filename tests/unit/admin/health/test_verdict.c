@@ -201,3 +201,18 @@ TEST_LOOP(the_verdict_names_the_harm_its_start_and_the_party, 0, COUNT_OF(rows))
     json_decref(messages);
     json_decref(findings);
 }
+
+TEST(a_verdict_that_is_too_long_ends_with_a_whole_word)
+{
+    struct reason cause = { "" };
+    for (int i = 0; i < 60; i++) {
+        reason_add(&cause, " 1234567");
+    }
+    json_t *findings = parse("[" FINDING("link-down", "failed", "") "]");
+    (void)json_object_set_new(json_array_get(findings, 0), "cause", json_string(cause.text));
+    json_t *verdict = verdict_describe(findings, NULL, (struct wall){ 0 });
+    const char *text = admin_get_text(verdict, "text");
+    ck_assert_str_eq(text + strlen(text) - 12, " 1234567 ...");
+    json_decref(verdict);
+    json_decref(findings);
+}
