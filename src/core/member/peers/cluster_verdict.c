@@ -85,14 +85,14 @@ is_sibling(const struct member *member, const struct roster_node *node)
 
 /*
  * A busy server answers each bridge late, but at different times. So the sibling's lead in answering members begins no deferral
- * while its slow members explain it.
+ * while its slow members explain it. They cannot explain a member that has no connection with this bridge.
  */
 static bool
 is_lead_of_slow_members(const struct roster_node *sibling, const struct cluster_rounds *own)
 {
-    return own->rounds_behind <= DEFER_ROUNDS &&
-           sibling->status.answering_members > own->answering_count &&
-           sibling->status.answering_members - own->answering_count <= sibling->status.slow_members;
+    int64_t lead = sibling->status.answering_members - own->answering_count;
+    return own->rounds_behind <= DEFER_ROUNDS && lead > 0 && lead <= sibling->status.slow_members &&
+           lead <= own->silent_count;
 }
 
 /*

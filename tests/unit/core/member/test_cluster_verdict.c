@@ -290,6 +290,14 @@ TEST(a_server_that_is_slow_for_both_bridges_in_turn_moves_nothing)
     expect(MEMBER_CHECK_SILENT, CLUSTER_DEFERRED);
 }
 
+TEST(a_slow_server_does_not_excuse_one_that_only_the_sibling_reaches)
+{
+    add_sibling();
+    world.sibling_members = 2;
+    world.sibling_slow_members = 1;
+    ck_assert(run(4 * SEC_NS));
+}
+
 TEST(siblings_hear_of_a_late_answer_for_ten_seconds)
 {
     add_sibling();
