@@ -234,16 +234,17 @@ hash_item(struct span item)
     return (uint32_t)hash_bytes(&(struct hash_key){ 0 }, item) | 1u;
 }
 
-/* Whether this round has named the item already, as when two connections use one certificate. */
-static bool
-is_repeated(const struct alert *alert, struct span item)
+/* NULL: the alert has not had the item, or only counts it. */
+static const struct alert_item *
+find_item(const struct alert *alert, struct span item)
 {
     uint32_t hash = hash_item(item);
-    bool is_found = false;
     for (size_t i = 0; i < COUNT_OF(alert->items); i++) {
-        is_found |= alert->items[i].hash == hash && alert->items[i].is_found;
+        if (alert->items[i].hash == hash) {
+            return &alert->items[i];
+        }
     }
-    return is_found;
+    return NULL;
 }
 
 /* false: the alert has had this item before. Items that find no room are only counted, so a higher number of them is news. */
@@ -302,7 +303,10 @@ static void
 follow_items(struct alert *alert, const struct alert_fault *fault)
 {
     bool keeps = fault->keeps_message || (fault->yields_message && alert->is_found);
-    if ((keeps && alert->message[0] != '\0') || is_repeated(alert, fault->item)) {
+    const struct alert_item *known = find_item(alert, fault->item);
+    keeps |= fault->is_item_leaving && known == NULL && alert->state == ALERT_FIRING;
+    /* A round can name an item twice, as when two connections use one certificate. */
+    if ((keeps && alert->message[0] != '\0') || (known != NULL && known->is_found)) {
         return;
     }
     if (alert->item_count == 0) {

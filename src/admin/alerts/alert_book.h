@@ -49,7 +49,8 @@ struct alert_fault {
     struct span item;    /* what it harms, if several faults of a round share the alert; or empty */
     uint32_t
         item_cause; /* tells apart the causes of the items, since the message has only the first */
-    bool is_item_known; /* the previous process may have had it, so it is no news */
+    bool is_item_known;   /* the previous process may have had it, so it is no news */
+    bool is_item_leaving; /* its fault has ended, so it joins no alert that fires for other items */
 };
 
 struct alert_item {

@@ -361,6 +361,8 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     fault.item_cause =
         finding->party != PARTY_OF_ROW ? finding->party : finding_row(finding->kind)->party;
     fault.is_item_known = findings_may_be_restored(admin);
+    /* A stopped topic has a delay only while it awaits its return after a fault. */
+    fault.is_item_leaving = finding->kind == FINDING_TOPICS_STOPPED && finding->alert_delay_s > 0;
     /* An alert that fires already must not look resolved. */
     const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)
                                     ? alert_book_tell(&admin->alerts.book, &fault, findings->now)

@@ -171,36 +171,52 @@ is_by_lost_link(const struct draft *draft, const struct ledger_error *error)
                draft->admin->record, find_subject(draft), stored_time(error->last_at.wall));
 }
 
-/* Calls that an outage has refused keep the outage's party after the link has returned. */
-static enum finding_party
-party_of_outage(const struct draft *draft)
-{
-    if (draft->finding.link.size == 0) {
-        return PARTY_PATH;
-    }
-    const struct bridge_link_stats link = bridge_link_stats(draft->admin->bridge, draft->flow.link);
-    const enum finding_party party = findings_party_of_end(draft->admin, &link);
-    const struct link_outage *outage =
-        findings_last_outage(&draft->admin->alerts.findings, link.name);
-    return party == PARTY_PATH && outage->party != PARTY_OF_ROW ? outage->party : party;
-}
+/* By the finding's subject: the outage that has refused the function's last call. */
+struct refusal_notes {
+    enum finding_party party;
+    struct span remark;   /* on a refused certificate; or empty */
+    uint64_t error_at_ns; /* of that call, once the link has been up after it; else 0 */
+};
 
 /* Either end may be wrong about a certificate, so the verdict needs the link's error also after the repair. */
-static void
-add_refused_certificate(struct draft *draft)
+static struct reason
+describe_refused_certificate(
+    const struct link_session_stats *session, const struct link_outage *outage)
 {
-    const struct link_session_stats *session =
-        draft->finding.link.size == 0
-            ? NULL
-            : bridge_link_stats(draft->admin->bridge, draft->flow.link).session;
-    const struct span dial =
-        findings_last_outage(&draft->admin->alerts.findings, draft->finding.link)->refused_dial;
-    if (session != NULL && conn_cause_is_distrust(session->last_cause)) {
-        reason_add(&draft->cause, ", after this error of the link: %s", session->last_reason);
-    } else if (dial.size > 0) {
-        reason_add(
-            &draft->cause, ", after a refused dial in the partner's name: %.*s", SPAN_ARGS(dial));
+    struct reason remark = { "" };
+    if (conn_cause_is_distrust(session->last_cause)) {
+        reason_set(&remark, ", after this error of the link: %s", session->last_reason);
+    } else if (outage->refused_dial.size > 0) {
+        reason_set(&remark, ", after a refused dial in the partner's name: %.*s",
+            SPAN_ARGS(outage->refused_dial));
     }
+    return remark;
+}
+
+/* Calls that an outage has refused keep its party and error after the link has returned, and through a later outage. */
+static struct refusal_notes
+find_outage(const struct draft *draft, const struct ledger_error *error)
+{
+    if (draft->finding.link.size == 0) {
+        return (struct refusal_notes){ .party = PARTY_PATH };
+    }
+    struct findings *findings = &draft->admin->alerts.findings;
+    struct refusal_notes notes = *NOTED_LAST(findings, refusal_notes, draft->finding.subject);
+    struct reason remark;
+    if (notes.party == PARTY_OF_ROW || notes.error_at_ns != error->last_at.mono.ns) {
+        const struct bridge_link_stats link =
+            bridge_link_stats(draft->admin->bridge, draft->flow.link);
+        const enum finding_party party = findings_party_of_end(draft->admin, &link);
+        const struct link_outage *outage = findings_last_outage(findings, link.name);
+        remark = describe_refused_certificate(link.session, outage);
+        notes = (struct refusal_notes){
+            party == PARTY_PATH && outage->party != PARTY_OF_ROW ? outage->party : party,
+            span_from_text(remark.text), link.state == LINK_UP ? error->last_at.mono.ns : 0
+        };
+    }
+    notes.remark = round_notes_copy(&findings->notes, notes.remark);
+    *NOTE(findings, refusal_notes, draft->finding.subject) = notes;
+    return notes;
 }
 
 /* The first calls of an outage wait for the link, and their callers give up. So its refusals begin later than the harm. */
@@ -256,7 +272,7 @@ blame_error(struct draft *draft, const struct ledger_error *error)
         if (is_by_our_setting(draft, error)) {
             finding->party = PARTY_BRIDGE;
         } else if (is_by_lost_link(draft, error)) {
-            finding->party = party_of_outage(draft);
+            finding->party = find_outage(draft, error).party;
         } else {
             return;
         }
@@ -283,7 +299,8 @@ blame_error(struct draft *draft, const struct ledger_error *error)
             finding->party = PARTY_PATH;
             return;
         } else {
-            finding->party = has_code(error, CALL_LINK_DOWN) ? party_of_outage(draft) : PARTY_PATH;
+            finding->party =
+                has_code(error, CALL_LINK_DOWN) ? find_outage(draft, error).party : PARTY_PATH;
         }
         break;
     case LEDGER_AT_PARTNER_BRIDGE:
@@ -301,7 +318,8 @@ blame_error(struct draft *draft, const struct ledger_error *error)
         break;
     }
     if (has_code(error, CALL_LINK_DOWN)) {
-        add_refused_certificate(draft);
+        const struct span remark = find_outage(draft, error).remark;
+        reason_add(&draft->cause, "%.*s", SPAN_ARGS(remark));
         date_from_outage(draft);
     }
     finding->party_link = finding->party_federation = SPAN_NONE;

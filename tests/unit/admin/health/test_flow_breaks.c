@@ -305,5 +305,37 @@ TEST(the_refusals_of_an_outage_keep_its_party_and_start_after_the_repair)
     watch(2);
     ck_assert_int_eq(
         findings_last_outage(&admin.alerts.findings, SPAN("hub"))->party, PARTY_OF_ROW);
+    /* The cause of that break is not the cause of the earlier refusals. */
+    stats->last_cause = CONN_CAUSE_REVOKED;
+    watch(1);
+    found = find_finding("calls-refused");
+    ck_assert_str_eq(admin_get_text(found, "party"), "partner_bridge");
+    ck_assert_ptr_null(strstr(admin_get_text(found, "cause"), "error of the link"));
     json_decref(down);
+}
+
+/* The origin's rule stops a.x. Only the break interrupts a.y, which comes again some seconds after the link. */
+TEST(a_topic_that_returns_late_after_a_break_ends_no_acknowledgement)
+{
+    open_flows(SITE_COUNT);
+    for (int i = 0; i < 90; i++) {
+        if (i == 6) {
+            (void)plant(ORIGIN_RULE);
+        }
+        publish_at_ap();
+        rig_peer_publish(
+            &rig, nodes[AP], (struct fabric_publication){ .published.topic = SPAN("a.y") });
+        judge_for(1);
+    }
+    const struct alert *alert = alert_next(&admin.alerts.book.now, NULL);
+    ck_assert(fires("topics-stopped"));
+    (void)alert_book_acknowledge(&admin.alerts.book, span_from_text(alert->id), rig.now.wall);
+    cut(US, HUB);
+    judge_for(50);
+    rig.bridges[HUB].unreachable = false;
+    judge_for(30);
+    alert = alert_next(&admin.alerts.book.now, NULL);
+    ck_assert_str_eq(alert->rule, "topics-stopped");
+    ck_assert_int_ne(alert->acknowledged_at.ns, 0);
+    ck_assert_ptr_null(strstr(alert->message, "a.y"));
 }
