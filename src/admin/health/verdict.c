@@ -66,6 +66,11 @@ explains(const json_t *finding, const json_t *lead)
         return finding_kind_of(finding) == FINDING_CLOCK_DIFFERS &&
                have_same(finding, lead, "subject");
     }
+    /* A function that is still lost after its outage has stopped has a cause of its own. */
+    if (finding_kind_of(lead) == FINDING_FUNCTION_LOST && has_stopped(finding) &&
+        !has_stopped(lead)) {
+        return false;
+    }
     bool is_of_other_function =
         !has_text(finding, "function", "") && !has_text(lead, "function", "") &&
         !has_text(lead, "function", "(other)") && !have_same(finding, lead, "function");
@@ -139,6 +144,14 @@ is_same_loss_of_cluster(const json_t *finding, const json_t *lead)
            have_same(finding, lead, "id") && !has_stopped(finding);
 }
 
+/* A bridge defers at once for a member that it misses, but needs longer to name that member. Redundancy was lost at the deferral. */
+static bool
+is_deferral_of(const json_t *finding, const json_t *lead)
+{
+    return finding_kind_of(finding) == FINDING_DEFERRED && harm_of(lead) == HARM_CLUSTER &&
+           json_is_true(json_object_get(lead, "covered")) && have_same(finding, lead, "bridge");
+}
+
 /* Whether the lead's event has this function or topic. It may have findings of other kinds too. */
 static bool
 has_flow(const json_t *findings, const json_t *lead, const char *flow)
@@ -171,7 +184,8 @@ measure(const json_t *findings, const json_t *lead, const json_t *said)
     for (size_t i = 0; i < json_array_size(findings); i++) {
         const json_t *finding = json_array_get(findings, i);
         if (weigh(finding) >= FINDING_SEVERITY_WARNING &&
-            (has_flows ? is_same_event(finding, lead) : is_same_loss_of_cluster(finding, lead))) {
+            (has_flows ? is_same_event(finding, lead)
+                       : is_same_loss_of_cluster(finding, lead) || is_deferral_of(finding, lead))) {
             const struct wall since = verdict_since_of(finding);
             bool is_milder = json_is_true(json_object_get(finding, "covered")) &&
                              !json_is_true(json_object_get(lead, "covered"));
@@ -277,6 +291,8 @@ add_harm(struct reason *text, const json_t *findings, const json_t *lead, size_t
     case HARM_NONE:
         if (finding_kind_of(lead) == FINDING_TOPIC_UNREAD) {
             reason_add(text, "Topic %s has no subscriber", flow_of(lead));
+        } else if (finding_kind_of(lead) == FINDING_BACKLOG_FILLING) {
+            reason_add(text, "A backlog for %s is filling", link);
         } else if (finding_kind_of(lead) == FINDING_SIBLINGS_DIFFER) {
             reason_add(text, "Siblings differ");
         } else if (finding_kind_of(lead) == FINDING_BRIDGE_CLONED) {
@@ -412,6 +428,16 @@ is_invalid_certificate_of_partner(const json_t *cause)
            strstr(text, "our certificate") == NULL && strstr(text, "CRL ") == NULL;
 }
 
+/* The partner finds our certificate expired, not yet valid or revoked. Its clock or lists may be wrong too. */
+static bool
+is_own_invalid_certificate(const json_t *cause)
+{
+    const char *text = admin_get_text(cause, "cause");
+    enum conn_cause refusal = conn_cause_of_text(text);
+    return conn_cause_is_invalid_certificate(refusal) && is_distrust_of_link(cause, refusal) &&
+           strstr(text, "our certificate") != NULL;
+}
+
 /* No bridge can tell whose files are the right ones. `also_on` has a sibling once for each of its differences. */
 static void
 add_differing_siblings(struct reason *text, const json_t *cause)
@@ -472,8 +498,10 @@ add_party(struct reason *text, const json_t *findings, const json_t *cause)
         break;
     case PARTY_PARTNER_BRIDGE:
         reason_add(text, "The fault is at the bridge of %s%s", partner,
-            is_distrust_of_link(cause, CONN_CAUSE_UNTRUSTED_BY_PARTNER) ? ", or in our certificate"
-                                                                        : "");
+            is_distrust_of_link(cause, CONN_CAUSE_UNTRUSTED_BY_PARTNER) ||
+                    is_own_invalid_certificate(cause)
+                ? ", or in our certificate"
+                : "");
         /* The partner's report names no cause, and it also loses publications to a slow link. */
         if (finding_kind_of(cause) == FINDING_PARTNER_TOPICS_FAILING && flow_of(cause)[0] == '\0') {
             reason_add(text, ", or on the path to it");

@@ -271,8 +271,8 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
         [TOPIC_DISK_FAILED] =
             "check the free space, the speed and the health of the disk of state_dir",
         [TOPIC_UNCERTAIN] = ("unless either side has disabled the link, look for a bridge that was "
-                             "killed or stalled, or a server that was cut off; stop bridges with "
-                             "TERM"),
+                             "killed or stalled, a server that was cut off, or a subscriber of a "
+                             "kept topic that has left; stop bridges with TERM"),
     };
     /* Losses are the partner's, and are listed once: with the link, or with the session that stands for it. */
     struct admin_link whole = *link;

@@ -55,7 +55,7 @@ static const struct {
     { "a covered link", "[" FINDING("link-down", "warning", ",'covered':true,'bridge':'us-2'") "]", "warning", 1, "path",
         "Traffic passes with less redundancy, since 09:42 UTC (4 min). The fault is on the path to eu, or at its end: on us-2, why" },
     { "a filling backlog beside it", "[" FINDING("link-down", "warning", ",'covered':true") "," FINDING("backlog-filling", "warning", "") "]",
-        "warning", 2, "bridge", "Bridge us-1 needs attention, since 09:42 UTC (4 min). The fault is in our bridge us-1: why" },
+        "warning", 2, "bridge", "A backlog for eu is filling, since 09:42 UTC (4 min). The fault is in our bridge us-1: why" },
     { "an expiring certificate beside it", "[" FINDING("link-down", "warning", ",'covered':true") "," FINDING("certificate-expiring", "warning", "") "]",
         "warning", 2, "bridge", "Bridge us-1 needs attention, since 09:42 UTC (4 min). The fault is in our bridge us-1: why" },
     { "a diverged table beside it", "[" FINDING("link-down", "warning", ",'covered':true") "," FINDING("table-diverged", "warning", "") "]",
@@ -119,6 +119,14 @@ static const struct {
         "Traffic with eu is interrupted, since 09:42 UTC (4 min). The fault is in our bridge us-1: certificate verify failed: CRL has expired" },
     { "our certificate that a partner refuses", "[" FINDING("reconnect-failing", "warning", ",'party':'partner_bridge','cause':'it does not trust ours'") "]", "warning", 1, "partner_bridge",
         "Bridge us-1 needs attention, since 09:42 UTC (4 min). The fault is at the bridge of eu, or in our certificate: it does not trust ours" },
+    { "a loss that outlasts its outage", "[" FINDING("partner-unreachable", "warning", ",'stopped':true,'cause':'over'") ","
+        FINDING("function-lost", "failed", ",'function':'a','direction':'import','explained_by':'partner-unreachable'") "]", "failed", 2, "partner_cluster",
+        "a of eu is failing, since 09:42 UTC (4 min). The link is fine; the fault is in the cluster of eu: why" },
+    { "a deferral before its member is named", "[" FINDING("member-disconnected", "warning", ",'covered':true,'since':'2026-03-05T09:45:00Z'") ","
+        FINDING("deferred", "warning", "") "]", "warning", 2, "cluster",
+        "Traffic passes with less redundancy, since 09:42 UTC (4 min). The fault is in our cluster: why" },
+    { "our revoked certificate", "[" FINDING("link-down", "failed", ",'party':'partner_bridge','cause':'our certificate is revoked'") "]", "failed", 1, "partner_bridge",
+        "Traffic with eu is interrupted, since 09:42 UTC (4 min). The fault is at the bridge of eu, or in our certificate: our certificate is revoked" },
     { "our new certificate that a partner refuses", "[" FINDING("certificate-not-accepted", "warning", "") "]", "warning", 1, "partner_bridge",
         "Bridge us-1 needs attention, since 09:42 UTC (4 min). The fault is at the bridge of eu, or in our certificate: why" },
     { "our expired certificate, which a sibling refuses", "[" FINDING("sibling-unreachable", "warning", ",'subject':'us-2','party_link':'us-1'") "]", "warning", 1, "bridge",
