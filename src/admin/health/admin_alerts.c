@@ -177,11 +177,11 @@ have_refusals_ceased(const struct findings *findings, const struct bridge_link_s
     /* A link that has become idle has no success to show its recovery, so the ledger's shortest silence counts too. */
     const struct counter_growth growth = counter_log_read(
         &findings->counters, "refused calls", link->name, refused, 0, findings->now.mono);
-    /* The refusals of an outage end with that outage. */
+    /* The refusals of an outage end with that outage. The last of them are counted a round after it. */
     const struct instant down_at = NOTED_LATELY(findings, link_notes, link->name)->down_at;
     bool is_repaired =
         findings_is_link_heard(link) && down_at.ns != 0 &&
-        growth.age_ns + ADMIN_ALERTS_ROUND_NS >= instant_between(down_at, findings->now.mono);
+        growth.age_ns + 2 * ADMIN_ALERTS_ROUND_NS >= instant_between(down_at, findings->now.mono);
     return findings_has_recovered(findings, link->name, successes, refused) || is_repaired ||
            growth.age_ns > baseline_silence_ns(0);
 }

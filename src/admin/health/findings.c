@@ -361,8 +361,9 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     fault.item_cause =
         finding->party != PARTY_OF_ROW ? finding->party : finding_row(finding->kind)->party;
     fault.is_item_known = findings_may_be_restored(admin);
-    /* A stopped topic has a delay only while it awaits its return after a fault. */
-    fault.is_item_leaving = finding->kind == FINDING_TOPICS_STOPPED && finding->alert_delay_s > 0;
+    /* A stopped topic has a delay only while its way is open: after a fault, or between two breaks. */
+    fault.is_item_leaving = finding_row(finding->kind)->harm == HARM_TOPICS &&
+                            finding->topic.size > 0 && finding->alert_delay_s > 0;
     /* An alert that fires already must not look resolved. */
     const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)
                                     ? alert_book_tell(&admin->alerts.book, &fault, findings->now)

@@ -491,12 +491,13 @@ find_last_error(const struct ledger_entry *entry)
     return last;
 }
 
-/* Whether the function's last error was a refusal during an outage of its link, which has since been up for some seconds. */
+/* Whether `error` is the function's last, and of an outage of its link, which has since been up for some seconds. */
 static bool
-has_outage_ended(const struct draft *draft, const struct ledger_entry *entry)
+has_outage_ended(
+    const struct draft *draft, const struct ledger_entry *entry, const struct ledger_error *error)
 {
-    const struct ledger_error *error = find_last_error(entry);
-    if (draft->finding.link.size == 0 || error == NULL || !has_code(error, CALL_LINK_DOWN)) {
+    if (draft->finding.link.size == 0 || error == NULL || error != find_last_error(entry) ||
+        !has_code(error, CALL_LINK_DOWN)) {
         return false;
     }
     const struct bridge_link_stats link = bridge_link_stats(draft->admin->bridge, draft->flow.link);
@@ -523,7 +524,8 @@ report_deviation(struct admin_state *state, const struct usage_row *row,
         describe_slowness(draft.admin, &draft.finding, &draft.cause, row);
     } else {
         describe_failures(&draft, status);
-        draft.finding.has_ended |= has_outage_ended(&draft, &row->ledger_item->entry);
+        draft.finding.has_ended |=
+            has_outage_ended(&draft, &row->ledger_item->entry, status->error);
         if (omits_calls(&row->ledger_item->entry, status)) {
             reason_add(&draft.cause, "; calls with other errors are left out");
         }

@@ -101,6 +101,28 @@ TEST_LOOP(the_refusals_of_an_outage_have_stopped_once_the_link_is_back, 0, 2)
     admin_history_free(&admin.history);
 }
 
+TEST(a_short_outage_does_not_stop_the_errors_of_a_provider)
+{
+    const struct call_error error = { .code = CALL_LINK_DOWN };
+    open_flows(SITE_COUNT);
+    use_function("a.f");
+    call_for(20, "a.f", 10, "{\"error\":\"no\",\"error_type\":\"ValueError\"}");
+    const struct function_use *use =
+        LIST_FIRST(struct function_use, &admin.state->uses.all, in_all);
+    const struct call_record refused = { .direction = POLICY_IMPORT,
+        .session = use->session,
+        .function = SPAN("a.f"),
+        .route_id = use->row->route_id,
+        .result = call_result_index(error.code),
+        .started_at = rig.now.mono,
+        .error = &error };
+    ck_assert_ptr_nonnull(usage_count(&admin.state->usage, &refused, rig.now));
+    watch(1);
+    bridge_session(us(), TO_HUB)->protocol.stats.up_since = rig.now.mono;
+    watch(15);
+    ck_assert(json_is_false(json_object_get(find_finding("function-failing"), "stopped")));
+}
+
 /* The first finding comes before the answer to its inquiry. */
 TEST(a_withdrawal_blames_no_cluster_before_the_partner_has_named_its_cause)
 {
