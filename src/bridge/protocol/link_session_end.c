@@ -7,6 +7,7 @@
  */
 #include "base/check.h"
 #include "base/minmax.h"
+#include "base/printable.h"
 #include "base/utf8.h"
 #include "bridge/protocol/link_field.h"
 #include "bridge/protocol/link_flow.h"
@@ -26,7 +27,9 @@ link_session_compose(char text[LINK_REASON_SIZE], struct span what, struct span 
                 character = SPAN("?");
             }
             if (character.size >= LINK_REASON_SIZE - used) {
-                text[used] = '\0';
+                size_t kept =
+                    printable_cut(span_from(text, used), LINK_REASON_SIZE - sizeof("...")).size;
+                memcpy(&text[kept], "...", sizeof("..."));
                 return;
             }
             memcpy(&text[used], character.data, character.size);

@@ -205,6 +205,7 @@ TEST(reason_is_printable_and_cut)
     const char *text = session.stats.last_reason;
     ck_assert_int_eq(strncmp(text, "a?[2J?\xc3\xa9?x", 10), 0);
     ck_assert_uint_eq(strlen(text), sizeof(session.stats.last_reason) - 1);
+    ck_assert_str_eq(text + strlen(text) - 4, "x...");
 }
 
 TEST(fail_ends_the_session)
