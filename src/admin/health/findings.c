@@ -311,7 +311,7 @@ keep_pending(struct admin_bridge *admin, const struct finding *finding, struct a
 
 /*
  * A fault that has changed its form must not look resolved, so its former alert stays while the new one is pending. A server's fault
- * can get worse, and a partner's report ends when another of its bridges takes over.
+ * can get worse. A partner's report begins when its last topic for us stops, and ends when another of its bridges takes over.
  */
 static void
 keep_former_alert(struct admin_bridge *admin, struct finding finding)
@@ -321,6 +321,8 @@ keep_former_alert(struct admin_bridge *admin, struct finding finding)
         finding.kind = FINDING_SERVER_NOT_DIALED;
     } else if (finding.kind == FINDING_TOPICS_STOPPED && finding.party == PARTY_PARTNER_BRIDGE) {
         finding.kind = FINDING_PARTNER_TOPICS_FAILING;
+    } else if (finding.kind == FINDING_PARTNER_TOPICS_FAILING && finding.topic.size > 0) {
+        finding.kind = FINDING_TOPICS_STOPPED;
     } else {
         return;
     }
@@ -424,6 +426,10 @@ findings_report_clock(
     bool is_ahead = offset_ns > 0;
     reason_set(&cause, "the clock of %s is %.0f s %s", whose,
         (double)offset_ns / (is_ahead ? 1e9 : -1e9), is_ahead ? "ahead" : "behind");
+    /* A member's offset comes from the times of its messages, without a round trip, so their delay looks the same. */
+    if (!is_partner && !is_ahead) {
+        reason_add(&cause, ", or an overload delays its messages that long");
+    }
     NOTE(findings, clock_notes, SPAN_NONE)->differs[is_partner][is_ahead] = true;
     /* If a member and a partner both differ in the same direction, this host's clock is the wrong one. */
     bool is_own = NOTED_LAST(findings, clock_notes, SPAN_NONE)->differs[!is_partner][is_ahead];

@@ -80,6 +80,31 @@ findings_is_backlog_unread(const struct admin_link *link, const struct backlog_v
     return false;
 }
 
+/* By link and rule: whose fault has filled the backlog. */
+struct filling_notes {
+    enum finding_party party;
+};
+
+/* A backlog stays full for a time after the repair, and keeps its party meanwhile. */
+static enum finding_party
+party_of_filling(struct admin_bridge *admin, const struct admin_link *link,
+    const struct backlog_view *stream, bool is_unread)
+{
+    struct findings *findings = &admin->alerts.findings;
+    const struct span name = link->stats.name;
+    enum finding_party party = PARTY_OF_ROW;
+    if (is_unread) {
+        party = PARTY_PARTNER_CLUSTER;
+    } else if (!link->is_up && !link->stats.disabled && !link->stats.drained) {
+        party = findings_party_of_end(admin, &link->stats);
+    } else if (link->is_up &&
+               (stream->state == KEEP_CATCHING_UP || stream->state == KEEP_NO_CARRIER)) {
+        party = NOTED_LAST(findings, filling_notes, name, .detail = stream->rule_id)->party;
+    }
+    NOTE(findings, filling_notes, name, .detail = stream->rule_id)->party = party;
+    return party;
+}
+
 static void
 check_stream(
     struct admin_bridge *admin, const struct admin_link *link, const struct backlog_view *stream)
@@ -108,9 +133,9 @@ check_stream(
             " %% of keep.size or keep.for (%s)",
             stream->books.waiting, admin_backlog_used_percent(stream), state);
         struct finding finding = { FINDING_BACKLOG_FILLING, .cause = cause.text,
-            .alert_item = stream->rule_id };
+            .alert_item = stream->rule_id,
+            .party = party_of_filling(admin, link, stream, is_unread) };
         if (is_unread) {
-            finding.party = PARTY_PARTNER_CLUSTER;
             finding.remedy = "unless a block keeps the topic from its readers, ask the partner to "
                              "start its subscriber, or raise keep.size and "
                              "keep.for; else the oldest publications will be lost";

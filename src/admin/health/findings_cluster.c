@@ -53,7 +53,8 @@ describe_check(const struct member_node *node, struct span own_url, enum finding
         return true;
     case MEMBER_CHECK_NOT_DIALED:
         *kind = FINDING_SERVER_NOT_DIALED;
-        reason_add(cause, "cannot be dialed, so it gets no publications and one call at a time: ");
+        reason_add(cause, "cannot be dialed by this bridge, which therefore sends it no "
+                          "publications, and one call at a time: ");
         findings_add_dial_errors(cause, node);
         return true;
     }

@@ -470,6 +470,14 @@ have_losses_stopped(struct findings *findings, struct span key, struct instant n
     return age_ns > max_u64(ONGOING_NS, 2 * notes->pause_ns);
 }
 
+/* The findings of a link's losses share their subject, but each kind of loss has its own start. Each round must ask. */
+static struct instant
+start_of_loss(struct findings *findings, struct span key)
+{
+    const struct finding about = { .kind = FINDING_PUBLICATIONS_LOST, .subject = key };
+    return findings_first_seen(findings, &about, TIMER_FOUND);
+}
+
 /* All losses of a link share one alert, whose message grows in `summary`. true: one of them is recent, and not the partner's own fault. */
 static bool
 check_losses(struct admin_bridge *admin, const struct admin_link *link,
@@ -516,6 +524,7 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
                 &admin->alerts.findings, span_from_text(key.text), link->now.mono, age_ns),
             .is_uncertain = is_result(result, TOPIC_UNCERTAIN),
             .needs_repair = is_result(result, TOPIC_DISK_FAILED),
+            .since = start_of_loss(&admin->alerts.findings, span_from_text(key.text)),
         };
         bool is_of_path = finding.party == PARTY_PATH;
         blame_closing(&admin->alerts.findings, link, age_ns, &finding);

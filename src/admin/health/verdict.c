@@ -385,7 +385,9 @@ static const char *
 party_bridge_of(const json_t *cause)
 {
     uint32_t kind = finding_kind_of(cause);
-    bool is_subject = kind != FINDING_KIND_COUNT && finding_row(kind)->is_about_bridge;
+    /* The `bridge` of a clone's finding is the address of its reporter, which may be the original. */
+    bool is_subject = kind == FINDING_BRIDGE_CLONED ||
+                      (kind != FINDING_KIND_COUNT && finding_row(kind)->is_about_bridge);
     return admin_get_text(cause, names_bridge(cause) ? "party_link"
                                  : is_subject        ? "subject"
                                                      : "bridge");

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_backlog_health.c - a finding about the losses of a backlog names the party that has caused them. */
 #include "admin/views/admin_topics.h"
+#include "config/value/value.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/keep_world.h"
 #include "tests/support/test.h"
@@ -157,5 +158,37 @@ TEST(the_partner_hears_of_sent_publications_that_expire_for_lack_of_its_subscrib
     ck_assert_ptr_nonnull(strstr(text_of("publications-lost", "cause"), "uncertain"));
     ck_assert_ptr_nonnull(strstr(text_of("publications-lost", "remedy"), "subscriber running"));
     ck_assert(bridge_link(us(), TO_EU)->topics.export_fails);
+    findings_destroy(&admin.alerts.findings);
+}
+
+TEST(a_backlog_that_catches_up_keeps_the_party_that_has_filled_it)
+{
+    open_with_backlog("topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1m}, ") "}\n", "ab");
+    admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &no_alerts };
+    pass(45 * SEC_NS);
+    run(2);
+    ck_assert_str_eq(text_of("backlog-filling", "party"), "partner_cluster");
+    send_interest("a.#");
+    run(4);
+    ck_assert_ptr_nonnull(strstr(text_of("backlog-filling", "cause"), "catching up"));
+    ck_assert_str_eq(text_of("backlog-filling", "party"), "partner_cluster");
+    findings_destroy(&admin.alerts.findings);
+}
+
+TEST(a_loss_is_not_dated_from_an_earlier_one_of_another_kind)
+{
+    open_with_backlog("topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1h}, ") "}\n", "");
+    admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &no_alerts };
+    uint64_t *results = bridge_session(us(), TO_EU)->topics.counters[POLICY_EXPORT].results;
+    run(1);
+    results[TOPIC_UNCERTAIN]++;
+    pass(20 * SEC_NS);
+    run(5);
+    results[TOPIC_RATE_LIMITED]++;
+    run(1);
+    ck_assert_ptr_nonnull(strstr(text_of("publications-lost", "cause"), "limits.rate"));
+    struct wall since = { 0 };
+    ck_assert_int_eq(value_read_time(text_of("publications-lost", "since"), &since), VALUE_OK);
+    ck_assert_int_eq(since.ns, rig.now.wall.ns);
     findings_destroy(&admin.alerts.findings);
 }

@@ -339,3 +339,17 @@ TEST(a_topic_that_returns_late_after_a_break_ends_no_acknowledgement)
     ck_assert_int_ne(alert->acknowledged_at.ns, 0);
     ck_assert_ptr_null(strstr(alert->message, "a.y"));
 }
+
+TEST(a_stopped_topic_alerts_until_the_partners_report_does)
+{
+    open_flows(SITE_COUNT);
+    use_topic();
+    (void)plant(HUB_RULE);
+    watch(80);
+    for (int second = 0; second < 40; second++) {
+        bridge_report_export_fault(rig.bridges[HUB].bridge, DOWNSTREAM, true);
+        watch(1);
+        ck_assert(fires("partner-topics-failing") || fires("topics-stopped"));
+    }
+    ck_assert(fires("partner-topics-failing") && !fires("topics-stopped"));
+}

@@ -103,6 +103,8 @@ static const struct {
         FINDING("calls-refused", "failed", ",'function':'eu.a','direction':'import','party':'partner_cluster','explained_by':'function-lost'") ","
         FINDING("function-failing", "failed", ",'function':'eu.b','direction':'import'") "]", "failed", 2, "partner_cluster",
         "eu.a is failing, since 09:42 UTC (4 min). The link is fine; the fault is in the cluster of eu: why. Also: eu.b is failing" },
+    { "a sibling's clone", "[" FINDING("bridge-cloned", "warning", ",'bridge':'ws://a:1','subject':'us-2'") "]", "warning", 1, "bridge",
+        "Two bridges have one name, since 09:42 UTC (4 min). The fault is in our bridge us-2: why" },
     { "a partner's clone", "[" FINDING("bridge-cloned", "warning", ",'party':'partner_bridge'") "]", "warning", 1, "partner_bridge",
         "Two bridges have one name, since 09:42 UTC (4 min). The fault is at the bridge of eu: why" },
     { "siblings that differ", "[" FINDING("siblings-differ", "warning", ",'also_on':['us-2','us-2','us-3']") "]", "warning", 1, "bridge",
