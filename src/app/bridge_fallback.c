@@ -163,6 +163,9 @@ save_snapshot(struct bridge_fallback *fallback, const struct config_bridge *conf
 
 /* ---- Deferred policies ---- */
 
+/* The author of the reload that reports the files which a start has refused. */
+#define START_AUTHOR "start"
+
 /* A link that is up has received its partner's table. */
 static bool
 has_table(const struct admin_bridge *admin, struct span name)
@@ -285,7 +288,7 @@ report_refused_files(struct bridge_fallback *fallback)
 {
     if (!fallback->is_reported) {
         fallback->is_reported = true;
-        reloader_notify(fallback->admin->admin.reloader, "start");
+        reloader_notify(fallback->admin->admin.reloader, START_AUTHOR);
     }
 }
 
@@ -362,6 +365,10 @@ bridge_fallback_poll(struct bridge_fallback *fallback, const struct config_bridg
     if (revision != fallback->saved_revision && !fallback->is_saving) {
         fallback->saved_revision = revision;
         save_snapshot(fallback, config, policy_store_files(store));
+    }
+    /* Without the snapshot, the start has refused only policies, so a reload of those corrects it. */
+    if (revision > 0 && !fallback->uses_snapshot) {
+        reloader_forget_refusal(fallback->admin->admin.reloader, START_AUTHOR);
     }
     bool is_unsettled = policy_store_status(store)->deferred_count > 0 ||
                         fallback->has_refused_policy || fallback->refusal.text[0] != '\0';

@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "host/loop/log_sink.h"
 
@@ -109,6 +110,7 @@ note_refusal(struct reloader *reloader, const void *next)
     if (status->outcome == RELOADER_APPLIED) {
         return;
     }
+    memcpy(status->refused_author, status->author, sizeof(status->author));
     if (status->outcome == RELOADER_REFUSED) {
         reason_set(&status->refusal, "%s (mpregctl reload)", status->reason);
     } else {
@@ -243,6 +245,16 @@ reloader_notify(struct reloader *reloader, const char *author)
     const struct reloader_request request = { .author = span_from_text(author) };
     if (!reloader_begin(reloader, &request)) {
         reloader->again = author;
+    }
+}
+
+void
+reloader_forget_refusal(struct reloader *reloader, const char *author)
+{
+    struct reloader_status *status = &reloader->status;
+    if (strcmp(status->refused_author, author) == 0) {
+        status->refusal = (struct reason){ "" };
+        status->refused_digest[0] = '\0';
     }
 }
 

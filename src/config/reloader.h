@@ -103,12 +103,16 @@ struct reloader_status {
     struct reason refusal;
     /* The SHA-256 of the main file of that reload. Empty: nothing was refused, or that file did not load. */
     char refused_digest[SHA256_TEXT_SIZE + 1];
+    char refused_author[RELOADER_AUTHOR_MAX + 1]; /* of that reload */
     /* Keys whose value in the files is not the one in use, since they need a restart. */
     size_t restart_count;
     uint64_t counts[RELOADER_OUTCOMES]; /* since start */
 };
 
 const struct reloader_status *reloader_status(const struct reloader *reloader);
+
+/* Forget the refusal of the last reload, if that had this author. */
+void reloader_forget_refusal(struct reloader *reloader, const char *author);
 
 /* Of the last one that was loaded, also warnings. Not while LOADING. */
 struct yaml_errors *reloader_errors(struct reloader *reloader);

@@ -443,6 +443,15 @@ class DefaultStartTest(FallbackCase):
             self.assertNotRegex(self.bridge.get("/v1/findings"), "was refused|not in use")
             self.assertEqual(self.bridge.stop(), 0)
 
+    def test_a_reload_of_the_corrected_policy_alone_ends_the_alert_of_the_start(self):
+        self.world.write("us.yaml", POLICY + FAILING_TEST)
+        self.start()
+        self.await_refusal()
+        await_that("the start's reload is refused", lambda: self.status()["refused_digest"])
+        self.world.write("us.yaml", POLICY)
+        self.ctl("policy", "reload")
+        self.await_files_in_use()
+
     def test_an_outdated_test_stops_no_start_and_no_reload(self):
         self.world.write("us.yaml", POLICY.replace("import:", "    - {id: trial, match: {function: a}, valid: {until: 2020-01-01}, action: accept}\nimport:")
                          + "tests: [{name: trial, export: {function: a}, expect: {action: accept}}]\n")
