@@ -194,7 +194,8 @@ struct bridge_link_stats {
     uint32_t penalty; /* of its flaps, decayed */
     bool damped;      /* what comes over it is the last choice, for: */
     uint64_t damped_for_ns;
-    uint64_t diverged_ns; /* for so long our table is not what the far side means; 0: it is */
+    bool is_damped_for_other; /* for the flaps of another bridge than last_far_bridge */
+    uint64_t diverged_ns;     /* for so long our table is not what the far side means; 0: it is */
     const struct probe_config *probe_configs;
     const struct probe *probes; /* one for each of these */
     uint32_t probe_count;

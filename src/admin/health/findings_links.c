@@ -486,7 +486,10 @@ check_session(struct admin_bridge *admin, const struct bridge_link_stats *sessio
         report(admin, FINDING_LINK_STALLS, session, cause.text, LINK_STALL_ADVICE);
     }
     if (session->damped) {
-        reason_set(&cause, "link %s is damped for %" PRIu64 " s: it broke too often", label.text,
+        reason_set(&cause, "link %.*s%s is damped for %" PRIu64 " s more: it broke too often",
+            SPAN_ARGS(session->is_damped_for_other ? session_name_link(session->name)
+                                                   : span_from_text(label.text)),
+            session->is_damped_for_other ? " (a bridge that is not connected)" : "",
             session->damped_for_ns / SEC_NS);
         report_breaks(admin, FINDING_LINK_DAMPED, session, cause.text);
     }

@@ -169,6 +169,7 @@ describe_state(const struct bridge *bridge, const struct session *session)
         .penalty = damping_penalty(damping, &bridge->config.live.link_damping, bridge->now.mono),
         .damped = is_damped,
         .damped_for_ns = is_damped ? until(bridge, damping_reuse_at(damping)) : 0,
+        .is_damped_for_other = is_damped && !penalties_are_of_last_bridge(bridge, session),
         .diverged_ns = diverged_since.ns == INSTANT_NEVER.ns
                            ? 0
                            : instant_between(diverged_since, bridge->now.mono),

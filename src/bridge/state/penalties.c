@@ -15,10 +15,22 @@ find_by_owner(const struct link *link, uint64_t owner)
     return NULL;
 }
 
+static uint64_t
+owner_of(const struct bridge *bridge, struct span name)
+{
+    return hash_bytes(&bridge->hash_key, name) | 1;
+}
+
+bool
+penalties_are_of_last_bridge(const struct bridge *bridge, const struct session *session)
+{
+    return session->penalties.owner == owner_of(bridge, session->protocol.last_bridge);
+}
+
 void
 penalties_assign(struct bridge *bridge, struct session *session)
 {
-    uint64_t owner = hash_bytes(&bridge->hash_key, session->protocol.far.bridge) | 1;
+    uint64_t owner = owner_of(bridge, session->protocol.far.bridge);
     uint64_t predecessor = session->penalties.owner;
     if (owner == predecessor) {
         return;

@@ -13,6 +13,7 @@
 #ifndef BRIDGE_STATE_PENALTIES_H
 #define BRIDGE_STATE_PENALTIES_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct bridge;
@@ -24,5 +25,8 @@ struct penalties {
 
 /* A remote bridge has greeted. Call this after the failures of the previous session are counted. */
 void penalties_assign(struct bridge *bridge, struct session *session);
+
+/* Whether the session has the penalties of the bridge that has greeted it last. That bridge may have taken them to another session. */
+bool penalties_are_of_last_bridge(const struct bridge *bridge, const struct session *session);
 
 #endif

@@ -182,3 +182,17 @@ TEST(a_bridge_keeps_its_penalty_in_another_session)
     ck_assert(!session_stats(1).damped);
     ck_assert_uint_gt(session_stats(1).penalty, 0);
 }
+
+TEST(a_session_that_holds_the_penalty_of_an_absent_bridge_says_so)
+{
+    rig.link_damping = damping;
+    start(2, "nowhere");
+    uint32_t stable = join_with_f("eu-1");
+    flap_until_damped("eu-2");
+    ck_assert(session_stats(1).damped && !session_stats(1).is_damped_for_other);
+    disconnect(stable);
+    await_dial(1);
+    (void)answer_dial(1, "eu-1");
+    ck_assert(span_is(session_stats(0).last_far_bridge, "eu-1"));
+    ck_assert(session_stats(0).is_damped_for_other);
+}
