@@ -26,7 +26,7 @@ void
 flow_table_remove(struct flow_table *table, struct known_flow *known)
 {
     const struct span texts[] = { known->is.name, known->is.remote_name, known->is.origin,
-        known->partner, known->party_federation, known->member };
+        known->partner, known->party_federation, known->obstacle, known->member };
     for (size_t i = 0; i < COUNT_OF(texts); i++) {
         mem_give_copy(&table->mem, texts[i]);
     }

@@ -39,6 +39,7 @@ struct known_flow {
         stopped_since;        /* an obstacle appeared, and nothing has arrived since; or .ns 0 */
     enum finding_party party; /* of that obstacle */
     struct span party_federation; /* owned */
+    struct span obstacle;         /* its text, unless it is our own link; owned */
     struct span member;           /* the URL of its subscriber's server or node; owned */
     bool is_cut_off;              /* its last subscriber went when that member stopped answering */
 };

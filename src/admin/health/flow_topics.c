@@ -325,6 +325,16 @@ static void
 check_idle(struct flow_round *round, struct known_flow *known, const struct topic_rule_view *rule)
 {
     struct flow_fault fault = find_fault(round, &known->is, rule);
+    /* A link that is silent, and not down yet, has no finding. The obstacle that it last showed stands until then. */
+    if (fault.is_own_link && fault.cause == LINK_CAUSE_DOWN && round->links[known->is.link].is_up &&
+        known->stopped_since.ns != 0 && known->obstacle.size > 0) {
+        fault = (struct flow_fault){ .party = known->party };
+        reason_set(&fault.text, "%.*s", SPAN_ARGS(known->obstacle));
+        reason_set(&fault.federation, "%.*s", SPAN_ARGS(known->party_federation));
+    }
+    flow_table_set_text(round->table, &known->obstacle,
+        fault.party == PARTY_OF_ROW || fault.is_own_link ? SPAN_NONE
+                                                         : span_from_text(fault.text.text));
     /* Our own closed link is intended. And only its subscribers can tell whether a topic in transit has ended by agreement. */
     if ((fault.is_own_link && fault.cause == LINK_CAUSE_DISABLED) ||
         (fault.cause == LINK_CAUSE_POLICY && known->member.size == 0)) {

@@ -56,7 +56,8 @@ TEST(the_alert_of_a_stopped_topic_outlasts_a_silence_of_the_link)
     reachability->state = REACHABILITY_SILENT;
     reachability->unreachable_at = INSTANT_NEVER;
     admin_alerts_run_round(&admin, rig.now);
-    ck_assert_ptr_null(find_finding("topics-stopped"));
+    admin_alerts_run_round(&admin, rig.now);
+    expect_verdict("at the bridge of hub: link hub: topic a.x of ap does not arrive: the policy");
     ck_assert(fires("topics-stopped"));
 }
 
