@@ -286,10 +286,12 @@ update_refusal(struct bridge_fallback *fallback)
 static void
 report_refused_files(struct bridge_fallback *fallback)
 {
-    if (!fallback->is_reported) {
-        fallback->is_reported = true;
-        reloader_notify(fallback->admin->admin.reloader, START_AUTHOR);
+    struct reloader *reloader = fallback->admin->admin.reloader;
+    /* An operator's refused reload has done that already, and its refusal must stay the operator's. */
+    if (!fallback->is_reported && reloader_status(reloader)->refusal.text[0] == '\0') {
+        reloader_notify(reloader, START_AUTHOR);
     }
+    fallback->is_reported = true;
 }
 
 /* Each link is a change of its own, so that one that is down or refused holds up no other. */

@@ -93,9 +93,13 @@ party_of_filling(struct admin_bridge *admin, const struct admin_link *link,
     struct findings *findings = &admin->alerts.findings;
     const struct span name = link->stats.name;
     enum finding_party party = PARTY_OF_ROW;
+    /* A link without a cause of its end has not been up since this bridge's start. */
+    bool is_closed_here = link->stats.disabled || link->stats.drained ||
+                          bridge_is_stopping(admin->bridge) ||
+                          link->stats.session->last_cause == CONN_CAUSE_NONE;
     if (is_unread) {
         party = PARTY_PARTNER_CLUSTER;
-    } else if (!link->is_up && !link->stats.disabled && !link->stats.drained) {
+    } else if (!link->is_up && !is_closed_here) {
         party = findings_party_of_end(admin, &link->stats);
     } else if (link->is_up &&
                (stream->state == KEEP_CATCHING_UP || stream->state == KEEP_NO_CARRIER)) {

@@ -325,7 +325,7 @@ static void
 check_idle(struct flow_round *round, struct known_flow *known, const struct topic_rule_view *rule)
 {
     struct flow_fault fault = find_fault(round, &known->is, rule);
-    /* A link that is silent, and not down yet, has no finding. The obstacle that it last showed stands until then. */
+    /* A silent link answers no inquiry, so the last obstacle stands until the link counts as down. */
     if (fault.is_own_link && fault.cause == LINK_CAUSE_DOWN && round->links[known->is.link].is_up &&
         known->stopped_since.ns != 0 && known->obstacle.size > 0) {
         fault = (struct flow_fault){ .party = known->party };
