@@ -59,6 +59,13 @@ TEST(the_alert_of_a_stopped_topic_outlasts_a_silence_of_the_link)
     admin_alerts_run_round(&admin, rig.now);
     expect_verdict("at the bridge of hub: link hub: topic a.x of ap does not arrive: the policy");
     ck_assert(fires("topics-stopped"));
+    /* A bridge that has not seen the obstacle has no finding, and still keeps the alert. */
+    LIST_EACH (struct known_flow, known, &admin.state->flows.all, in_all) {
+        flow_table_set_text(&admin.state->flows, &known->obstacle, SPAN_NONE);
+    }
+    admin_alerts_run_round(&admin, rig.now);
+    ck_assert_ptr_null(find_finding("topics-stopped"));
+    ck_assert(fires("topics-stopped"));
 }
 
 /* The hub withdraws the function when the link returns, and a round comes before the recorder has seen that. */
@@ -315,13 +322,13 @@ TEST(the_refusals_of_an_outage_keep_its_party_and_start_after_the_repair)
     json_decref(down);
 }
 
-/* The origin's rule stops a.x. Only the break interrupts a.y, which comes again some seconds after the link. */
+/* The hub's rule stops a.x, so its alert is the link's. Only the break interrupts a.y, which is slow to return. */
 TEST(a_topic_that_returns_late_after_a_break_ends_no_acknowledgement)
 {
     open_flows(SITE_COUNT);
     for (int i = 0; i < 90; i++) {
         if (i == 6) {
-            (void)plant(ORIGIN_RULE);
+            (void)plant(HUB_RULE);
         }
         publish_at_ap();
         rig_peer_publish(
@@ -332,9 +339,20 @@ TEST(a_topic_that_returns_late_after_a_break_ends_no_acknowledgement)
     ck_assert(fires("topics-stopped"));
     (void)alert_book_acknowledge(&admin.alerts.book, span_from_text(alert->id), rig.now.wall);
     cut(US, HUB);
-    judge_for(50);
+    judge_for(42);
     rig.bridges[HUB].unreachable = false;
-    judge_for(30);
+    bool was_awaited = false;
+    for (int i = 0; i < 60; i++) {
+        judge_for(1);
+        const json_t *list = findings_list(&admin.alerts.findings);
+        for (size_t at = 0; at < json_array_size(list); at++) {
+            const json_t *finding = json_array_get(list, at);
+            /* An outage that explains the topic would keep it out of the alert anyway. */
+            was_awaited |= span_is(admin_get_span(finding, "topic"), "a.y") &&
+                           admin_get_span(finding, "explained_by").size == 0;
+        }
+    }
+    ck_assert(was_awaited);
     alert = alert_next(&admin.alerts.book.now, NULL);
     ck_assert_str_eq(alert->rule, "topics-stopped");
     ck_assert_int_ne(alert->acknowledged_at.ns, 0);
