@@ -38,13 +38,11 @@ is_cloned(const struct admin_bridge *admin, struct span name)
     return count > 1;
 }
 
-/* Whether to delay the finding until the siblings answer. Only at CRASHES_MIN, or a bridge that dies at each start would never report. */
 static bool
-awaits_siblings(const struct admin_bridge *admin, const struct crashes *crashes)
+awaits_siblings(const struct admin_bridge *admin)
 {
-    return crashes->count == CRASHES_MIN && admin->blocks.is_waiting &&
-           instant_between(admin->admin.started.mono, admin->alerts.findings.now.mono) <
-               SIBLINGS_WAIT_NS;
+    return admin->blocks.is_waiting && instant_between(admin->admin.started.mono,
+                                           admin->alerts.findings.now.mono) < SIBLINGS_WAIT_NS;
 }
 
 /* The series is over when the next crash is overdue, by the ledger's rule for a series of failed calls. */
@@ -52,7 +50,9 @@ static void
 check_own(struct admin_bridge *admin, const struct crashes *crashes)
 {
     const struct instant started = admin->admin.started.mono;
-    if (crashes->count < CRASHES_MIN ||
+    /* The alert waits for the siblings. The finding does so only at CRASHES_MIN, or a bridge that dies at each start would never report. */
+    bool waits = awaits_siblings(admin);
+    if (crashes->count < CRASHES_MIN + waits ||
         instant_between(started, admin->alerts.findings.now.mono) >
             baseline_silence_ns(crashes->period_ns / (crashes->count - 1))) {
         return;
@@ -64,6 +64,7 @@ check_own(struct admin_bridge *admin, const struct crashes *crashes)
         SPAN_ARGS(admin->name), crashes->count, crashes->period_ns / SEC_NS / 60 + 1);
     findings_report(admin,
         &(struct finding){ FINDING_BRIDGE_CRASHING, admin->name, .cause = cause.text,
+            .alert_delay_s = waits ? (uint32_t)(SIBLINGS_WAIT_NS / SEC_NS) : 0,
             .value_billionths = (int64_t)(crashes->count * SEC_NS),
             .since = { started.ns > crashes->period_ns ? started.ns - crashes->period_ns : 0 } });
 }
@@ -107,7 +108,7 @@ check_sibling(struct admin_bridge *admin, const json_t *sibling)
 void
 crashes_check(struct admin_bridge *admin, const struct crashes *own)
 {
-    if (!awaits_siblings(admin, own) && !is_cloned(admin, admin->name)) {
+    if (!is_cloned(admin, admin->name)) {
         check_own(admin, own);
     }
     SIBLINGS_EACH (i, &admin->siblings) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_crashes.c - the copy of a running bridge is no crash of it. */
 #include "admin/health/crashes.h"
-#include "tests/support/flow_world.h"
+#include "tests/support/flow_steps.h"
 #include "tests/support/test.h"
 
 TEST_FIXTURE(set_up, close_flows)
@@ -40,8 +40,10 @@ TEST(neither_a_bridge_nor_its_copy_has_crashed)
     admin.blocks.is_waiting = true;
     ck_assert(!finds_crashes(&own));
     ck_assert(finds_crashes(&(struct crashes){ .count = 4, .period_ns = 60 * SEC_NS }));
+    ck_assert(!fires("bridge-crashing"));
     admin.blocks.is_waiting = false;
     ck_assert(finds_crashes(&own));
+    ck_assert(fires("bridge-crashing"));
     admin.siblings.slots[0].entry = crashing_sibling("us-1");
     ck_assert(!finds_crashes(&own));
 }
