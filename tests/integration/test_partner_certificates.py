@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The certificates of a partner's bridges are watched one by one."""
+import time
 import unittest
+from unittest import mock
 
 from authority import DAY
 from test_siblings import Siblings
@@ -16,6 +18,16 @@ class Unequal(Siblings):
         self.root.issue("us-2", start=-97 * DAY, end=3 * DAY)
 
 
+class Equal(Siblings):
+    """The certificates of us-1 and us-2 end in the same second."""
+
+    def _describe(self):
+        super()._describe()
+        with mock.patch("authority.time.time", return_value=time.time()):
+            for name in "us-1", "us-2":
+                self.root.issue(name, start=-97 * DAY, end=3 * DAY)
+
+
 class PartnerCertificatesTest(unittest.TestCase):
     def test_a_short_certificate_of_one_bridge_hides_no_old_one_of_another(self):
         world = Unequal()
@@ -28,3 +40,16 @@ class PartnerCertificatesTest(unittest.TestCase):
         series = 'mpreg_chain_expiry_seconds{use="links",link="us",side="peer",kind="certificate"}'
         self.assertEqual(world.eu.get("/metrics").count(series), 1)
         self.assertLessEqual(world.eu.metric(series), DAY)
+
+    def test_the_order_of_connections_does_not_decide_which_certificate_comes_first(self):
+        world = Equal()
+        self.addCleanup(world.close)
+
+        def message():
+            texts = [one["message"] for one in world.eu.get_json("/v1/alerts")["alerts"] if one["rule"] == "certificate"]
+            return texts[0] if texts and "also affected" in texts[0] else None
+        for later in world.one, world.two:
+            self.assertEqual(later.stop(), 0)
+            await_that("one certificate is left", lambda: not message())
+            later.start()
+            self.assertRegex(await_that("both are named", message), "^CN=us-1 expires .*; also affected: CN=us-2$")

@@ -315,7 +315,7 @@ follow_items(struct alert *alert, const struct alert_fault *fault)
     } else if (fault->item.size > 0) {
         struct reason text;
         reason_set(&text, "%s%s %s%s", alert->message,
-            alert->item_count == 1 ? "; also affected:" : ",", reason_escape(fault->item).text,
+            alert->item_count == 1 ? ALERT_FURTHER_ITEMS : ",", reason_escape(fault->item).text,
             fault->item_cause == alert->item_cause ? "" : " (another cause)");
         set_message(alert, text.text);
     }

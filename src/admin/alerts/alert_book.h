@@ -19,6 +19,9 @@
 #define ALERT_SUBJECT_SIZE_MAX 96u
 #define ALERT_MESSAGE_SIZE_MAX 255u
 
+/* In a message, these words begin the names of the items after the first. */
+#define ALERT_FURTHER_ITEMS "; also affected:"
+
 /* The last alerts that have ended are kept for reading. Older ones stay while a webhook has not heard of their end. */
 #define ALERTS_PAST_MAX 200u
 

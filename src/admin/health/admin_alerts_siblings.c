@@ -7,6 +7,7 @@
  * asked lists nothing, so a doubt costs a second message, and never the only one.
  */
 #include <inttypes.h>
+#include <limits.h>
 
 #include "admin/views/admin_bridge.h"
 #include "base/hash.h"
@@ -31,9 +32,14 @@ key_of_alert(const struct alert_sender *sender, const struct alert *alert)
 {
     struct reason key = key_of(
         sender, alert->severity, span_from_text(alert->rule), span_from_text(alert->subject));
-    /* Each sibling has its own certificate under one subject. Only the message names it. */
+    /*
+     * Each sibling has its own certificate under one subject. Only the message names it. Further certificates follow in the order of
+     * each bridge's connections, so has_our_items() compares those.
+     */
     if (strcmp(alert->condition, config_condition_name(CONDITION_CERTIFICATE)) == 0) {
-        reason_add(&key, " %s", alert->message);
+        const char *further = strstr(alert->message, ALERT_FURTHER_ITEMS);
+        reason_add(&key, " %.*s", further == NULL ? INT_MAX : (int)(further - alert->message),
+            alert->message);
     }
     return key;
 }

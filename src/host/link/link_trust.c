@@ -128,6 +128,14 @@ link_of_open(const struct link_conn *conn)
     return conn->state == LINK_CONN_OPEN ? tls_session_link(conn->stream.ssl) : SIZE_MAX;
 }
 
+/* The name decides between equal ends, so that siblings name the same item first, whatever the order of their connections. */
+static bool
+ends_before(const struct tls_expiry *item, const struct tls_expiry *other)
+{
+    return item->end.ns != other->end.ns ? item->end.ns < other->end.ns
+                                         : strcmp(item->name, other->name) < 0;
+}
+
 static void
 list_far_items(
     const struct link_host *host, enum tls_item_kind kind, tls_visit_expiry visit, void *owner)
@@ -139,7 +147,7 @@ list_far_items(
         const struct tls_expiry *item =
             link == SIZE_MAX ? NULL : &link_conn_expiries(conn)->of[kind];
         if (item != NULL && item->end.ns != 0 &&
-            (first[link] == NULL || item->end.ns < first[link]->end.ns)) {
+            (first[link] == NULL || ends_before(item, first[link]))) {
             first[link] = item;
         }
     }

@@ -172,6 +172,34 @@ TEST_LOOP(an_alert_about_a_certificate_is_left_only_to_a_sibling_with_the_same_o
 }
 
 static void
+end_certificates(const char *second, const char *third)
+{
+    const char *const names[] = { "CN=eu-1", second, third };
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        const struct alert_fault fault = { SPAN("certificate"), SPAN("links:certificate:eu:peer"),
+            "certificate", "warning", .message = names[i], .item = span_from_text(names[i]) };
+        (void)alert_book_tell(&admin_us.alerts.book, &fault, rig->now);
+    }
+    alert_book_end_round(&admin_us.alerts.book, rig->now);
+}
+
+/* Row 0: the same certificates in another order. Row 1: one that the sibling has not seen. */
+TEST_LOOP(siblings_agree_on_a_partners_certificates_in_any_order, 0, 2)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    end_certificates("CN=eu-2", "CN=eu-3");
+    json_t *sibling =
+        json_pack("{s:s,s:o}", "bridge", "us-0", "sends", admin_alerts_list_sent(&admin_us.alerts));
+    admin_us.siblings.slots[0].entry = sibling;
+    end_certificates("CN=eu-3", _i == 0 ? "CN=eu-2" : "CN=eu-4");
+    ck_assert_int_eq(admin_alerts_is_sent_by_sibling(
+                         &admin_us.alerts.sender, alert_next(&admin_us.alerts.book.now, NULL)),
+        _i == 0);
+    admin_us.siblings.slots[0].entry = NULL;
+    json_decref(sibling);
+}
+
+static void
 stop_topic(struct span topic)
 {
     const struct alert_fault fault = { SPAN("topics-stopped"), SPAN("eu"), "topics", "warning",
