@@ -272,6 +272,21 @@ class GuardTest(FallbackCase):
         self.bridge.await_fact("config.reload_ended", author="start", outcome="refused")
         self.await_whole()
 
+    def test_the_late_reload_of_a_start_leaves_an_operators_refusal_alone(self):
+        self.run_once()
+        self.world.write("us.yaml", POLICY.replace("eu.{name}", "europe.{name}") + GUARD)
+        self.world.eu.kill()
+        try:
+            self.start()
+            self.configure("no_such_key: 1\n")
+            self.ctl("reload", code=1)
+        finally:
+            self.world.eu.start()
+        await_that("the guard has refused", lambda: "guard.withdraw_max" in str(self.status()["reload_refused"]))
+        self.world.write("us.yaml", POLICY + GUARD)
+        self.ctl("policy", "reload")
+        await_that("the error of bridge.yaml stands", lambda: "us-1.yaml" in str(self.status()["reload_refused"]))
+
     def test_a_policy_without_a_guard_is_in_use_at_once(self):
         self.world.write("us.yaml", POLICY)
         self.run_once()

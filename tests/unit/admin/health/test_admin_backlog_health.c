@@ -175,6 +175,22 @@ TEST(a_backlog_that_catches_up_keeps_the_party_that_has_filled_it)
     findings_destroy(&admin.alerts.findings);
 }
 
+/* Row 0: the link has broken. Row 1: it has not been up since the start, so its session has no cause. */
+TEST_LOOP(a_backlog_that_has_aged_before_the_start_is_no_fault_of_the_path, 0, 2)
+{
+    open_with_backlog("topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1m}, ") "}\n", "ab");
+    admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &no_alerts };
+    tell_interest("a.#");
+    rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
+    pass(45 * SEC_NS);
+    if (_i == 1) {
+        bridge_session(us(), TO_EU)->protocol.stats.last_cause = CONN_CAUSE_NONE;
+    }
+    run(2);
+    ck_assert_str_eq(text_of("backlog-filling", "party"), _i == 0 ? "path" : "bridge");
+    findings_destroy(&admin.alerts.findings);
+}
+
 TEST(a_loss_is_not_dated_from_an_earlier_one_of_another_kind)
 {
     open_with_backlog("topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1h}, ") "}\n", "");
