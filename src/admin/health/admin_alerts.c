@@ -115,7 +115,7 @@ judge_state(const struct round *round, const struct bridge_link_stats *link)
     with_state.is_returning = findings_is_link_returning(link);
     reason_set(&message, "Link %.*s is %s%s%s", SPAN_ARGS(link->name),
         findings_name_down_state(link), reason[0] == '\0' ? "" : ": ", reason);
-    findings_add_refused_dial(&message, round->admin, link);
+    findings_add_certificate_faults(&message, round->admin, link);
     if (cover != NULL) {
         reason_add(&message, "; %s carries its traffic", cover);
     }

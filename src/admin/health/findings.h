@@ -150,6 +150,9 @@ enum finding_harm {
 /* The `explained_by` of any finding that a silence covers. */
 #define FINDING_SILENCED "silence"
 
+/* For a revocation list that has expired, or soon will. */
+#define FINDING_EXPIRED_LIST_REMEDY "fetch the authority's new list into `crl_file`"
+
 struct finding_row {
     const char *id;
     const char *group; /* of doctor's checks */
@@ -381,8 +384,8 @@ bool findings_is_link_returning(const struct bridge_link_stats *link);
 /* The state of such a link, for "link eu is …". */
 const char *findings_name_down_state(const struct bridge_link_stats *link);
 
-/* For a link that is down and that the partner dials: add why a recent dial has failed over a certificate, if one has. */
-void findings_add_refused_dial(
+/* For a link that is down: add a recent dial of the partner that has failed over a certificate, and our files that have expired. */
+void findings_add_certificate_faults(
     struct reason *text, const struct admin_bridge *admin, const struct bridge_link_stats *link);
 
 void findings_end_round(struct admin_bridge *admin);

@@ -129,8 +129,8 @@ check_expiry(void *owner, const struct tls_expiry *item)
                     : FINDING_CERTIFICATE_ENDING,
         .subject = span_from_text(item->name),
         .cause = cause.text,
-        .remedy = is_list         ? "fetch the authority's new list into `crl_file`"
-                  : item->of_peer ? "tell the partner"
+        .remedy = is_list                            ? FINDING_EXPIRED_LIST_REMEDY
+                  : item->of_peer                    ? "tell the partner"
                   : item->kind == TLS_ITEM_AUTHORITY ? TLS_AUTHORITY_REMEDY
                                                      : NULL,
         .link = span_from_text(item->link),

@@ -79,14 +79,30 @@ find_refused_dial(const struct admin_bridge *admin, const struct bridge_link_sta
                      link->session->heard_at, admin->alerts.findings.now.mono);
 }
 
+/* Whether the previous round has found an expired list in the `crl_file` that the link uses. */
+static bool
+has_expired_list(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    const struct config_link *config = admin_bridge_link_config(admin, link->index);
+    bool has_own_trust = config != NULL && (config->ca_file != NULL || config->crl_file != NULL);
+    return NOTED_LAST(&admin->alerts.findings, link_notes, has_own_trust ? link->name : SPAN_NONE)
+        ->has_expired_list;
+}
+
 void
-findings_add_refused_dial(
+findings_add_certificate_faults(
     struct reason *text, const struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
     const struct refused_dial *dial = find_refused_dial(admin, link);
     if (dial != NULL) {
         reason_add(text, "; at a recent dial of this bridge, in the partner's name: %s",
             dial->reason.text);
+    }
+    if (findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
+        reason_add(text, "; our certificate has expired, or its authority has");
+    }
+    if (has_expired_list(admin, link) && strstr(text->text, "CRL has expired") == NULL) {
+        reason_add(text, "; a CRL in our crl_file has expired");
     }
 }
 
@@ -127,12 +143,8 @@ findings_party_of_end(const struct admin_bridge *admin, const struct bridge_link
         return PARTY_BRIDGE;
     }
     /* A dialer that an expired list has refused leaves no cause in the session. */
-    const struct findings *findings = &admin->alerts.findings;
-    const struct config_link *config = admin_bridge_link_config(admin, link->index);
-    bool has_own_trust = config != NULL && (config->ca_file != NULL || config->crl_file != NULL);
-    bool has_expired_list =
-        NOTED_LAST(findings, link_notes, has_own_trust ? link->name : SPAN_NONE)->has_expired_list;
-    return conn_cause_is_distrust(cause) || (has_expired_list && cause == CONN_CAUSE_NONE)
+    return conn_cause_is_distrust(cause) ||
+                   (has_expired_list(admin, link) && cause == CONN_CAUSE_NONE)
                ? PARTY_BRIDGE
                : PARTY_PATH;
 }
@@ -194,10 +206,7 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     struct reason cause;
     reason_set(&cause, "link %.*s is %s%s%s", SPAN_ARGS(link->name), findings_name_down_state(link),
         error[0] == '\0' ? "" : ": ", error);
-    findings_add_refused_dial(&cause, admin, link);
-    if (findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
-        reason_add(&cause, "; our certificate has expired, or its authority has");
-    }
+    findings_add_certificate_faults(&cause, admin, link);
     const char *cover = flow_ways_find_cover(admin, link);
     if (cover != NULL) {
         reason_add(&cause, "; %s carries its traffic", cover);
@@ -210,6 +219,8 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     if (dial != NULL) {
         reason_set(&of_dial, "if the partner confirms that dial: %s", link_remedy(dial->cause));
         remedy = of_dial.text;
+    } else if (error[0] == '\0' && has_expired_list(admin, link)) {
+        remedy = FINDING_EXPIRED_LIST_REMEDY;
     } else if (error[0] == '\0' && !link->dials && admin_partners_find_cover(admin, link) != NULL) {
         remedy = "the partner has not dialed this bridge since its start: if the bridge is new, "
                  "announce its address with mpregctl peer update; else check the firewall";

@@ -238,10 +238,15 @@ add_topics(struct reason *text, const json_t *lead, size_t count)
 {
     const char *link = admin_get_text(lead, "link");
     static const char *const verbs[2][2] = { { "are", "were" }, { "may be", "may have been" } };
+    uint32_t kind = finding_kind_of(lead);
     if (has_text(lead, "origin", "")) {
+        /* What a rule stops counts as denied, and not as lost. The partner's report does not say which it is. */
         reason_add(text, "Publications%s%s %s %s", link[0] == '\0' ? "" : " over link ", link,
             verbs[json_is_true(json_object_get(lead, "uncertain"))][has_stopped(lead)],
-            finding_kind_of(lead) == FINDING_TWO_CARRIERS ? "doubled" : "lost");
+            kind == FINDING_TWO_CARRIERS             ? "doubled"
+            : kind == FINDING_TOPICS_STOPPED         ? "stopped"
+            : kind == FINDING_PARTNER_TOPICS_FAILING ? "lost or stopped"
+                                                     : "lost");
     } else if (count == 1) {
         reason_add(
             text, "Topic %s of %s does not arrive", flow_of(lead), admin_get_text(lead, "origin"));

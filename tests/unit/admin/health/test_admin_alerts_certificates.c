@@ -79,6 +79,24 @@ TEST_LOOP(our_expired_authority_counts_as_our_expired_certificate, 0, 2)
     ck_assert(findings_has_expired_certificate(&admin_us.alerts.findings, SPAN("eu")) == (_i == 0));
 }
 
+/* Row 0: our certificate. Row 1: a revocation list. No connection has failed yet, as after a start. */
+TEST_LOOP(a_link_that_is_down_names_our_expired_files, 0, 2)
+{
+    const char *fault =
+        _i == 0 ? "our certificate has expired" : "a CRL in our crl_file has expired";
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    admin_us.admin.source.list_expiries = list_expiry;
+    expiry = (struct tls_expiry){ _i == 0 ? TLS_ITEM_CERTIFICATE : TLS_ITEM_REVOCATIONS,
+        .start = { 1 }, .end = { 2 } };
+    judge();
+    judge();
+    expect_state("firing", fault);
+    json_t *verdict = findings_describe_verdict(&admin_us, NULL, rig->now.wall);
+    ck_assert_ptr_nonnull(strstr(text_at(verdict, "text"), fault));
+    ck_assert_str_eq(text_at(verdict, "party"), "bridge");
+    json_decref(verdict);
+}
+
 TEST(the_end_of_a_revocation_list_is_not_that_of_its_issuer)
 {
     begin(CONDITION_CERTIFICATE, 7 * 24 * 3600 * SEC_NS, LINK_WINDOW_5_MINUTES);

@@ -119,6 +119,10 @@ static const struct {
         "Traffic with eu is interrupted, since 09:42 UTC (4 min). The fault is in our bridge us-1: certificate verify failed; our certificate has expired" },
     { "our expired list", "[" FINDING("link-down", "failed", ",'party':'bridge','cause':'certificate verify failed: CRL has expired'") "]", "failed", 1, "bridge",
         "Traffic with eu is interrupted, since 09:42 UTC (4 min). The fault is in our bridge us-1: certificate verify failed: CRL has expired" },
+    { "our list that expires on a connection", "[" FINDING("link-down", "failed", ",'party':'bridge','cause':'certificate verify failed; a CRL in our crl_file has expired'") "]", "failed", 1, "bridge",
+        "Traffic with eu is interrupted, since 09:42 UTC (4 min). The fault is in our bridge us-1: certificate verify failed; a CRL in our crl_file has expired" },
+    { "a denial", "[" FINDING("topics-stopped", "warning", ",'party':'bridge'") "]", "warning", 1, "bridge",
+        "Publications over link eu are stopped, since 09:42 UTC (4 min). The fault is in our bridge us-1: why" },
     { "our certificate that a partner refuses", "[" FINDING("reconnect-failing", "warning", ",'party':'partner_bridge','cause':'it does not trust ours'") "]", "warning", 1, "partner_bridge",
         "Bridge us-1 needs attention, since 09:42 UTC (4 min). The fault is at the bridge of eu, or in our certificate: it does not trust ours" },
     { "a loss that outlasts its outage", "[" FINDING("partner-unreachable", "warning", ",'stopped':true,'cause':'over'") ","
@@ -157,7 +161,7 @@ static const struct {
     { "a new partner", "[" FINDING("link-down", "failed", ",'explained_by':'new-partner','since':'2026-03-01T00:00:00Z'") "]", "warning", 1,
         "path", "Bridge us-1 needs attention, since 2026-03-01 (4 days). The fault is on the path to eu, or at its end: why" },
     { "a sibling's clock is ahead", "[" FINDING("partner-topics-failing", "failed", ",'since':'2026-03-05T10:00:00Z'") "]", "failed", 1,
-        "partner_bridge", "Publications over link eu are lost, since 10:00 UTC (0 s). The fault is at the bridge of eu, or on the path to it: why" },
+        "partner_bridge", "Publications over link eu are lost or stopped, since 10:00 UTC (0 s). The fault is at the bridge of eu, or on the path to it: why" },
     { "an older sibling", "[" FINDING("function-failing", "failed", ",'since':null") "]", "failed", 1, "partner_cluster",
         "Functions of eu are failing. The link is fine; the fault is in the cluster of eu: why" },
     { "the refusals behind a link's sum", "[" REFUSED("'direction':'export','party':'bridge','stopped':true") ","
