@@ -51,7 +51,7 @@ findings_check_counters(struct admin_bridge *admin)
     const struct runtime_stats runtime = admin->admin.source.stats(admin->admin.source.owner);
     const struct counter counters[] = {
         { FINDING_FUNCTIONS_DROPPED, engine.functions_dropped, MINUTES_NS(60),
-            "Times that a function was dropped for lack of memory" },
+            "Times that a function, or a message with several, was dropped for lack of memory" },
         { FINDING_MESSAGES_DROPPED, engine.member.actions_lost, MINUTES_NS(5),
             "Messages lost for lack of memory" },
         { FINDING_CONNECTIONS_TURNED_AWAY, runtime.ws.connections_turned_away, MINUTES_NS(5),

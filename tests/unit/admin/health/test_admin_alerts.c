@@ -68,7 +68,8 @@ TEST(repeated_drops_of_one_function_are_not_told_as_several_functions)
     rib_note_dropped(admin_us.bridge->rib, 0, SPAN("eu.big"));
     rib_note_dropped(admin_us.bridge->rib, 0, SPAN("eu.big"));
     judge();
-    expect_state("firing", "Times that a function was dropped for lack of memory: 2,");
+    expect_state("firing",
+        "Times that a function, or a message with several, was dropped for lack of memory: 2,");
 }
 
 static const struct {
