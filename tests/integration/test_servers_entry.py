@@ -225,6 +225,7 @@ class WrongClusterTest(unittest.TestCase):
         finding = world.await_finding(world.eu_bridge, "cluster-lost")
         self.assertEqual(finding["party"], "bridge")
         self.assertIn(f"the seed {world.first.url} has another cluster_id", finding["cause"])
+        self.assertEqual(world.await_finding(world.eu_bridge, "seed-not-joined")["party"], "bridge")
 
 
 class FindingsTest(SharedTest):

@@ -436,6 +436,12 @@ bool findings_has_rule_alert(const struct findings *findings, const struct findi
 void findings_check_cluster(struct admin_bridge *admin);
 void findings_check_unshared(struct admin_bridge *admin);
 
+/*
+ * Whether this process has never reached a server or node, while siblings carry the traffic of all its open links. Such a bridge
+ * cannot defer, since it may have no connection with them in the cluster.
+ */
+bool findings_is_covered_outside_cluster(const struct admin_bridge *admin);
+
 /* The next round reports this member as silent, unless it is connected. */
 void findings_recall_member(struct findings *findings, struct span url);
 

@@ -97,6 +97,33 @@ siblings_have_imports(const struct admin_bridge *admin)
     return has_all;
 }
 
+bool
+findings_is_covered_outside_cluster(const struct admin_bridge *admin)
+{
+    const struct member *member = bridge_member(admin->bridge);
+    if (cluster_verdict_rounds(member)->had_member || member_has_provider(member)) {
+        return false;
+    }
+    /* Bridges that have only each other count as working, but report their lost cluster. */
+    SIBLINGS_EACH (i, &admin->siblings) {
+        const json_t *entry = admin->siblings.slots[i].entry;
+        if (findings_find_at_sibling(
+                entry, FINDING_CLUSTER_LOST, admin_get_span(entry, "bridge")) != NULL) {
+            return false;
+        }
+    }
+    bool has_cover = false;
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
+        if (admin_partners_find_cover(admin, &link) != NULL) {
+            has_cover = true;
+        } else if (!link.disabled && !link.drained) {
+            return false;
+        }
+    }
+    return has_cover;
+}
+
 /* A silent connection times out after 40 s, and then the same fault has another form. So a member's finding keeps its kind. */
 static struct member_notes *
 note_failure(struct findings *findings, struct span url, enum finding_kind kind)
@@ -562,7 +589,8 @@ findings_check_cluster(struct admin_bridge *admin)
     const struct member *member = bridge_member(admin->bridge);
     enum cluster_verdict verdict = cluster_verdict(member);
     bool is_deferred = verdict == CLUSTER_DEFERRED;
-    bool is_covered = is_deferred && siblings_have_imports(admin);
+    bool is_covered =
+        (is_deferred || findings_is_covered_outside_cluster(admin)) && siblings_have_imports(admin);
     bool lacks_member =
         verdict == CLUSTER_LOST
             ? !has_only_siblings(admin)

@@ -88,6 +88,13 @@ is_of_other_cluster(const char *error)
     return strstr(error, "belongs to another federation") != NULL;
 }
 
+/* Whether either end has refused the other for its cluster_id. */
+static bool
+has_other_cluster_id(const char *error)
+{
+    return is_of_other_cluster(error) || strstr(error, "cluster_id mismatch") != NULL;
+}
+
 static struct reason
 seed_remedy(const char *error, bool has_joined)
 {
@@ -111,7 +118,7 @@ findings_blame_foreign_seed(
     struct member_seed seed;
     for (size_t cursor = 0; member_next_missing_seed(member, &cursor, &seed);) {
         const struct reason error = without_url(seed.reason, seed.url);
-        if (is_of_other_cluster(error.text) || strstr(error.text, "cluster_id mismatch") != NULL) {
+        if (has_other_cluster_id(error.text)) {
             reason_set(cause, "%s; the seed %.*s has another cluster_id than this bridge",
                 finding->cause, SPAN_ARGS(seed.url));
             finding->cause = cause->text;
@@ -133,8 +140,10 @@ check_seeds(struct admin_bridge *admin)
         struct reason cause;
         reason_set(&cause, "this bridge has not joined the seed %.*s: %s", SPAN_ARGS(seed.url),
             is_of_other_cluster(error.text) ? "it has another cluster_id" : error.text);
-        findings_report(admin, &(struct finding){ FINDING_SEED_NOT_JOINED, seed.url,
-                                   .cause = cause.text, .remedy = remedy.text });
+        findings_report(
+            admin, &(struct finding){ FINDING_SEED_NOT_JOINED, seed.url, .cause = cause.text,
+                       .remedy = remedy.text,
+                       .party = has_other_cluster_id(error.text) ? PARTY_BRIDGE : PARTY_OF_ROW });
     }
 }
 

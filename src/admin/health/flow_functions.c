@@ -87,6 +87,11 @@ is_lost(const struct admin_bridge *admin, const struct used_function *used)
     if (used->is_withdrawn && !used->use->is_lost && awaits_recorder(used)) {
         return false;
     }
+    /* A bridge that has not seen its cluster knows nothing of the providers. */
+    if (used->flow.direction == POLICY_EXPORT && used->is_withdrawn &&
+        used->flow.origin.size == 0 && findings_is_covered_outside_cluster(admin)) {
+        return false;
+    }
     if (used->flow.direction == POLICY_EXPORT) {
         /* A deferral begins no loss, since the sibling may still reach the provider, and ends none. */
         return (used->is_withdrawn && (used->use->is_lost || cluster_verdict(bridge_member(

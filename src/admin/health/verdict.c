@@ -533,8 +533,9 @@ add_detail(struct reason *text, const json_t *cause, size_t function_count, cons
     const char *message =
         admin_get_text(json_object_get(messages, admin_get_text(cause, "subject")), type);
     if (json_is_true(json_object_get(cause, "covered")) &&
-        finding_kind_of(cause) == FINDING_LINK_DOWN) {
-        /* The link is up on other bridges, which may be where the operator reads this. */
+        (finding_kind_of(cause) == FINDING_LINK_DOWN ||
+            finding_kind_of(cause) == FINDING_CLUSTER_LOST)) {
+        /* Other bridges have the link or cluster, and they may be where the operator reads this. */
         reason_add(
             text, ": on %s, %s", admin_get_text(cause, "bridge"), admin_get_text(cause, "cause"));
     } else if (type[0] == '\0') {
@@ -707,6 +708,12 @@ leads_before(const json_t *finding, const json_t *lead)
         finding_kind_of(lead) == FINDING_ADDRESS_FAILING) {
         return (endangers_traffic(finding) || cannot_wait(finding)) &&
                has_text(finding, "explained_by", "");
+    }
+    /* A missing seed does not say whether traffic passes. */
+    if (finding_kind_of(lead) == FINDING_SEED_NOT_JOINED) {
+        return finding_kind_of(finding) == FINDING_CLUSTER_LOST &&
+               have_same(finding, lead, "bridge") &&
+               json_is_true(json_object_get(finding, "covered"));
     }
     /* Another way had replaced this link, so the harm began when that way lost the origin. */
     if (finding_kind_of(lead) == FINDING_LINK_DOWN && !has_text(lead, "origin", "")) {
