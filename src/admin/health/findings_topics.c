@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "admin/health/flows.h"
+#include "admin/store/admin_state_parts.h"
 #include "admin/views/admin_backlogs.h"
 #include "admin/views/admin_topics.h"
 #include "admin/views/earlier_figures.h"
@@ -278,6 +279,21 @@ find_gap(const struct admin_link *link)
     return found;
 }
 
+/*
+ * The gap of a restarted server is routine, so only a series of them alerts. So it is with a gap that the previous process has had
+ * time to judge: its alert is restored, or an outage has had the alert.
+ */
+static uint32_t
+alert_delay_of_gap_s(const struct admin_bridge *admin, const struct stream_gap *gap)
+{
+    bool is_judged =
+        admin->state != NULL && wall_between(gap->noticed_at, admin->state->gaps_saved_at) >
+                                    FINDINGS_TOGETHER_S * SEC_NS + ONGOING_NS;
+    return gap->cause == GAP_MEMBER_DOWN || is_judged
+               ? (uint32_t)(3 * ADMIN_TOPICS_LOSS_NS / SEC_NS)
+               : FINDINGS_TOGETHER_S;
+}
+
 static void
 check_gap(struct admin_bridge *admin, const struct admin_link *link)
 {
@@ -324,10 +340,7 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
                   "(docs/concepts/topics.md#the-promise)",
         .party = gap.cause >= GAP_MEMBER_DOWN || gap.cause == GAP_SUBSCRIBERS_APART ? PARTY_CLUSTER
                                                                                     : PARTY_OF_ROW,
-        /* A restart of a server is routine, so only a series of them alerts. */
-        .alert_delay_s = gap.cause == GAP_MEMBER_DOWN
-                             ? (uint32_t)(3 * ADMIN_TOPICS_LOSS_NS / SEC_NS)
-                             : FINDINGS_TOGETHER_S,
+        .alert_delay_s = alert_delay_of_gap_s(admin, &gap),
         .alert_message = cause.text,
         .since = since,
         /* The end can lie ahead, since a server keeps its routes. */

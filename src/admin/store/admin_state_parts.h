@@ -28,6 +28,7 @@ struct admin_state {
     uint64_t backlogs_noted_ms; /* likewise: when the previous process last noted their lengths */
     json_t *backlog_notes;      /* likewise: that whole note; NULL: none */
     json_t *gaps;               /* stored_gaps.c: as they were last saved */
+    struct wall gaps_saved_at;  /* likewise: the previous process's last save; .ns 0: unknown */
     bool has_checkpoints;       /* stored_checkpoints.c: the last save had some */
     bool has_readers[2];        /* stored_readers.c: likewise, by enum policy_direction */
     json_t *losses;             /* stored_losses.c; NULL: none */

@@ -121,8 +121,9 @@ stored_gaps_restore(struct admin_state *state, const json_t *settings, struct no
     struct bridge *bridge = state->admin->bridge;
     const json_t *gaps = json_object_get(settings, "stream_gaps");
     const json_t *last = json_object_get(settings, "exporting");
-    const struct wall crashed_at = stored_wall(
-        json_is_true(json_object_get(last, "is_exit")) ? 0 : stored_number(last, "at_ms"));
+    state->gaps_saved_at = stored_wall(stored_number(last, "at_ms"));
+    const struct wall crashed_at =
+        json_is_true(json_object_get(last, "is_exit")) ? (struct wall){ 0 } : state->gaps_saved_at;
     for (uint32_t link = 0; admin_bridge_seek_link(state->admin, &link); link++) {
         const struct span name = bridge_link_stats(bridge, link).name;
         struct stream_books earlier = { .accepted = 0 };

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_after_changes.c - findings keep their party and times across a repair, a restart or a change of the carrier. */
+#include "admin/store/admin_state_parts.h"
+#include "bridge/topics/coverage/gap_list.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/flow_steps.h"
 #include "tests/support/test.h"
@@ -52,6 +54,25 @@ TEST(a_new_process_waits_for_the_subscribers_of_a_long_unread_topic)
     watch(20);
     subscribe_to("a.#");
     ck_assert(!fires("topic-unread"));
+}
+
+/* The previous process has stopped 10 s after the gap in row 0, and a minute after it in row 1. */
+TEST_LOOP(a_new_process_alerts_only_for_a_gap_that_the_previous_one_could_not_judge, 0, 2)
+{
+    open_flows(SITE_COUNT);
+    use_topic();
+    gap_list_report(admin.bridge, bridge_link(admin.bridge, TO_HUB),
+        (struct stream_gap){
+            .from = rig.now.wall, .until = rig.now.wall, .cause = GAP_MEMBER_APART });
+    wait_seconds(_i == 0 ? 10 : 60);
+    restart_admin();
+    json_t *settings = json_pack("{s:{s:b,s:I}}", "exporting", "is_exit", true, "at_ms",
+        (json_int_t)stored_time(rig.now.wall));
+    stored_gaps_restore(admin.state, settings, rig.now);
+    json_decref(settings);
+    watch(40);
+    ck_assert_ptr_nonnull(find_finding("publications-lost"));
+    ck_assert(fires("publications-lost") == (_i == 0));
 }
 
 static void
