@@ -12,6 +12,9 @@
 /* A loss this recent is still going on. */
 #define ONGOING_NS (3 * SEC_NS)
 
+/* An outage that raises no alert hides a gap for up to a minute, and the gap's own alert then waits. */
+#define GAP_JUDGED_NS ((60 + FINDINGS_TOGETHER_S) * SEC_NS + ONGOING_NS)
+
 /* Losses that are further apart than this are separate events. */
 #define RECURS_WITHIN_NS (30 * SEC_NS)
 
@@ -286,9 +289,11 @@ find_gap(const struct admin_link *link)
 static uint32_t
 alert_delay_of_gap_s(const struct admin_bridge *admin, const struct stream_gap *gap)
 {
-    bool is_judged =
-        admin->state != NULL && wall_between(gap->noticed_at, admin->state->gaps_saved_at) >
-                                    FINDINGS_TOGETHER_S * SEC_NS + ONGOING_NS;
+    const struct now now = admin->alerts.findings.now;
+    bool is_inherited = wall_between(gap->noticed_at, now.wall) >
+                        instant_between(admin->admin.started.mono, now.mono);
+    bool is_judged = is_inherited && admin->state != NULL &&
+                     wall_between(gap->noticed_at, admin->state->gaps_saved_at) > GAP_JUDGED_NS;
     return gap->cause == GAP_MEMBER_DOWN || is_judged
                ? (uint32_t)(3 * ADMIN_TOPICS_LOSS_NS / SEC_NS)
                : FINDINGS_TOGETHER_S;

@@ -56,7 +56,7 @@ TEST(a_new_process_waits_for_the_subscribers_of_a_long_unread_topic)
     ck_assert(!fires("topic-unread"));
 }
 
-/* The previous process has stopped 10 s after the gap in row 0, and a minute after it in row 1. */
+/* The previous process has stopped 80 s after the gap in row 0, and 100 s after it in row 1. */
 TEST_LOOP(a_new_process_alerts_only_for_a_gap_that_the_previous_one_could_not_judge, 0, 2)
 {
     open_flows(SITE_COUNT);
@@ -64,8 +64,9 @@ TEST_LOOP(a_new_process_alerts_only_for_a_gap_that_the_previous_one_could_not_ju
     gap_list_report(admin.bridge, bridge_link(admin.bridge, TO_HUB),
         (struct stream_gap){
             .from = rig.now.wall, .until = rig.now.wall, .cause = GAP_MEMBER_APART });
-    wait_seconds(_i == 0 ? 10 : 60);
+    wait_seconds(_i == 0 ? 80 : 100);
     restart_admin();
+    wait_seconds(1);
     json_t *settings = json_pack("{s:{s:b,s:I}}", "exporting", "is_exit", true, "at_ms",
         (json_int_t)stored_time(rig.now.wall));
     stored_gaps_restore(admin.state, settings, rig.now);
