@@ -2935,6 +2935,7 @@ components:
                     pattern: {type: string, description: the names}
                     origin: {type: string, description: "in place of `pattern`, the federation whose transit has ended"}
         shares_blocks: {type: boolean, description: "whether it [exchanges blocks](../internals/failover.md#blocks)"}
+        has_provider: {type: boolean, x-siblings-only: true, description: whether a server or node of the cluster is connected}
         older_hubs: {type: array, items: {type: string}, description: links to connected hubs that cannot be told of a block}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}, description: its own findings}
         carries:

@@ -61,6 +61,7 @@ set_fault(struct admin_sibling *sibling, const char *fault)
     (void)json_object_del(entry, "shares_blocks");
     (void)json_object_del(entry, "findings");
     (void)json_object_del(entry, "carries");
+    (void)json_object_del(entry, "has_provider");
     (void)json_object_del(entry, "sends");
     (void)json_object_del(entry, "runs");
     (void)json_object_del(entry, "silences");
@@ -403,6 +404,7 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
         set_unlisted(sibling, answer);
         follow_forgotten(admin, json_object_get(answer, "former_urls"), now);
         copy_optional(sibling->entry, answer, "carries");
+        copy_optional(sibling->entry, answer, "has_provider");
         copy_optional(sibling->entry, answer, "sends");
         copy_optional(sibling->entry, answer, "runs");
         copy_optional(sibling->entry, answer, "older_hubs");

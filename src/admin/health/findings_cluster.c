@@ -104,11 +104,11 @@ findings_is_covered_outside_cluster(const struct admin_bridge *admin)
     if (cluster_verdict_rounds(member)->had_member || member_has_provider(member)) {
         return false;
     }
-    /* Bridges that have only each other count as working, but report their lost cluster. */
+    /* Bridges that have only each other count as working too. An older sibling does not say what it has. */
     SIBLINGS_EACH (i, &admin->siblings) {
         const json_t *entry = admin->siblings.slots[i].entry;
-        if (findings_find_at_sibling(
-                entry, FINDING_CLUSTER_LOST, admin_get_span(entry, "bridge")) != NULL) {
+        if (json_object_get(entry, "partners") != NULL &&
+            !json_is_true(json_object_get(entry, "has_provider"))) {
             return false;
         }
     }

@@ -78,6 +78,29 @@ has_just_gone(const struct admin_bridge *admin, const struct used_function *used
                                         admin->alerts.findings.now.wall) < OFFERS_LEAVE_S * SEC_NS;
 }
 
+/* "LINK:DIRECTION:NAME" */
+static struct reason
+subject_of(const struct finding *finding)
+{
+    struct reason subject;
+    reason_set(&subject, "%.*s:%s:%.*s", SPAN_ARGS(finding->link), finding->function.direction,
+        SPAN_ARGS(finding->function.name));
+    return subject;
+}
+
+/* A bridge that has not seen its cluster knows only of the losses whose alerts it has restored. */
+static bool
+is_provider_unknown(const struct admin_bridge *admin, const struct used_function *used)
+{
+    if (used->flow.origin.size > 0 || !findings_is_covered_outside_cluster(admin)) {
+        return false;
+    }
+    struct finding finding = flow_begin_finding(admin, &used->flow, FINDING_FUNCTION_LOST);
+    const struct reason subject = subject_of(&finding);
+    finding.subject = span_from_text(subject.text);
+    return findings_find_own_firing(admin, &finding) == NULL;
+}
+
 /* An import is not lost while another link, bridge or node provides its name. */
 static bool
 is_lost(const struct admin_bridge *admin, const struct used_function *used)
@@ -87,9 +110,8 @@ is_lost(const struct admin_bridge *admin, const struct used_function *used)
     if (used->is_withdrawn && !used->use->is_lost && awaits_recorder(used)) {
         return false;
     }
-    /* A bridge that has not seen its cluster knows nothing of the providers. */
     if (used->flow.direction == POLICY_EXPORT && used->is_withdrawn &&
-        used->flow.origin.size == 0 && findings_is_covered_outside_cluster(admin)) {
+        is_provider_unknown(admin, used)) {
         return false;
     }
     if (used->flow.direction == POLICY_EXPORT) {
@@ -482,10 +504,8 @@ report(struct flow_round *round, const struct used_function *used)
     }
     struct finding finding = flow_begin_finding(admin, flow, FINDING_FUNCTION_LOST);
     struct flow_fault fault = { .cause = LINK_CAUSE_UNKNOWN };
-    struct reason subject;
+    const struct reason subject = subject_of(&finding);
     struct reason message;
-    reason_set(&subject, "%.*s:%s:%.*s", SPAN_ARGS(finding.link), finding.function.direction,
-        SPAN_ARGS(flow->name));
     reason_set(&message, "%s %.*s of link %.*s is gone after ",
         flow->direction == POLICY_EXPORT ? "Export" : "Import", SPAN_ARGS(flow->name),
         SPAN_ARGS(finding.link));
