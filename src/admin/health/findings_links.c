@@ -21,6 +21,9 @@
 /* A damped link counts as up again once it has lasted for so long. */
 #define STEADY_NS (2 * SEC_NS)
 
+/* A new process needs about so long for its first connections. */
+#define CONNECTING_NS (3 * SEC_NS)
+
 /* A link counts as overloaded for so long after it has refused a call. */
 #define OVERLOADED_NS (60 * SEC_NS)
 
@@ -68,6 +71,15 @@ is_ended_by_stop(struct admin_bridge *admin, const struct bridge_link_stats *lin
     return is_of_stop;
 }
 
+/* Whether the link may be down only because this process has had no time to connect. */
+static bool
+is_starting(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    return link->session->last_cause == CONN_CAUSE_NONE &&
+           instant_between(admin->admin.started.mono, admin->alerts.findings.now.mono) <
+               CONNECTING_NS;
+}
+
 /* The refused dial that explains a link which is down and does not dial itself, unless its session names a certificate already; or NULL. */
 static const struct refused_dial *
 find_refused_dial(const struct admin_bridge *admin, const struct bridge_link_stats *link)
@@ -98,7 +110,8 @@ findings_add_certificate_faults(
         reason_add(text, "; at a recent dial of this bridge, in the partner's name: %s",
             dial->reason.text);
     }
-    if (findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
+    if (findings_has_expired_certificate(&admin->alerts.findings, link->name) &&
+        strstr(text->text, "our certificate has expired") == NULL) {
         reason_add(text, "; our certificate has expired, or its authority has");
     }
     if (has_expired_list(admin, link) && strstr(text->text, "CRL has expired") == NULL) {
@@ -206,6 +219,7 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     struct reason cause;
     reason_set(&cause, "link %.*s is %s%s%s", SPAN_ARGS(link->name), findings_name_down_state(link),
         error[0] == '\0' ? "" : ": ", error);
+    reason_add(&cause, "%s", is_starting(admin, link) ? "; this bridge has just started" : "");
     findings_add_certificate_faults(&cause, admin, link);
     const char *cover = flow_ways_find_cover(admin, link);
     if (cover != NULL) {
@@ -238,7 +252,9 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     struct findings *findings = &admin->alerts.findings;
     struct finding finding = { FINDING_LINK_DOWN, name, .cause = cause.text, .remedy = remedy,
         .link = name,
-        .party = is_ended_by_stop(admin, link) ? PARTY_BRIDGE : findings_party_of_end(admin, link),
+        .party = is_ended_by_stop(admin, link) || is_starting(admin, link)
+                     ? PARTY_BRIDGE
+                     : findings_party_of_end(admin, link),
         .is_mild = cover != NULL,
         .origin = NOTED_LAST(findings, link_notes, link->name)->lost_origin,
         .is_of_new_partner = findings_is_new_partner(findings, link) };

@@ -75,3 +75,17 @@ TEST_LOOP(a_link_that_keeps_breaking_is_not_up_after_a_moment, 0, 2)
     stats.up_since.ns -= 2 * SEC_NS;
     ck_assert(!findings_is_link_down(findings, &link));
 }
+
+TEST(a_link_is_no_fault_of_the_path_before_a_new_process_could_connect)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    admin_us.admin.started = rig->now;
+    for (int round = 0; round < 2; round++) {
+        judge();
+        json_t *verdict = findings_describe_verdict(&admin_us, NULL, rig->now.wall);
+        ck_assert_str_eq(text_at(verdict, "finding"), "link-down");
+        ck_assert_str_eq(text_at(verdict, "party"), round == 0 ? "bridge" : "path");
+        json_decref(verdict);
+        rig_pass(rig, 3 * SEC_NS);
+    }
+}
