@@ -325,7 +325,7 @@ name_remaining(const struct sync *sync, json_t *expected)
     struct ctl_local local;
     json_t *running = peering_get(peer, "/v1/siblings", "bridges", false);
     json_t *differing = running != NULL && ctl_local_init(&local, peer->ctl, &peer->config->admin)
-                            ? ctl_carry_find_differing(&local.ctl)
+                            ? ctl_carry_find_differing(&local.ctl, CTL_CARRY_ALL)
                             : json_incref(expected);
     json_t *others = json_object();
     const char *name = NULL;

@@ -21,8 +21,17 @@ ctl_carry_is_source(const char *config_file, const char *sibling)
     return stat(history.text, &status) == 0 && S_ISREG(status.st_mode) && status.st_size > 0;
 }
 
+/* A link that a verb has disabled on one bridge is no difference, as for the alert `siblings-differ`. */
 static bool
-has_policies_of(const json_t *bridge, const json_t *own)
+has_same_trust_and_block(const json_t *ours, const json_t *theirs)
+{
+    return json_equal(ctl_at(ours, "trust"), ctl_at(theirs, "trust")) &&
+           (ctl_flag(ours, "blocked") == ctl_flag(theirs, "blocked") ||
+               ctl_flag(ours, "in_maintenance") || ctl_flag(theirs, "in_maintenance"));
+}
+
+static bool
+is_alike(const json_t *bridge, const json_t *own, enum ctl_carry_parts parts)
 {
     const json_t *theirs = ctl_at(bridge, "partners");
     json_t *ours = ctl_at(own, "partners");
@@ -31,14 +40,15 @@ has_policies_of(const json_t *bridge, const json_t *own)
     bool is_same = json_object_size(theirs) == json_object_size(ours);
     json_object_foreach(ours, name, partner)
     {
-        is_same = is_same && json_equal(ctl_at(partner, "policy"),
-                                 ctl_at(json_object_get(theirs, name), "policy"));
+        const json_t *other = json_object_get(theirs, name);
+        is_same = is_same && json_equal(ctl_at(partner, "policy"), ctl_at(other, "policy")) &&
+                  (parts == CTL_CARRY_POLICIES || has_same_trust_and_block(partner, other));
     }
     return is_same;
 }
 
 json_t *
-ctl_carry_find_differing(const struct ctl *ctl)
+ctl_carry_find_differing(const struct ctl *ctl, enum ctl_carry_parts parts)
 {
     struct ctl quiet = *ctl;
     quiet.quiet = true;
@@ -46,7 +56,7 @@ ctl_carry_find_differing(const struct ctl *ctl)
     json_t *names = json_object();
     CTL_EACH (bridge, bridges) {
         bool answers = ctl_at(bridge, "error") == NULL;
-        if (bridge_at > 0 && (!answers || !has_policies_of(bridge, json_array_get(bridges, 0)))) {
+        if (bridge_at > 0 && (!answers || !is_alike(bridge, json_array_get(bridges, 0), parts))) {
             (void)json_object_set_new(names, ctl_text(bridge, "bridge"), json_boolean(answers));
         }
     }

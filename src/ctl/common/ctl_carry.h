@@ -8,8 +8,13 @@
 /* Whether the sibling gets its files from the bridge of `config_file`. */
 bool ctl_carry_is_source(const char *config_file, const char *sibling);
 
-/* Ask the running siblings. Returns {NAME: true} for those with other partners or policies, and false for those that cannot be asked. */
-MUST_CHECK json_t *ctl_carry_find_differing(const struct ctl *ctl);
+enum ctl_carry_parts {
+    CTL_CARRY_POLICIES = 0, /* and which partners there are */
+    CTL_CARRY_ALL,          /* also their trust and blocks */
+};
+
+/* Ask the running siblings. Returns {NAME: true} for those that differ in `parts`, and false for those that cannot be asked. */
+MUST_CHECK json_t *ctl_carry_find_differing(const struct ctl *ctl, enum ctl_carry_parts parts);
 
 /* Print the line that advises `mpregctl sync`. */
 void ctl_carry_print_command(const char *config_file, FILE *out);

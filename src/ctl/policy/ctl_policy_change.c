@@ -281,7 +281,7 @@ ctl_policy_change_run(const struct ctl *ctl, json_t *body)
         code = tell(ctl, policy, strcmp(verb, "rollback") == 0, differences);
     }
     if (code == APP_OK) {
-        json_t *siblings = ctl_carry_find_differing(ctl);
+        json_t *siblings = ctl_carry_find_differing(ctl, CTL_CARRY_POLICIES);
         json_t *status = json_object_size(siblings) == 0 ? NULL : ctl_get(ctl, "/v1/status", NULL);
         const json_t *differing = ctl_at(status, "state.policy_differs");
         bool is_in_files = strcmp(verb, "reload") == 0 ||

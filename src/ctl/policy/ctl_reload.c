@@ -250,7 +250,8 @@ reload(const struct ctl *ctl, const struct ctl_policy_change *change)
         json_t *status = compares && ctl_is(answer, "outcome", "applied")
                              ? ctl_get(ctl, "/v1/status", NULL)
                              : NULL;
-        json_t *siblings = status == NULL ? NULL : ctl_carry_find_differing(ctl);
+        json_t *siblings =
+            status == NULL ? NULL : ctl_carry_find_differing(ctl, CTL_CARRY_POLICIES);
         code = tell(ctl, answer, differences, status, json_object_size(siblings) > 0);
         if (ctl_carry_print_differing(ctl, ctl_local_config_file(ctl), siblings)) {
             ctl_carry_print_obstacle(
