@@ -141,8 +141,30 @@ class SiblingsTest(SiblingsCase):
         second.ctl("policy reload")
         self.assertNotIn("differs", us.ctl("sync"))
 
+    def test_sync_says_that_a_siblings_edited_trust_or_block_stays(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        for name, more in ("peers/eu.d/ca.pem", us.read("authority/ca.pem")), ("peers/eu.yaml", "enabled: false\n"):
+            second.append(name, more)
+            second.ctl("reload")
+            self.assertIn("Sibling us-2 still differs", us.ctl("sync", 2))
+            self.assertNotIn("differs", us.ctl("sync --force"))
+        second.ctl("link disable eu")
+        self.assertNotIn("differs", us.ctl("sync"))
+
 
 class EmergencyTest(SiblingsCase):
+    def test_an_unshare_that_changes_only_a_sibling_silences_what_that_has_carried(self):
+        def silenced():
+            return [one["name"] for one in us.get_json("/v1/silences")["silences"]]
+
+        us, (second,) = self.us, self.add_siblings("us-2")
+        us.ctl("unshare eu --export math.add --yes")
+        self.assertEqual(silenced(), [])
+        await_that("us-2 carries a call", lambda: self.eu.node.call("us.math.add", 1, 2) == 3)
+        await_that("the call is stored", lambda: second.get_json("/v1/usage?since=1h")["functions"])
+        self.assertIn("math.add: 1 call", us.ctl("unshare eu --export math.add --yes --all"))
+        self.assertEqual(silenced(), ["math.add"])
+
     def test_a_sibling_that_still_shares_is_named_first_and_raises_an_alert(self):
         us, (second,) = self.us, self.add_siblings("us-2")
         us.ctl("share eu --export text.upper")

@@ -365,6 +365,23 @@ apply(struct sharing *sharing, json_t *output)
                : APP_OK;
 }
 
+/* An unshare that changes only siblings ends their use too. Returns the period of that use; NULL: it is no such unshare. */
+static const char *
+silence_for_siblings(struct sharing *sharing)
+{
+    const struct peering *peer = sharing->peer;
+    if (sharing->shares || !peer->ctl->all || peer->files_only || peer->is_dry ||
+        !share_siblings_still_share(sharing)) {
+        return NULL;
+    }
+    /* The use is counted on the links of the edit, which has none here. */
+    (void)json_array_append_new(sharing->links, json_string(sharing->link->name));
+    const char *period = share_live_find_use(sharing);
+    share_live_set_silences(sharing);
+    (void)json_array_clear(sharing->links);
+    return period;
+}
+
 static int
 change(struct sharing *sharing)
 {
@@ -394,6 +411,7 @@ change(struct sharing *sharing)
         }
         return ask(sharing);
     }
+    period = has_effect ? period : silence_for_siblings(sharing);
     json_t *output = json_pack("{s:b,s:s,s:o,s:o,s:O,s:b,s:n,s:[],s:[]}", "ok", true, "peer",
         sharing->link->name, "files", share_files_list(sharing), "diff", peering_string(&diff),
         "use", sharing->use, "in_effect", false, "partner_command", "siblings", "changes");
@@ -406,7 +424,7 @@ change(struct sharing *sharing)
     if (is_dry && has_effect) {
         share_effect_preview(sharing);
     }
-    if (stops && code != APP_FAILED && !sharing->dialog->has_consent) {
+    if ((stops || period != NULL) && code != APP_FAILED && !sharing->dialog->has_consent) {
         show_use(sharing, period);
     }
     if (code != APP_FAILED) {

@@ -190,6 +190,9 @@ void share_effect_preview(const struct sharing *sharing);
 /* For share --all: an item that only a sibling has unshared is an undo, and adds no rule here. */
 void share_siblings_find_undos(struct sharing *sharing);
 
+/* For unshare: whether a sibling that answers has other rules, which may accept some of the names. */
+bool share_siblings_still_share(struct sharing *sharing);
+
 /* For --all: sync, unless the files of a stopped bridge could bring a draft to the siblings. */
 void share_siblings_send_files(const struct sharing *sharing, json_t *results, FILE *out);
 

@@ -143,6 +143,20 @@ list_bridges(const struct sharing *sharing)
     return bridges;
 }
 
+bool
+share_siblings_still_share(struct sharing *sharing)
+{
+    json_t *bridges = list_bridges(sharing);
+    bool shares = false;
+    CTL_EACH (sibling, bridges) {
+        enum standing standing =
+            sibling_at == 0 ? SIBLING_DONE : evaluate(sharing, bridges, sibling);
+        shares = shares || (standing > SIBLING_CLOSED && standing != SIBLING_AWAY);
+    }
+    json_decref(bridges);
+    return shares;
+}
+
 /* Keep the reach of the items that `policy` has unshared. Such a transit gains no section. */
 static void
 mark_undos(struct sharing *sharing, struct policy_yaml *policy)
