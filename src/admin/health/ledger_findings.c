@@ -171,6 +171,16 @@ is_by_lost_link(const struct draft *draft, const struct ledger_error *error)
                draft->admin->record, find_subject(draft), stored_time(error->last_at.wall));
 }
 
+/* Once the partner passes the function again, only the record has the reason. Behind a hub, it does not say whose rule that was. */
+static bool
+is_by_undone_rule(const struct draft *draft, const struct ledger_error *error)
+{
+    return has_code(error, CALL_NOT_FOUND) && draft->fault.party == PARTY_OF_ROW &&
+           draft->flow.origin.size == 0 &&
+           absences_was_by_partners_policy(
+               draft->admin->record, find_subject(draft), stored_time(error->last_at.wall));
+}
+
 /* By the finding's subject: the outage that has refused the function's last call. */
 struct refusal_notes {
     enum finding_party party;
@@ -273,6 +283,8 @@ blame_error(struct draft *draft, const struct ledger_error *error)
             finding->party = PARTY_BRIDGE;
         } else if (is_by_lost_link(draft, error)) {
             finding->party = find_outage(draft, error).party;
+        } else if (is_by_undone_rule(draft, error)) {
+            finding->party = PARTY_PARTNER_BRIDGE;
         } else {
             return;
         }
@@ -457,6 +469,7 @@ begin_draft(struct draft *draft, struct admin_state *state, const struct usage_r
     reason_set(
         &draft->subject, "%.*s:%s:%.*s", SPAN_ARGS(draft->group.link), direction, SPAN_ARGS(name));
     draft->flow = (struct flow){ .direction = row->direction };
+    draft->fault.party = PARTY_OF_ROW;
     draft->finding =
         (struct finding){ .party = row->direction == POLICY_EXPORT ? PARTY_CLUSTER
                                                                    : PARTY_PARTNER_CLUSTER };

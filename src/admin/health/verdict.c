@@ -302,6 +302,8 @@ add_harm(struct reason *text, const json_t *findings, const json_t *lead, size_t
             reason_add(text, "Siblings differ");
         } else if (finding_kind_of(lead) == FINDING_BRIDGE_CLONED) {
             reason_add(text, "Two bridges have one name");
+        } else if (finding_kind_of(lead) == FINDING_CLUSTERS_MERGED) {
+            reason_add(text, "Two clusters have merged");
         }
         break;
     case HARM_CLUSTER:

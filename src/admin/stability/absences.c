@@ -182,6 +182,17 @@ absences_was_by_setting(
 }
 
 bool
+absences_was_by_partners_policy(
+    const struct record *record, const struct record_subject *subject, int64_t at_ms)
+{
+    if (subject == NULL) {
+        return false;
+    }
+    const struct record_state state = state_at(record, subject, at_ms);
+    return state.reason == PRUNE_POLICY_REJECTED && state.party == RECORD_PARTY_PARTNER_BRIDGE;
+}
+
+bool
 absences_was_link_lost(
     const struct record *record, const struct record_subject *subject, int64_t at_ms)
 {

@@ -34,6 +34,10 @@ bool absences_are_usual(struct record *record, const struct record_subject *subj
 int64_t absences_usual_ms(
     struct record *record, const struct record_subject *subject, struct window window);
 
+/* Whether the policy of a bridge beyond the link withheld the import at that time. `subject` may be NULL. */
+bool absences_was_by_partners_policy(
+    const struct record *record, const struct record_subject *subject, int64_t at_ms);
+
 /* Whether the function's link was down at that time, through the path or the partner's bridge. `subject` may be NULL. */
 bool absences_was_link_lost(
     const struct record *record, const struct record_subject *subject, int64_t at_ms);

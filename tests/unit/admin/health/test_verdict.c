@@ -121,6 +121,8 @@ static const struct {
         "Traffic with eu is interrupted, since 09:42 UTC (4 min). The fault is in our bridge us-1: certificate verify failed: CRL has expired" },
     { "our list that expires on a connection", "[" FINDING("link-down", "failed", ",'party':'bridge','cause':'the other end\\u0027s certificate or a revocation list has expired; a CRL in our crl_file has expired'") "]", "failed", 1, "bridge",
         "Traffic with eu is interrupted, since 09:42 UTC (4 min). The fault is in our bridge us-1: the other end's certificate or a revocation list has expired; a CRL in our crl_file has expired" },
+    { "merged clusters", "[" FINDING("clusters-merged", "failed", "") "]", "failed", 1, "cluster",
+        "Two clusters have merged, since 09:42 UTC (4 min). The fault is in our cluster: why" },
     { "a denial", "[" FINDING("topics-stopped", "warning", ",'party':'bridge'") "]", "warning", 1, "bridge",
         "Publications over link eu are stopped, since 09:42 UTC (4 min). The fault is in our bridge us-1: why" },
     { "our certificate that a partner refuses", "[" FINDING("reconnect-failing", "warning", ",'party':'partner_bridge','cause':'it does not trust ours'") "]", "warning", 1, "partner_bridge",

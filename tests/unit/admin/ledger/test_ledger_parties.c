@@ -64,6 +64,30 @@ TEST(calls_for_a_link_that_we_have_removed_count_against_our_bridge)
     expect_verdict(NULL, "bridge", "not_found");
 }
 
+/* The function was withheld by the partner's policy in row 0, and had lost its provider in row 1. */
+TEST_LOOP(calls_that_a_partners_rule_has_refused_keep_their_party_after_its_repair, 0, 2)
+{
+    const struct record_key key = { RECORD_IMPORT, SPAN("eu"), .name = SPAN("eu.render") };
+    const struct record_state absences[] = { { PRUNE_POLICY_REJECTED, RECORD_PARTY_PARTNER_BRIDGE,
+                                                 true },
+        { PRUNE_NODE_DEAD, RECORD_PARTY_PARTNER_CLUSTER, true } };
+    const struct call_error error = { .code = CALL_NOT_FOUND };
+    call_each(60, 10, NULL);
+    record_note(admin_us.record, record_ensure(admin_us.record, &key), absences[_i],
+        admin_us.record->now_ms);
+    for (int i = 0; i < 30; i++) {
+        pass_seconds(1);
+        const struct call_record call = { .direction = POLICY_IMPORT,
+            .function = key.name,
+            .started_at = now.mono,
+            .result = call_result_index(error.code),
+            .error = &error };
+        ck_assert_ptr_nonnull(usage_count(&admin_us.state->usage, &call, now));
+        ledger_update(&admin_us.state->usage.ledger, now.mono);
+    }
+    expect_verdict(NULL, _i == 0 ? "partner_bridge" : "partner_cluster", "not_found");
+}
+
 static void
 expect_party_of_refusals(const struct call_error *error, const char *party)
 {
