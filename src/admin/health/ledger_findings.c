@@ -171,7 +171,7 @@ is_by_lost_link(const struct draft *draft, const struct ledger_error *error)
                draft->admin->record, find_subject(draft), stored_time(error->last_at.wall));
 }
 
-/* Once the partner passes the function again, only the record has the reason. Behind a hub, it does not say whose rule that was. */
+/* Once the partner passes the function again, only the record has the reason. It does not say whose rule that was, so a known origin behind a hub is left out. */
 static bool
 is_by_undone_rule(const struct draft *draft, const struct ledger_error *error)
 {

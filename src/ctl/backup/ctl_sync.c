@@ -325,7 +325,8 @@ name_remaining(const struct sync *sync, json_t *expected)
     struct ctl_local local;
     json_t *running = peering_get(peer, "/v1/siblings", "bridges", false);
     json_t *differing = running != NULL && ctl_local_init(&local, peer->ctl, &peer->config->admin)
-                            ? ctl_carry_find_differing(&local.ctl, CTL_CARRY_ALL)
+                            ? ctl_carry_find_differing(
+                                  &local.ctl, peer->files_only ? CTL_CARRY_POLICIES : CTL_CARRY_ALL)
                             : json_incref(expected);
     json_t *others = json_object();
     const char *name = NULL;
@@ -341,7 +342,9 @@ name_remaining(const struct sync *sync, json_t *expected)
                 "values of variables. To see "
                 "what --force would replace: mpregctl sync --force --dry-run\n"
                 "An applied policy stays while its file is unchanged. To use the files, run on %s: "
-                "mpregctl policy reload\n",
+                "mpregctl policy reload\n"
+                "Authorities and revocation lists outside the configuration's folder are not "
+                "copied.\n",
                 name, name);
             (void)json_object_set_new(result, "result", json_string("differs"));
             count++;

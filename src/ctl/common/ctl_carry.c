@@ -25,9 +25,10 @@ ctl_carry_is_source(const char *config_file, const char *sibling)
 static bool
 has_same_trust_and_block(const json_t *ours, const json_t *theirs)
 {
+    const json_t *closed = ctl_flag(ours, "blocked") ? ours : theirs;
     return json_equal(ctl_at(ours, "trust"), ctl_at(theirs, "trust")) &&
            (ctl_flag(ours, "blocked") == ctl_flag(theirs, "blocked") ||
-               ctl_flag(ours, "in_maintenance") || ctl_flag(theirs, "in_maintenance"));
+               ctl_flag(closed, "in_maintenance"));
 }
 
 static bool

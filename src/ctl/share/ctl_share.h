@@ -190,7 +190,7 @@ void share_effect_preview(const struct sharing *sharing);
 /* For share --all: an item that only a sibling has unshared is an undo, and adds no rule here. */
 void share_siblings_find_undos(struct sharing *sharing);
 
-/* For unshare: whether a sibling that answers has other rules, which may accept some of the names. */
+/* For unshare: whether a sibling may still accept some of the names, as one that cannot be asked may. */
 bool share_siblings_still_share(struct sharing *sharing);
 
 /* For --all: sync, unless the files of a stopped bridge could bring a draft to the siblings. */

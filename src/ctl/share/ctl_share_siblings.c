@@ -151,7 +151,7 @@ share_siblings_still_share(struct sharing *sharing)
     CTL_EACH (sibling, bridges) {
         enum standing standing =
             sibling_at == 0 ? SIBLING_DONE : evaluate(sharing, bridges, sibling);
-        shares = shares || (standing > SIBLING_CLOSED && standing != SIBLING_AWAY);
+        shares = shares || standing > SIBLING_CLOSED;
     }
     json_decref(bridges);
     return shares;
