@@ -266,17 +266,18 @@ count_other_bridges(const json_t *findings, const json_t *lead)
     return count;
 }
 
-/* Whether the lead's bridge cannot ask a sibling, which may carry the traffic. */
+/* Whether a sibling may carry traffic although it is no cover: the lead's bridge cannot ask it, or it has another policy and no such fault. */
 static bool
-misses_sibling(const json_t *findings, const json_t *lead)
+may_sibling_carry(const json_t *findings, const json_t *lead)
 {
-    bool misses = false;
-    for (size_t i = 0; i < json_array_size(findings) && !misses; i++) {
+    bool may_carry = false;
+    for (size_t i = 0; i < json_array_size(findings) && !may_carry; i++) {
         const json_t *finding = json_array_get(findings, i);
-        misses = finding_kind_of(finding) == FINDING_SIBLING_UNREACHABLE &&
-                 have_same(finding, lead, "bridge");
+        uint32_t kind = finding_kind_of(finding);
+        may_carry = (kind == FINDING_SIBLING_UNREACHABLE && have_same(finding, lead, "bridge")) ||
+                    (kind == FINDING_SIBLINGS_DIFFER && count_other_bridges(findings, lead) == 0);
     }
-    return misses;
+    return may_carry;
 }
 
 /* false: the lead harms no traffic, or does not say so. */
@@ -316,7 +317,7 @@ add_harm(struct reason *text, const json_t *findings, const json_t *lead, size_t
         }
         break;
     case HARM_LINK:
-        if (has_failed && misses_sibling(findings, lead)) {
+        if (has_failed && may_sibling_carry(findings, lead)) {
             reason_add(text, "Traffic between %s and %s is interrupted",
                 admin_get_text(lead, "bridge"), link);
         } else if (has_failed) {
