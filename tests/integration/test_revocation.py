@@ -19,6 +19,14 @@ def der(text):
     return ssl.PEM_cert_to_DER_cert(text.replace("X509 CRL", "CERTIFICATE"))
 
 
+def await_judged_links(bridge):
+    """A new process takes each link that is down for its own fault, which would hide the party of an expired list."""
+    def are_judged():
+        causes = [one["cause"] for one in bridge.get_json("/v1/findings")["findings"] if one["id"] == "link-down"]
+        return causes and not any("has just started" in cause for cause in causes)
+    await_that("the start is over", are_judged)
+
+
 class RevocationLists(PartnersCase):
     def setUp(self):
         super().setUp()
@@ -78,6 +86,7 @@ class RevocationLists(PartnersCase):
         def findings():
             return {one["id"]: one for one in self.us.get_json("/v1/findings")["findings"]}
         self.use_expired_list_of_issuer()
+        await_judged_links(self.us)
         await_that("the link's finding names us", lambda: findings().get("link-down", {}).get("party") == "bridge")
         found, = (one for one in findings().values() if "revocation list of CN=issuing" in one["cause"])
         self.assertEqual((found["party"], "crl_file" in found["remedy"]), ("bridge", True))
@@ -89,6 +98,7 @@ class RevocationLists(PartnersCase):
         self.root.make_list(-120, -60)
         us = self.hub(self.link("eu", ca_file=None), self.link("ap"), tls={"ca_file": "eu-ca.pem", "crl_file": "eu-ca.crl"})
         self.assertFalse(self.admits())
+        await_judged_links(us)
         await_that("the finding of eu names us", lambda: parties().get("eu") == "bridge")
         self.assertEqual(parties()["ap"], "path")
 
