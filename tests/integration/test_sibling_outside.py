@@ -25,7 +25,7 @@ class OutsideTest(unittest.TestCase):
         bridge.start().await_fact("bridge.ready")
 
     def await_judgement(self):
-        """Functions are judged only after the start, which takes 10 s."""
+        """Wait until us-2 has run for longer than a lost function needs to become a failure, which is 10 s."""
         await_that("the start is over", lambda: self.world.two.get_json("/v1/status")["uptime_seconds"] > 13)
 
     def findings(self):

@@ -283,8 +283,8 @@ find_gap(const struct admin_link *link)
 }
 
 /*
- * The gap of a restarted server is routine, so only a series of them alerts. So it is with a gap that the previous process has had
- * time to judge: its alert is restored, or an outage has had the alert.
+ * How long the alert of a gap waits. The wait outlasts a single gap in two cases: a server has restarted, which is routine; or the
+ * previous process has had time to judge the gap, so that its alert is restored, or an outage has alerted in its place.
  */
 static uint32_t
 alert_delay_of_gap_s(const struct admin_bridge *admin, const struct stream_gap *gap)

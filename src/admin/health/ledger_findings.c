@@ -171,7 +171,10 @@ is_by_lost_link(const struct draft *draft, const struct ledger_error *error)
                draft->admin->record, find_subject(draft), stored_time(error->last_at.wall));
 }
 
-/* Once the partner passes the function again, only the record has the reason. It does not say whose rule that was, so a known origin behind a hub is left out. */
+/*
+ * Whether a rule of the partner, since undone, has caused the error. The path shows no obstacle any more, so the stability record
+ * decides. That record cannot tell a hub's rule from the origin's, so a function known to come through a hub does not count.
+ */
 static bool
 is_by_undone_rule(const struct draft *draft, const struct ledger_error *error)
 {

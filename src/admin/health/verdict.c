@@ -240,7 +240,10 @@ add_topics(struct reason *text, const json_t *lead, size_t count)
     static const char *const verbs[2][2] = { { "are", "were" }, { "may be", "may have been" } };
     uint32_t kind = finding_kind_of(lead);
     if (has_text(lead, "origin", "")) {
-        /* What a rule stops counts as denied, and not as lost. The partner's report does not say which it is. */
+        /*
+         * Say "stopped" for publications that a rule denies, since LOST in `mpregctl topics` does not count them. A partner reports
+         * losses and denials with one flag, so its report gets both words.
+         */
         reason_add(text, "Publications%s%s %s %s", link[0] == '\0' ? "" : " over link ", link,
             verbs[json_is_true(json_object_get(lead, "uncertain"))][has_stopped(lead)],
             kind == FINDING_TWO_CARRIERS             ? "doubled"

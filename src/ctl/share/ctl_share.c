@@ -365,7 +365,10 @@ apply(struct sharing *sharing, json_t *output)
                : APP_OK;
 }
 
-/* An unshare that changes only siblings ends their use too. Returns the period of that use; NULL: it is no such unshare. */
+/*
+ * Set the silences of an `unshare --all` that changes nothing on this bridge, since the siblings would alert for the names that it
+ * stops there. Returns share_live_find_use(); NULL: it is no such unshare.
+ */
 static const char *
 silence_for_siblings(struct sharing *sharing)
 {
