@@ -617,6 +617,22 @@ class InUseTest(SiblingsCase):
         us.ctl("sync --force", 2)
         self.assertEqual(second.read("peers/eu.d/ca.pem"), last)
 
+    def test_sync_deletes_no_file_that_the_configuration_still_names(self):
+        us, (second,) = self.us, self.add_siblings("us-2")
+        name = "peers/eu.d/ca.pem"
+        good = us.read(name)
+        for _ in range(2):
+            Path(us.path(name)).unlink(missing_ok=True)
+            self.assertIn("ca.pem stays: us-1 lacks it", us.ctl("sync", 2))
+            self.assertEqual(second.read(name), good)
+        # The sibling does not take the kept file for an edit of its own.
+        Path(us.path(name)).write_text(good + "# restored\n")
+        us.ctl("sync")
+        self.assertEqual(second.read(name), us.read(name))
+        os.remove(us.path(name))
+        us.ctl("sync --force", 2)
+        self.assertFalse(os.path.exists(second.path(name)))
+
     def test_sync_sends_a_revocation_list_unless_it_is_damaged(self):
         us, (second,) = self.us, self.add_siblings("us-2")
         good = Authority(self.world, "other").make_list()

@@ -125,6 +125,10 @@ add_tree(struct backup *backup, const char *path)
         (void)json_array_append_new(backup->outside, json_string(path));
         return done;
     }
+    if (name.text[0] != '\0' && json_object_get(backup->bundle.files, &name.text[1]) == NULL) {
+        (void)json_array_append_new(
+            json_object_get(backup->bundle.head, "missing"), json_string(&name.text[1]));
+    }
     struct dirent **entries = NULL;
     int count = done ? scandir(path, &entries, is_wanted, alphasort) : 0;
     done = done && (count >= 0 || errno == ENOTDIR || errno == ENOENT ||
@@ -229,8 +233,8 @@ add_sibling_identity(struct backup *backup)
         reason_add(&identity, "%s", peer->sibling);
     }
     (void)json_object_update_new(
-        backup->bundle.head, json_pack("{s:s,s:s,s:o*}", "sibling", peer->sibling, "identity",
-                                 identity.text, "key", describe(config->tls.key_file)));
+        backup->bundle.head, json_pack("{s:s,s:s,s:o*,s:[]}", "sibling", peer->sibling, "identity",
+                                 identity.text, "key", describe(config->tls.key_file), "missing"));
     return add(backup, BUNDLE_ROOT, config->tls.cert_file, peering_string(&peer->text)) &&
            add_sibling_authority(backup, identity.text);
 }

@@ -24,7 +24,8 @@ struct bundle {
     /*
      * `bridge`, `federation`, `folder`, `made` (Unix ns), `blocks` (as stored in state_dir). For a sibling: its name as `sibling`, the
      * `identity` for its certificate, the permissions of its `key`, and in `history` the times of its last bundles. `url` is the
-     * bridge's in its cluster, unless that is on loopback; `local_seeds`: all seeds are on loopback.
+     * bridge's in its cluster, unless that is on loopback; `local_seeds`: all seeds are on loopback. `missing` lists the files that the
+     * configuration names and the bridge lacks.
      */
     json_t *head;
     json_t *

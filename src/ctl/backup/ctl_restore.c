@@ -218,6 +218,23 @@ compare(struct restore *restore, const char *name)
     }
 }
 
+/* Delete a file of the last restore that the bundle lacks, unless the source still needs it. Its loss there would stop the link here too. */
+static void
+plan_absent_file(struct restore *restore, const char *name, json_t *last_digest)
+{
+    const struct ctl_path path = path_of(restore, name);
+    if (restore->peer->force || access(path.text, F_OK) != 0 ||
+        !peering_has_text(json_object_get(restore->bundle.head, "missing"), name)) {
+        compare(restore, name);
+        return;
+    }
+    ctl_warn(restore->peer->ctl,
+        "%s stays: %s lacks it, but its configuration names it. Copy it back there, or delete it "
+        "here with --force",
+        path.text, reason_escape(span_from_text(ctl_text(restore->bundle.head, "bridge"))).text);
+    (void)json_object_set(restore->digests, name, last_digest);
+}
+
 /* "eu, ap", without the further members of a link, and without the links in `except`. */
 static struct reason
 list_links(json_t *links, const json_t *except)
@@ -381,7 +398,7 @@ plan(struct restore *restore)
     {
         if (json_object_get(restore->bundle.files, name) == NULL && strstr(name, "../") == NULL &&
             name[0] != '/') {
-            compare(restore, name);
+            plan_absent_file(restore, name, file);
         }
     }
     if (!restore->is_update) {
