@@ -565,6 +565,10 @@ class RevocationTest(TrustCase):
         self.ctl(0, "reload")
         self.assertIsNone(self.ask("us-8"))
         self.assertIsNotNone(self.ask("us-2"))
+        # Only the last good authorities have the issuer of a certificate that is renewed meanwhile.
+        world.root.issue("us-1")
+        self.ctl(0, "reload")
+        self.assertIsNotNone(self.ask("us-2"))
 
     def test_a_delta_list_or_a_wrong_signature_refuses_all_siblings(self):
         damaged = bytearray(ssl.PEM_cert_to_DER_cert(self.world.root.make_list().replace("X509 CRL", "CERTIFICATE")))

@@ -425,20 +425,14 @@ tls_context_reread(const struct tls_context *context, struct wall now)
 /* ---- Taking the place of another ---- */
 
 static void
-take_own(struct tls_own *own, const struct tls_own *previous)
-{
-    struct reason fault = own->fault;
-    CHECK(SSL_CTX_up_ref(previous->ssl) == 1);
-    SSL_CTX_free(own->ssl);
-    *own = *previous;
-    own->fault = fault;
-}
-
-static void
 inherit_own(struct tls_own *own, const struct tls_own *previous)
 {
     if (previous->ssl != NULL && (own->ssl == NULL || (own->is_early && !previous->is_early))) {
-        take_own(own, previous);
+        struct reason fault = own->fault;
+        CHECK(SSL_CTX_up_ref(previous->ssl) == 1);
+        SSL_CTX_free(own->ssl);
+        *own = *previous;
+        own->fault = fault;
     }
 }
 
@@ -472,11 +466,7 @@ inherit_shared_bundle(struct tls_context *context, const struct tls_context *pre
         tls_bundle_unref(context->bundle);
         context->bundle = tls_bundle_ref(previous->bundle);
         /* The siblings' authority may have come from the file that is damaged now. */
-        if (previous->own.ssl != NULL && !previous->own.is_early &&
-            tls_same_text(context->settings.identity, previous->settings.identity) &&
-            tls_context_same_own(context, previous, SPAN_NONE)) {
-            take_own(&context->own, &previous->own);
-        }
+        tls_sibling_add_shared_issuer(context);
     }
 }
 

@@ -37,7 +37,7 @@ tls_sibling_set_trust(const struct tls_context *context, const struct tls_chain 
     X509 *top = sk_X509_value(own->certificates, own->path_count - 1);
     X509_STORE *store = X509_STORE_new();
     if (store != NULL) {
-        for (int i = 0; i < own->path_count; i++) {
+        for (int i = 0; i + 1 < own->path_count; i++) {
             (void)X509_STORE_add_cert(store, sk_X509_value(own->certificates, i));
         }
         for (size_t i = 0; i < COUNT_OF(names); i++) {
@@ -48,10 +48,23 @@ tls_sibling_set_trust(const struct tls_context *context, const struct tls_chain 
             trust_issuers(store, top, list);
             tls_files_free_certificates(list);
         }
-        trust_issuers(store, top, context->bundle == NULL ? NULL : context->bundle->authorities);
-        (void)SSL_CTX_set1_verify_cert_store(context->own.ssl, store);
+        /* The store holds a reference to `top`, since the certificate is in it. */
+        if (X509_STORE_add_cert(store, top) == 1 && X509_STORE_set_ex_data(store, 0, top) == 1) {
+            (void)SSL_CTX_set1_verify_cert_store(context->own.ssl, store);
+        }
     }
     X509_STORE_free(store);
+    tls_sibling_add_shared_issuer(context);
+}
+
+void
+tls_sibling_add_shared_issuer(const struct tls_context *context)
+{
+    X509_STORE *store = NULL;
+    if (context->own.ssl != NULL && context->bundle != NULL &&
+        SSL_CTX_get0_verify_cert_store(context->own.ssl, &store) == 1 && store != NULL) {
+        trust_issuers(store, X509_STORE_get_ex_data(store, 0), context->bundle->authorities);
+    }
     ERR_clear_error();
 }
 

@@ -92,6 +92,9 @@ void tls_front_free(struct tls_front *front);
 /* tls_sibling.c: find the authorities of the shared own certificate, which has been read as `own`. */
 void tls_sibling_set_trust(const struct tls_context *context, const struct tls_chain *own);
 
+/* tls_sibling.c: add the direct issuer of that certificate's chain, if the shared authorities in use have it. */
+void tls_sibling_add_shared_issuer(const struct tls_context *context);
+
 /* tls_sibling.c: X509_V_OK, or why the peer is no sibling. *identity is set if its certificate names one. */
 MUST_CHECK int tls_sibling_verify(
     const struct tls_context *context, X509_STORE_CTX *check, struct tls_identity *identity);
