@@ -84,6 +84,13 @@ class RenewFiles(RenewCase):
         self.assertTrue(self.read("target.pem").endswith(self.ca["us"].text()))
         self.ca["us"].openssl("verify", "-CAfile", "us-ca.pem", "us-1.pem")
 
+    def test_a_key_or_list_in_the_certificates_file_stays(self):
+        others = self.read("us-1.key") + self.read("eu-ca.key") + self.ca["us"].make_list()
+        self.world.write("us-1.pem", others + self.read("us-1.pem"))
+        self.assertEqual(self.renew(), {"us-1.pem": "renewed"})
+        self.assertTrue(self.read("us-1.pem").endswith(others))
+        self.assertEqual(self.renew(), {"us-1.pem": "valid"})
+
     def test_a_certificate_that_becomes_a_link_meanwhile_overwrites_nothing(self):
         key, other = self.read("us-ca.key"), self.world.write("other", "unchanged")
         os.remove(self.world.path("authority/ca.key"))

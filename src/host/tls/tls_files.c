@@ -212,6 +212,33 @@ tls_files_explain_format(const char *path, const char *what, struct reason *reas
 
 /* ---- Certificates, lists and keys ---- */
 
+bool
+tls_files_copy_other_parts(const char *path, BIO *into, struct reason *reason)
+{
+    struct mem mem;
+    struct buf text;
+    char *label = NULL;
+    char *header = NULL;
+    unsigned char *data = NULL;
+    long size = 0;
+    bool is_read = read_file(path, "certificate file", TLS_FILES_SIZE_MAX, &mem, &text, reason);
+    BIO *pem = is_read ? BIO_new_mem_buf(text.data, (int)text.size) : NULL;
+    bool done = pem != NULL;
+    while (done && PEM_read_bio(pem, &label, &header, &data, &size) == 1) {
+        done = strcmp(label, PEM_STRING_X509) == 0 || strcmp(label, PEM_STRING_X509_OLD) == 0 ||
+               PEM_write_bio(into, label, header, data, size) > 0;
+        OPENSSL_free(label);
+        OPENSSL_free(header);
+        OPENSSL_clear_free(data, (size_t)size);
+    }
+    if (is_read && !done) {
+        reason_set(reason, "no memory for certificate file %s", path);
+    }
+    BIO_free(pem);
+    destroy_secret(&text);
+    return done;
+}
+
 /* What reads one PEM object and puts it into `list`; false at the end or when it is damaged. */
 typedef bool (*read_object)(BIO *pem, void *list);
 

@@ -43,6 +43,9 @@ MUST_CHECK STACK_OF(X509_CRL) *
  */
 void tls_files_explain_format(const char *path, const char *what, struct reason *reason);
 
+/* Append the PEM parts of a file that are not certificates, such as a key, to `into`. false: *reason names the file. */
+MUST_CHECK bool tls_files_copy_other_parts(const char *path, BIO *into, struct reason *reason);
+
 /* The list and what is in it. NULL is allowed. */
 void tls_files_free_certificates(STACK_OF(X509) * list);
 

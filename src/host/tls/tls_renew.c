@@ -33,7 +33,7 @@ read_dates(struct tls_renewal *renewal, const X509 *certificate)
 }
 
 static bool
-replace_file(const struct tls_renewal *renewal, struct span text, struct reason *reason)
+replace_file(const struct tls_renewal *renewal, BIO *pem, struct reason *reason)
 {
     const char *path = renewal->target;
     const char *name = strrchr(path, '/') + 1;
@@ -48,7 +48,10 @@ replace_file(const struct tls_renewal *renewal, struct span text, struct reason 
         reason_set(reason, "%s also holds the key; move the key to a file of its own", path);
     } else if (geteuid() != 0 && geteuid() != status.st_uid) {
         reason_set(reason, "%s belongs to another user; run this as that user or as root", path);
-    } else if (!whole_file_write(name, text, status.st_mode & ACCESSPERMS, true)) {
+    } else if (!tls_files_copy_other_parts(name, pem, reason)) {
+        return false;
+    } else if (!whole_file_write(
+                   name, tls_files_content(pem), status.st_mode & ACCESSPERMS, true)) {
         reason_set(reason, "%s cannot be replaced: %s", path, strerror(errno));
     } else {
         return true;
@@ -66,7 +69,7 @@ sign_and_write(const struct tls_renewal *renewal, STACK_OF(X509) * chain, EVP_PK
         done = PEM_write_bio_X509(pem, sk_X509_value(chain, i)) == 1;
     }
     if (done) {
-        done = replace_file(renewal, tls_files_content(pem), reason);
+        done = replace_file(renewal, pem, reason);
     } else {
         reason_set(reason, "key file %s cannot sign %s", renewal->ca_key_file, renewal->cert_file);
     }
