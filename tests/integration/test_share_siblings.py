@@ -653,6 +653,7 @@ class InUseTest(SiblingsCase):
         # These lists are not the partner's, so the link is down.
         await_that("the link is down", lambda: us.get_json("/v1/links")["links"][0]["state"] != "up")
         self.assertRegex(us.ctl("doctor", 1), "warning +link eu: revocation list .* is not valid before")
+        self.assertRegex(us.ctl("cert show", 2), "warning: link eu: revocation list .* is not valid before")
         us.ctl("backup ../copy")
 
     def test_sync_ignores_damage_of_a_list_outside_the_folder(self):

@@ -533,6 +533,7 @@ class RevocationTest(TrustCase):
         self.assertIn("own.crl is not valid before", world.run(world.one, "reload").stderr)
         world.one.await_fact("certificate.refused", reason="is not valid before")
         self.assertIn("is not valid before", " ".join(world.run(world.one, "doctor").stdout.split()))
+        self.assertIn("own.crl is not valid before", world.run(world.one, "cert", "show").stdout)
 
     def test_the_revocation_of_the_common_issuer_counts(self):
         world = self.world

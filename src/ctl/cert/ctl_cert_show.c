@@ -133,6 +133,17 @@ show(const struct ctl *ctl, json_t *answer)
     return ctl_present(ctl, answer, NULL, print_table) == APP_OK ? code : APP_FAILED;
 }
 
+static void
+add_list_warnings(json_t *warnings, const struct config_bridge *config)
+{
+    struct reason ignored;
+    struct tls_context *tls = config_bridge_read_tls(config, &config->bridge, NULL, &ignored);
+    if (tls != NULL) {
+        ctl_problems_add_lists(warnings, tls);
+    }
+    tls_context_unref(tls);
+}
+
 /* Add doctor's warnings about the local files. With --admin, they may be those of another bridge. */
 static void
 add_warnings(const struct ctl *ctl, json_t *answer)
@@ -147,6 +158,10 @@ add_warnings(const struct ctl *ctl, json_t *answer)
         ctl_local_config_file(ctl), CONFIG_LOAD_PARTLY, &yaml_process_environment, &errors);
     if (config != NULL) {
         ctl_problems_add_warnings(warnings, config);
+    }
+    /* An error may leave keys unset that the links' context needs. */
+    if (config != NULL && errors.error_count == 0 && config->tls.yaml != NULL) {
+        add_list_warnings(warnings, config);
     }
     if (json_array_size(warnings) > 0) {
         (void)json_object_set(answer, "warnings", warnings);

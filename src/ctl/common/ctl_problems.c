@@ -166,6 +166,22 @@ ctl_problems_add_warnings(json_t *problems, const struct config_bridge *config)
 }
 
 void
+ctl_problems_add_lists(json_t *problems, const struct tls_context *tls)
+{
+    const struct tls_settings *settings = tls_context_settings(tls);
+    if (tls_context_sibling_warning(tls) != NULL) {
+        add_problem(problems, tls_context_sibling_warning(tls));
+    }
+    for (size_t i = 0; i < settings->link_count; i++) {
+        const char *name = settings->links[i].name;
+        const char *warning = tls_context_link_warning(tls, span_from_text(name));
+        if (warning != NULL) {
+            add_problem(problems, ctl_path("link %s: %s", name, warning).text);
+        }
+    }
+}
+
+void
 ctl_problems_add_addresses(json_t *problems, const struct config_bridge *config)
 {
     const struct {

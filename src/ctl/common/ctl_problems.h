@@ -37,6 +37,9 @@ void ctl_problems_add_cluster_name(json_t *problems, const struct config_bridge 
 /* The warnings of config_tls_check_bridge(), or of config_tls_check_node() for a node's file. They include the one above. */
 void ctl_problems_add_warnings(json_t *problems, const struct config_bridge *config);
 
+/* Revocation lists that cannot be used, although their files are in use. */
+void ctl_problems_add_lists(json_t *problems, const struct tls_context *tls);
+
 /* Addresses to listen on that this host does not have. */
 void ctl_problems_add_addresses(json_t *problems, const struct config_bridge *config);
 

@@ -150,6 +150,9 @@ doctor_look_at_certificates(struct doctor *doctor)
     doctor_begin(doctor, "certificates");
     json_t *problems = json_array();
     ctl_problems_add_warnings(problems, config);
+    if (doctor->tls != NULL) {
+        ctl_problems_add_lists(problems, doctor->tls);
+    }
     CTL_EACH (problem, problems) {
         doctor_find(doctor, DOCTOR_WARNING, NULL, "%s", json_string_value(problem));
     }
@@ -159,15 +162,7 @@ doctor_look_at_certificates(struct doctor *doctor)
     }
     tls_context_list(doctor->tls, look_at_item, doctor);
     tls_context_list_expiries(doctor->tls, NULL, look_at_expiry, doctor);
-    if (tls_context_sibling_warning(doctor->tls) != NULL) {
-        doctor_find(doctor, DOCTOR_WARNING, NULL, "%s", tls_context_sibling_warning(doctor->tls));
-    }
     for (size_t i = 0; i < config->link_count; i++) {
-        const char *name = config->links[i].name;
-        const char *warning = tls_context_link_warning(doctor->tls, span_from_text(name));
-        if (warning != NULL) {
-            doctor_find(doctor, DOCTOR_WARNING, NULL, "link %s: %s", name, warning);
-        }
         look_at_far(doctor, &config->links[i]);
     }
 }
