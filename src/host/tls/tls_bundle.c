@@ -138,16 +138,30 @@ find_signing_key(const struct tls_bundle *bundle, int index)
     return NULL;
 }
 
+enum key_match {
+    KEY_UNKNOWN = 0, /* one of the two identifiers is absent */
+    KEY_SAME,
+    KEY_OTHER,
+};
+
+/* Compare the identifier of the key that the list names with `key_id`, which may be NULL. */
+static enum key_match
+match_key(const X509_CRL *crl, const ASN1_OCTET_STRING *key_id)
+{
+    AUTHORITY_KEYID *named = X509_CRL_get_ext_d2i(crl, NID_authority_key_identifier, NULL, NULL);
+    enum key_match match = KEY_UNKNOWN;
+    if (named != NULL && named->keyid != NULL && key_id != NULL) {
+        match = ASN1_OCTET_STRING_cmp(named->keyid, key_id) == 0 ? KEY_SAME : KEY_OTHER;
+    }
+    AUTHORITY_KEYID_free(named);
+    return match;
+}
+
 /* Whether the list names the key of `issuer` by its identifier. */
 static bool
 names_key_of(const X509_CRL *crl, X509 *issuer)
 {
-    AUTHORITY_KEYID *named = X509_CRL_get_ext_d2i(crl, NID_authority_key_identifier, NULL, NULL);
-    const ASN1_OCTET_STRING *own = X509_get0_subject_key_id(issuer);
-    bool is_same = named != NULL && named->keyid != NULL && own != NULL &&
-                   ASN1_OCTET_STRING_cmp(named->keyid, own) == 0;
-    AUTHORITY_KEYID_free(named);
-    return is_same;
+    return match_key(crl, X509_get0_subject_key_id(issuer)) == KEY_SAME;
 }
 
 /* Whether a list names the key of an issuer in `chain`, and that key has not signed it. It may have revoked more than it says now. */
@@ -179,11 +193,8 @@ static bool
 name_other_keys(const X509_CRL *a, const X509_CRL *b)
 {
     AUTHORITY_KEYID *of_a = X509_CRL_get_ext_d2i(a, NID_authority_key_identifier, NULL, NULL);
-    AUTHORITY_KEYID *of_b = X509_CRL_get_ext_d2i(b, NID_authority_key_identifier, NULL, NULL);
-    bool differ = of_a != NULL && of_b != NULL && of_a->keyid != NULL && of_b->keyid != NULL &&
-                  ASN1_OCTET_STRING_cmp(of_a->keyid, of_b->keyid) != 0;
+    bool differ = of_a != NULL && match_key(b, of_a->keyid) == KEY_OTHER;
     AUTHORITY_KEYID_free(of_a);
-    AUTHORITY_KEYID_free(of_b);
     return differ;
 }
 
@@ -704,12 +715,8 @@ is_anchor_revoked(const struct tls_bundle *bundle, STACK_OF(X509) * chain)
     for (int i = 0; !is_listed && i < sk_X509_CRL_num(bundle->crls); i++) {
         X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
         X509_REVOKED *entry = NULL;
-        AUTHORITY_KEYID *named =
-            X509_CRL_get_ext_d2i(crl, NID_authority_key_identifier, NULL, NULL);
-        is_listed = X509_CRL_get0_by_cert(crl, &entry, anchor) == 1 &&
-                    (key == NULL || named == NULL || named->keyid == NULL ||
-                        ASN1_OCTET_STRING_cmp(key, named->keyid) == 0);
-        AUTHORITY_KEYID_free(named);
+        is_listed =
+            X509_CRL_get0_by_cert(crl, &entry, anchor) == 1 && match_key(crl, key) != KEY_OTHER;
     }
     return is_listed && X509_self_signed(anchor, 0) != 1;
 }
