@@ -673,6 +673,16 @@ class Formats(unittest.TestCase):
                 conversion = re.search("convert it: (.*)", done.stderr)
                 file.write_bytes(shell(conversion[1]) if conversion else good)
                 self.assertEqual(check().returncode, 0)
+        file.write_bytes(good)
+        pkcs12 = shell("openssl pkcs12 -export -in FILE -inkey us-1.key -passout pass:secret")
+        for name in ("us-1.pem", "us-1.key"):
+            with self.subTest("PKCS #12", name=name):
+                pathlib.Path(world.path(name)).write_bytes(pkcs12)
+                said = check().stderr
+                self.assertIn(f"{name} is PKCS #12", said)
+                conversion = re.search("convert it: (.*)FILE", said)[1]
+                pathlib.Path(world.path(name)).write_bytes(shell(f"{conversion}{name} -passin pass:secret"))
+                self.assertEqual(check().returncode, 0)
 
 
 class Partners(unittest.TestCase):

@@ -13,6 +13,7 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/pkcs12.h>
 
 #include "base/ascii.h"
 #include "base/buf.h"
@@ -154,6 +155,17 @@ is_pkcs7(struct span der)
     return is_parsed;
 }
 
+static bool
+is_pkcs12(struct span der)
+{
+    const unsigned char *at = der.data;
+    PKCS12 *parsed = is_der(der) ? d2i_PKCS12(NULL, &at, (long)der.size) : NULL;
+    bool is_parsed = parsed != NULL;
+    PKCS12_free(parsed);
+    ERR_clear_error();
+    return is_parsed;
+}
+
 /* The problem of the first PEM part that has certificates in another format. NULL: there is none. */
 static const char *
 find_other_format(struct span text)
@@ -188,6 +200,8 @@ explain_format(struct span content, const char *path, const char *what, struct r
         problem = has_inline_boundary(content) ? INLINE_BOUNDARY : find_other_format(content);
     } else if (is_pkcs7(content)) {
         problem = "is PKCS #7; convert it: openssl pkcs7 -print_certs -inform DER -in FILE";
+    } else if (is_pkcs12(content)) {
+        problem = "is PKCS #12; convert it: openssl pkcs12 -nokeys -in FILE";
     } else {
         problem = "is binary, not PEM; if it is a certificate in DER, convert it: openssl x509 "
                   "-inform DER -in FILE";
@@ -399,6 +413,10 @@ tls_files_read_key(const char *path, struct reason *reason)
                 path);
             if (has_inline_boundary(buf_span(&content))) {
                 reason_set(reason, "key file %s " INLINE_BOUNDARY, path);
+            } else if (is_pkcs12(buf_span(&content))) {
+                reason_set(reason,
+                    "key file %s is PKCS #12; convert it: openssl pkcs12 -nocerts -noenc -in FILE",
+                    path);
             } else if (content.size > 0 && memchr(content.data, 0, content.size) != NULL) {
                 reason_set(reason,
                     "key file %s is binary, not PEM; if it is a key in DER, convert it: openssl "
