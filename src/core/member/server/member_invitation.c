@@ -38,6 +38,12 @@ is_invited(const struct peer *server)
     return server->invited_until.ns != 0;
 }
 
+static bool
+has_open_invitation(const struct member *member, const struct peer *server)
+{
+    return !instant_reached(server->invited_until, member->now->mono);
+}
+
 void
 member_reset_invitation(struct peer *server)
 {
@@ -55,8 +61,10 @@ invite(struct member *member, struct peer *server)
         .advertised_at = { .ns = member->now->wall.ns - (int64_t)INVITATION_AGE_NS },
         .ttl_ns = INVITATION_TTL_NS,
     };
-    server->invited_until =
-        instant_after(member->now->mono, is_invited(server) ? REPEAT_WAIT_NS : INVITATION_WAIT_NS);
+    if (!has_open_invitation(member, server)) {
+        server->invited_until = instant_after(
+            member->now->mono, is_invited(server) ? REPEAT_WAIT_NS : INVITATION_WAIT_NS);
+    }
     member_send_verbatim(member, server->conn,
         (struct delta){
             .sent_at = self.advertised_at, .has_sent_at = true, .nodes = &self, .node_count = 1 });
@@ -85,7 +93,10 @@ has_dialed_us(const struct member *member, const struct peer *server)
     return false;
 }
 
-/* The withdrawal is repeated with each refresh, since a node or bridge before 0.5.0 gives servers our descriptor in its snapshot. */
+/*
+ * Each refresh repeats an open invitation, since the servers still gossip the removal of an earlier process with our URL, which
+ * deletes it. It repeats the withdrawal too, since a node or bridge before 0.5.0 gives servers our descriptor in its snapshot.
+ */
 void
 member_update_invitation(struct member *member, const struct roster_node *node)
 {
@@ -93,7 +104,7 @@ member_update_invitation(struct member *member, const struct roster_node *node)
     if (!peer_is_up(server) || !server->serial || !member_runs_bridge(member)) {
         return;
     }
-    bool is_due = !is_invited(server) ||
+    bool is_due = !is_invited(server) || has_open_invitation(member, server) ||
                   (member_check_result(member, node) == MEMBER_CHECK_CANNOT_DIAL &&
                       instant_between(server->invited_until, member->now->mono) >= REPEAT_PAUSE_NS);
     if (has_dialed_us(member, server)) {
@@ -101,7 +112,7 @@ member_update_invitation(struct member *member, const struct roster_node *node)
     } else if (is_due && !member->stopping && !member->leaving) {
         invite(member, server);
     }
-    if (instant_reached(server->invited_until, member->now->mono)) {
+    if (!has_open_invitation(member, server)) {
         member_withdraw_invitation(member, server->conn);
     }
 }

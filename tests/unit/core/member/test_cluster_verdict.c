@@ -26,7 +26,8 @@ static struct {
     int sibling_faulty_members; /* that answer it, but have not passed */
     int sibling_slow_members;
     size_t echo_count;
-    size_t invitation_count;
+    bool is_withdrawn;       /* the server has got a removal since the last descriptor */
+    size_t invitation_count; /* the descriptors after a removal */
     size_t slow_report_count;
 } world;
 
@@ -86,7 +87,10 @@ run(uint64_t duration_ns)
             rig_perform(&rig);
         }
         world.echo_count += rig_count(&rig, world.dialed, MEMBER_CHECK_ID_PREFIX "echo");
-        world.invitation_count += rig_count(&rig, world.dialed, "\"nodes\":[{");
+        bool is_invited = rig_count(&rig, world.dialed, "\"nodes\":[{") > 0;
+        world.invitation_count += is_invited && world.is_withdrawn;
+        world.is_withdrawn = (world.is_withdrawn && !is_invited) ||
+                             rig_count(&rig, world.dialed, "\"node_removals\":[{") > 0;
         world.slow_report_count += rig_count(&rig, world.sibling, "\"slow_members\":1");
         answer(MEMBER_CHECK_ID_PREFIX "listing", rig_count(&rig, world.dialed, "catalog_query") > 0
                                                      ? world.subscriptions
