@@ -187,6 +187,23 @@ class UpdatesOnHosts(HostsCase):
         await_that("the certificate is in use", lambda: self.us.get_json("/v1/certificates")["far_bridges"][0]["outdated"])
         self.assertNotIn("has not accepted", self.us.shell("mpregctl doctor || true"))
 
+    def test_a_renewal_keeps_the_connection_if_only_the_partner_cannot_resume(self):
+        def session():
+            return self.us.get_json("/v1/links")["links"][0]["session"]
+
+        def await_frames(count):
+            until = session()["frames_received"] + count
+            await_that("keepalives pass", lambda: session()["frames_received"] >= until)
+        self.eu.append("bridge.yaml", "resume_window: 0s\n")
+        self.eu.ctl("reload")
+        await_frames(4)
+        self.us.ctl("cert renew --force")
+        await_that("the certificate is in use", lambda: self.us.get_json("/v1/certificates")["far_bridges"][0]["outdated"])
+        # The acceptor would cut the connection after three requests, and warn before that.
+        await_frames(10)
+        self.assertEqual(session()["count"], 1)
+        self.assertNotIn("has not accepted", self.us.shell("mpregctl doctor || true"))
+
     def test_force_cuts_off_a_bridge_of_the_old_authority(self):
         self.us.shell("mpregctl cert issue --ca new --federation us --bridge us-1 --out other")
         self.us.shell("sed s/us-1.pem/other.pem/\\;s/us-1.key/other.key/ bridge.yaml > other.yaml")

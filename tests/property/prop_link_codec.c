@@ -405,6 +405,7 @@ draw_ping(struct world *world, struct link_ping *ping)
 {
     ping->site.bridge_count = prng_below(&world->prng, 4);
     ping->site.is_unready = prng_chance(&world->prng, 500);
+    ping->cannot_resume = prng_chance(&world->prng, 500);
     ping->has_table = prng_chance(&world->prng, 500);
     if (ping->has_table) {
         ping->table.routes = draw_number(world);

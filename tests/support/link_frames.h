@@ -386,6 +386,7 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
         return a->ping.number == b->ping.number && a->ping.has_table == b->ping.has_table &&
                a->ping.site.bridge_count == b->ping.site.bridge_count &&
                a->ping.site.is_unready == b->ping.site.is_unready &&
+               a->ping.cannot_resume == b->ping.cannot_resume &&
                a->ping.table.routes == b->ping.table.routes &&
                a->ping.table.digest == b->ping.table.digest;
     case LINK_FRAME_PONG:

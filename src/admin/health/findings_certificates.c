@@ -142,9 +142,29 @@ check_expiry(void *owner, const struct tls_expiry *item)
     findings_report(admin, &finding);
 }
 
+/* Whether this bridge of the partner has no resume window, so that its session stays on its connection. */
+static bool
+cannot_resume(const struct admin_bridge *admin, const char *link, const char *bridge)
+{
+    uint32_t id = SESSION_NONE;
+    if (!bridge_find_session(admin->bridge, span_from_text(link), &id)) {
+        return false;
+    }
+    for (; id != SESSION_NONE; id = bridge_next_session(admin->bridge, id)) {
+        const struct bridge_link_stats stats = bridge_session_stats(admin->bridge, id);
+        if (span_is(stats.far_bridge, bridge)) {
+            return stats.session->far_cannot_resume;
+        }
+    }
+    return false;
+}
+
 static void
 report_outdated(void *owner, const char *link, const char *bridge)
 {
+    if (cannot_resume(owner, link, bridge)) {
+        return;
+    }
     struct reason cause;
     reason_set(&cause, "link %s: bridge %s has not accepted our new certificate", link, bridge);
     findings_report(

@@ -82,7 +82,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
     [FINDING_CERTIFICATE_NOT_ACCEPTED] = { "certificate-not-accepted", "certificates", FINDING_WARNING, CERTIFICATE, PARTY_PARTNER_BRIDGE, HARM_NONE,
         REMEDY("the link fails at its next connection; the partner's log says what it lacks. For an unknown authority, send it "
                "mpregctl peer update NAME --authority FILE. For a missing CRL, send it the new issuer's revocation list for its "
-               "crl_file. With resume_window: 0s at the partner, this warning is normal"),
+               "crl_file"),
         .shown_after_s = 3 },
     [FINDING_RECONNECT_FAILING] = { "reconnect-failing", "alerts", FINDING_WARNING, LINK, PARTY_PATH, HARM_NONE,
         REMEDY("the link fails at its next break; run mpregctl doctor on both sides"),

@@ -225,6 +225,7 @@ struct link_ping {
     bool has_table;
     struct link_table table; /* what the pinger has announced so far */
     bool move; /* the pinger wants another connection; who has dialed this one may dial again */
+    bool cannot_resume; /* the pinger ends a session with its connection */
     struct link_site site;
 };
 

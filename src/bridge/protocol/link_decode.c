@@ -219,7 +219,7 @@ static enum link_result
 decode_ping(struct span payload, struct link_ping *ping)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_PING_UNREADY), 0);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_PING_NO_RESUME), 0);
     ping->number = take_u64(&fields, LINK_TAG_PING_NUMBER);
     ping->has_table = has(&fields, LINK_TAG_PING_ROUTES) || has(&fields, LINK_TAG_PING_DIGEST);
     if (ping->has_table) {
@@ -229,6 +229,7 @@ decode_ping(struct span payload, struct link_ping *ping)
     ping->move = optional_u64(&fields, LINK_TAG_PING_MOVE) != 0;
     ping->site.bridge_count = optional_u64(&fields, LINK_TAG_PING_BRIDGES);
     ping->site.is_unready = optional_u64(&fields, LINK_TAG_PING_UNREADY) != 0;
+    ping->cannot_resume = optional_u64(&fields, LINK_TAG_PING_NO_RESUME) != 0;
     return fields.result;
 }
 

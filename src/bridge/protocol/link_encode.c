@@ -268,6 +268,7 @@ link_encode_ping(struct buf *out, const struct link_ping *ping)
     add_optional_u64(out, LINK_TAG_PING_MOVE, ping->move);
     add_optional_u64(out, LINK_TAG_PING_BRIDGES, ping->site.bridge_count);
     add_optional_u64(out, LINK_TAG_PING_UNREADY, ping->site.is_unready);
+    add_optional_u64(out, LINK_TAG_PING_NO_RESUME, ping->cannot_resume);
     end_frame(out, start, 0);
 }
 

@@ -81,6 +81,7 @@ enum link_tag_ping {
     LINK_TAG_PING_MOVE,
     LINK_TAG_PING_BRIDGES,
     LINK_TAG_PING_UNREADY,
+    LINK_TAG_PING_NO_RESUME,
 };
 
 enum link_tag_call {

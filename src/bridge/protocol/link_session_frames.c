@@ -563,6 +563,7 @@ receive_ping(
 {
     link_session_send_pong(session, turn, frame->ping.number);
     session->stats.far_site = frame->ping.site;
+    session->stats.far_cannot_resume = frame->ping.cannot_resume;
     if (frame->ping.move) {
         link_session_hear_move(session, turn->now.mono);
     }

@@ -27,7 +27,7 @@ static bool
 can_move(const struct link_session *session)
 {
     return link_session_is_greeted(session) && session->config.resume_window_ns > 0 &&
-           !session->drains && !session->far_drains;
+           !session->stats.far_cannot_resume && !session->drains && !session->far_drains;
 }
 
 void

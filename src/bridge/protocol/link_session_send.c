@@ -121,6 +121,7 @@ link_session_send_ping(struct link_session *session, const struct link_turn *tur
         .has_table = session->has_table && table_is_sent,
         .table = session->table,
         .move = session->moves_asked > 0,
+        .cannot_resume = session->config.resume_window_ns == 0,
         .site = session->site,
     };
     buf_reset(&session->scratch);

@@ -185,6 +185,30 @@ answer_pings_for(uint64_t time_ns)
     }
 }
 
+TEST_LOOP(a_session_stays_while_the_far_side_cannot_resume, 0, 2)
+{
+    struct link_frame ping = { .type = LINK_FRAME_PING,
+        .ping = { .number = 1, .cannot_resume = true } };
+    if (_i == 0) {
+        (void)dial_and_bring_up();
+    } else {
+        bring_up();
+    }
+    hear(&ping);
+    link_session_move(&session);
+    answer_pings_for((LINK_MOVE_REQUESTS + 1) * KEEPALIVE_NS);
+    expect_state("renewed", LINK_UP);
+    ck_assert_uint_eq(session.dial_ticket, 0);
+    ck_assert(!last_sent(LINK_FRAME_PING, session.conn)->ping.move);
+
+    ping.ping.cannot_resume = false;
+    hear(&ping);
+    link_session_move(&session);
+    tick();
+    ck_assert(
+        _i == 0 ? session.dial_ticket != 0 : last_sent(LINK_FRAME_PING, session.conn)->ping.move);
+}
+
 /* A dialer that has refused our certificate dials only every `retry.cap`, however often it is asked. */
 TEST(a_further_renewal_keeps_a_postponed_connection_but_an_expiry_does_not)
 {
