@@ -126,6 +126,8 @@ paths:
       summary: the certificates in use
       tags: [bridge, node]
       x-forwarded-by-siblings: true
+      parameters:
+        - {name: chains, in: query, schema: {type: string}, description: "a link, whose `far_bridges` get a `chain`"}
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Certificates"}}}}
         default: {$ref: "#/components/responses/Failure"}
@@ -2279,6 +2281,7 @@ components:
               authority: {type: string, description: the trusted authority that its chain ends at}
               serial: {type: string, description: that authority's serial number}
               outdated: {type: boolean, description: whether the connection has a replaced certificate of this bridge}
+              chain: {type: string, description: "with `chains`: the certificates that the bridge has sent, as PEM"}
         ending:
           description: up to 256 parts of chains in use that are in the last tenth of their lifetime
           type: array

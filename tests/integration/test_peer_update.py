@@ -48,6 +48,26 @@ class PeersUpdate(PeerCase):
         eu.start().await_fact("bridge.ready")
         await_that("a new handshake succeeds", lambda: self.states(eu) == {"us": "up"})
 
+    def test_trust_is_narrowed_to_an_issuer_and_widened_to_its_root(self):
+        us, eu = self.side("us"), self.side("eu")
+        self.pair(us, eu)
+        issuers = [Authority(self.world, name, self.ca["us"]) for name in ("first", "second")]
+
+        def use(issuer):
+            issuer.issue("us-1")
+            self.reload(us)
+            await_that("eu sees it", lambda: [one["chain"] for one in eu.get_json("/v1/certificates?chains=us")["far_bridges"]] == [self.read("us-1.pem")])
+        use(issuers[0])
+        narrow = self.update(us, "eu", "--authority", self.world.path("first.pem"))
+        use(issuers[1])
+        self.assertIn("bridge us-1 still uses another authority", str(self.accept(eu, narrow, code=1)))
+        use(issuers[0])
+        for update, trusted in ((lambda: narrow, issuers[0]), (lambda: self.update(us, "eu", "--authority", self.world.path("us-ca.pem")), self.ca["us"])):
+            self.accept(eu, update())
+            self.assertEqual(self.read("eu-peers/us.d/ca.pem"), trusted.text())
+        self.assertEqual(eu.link("us")["session"]["count"], 1)
+        self.assertNotIn("chain", eu.get_json("/v1/certificates")["far_bridges"][0])
+
     def test_an_invitation_cannot_keep_the_authority_of_a_removed_partner(self):
         us, eu = self.side("us"), self.side("eu")
         self.pair(us, eu)

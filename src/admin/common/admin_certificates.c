@@ -4,9 +4,13 @@
 #include "admin/common/admin_json.h"
 #include "admin/common/admin_stream.h"
 #include "host/loop/runtime_certificates.h"
+#include "host/tls/tls_export.h"
 
 /* Of the list "ending", which is written in one step. Alerts and metrics have all. */
 #define ENDING_MAX 256u
+
+/* Enough for the PEM of all certificates that a handshake takes. */
+#define CHAIN_TEXT_SIZE_MAX ((size_t)512 * 1024)
 
 struct listing {
     struct admin_stream stream;
@@ -14,7 +18,8 @@ struct listing {
     size_t ending_count;
     size_t position; /* first the uses, then the links */
     enum runtime_certificate_use use;
-    const char *link; /* within one step; NULL: none */
+    const char *link;      /* within one step; NULL: none */
+    struct span chains_of; /* the link whose far bridges are listed with their certificates */
 };
 
 /* Takes `json`. */
@@ -78,14 +83,29 @@ add_certificates(struct listing *listing, const struct runtime *runtime)
     }
 }
 
+/* NULL: no memory. */
+static json_t *
+describe_chain(const struct ssl_st *session)
+{
+    struct mem mem;
+    struct buf text;
+    mem_init(&mem, 4 * CHAIN_TEXT_SIZE_MAX);
+    buf_init(&text, &mem, CHAIN_TEXT_SIZE_MAX);
+    json_t *chain = tls_export_peer(session, &text) ? admin_text(buf_span(&text)) : NULL;
+    buf_destroy(&text);
+    return chain;
+}
+
 static void
-add_anchor(void *owner, const char *bridge, const struct tls_expiry *anchor, bool is_outdated)
+add_anchor(void *owner, const char *bridge, const struct tls_expiry *anchor, bool is_outdated,
+    const struct ssl_st *session)
 {
     struct listing *listing = owner;
     add(listing,
-        json_pack("{s:o,s:o,s:o,s:b}", "far_bridge", admin_string(bridge), "authority",
+        json_pack("{s:o,s:o,s:o,s:b,s:o*}", "far_bridge", admin_string(bridge), "authority",
             admin_string(anchor->name), "serial", admin_string(anchor->serial), "outdated",
-            is_outdated),
+            is_outdated, "chain",
+            span_is(listing->chains_of, listing->link) ? describe_chain(session) : NULL),
         listing->link);
 }
 
@@ -138,5 +158,13 @@ step(void *state)
 void
 admin_serve_certificates(void *self, const struct admin_call *call)
 {
-    admin_stream_list(self, call, sizeof(struct listing), step, "certificates");
+    struct span link;
+    struct listing *listing = admin_stream_create(self, call, sizeof(*listing), step);
+    if (listing == NULL) {
+        return;
+    }
+    if (admin_query(call, "chains", &link)) {
+        listing->chains_of = admin_stream_copy(&listing->stream, link);
+    }
+    admin_stream_begin_list(&listing->stream, json_object(), "certificates");
 }

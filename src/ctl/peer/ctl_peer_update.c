@@ -83,8 +83,8 @@ peering_update(struct peering *peer)
                          ? "%s will trust this authority beside the present ones.\nWhen all "
                            "partners have accepted, give each of your bridges a certificate of it, "
                            "and repeat this command (docs/tasks/certificates.md).\n"
-                         : "%s will trust this authority alone.\nBefore it accepts, mpregctl cert "
-                           "show --all there must list each of your bridges with this authority.\n",
+                         : "%s will trust this authority alone.\nBefore it accepts, each of your "
+                           "bridges must be connected with a certificate under this authority.\n",
             name);
     }
     (void)printf("Code of the update: %s\nSend %s to the operator of %s, and the code over a "
@@ -110,6 +110,18 @@ has_new_authority(const struct peering *peer)
     return is_news(peer, "authority") || is_news(peer, "keep_authorities");
 }
 
+/* Whether the update's authority, whose highest certificate is `root`, trusts a connected bridge. A bridge of 0.7.0 lists no chain. */
+static bool
+stays_trusted(const struct peering *peer, const struct tls_item *root, const json_t *bridge)
+{
+    const char *chain = ctl_text(bridge, "chain");
+    return chain[0] == '\0'
+               ? ctl_is(bridge, "serial", root->serial) &&
+                     ctl_is(bridge, "authority", root->subject)
+               : tls_export_trusts_peer(
+                     span_from_text(ctl_text(peer->far, "authority")), span_from_text(chain));
+}
+
 /* Whether the partner's bridges that are connected here or to a sibling all use the authority that is to be its only one. */
 static bool
 check_connected(struct peering *peer, const char *name)
@@ -120,7 +132,8 @@ check_connected(struct peering *peer, const char *name)
     }
     bool done = tls_export_describe(span_from_text(ctl_text(peer->far, "authority")), &authority) ||
                 peering_fail(peer, "the authority of %s is damaged or has expired", name);
-    json_t *bridges = peering_get(peer, "/v1/certificates", "far_bridges", true);
+    json_t *bridges =
+        peering_get(peer, ctl_path("/v1/certificates?chains=%s", name).text, "far_bridges", true);
     CTL_EACH (bridge, bridges) {
         if (done && ctl_at(bridge, "error") != NULL) {
             done = peering_fail(peer,
@@ -128,8 +141,7 @@ check_connected(struct peering *peer, const char *name)
                 "use (see mpregctl cert show --all); --force accepts without that check",
                 reason_escape(span_from_text(ctl_text(bridge, "bridge"))).text);
         } else if (done && ctl_is(bridge, "link", name) &&
-                   (!ctl_is(bridge, "serial", authority.serial) ||
-                       !ctl_is(bridge, "authority", authority.subject))) {
+                   !stays_trusted(peer, &authority, bridge)) {
             done = peering_fail(peer,
                 "nothing was changed: bridge %s still uses another authority (see mpregctl cert "
                 "show --all); --force cuts it off",

@@ -202,8 +202,8 @@ link_host_list_anchors(
 {
     LIST_EACH (const struct link_conn, conn, &host->conns, link) {
         if (conn->state == LINK_CONN_OPEN && tls_session_link(conn->stream.ssl) == link) {
-            visit(
-                owner, conn->identity.bridge, &link_conn_expiries(conn)->anchor, conn->is_outdated);
+            visit(owner, conn->identity.bridge, &link_conn_expiries(conn)->anchor,
+                conn->is_outdated, conn->stream.ssl);
         }
     }
 }

@@ -33,9 +33,11 @@ struct tls_expiries {
     struct tls_expiry anchor; /* of a verified chain: the trusted authority at which it ends */
 };
 
-/* `is_outdated`: the connection was made with a certificate of ours that has been replaced since. */
-typedef void (*tls_visit_anchor)(
-    void *owner, const char *bridge, const struct tls_expiry *anchor, bool is_outdated);
+struct ssl_st; /* OpenSSL's SSL */
+
+/* `is_outdated`: the connection was made with a certificate of ours that has been replaced since. `session` is that of the connection. */
+typedef void (*tls_visit_anchor)(void *owner, const char *bridge, const struct tls_expiry *anchor,
+    bool is_outdated, const struct ssl_st *session);
 
 typedef void (*tls_visit_peer)(void *owner, const char *link, const char *bridge);
 

@@ -4,6 +4,7 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/ssl.h>
 
 #include "host/tls/tls_chain.h"
 #include "host/tls/tls_identity.h"
@@ -193,10 +194,9 @@ copy_item(void *copy, const struct tls_item *item)
     *(struct tls_item *)copy = *item;
 }
 
-bool
-tls_export_describe(struct span pem, struct tls_item *root)
+/* The certificates that tls_export_far() would keep, since the rest of a partner's text is not trusted. NULL: there are none. */
+static STACK_OF(X509) * parse_far(struct span pem)
 {
-    /* Only what tls_export_far() would keep is described: the rest of a partner's text is not trusted. */
     struct mem mem;
     struct buf kept;
     mem_init(&mem, 4 * TLS_FILES_SIZE_MAX);
@@ -204,13 +204,57 @@ tls_export_describe(struct span pem, struct tls_item *root)
     STACK_OF(X509) *list = tls_export_far(pem, tls_files_now(), &kept)
                                ? tls_files_parse_certificates(buf_span(&kept))
                                : NULL;
+    buf_destroy(&kept);
+    return list;
+}
+
+bool
+tls_export_describe(struct span pem, struct tls_item *root)
+{
+    STACK_OF(X509) *list = parse_far(pem);
     bool found = list != NULL;
     if (found) {
         tls_list_certificate(sk_X509_value(list, 0), copy_item, root);
     }
     tls_files_free_certificates(list);
-    buf_destroy(&kept);
     return found;
+}
+
+bool
+tls_export_peer(const struct ssl_st *session, struct buf *out)
+{
+    const X509 *own = SSL_get0_peer_certificate(session);
+    STACK_OF(X509) *sent = SSL_get_peer_cert_chain(session);
+    bool done = own != NULL && add_pem(own, out);
+    /* Only a dialer's list has the peer's own certificate. */
+    for (int i = 0; done && i < sk_X509_num(sent); i++) {
+        done = X509_cmp(sk_X509_value(sent, i), own) == 0 || add_pem(sk_X509_value(sent, i), out);
+    }
+    return done;
+}
+
+bool
+tls_export_trusts_peer(struct span authority, struct span peer)
+{
+    STACK_OF(X509) *trusted = parse_far(authority);
+    STACK_OF(X509) *sent = tls_files_parse_certificates(peer);
+    X509_STORE *store = X509_STORE_new();
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    bool is_trusted = trusted != NULL && sent != NULL && store != NULL && check != NULL &&
+                      tls_files_trust(store, trusted) &&
+                      X509_STORE_CTX_init(check, store, sk_X509_value(sent, 0), sent) == 1 &&
+                      X509_STORE_CTX_set_default(check, "ssl_server") == 1;
+    if (is_trusted) {
+        X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
+        X509_STORE_CTX_set_depth(check, TLS_CHAIN_DEPTH_MAX);
+        is_trusted = X509_verify_cert(check) == 1;
+    }
+    X509_STORE_CTX_free(check);
+    X509_STORE_free(store);
+    tls_files_free_certificates(sent);
+    tls_files_free_certificates(trusted);
+    ERR_clear_error();
+    return is_trusted;
 }
 
 static bool

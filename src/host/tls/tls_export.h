@@ -13,6 +13,8 @@
 #include "base/reason.h"
 #include "host/tls/tls_list.h"
 
+struct ssl_st; /* OpenSSL's SSL */
+
 struct tls_export {
     const char *cert_file;
     const char *key_file; /* NULL, or not readable: the leaf is found without it */
@@ -40,6 +42,12 @@ void tls_export_explain_format(const char *ca_file, struct reason *reason);
 
 /* The highest certificate of an exported authority. false: the text has none. */
 MUST_CHECK bool tls_export_describe(struct span pem, struct tls_item *root);
+
+/* Append the certificates that the peer of a session has sent, its own first. false: `out` is full, or no memory. */
+MUST_CHECK bool tls_export_peer(const struct ssl_st *session, struct buf *out);
+
+/* Whether a link that has only an exported authority trusts the result of tls_export_peer(). Dates and lists are not checked. */
+bool tls_export_trusts_peer(struct span authority, struct span peer);
 
 /* A certificate file with its key as plain PEM, the leaf first; or with `key_file` NULL all its authorities. false: *reason says why. */
 MUST_CHECK bool tls_export_file(

@@ -196,6 +196,8 @@ TEST_LOOP(a_session_stays_while_the_far_side_cannot_resume, 0, 2)
     }
     hear(&ping);
     link_session_move(&session);
+    pass(KEEPALIVE_NS);
+    tick();
     answer_pings_for((LINK_MOVE_REQUESTS + 1) * KEEPALIVE_NS);
     expect_state("renewed", LINK_UP);
     ck_assert_uint_eq(session.dial_ticket, 0);
