@@ -9,9 +9,9 @@ import subprocess
 from pathlib import Path
 
 import tls_peer
-from authority import Authority
+from authority import Authority, stamp
 from partners import PartnersCase
-from world import await_that
+from world import await_that, program
 
 URL = "URI:http://ca.example/root.crl"
 
@@ -59,6 +59,21 @@ class RevocationLists(PartnersCase):
         self.use(self.root.make_list())
         self.us.await_fact("certificate.trust_changed", link="^eu$", links="^1$")
         self.assertEqual(self.us.facts("certificate.renewed"), [])
+
+    def test_a_replaced_list_gives_its_memory_back(self):
+        def memory_after(lists):
+            count = len(self.us.facts("certificate.trust_changed"))
+            self.root.replace("eu-ca.crl", lists)
+            await_that("the list is in use", lambda: len(self.us.facts("certificate.trust_changed")) > count)
+            self.us.get_json("/v1/status")
+            return int(re.search(r"VmRSS:\s+(\d+)", Path(f"/proc/{self.us.popen.pid}/status").read_text(encoding="ascii"))[1])
+        if b"__asan_init" in Path(program("mpreg-bridge")).read_bytes():
+            self.skipTest("AddressSanitizer has an allocator of its own")
+        idle = memory_after(self.root.make_list(-50))
+        self.world.write("eu-ca.index", "".join(f"R\t490101000000Z\t250101000000Z\t7{serial:031X}\tunknown\t/CN=x\n" for serial in range(60000)))
+        large = [self.root.run("-gencrl", "-crl_lastupdate", stamp(start), "-crldays", "30") for start in (-40, -30)]
+        sizes = [memory_after(large[i % 2]) for i in range(7)]
+        self.assertLess(sizes[-1] - idle, 2 * (sizes[0] - idle), sizes)
 
     def test_the_renewal_of_a_links_own_certificate_names_the_link(self):
         self.us.stop()

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "host/loop/log_sink.h"
+#include "host/loop/memory_trim.h"
 #include "host/loop/runtime_state.h"
 #include "host/tls/tls_peer.h"
 
@@ -485,6 +486,8 @@ on_read(void *self)
             take_port(keeper, &keeper->ports[i]);
         }
     }
+    /* Each thread of the pool has a heap of its own, which would keep the memory of the replaced revocation lists. */
+    memory_trim();
     remind(keeper);
     if (keeper->again) {
         look_again(keeper);
