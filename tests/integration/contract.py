@@ -59,6 +59,8 @@ def find_violations(recorded):
     for exchange in recorded:
         route, schema = find_schema(exchange, unquote(urlsplit(exchange.target).path))
         name = f"{exchange.method} {route} {exchange.status}"
+        if exchange.media_type == "application/json" and b"(null)" in exchange.body:
+            found.add(f"{name}: a text has a null pointer, which the C library prints as (null)")
         if schema is None:
             found.add(f"{name} {exchange.media_type}: this answer has no entry")
         elif exchange.media_type == "application/json":

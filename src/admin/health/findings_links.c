@@ -265,7 +265,8 @@ choose_remedy(const struct admin_bridge *admin, const struct bridge_link_stats *
                  "leads to this bridge";
     }
     struct reason text;
-    reason_set(&text, "%s%s", prefix, remedy);
+    reason_set(
+        &text, "%s%s", prefix, remedy != NULL ? remedy : finding_row(FINDING_LINK_DOWN)->remedy);
     return text;
 }
 
