@@ -37,7 +37,7 @@ class FindingsTest(HostsCase):
         second.await_far("eu-1")
         os.truncate(self.us.path("us-1.pem"), 200)
         await_that("only that finding", lambda: [(one["id"], one["bridge"]) for one in findings(second)] == [("certificate-refused", "us-1")])
-        self.assertRegex(second.ctl("doctor", 2), r"warning +on us-1: New certificate files are refused.*\n +> put a whole certificate")
+        self.assertRegex(second.ctl("doctor", 2), r"warning +on us-1: New certificate files are refused.*\n +> repair or replace those files")
         self.assertEqual([bridge.metric("mpreg_findings") for bridge in (self.us, second)], [1, 0])
         self.assertEqual(second.ctl("alerts"), "no alert\n")
         self.assertRegex(second.ctl("alerts --all", 2), r"us-1 +certificate-refused:us-1:\d+ +firing")

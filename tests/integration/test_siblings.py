@@ -508,6 +508,8 @@ class RevocationTest(TrustCase):
             self.restart_with("damaged", shared_trust)
             self.assertIsNone(self.ask("us-2"))
             world.one.await_fact("sibling.refused", reason="own.crl")
+            await_that("the remedy names the list", lambda: any("repair the revocation list" in one["remedy"] and "cannot be asked" in one["cause"]
+                                                                for one in world.one.get_json("/v1/findings")["findings"]))
             world.one.await_link("eu")
             world.write("own.crl", world.root.make_list())
             self.ctl(0, "reload")

@@ -509,7 +509,8 @@ check_sibling(struct admin_bridge *admin, const struct admin_sibling *sibling)
     if (error[0] == '\0' || admin_get_span(entry, "partner").size > 0) {
         return;
     }
-    if (conn_cause_is_invalid_certificate(sibling->refusal.cause)) {
+    if (conn_cause_is_invalid_certificate(sibling->refusal.cause) ||
+        sibling->refusal.cause == CONN_CAUSE_REVOCATION_LIST) {
         reason_set(&remedy, "%s", link_remedy(sibling->refusal.cause));
     } else if (!conn_cause_is_distrust(sibling->refusal.cause)) {
         reason_set(&remedy, "%s; if it is gone for good: mpregctl status --forget %s",

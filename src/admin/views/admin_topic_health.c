@@ -254,7 +254,8 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
     };
     static const char *const remedies[TOPIC_RESULT_COUNT] = {
         [TOPIC_LINK_DOWN] = ("mpregctl links shows why the link was down; publications wait for it "
-                             "for 30 s, or longer with keep, but not during a block"),
+                             "for 30 s, or longer with keep, but not during a block. If it was up, "
+                             "check that no other cluster has this federation's name"),
         [TOPIC_RATE_LIMITED] = "publish less, or raise limits.rate; mpregctl topics names the rule",
         [TOPIC_TOO_LARGE] = ("send smaller messages; a higher limits.size helps only below the "
                              "receiver's limits, and a link carries at most 16 MiB in a message "

@@ -310,6 +310,16 @@ TEST(losses_in_bursts_have_not_stopped_between_the_bursts)
     findings_destroy(&admin.alerts.findings);
 }
 
+/* The partner takes a federation's topics from one cluster, and the bridges of another one count theirs as lost with the link up. */
+TEST(the_remedy_for_link_down_names_a_second_cluster)
+{
+    begin_exporting();
+    lose(TOPIC_LINK_DOWN);
+    (void)party_after(SEC_NS);
+    ck_assert_ptr_nonnull(strstr(remedy_of_loss(), "no other cluster has this federation's name"));
+    findings_destroy(&admin.alerts.findings);
+}
+
 TEST(the_remedy_for_a_large_publication_names_the_limit_of_the_link)
 {
     begin_exporting();
