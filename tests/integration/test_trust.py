@@ -57,6 +57,11 @@ class TrustOfLinks(PartnersCase):
         self.reload(hub)
         hub.await_fact("certificate.shared_trust", reason="each could act as the other")
 
+    def test_one_identity_under_a_root_and_under_its_issuer_causes_a_warning(self):
+        Authority(self.world, "issuing", self.ca["eu"])
+        hub = self.hub(self.link("eu", identity=ISTIO), self.link("ap", identity=ISTIO, ca_file="issuing.pem"))
+        hub.await_fact("certificate.shared_trust", reason="could act as the other")
+
     def test_a_link_presents_its_own_certificate_in_both_roles(self):
         self.ca["eu"].issue("us-1", "for-eu")
         self.ca["us"].issue("eu-1", "for-us")

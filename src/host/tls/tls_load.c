@@ -226,14 +226,18 @@ read_link(struct tls_context *context, struct tls_link *link)
     return link->bundle != NULL;
 }
 
+/* `counts_issuers`: also if an authority of one has issued an authority of the other, so that both trust the same certificates. */
 static bool
-have_common_authority(const struct tls_bundle *a, const struct tls_bundle *b)
+have_common_authority(const struct tls_bundle *a, const struct tls_bundle *b, bool counts_issuers)
 {
     bool is_common = false;
     for (int i = 0; !is_common && i < sk_X509_num(a->authorities); i++) {
         for (int j = 0; !is_common && j < sk_X509_num(b->authorities); j++) {
-            is_common =
-                X509_cmp(sk_X509_value(a->authorities, i), sk_X509_value(b->authorities, j)) == 0;
+            X509 *of_a = sk_X509_value(a->authorities, i);
+            X509 *of_b = sk_X509_value(b->authorities, j);
+            is_common = X509_cmp(of_a, of_b) == 0 ||
+                        (counts_issuers &&
+                            (tls_files_has_issued(of_a, of_b) || tls_files_has_issued(of_b, of_a)));
         }
     }
     return is_common;
@@ -247,7 +251,7 @@ find_leftover_trust(struct tls_context *context, const struct tls_link *sharing)
         const struct tls_link *link = &context->links[i];
         if (link->settings->ca_file != NULL &&
             !tls_same_text(link->settings->federation, sharing->settings->federation) &&
-            have_common_authority(link->bundle, context->bundle)) {
+            have_common_authority(link->bundle, context->bundle, false)) {
             reason_set(&context->mixed_trust,
                 "the authority of federation %s is also in %s, so it can issue a certificate for "
                 "%s",
@@ -270,7 +274,7 @@ find_shared_identity(struct tls_context *context)
                 strcasecmp(other->settings->identity, link->settings->identity) == 0 &&
                 !tls_same_text(other->settings->federation, link->settings->federation) &&
                 have_common_authority(
-                    tls_bundle_of(context, other), tls_bundle_of(context, link))) {
+                    tls_bundle_of(context, other), tls_bundle_of(context, link), true)) {
                 reason_set(&context->mixed_trust,
                     "federations %s and %s have the same identity and an authority in common: each "
                     "could act as the other, so give them different identities",
