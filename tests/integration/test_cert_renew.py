@@ -64,6 +64,9 @@ class RenewFiles(RenewCase):
                 self.assertEqual(self.renew(), {"us-1.pem": state})
                 self.assertAlmostEqual(self.shown("us-1.pem")["days_left"], 365 if state == "renewed" else end, delta=1.1)
                 self.assertEqual(self.renew(), {"us-1.pem": "valid"})
+        self.ca["us"].issue("us-1", start=0, end=DAY + 1)
+        self.renew()
+        self.assertRegex(self.said, r"is not due before \S+:\d\d(\.000)?Z")
 
     def test_names_key_chain_owner_mode_and_symbolic_link_stay(self):
         self.ca["us"].issue("us-1", names="DNS:us.example,IP:192.0.2.1", start=-250 * DAY, end=115 * DAY)

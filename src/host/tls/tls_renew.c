@@ -28,7 +28,7 @@ read_dates(struct tls_renewal *renewal, const X509 *certificate)
     struct wall start = tls_files_time(X509_get0_notBefore(certificate));
     renewal->end = tls_files_time(X509_get0_notAfter(certificate));
     uint64_t lifetime_ns = wall_between(start, renewal->end);
-    renewal->due.ns = renewal->end.ns - (int64_t)(lifetime_ns / 3);
+    renewal->due.ns = renewal->end.ns - (int64_t)(lifetime_ns / 3 / SEC_NS * SEC_NS);
     return lifetime_ns;
 }
 
