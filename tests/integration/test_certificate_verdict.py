@@ -144,6 +144,22 @@ class Trust(InitCase):
         self.pinned(host, f"--authority {self.world.write('issuer-alone.pem', self.texts['I'])}")
         self.assertEqual(self.pinned(host, "--export 'b.*'"), self.texts["I"])
 
+    def test_a_certificate_without_the_identity_that_a_partner_has_got_causes_a_warning(self):
+        def use_names(names):
+            self.use(host, self.signed(host, self.issuer, [f"subjectAltName={names}", LEAF[1]]) + self.texts["I"])
+        uri = "URI:spiffe://mpreg/federation/us/bridge/us-1"
+        for sent, same, other in ((uri, f"DNS:us.example,{uri}", "DNS:us.example"), ("DNS:us.example", "DNS:b.example,DNS:US.example", "DNS:b.example")):
+            with self.subTest(sent):
+                host = self.company_bridge()
+                use_names(sent)
+                self.eu.ctl("peer invite us --files-only --out ../invitation")
+                host.ctl("peer accept ../invitation --files-only --out ../reply")
+                self.eu.ctl("peer remove us --files-only")
+                use_names(same)
+                self.assertNotIn("identity", self.check(host, 0))
+                use_names(other)
+                self.assertIn(f"link 'eu': the partner has got the identity {sent[4:]}, which", self.check(host, 0))
+
     def test_a_root_is_announced_alone_and_is_known_afterwards(self):
         host = self.company_bridge()
         host.ctl("peer invite eu --files-only --out ../invitation")

@@ -28,3 +28,17 @@ peers_json_read_authorities(const char *peers_dir, const char *pattern, struct b
     }
     globfree(&files);
 }
+
+struct reason
+peers_json_read_identity(const char *peers_dir, const char *partner)
+{
+    char path[PATH_MAX];
+    struct reason identity = { "" };
+    if (peers_dir != NULL) {
+        (void)snprintf(path, sizeof(path), "%s/%s" PEERS_JSON_RECORD, peers_dir, partner);
+        json_t *file = json_load_file(path, 0, NULL);
+        reason_set(&identity, "%s", admin_get_text(json_object_get(file, "own"), "identity"));
+        json_decref(file);
+    }
+    return identity;
+}

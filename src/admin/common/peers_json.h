@@ -4,6 +4,10 @@
 #define ADMIN_COMMON_PEERS_JSON_H
 
 #include "base/buf.h"
+#include "base/reason.h"
+
+/* After a partner's name in peers_dir: the record of the last completed exchange. */
+#define PEERS_JSON_RECORD ".d/exchange.json"
 
 /* A limit for the buffer of peers_json_read_authorities(). */
 #define PEERS_JSON_AUTHORITIES_SIZE_MAX ((size_t)16 * 1024 * 1024)
@@ -13,5 +17,8 @@
  * NULL. Files that cannot be read are skipped.
  */
 void peers_json_read_authorities(const char *peers_dir, const char *pattern, struct buf *out);
+
+/* The identity that we have sent to a partner in an invitation or reply. Empty: none is recorded, or `peers_dir` is NULL. */
+struct reason peers_json_read_identity(const char *peers_dir, const char *partner);
 
 #endif

@@ -172,6 +172,26 @@ tls_context_names_itself(const struct tls_context *context)
     return context->own.is_named;
 }
 
+bool
+tls_context_link_has_identity(
+    const struct tls_context *context, struct span name, const char *identity)
+{
+    const struct tls_own *own = tls_own_of(context, tls_link_named(context, name));
+    if (own->ssl == NULL) {
+        return true;
+    }
+    /* `peer` writes no identity that fits the pattern, so any bridge's name will do. */
+    if (tls_identity_matches(span_from_text(context->settings.identity),
+            span_from_text(context->settings.federation), span_from_text(identity))) {
+        return own->is_named;
+    }
+    GENERAL_NAMES *names =
+        X509_get_ext_d2i(SSL_CTX_get0_certificate(own->ssl), NID_subject_alt_name, NULL, NULL);
+    bool has_name = tls_has_name(names, identity);
+    GENERAL_NAMES_free(names);
+    return has_name;
+}
+
 /* ---- Contents ---- */
 
 static void

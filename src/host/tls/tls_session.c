@@ -144,14 +144,13 @@ read_names(const struct session *session, const X509 *certificate, struct span e
     }
 }
 
-/* URIs are compared exactly, DNS names without regard to case. A wildcard is plain text. */
-static bool
-has_name(const struct names *names, const char *wanted)
+bool
+tls_has_name(const GENERAL_NAMES *names, const char *wanted)
 {
     int type = strchr(wanted, ':') != NULL ? GEN_URI : GEN_DNS;
     size_t size = strlen(wanted);
-    for (int i = 0; i < sk_GENERAL_NAME_num(names->alternative); i++) {
-        const GENERAL_NAME *name = sk_GENERAL_NAME_value(names->alternative, i);
+    for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
+        const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
         if (name->type != type || (size_t)ASN1_STRING_length(name->d.ia5) != size) {
             continue;
         }
@@ -187,7 +186,8 @@ name_peer(const struct session *session, const struct tls_link *link, const stru
     struct tls_identity *identity)
 {
     const struct tls_link_settings *settings = link == NULL ? NULL : link->settings;
-    if (settings != NULL && settings->identity != NULL && !has_name(names, settings->identity)) {
+    if (settings != NULL && settings->identity != NULL &&
+        !tls_has_name(names->alternative, settings->identity)) {
         return false;
     }
     *identity = names->by_pattern;

@@ -102,6 +102,9 @@ MUST_CHECK int tls_sibling_verify(
 /* tls_session.c: a context with the rules and callbacks of a link. NULL: OpenSSL's error queue says why. */
 MUST_CHECK SSL_CTX *tls_session_make_context(void);
 
+/* tls_session.c: URIs are compared exactly, DNS names without regard to case. A wildcard is plain text. */
+bool tls_has_name(const GENERAL_NAMES *names, const char *wanted);
+
 /* tls_session.c: whom a certificate names by `pattern`. Unless the result is TLS_IDENTITY_OK, *reason is set. */
 MUST_CHECK enum tls_identity_result tls_identify(const char *pattern, const X509 *certificate,
     struct span expected, struct tls_identity *identity, struct reason *reason);
