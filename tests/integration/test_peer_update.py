@@ -154,8 +154,21 @@ class UpdatesOnHosts(HostsCase):
     def test_a_partner_of_the_meantime_gets_both_authorities(self):
         self.update("--authority new/ca.pem")
         ap = self.first_bridge("ap").start()
-        self.pair(self.us, ap)
+        self.us.ctl("peer invite ap --out ../invitation")
+        self.assertRegex(ap.ctl("peer accept ../invitation --out ../reply"), "Authority of us: CN=us,.*\nNext authority of us: CN=us-2036,")
         self.assertEqual(ap.read("peers/us.d/ca.pem"), self.us.read("authority/ca.pem") + self.us.read("new/ca.pem"))
+        self.issue_new()
+        self.assertNotIn("does not verify", self.us.ctl("peer accept ../reply"))
+
+    def test_an_invitation_that_was_open_during_the_replacement_needs_an_update(self):
+        ap = self.first_bridge("ap").start()
+        self.us.ctl("peer invite ap --out ../invitation")
+        self.assertIn("'ap' is only invited", self.us.ctl("peer update ap --authority new/ca.pem", 1))
+        self.issue_new()
+        ap.ctl("peer accept ../invitation --out ../reply")
+        self.assertIn("run mpregctl peer update ap --authority", self.us.ctl("peer accept ../reply --wait 1s", 2))
+        ap.ctl(f"peer accept ../update --code {self.us.json('peer update ap --authority authority/ca.pem --out ../update')['code']}")
+        ap.await_far("us-1")
 
     def test_a_refused_certificate_is_named_and_its_old_authority_is_not_dropped(self):
         def doctor():
@@ -173,6 +186,12 @@ class UpdatesOnHosts(HostsCase):
         self.update("--authority authority/ca.pem")
         self.us.await_far("eu-1")
         self.assertNotIn("has not accepted", doctor())
+
+    def test_a_link_that_was_never_dialed_has_a_remedy(self):
+        self.us.ctl("peer invite ap --out ../invitation")
+        self.first_bridge("ap").ctl("peer accept ../invitation --files-only --out ../reply")
+        self.us.ctl("peer accept ../reply --wait 1s", 2)
+        self.assertRegex(self.us.ctl("doctor", 1), r"link ap is down.*\n +> run mpregctl doctor on the partner's host")
 
     def test_an_update_after_a_refused_certificate_adds_its_authority(self):
         self.issue_new()

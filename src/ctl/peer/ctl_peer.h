@@ -10,6 +10,7 @@
 
 #include <sys/types.h>
 
+#include "admin/common/peers_json.h"
 #include "config/config_bridge.h"
 #include "ctl/common/ctl_changes.h"
 #include "policy/policy.h"
@@ -117,7 +118,10 @@ MUST_CHECK bool peering_read_new_authority(struct peering *peer, const char *far
 bool peering_has_issued(
     struct peering *peer, const char *ca_file, const char *cert_file, const char *key_file);
 
-/* Show the authority and the identity that a card asks its receiver to trust. */
+/* Warn if our certificate for the partner `far` is not under the authority of peer->own, which was replaced meanwhile. Overwrites peer->text. */
+void peering_warn_of_replaced_authority(struct peering *peer, const char *far);
+
+/* Show the authorities and the identity that a card asks its receiver to trust. */
 void peering_print_trust(const json_t *card);
 
 /* ---- ctl_peer_terms.c ---- */
@@ -167,7 +171,7 @@ const char *peering_terms_keep(const struct peering *peer, enum policy_subject s
  * `written`: the generated policy and link keys, to recognize edits. `removed`: codes of the files of ended partnerships.
  * `update`: the last update that was accepted. `withdrawn`: the last `peer remove` withdrew an invitation, and removed no link.
  */
-#define PEERING_RECORD ".d/exchange.json"
+#define PEERING_RECORD PEERS_JSON_RECORD
 
 #define PEERING_SENT_UPDATE  ".d/update.json"
 #define PEERING_POLICY       ".d/policy.yaml"

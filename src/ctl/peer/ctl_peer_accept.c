@@ -285,6 +285,9 @@ peering_accept(struct peering *peer)
         return APP_FAILED;
     }
     (void)unlink(peering_path(peer, name, PEERING_PENDING).text);
+    if (is_reply(peer) && !is_repeat) {
+        peering_warn_of_replaced_authority(peer, name);
+    }
     int exit_code = report_accepted(peer, code.text, is_reply(peer) ? NULL : reply.text);
     peering_print_siblings(peer);
     print_blocks(peer, name);

@@ -207,15 +207,40 @@ peering_has_issued(
 }
 
 void
-peering_print_trust(const json_t *card)
+peering_warn_of_replaced_authority(struct peering *peer, const char *far)
+{
+    struct reason name;
+    const struct own_files files = find_own_files(peer, far);
+    const struct tls_export export = { .cert_file = files.cert.text, .now = log_sink_now().wall };
+    buf_reset(&peer->text);
+    if (!peer->files_only &&
+        !export_from_text(peer, export, span_from_text(ctl_text(peer->own, "authority")), &name) &&
+        !export_from_text(
+            peer, export, span_from_text(ctl_text(peer->own, "next_authority")), &name)) {
+        ctl_warn(peer->ctl,
+            "%s trusts the authority of the invitation, which does not verify %s. If you have "
+            "replaced that authority, run mpregctl peer update %s --authority FILE",
+            far, export.cert_file, far);
+    }
+}
+
+static void
+print_authority(const json_t *card, const char *key, const char *label)
 {
     struct tls_item root;
-    const char *from = ctl_text(card, "from");
-    if (tls_export_describe(span_from_text(ctl_text(card, "authority")), &root)) {
-        ctl_print_line("Authority of %s: %s, valid until %s", from, root.subject,
+    if (tls_export_describe(span_from_text(ctl_text(card, key)), &root)) {
+        ctl_print_line("%s of %s: %s, valid until %s", label, ctl_text(card, "from"), root.subject,
             value_write_time(root.end).text);
     }
+}
+
+void
+peering_print_trust(const json_t *card)
+{
+    const char *from = ctl_text(card, "from");
+    print_authority(card, "authority", "Authority");
     if (!peering_card_is_update(card)) {
+        print_authority(card, "next_authority", "Next authority");
         ctl_print_line("Identity of %s: %s", from, ctl_text(card, "identity"));
     }
 }

@@ -2,6 +2,8 @@
 /* ctl_peer_update.c - a new address or authority for an existing partner: writing the file, and accepting it. */
 #include <string.h>
 
+#include <unistd.h>
+
 #include "ctl/common/ctl_socket.h"
 #include "ctl/peer/ctl_peer.h"
 #include "host/tls/tls_export.h"
@@ -36,7 +38,11 @@ peering_update(struct peering *peer)
 {
     const char *name = peer->argument;
     if (!peering_is_partner(peer, name)) {
-        return ctl_fail(peer->ctl, "there is no partner '%s'; see mpregctl peer list", name);
+        return ctl_fail(peer->ctl,
+            access(peering_path(peer, name, PEERING_PENDING).text, F_OK) == 0
+                ? "'%s' is only invited; accept its reply first, or repeat mpregctl peer invite"
+                : "there is no partner '%s'; see mpregctl peer list",
+            name);
     }
     if (json_array_size(peer->addresses) == 0 && peer->authority == NULL) {
         return ctl_fail(peer->ctl, "name what changes, with --address or --authority");
