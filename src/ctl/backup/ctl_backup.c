@@ -127,7 +127,7 @@ add_tree(struct backup *backup, const char *path)
     }
     if (name.text[0] != '\0' && json_object_get(backup->bundle.files, &name.text[1]) == NULL) {
         (void)json_array_append_new(
-            json_object_get(backup->bundle.head, "missing"), json_string(&name.text[1]));
+            ctl_at(backup->bundle.head, "missing"), json_string(&name.text[1]));
     }
     struct dirent **entries = NULL;
     int count = done ? scandir(path, &entries, is_wanted, alphasort) : 0;

@@ -224,7 +224,7 @@ plan_absent_file(struct restore *restore, const char *name, json_t *last_digest)
 {
     const struct ctl_path path = path_of(restore, name);
     if (restore->peer->force || access(path.text, F_OK) != 0 ||
-        !peering_has_text(json_object_get(restore->bundle.head, "missing"), name)) {
+        !peering_has_text(ctl_at(restore->bundle.head, "missing"), name)) {
         compare(restore, name);
         return;
     }
