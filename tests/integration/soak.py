@@ -24,6 +24,7 @@ from world import (
     Federations,
     Member,
     await_that,
+    environment_for_memory_checks,
     free_port,
     programs_folder,
 )
@@ -100,9 +101,7 @@ class SoakWorld(Federations):
         for member, log in self.logs.items():
             self.set_clock(member, 0)
             member.start(stderr=log.writes, env={
-                **os.environ, "LD_PRELOAD": library, "MPREG_CLOCK_FILE": self.path(f"{member.name}.clock"),
-                # The freed memory that AddressSanitizer holds back would count as growth.
-                "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=0:thread_local_quarantine_size_kb=0"})
+                **environment_for_memory_checks(), "LD_PRELOAD": library, "MPREG_CLOCK_FILE": self.path(f"{member.name}.clock")})
             log.start()
         for member in self.processes:
             member.await_fact("bridge.ready" if isinstance(member, Bridge) else "node.ready")

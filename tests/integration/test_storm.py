@@ -5,7 +5,7 @@ import threading
 
 from case import SharedTest
 from storm import Storm
-from world import World, await_that, free_port
+from world import World, await_that, environment_for_memory_checks, free_port
 
 LINKS = 40
 STRANGERS = 460
@@ -105,9 +105,7 @@ class StormTest(SharedTest):
         self.assertGreater(hub.metric("mpreg_link_handshakes_total", result="opened"), LINKS + STRANGERS)
         hub.kill()
         await_that("its dialers see it", lambda: storm.count("up") == 0)
-        # The freed memory that AddressSanitizer holds back would count as growth below.
-        options = os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=0:thread_local_quarantine_size_kb=0"
-        hub.start(env={**os.environ, "ASAN_OPTIONS": options}).await_fact("bridge.ready")
+        hub.start(env=environment_for_memory_checks()).await_fact("bridge.ready")
         storm.dial()
         self.await_settled()
         hub.await_link("eu")

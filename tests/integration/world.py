@@ -48,6 +48,12 @@ class NotYet(Exception):
     """What a probe saw instead: it is asked again, and a wait that ends tells this."""
 
 
+def environment_for_memory_checks():
+    """AddressSanitizer holds back freed memory and returned stack frames, which would count as a program's growth."""
+    options = ":quarantine_size_mb=0:thread_local_quarantine_size_kb=0:detect_stack_use_after_return=0"
+    return {**os.environ, "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + options}
+
+
 def await_that(what, probe, seconds=None):
     """probe()'s first result that is true. Exceptions of the network count as not yet."""
     began = time.monotonic()
