@@ -266,6 +266,18 @@ class UpdatesOnHosts(HostsCase):
         self.assertNotIn("warning", self.us.ctl(f"peer invite ap --address {self.us.address}:9443 --address {second.address}:9443"))
 
 
+class SharedAuthorities(HostsCase):
+    def test_a_bridge_of_init_survives_damage_of_its_shared_ca_file(self):
+        us = self.first_bridge("us")
+        Path(us.path("partners.pem")).write_text(Authority(self.world, "partner").text())
+        Path(us.path("bridge.yaml")).write_text(re.sub(r"(?m)^tls: \{", "tls: {ca_file: partners.pem, ", us.read("bridge.yaml")))
+        # A use of freed memory inside OpenSSL then reads garbage. The sanitizers do not see it there.
+        us.environment = {"MALLOC_PERTURB_": "165", "GLIBC_TUNABLES": "glibc.malloc.tcache_count=0"}
+        us.start()
+        Path(us.path("partners.pem")).write_text("damaged")
+        await_that("the file is refused", lambda: us.get_json("/v1/certificates")["refused"])
+
+
 class ExpiredAuthority(HostsCase):
     def test_the_manual_replaces_it_without_steps_2_3_and_7(self):
         hosts = {name: self.first_bridge(name) for name in ("us", "eu")}

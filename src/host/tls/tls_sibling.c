@@ -36,7 +36,9 @@ tls_sibling_set_trust(const struct tls_context *context, const struct tls_chain 
     struct reason ignored;
     X509 *top = sk_X509_value(own->certificates, own->path_count - 1);
     X509_STORE *store = X509_STORE_new();
-    if (store != NULL) {
+    /* `top` goes in first: the store takes no reference to a certificate that it has already, and the pointer must outlive `own`. */
+    if (store != NULL && X509_STORE_add_cert(store, top) == 1 &&
+        X509_STORE_set_ex_data(store, 0, top) == 1) {
         for (int i = 0; i + 1 < own->path_count; i++) {
             (void)X509_STORE_add_cert(store, sk_X509_value(own->certificates, i));
         }
@@ -48,10 +50,7 @@ tls_sibling_set_trust(const struct tls_context *context, const struct tls_chain 
             trust_issuers(store, top, list);
             tls_files_free_certificates(list);
         }
-        /* The store holds a reference to `top`, since the certificate is in it. */
-        if (X509_STORE_add_cert(store, top) == 1 && X509_STORE_set_ex_data(store, 0, top) == 1) {
-            (void)SSL_CTX_set1_verify_cert_store(context->own.ssl, store);
-        }
+        (void)SSL_CTX_set1_verify_cert_store(context->own.ssl, store);
     }
     X509_STORE_free(store);
     tls_sibling_add_shared_issuer(context);
