@@ -242,6 +242,10 @@ class UpdatesOnHosts(HostsCase):
         await_frames(10)
         self.assertEqual(session()["count"], 1)
         self.assertNotIn("has not accepted", self.us.shell("mpregctl doctor || true"))
+        Path(self.eu.path("bridge.yaml")).write_text(self.eu.read("bridge.yaml").replace("resume_window: 0s\n", ""))
+        self.eu.ctl("reload")
+        await_that("the session moves", lambda: [one["outdated"] for one in self.us.get_json("/v1/certificates")["far_bridges"]] == [False])
+        self.assertEqual(session()["count"], 1)
 
     def test_force_cuts_off_a_bridge_of_the_old_authority(self):
         self.us.shell("mpregctl cert issue --ca new --federation us --bridge us-1 --out other")

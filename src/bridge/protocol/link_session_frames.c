@@ -563,7 +563,12 @@ receive_ping(
 {
     link_session_send_pong(session, turn, frame->ping.number);
     session->stats.far_site = frame->ping.site;
+    /* Either side may have left out a move while the far side could not resume. */
+    bool can_move_again = session->stats.far_cannot_resume && !frame->ping.cannot_resume;
     session->stats.far_cannot_resume = frame->ping.cannot_resume;
+    if (can_move_again) {
+        link_session_move(session);
+    }
     if (frame->ping.move) {
         link_session_hear_move(session, turn->now.mono);
     }

@@ -24,10 +24,17 @@
 #define RENEW_SOCKET_PAUSE_NS (60 * SEC_NS)
 
 static bool
-can_move(const struct link_session *session)
+can_replace_connection(const struct link_session *session)
 {
     return link_session_is_greeted(session) && session->config.resume_window_ns > 0 &&
-           !session->stats.far_cannot_resume && !session->drains && !session->far_drains;
+           !session->drains && !session->far_drains;
+}
+
+/* A working connection stays if the far side cannot resume, since its replacement would fail the open calls. */
+static bool
+can_move(const struct link_session *session)
+{
+    return can_replace_connection(session) && !session->stats.far_cannot_resume;
 }
 
 void
@@ -185,7 +192,8 @@ link_session_redial_if_silent(struct link_session *session, const struct link_tu
                   instant_between(since, turn->now.mono) >=
                       max_u64(REDIAL_MIN_NS, REDIAL_ROUND_TRIPS * round_trip_ns)
                           << redial_doublings(session);
-    if (can_dial_again(session) && can_move(session) && (silent || session->mtu.needs_check)) {
+    if (can_dial_again(session) && can_replace_connection(session) &&
+        (silent || session->mtu.needs_check)) {
         session->mtu.needs_check = false;
         session->redialed_at = turn->now.mono;
         dial_again(session, turn);

@@ -205,7 +205,6 @@ TEST_LOOP(a_session_stays_while_the_far_side_cannot_resume, 0, 2)
 
     ping.ping.cannot_resume = false;
     hear(&ping);
-    link_session_move(&session);
     tick();
     ck_assert(
         _i == 0 ? session.dial_ticket != 0 : last_sent(LINK_FRAME_PING, session.conn)->ping.move);
