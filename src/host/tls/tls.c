@@ -180,7 +180,7 @@ tls_context_link_has_identity(
     if (own->ssl == NULL) {
         return true;
     }
-    /* `peer` writes no identity that fits the pattern, so any bridge's name will do. */
+    /* For a name that fits the pattern, the partner's link has no `identity`, and accepts any bridge of this federation. */
     if (tls_identity_matches(span_from_text(context->settings.identity),
             span_from_text(context->settings.federation), span_from_text(identity))) {
         return own->is_named;
