@@ -251,7 +251,8 @@ check_links(struct loader *loader)
             loader->errors);
         accepts = accepts || config->links[i].accept;
         for (size_t j = 0; j < i; j++) {
-            config_link_check_pair(&config->links[j], &config->links[i], loader->errors);
+            config_link_check_pair(
+                &config->links[j], &config->links[i], config->tls.ca_file, loader->errors);
         }
     }
     const struct yaml_node *links = yaml_find(config->yaml, "links");

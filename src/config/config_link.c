@@ -7,11 +7,10 @@
 #include <string.h>
 #include <strings.h>
 
-#include <sys/stat.h>
-
 #include "bridge/protocol/link_session.h"
 #include "config/config_common.h"
 #include "core/json/json_write.h"
+#include "host/system/whole_file.h"
 #include "host/ws/http_head.h"
 
 static_assert(TLS_IDENTITY_NAME_MAX == 255, "the size is written out below");
@@ -379,26 +378,17 @@ config_link_check(struct config_link *link, const char *folder, struct yaml_erro
     check_probes(link->probes, link->probe_count, errors);
 }
 
-/* Either path may be NULL, for the shared file. */
-static bool
-is_same_file(const char *a, const char *b)
-{
-    struct stat of_a;
-    struct stat of_b;
-    return config_same_text(a, b) ||
-           (a != NULL && b != NULL && stat(a, &of_a) == 0 && stat(b, &of_b) == 0 &&
-               of_a.st_dev == of_b.st_dev && of_a.st_ino == of_b.st_ino);
-}
-
 static void
-check_identities(
-    const struct config_link *first, const struct config_link *second, struct yaml_errors *errors)
+check_identities(const struct config_link *first, const struct config_link *second,
+    const char *shared_ca_file, struct yaml_errors *errors)
 {
     if (first->identity == NULL || second->identity == NULL ||
         strcasecmp(first->identity, second->identity) != 0) {
         return;
     }
-    if (is_same_file(first->ca_file, second->ca_file)) {
+    const char *of_first = first->ca_file != NULL ? first->ca_file : shared_ca_file;
+    const char *of_second = second->ca_file != NULL ? second->ca_file : shared_ca_file;
+    if (config_same_text(of_first, of_second) || whole_file_is_same(of_first, of_second)) {
         YAML_FAIL(errors, yaml_find(second->yaml, "identity"),
             "federations '%s' and '%s' have the same identity and authorities: each could act as "
             "the other",
@@ -422,8 +412,8 @@ place_of(const struct config_link *first, const struct config_link *second, cons
 
 /* Two links: their names differ, and their far sides, since an incoming one is known by its certificate alone. */
 void
-config_link_check_pair(
-    const struct config_link *first, const struct config_link *second, struct yaml_errors *errors)
+config_link_check_pair(const struct config_link *first, const struct config_link *second,
+    const char *shared_ca_file, struct yaml_errors *errors)
 {
     if (config_both_equal(first->name, second->name)) {
         struct reason before = place_of(first, second, "name");
@@ -434,7 +424,7 @@ config_link_check_pair(
         return;
     }
     if (strcmp(first->federation, second->federation) != 0) {
-        check_identities(first, second, errors);
+        check_identities(first, second, shared_ca_file, errors);
         return;
     }
     bool told_apart = first->bridge != NULL && second->bridge != NULL &&

@@ -53,6 +53,10 @@ class TrustOfLinks(PartnersCase):
         self.assertEqual(hub.facts("certificate.shared_trust"), [])
         hub.config["links"][1]["ca_file"] = "./eu-ca.pem"
         self.assertIn("each could act as the other", self.reload(hub, 1))
+        del hub.config["links"][1]["ca_file"]
+        hub.config["tls"]["ca_file"] = "eu-ca.pem"
+        self.assertIn("each could act as the other", self.reload(hub, 1))
+        del hub.config["tls"]["ca_file"]
         hub.config["links"][1]["ca_file"] = "copy.pem"
         self.reload(hub)
         hub.await_fact("certificate.shared_trust", reason="each could act as the other")

@@ -149,7 +149,7 @@ add_files(struct backup *backup)
     for (size_t i = 0; peer->sibling != NULL && i < peer->config->link_count; i++) {
         const struct config_link *link = &peer->config->links[i];
         if (link->wss_key_file != NULL &&
-            ctl_is_same_file(link->wss_key_file, peer->config->tls.key_file)) {
+            whole_file_is_same(link->wss_key_file, peer->config->tls.key_file)) {
             return peering_fail(backup->peer,
                 "wss_key_file of link %s is this bridge's own key, which siblings must not get; "
                 "remove it and wss_cert_file, since that is the default",

@@ -9,6 +9,7 @@
 #include "base/sha256.h"
 #include "config/yaml/yaml_edit.h"
 #include "ctl/backup/ctl_bundle.h"
+#include "host/system/whole_file.h"
 #include "host/ws/http_host.h"
 
 /* The text need not be UTF-8. */
@@ -251,7 +252,7 @@ is_link_file(const char *path, const char *peers_dir)
     const char *name = strrchr(path, '/') + 1;
     return (fnmatch("*.yaml", name, FNM_PERIOD) == 0 || fnmatch("*.yml", name, FNM_PERIOD) == 0) &&
            (strcmp(folder.text, ctl_path("%s/.", peers_dir).text) == 0 ||
-               ctl_is_same_file(folder.text, peers_dir));
+               whole_file_is_same(folder.text, peers_dir));
 }
 
 void

@@ -2,6 +2,7 @@
 /* ctl_edits.c - see ctl_edits.h. */
 #include "ctl/backup/ctl_edits.h"
 
+#include "host/system/whole_file.h"
 #include "policy/policy_unshared.h"
 
 /* The policy's own or included document that was read from `path`, or NULL. */
@@ -11,7 +12,7 @@ find_doc(const struct policy_file *file, const char *path)
     for (size_t i = 0; file != NULL && i <= file->loaded->included_count; i++) {
         const struct policy_yaml *policy = file->loaded;
         const struct yaml_doc *doc = i < policy->included_count ? policy->included[i] : policy->doc;
-        if (ctl_is_same_file(yaml_doc_name(doc), path)) {
+        if (whole_file_is_same(yaml_doc_name(doc), path)) {
             return doc;
         }
     }
@@ -47,7 +48,7 @@ find_own_link(const struct config_bridge *config, const json_t *synced)
         const char *name = yaml_doc_name(config->peers.docs[i]);
         bool is_synced = peering_has_text(synced, name);
         CTL_EACH (path, synced) {
-            is_synced = is_synced || ctl_is_same_file(name, json_string_value(path));
+            is_synced = is_synced || whole_file_is_same(name, json_string_value(path));
         }
         if (!is_synced) {
             return name;

@@ -315,10 +315,10 @@ is_replaced(const struct restore *restore, const char *path)
 {
     bool is_found = false;
     CTL_EACH (name, restore->changes) {
-        is_found |= ctl_is_same_file(path_of(restore, json_string_value(name)).text, path);
+        is_found |= whole_file_is_same(path_of(restore, json_string_value(name)).text, path);
     }
     CTL_EACH (kept, restore->peer->kept) {
-        is_found |= ctl_is_same_file(json_string_value(kept), path);
+        is_found |= whole_file_is_same(json_string_value(kept), path);
     }
     return is_found;
 }
@@ -332,7 +332,7 @@ replaces_link_file(const struct restore *restore)
     CTL_EACH (name, restore->changes) {
         const struct ctl_path path = path_of(restore, json_string_value(name));
         is_found |= access(path.text, F_OK) == 0 &&
-                    ctl_is_same_file(ctl_path_beside(path.text, ".").text, peers_dir.text);
+                    whole_file_is_same(ctl_path_beside(path.text, ".").text, peers_dir.text);
     }
     return is_found;
 }

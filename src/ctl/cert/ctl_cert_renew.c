@@ -119,7 +119,7 @@ renew_certificate(struct renewing *renewing, const char *authority, const char *
     /* One file may serve links, cluster and admin interface. */
     for (size_t i = 0; i < json_array_size(renewing->results); i++) {
         const char *done = ctl_text(json_array_get(renewing->results, i), "file");
-        if (strcmp(done, cert_file) == 0 || ctl_is_same_file(done, cert_file)) {
+        if (strcmp(done, cert_file) == 0 || whole_file_is_same(done, cert_file)) {
             return false;
         }
     }

@@ -9,6 +9,7 @@
 
 #include "base/shell_quote.h"
 #include "ctl/common/ctl_siblings.h"
+#include "host/system/whole_file.h"
 #include "host/tls/tls_export.h"
 
 bool
@@ -69,7 +70,7 @@ void
 ctl_carry_print_command(const char *config_file, FILE *out)
 {
     const struct ctl ordinary = { .config_file = NULL };
-    bool is_default = ctl_is_same_file(config_file, ctl_local_config_file(&ordinary));
+    bool is_default = whole_file_is_same(config_file, ctl_local_config_file(&ordinary));
     (void)fprintf(out, "To carry the change over: mpregctl sync%s%s\n",
         is_default ? "" : " --config ", is_default ? "" : shell_quote_path(config_file).text);
 }
@@ -192,9 +193,9 @@ ctl_carry_print_for_file(const struct ctl *ctl, const char *config_file, const c
     if (config != NULL && config->bridge.name != NULL) {
         json_t *copied = ctl_local_list_files(config, false);
         bool differs =
-            ctl_is_same_file(config->tls.cert_file, file) && has_new_authority(config_file);
+            whole_file_is_same(config->tls.cert_file, file) && has_new_authority(config_file);
         CTL_EACH (path, copied) {
-            differs = differs || ctl_is_same_file(json_string_value(path), file);
+            differs = differs || whole_file_is_same(json_string_value(path), file);
         }
         if (differs) {
             ctl_carry_print(ctl, config_file, config->bridge.name, NULL);

@@ -84,15 +84,6 @@ ctl_path_beside(const char *file, const char *name)
     return ctl_path("%.*s%s", slash == NULL ? 0 : (int)(slash + 1 - file), file, name);
 }
 
-bool
-ctl_is_same_file(const char *a, const char *b)
-{
-    struct stat first;
-    struct stat second;
-    return a != NULL && stat(a, &first) == 0 && stat(b, &second) == 0 &&
-           first.st_dev == second.st_dev && first.st_ino == second.st_ino;
-}
-
 /*
  * The configuration of the service that was installed with this program: for PREFIX/bin/mpregctl, the file that the unit in
  * PREFIX/lib names. The prefix is chosen after the build, so it cannot be compiled in. Empty if there is no such unit.
@@ -313,9 +304,9 @@ ctl_local_service_name(const struct config_bridge *config)
     const char *file = yaml_doc_name(config->doc);
     const struct ctl_path installed = installed_config_file();
     const struct ctl_path above = ctl_path_beside(file, "..");
-    bool is_instance = ctl_is_same_file(above.text, CTL_LOCAL_CONFIG_FOLDER) ||
-                       (installed.text[0] == '/' &&
-                           ctl_is_same_file(above.text, ctl_path_beside(installed.text, ".").text));
+    bool is_instance = whole_file_is_same(above.text, CTL_LOCAL_CONFIG_FOLDER) ||
+                       (installed.text[0] == '/' && whole_file_is_same(above.text,
+                                                        ctl_path_beside(installed.text, ".").text));
     char *folder = is_instance ? realpath(ctl_path_beside(file, ".").text, NULL) : NULL;
     const char *slash = folder == NULL ? NULL : strrchr(folder, '/');
     const struct ctl_path name =

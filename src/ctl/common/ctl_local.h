@@ -29,9 +29,6 @@ struct ctl_path ctl_path(const char *format, ...) PRINTF(1);
 /* `name` in the folder of `file`. */
 struct ctl_path ctl_path_beside(const char *file, const char *name);
 
-/* Whether both paths lead to one existing file. `a` may be NULL. */
-bool ctl_is_same_file(const char *a, const char *b);
-
 /* The file of --config, else bridge.yaml in this folder, else the one in CTL_LOCAL_CONFIG_FOLDER, else that of the installed service. */
 const char *ctl_local_config_file(const struct ctl *ctl);
 /* false: reported; that file was found in this folder, and belongs to a stranger. */

@@ -7,6 +7,7 @@
 #include "admin/common/peers_json.h"
 #include "config/config_tls_warnings.h"
 #include "ctl/common/ctl_socket.h"
+#include "host/system/whole_file.h"
 
 static void
 add_problem(json_t *problems, const char *text)
@@ -46,7 +47,7 @@ ctl_problems_warn_of_file(const struct ctl *ctl, const char *config_file, const 
     for (size_t i = 0; config != NULL && i <= config->link_count; i++) {
         const char *cert_file = i == 0 ? config->tls.cert_file : config->links[i - 1].cert_file;
         const char *key_file = i == 0 ? config->tls.key_file : config->links[i - 1].key_file;
-        if (ctl_is_same_file(cert_file, file) &&
+        if (whole_file_is_same(cert_file, file) &&
             !ctl_problems_check_certificate(
                 config, (struct tls_verdict_bridge){ 0 }, cert_file, key_file, &reason)) {
             ctl_warn(ctl, "the bridge of %s cannot work with this certificate: %s", config_file,

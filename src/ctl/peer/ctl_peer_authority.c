@@ -7,6 +7,7 @@
 #include "admin/common/peers_json.h"
 #include "ctl/common/ctl_problems.h"
 #include "ctl/peer/ctl_peer.h"
+#include "host/system/whole_file.h"
 #include "host/tls/tls_export.h"
 
 struct own_files {
@@ -139,7 +140,7 @@ peering_find_authority(struct peering *peer, const char *far, struct reason *nam
         return false;
     }
     if (peer->authority != NULL) {
-        export.is_shared = ctl_is_same_file(shared, peer->authority);
+        export.is_shared = whole_file_is_same(shared, peer->authority);
         return tls_export_own(&export, &peer->text, name, &reason) ||
                peering_fail(peer, "%s", reason.text);
     }
@@ -150,7 +151,7 @@ peering_find_authority(struct peering *peer, const char *far, struct reason *nam
     }
     for (size_t i = 0; i < COUNT_OF(places); i++) {
         export.ca_file = places[i];
-        export.is_shared = ctl_is_same_file(shared, places[i]);
+        export.is_shared = whole_file_is_same(shared, places[i]);
         if (places[i] == NULL || access(places[i], F_OK) != 0) {
             continue;
         }
@@ -178,7 +179,7 @@ peering_read_new_authority(struct peering *peer, const char *far, bool *is_in_us
     if (!prepare_export(peer, &files, &export)) {
         return false;
     }
-    export.is_shared = ctl_is_same_file(peer->config->tls.ca_file, peer->authority);
+    export.is_shared = whole_file_is_same(peer->config->tls.ca_file, peer->authority);
     *is_in_use = tls_export_own(&export, &peer->text, &name, &reason);
     /* With the present and the next root in one file, either could be meant. */
     size_t roots =

@@ -181,7 +181,7 @@ peering_link_has_other_policy(struct peering *peer, const char *name, struct ctl
     const struct ctl_path generated = peering_path(peer, name, PEERING_POLICY);
     *file = generated;
     for (size_t i = 0; i < peer->config->policy_count; i++) {
-        if (ctl_is_same_file(peer->config->policies[i], generated.text)) {
+        if (whole_file_is_same(peer->config->policies[i], generated.text)) {
             return false;
         }
     }
@@ -203,7 +203,8 @@ peering_link_has_other_policy(struct peering *peer, const char *name, struct ctl
     }
     yaml_doc_free(link);
     json_decref(text);
-    return strcmp(file->text, generated.text) != 0 && !ctl_is_same_file(file->text, generated.text);
+    return strcmp(file->text, generated.text) != 0 &&
+           !whole_file_is_same(file->text, generated.text);
 }
 
 static bool

@@ -6,6 +6,7 @@
 
 #include "ctl/common/ctl_socket.h"
 #include "ctl/peer/ctl_peer.h"
+#include "host/system/whole_file.h"
 #include "host/tls/tls_export.h"
 #include "host/tls/tls_list.h"
 
@@ -186,7 +187,7 @@ check_update(const struct peering *peer, const struct config_link *link, bool is
         ctl_integer(peer->far, "serial") <= ctl_integer(peer->record, "update.serial")) {
         return "this update has expired, or a newer one was accepted; ask for a new one";
     }
-    return has_new_authority(peer) && !ctl_is_same_file(link->ca_file, authority.text)
+    return has_new_authority(peer) && !whole_file_is_same(link->ca_file, authority.text)
                ? "the link has another ca_file than peer wrote; change that file by hand"
                : NULL;
 }

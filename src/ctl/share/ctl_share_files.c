@@ -85,7 +85,7 @@ substitute(const struct sharing *sharing, const struct policy_yaml *policy, stru
     for (size_t i = 0; i <= sharing->before->included_count; i++) {
         const struct yaml_doc *doc = changed_doc(sharing, i);
         for (size_t k = 0; doc != NULL && k <= policy->included_count; k++) {
-            if (ctl_is_same_file(yaml_doc_name(doc), yaml_doc_name(doc_at(policy, k)))) {
+            if (whole_file_is_same(yaml_doc_name(doc), yaml_doc_name(doc_at(policy, k)))) {
                 *(k < policy->included_count ? &parts[k].text : own) = yaml_doc_text(doc);
                 name = yaml_doc_name(doc);
             }

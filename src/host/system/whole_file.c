@@ -70,6 +70,15 @@ whole_file_write_to(int descriptor, struct span text)
     return fsync(descriptor) == 0;
 }
 
+bool
+whole_file_is_same(const char *a, const char *b)
+{
+    struct stat first;
+    struct stat second;
+    return a != NULL && b != NULL && stat(a, &first) == 0 && stat(b, &second) == 0 &&
+           first.st_dev == second.st_dev && first.st_ino == second.st_ino;
+}
+
 const char *
 whole_file_enter_folder(const char *path)
 {

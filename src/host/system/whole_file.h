@@ -11,6 +11,9 @@
 MUST_CHECK bool whole_file_read(const char *path, struct buf *into);
 MUST_CHECK bool whole_file_read_from(int descriptor, struct buf *into);
 
+/* Whether both paths lead to one existing file. Either may be NULL. */
+bool whole_file_is_same(const char *a, const char *b);
+
 /* Write all of `text`, and wait until it is on the disk. false: errno says why. */
 MUST_CHECK bool whole_file_write_to(int descriptor, struct span text);
 
