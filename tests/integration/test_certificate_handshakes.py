@@ -706,6 +706,43 @@ class Partners(unittest.TestCase):
         self.eu.start().await_fact("bridge.ready")
         self.us.start().await_link("eu")
 
+    def use_issuer(self, *versions):
+        """Both bridges present a certificate of `issuing`, with these versions of that authority."""
+        for name, bridge in (("us-1", "us-1"), ("for-us", "eu-1")):
+            self.issuing.issue(bridge, name)
+            leaf = certificates_in(pathlib.Path(self.world.path(f"{name}.pem")).read_text(encoding="ascii"))[0]
+            self.issuing.replace(f"{name}.pem", leaf + "".join(versions))
+        self.root.replace("lists.crl", self.root.make_list() + self.issuing.make_list())
+
+    def test_the_version_of_an_issuer_under_the_trusted_root_counts_in_any_order(self):
+        self.issuing = Authority(self.world, "issuing", self.root)
+        other = Authority(self.world, "other", end=900 * DAY)
+        versions = [self.issuing.text(), other.run("-in", "issuing.csr", "-days", "800")]
+        self.world.write("own-authority.pem", self.root.text())
+        for order in (versions, versions[::-1]):
+            self.use_issuer(*order)
+            self.assertNotIn("unused copy", self.world.ctl_ok("cert", "show", self.world.path("us-1.pem")))
+            self.assertEqual(subprocess.run([program("mpreg-bridge"), "--check", "--config", self.us.config_file], capture_output=True, check=False).returncode, 0)
+            self.start()
+            self.us.kill()
+            self.eu.kill()
+
+    def test_the_last_copy_of_an_authority_counts_in_any_order(self):
+        self.issuing = Authority(self.world, "issuing", self.root)
+        dates = ["-startdate", stamp(-900 * DAY), "-enddate", stamp(DAY)]
+        issuers = [self.issuing.text(), self.root.run("-in", "issuing.csr", *dates)]
+        roots = [self.root.text(), self.root.run("-in", "ca.csr", "-selfsign", *dates)]
+        for step in (1, -1):
+            self.use_issuer(*issuers[::step])
+            self.world.write("ca.pem", "".join(roots[::step]))
+            self.start()
+            self.eu.await_link("us")
+            for bridge in (self.us, self.eu):
+                self.assertEqual(bridge.get_json("/v1/certificates")["ending"], [])
+            self.us.kill()
+            self.eu.kill()
+            self.world.write("ca.pem", roots[0])
+
     def await_seen(self, bridge, link, days):
         """The partner's certificate, as the link's connection has verified it."""
         await_that(f"{bridge.name} sees a certificate of {days} days",

@@ -7,6 +7,8 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
+#include "host/tls/tls_chain.h"
+
 /* In bytes. A shorter serial may be a counter, which two issuers can share. */
 #define RANDOM_SERIAL_SIZE_MIN 8
 
@@ -800,7 +802,14 @@ tls_bundle_verify(const struct tls_bundle *bundle, const struct tls_presented *p
     if (bundle == NULL || bundle->store == NULL) {
         return X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY;
     }
+    struct tls_presented ordered = *peer;
+    ordered.chain = tls_chain_order_for(peer->chain, bundle->authorities);
+    if (ordered.chain == NULL) {
+        return X509_V_ERR_OUT_OF_MEM;
+    }
     /* Check the chain's signatures first. OpenSSL would begin with the lists, so a forged issuer could have a whole list hashed. */
-    int verdict = bundle->crls == NULL ? X509_V_OK : verify_chain(bundle, peer, now, NULL);
-    return verdict == X509_V_OK ? verify_chain(bundle, peer, now, expiries) : verdict;
+    int verdict = bundle->crls == NULL ? X509_V_OK : verify_chain(bundle, &ordered, now, NULL);
+    verdict = verdict == X509_V_OK ? verify_chain(bundle, &ordered, now, expiries) : verdict;
+    sk_X509_free(ordered.chain);
+    return verdict;
 }

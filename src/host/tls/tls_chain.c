@@ -12,6 +12,9 @@
 /* As OpenSSL's security level 2, by which a link verifies its peer. */
 #define SECURITY_BITS_MIN 112
 
+/* Anyone can send a chain, and the work of tls_chain_order_for() grows with the cube of its length. */
+#define ORDERED_COUNT_MAX (3 * TLS_CHAIN_DEPTH_MAX)
+
 /* The best one first. */
 enum validity {
     VALID_NOW = 0,
@@ -110,13 +113,34 @@ find_leaf(STACK_OF(X509) * list, const EVP_PKEY *key, struct wall now)
 }
 
 bool
-tls_chain_is_superseded(const X509 *certificate, STACK_OF(X509) * list, struct wall now)
+tls_chain_is_superseded(X509 *certificate, STACK_OF(X509) * list, struct wall now)
 {
-    const X509 *best = find_leaf(list, X509_get0_pubkey(certificate), now);
-    return best != NULL && is_better_leaf(best, certificate, now);
+    /* A valid authority is in use beside a version that another issuer has signed. */
+    bool needs_copy = X509_check_ca(certificate) != 0 && validity_of(certificate, now) == VALID_NOW;
+    for (int i = 0; i < sk_X509_num(list); i++) {
+        X509 *other = sk_X509_value(list, i);
+        if (has_key(other, X509_get0_pubkey(certificate)) &&
+            is_better_leaf(other, certificate, now) &&
+            (!needs_copy || tls_files_is_later_copy(other, certificate))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- The order ---- */
+
+/* Move `certificate`, which is in the list at `index` or behind it, to `index`. The others keep their order. */
+static void
+move_to(STACK_OF(X509) * list, int index, X509 *certificate)
+{
+    X509 *moved = certificate;
+    do {
+        X509 *displaced = sk_X509_value(list, index);
+        (void)sk_X509_set(list, index++, moved);
+        moved = displaced;
+    } while (moved != certificate);
+}
 
 /* Whether one of the first `count` certificates is the same as `certificate`. */
 static bool
@@ -130,14 +154,21 @@ is_among_first(STACK_OF(X509) * list, int count, const X509 *certificate)
     return false;
 }
 
-/* A valid issuer before others, and then the first. Skips the first `sorted_count` certificates and their duplicates. */
+static bool
+is_better_issuer(X509 *candidate, X509 *best, struct wall now)
+{
+    return best == NULL || validity_of(candidate, now) < validity_of(best, now) ||
+           (validity_of(candidate, now) == VALID_NOW && tls_files_is_later_copy(candidate, best));
+}
+
+/* A valid issuer before others, and then the first, or its copy that ends last. Skips the first `sorted_count` certificates and their duplicates. */
 static X509 *
 find_unsorted_issuer(X509 *certificate, STACK_OF(X509) * list, int sorted_count, struct wall now)
 {
     X509 *best = NULL;
     for (int i = sorted_count; i < sk_X509_num(list); i++) {
         X509 *candidate = sk_X509_value(list, i);
-        if ((best == NULL || validity_of(candidate, now) < validity_of(best, now)) &&
+        if (is_better_issuer(candidate, best, now) &&
             !is_among_first(list, sorted_count, candidate) &&
             tls_files_has_issued(candidate, certificate)) {
             best = candidate;
@@ -149,27 +180,47 @@ find_unsorted_issuer(X509 *certificate, STACK_OF(X509) * list, int sorted_count,
 X509 *
 tls_chain_find_issuer(X509 *certificate, STACK_OF(X509) * candidates, struct wall now)
 {
+    X509 *best = NULL;
     for (int i = 0; i < sk_X509_num(candidates); i++) {
         X509 *root = sk_X509_value(candidates, i);
         if (X509_self_signed(root, 0) == 1 && validity_of(root, now) == VALID_NOW &&
-            tls_files_has_issued(root, certificate)) {
-            return root;
+            is_better_issuer(root, best, now) && tls_files_has_issued(root, certificate)) {
+            best = root;
         }
     }
-    return find_unsorted_issuer(certificate, candidates, 0, now);
+    return best != NULL ? best : find_unsorted_issuer(certificate, candidates, 0, now);
 }
 
-/* Append `certificate`, which is in the list, to its sorted part. The others keep their order. */
-static void
-append_sorted(struct tls_chain *chain, X509 *certificate)
+/* Whether one of the first `count` certificates in `list` has the name and key identifier of the issuer of `certificate`. */
+static bool
+has_named_issuer(X509 *certificate, STACK_OF(X509) * list, int count)
 {
-    X509 *moved = certificate;
-    int index = chain->useful_count++;
-    do {
-        X509 *displaced = sk_X509_value(chain->certificates, index);
-        (void)sk_X509_set(chain->certificates, index++, moved);
-        moved = displaced;
-    } while (moved != certificate);
+    for (int i = 0; i < count; i++) {
+        if (X509_check_issued(sk_X509_value(list, i), certificate) == X509_V_OK) {
+            return true;
+        }
+    }
+    return false;
+}
+
+STACK_OF(X509) * tls_chain_order_for(STACK_OF(X509) * sent, STACK_OF(X509) * trusted)
+{
+    STACK_OF(X509) *list = sent == NULL ? sk_X509_new_null() : sk_X509_dup(sent);
+    int count = sk_X509_num(list) <= ORDERED_COUNT_MAX ? sk_X509_num(list) : 0;
+    int sorted_count = 0;
+    /* The first pass takes those that a trusted authority has issued, and each further one their subordinates. */
+    for (int before = -1; sorted_count > before;) {
+        bool is_first = before < 0;
+        before = sorted_count;
+        for (int i = sorted_count; i < count; i++) {
+            X509 *candidate = sk_X509_value(list, i);
+            if (is_first ? has_named_issuer(candidate, trusted, sk_X509_num(trusted))
+                         : has_named_issuer(candidate, list, before)) {
+                move_to(list, sorted_count++, candidate);
+            }
+        }
+    }
+    return list;
 }
 
 static void
@@ -177,7 +228,7 @@ sort_certificates(struct tls_chain *chain, struct wall now)
 {
     STACK_OF(X509) *list = chain->certificates;
     for (X509 *next = chain->leaf; next != NULL;) {
-        append_sorted(chain, next);
+        move_to(list, chain->useful_count++, next);
         next = X509_self_signed(next, 0) == 1
                    ? NULL
                    : find_unsorted_issuer(next, list, chain->useful_count, now);
@@ -186,7 +237,7 @@ sort_certificates(struct tls_chain *chain, struct wall now)
     for (int i = 0; i < chain->useful_count;) {
         X509 *other = find_unsorted_issuer(sk_X509_value(list, i), list, chain->useful_count, now);
         if (other != NULL && validity_of(other, now) == VALID_NOW) {
-            append_sorted(chain, other);
+            move_to(list, chain->useful_count++, other);
         } else {
             i++;
         }

@@ -55,15 +55,22 @@ MUST_CHECK STACK_OF(X509) * tls_chain_issuers_to_send(const struct tls_chain *ch
 MUST_CHECK bool tls_chain_use(
     const struct tls_chain *chain, int count, SSL_CTX *context, struct reason *reason);
 
-/* Whether another certificate in `list` has the same key, and would be chosen as the leaf. */
-bool tls_chain_is_superseded(const X509 *certificate, STACK_OF(X509) * list, struct wall now);
+/* Whether another certificate in `list` has the same key, and is used in its place. */
+bool tls_chain_is_superseded(X509 *certificate, STACK_OF(X509) * list, struct wall now);
 
 bool tls_chain_has_expired(const X509 *certificate, struct wall now);
 
 /* Whether `mpregctl init` has issued it, to stand in until an authority signs the request. */
 bool tls_chain_is_provisional(const X509 *certificate);
 
-/* The issuer of `certificate` in `candidates`: a valid one before others, then a root, then the first. NULL: there is none. */
+/* The issuer of `certificate` in `candidates`: a valid one before others, then a root, then the first or its last copy. NULL: there is none. */
 X509 *tls_chain_find_issuer(X509 *certificate, STACK_OF(X509) * candidates, struct wall now);
+
+/*
+ * A copy of the list `sent`, which may be NULL, in which the certificates that lead to one of `trusted` come first. OpenSSL follows
+ * only the first issuer that fits, and that may be a version under another root. The order grants no trust, so signatures are not
+ * checked. Free the copy with sk_X509_free(). NULL: no memory.
+ */
+MUST_CHECK STACK_OF(X509) * tls_chain_order_for(STACK_OF(X509) * sent, STACK_OF(X509) * trusted);
 
 #endif

@@ -238,11 +238,12 @@ tls_export_trusts_peer(struct span authority, struct span peer)
 {
     STACK_OF(X509) *trusted = parse_far(authority);
     STACK_OF(X509) *sent = tls_files_parse_certificates(peer);
+    STACK_OF(X509) *ordered = tls_chain_order_for(sent, trusted);
     X509_STORE *store = X509_STORE_new();
     X509_STORE_CTX *check = X509_STORE_CTX_new();
-    bool is_trusted = trusted != NULL && sent != NULL && store != NULL && check != NULL &&
-                      tls_files_trust(store, trusted) &&
-                      X509_STORE_CTX_init(check, store, sk_X509_value(sent, 0), sent) == 1 &&
+    bool is_trusted = trusted != NULL && sent != NULL && ordered != NULL && store != NULL &&
+                      check != NULL && tls_files_trust(store, trusted) &&
+                      X509_STORE_CTX_init(check, store, sk_X509_value(sent, 0), ordered) == 1 &&
                       X509_STORE_CTX_set_default(check, "ssl_server") == 1;
     if (is_trusted) {
         X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
@@ -251,6 +252,7 @@ tls_export_trusts_peer(struct span authority, struct span peer)
     }
     X509_STORE_CTX_free(check);
     X509_STORE_free(store);
+    sk_X509_free(ordered);
     tls_files_free_certificates(sent);
     tls_files_free_certificates(trusted);
     ERR_clear_error();

@@ -54,7 +54,7 @@ MUST_CHECK EVP_PKEY *tls_files_read_key(const char *path, struct reason *reason)
 
 /*
  * Trust each of `list`, which keeps its own references. An intermediate authority whose issuer is not in the list is
- * trusted by itself. false: no memory.
+ * trusted by itself. One with a later copy that is valid now is left out. false: no memory.
  */
 MUST_CHECK bool tls_files_trust(X509_STORE *store, STACK_OF(X509) * list);
 
@@ -80,6 +80,9 @@ MUST_CHECK size_t tls_files_uris(
 
 /* Whether the key of `authority` has signed `certificate`. The authority may come from a partner. */
 bool tls_files_has_issued(X509 *authority, X509 *certificate);
+
+/* Whether `candidate` is `certificate` issued again, by the same issuer and for the same name and key, and ends later. */
+bool tls_files_is_later_copy(X509 *candidate, X509 *certificate);
 
 /* What a memory BIO holds. It borrows. */
 struct span tls_files_content(BIO *memory);

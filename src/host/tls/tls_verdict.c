@@ -99,11 +99,10 @@ explain_error(const struct tls_chain *chain, const X509_STORE_CTX *check, struct
 
 /* `purpose` 0: any. */
 static enum chain_result
-verify_purpose(
-    const struct verification *work, X509_STORE *store, int purpose, struct reason *reason)
+verify_purpose(const struct verification *work, X509_STORE *store, STACK_OF(X509) * sent,
+    int purpose, struct reason *reason)
 {
     const struct tls_chain *chain = work->chain;
-    STACK_OF(X509) *sent = tls_chain_issuers_to_send(chain, chain->useful_count);
     X509_STORE_CTX *check = X509_STORE_CTX_new();
     enum chain_result result = CHAIN_INVALID;
     if (sent == NULL || check == NULL ||
@@ -119,7 +118,6 @@ verify_purpose(
         result = X509_verify_cert(check) == 1 ? CHAIN_VALID : explain_error(chain, check, reason);
     }
     X509_STORE_CTX_free(check);
-    sk_X509_free(sent); /* the certificates belong to the chain */
     return result;
 }
 
@@ -128,6 +126,10 @@ static enum chain_result
 verify(const struct verification *work, STACK_OF(X509) * known, X509 *anchor, struct reason *reason)
 {
     X509_STORE *store = X509_STORE_new();
+    STACK_OF(X509) *issuers = tls_chain_issuers_to_send(work->chain, work->chain->useful_count);
+    /* Only the ends of a link choose among the issuers. */
+    STACK_OF(X509) *sent =
+        issuers == NULL ? NULL : tls_chain_order_for(issuers, work->is_for_links ? known : NULL);
     enum chain_result result = CHAIN_INVALID;
     bool is_ready =
         store != NULL &&
@@ -137,13 +139,15 @@ verify(const struct verification *work, STACK_OF(X509) * known, X509 *anchor, st
     if (!is_ready) {
         reason_set(reason, "no memory to verify %s", work->chain->files.cert_file);
     } else if (work->is_for_links) {
-        result = verify_purpose(work, store, X509_PURPOSE_SSL_SERVER, reason);
+        result = verify_purpose(work, store, sent, X509_PURPOSE_SSL_SERVER, reason);
         result = result == CHAIN_VALID
-                     ? verify_purpose(work, store, X509_PURPOSE_SSL_CLIENT, reason)
+                     ? verify_purpose(work, store, sent, X509_PURPOSE_SSL_CLIENT, reason)
                      : result;
     } else {
-        result = verify_purpose(work, store, 0, reason);
+        result = verify_purpose(work, store, sent, 0, reason);
     }
+    sk_X509_free(sent); /* the certificates belong to the chain */
+    sk_X509_free(issuers);
     X509_STORE_free(store);
     ERR_clear_error();
     return result;
