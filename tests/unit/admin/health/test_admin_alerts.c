@@ -217,6 +217,7 @@ TEST(a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection)
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     config.rule_count = 0;
     admin_us.bridge->links[0].sessions[0]->protocol.config.resume_window_ns = 10 * SEC_NS;
+    rig->bridges[EU].bridge->links[0].sessions[0]->protocol.config.resume_window_ns = 10 * SEC_NS;
     join_both();
     rig->bridges[EU].unreachable = true;
     bridge_move_link(admin_us.bridge, 0);
@@ -246,6 +247,7 @@ TEST_LOOP(a_refused_reconnection_counts_against_the_bridge_that_refuses, 0, COUN
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     struct link_session *session = &admin_us.bridge->links[0].sessions[0]->protocol;
     session->config.resume_window_ns = 10 * SEC_NS;
+    rig->bridges[EU].bridge->links[0].sessions[0]->protocol.config.resume_window_ns = 10 * SEC_NS;
     join_both();
     rig->bridges[EU].unreachable = true;
     bridge_move_link(admin_us.bridge, 0);
