@@ -155,8 +155,8 @@ renew_certificate(struct renewing *renewing, const char *authority, const char *
                 value_write_time(renewal.end).text);
             report(renewing, cert_file, "skipped", APP_DIFFERENT, text.text);
         } else {
-            report(
-                renewing, cert_file, "skipped", APP_OK, "is left to the authority that issued it");
+            report(renewing, cert_file, "skipped", APP_OK,
+                "is left to the authority that issued it; a sibling gets it by mpregctl sync");
         }
         break;
     case TLS_RENEW_FAILED:
