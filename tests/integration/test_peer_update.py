@@ -196,7 +196,7 @@ class UpdatesOnHosts(HostsCase):
     def test_an_update_after_a_refused_certificate_adds_its_authority(self):
         self.issue_new()
         await_that("the doctor warns", lambda: "has not accepted our new certificate" in self.us.shell("mpregctl doctor || true"))
-        self.update("--authority authority/ca.pem")
+        self.assertIn("trusts the authority of this update, and drops none", self.update("--authority authority/ca.pem"))
         self.assertEqual(self.eu.read("peers/us.d/ca.pem"), self.us.read("authority/ca.pem") + self.us.read("old/ca.pem"))
         await_that("the session moves", lambda: [one["outdated"] for one in self.us.get_json("/v1/certificates")["far_bridges"]] == [False])
         await_that("eu sees it", lambda: [one["authority"] for one in self.eu.get_json("/v1/certificates")["far_bridges"]] == ["CN=us-2036"])

@@ -206,7 +206,8 @@ print_changes(const struct peering *peer, const struct config_link *link, bool s
     if (sets_authority) {
         (void)puts(
             ctl_flag(peer->far, "keep_authorities")
-                ? "The link trusts one more authority: see mpregctl cert show."
+                ? "The link trusts the authority of this update, and drops none: see mpregctl cert "
+                  "show."
                 : "The link trusts only the authority of this update: see mpregctl cert show.");
         peering_print_trust(peer->far);
     }
