@@ -719,6 +719,9 @@ class Partners(unittest.TestCase):
         other = Authority(self.world, "other", end=900 * DAY)
         versions = [self.issuing.text(), other.run("-in", "issuing.csr", "-days", "800")]
         self.world.write("own-authority.pem", self.root.text())
+        # The other root has ended, and is still in the file.
+        self.world.write("trusted.pem", other.run("-in", "other.csr", "-selfsign", "-startdate", stamp(-9 * DAY), "-enddate", stamp(-DAY)) + self.root.text())
+        self.world.write("eu-1.yaml", pathlib.Path(self.eu.config_file).read_text(encoding="utf-8").replace("ca_file: ca.pem, crl_file", "ca_file: trusted.pem, crl_file"))
         for order in (versions, versions[::-1]):
             self.use_issuer(*order)
             self.assertNotIn("unused copy", self.world.ctl_ok("cert", "show", self.world.path("us-1.pem")))
@@ -742,6 +745,15 @@ class Partners(unittest.TestCase):
             self.us.kill()
             self.eu.kill()
             self.world.write("ca.pem", roots[0])
+
+    def test_an_older_copy_stays_trusted_for_a_certificate_that_names_its_serial(self):
+        config = pathlib.Path(self.world.path("ca.cnf"))
+        config.write_text(config.read_text(encoding="ascii") + "[serial]\nauthorityKeyIdentifier=keyid,issuer:always\n", encoding="ascii")
+        self.root.replace("us-1.pem", self.root.run("-in", "us-1.csr", "-days", "90", "-extensions", "serial"))
+        self.world.write("ca.pem", self.root.text() + self.root.run("-in", "ca.csr", "-selfsign", "-days", "900"))
+        self.start()
+        self.eu.await_link("us")
+        self.assertEqual(round(self.eu.metric("mpreg_chain_lifetime_seconds", link="us", side="peer", kind="authority") / DAY), 800)
 
     def await_seen(self, bridge, link, days):
         """The partner's certificate, as the link's connection has verified it."""

@@ -661,6 +661,36 @@ tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous,
 
 /* ---- Verifying ---- */
 
+static bool
+is_in_a_list(const struct tls_bundle *bundle, X509 *certificate)
+{
+    X509_REVOKED *entry = NULL;
+    for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
+        if (X509_CRL_get0_by_cert(sk_X509_CRL_value(bundle->crls, i), &entry, certificate) == 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * The trusted copy of `authority` that ends last, and that can replace it as the issuer of `issued`. OpenSSL builds a chain with the
+ * first valid copy, whose end does not end the trust.
+ */
+static X509 *
+find_last_copy(const struct tls_bundle *bundle, X509 *authority, X509 *issued, struct wall now)
+{
+    for (int i = 0; i < sk_X509_num(bundle->authorities); i++) {
+        X509 *copy = sk_X509_value(bundle->authorities, i);
+        if (tls_files_is_later_copy(copy, authority) &&
+            tls_files_time(X509_get0_notBefore(copy)).ns <= now.ns &&
+            X509_check_issued(copy, issued) == X509_V_OK && !is_in_a_list(bundle, copy)) {
+            authority = copy;
+        }
+    }
+    return authority;
+}
+
 static void
 note_expiries(const struct tls_bundle *bundle, STACK_OF(X509) * chain, struct wall now,
     struct tls_expiries *expiries)
@@ -671,6 +701,9 @@ note_expiries(const struct tls_bundle *bundle, STACK_OF(X509) * chain, struct wa
     *expiries = (struct tls_expiries){ .anchor = last.of[TLS_ITEM_AUTHORITY] };
     for (int i = 0; i < sk_X509_num(chain); i++) {
         X509 *certificate = sk_X509_value(chain, i);
+        if (i > 0) {
+            certificate = find_last_copy(bundle, certificate, sk_X509_value(chain, i - 1), now);
+        }
         int crl = find_crl(
             bundle, X509_get_subject_name(certificate), X509_get0_pubkey(certificate), NULL, now);
         tls_list_certificate(certificate, tls_expiries_keep_first, expiries);

@@ -191,12 +191,13 @@ tls_chain_find_issuer(X509 *certificate, STACK_OF(X509) * candidates, struct wal
     return best != NULL ? best : find_unsorted_issuer(certificate, candidates, 0, now);
 }
 
-/* Whether one of the first `count` certificates in `list` has the name and key identifier of the issuer of `certificate`. */
+/* Whether one of the first `count` certificates in `list` is valid, and has the name and key identifier of the issuer of `certificate`. */
 static bool
 has_named_issuer(X509 *certificate, STACK_OF(X509) * list, int count)
 {
     for (int i = 0; i < count; i++) {
-        if (X509_check_issued(sk_X509_value(list, i), certificate) == X509_V_OK) {
+        if (X509_check_issued(sk_X509_value(list, i), certificate) == X509_V_OK &&
+            validity_of(sk_X509_value(list, i), tls_files_now()) == VALID_NOW) {
             return true;
         }
     }

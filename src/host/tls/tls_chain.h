@@ -67,7 +67,7 @@ bool tls_chain_is_provisional(const X509 *certificate);
 X509 *tls_chain_find_issuer(X509 *certificate, STACK_OF(X509) * candidates, struct wall now);
 
 /*
- * A copy of the list `sent`, which may be NULL, in which the certificates that lead to one of `trusted` come first. OpenSSL follows
+ * A copy of the list `sent`, which may be NULL, in which the certificates that lead to a valid one of `trusted` come first. OpenSSL follows
  * only the first issuer that fits, and that may be a version under another root. The order grants no trust, so signatures are not
  * checked. Free the copy with sk_X509_free(). NULL: no memory.
  */

@@ -520,29 +520,11 @@ tls_files_is_later_copy(X509 *candidate, X509 *certificate)
            ASN1_TIME_compare(X509_get0_notAfter(candidate), X509_get0_notAfter(certificate)) > 0;
 }
 
-/* OpenSSL would end chains at the first valid copy of an authority, whose end would then raise alerts. */
-static bool
-has_successor(STACK_OF(X509) * list, X509 *authority)
-{
-    const struct wall now = tls_files_now();
-    for (int i = 0; i < sk_X509_num(list); i++) {
-        X509 *other = sk_X509_value(list, i);
-        if (tls_files_is_later_copy(other, authority) &&
-            tls_files_time(X509_get0_notBefore(other)).ns <= now.ns) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool
 tls_files_trust(X509_STORE *store, STACK_OF(X509) * list)
 {
     for (int i = 0; i < sk_X509_num(list); i++) {
         X509 *authority = sk_X509_value(list, i);
-        if (has_successor(list, authority)) {
-            continue;
-        }
         if ((!has_issuer(list, authority) && !trust_alone(authority)) ||
             X509_STORE_add_cert(store, authority) != 1) {
             ERR_clear_error();

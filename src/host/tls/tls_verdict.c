@@ -127,7 +127,7 @@ verify(const struct verification *work, STACK_OF(X509) * known, X509 *anchor, st
 {
     X509_STORE *store = X509_STORE_new();
     STACK_OF(X509) *issuers = tls_chain_issuers_to_send(work->chain, work->chain->useful_count);
-    /* Only the ends of a link choose among the issuers. */
+    /* A partner reorders the issuers by what it trusts. Clients of the other ports do not. */
     STACK_OF(X509) *sent =
         issuers == NULL ? NULL : tls_chain_order_for(issuers, work->is_for_links ? known : NULL);
     enum chain_result result = CHAIN_INVALID;
