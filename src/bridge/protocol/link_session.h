@@ -197,8 +197,7 @@ struct link_session_stats {
     struct link_health health;
     struct link_traffic traffic;
     struct link_site far_site; /* by the session's last PING */
-    bool
-        far_cannot_resume; /* by the last PING, also of an earlier session: a move would fail the open calls */
+    bool far_cannot_resume; /* by this connection's last PING: a move would fail the open calls */
     struct link_progress socket; /* of the current connection */
     struct instant up_since;     /* meaningful while SYNCING, UP or DRAINING */
     struct instant began_at;     /* the start of the session; a resumption keeps it */

@@ -161,6 +161,7 @@ link_session_forget_connection(struct link_session *session)
     session->far_restart_ns = 0;
     session->far_synced = false;
     session->offers = false;
+    session->stats.far_cannot_resume = false;
     session->stats.mss = 0;
     session->stats.mss_guessed = false;
     session->unacked = 0;

@@ -192,8 +192,8 @@ link_session_redial_if_silent(struct link_session *session, const struct link_tu
                   instant_between(since, turn->now.mono) >=
                       max_u64(REDIAL_MIN_NS, REDIAL_ROUND_TRIPS * round_trip_ns)
                           << redial_doublings(session);
-    if (can_dial_again(session) && can_replace_connection(session) &&
-        (silent || session->mtu.needs_check)) {
+    if (can_dial_again(session) && (silent ? can_replace_connection(session)
+                                           : session->mtu.needs_check && can_move(session))) {
         session->mtu.needs_check = false;
         session->redialed_at = turn->now.mono;
         dial_again(session, turn);

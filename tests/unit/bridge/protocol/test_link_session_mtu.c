@@ -121,6 +121,18 @@ TEST(stalls_are_flaps_and_the_link_fails_until_it_makes_progress)
     ck_assert(session.stats.mss_guessed && was_logged("link.mtu"));
 }
 
+TEST(a_silent_connection_is_redialed_although_the_far_side_cannot_resume)
+{
+    begin_with(0);
+    EXPECT_DIALS(0);
+    hear(&(struct link_frame){
+        .type = LINK_FRAME_PING, .ping = { .number = 1, .cannot_resume = true } });
+    (void)await_dial();
+    ck_assert(link_session_is_greeted(&session));
+    greet();
+    ck_assert(!session.stats.far_cannot_resume);
+}
+
 TEST(sizes_go_down_from_the_configured_one_and_then_begin_again)
 {
     begin_with(0);
