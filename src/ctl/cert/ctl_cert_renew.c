@@ -156,7 +156,8 @@ renew_certificate(struct renewing *renewing, const char *authority, const char *
             report(renewing, cert_file, "skipped", APP_DIFFERENT, text.text);
         } else {
             report(renewing, cert_file, "skipped", APP_OK,
-                "is left to the authority that issued it; a sibling gets it by mpregctl sync");
+                "is left to the authority that issued it; if mpregctl sync has copied it here, "
+                "renew it at its source");
         }
         break;
     case TLS_RENEW_FAILED:
