@@ -104,7 +104,8 @@ member_update_invitation(struct member *member, const struct roster_node *node)
     if (!peer_is_up(server) || !server->serial || !member_runs_bridge(member)) {
         return;
     }
-    bool is_due = !is_invited(server) || has_open_invitation(member, server) ||
+    bool is_due = !is_invited(server) ||
+                  (has_open_invitation(member, server) && member->refreshes_descriptor) ||
                   (member_check_result(member, node) == MEMBER_CHECK_CANNOT_DIAL &&
                       instant_between(server->invited_until, member->now->mono) >= REPEAT_PAUSE_NS);
     if (has_dialed_us(member, server)) {

@@ -69,7 +69,7 @@ TEST(a_young_dial_starts_again_after_a_second_if_its_server_has_dialed_in)
 TEST(the_invitation_has_expired_and_is_not_relayed)
 {
     start(true);
-    ck_assert_uint_gt(rig_count(&rig, dialed, DESCRIPTOR), 0);
+    ck_assert_uint_eq(rig_count(&rig, dialed, DESCRIPTOR), 1);
     const char *text = rig_last(&rig, dialed, DESCRIPTOR)->text;
     double sent_at = strtod(strstr(text, "\"sent_at\":") + strlen("\"sent_at\":"), NULL);
     double advertised_at =
@@ -106,18 +106,12 @@ TEST(it_ends_if_the_server_never_dials)
 }
 
 /* The servers gossip the removal of a process that has said GOODBYE for some seconds, and each copy deletes the invitation. */
-TEST_LOOP(it_is_repeated_after_a_removal_and_with_each_refresh, 0, 2)
+TEST(it_is_repeated_with_each_refresh)
 {
     start(true);
-    rig_flush(&rig);
     rig_forget(&rig);
-    if (_i == 0) {
-        rig_gossip(&rig, dialed, SERVER,
-            REMOVAL "\"cluster_id\":\"" RIG_CLUSTER "\",\"node_id\":\"" RIG_URL "\"}]");
-    }
-    rig_run(&rig, _i == 0 ? SEC_NS : 12 * SEC_NS);
-    ck_assert_uint_eq(rig_count(&rig, dialed, DESCRIPTOR), 1);
-    ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 0);
+    rig_run(&rig, 25 * SEC_NS);
+    ck_assert_uint_eq(rig_count(&rig, dialed, DESCRIPTOR), 2);
 }
 
 TEST(a_node_stays_a_member)
