@@ -66,6 +66,12 @@ class TrustOfLinks(PartnersCase):
         hub = self.hub(self.link("eu", identity=ISTIO), self.link("ap", identity=ISTIO, ca_file="issuing.pem"))
         hub.await_fact("certificate.shared_trust", reason="could act as the other")
 
+    def test_one_identity_under_two_copies_of_an_issuer_causes_a_warning(self):
+        Authority(self.world, "issuing", self.ca["eu"])
+        self.world.write("renewed.pem", self.ca["eu"].run("-in", "issuing.csr", "-days", "300"))
+        hub = self.hub(self.link("eu", identity=ISTIO, ca_file="renewed.pem"), self.link("ap", identity=ISTIO, ca_file="issuing.pem"))
+        hub.await_fact("certificate.shared_trust", reason="could act as the other")
+
     def test_a_link_presents_its_own_certificate_in_both_roles(self):
         self.ca["eu"].issue("us-1", "for-eu")
         self.ca["us"].issue("eu-1", "for-us")

@@ -235,9 +235,10 @@ have_common_authority(const struct tls_bundle *a, const struct tls_bundle *b, bo
         for (int j = 0; !is_common && j < sk_X509_num(b->authorities); j++) {
             X509 *of_a = sk_X509_value(a->authorities, i);
             X509 *of_b = sk_X509_value(b->authorities, j);
-            is_common = X509_cmp(of_a, of_b) == 0 ||
-                        (counts_issuers &&
-                            (tls_files_has_issued(of_a, of_b) || tls_files_has_issued(of_b, of_a)));
+            is_common =
+                X509_PUBKEY_eq(X509_get_X509_PUBKEY(of_a), X509_get_X509_PUBKEY(of_b)) == 1 ||
+                (counts_issuers &&
+                    (tls_files_has_issued(of_a, of_b) || tls_files_has_issued(of_b, of_a)));
         }
     }
     return is_common;
