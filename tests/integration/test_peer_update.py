@@ -174,7 +174,8 @@ class UpdatesOnHosts(HostsCase):
         def doctor():
             return self.us.shell("mpregctl doctor || true")
         self.issue_new()
-        await_that("the doctor warns", lambda: "bridge eu-1 has not accepted our new certificate" in doctor())
+        await_that("the doctor warns", lambda: "bridge eu-1 has not accepted our new certificate, or we refuse its own" in doctor())
+        self.assertIn("accept each other on their open connection", doctor())
         await_that("the bridge has seen a refusal", lambda: self.us.get_json("/v1/status")["last_tls_alert"])
         before = self.eu.read("peers/us.d/ca.pem")
         self.assertIn("bridge us-1 still uses another authority", self.update("--authority authority/ca.pem --files-only", code=1))

@@ -166,7 +166,9 @@ report_outdated(void *owner, const char *link, const char *bridge)
         return;
     }
     struct reason cause;
-    reason_set(&cause, "link %s: bridge %s has not accepted our new certificate", link, bridge);
+    reason_set(&cause,
+        "link %s: bridge %s has not accepted our new certificate, or we refuse its own", link,
+        bridge);
     findings_report(
         owner, &(struct finding){ FINDING_CERTIFICATE_NOT_ACCEPTED, span_from_text(link),
                    .cause = cause.text, .link = span_from_text(link) });

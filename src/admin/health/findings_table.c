@@ -80,7 +80,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY("run mpregctl doctor on the partner's host, which dials and is told what is wrong"),
         OUTAGE },
     [FINDING_CERTIFICATE_NOT_ACCEPTED] = { "certificate-not-accepted", "certificates", FINDING_WARNING, CERTIFICATE, PARTY_PARTNER_BRIDGE, HARM_NONE,
-        REMEDY("the link fails at its next connection; the partner's log says what it lacks. For an unknown authority, send it "
+        REMEDY("the link fails at its next connection; the log of the side that refuses says why. If the partner lacks our authority, send it "
                "mpregctl peer update NAME --authority FILE. For a missing CRL, send it the new issuer's revocation list for its "
                "crl_file"),
         .shown_after_s = 3 },

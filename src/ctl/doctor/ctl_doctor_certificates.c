@@ -83,8 +83,8 @@ report_far(
     struct doctor *doctor, const struct config_link *link, const char *bridge, struct wall end)
 {
     doctor_find(doctor, DOCTOR_OK, NULL,
-        "link %s: bridge %s and this one accept each other; its certificate %s", link->name, bridge,
-        say_end(end).text);
+        "link %s: bridge %s and this one accept each other%s; its certificate %s", link->name,
+        bridge, doctor->status != NULL ? " on their open connection" : "", say_end(end).text);
 }
 
 static void
