@@ -83,23 +83,6 @@ check_verdicts(
     return can_work;
 }
 
-/* Only a warning, since the partner may have edited its link. */
-static void
-warn_of_identity(const struct config_bridge *config, const struct config_link *link,
-    const struct tls_context *tls)
-{
-    const struct reason sent = peers_json_read_identity(config->peers_dir, link->federation);
-    if (sent.text[0] != '\0' &&
-        !tls_context_link_has_identity(tls, span_from_text(link->name), sent.text)) {
-        (void)fprintf(stderr,
-            "warning: link '%s': the partner has got the identity %s, which %s lacks; have it "
-            "issued with that name, unless the partner's link has another of its names as "
-            "`identity`\n",
-            link->name, sent.text,
-            link->cert_file != NULL ? link->cert_file : config->tls.cert_file);
-    }
-}
-
 int
 daemon_check_bridge_certificates(
     const char *program, const struct config_bridge *config, const struct tls_context *tls)
@@ -117,7 +100,10 @@ daemon_check_bridge_certificates(
             complain_of_link(program, link, "see the warning above");
             code = APP_DIFFERENT;
         }
-        warn_of_identity(config, link, tls);
+        struct reason warning;
+        if (!peers_json_check_identity(config, link, tls, &warning)) {
+            (void)fprintf(stderr, "warning: %s\n", warning.text);
+        }
     }
     return check_verdicts(program, config, tls) ? code : APP_DIFFERENT;
 }

@@ -271,6 +271,30 @@ class UpdatesOnHosts(HostsCase):
         self.assertNotIn("warning", self.us.ctl(f"peer invite ap --address {self.us.address}:9443 --address {second.address}:9443"))
 
 
+class SharedIdentity(HostsCase):
+    def test_siblings_with_one_dns_name_ask_each_other_through_a_replacement(self):
+        def await_answer():
+            await_that("the sibling answers", lambda: [one["bridge"] for one in us.get_json("/v1/siblings?fresh=1")["bridges"] if not one.get("error")] == ["us-1", "us-2"])
+        us, eu = self.first_bridge("us", "--identity bridge.us.example").start(), self.first_bridge("eu").start()
+        self.pair(us, eu)
+        second = self.second_bridge(us).start()
+        await_answer()
+        # The intermediate authority as 0.7.0 has made it.
+        us.shell("openssl req -new -key authority/us-2/ca.key -subj '/CN=us-2 authority' -addext basicConstraints=critical,CA:TRUE"
+                 " | openssl x509 -req -CA authority/ca.pem -CAkey authority/ca.key -copy_extensions copy -out authority/us-2/ca.pem")
+        us.shell("mpregctl sync")
+        self.assertIn("URI:spiffe://mpreg/federation/us/", second.ctl("cert show authority/ca.pem"))
+        us.ctl("cert ca --out new --name us-2036")
+        eu.ctl(f"peer accept ../update --code {us.json('peer update eu --authority new/ca.pem --out ../update')['code']}")
+        us.shell("mv authority old && mv new authority")
+        self.assertIn("the partner has got the identity bridge.us.example",
+                      us.ctl("cert issue --ca authority --federation us --bridge us-1 --out us-1 --force"))
+        self.assertNotIn("identity", us.ctl("cert issue --ca authority --name bridge --dns bridge.us.example --out us-1 --force"))
+        us.shell("mpregctl sync")
+        await_that("eu sees the new authority", lambda: {one["authority"] for one in eu.get_json("/v1/certificates")["far_bridges"]} == {"CN=us-2036"})
+        await_answer()
+
+
 class SharedAuthorities(HostsCase):
     def test_a_bridge_of_init_survives_damage_of_its_shared_ca_file(self):
         us = self.first_bridge("us")

@@ -4,7 +4,7 @@
 #define ADMIN_COMMON_PEERS_JSON_H
 
 #include "base/buf.h"
-#include "base/reason.h"
+#include "config/config_bridge.h"
 
 /* After a partner's name in peers_dir: the record of the last completed exchange. */
 #define PEERS_JSON_RECORD ".d/exchange.json"
@@ -18,7 +18,11 @@
  */
 void peers_json_read_authorities(const char *peers_dir, const char *pattern, struct buf *out);
 
-/* The identity that we have sent to a partner in an invitation or reply. Empty: none is recorded, or `peers_dir` is NULL. */
-struct reason peers_json_read_identity(const char *peers_dir, const char *partner);
+/*
+ * Whether the link's certificate has the identity that its partner has got in an invitation or reply, if one is recorded. false is
+ * only a *warning, since the partner may have edited its link.
+ */
+MUST_CHECK bool peers_json_check_identity(const struct config_bridge *config,
+    const struct config_link *link, const struct tls_context *tls, struct reason *warning);
 
 #endif

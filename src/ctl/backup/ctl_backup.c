@@ -16,6 +16,7 @@
 #include "ctl/common/ctl_siblings.h"
 #include "host/system/whole_file.h"
 #include "host/tls/tls_issue.h"
+#include "host/tls/tls_list.h"
 #include "host/ws/http_host.h"
 
 /* A sibling that has missed this many bundles in a row needs --force. */
@@ -168,6 +169,26 @@ add_files(struct backup *backup)
     return done;
 }
 
+struct uri_search {
+    const char *uri;
+    bool is_found;
+};
+
+static void
+note_uri(void *owner, const struct tls_item *item)
+{
+    struct uri_search *search = owner;
+    search->is_found = search->is_found || strstr(item->names, search->uri) != NULL;
+}
+
+static bool
+has_uri(const char *cert_file, const char *uri)
+{
+    struct uri_search search = { .uri = uri };
+    struct reason ignored;
+    return tls_list_file(cert_file, note_uri, &search, &ignored) && search.is_found;
+}
+
 /* The sibling's intermediate authority is kept in authority/NAME, so that each bundle has the same one until the root changes. */
 static bool
 add_sibling_authority(struct backup *backup, const char *identity)
@@ -181,20 +202,27 @@ add_sibling_authority(struct backup *backup, const char *identity)
     const struct ctl_path cert = ctl_path("%s/ca.pem", folder.text);
     const struct ctl_path key = ctl_path("%s/ca.key", folder.text);
     const struct ctl_path subject = ctl_path("%s authority", peer->sibling);
+    /* Siblings trust an intermediate authority only if it names their federation, which a DNS name does not. */
+    bool is_dns = strchr(identity, ':') == NULL;
+    const struct ctl_path uri = is_dns ? ctl_path("spiffe://mpreg/federation/%s/bridge/%s",
+                                             peer->config->bridge.federation, peer->sibling)
+                                       : ctl_path("%s", identity);
     const struct tls_issue_request request = { .ca_cert_file = root.text,
         .ca_key_file = root_key.text,
         .name = subject.text,
         .now = log_sink_now().wall,
-        /* Siblings trust an intermediate authority only if it names their federation. */
-        .uri = strchr(identity, ':') == NULL ? NULL : identity,
+        .uri = uri.text,
         .is_authority = true,
         .files = { .cert_file = cert.text, .key_file = key.text, .force = true } };
     if (access(root_key.text, R_OK) != 0 && errno != ENOENT) {
         return ctl_fail_path(peer->ctl, "read", root_key.text);
     }
     /* The root's key may be kept elsewhere once the sibling has its authority. */
-    bool is_issued = peering_has_issued(peer, root.text, cert.text, key.text);
-    if ((!is_issued && access(root_key.text, F_OK) != 0) ||
+    bool has_root_key = access(root_key.text, F_OK) == 0;
+    bool is_issued =
+        peering_has_issued(peer, root.text, cert.text, key.text) &&
+        (!is_dns || !has_root_key || has_uri(cert.text, uri.text)); /* 0.7.0 left it out */
+    if ((!is_issued && !has_root_key) ||
         !peering_has_issued(peer, root.text, tls->cert_file, tls->key_file)) {
         return true; /* another authority signs the sibling's request */
     }

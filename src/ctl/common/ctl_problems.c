@@ -36,6 +36,26 @@ ctl_problems_check_certificate(const struct config_bridge *config,
     return can_work;
 }
 
+/* Warn of the first link that presents `file` without the identity that its partner has got. `config` has no errors. */
+static void
+warn_of_identity(const struct ctl *ctl, const struct config_bridge *config, const char *file)
+{
+    struct reason reason;
+    struct tls_context *tls = config->tls.yaml == NULL
+                                  ? NULL
+                                  : config_bridge_read_tls(config, &config->bridge, NULL, &reason);
+    for (size_t i = 0; tls != NULL && i < config->link_count; i++) {
+        const struct config_link *link = &config->links[i];
+        if (whole_file_is_same(
+                link->cert_file != NULL ? link->cert_file : config->tls.cert_file, file) &&
+            !peers_json_check_identity(config, link, tls, &reason)) {
+            ctl_warn(ctl, "%s", reason.text);
+            break;
+        }
+    }
+    tls_context_unref(tls);
+}
+
 void
 ctl_problems_warn_of_file(const struct ctl *ctl, const char *config_file, const char *file)
 {
@@ -54,6 +74,9 @@ ctl_problems_warn_of_file(const struct ctl *ctl, const char *config_file, const 
                 reason.text);
             break;
         }
+    }
+    if (config != NULL && errors.error_count == 0) {
+        warn_of_identity(ctl, config, file);
     }
     config_bridge_free(config);
     yaml_errors_destroy(&errors);

@@ -14,7 +14,7 @@ MUST_CHECK bool ctl_problems_check_certificate(const struct config_bridge *confi
     struct tls_verdict_bridge options, const char *cert_file, const char *key_file,
     struct reason *reason);
 
-/* Warn if `file`, which was just written, is a certificate for links in `config_file` and cannot work. */
+/* Warn if `file`, which was just written, is a certificate for links in `config_file`, and cannot work or lacks its identity. */
 void ctl_problems_warn_of_file(const struct ctl *ctl, const char *config_file, const char *file);
 
 /*
