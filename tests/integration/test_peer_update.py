@@ -226,6 +226,12 @@ class UpdatesOnHosts(HostsCase):
         self.us.ctl("cert renew --force")
         await_that("the certificate is in use", lambda: self.us.get_json("/v1/certificates")["far_bridges"][0]["outdated"])
         self.assertNotIn("has not accepted", self.us.shell("mpregctl doctor || true"))
+        self.assertIn("link eu: the connection with eu-1 still has our previous certificate", self.us.ctl("cert show"))
+        self.assertIn("resume_window: 0s, restart your bridges first", self.us.ctl("peer update eu --authority authority/ca.pem --out ../update"))
+        self.us.stop()
+        self.us.start().await_far("eu-1")
+        self.assertNotIn("previous certificate", self.us.ctl("cert show"))
+        self.assertNotIn("restart", self.us.ctl("peer update eu --authority authority/ca.pem --out ../update"))
 
     def test_a_renewal_keeps_the_connection_if_only_the_partner_cannot_resume(self):
         def session():

@@ -89,6 +89,13 @@ print_table(const json_t *answer)
     }
     ctl_table_show(&table);
     ctl_print_rows(ctl_at(answer, "far_bridges"), far_columns, true);
+    CTL_EACH (item, ctl_at(answer, "far_bridges")) {
+        if (ctl_flag(item, "outdated")) {
+            ctl_print_line("%s: the connection with %s still has our previous certificate, and "
+                           "breaks when that expires",
+                place_of(item).text, ctl_text(item, "far_bridge"));
+        }
+    }
     CTL_EACH (item, ctl_at(answer, "ending")) {
         struct wall end;
         bool has_expired = value_read_time(ctl_text(item, "not_after"), &end) == VALUE_OK &&

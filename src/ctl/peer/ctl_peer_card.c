@@ -323,7 +323,8 @@ uses_earlier_certificate(const struct peering *peer, const char *far)
     if (found) {
         (void)fprintf(stderr,
             "%s: a link to %s still runs on an earlier certificate, so the update keeps the "
-            "present authorities\n",
+            "present authorities. If either side has resume_window: 0s, restart your bridges "
+            "first\n",
             peer->ctl->program, far);
     }
     return found;
