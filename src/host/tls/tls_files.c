@@ -324,7 +324,7 @@ read_objects(
     if (done && !parse_objects(buf_span(&pem), read, list)) {
         reason_set(reason,
             "%s %s is not a whole PEM file of this kind; it must have a part that "
-            "begins with -----BEGIN %s",
+            "begins with -----BEGIN %s, and no damaged part",
             what, path, read == read_crl ? "X509 CRL-----, or be DER" : "CERTIFICATE-----");
         if (read == read_certificate) {
             explain_format(buf_span(&pem), path, what, reason);
