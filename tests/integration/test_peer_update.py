@@ -283,13 +283,25 @@ class SharedIdentity(HostsCase):
             await_that("the sibling answers", lambda: [one["bridge"] for one in us.get_json("/v1/siblings?fresh=1")["bridges"] if not one.get("error")] == ["us-1", "us-2"])
         us, eu = self.first_bridge("us", "--identity bridge.us.example").start(), self.first_bridge("eu").start()
         self.pair(us, eu)
+        # The intermediate authority as 0.7.0 has made it. It stays while the root's key is away.
+        us.shell("mkdir authority/us-2 && openssl req -new -newkey ed25519 -nodes -keyout authority/us-2/ca.key -subj '/CN=us-2 authority'"
+                 " -addext basicConstraints=critical,CA:TRUE -addext keyUsage=keyCertSign,cRLSign"
+                 " | openssl x509 -req -days 900 -CA authority/ca.pem -CAkey authority/ca.key -copy_extensions copy -out authority/us-2/ca.pem"
+                 " && mv authority/ca.key root.key")
         second = self.second_bridge(us).start()
+        self.assertNotIn("URI:", second.ctl("cert show us-2.pem"))
+        # The second round begins as a sibling of 0.7.0 leaves the files: with the new authority, and the old certificate.
+        second.shell("cp us-2.pem old.pem && cp us-2.key old.key")
+        us.shell("mv root.key authority/ca.key")
+        for _ in range(2):
+            second.shell("cp old.key us-2.key && cp old.pem us-2.pem")
+            us.shell("mpregctl sync")
+            self.assertIn("URI:spiffe://mpreg/federation/us/", second.ctl("cert show us-2.pem"))
         await_answer()
-        # The intermediate authority as 0.7.0 has made it.
-        us.shell("openssl req -new -key authority/us-2/ca.key -subj '/CN=us-2 authority' -addext basicConstraints=critical,CA:TRUE"
-                 " | openssl x509 -req -CA authority/ca.pem -CAkey authority/ca.key -copy_extensions copy -out authority/us-2/ca.pem")
+        self.assertIn("is renewed", second.ctl("cert renew --force"))
+        certificate = second.read("us-2.pem")
         us.shell("mpregctl sync")
-        self.assertIn("URI:spiffe://mpreg/federation/us/", second.ctl("cert show authority/ca.pem"))
+        self.assertEqual(second.read("us-2.pem"), certificate)
         us.ctl("cert ca --out new --name us-2036")
         eu.ctl(f"peer accept ../update --code {us.json('peer update eu --authority new/ca.pem --out ../update')['code']}")
         us.shell("mv authority old && mv new authority")

@@ -169,24 +169,18 @@ add_files(struct backup *backup)
     return done;
 }
 
-struct uri_search {
-    const char *uri;
-    bool is_found;
-};
-
 static void
-note_uri(void *owner, const struct tls_item *item)
+note_uri(void *is_found, const struct tls_item *item)
 {
-    struct uri_search *search = owner;
-    search->is_found = search->is_found || strstr(item->names, search->uri) != NULL;
+    *(bool *)is_found |= strstr(item->names, "URI:") != NULL;
 }
 
 static bool
-has_uri(const char *cert_file, const char *uri)
+has_uri(const char *cert_file)
 {
-    struct uri_search search = { .uri = uri };
+    bool is_found = false;
     struct reason ignored;
-    return tls_list_file(cert_file, note_uri, &search, &ignored) && search.is_found;
+    return tls_list_file(cert_file, note_uri, &is_found, &ignored) && is_found;
 }
 
 /* The sibling's intermediate authority is kept in authority/NAME, so that each bundle has the same one until the root changes. */
@@ -219,9 +213,9 @@ add_sibling_authority(struct backup *backup, const char *identity)
     }
     /* The root's key may be kept elsewhere once the sibling has its authority. */
     bool has_root_key = access(root_key.text, F_OK) == 0;
-    bool is_issued =
-        peering_has_issued(peer, root.text, cert.text, key.text) &&
-        (!is_dns || !has_root_key || has_uri(cert.text, uri.text)); /* 0.7.0 left it out */
+    /* For a DNS name, 0.7.0 has issued the authority without a URI. */
+    bool is_issued = peering_has_issued(peer, root.text, cert.text, key.text) &&
+                     (!is_dns || !has_root_key || has_uri(cert.text));
     if ((!is_issued && !has_root_key) ||
         !peering_has_issued(peer, root.text, tls->cert_file, tls->key_file)) {
         return true; /* another authority signs the sibling's request */

@@ -24,6 +24,7 @@
 #include "ctl/init/ctl_init.h"
 #include "ctl/policy/ctl_policy_differences.h"
 #include "host/system/whole_file.h"
+#include "host/tls/tls_list.h"
 
 struct restore {
     struct peering *peer;
@@ -483,7 +484,35 @@ write_files(struct restore *restore)
     return true;
 }
 
-/* A sibling issues its own certificate, at first and after the root has changed. Without an authority it writes a request. */
+struct issuer_check {
+    struct tls_item present; /* the first of the authority's file; an empty subject: not read yet */
+    bool has_other;
+};
+
+static void
+check_issuer(void *owner, const struct tls_item *item)
+{
+    struct issuer_check *check = owner;
+    if (check->present.subject[0] == '\0') {
+        check->present = *item;
+    }
+    check->has_other |= strcmp(item->subject, check->present.subject) == 0 &&
+                        strcmp(item->fingerprint, check->present.fingerprint) != 0;
+}
+
+/* Whether the certificate's chain has an earlier intermediate authority with the name of the present one, which cannot renew it. */
+static bool
+has_replaced_issuer(const struct restore *restore, const char *cert_file)
+{
+    struct issuer_check check = { .has_other = false };
+    struct reason ignored;
+    bool is_read =
+        tls_list_file(path_of(restore, "authority/ca.pem").text, check_issuer, &check, &ignored);
+    check.has_other = false;
+    return is_read && tls_list_file(cert_file, check_issuer, &check, &ignored) && check.has_other;
+}
+
+/* A sibling issues its own certificate, at first and after the root or its intermediate authority has changed. Without an authority it writes a request. */
 static bool
 make_certificate(struct restore *restore)
 {
@@ -500,7 +529,9 @@ make_certificate(struct restore *restore)
         .authority = has_authority ? NULL : root.text,
         .folder = restore->folder.text,
         .force = true };
-    if (restore->sibling[0] == '\0' || peering_has_issued(peer, root.text, cert.text, NULL)) {
+    if (restore->sibling[0] == '\0' ||
+        (peering_has_issued(peer, root.text, cert.text, NULL) &&
+            !(has_authority && has_replaced_issuer(restore, cert.text)))) {
         return true;
     }
     restore->needs_signing = !has_authority;

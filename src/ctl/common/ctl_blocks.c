@@ -311,9 +311,9 @@ print_failure(const struct ctl *ctl, const struct ctl_block *block, const json_t
         ctl_print_line("    Siblings that cannot verify each other exchange no blocks. Run this "
                        "command on that bridge too.");
     } else if (ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")) {
-        ctl_print_line("    It learns of this from its siblings once it can ask them, unless its "
-                       "version is 0.4.0 or "
-                       "older. In that case, %s the link on it when it is back.",
+        ctl_print_line(
+            "    It learns of this from its siblings once it can ask them, unless its "
+            "version is 0.4.0 or older. In that case, %s the link on it when it is back.",
             block->verb);
     } else {
         ctl_print_line("    Repeat this command as soon as it answers.");
