@@ -314,6 +314,14 @@ class SharedIdentity(HostsCase):
 
 
 class SharedAuthorities(HostsCase):
+    def test_a_sibling_names_sync_for_the_renewal_of_a_links_certificate(self):
+        us = self.first_bridge("us", "--identity bridge.us.example")
+        us.ctl("cert issue --ca authority --name bridge --dns own.us.example --out own")
+        Path(us.path("peers")).mkdir(exist_ok=True)
+        Path(us.path("peers/eu.yaml")).write_text("{name: eu, federation: eu, accept: true, ca_file: ../us-1.ca, cert_file: ../own.pem, key_file: ../own.key}")
+        shutil.copy(us.path("authority/ca.pem"), us.path("us-1.ca"))
+        self.assertRegex(self.second_bridge(us).ctl("cert renew --force", 2), "own.pem expires .* if mpregctl sync has copied it here, renew it at its source")
+
     def test_a_bridge_of_init_survives_damage_of_its_shared_ca_file(self):
         us = self.first_bridge("us")
         Path(us.path("partners.pem")).write_text(Authority(self.world, "partner").text())

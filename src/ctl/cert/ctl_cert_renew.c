@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "ctl/backup/ctl_bundle.h"
 #include "ctl/common/ctl_carry.h"
 #include "ctl/common/ctl_http.h"
 #include "ctl/common/ctl_local.h"
@@ -79,7 +80,10 @@ write_request(struct renewing *renewing, const struct tls_renewal *renewal)
             "%s at %s; have your authority sign %s, and replace this file with the result",
             renewal->end.ns <= renewal->now.ns ? "expired" : "expires",
             value_write_time(renewal->end).text, path.text);
-        if (access(renewal->ca_key_file, F_OK) == 0) {
+        if (file != config->tls.cert_file &&
+            access(ctl_path_beside(renewing->config_file.text, BUNDLE_RECORD).text, F_OK) == 0) {
+            reason_add(&text, "; but if mpregctl sync has copied it here, renew it at its source");
+        } else if (access(renewal->ca_key_file, F_OK) == 0) {
             reason_add(
                 &text, "; or return to the local authority with mpregctl cert issue --force");
         }
