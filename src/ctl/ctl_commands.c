@@ -371,7 +371,8 @@ static const struct command cert_verbs[] = {
         .text =
             "Lists the certificates, authorities and revocation lists that the program uses now; "
             "or, with FILE, those in PEM files.\n"
-            "The exit code is 2 when something has expired or expires within 7 days, or when the "
+            "The exit code is 2 when something has less than 7 days and a tenth of its lifetime "
+            "left, after a warning, or when the "
             "program has refused newer files.",
         .examples = "mpregctl cert show\n"
                     "mpregctl cert show /etc/mpreg/us-1.pem",
