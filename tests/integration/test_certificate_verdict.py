@@ -159,6 +159,11 @@ class Trust(InitCase):
                 self.assertNotIn("identity", self.check(host, 0))
                 use_names(other)
                 self.assertIn(f"link 'eu': the partner has got the identity {sent[4:]}, which", self.check(host, 0))
+                # A corrected request has that identity.
+                self.use(host, self.signed(host, self.issuer, []) + self.texts["I"])
+                host.ctl("cert renew --force", 2)
+                self.use(host, self.signed(host, self.issuer) + self.texts["I"])
+                self.assertNotIn("identity", self.check(host, 0))
 
     def test_a_root_is_announced_alone_and_is_known_afterwards(self):
         host = self.company_bridge()

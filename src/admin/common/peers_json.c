@@ -29,26 +29,34 @@ peers_json_read_authorities(const char *peers_dir, const char *pattern, struct b
     globfree(&files);
 }
 
+struct reason
+peers_json_read_identity(const struct config_bridge *config, const struct config_link *link)
+{
+    char path[PATH_MAX];
+    struct reason identity = { "" };
+    if (config->peers_dir != NULL && link->federation != NULL) {
+        (void)snprintf(
+            path, sizeof(path), "%s/%s" PEERS_JSON_RECORD, config->peers_dir, link->federation);
+        json_t *file = json_load_file(path, 0, NULL);
+        reason_set(&identity, "%s", admin_get_text(json_object_get(file, "own"), "identity"));
+        json_decref(file);
+    }
+    return identity;
+}
+
 bool
 peers_json_check_identity(const struct config_bridge *config, const struct config_link *link,
     const struct tls_context *tls, struct reason *warning)
 {
-    char path[PATH_MAX];
-    if (config->peers_dir == NULL) {
-        return true;
-    }
-    (void)snprintf(
-        path, sizeof(path), "%s/%s" PEERS_JSON_RECORD, config->peers_dir, link->federation);
-    json_t *file = json_load_file(path, 0, NULL);
-    const char *sent = admin_get_text(json_object_get(file, "own"), "identity");
-    bool has_identity =
-        sent[0] == '\0' || tls_context_link_has_identity(tls, span_from_text(link->name), sent);
+    const struct reason sent = peers_json_read_identity(config, link);
+    bool has_identity = sent.text[0] == '\0' ||
+                        tls_context_link_has_identity(tls, span_from_text(link->name), sent.text);
     if (!has_identity) {
         reason_set(warning,
             "link '%s': the partner has got the identity %s, which %s lacks; have it issued with "
             "that name, unless the partner's link has another of its names as `identity`",
-            link->name, sent, link->cert_file != NULL ? link->cert_file : config->tls.cert_file);
+            link->name, sent.text,
+            link->cert_file != NULL ? link->cert_file : config->tls.cert_file);
     }
-    json_decref(file);
     return has_identity;
 }

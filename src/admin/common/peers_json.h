@@ -18,10 +18,11 @@
  */
 void peers_json_read_authorities(const char *peers_dir, const char *pattern, struct buf *out);
 
-/*
- * Whether the link's certificate has the identity that its partner has got in an invitation or reply, if one is recorded. false is
- * only a *warning, since the partner may have edited its link.
- */
+/* The identity that the link's partner has got from us in an invitation or reply. Empty: none is recorded. */
+struct reason peers_json_read_identity(
+    const struct config_bridge *config, const struct config_link *link);
+
+/* Whether the link's certificate has that identity, if there is one. false is only a *warning, since the partner may have edited its link. */
 MUST_CHECK bool peers_json_check_identity(const struct config_bridge *config,
     const struct config_link *link, const struct tls_context *tls, struct reason *warning);
 

@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "admin/common/peers_json.h"
 #include "ctl/backup/ctl_bundle.h"
 #include "ctl/common/ctl_carry.h"
 #include "ctl/common/ctl_http.h"
@@ -51,6 +52,21 @@ report(
     }
 }
 
+/* The identity that the first partner has got which sees this certificate. Empty: none is recorded. */
+static struct reason
+find_identity(const struct config_bridge *config, const char *cert_file)
+{
+    struct reason identity = { "" };
+    for (size_t i = 0; identity.text[0] == '\0' && i < config->link_count; i++) {
+        const struct config_link *link = &config->links[i];
+        if (whole_file_is_same(
+                link->cert_file != NULL ? link->cert_file : config->tls.cert_file, cert_file)) {
+            identity = peers_json_read_identity(config, link);
+        }
+    }
+    return identity;
+}
+
 /* NAME.pem gets NAME.csr, as from `init`. */
 static void
 write_request(struct renewing *renewing, const struct tls_renewal *renewal)
@@ -69,7 +85,8 @@ write_request(struct renewing *renewing, const struct tls_renewal *renewal)
         .identity = config->tls.identity,
         .federation = config->bridge.federation,
         .bridge = config->bridge.name };
-    if (name != NULL && !tls_request_make_for_links(&own, &request, &text)) {
+    const struct reason identity = find_identity(config, file);
+    if (name != NULL && !tls_request_make_for_links(&own, identity.text, &request, &text)) {
         report(renewing, file, "failed", APP_FAILED, text.text);
     } else if (name == NULL ||
                !whole_file_write(&path.text[name - file], buf_span(&request), REQUEST_MODE, true)) {

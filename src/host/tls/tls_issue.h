@@ -122,8 +122,11 @@ MUST_CHECK bool tls_request_make(
 
 struct tls_settings;
 
-/* The same for the files in `own`, but usages or a URI for which the bridge would refuse the certificate are corrected. */
+/*
+ * The same for the files in `own`, but usages or names for which the bridge would refuse the certificate are corrected. `identity` is
+ * the URI or DNS name that partners expect, or empty.
+ */
 MUST_CHECK bool tls_request_make_for_links(
-    const struct tls_settings *own, struct buf *out, struct reason *reason);
+    const struct tls_settings *own, const char *identity, struct buf *out, struct reason *reason);
 
 #endif

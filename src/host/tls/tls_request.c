@@ -55,9 +55,9 @@ replace_extension(X509 *certificate, int nid, const char *value)
     return done;
 }
 
-/* Names other than URIs stay. */
+/* Put a URI or DNS name in the place of all URIs. Other names stay. */
 static bool
-replace_uris(X509 *certificate, const char *uri)
+replace_uris(X509 *certificate, const char *identity)
 {
     GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
     names = names != NULL ? names : GENERAL_NAMES_new();
@@ -66,7 +66,8 @@ replace_uris(X509 *certificate, const char *uri)
             GENERAL_NAME_free(sk_GENERAL_NAME_delete(names, i));
         }
     }
-    GENERAL_NAME *name = a2i_GENERAL_NAME(NULL, NULL, NULL, GEN_URI, uri, 0);
+    GENERAL_NAME *name = a2i_GENERAL_NAME(
+        NULL, NULL, NULL, strchr(identity, ':') != NULL ? GEN_URI : GEN_DNS, identity, 0);
     bool is_added = names != NULL && name != NULL && sk_GENERAL_NAME_push(names, name) > 0;
     bool done = is_added && X509_add1_ext_i2d(certificate, NID_subject_alt_name, names, 0,
                                 X509V3_ADD_REPLACE) == 1;
@@ -75,10 +76,13 @@ replace_uris(X509 *certificate, const char *uri)
     return done;
 }
 
-/* A wrong name becomes that of `mpregctl init`. If tls.identity asks for another form, that is an error. */
+/*
+ * A wrong name becomes `identity`, unless that is empty or names a bridge, which may be a sibling. Then it becomes that of
+ * `mpregctl init`. If tls.identity asks for another form, that is an error.
+ */
 static bool
-correct_leaf(
-    const struct tls_settings *settings, const struct tls_chain *chain, struct reason *reason)
+correct_leaf(const struct tls_settings *settings, const char *identity,
+    const struct tls_chain *chain, struct reason *reason)
 {
     struct tls_own own = { .ssl = NULL };
     struct reason uri;
@@ -95,7 +99,13 @@ correct_leaf(
         }
         reason_set(
             &uri, "spiffe://mpreg/federation/%s/bridge/%s", settings->federation, settings->bridge);
-        return replace_uris(chain->leaf, uri.text) && tls_own_check_name(&own, settings, chain);
+        bool is_own_uri =
+            identity[0] == '\0' ||
+            tls_identity_matches(span_from_text(settings->identity == NULL ? TLS_IDENTITY_DEFAULT
+                                                                           : settings->identity),
+                span_from_text(settings->federation), span_from_text(identity));
+        return replace_uris(chain->leaf, is_own_uri ? uri.text : identity) &&
+               tls_own_check_name(&own, settings, chain);
     }
     if (!done) {
         reason_set(reason, "no memory for the request");
@@ -103,13 +113,15 @@ correct_leaf(
     return done;
 }
 
+/* `identity` NULL: nothing is corrected. */
 static bool
-make_request(const struct tls_settings *own, bool corrects, struct buf *out, struct reason *reason)
+make_request(
+    const struct tls_settings *own, const char *identity, struct buf *out, struct reason *reason)
 {
     struct tls_chain chain;
     const struct tls_chain_files files = { .cert_file = own->cert_file, .key_file = own->key_file };
     bool done = tls_chain_read(&chain, &files, tls_files_now(), reason) &&
-                (!corrects || correct_leaf(own, &chain, reason));
+                (identity == NULL || correct_leaf(own, identity, &chain, reason));
     if (done && !write_request(chain.leaf, chain.key, out)) {
         reason_set(reason, "key file %s cannot sign a request", own->key_file);
         done = false;
@@ -124,11 +136,12 @@ tls_request_make(
     const char *cert_file, const char *key_file, struct buf *out, struct reason *reason)
 {
     const struct tls_settings own = { .cert_file = cert_file, .key_file = key_file };
-    return make_request(&own, false, out, reason);
+    return make_request(&own, NULL, out, reason);
 }
 
 bool
-tls_request_make_for_links(const struct tls_settings *own, struct buf *out, struct reason *reason)
+tls_request_make_for_links(
+    const struct tls_settings *own, const char *identity, struct buf *out, struct reason *reason)
 {
-    return make_request(own, true, out, reason);
+    return make_request(own, identity, out, reason);
 }
