@@ -9,7 +9,7 @@ import subprocess
 from pathlib import Path
 
 import tls_peer
-from authority import Authority, stamp
+from authority import DAY, Authority, stamp
 from partners import PartnersCase
 from world import await_that, program
 
@@ -345,6 +345,19 @@ class RevocationLists(PartnersCase):
                                   (empty + revoking[:1], False)):
             self.use(content)
             self.assertEqual(self.admits(), admitted)
+
+    def test_a_newer_list_of_another_scope_does_not_hide_the_end_of_the_needed_one(self):
+        def lifetime():
+            return self.us.metric("mpreg_chain_lifetime_seconds", link="eu", side="peer", kind="revocations")
+        self.root.sign("eu-1", ["subjectAltName=URI:spiffe://mpreg/federation/eu/bridge/eu-1", "extendedKeyUsage=serverAuth,clientAuth",
+                                f"crlDistributionPoints={URL}"], -60, 90 * DAY)
+        self.partner("eu-1")
+        self.us.await_link("eu")
+        for days, other in ((10, f"fullname={URL}2"), (20, "onlyCA=TRUE")):
+            with self.subTest(other):
+                self.use(self.root.make_list(-days * DAY, 3600, point(f"fullname={URL}")) + self.root.make_list(extensions=point(other)))
+                await_that("the connection ends with the needed list", lambda days=days: round(lifetime() / DAY) == days)
+                self.assertEqual([one["kind"] for one in self.us.get_json("/v1/certificates")["ending"]], ["revocations"])
 
     def test_a_list_with_an_issuing_distribution_point_covers_its_scope(self):
         names = "subjectAltName=URI:spiffe://mpreg/federation/eu/bridge/eu-1"

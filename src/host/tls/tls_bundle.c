@@ -8,6 +8,7 @@
 #include <openssl/x509v3.h>
 
 #include "host/tls/tls_chain.h"
+#include "host/tls/tls_crl_scope.h"
 
 /* In bytes. A shorter serial may be a counter, which two issuers can share. */
 #define RANDOM_SERIAL_SIZE_MIN 8
@@ -15,21 +16,8 @@
 /* Keys and signatures of at least 112 bits. */
 #define SECURITY_LEVEL 2
 
-/* A certificate that names no distribution point belongs to each list of its issuer for its kind of certificate. */
-static bool
-is_in_scope(X509 *certificate, const X509_CRL *crl)
-{
-    ISSUING_DIST_POINT *point =
-        X509_CRL_get_ext_d2i(crl, NID_issuing_distribution_point, NULL, NULL);
-    bool is_covered = point != NULL && point->onlyattr <= 0 &&
-                      (X509_check_ca(certificate) != 0 ? point->onlyuser : point->onlyCA) <= 0 &&
-                      X509_get_ext_by_NID(certificate, NID_crl_distribution_points, -1) < 0;
-    ISSUING_DIST_POINT_free(point);
-    return is_covered;
-}
-
 /*
- * Waives OpenSSL's demand for a matching list where none can exist: for the trust anchor, and where is_in_scope() holds. OpenSSL
+ * Waives OpenSSL's demand for a matching list where none can exist: for the trust anchor, and where tls_crl_scope_is_implied() holds. OpenSSL
  * still checks that list, and then reports it as missing; the application data names the certificate for that second report.
  */
 static int
@@ -45,7 +33,7 @@ waive_list(int good, X509_STORE_CTX *check)
     bool is_anchor = X509_STORE_CTX_get_error_depth(check) == last &&
                      (last > 0 || (X509_get_extension_flags(certificate) & EXFLAG_SS) == 0);
     if (error == X509_V_ERR_DIFFERENT_CRL_SCOPE &&
-        is_in_scope(certificate, X509_STORE_CTX_get0_current_crl(check))) {
+        tls_crl_scope_is_implied(X509_STORE_CTX_get0_current_crl(check), certificate)) {
         (void)X509_STORE_CTX_set_app_data(check, certificate);
     }
     if (!is_anchor && X509_STORE_CTX_get_app_data(check) != certificate) {
@@ -691,6 +679,28 @@ find_last_copy(const struct tls_bundle *bundle, X509 *authority, X509 *issued, s
     return authority;
 }
 
+/* Note the end of the list in use among those of `issuer` that cover `issued`. A newer list of another scope replaces none of them. */
+static void
+note_list(const struct tls_bundle *bundle, X509 *issuer, X509 *issued, struct wall now,
+    struct tls_expiries *expiries)
+{
+    int best = -1;
+    for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
+        const X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
+        const struct tls_item *item = &bundle->summaries[i].item;
+        if (X509_NAME_cmp(X509_CRL_get_issuer(crl), X509_get_subject_name(issuer)) == 0 &&
+            item->start.ns <= now.ns &&
+            (best < 0 || is_preferred(item, &bundle->summaries[best].item, now)) &&
+            tls_crl_scope_covers(crl, issued) &&
+            is_signed_by(bundle, i, X509_get0_pubkey(issuer))) {
+            best = i;
+        }
+    }
+    if (best >= 0) {
+        tls_expiries_keep_first(expiries, &bundle->summaries[best].item);
+    }
+}
+
 static void
 note_expiries(const struct tls_bundle *bundle, STACK_OF(X509) * chain, struct wall now,
     struct tls_expiries *expiries)
@@ -702,14 +712,15 @@ note_expiries(const struct tls_bundle *bundle, STACK_OF(X509) * chain, struct wa
     for (int i = 0; i < sk_X509_num(chain); i++) {
         X509 *certificate = sk_X509_value(chain, i);
         if (i > 0) {
-            certificate = find_last_copy(bundle, certificate, sk_X509_value(chain, i - 1), now);
+            X509 *issued = sk_X509_value(chain, i - 1);
+            certificate = find_last_copy(bundle, certificate, issued, now);
+            note_list(bundle, certificate, issued, now, expiries);
         }
-        int crl = find_crl(
-            bundle, X509_get_subject_name(certificate), X509_get0_pubkey(certificate), NULL, now);
+        /* OpenSSL also checks a root against its own list. */
+        if (i > 0 && X509_self_signed(certificate, 0) == 1) {
+            note_list(bundle, certificate, certificate, now, expiries);
+        }
         tls_list_certificate(certificate, tls_expiries_keep_first, expiries);
-        if (crl >= 0) {
-            tls_expiries_keep_first(expiries, &bundle->summaries[crl].item);
-        }
     }
 }
 
