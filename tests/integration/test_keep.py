@@ -370,6 +370,7 @@ class KeepTest(unittest.TestCase):
         subscriber.await_count(21)
         put_back()
         self.await_backlog(waiting=0)
+        await_that("the last publication is confirmed", lambda: books(self.near, "orders")["delivered"] > 0)
         self.expect_books(delivered=1, uncertain=20)
         self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(21)))
 
