@@ -77,7 +77,7 @@ const char *config_check_identity(const char *text);
 /* What must hold between the keys of one link. Its file names, which are relative to `folder`, become absolute. */
 void config_link_check(struct config_link *link, const char *folder, struct yaml_errors *errors);
 
-/* What must hold between two links. `shared_ca_file` is tls.ca_file, or NULL. */
+/* Report two links that share a name, a far side, or an identity and its authorities. `shared_ca_file` is tls.ca_file, or NULL. */
 void config_link_check_pair(const struct config_link *first, const struct config_link *second,
     const char *shared_ca_file, struct yaml_errors *errors);
 

@@ -52,7 +52,7 @@ report(
     }
 }
 
-/* The identity that the first partner has got which sees this certificate. Empty: none is recorded. */
+/* The identity that `peer` has sent for the first link that presents `cert_file`. Empty: none is recorded. */
 static struct reason
 find_identity(const struct config_bridge *config, const char *cert_file)
 {
