@@ -359,6 +359,15 @@ class RevocationLists(PartnersCase):
                 await_that("the connection ends with the needed list", lambda days=days: round(lifetime() / DAY) == days)
                 self.assertEqual([one["kind"] for one in self.us.get_json("/v1/certificates")["ending"]], ["revocations"])
 
+    def test_the_list_that_covers_only_the_root_is_needed_and_watched(self):
+        for_users = self.root.make_list(extensions=point("onlyuser=TRUE"))
+        self.use(for_users + self.root.make_list(-120, -60, point("onlyCA=TRUE")))
+        self.assertFalse(self.admits())
+        self.use(for_users + self.root.make_list(-10 * DAY, 3600, point("onlyCA=TRUE")))
+        self.partner("eu-1")
+        self.us.await_link("eu")
+        self.assertEqual([one["kind"] for one in self.us.get_json("/v1/certificates")["ending"]], ["revocations"])
+
     def test_a_list_with_an_issuing_distribution_point_covers_its_scope(self):
         names = "subjectAltName=URI:spiffe://mpreg/federation/eu/bridge/eu-1"
         self.root.sign("named", [names, f"crlDistributionPoints={URL}"], -60, 600)
