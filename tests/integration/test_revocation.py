@@ -347,8 +347,6 @@ class RevocationLists(PartnersCase):
             self.assertEqual(self.admits(), admitted)
 
     def test_a_newer_list_of_another_scope_does_not_hide_the_end_of_the_needed_one(self):
-        def lifetime():
-            return self.us.metric("mpreg_chain_lifetime_seconds", link="eu", side="peer", kind="revocations")
         self.root.sign("eu-1", ["subjectAltName=URI:spiffe://mpreg/federation/eu/bridge/eu-1", "extendedKeyUsage=serverAuth,clientAuth",
                                 f"crlDistributionPoints={URL}"], -60, 90 * DAY)
         self.partner("eu-1")
@@ -356,7 +354,7 @@ class RevocationLists(PartnersCase):
         for days, other in ((10, f"fullname={URL}2"), (20, "onlyCA=TRUE")):
             with self.subTest(other):
                 self.use(self.root.make_list(-days * DAY, 3600, point(f"fullname={URL}")) + self.root.make_list(extensions=point(other)))
-                await_that("the connection ends with the needed list", lambda days=days: round(lifetime() / DAY) == days)
+                await_that("the connection ends with the needed list", lambda days=days: self.watched_days() == days)
                 self.assertEqual([one["kind"] for one in self.us.get_json("/v1/certificates")["ending"]], ["revocations"])
 
     def test_the_list_that_covers_only_the_root_is_needed_and_watched(self):
@@ -367,6 +365,43 @@ class RevocationLists(PartnersCase):
         self.partner("eu-1")
         self.us.await_link("eu")
         self.assertEqual([one["kind"] for one in self.us.get_json("/v1/certificates")["ending"]], ["revocations"])
+
+    def watched_days(self):
+        """The lifetime of the list at whose end the connection closes."""
+        return round(self.us.metric("mpreg_chain_lifetime_seconds", link="eu", side="peer", kind="revocations") / DAY)
+
+    def test_the_watched_list_is_the_one_that_a_handshake_uses(self):
+        self.partner("eu-1")
+        self.us.await_link("eu")
+        cases = {10: ((-10 * DAY, 3600), (-60, 30 * DAY, point(f"fullname={URL}"))),
+                 20: ((-DAY, 19 * DAY, point("onlyuser=TRUE")), (-120, -60, point(f"fullname={URL}", "onlyCA=TRUE"))),
+                 40: ((-DAY, 39 * DAY, point(f"fullname={URL}", "onlyuser=TRUE")), (-60, 50 * DAY, point(f"fullname={URL}2", "onlyCA=TRUE")))}
+        for days, lists in cases.items():
+            with self.subTest(days):
+                self.use("".join(self.root.make_list(*one) for one in lists))
+                await_that("the connection ends with that list", lambda days=days: self.watched_days() == days)
+        self.assertEqual(self.us.facts("link.down"), [])
+
+    def test_a_connection_closes_at_the_end_of_its_list_beside_a_valid_one_of_another_scope(self):
+        self.partner("eu-1")
+        self.us.await_link("eu")
+        self.use(self.root.make_list(-DAY, 3, point("onlyuser=TRUE")) + self.root.make_list(extensions=point("onlyCA=TRUE")))
+        await_that("the link is not up", lambda: self.us.link("eu")["state"] != "up", 30)
+        self.assertFalse(self.admits())
+
+    def test_a_list_of_another_scope_is_no_predecessor(self):
+        other = self.root.make_list(extensions=point("onlyCA=TRUE"))
+        self.use(other + self.root.make_list(-120, extensions=point("onlyuser=TRUE")))
+        self.assertIn("is not valid before", self.use(other + self.root.make_list(3600, extensions=point("onlyuser=TRUE"))))
+        self.assertTrue(self.admits())
+
+    def test_the_list_of_a_root_that_ca_file_leaves_out_raises_no_alert_while_the_link_is_down(self):
+        issuer = Authority(self.world, "issuer", self.root)
+        lists = self.root.make_list(-10 * DAY, 3600) + issuer.make_list()
+        for authorities, ending in ((self.root.text() + issuer.text(), ["revocations"]), (issuer.text(), [])):
+            self.root.replace("eu-ca.pem", authorities)
+            self.use(lists)
+            self.assertEqual([one["kind"] for one in self.us.get_json("/v1/certificates")["ending"]], ending)
 
     def test_a_list_with_an_issuing_distribution_point_covers_its_scope(self):
         names = "subjectAltName=URI:spiffe://mpreg/federation/eu/bridge/eu-1"

@@ -16,9 +16,15 @@
 /* Keys and signatures of at least 112 bits. */
 #define SECURITY_LEVEL 2
 
+/* The application data of a verification. */
+struct verification {
+    const X509 *waived;        /* the certificate whose list covers it only by implication */
+    struct tls_expiries lists; /* of the lists that OpenSSL has used, the one that ends first */
+};
+
 /*
  * Waives OpenSSL's demand for a matching list where none can exist: for the trust anchor, and where tls_crl_scope_is_implied() holds. OpenSSL
- * still checks that list, and then reports it as missing; the application data names the certificate for that second report.
+ * still checks that list, and then reports it as missing.
  */
 static int
 waive_list(int good, X509_STORE_CTX *check)
@@ -28,19 +34,52 @@ waive_list(int good, X509_STORE_CTX *check)
         (error != X509_V_ERR_UNABLE_TO_GET_CRL && error != X509_V_ERR_DIFFERENT_CRL_SCOPE)) {
         return good;
     }
+    struct verification *work = X509_STORE_CTX_get_app_data(check);
     int last = sk_X509_num(X509_STORE_CTX_get0_chain(check)) - 1;
     X509 *certificate = X509_STORE_CTX_get_current_cert(check);
     bool is_anchor = X509_STORE_CTX_get_error_depth(check) == last &&
                      (last > 0 || (X509_get_extension_flags(certificate) & EXFLAG_SS) == 0);
     if (error == X509_V_ERR_DIFFERENT_CRL_SCOPE &&
         tls_crl_scope_is_implied(X509_STORE_CTX_get0_current_crl(check), certificate)) {
-        (void)X509_STORE_CTX_set_app_data(check, certificate);
+        work->waived = certificate;
     }
-    if (!is_anchor && X509_STORE_CTX_get_app_data(check) != certificate) {
+    if (!is_anchor && work->waived != certificate) {
         return 0;
     }
     X509_STORE_CTX_set_error(check, X509_V_OK);
     return 1;
+}
+
+/* The lists of `issuer` that cover `certificate`; NULL: all of that issuer. The result is NULL without memory. */
+static STACK_OF(X509_CRL) *
+    collect_lists(const struct tls_bundle *bundle, const X509_NAME *issuer, X509 *certificate)
+{
+    STACK_OF(X509_CRL) *lists = sk_X509_CRL_new_reserve(NULL, sk_X509_CRL_num(bundle->crls));
+    for (int i = 0; lists != NULL && i < sk_X509_CRL_num(bundle->crls); i++) {
+        X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
+        if (X509_NAME_cmp(X509_CRL_get_issuer(crl), issuer) == 0 &&
+            (certificate == NULL || tls_crl_scope_covers(crl, certificate))) {
+            CHECK(X509_CRL_up_ref(crl) == 1 && sk_X509_CRL_push(lists, crl) > 0);
+        }
+    }
+    return lists;
+}
+
+/*
+ * The lists from which OpenSSL chooses. It would prefer a newer list of another scope to one that covers the certificate by
+ * implication. It gets all lists for a root, whose scope is waived, and if none covers the certificate, so that it names that cause.
+ */
+static STACK_OF(X509_CRL) * offer_lists(const X509_STORE_CTX *check, const X509_NAME *issuer)
+{
+    const struct tls_bundle *bundle = X509_STORE_get_ex_data(X509_STORE_CTX_get0_store(check), 0);
+    X509 *certificate = X509_STORE_CTX_get_current_cert(check);
+    STACK_OF(X509_CRL) *lists =
+        X509_self_signed(certificate, 0) == 1 ? NULL : collect_lists(bundle, issuer, certificate);
+    if (sk_X509_CRL_num(lists) > 0) {
+        return lists;
+    }
+    sk_X509_CRL_free(lists);
+    return collect_lists(bundle, issuer, NULL);
 }
 
 /* ---- Signatures of lists ---- */
@@ -96,6 +135,10 @@ check_list(X509_STORE_CTX *check, X509_CRL *crl)
     X509_STORE_CTX_set_verify_cb(check, waive_list);
     if (good == 0 && is_signed && X509_STORE_CTX_get_error(check) == X509_V_ERR_CRL_HAS_EXPIRED) {
         bundle->summaries[index].has_refused = true;
+    }
+    if (is_signed) {
+        struct verification *work = X509_STORE_CTX_get_app_data(check);
+        tls_expiries_keep_first(&work->lists, &bundle->summaries[index].item);
     }
     return good;
 }
@@ -189,8 +232,8 @@ name_other_keys(const X509_CRL *a, const X509_CRL *b)
 }
 
 /*
- * The index of the list of this issuer that is in use. -1: none has begun. If `key` is NULL, the list `like` tells apart
- * issuers of one name, as far as it can.
+ * The index of the list of this issuer that is in use. -1: none has begun. With `like`, lists of another scope do not count;
+ * if `key` is NULL, `like` also tells apart issuers of one name, as far as it can.
  */
 static int
 find_crl(const struct tls_bundle *bundle, const X509_NAME *issuer, EVP_PKEY *key,
@@ -199,12 +242,12 @@ find_crl(const struct tls_bundle *bundle, const X509_NAME *issuer, EVP_PKEY *key
     int best = -1;
     for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
         const struct tls_item *item = &bundle->summaries[i].item;
-        if (X509_NAME_cmp(X509_CRL_get_issuer(sk_X509_CRL_value(bundle->crls, i)), issuer) == 0 &&
-            item->start.ns <= now.ns &&
+        const X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
+        if (X509_NAME_cmp(X509_CRL_get_issuer(crl), issuer) == 0 && item->start.ns <= now.ns &&
+            (like == NULL || !tls_crl_scope_differs(like, crl)) &&
             (best < 0 || is_preferred(item, &bundle->summaries[best].item, now)) &&
-            (key != NULL
-                    ? is_signed_by(bundle, i, key)
-                    : like == NULL || !name_other_keys(like, sk_X509_CRL_value(bundle->crls, i)))) {
+            (key != NULL ? is_signed_by(bundle, i, key)
+                         : like == NULL || !name_other_keys(like, crl))) {
             best = i;
         }
     }
@@ -347,14 +390,13 @@ summarize(void *owner, const struct tls_item *item)
     }
 }
 
-/* Whether the list is of an issuer of an authority in the file: a root in the file, or one that is left out. */
+/* Whether an authority in the file has `name` as its subject or its issuer, whichever `name_of` gives. */
 static bool
-is_list_of_root(const struct tls_bundle *bundle, int index)
+has_authority(
+    const struct tls_bundle *bundle, X509_NAME *(*name_of)(const X509 *), const X509_NAME *name)
 {
-    const X509_NAME *issuer = X509_CRL_get_issuer(sk_X509_CRL_value(bundle->crls, index));
     for (int i = 0; i < sk_X509_num(bundle->authorities); i++) {
-        X509 *authority = sk_X509_value(bundle->authorities, i);
-        if (X509_NAME_cmp(X509_get_issuer_name(authority), issuer) == 0) {
+        if (X509_NAME_cmp(name_of(sk_X509_value(bundle->authorities, i)), name) == 0) {
             return true;
         }
     }
@@ -368,8 +410,12 @@ find_needed_list(const struct tls_bundle *bundle)
     struct tls_expiries roots = { 0 };
     struct tls_expiries issuers = { 0 };
     for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
-        tls_expiries_keep_last(
-            is_list_of_root(bundle, i) ? &roots : &issuers, &bundle->summaries[i].item);
+        const X509_NAME *issuer = X509_CRL_get_issuer(sk_X509_CRL_value(bundle->crls, i));
+        bool is_of_root = has_authority(bundle, X509_get_issuer_name, issuer);
+        /* No handshake needs the list of a root that the file leaves out. */
+        if (!is_of_root || has_authority(bundle, X509_get_subject_name, issuer)) {
+            tls_expiries_keep_last(is_of_root ? &roots : &issuers, &bundle->summaries[i].item);
+        }
     }
     const struct tls_expiries *first =
         tls_expiries_end(&issuers).ns < tls_expiries_end(&roots).ns ? &issuers : &roots;
@@ -410,9 +456,6 @@ build_store(struct tls_bundle *bundle)
     bundle->store = X509_STORE_new();
     bool done = bundle->store != NULL && tls_files_trust(bundle->store, bundle->authorities) &&
                 X509_STORE_set_ex_data(bundle->store, 0, bundle) == 1;
-    for (int i = 0; done && i < sk_X509_CRL_num(bundle->crls); i++) {
-        done = X509_STORE_add_crl(bundle->store, sk_X509_CRL_value(bundle->crls, i)) == 1;
-    }
     if (!done) {
         bundle->cause = CONN_CAUSE_NO_MEMORY;
         reason_set(&bundle->fault, "out of memory for authorities and revocation lists");
@@ -422,6 +465,7 @@ build_store(struct tls_bundle *bundle)
         (void)X509_STORE_set_flags(
             bundle->store, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
         X509_STORE_set_verify_cb(bundle->store, waive_list);
+        X509_STORE_set_lookup_crls(bundle->store, offer_lists);
         X509_STORE_set_check_crl(bundle->store, check_list);
     }
 }
@@ -454,7 +498,8 @@ warn_of_lists(struct tls_bundle *bundle, const char *crl_file, struct wall now)
                 crl_file, tls_files_show_time(bundle->summaries[i].item.start, text));
         } else if (bundle->authorities == NULL && is_expired_in_use(bundle, i, now)) {
             reason_set(&bundle->warning,
-                "revocation list %s has expired on %s, and still revokes siblings; fetch the "
+                "revocation list %s has expired on %s, but its entries still apply to siblings; "
+                "fetch the "
                 "authority's new one",
                 crl_file, tls_files_show_time(bundle->summaries[i].item.end, text));
         }
@@ -679,28 +724,7 @@ find_last_copy(const struct tls_bundle *bundle, X509 *authority, X509 *issued, s
     return authority;
 }
 
-/* Note the end of the list in use among those of `issuer` that cover `issued`. A newer list of another scope replaces none of them. */
-static void
-note_list(const struct tls_bundle *bundle, X509 *issuer, X509 *issued, struct wall now,
-    struct tls_expiries *expiries)
-{
-    int best = -1;
-    for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
-        const X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
-        const struct tls_item *item = &bundle->summaries[i].item;
-        if (X509_NAME_cmp(X509_CRL_get_issuer(crl), X509_get_subject_name(issuer)) == 0 &&
-            item->start.ns <= now.ns &&
-            (best < 0 || is_preferred(item, &bundle->summaries[best].item, now)) &&
-            tls_crl_scope_covers(crl, issued) &&
-            is_signed_by(bundle, i, X509_get0_pubkey(issuer))) {
-            best = i;
-        }
-    }
-    if (best >= 0) {
-        tls_expiries_keep_first(expiries, &bundle->summaries[best].item);
-    }
-}
-
+/* Add the ends of the chain's certificates. */
 static void
 note_expiries(const struct tls_bundle *bundle, STACK_OF(X509) * chain, struct wall now,
     struct tls_expiries *expiries)
@@ -708,17 +732,11 @@ note_expiries(const struct tls_bundle *bundle, STACK_OF(X509) * chain, struct wa
     struct tls_expiries last = { 0 };
     tls_list_certificate(
         sk_X509_value(chain, sk_X509_num(chain) - 1), tls_expiries_keep_first, &last);
-    *expiries = (struct tls_expiries){ .anchor = last.of[TLS_ITEM_AUTHORITY] };
+    expiries->anchor = last.of[TLS_ITEM_AUTHORITY];
     for (int i = 0; i < sk_X509_num(chain); i++) {
         X509 *certificate = sk_X509_value(chain, i);
         if (i > 0) {
-            X509 *issued = sk_X509_value(chain, i - 1);
-            certificate = find_last_copy(bundle, certificate, issued, now);
-            note_list(bundle, certificate, issued, now, expiries);
-        }
-        /* OpenSSL also checks a root against its own list. */
-        if (i > 0 && X509_self_signed(certificate, 0) == 1) {
-            note_list(bundle, certificate, certificate, now, expiries);
+            certificate = find_last_copy(bundle, certificate, sk_X509_value(chain, i - 1), now);
         }
         tls_list_certificate(certificate, tls_expiries_keep_first, expiries);
     }
@@ -807,9 +825,11 @@ verify_chain(const struct tls_bundle *bundle, const struct tls_presented *peer,
     const struct wall *now, struct tls_expiries *expiries)
 {
     X509_STORE_CTX *check = X509_STORE_CTX_new();
+    struct verification work = { .waived = NULL };
     int verdict = X509_V_ERR_OUT_OF_MEM;
     if (check != NULL &&
         X509_STORE_CTX_init(check, bundle->store, peer->certificate, peer->chain) == 1 &&
+        X509_STORE_CTX_set_app_data(check, &work) == 1 &&
         X509_STORE_CTX_set_default(check, peer->is_client ? "ssl_client" : "ssl_server") == 1) {
         X509_STORE_CTX_set_depth(check, TLS_CHAIN_DEPTH_MAX);
         X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check), SECURITY_LEVEL);
@@ -828,6 +848,7 @@ verify_chain(const struct tls_bundle *bundle, const struct tls_presented *peer,
         } else if (is_verified) {
             STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(check);
             verdict = check_revocation(bundle, chain);
+            *expiries = work.lists;
             note_expiries(
                 bundle, chain, now == NULL ? (struct wall){ .ns = INT64_MAX } : *now, expiries);
         } else if (X509_STORE_CTX_get_error(check) != X509_V_OK) {

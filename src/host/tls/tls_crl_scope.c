@@ -52,3 +52,18 @@ tls_crl_scope_covers(const X509_CRL *crl, X509 *certificate)
     ISSUING_DIST_POINT_free(scope);
     return covers;
 }
+
+static const ASN1_OCTET_STRING *
+encoded_scope(const X509_CRL *crl)
+{
+    int index = X509_CRL_get_ext_by_NID(crl, NID_issuing_distribution_point, -1);
+    return index < 0 ? NULL : X509_EXTENSION_get_data(X509_CRL_get_ext(crl, index));
+}
+
+bool
+tls_crl_scope_differs(const X509_CRL *a, const X509_CRL *b)
+{
+    const ASN1_OCTET_STRING *of_a = encoded_scope(a);
+    const ASN1_OCTET_STRING *of_b = encoded_scope(b);
+    return of_a != NULL && of_b != NULL && ASN1_OCTET_STRING_cmp(of_a, of_b) != 0;
+}
