@@ -42,7 +42,7 @@ class Verdict(InitCase):
                  "CN=partners": self.signed(host, self.partners),
                  "CN=servers may not issue for both ends": self.signed(host, servers) + servers.text(),
                  "keyUsage digitalSignature": self.signed(host, self.issuer, [*LEAF, "keyUsage=keyEncipherment"]) + issuer,
-                 "URI names federation us": self.signed(host, self.issuer, [LEAF[0].replace("/us/", "/ap/"), LEAF[1]]) + issuer,
+                 "one URI for this bridge of federation us": self.signed(host, self.issuer, [LEAF[0].replace("/us/", "/ap/"), LEAF[1]]) + issuer,
                  "other bridges would refuse it": self.signed(host, self.issuer, LEAF[1:]) + issuer,
                  "too weak": self.signed(host, self.issuer, LEAF, "-md", "sha1") + issuer}
         for cause, text in cases.items():
@@ -164,6 +164,19 @@ class Trust(InitCase):
                 host.ctl("cert renew --force", 2)
                 self.use(host, self.signed(host, self.issuer) + self.texts["I"])
                 self.assertNotIn("identity", self.check(host, 0))
+
+    def test_a_corrected_request_has_the_partners_identity_once_and_in_its_form(self):
+        foreign = "URI:spiffe://mpreg/federation/ap/bridge/ap-1"
+        for sent, wrong in (("URI:spiffe://corp/federation/us/bridge/us-1", foreign), ("DNS:us.example", f"DNS:us.example,{foreign}")):
+            with self.subTest(sent):
+                host = self.company_bridge()
+                self.use(host, self.signed(host, self.issuer, [f"subjectAltName={sent}", LEAF[1]]) + self.texts["I"])
+                self.eu.ctl("peer invite us --files-only --out ../invitation")
+                host.ctl("peer accept ../invitation --files-only --out ../reply")
+                self.eu.ctl("peer remove us --files-only")
+                self.use(host, self.signed(host, self.issuer, [f"subjectAltName={wrong}", LEAF[1]]) + self.texts["I"])
+                host.ctl("cert renew --force", 2)
+                self.assertRegex(self.root.openssl("req", "-in", host.path("us-1.csr"), "-noout", "-text"), f"Alternative Name:.*\n +{sent}\n")
 
     def test_a_root_is_announced_alone_and_is_known_afterwards(self):
         host = self.company_bridge()

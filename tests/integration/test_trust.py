@@ -178,6 +178,11 @@ class TrustOfLinks(PartnersCase):
 
 
 class TrustOverTime(PartnersCase):
+    def test_an_issuer_that_is_not_valid_yet_is_named(self):
+        hub = self.hub(self.link("eu"))
+        Authority(self.world, "later", self.ca["us"], start=DAY).issue("us-1")
+        self.assertRegex(self.reload(hub), "certificate of the authority CN=later in .*us-1.pem is not valid before")
+
     def test_what_is_not_valid_yet_comes_into_use_by_itself(self):
         self.ca["eu"].make_list()
         hub = self.hub(self.link("eu", crl_file="eu-ca.crl"), self.link("ap"))

@@ -198,9 +198,9 @@ add_sibling_authority(struct backup *backup, const char *identity)
     const struct ctl_path subject = ctl_path("%s authority", peer->sibling);
     /* Siblings trust an intermediate authority only if it names their federation, which a DNS name does not. */
     bool is_dns = strchr(identity, ':') == NULL;
-    const struct ctl_path uri = is_dns ? ctl_path("spiffe://mpreg/federation/%s/bridge/%s",
-                                             peer->config->bridge.federation, peer->sibling)
-                                       : ctl_path("%s", identity);
+    const struct ctl_path uri =
+        is_dns ? ctl_path(TLS_IDENTITY_URI, peer->config->bridge.federation, peer->sibling)
+               : ctl_path("%s", identity);
     const struct tls_issue_request request = { .ca_cert_file = root.text,
         .ca_key_file = root_key.text,
         .name = subject.text,

@@ -284,8 +284,7 @@ issue(const struct making *making)
             .key_file = making->files[FILE_KEY].text,
             .force = init->force },
     };
-    (void)snprintf(
-        uri, sizeof(uri), "spiffe://mpreg/federation/%s/bridge/%s", init->own, init->bridge);
+    (void)snprintf(uri, sizeof(uri), TLS_IDENTITY_URI, init->own, init->bridge);
     /* Partners trust the one that is there, also if its key is kept elsewhere. */
     bool has_authority = init->authority == NULL && access(ca.files.cert_file, F_OK) == 0;
     if ((!has_authority && !tls_issue_create_ca(&ca, &reason)) ||

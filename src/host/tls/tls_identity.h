@@ -18,6 +18,8 @@
 
 #define TLS_IDENTITY_NAME_MAX ((size_t)255)
 #define TLS_IDENTITY_DEFAULT  "spiffe://*/federation/{federation}/bridge/*"
+/* A format, for the federation and the bridge: the URI in the certificates that mpregctl issues. */
+#define TLS_IDENTITY_URI "spiffe://mpreg/federation/%s/bridge/%s"
 
 struct tls_identity {
     char federation[TLS_IDENTITY_NAME_MAX + 1]; /* ends with NUL; never empty */

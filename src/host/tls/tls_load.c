@@ -111,8 +111,8 @@ tls_own_check_name(
     own->is_named = result == TLS_IDENTITY_OK;
     if (!own->is_named && (result != TLS_IDENTITY_NONE || !has_uri_or_dns_name(certificate))) {
         reason_set(&own->fault,
-            "%s: %s; other bridges would refuse it: issue a certificate whose URI names "
-            "federation %s",
+            "%s: %s; other bridges would refuse it: issue a certificate with the identity that "
+            "your partners expect, which by default is one URI for this bridge of federation %s",
             cert_file, why.text, settings->federation);
         return false;
     }
@@ -163,8 +163,14 @@ note_dates(struct tls_context *context, const struct tls_chain *chain, struct tl
         /* A successor in the same file comes into use when the file is read again. */
         note_start(context, start);
         if (i < count_sent(chain) && start.ns > context->read_at.ns) {
-            own->is_early = !tls_files_judge_dates(
-                certificate, chain->files.cert_file, context->read_at, &own->fault);
+            struct reason which;
+            reason_set(&which, "%s", chain->files.cert_file);
+            if (i > 0) {
+                reason_set(&which, "of the authority %s in %s",
+                    tls_list_name(X509_get_subject_name(certificate)).text, chain->files.cert_file);
+            }
+            own->is_early =
+                !tls_files_judge_dates(certificate, which.text, context->read_at, &own->fault);
         }
     }
 }

@@ -61,13 +61,14 @@ replace_uris(X509 *certificate, const char *identity)
 {
     GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
     names = names != NULL ? names : GENERAL_NAMES_new();
+    GENERAL_NAME *name = a2i_GENERAL_NAME(
+        NULL, NULL, NULL, strchr(identity, ':') != NULL ? GEN_URI : GEN_DNS, identity, 0);
     for (int i = sk_GENERAL_NAME_num(names) - 1; i >= 0; i--) {
-        if (sk_GENERAL_NAME_value(names, i)->type == GEN_URI) {
+        GENERAL_NAME *old = sk_GENERAL_NAME_value(names, i);
+        if (old->type == GEN_URI || GENERAL_NAME_cmp(old, name) == 0) {
             GENERAL_NAME_free(sk_GENERAL_NAME_delete(names, i));
         }
     }
-    GENERAL_NAME *name = a2i_GENERAL_NAME(
-        NULL, NULL, NULL, strchr(identity, ':') != NULL ? GEN_URI : GEN_DNS, identity, 0);
     bool is_added = names != NULL && name != NULL && sk_GENERAL_NAME_push(names, name) > 0;
     bool done = is_added && X509_add1_ext_i2d(certificate, NID_subject_alt_name, names, 0,
                                 X509V3_ADD_REPLACE) == 1;
@@ -76,16 +77,30 @@ replace_uris(X509 *certificate, const char *identity)
     return done;
 }
 
-/*
- * A wrong name becomes `identity`, unless that is empty or names a bridge, which may be a sibling. Then it becomes that of
- * `mpregctl init`. If tls.identity asks for another form, that is an error.
- */
+/* The name that a partner who has got `identity` expects. That may be a sibling's URI, whose last segment names the bridge. */
+static struct reason
+expected_name(const struct tls_settings *settings, const char *identity)
+{
+    struct reason name;
+    const char *pattern = settings->identity == NULL ? TLS_IDENTITY_DEFAULT : settings->identity;
+    const char *slash = strrchr(identity, '/');
+    if (identity[0] == '\0') {
+        reason_set(&name, TLS_IDENTITY_URI, settings->federation, settings->bridge);
+    } else if (slash != NULL &&
+               tls_identity_matches(span_from_text(pattern), span_from_text(settings->federation),
+                   span_from_text(identity))) {
+        reason_set(&name, "%.*s/%s", (int)(slash - identity), identity, settings->bridge);
+    } else {
+        reason_set(&name, "%s", identity);
+    }
+    return name;
+}
+
 static bool
 correct_leaf(const struct tls_settings *settings, const char *identity,
     const struct tls_chain *chain, struct reason *reason)
 {
     struct tls_own own = { .ssl = NULL };
-    struct reason uri;
     bool done = true;
     if (X509_check_purpose(chain->leaf, X509_PURPOSE_SSL_SERVER, 0) != 1 ||
         X509_check_purpose(chain->leaf, X509_PURPOSE_SSL_CLIENT, 0) != 1) {
@@ -97,14 +112,7 @@ correct_leaf(const struct tls_settings *settings, const char *identity,
         if (settings->bridge == NULL) {
             return false;
         }
-        reason_set(
-            &uri, "spiffe://mpreg/federation/%s/bridge/%s", settings->federation, settings->bridge);
-        bool is_own_uri =
-            identity[0] == '\0' ||
-            tls_identity_matches(span_from_text(settings->identity == NULL ? TLS_IDENTITY_DEFAULT
-                                                                           : settings->identity),
-                span_from_text(settings->federation), span_from_text(identity));
-        return replace_uris(chain->leaf, is_own_uri ? uri.text : identity) &&
+        return replace_uris(chain->leaf, expected_name(settings, identity).text) &&
                tls_own_check_name(&own, settings, chain);
     }
     if (!done) {
