@@ -635,7 +635,9 @@ class TrustTest(TrustCase):
                 threading.Thread(target=serve, args=(listener, self.context(ssl.PROTOCOL_TLS_SERVER, certificate)), daemon=True).start()
                 error = await_that("it is listed", lambda url=url: self.world.errors(self.world.one).get(url))
                 self.assertIn("certificate verify failed", error)
-                self.assertEqual("need a URI" in error, certificate != "expired", error)
+                advice = {"eu-1": ["certificate needs a URI"], "member": ["certificate needs a URI"], "expired": [],
+                          "of-partner": ["need the same authority"], "of-intermediate": ["other than ours needs a URI"]}
+                self.assertEqual(re.findall("certificate needs a URI|need the same authority|other than ours needs a URI", error), advice[certificate], error)
                 listener.shutdown(socket.SHUT_RDWR)
         self.assertEqual(heard, [])
 

@@ -23,4 +23,7 @@ void tls_describe_alert(int alert, const char *advice, struct reason *reason);
 /* For a library that hides OpenSSL's errors: a peer's fatal alert sets *reason, which must outlive the connections of `context`. */
 void tls_watch_alerts(struct ssl_ctx_st *context, struct reason *reason);
 
+/* Whether OpenSSL's verdict says that the chain leads to no trusted authority. */
+bool tls_cause_is_unknown_issuer(long verdict);
+
 #endif

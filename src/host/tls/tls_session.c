@@ -604,10 +604,14 @@ explain_link(const struct session *session, long verdict, struct reason *reason)
         } else if (verdict == X509_V_ERR_CERT_REJECTED && !session->context->own.is_named) {
             reason_add(reason, "; our certificate names no federation, so a sibling's needs the "
                                "same alternative names");
-        } else if (!is_out_of_date(verdict)) {
-            reason_add(reason, "; a sibling's certificate and its intermediate authorities need a "
-                               "URI of this federation, and our authority must follow our "
-                               "certificate in tls.cert_file");
+        } else if (verdict == X509_V_ERR_CERT_REJECTED) {
+            reason_add(reason, "; a sibling's certificate needs a URI of this federation");
+        } else if (verdict == X509_V_ERR_CERT_UNTRUSTED) {
+            reason_add(
+                reason, "; an issuing authority other than ours needs a URI of this federation");
+        } else if (tls_cause_is_unknown_issuer(verdict)) {
+            reason_add(reason, "; siblings need the same authority, and our authority must follow "
+                               "our certificate in tls.cert_file");
         }
         return;
     }

@@ -9,6 +9,7 @@
 
 #include <openssl/err.h>
 
+#include "host/tls/tls_cause.h"
 #include "host/tls/tls_state.h"
 
 enum chain_result {
@@ -69,11 +70,7 @@ explain_error(const struct tls_chain *chain, const X509_STORE_CTX *check, struct
     char end[32];
     int error = X509_STORE_CTX_get_error(check);
     X509 *culprit = X509_STORE_CTX_get_current_cert(check);
-    if (error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
-        error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT ||
-        error == X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE ||
-        error == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
-        error == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT) {
+    if (tls_cause_is_unknown_issuer(error)) {
         return CHAIN_UNKNOWN_ROOT;
     }
     culprit = culprit == NULL ? chain->leaf : culprit;
