@@ -189,6 +189,8 @@ class DiagnosisTest(HostsCase):
         self.assertIn("That repeats the last update", said)
         accepted = eu.ctl(f"peer accept ../update --code {re.search(r'update: ([A-Z0-9-]+)', said)[1]}")
         self.assertIn(f"Former address: {us.address} port 9443\neu dials us at 127.0.0.1:1.\nThe link trusts the authority of this update, and drops none", accepted)
+        said = us.ctl("peer update eu --address 127.0.0.1:1 --address 127.0.0.1:2 --out ../update")
+        self.assertNotIn("Former address", eu.ctl(f"peer accept ../update --code {re.search(r'update: ([A-Z0-9-]+)', said)[1]}"))
 
     def test_a_restore_names_another_authority(self):
         us = self.first_bridge("us")

@@ -86,12 +86,13 @@ peering_update(struct peering *peer)
     }
     peering_print_trust(peer->own);
     if (peer->authority != NULL) {
-        (void)printf(ctl_flag(peer->own, "keep_authorities")
-                         ? "%s will trust this authority beside the present ones.\nWhen all "
-                           "partners have accepted, give each of your bridges a certificate of it, "
-                           "and repeat this command (docs/tasks/certificates.md).\n"
-                         : "%s will trust this authority alone.\nBefore it accepts, each of your "
-                           "bridges must be connected with a certificate under this authority.\n",
+        (void)printf(
+            ctl_flag(peer->own, "keep_authorities")
+                ? "%s will trust this authority beside the present ones.\nWhen all "
+                  "partners have accepted, give each of your bridges a certificate of it, "
+                  "and repeat this command (docs/tasks/certificates.md).\n"
+                : "%s will trust this authority alone.\nIt should accept only when each of "
+                  "your bridges uses a certificate under this authority.\n",
             name);
     }
     (void)printf("Code of the update: %s\nSend %s to the operator of %s, and the code over a "
@@ -192,13 +193,28 @@ check_update(const struct peering *peer, const struct config_link *link, bool is
                : NULL;
 }
 
+static bool
+has_address(const json_t *update, const struct value_address *wanted)
+{
+    CTL_EACH (text, ctl_at(update, "addresses")) {
+        struct value_address address;
+        if (value_read_link_address(json_string_value(text), &address) == VALUE_OK &&
+            strcmp(ctl_socket_describe(&address).text, ctl_socket_describe(wanted).text) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* `link` is as before the update. */
 static void
 print_changes(const struct peering *peer, const struct config_link *link, bool sets_addresses,
     bool sets_authority)
 {
     for (size_t i = 0; sets_addresses && i < link->connect_count; i++) {
-        ctl_print_line("Former address: %s", ctl_socket_describe(&link->connect[i]).text);
+        if (!has_address(peer->far, &link->connect[i])) {
+            ctl_print_line("Former address: %s", ctl_socket_describe(&link->connect[i]).text);
+        }
     }
     if (sets_addresses) {
         peering_print_addresses(peer->far);
