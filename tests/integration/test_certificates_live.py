@@ -4,6 +4,7 @@ import os
 import socket
 import ssl
 import unittest
+from pathlib import Path
 
 from authority import DAY, Authority
 from load import Load
@@ -144,3 +145,8 @@ class WssWithCertificates(unittest.TestCase):
         world.ctl_ok(*issue, "--force")
         await_that("another certificate", lambda: serial() != before)
         node.await_fact("certificate.renewed", use="^cluster$")
+        self.assertEqual(node.facts("certificate.trust_changed"), [])
+        other = Authority(world, "other")
+        other.replace("ca.pem", Path(world.path("ca.pem")).read_text(encoding="ascii") + other.text())
+        node.await_fact("certificate.trust_changed", use="^cluster$")
+        self.assertEqual(len(node.facts("certificate.renewed")), 1)

@@ -307,8 +307,8 @@ report_trust(const struct runtime_keeper *keeper, const struct tls_context *befo
         }
     }
     if (count > 0) {
-        LOG_INFO(keeper->runtime->config.log, "certificate.trust_changed", LOG_SPAN("link", first),
-            LOG_U64("links", count));
+        LOG_INFO(keeper->runtime->config.log, "certificate.trust_changed", LOG_TEXT("use", "links"),
+            LOG_SPAN("link", first), LOG_U64("links", count));
     }
 }
 
@@ -434,7 +434,13 @@ take_port(struct runtime_keeper *keeper, struct port *port)
     port->fault = port->fresh_fault;
     bool is_usable = port->fresh != NULL && tls_peer_is_valid(port->fresh, port->files.cert_file,
                                                 keeper->read_at, &port->fault);
-    bool renewed = is_usable && !tls_list_same(port->fresh, port->context);
+    bool renewed = is_usable && !tls_list_same_own(port->fresh, port->context);
+    if (is_usable && !tls_list_same_trust(port->fresh, port->context)) {
+        LOG_INFO(keeper->runtime->config.log, "certificate.trust_changed",
+            LOG_TEXT("use", runtime_certificate_use_name(port->use)));
+        /* The new authorities may end soon. */
+        keeper->told.ns = INT64_MIN;
+    }
     if (is_usable) {
         use_fresh(keeper->runtime, port);
     }

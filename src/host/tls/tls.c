@@ -274,22 +274,10 @@ tls_context_list_expiries(
     tls_expiries_list(&shared, NULL, false, visit, owner);
 }
 
-/* Intermediate certificates count: the far side judges their dates too. */
 static bool
 same_own(const struct tls_own *a, const struct tls_own *b)
 {
-    STACK_OF(X509) * chains[2] = { NULL, NULL };
-    if (a->ssl == NULL || b->ssl == NULL) {
-        return a->ssl == b->ssl;
-    }
-    (void)SSL_CTX_get0_chain_certs(a->ssl, &chains[0]);
-    (void)SSL_CTX_get0_chain_certs(b->ssl, &chains[1]);
-    bool same = X509_cmp(SSL_CTX_get0_certificate(a->ssl), SSL_CTX_get0_certificate(b->ssl)) == 0 &&
-                sk_X509_num(chains[0]) == sk_X509_num(chains[1]);
-    for (int i = 0; same && i < sk_X509_num(chains[0]); i++) {
-        same = X509_cmp(sk_X509_value(chains[0], i), sk_X509_value(chains[1], i)) == 0;
-    }
-    return same;
+    return a->ssl == NULL || b->ssl == NULL ? a->ssl == b->ssl : tls_list_same_own(a->ssl, b->ssl);
 }
 
 /* A root that is not sent is no part of same_own(), but its end is watched. */

@@ -234,30 +234,34 @@ tls_list_check_trust_files(const char *ca_file, const char *crl_file, struct rea
     return is_usable;
 }
 
-/* In any order: the store has one of its own. A root may be in both the chain and the store, so XOR would lose it. */
-struct sum {
-    size_t count;
-    char digits[65];
-};
-
-static void
-add_to_sum(void *owner, const struct tls_item *item)
+/* Intermediate certificates count: the far side judges their dates too. */
+bool
+tls_list_same_own(SSL_CTX *a, SSL_CTX *b)
 {
-    struct sum *sum = owner;
-    sum->count++;
-    for (size_t i = 0; i < sizeof(sum->digits); i++) {
-        sum->digits[i] = (char)(sum->digits[i] + item->fingerprint[i]);
+    const X509 *own[2] = { SSL_CTX_get0_certificate(a), SSL_CTX_get0_certificate(b) };
+    STACK_OF(X509) * chains[2] = { NULL, NULL };
+    if (own[0] == NULL || own[1] == NULL) {
+        return own[0] == own[1];
     }
+    (void)SSL_CTX_get0_chain_certs(a, &chains[0]);
+    (void)SSL_CTX_get0_chain_certs(b, &chains[1]);
+    bool same = X509_cmp(own[0], own[1]) == 0 && sk_X509_num(chains[0]) == sk_X509_num(chains[1]);
+    for (int i = 0; same && i < sk_X509_num(chains[0]); i++) {
+        same = X509_cmp(sk_X509_value(chains[0], i), sk_X509_value(chains[1], i)) == 0;
+    }
+    return same;
 }
 
 bool
-tls_list_same(SSL_CTX *a, SSL_CTX *b)
+tls_list_same_trust(const SSL_CTX *a, const SSL_CTX *b)
 {
-    struct sum sums[2] = { { 0 }, { 0 } };
-    tls_list_context(a, add_to_sum, &sums[0]);
-    tls_list_context(b, add_to_sum, &sums[1]);
-    return sums[0].count == sums[1].count &&
-           memcmp(sums[0].digits, sums[1].digits, sizeof(sums[0].digits)) == 0;
+    STACK_OF(X509_OBJECT) *of_a = X509_STORE_get0_objects(SSL_CTX_get_cert_store(a));
+    STACK_OF(X509_OBJECT) *of_b = X509_STORE_get0_objects(SSL_CTX_get_cert_store(b));
+    bool same = sk_X509_OBJECT_num(of_a) == sk_X509_OBJECT_num(of_b);
+    for (int i = 0; same && i < sk_X509_OBJECT_num(of_a); i++) {
+        same = X509_OBJECT_retrieve_match(of_b, sk_X509_OBJECT_value(of_a, i)) != NULL;
+    }
+    return same;
 }
 
 /* ---- Time ---- */

@@ -67,8 +67,11 @@ MUST_CHECK bool tls_list_file(
 MUST_CHECK bool tls_list_check_trust_files(
     const char *ca_file, const char *crl_file, struct reason *reason);
 
-/* The same certificates, authorities and revocation lists. */
-bool tls_list_same(struct ssl_ctx_st *a, struct ssl_ctx_st *b);
+/* Whether both send the same certificate and issuers. */
+bool tls_list_same_own(struct ssl_ctx_st *a, struct ssl_ctx_st *b);
+
+/* Whether both trust the same authorities, in any order. */
+bool tls_list_same_trust(const struct ssl_ctx_st *a, const struct ssl_ctx_st *b);
 
 /* Whole days until `end`, rounded down; negative: it is over. */
 int64_t tls_days_left(struct wall end, struct wall now);
