@@ -125,6 +125,9 @@ class SecretsTest(HostsCase):
         self.assertRegex(self.us.ctl("doctor", 2), "note +a bridge that runs here as your user can read")
         os.rename(self.us.path("authority/ca.key"), self.world.path("ca.key"))
         self.assertEqual(look(), (warnings, []))
+        self.assertRegex(self.us.ctl("doctor", 2), r"note +\S*authority/ca.key is missing")
+        os.symlink("elsewhere", self.us.path("authority/ca.key"))
+        self.assertNotIn("is missing", self.us.ctl("doctor", 2))
 
     @unittest.skipUnless(os.geteuid() == 0, "only root can look as another user")
     def test_doctor_looks_at_that_key_as_the_user_of_the_bridge(self):

@@ -5,6 +5,7 @@
 #include <grp.h>
 #include <pwd.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/shell_quote.h"
@@ -36,6 +37,19 @@ look_at_authority_file(struct doctor *doctor, const char *path)
     }
 }
 
+/* A symbolic link counts as the key, since a container has one that leads nowhere. */
+static void
+look_for_authority_key(struct doctor *doctor)
+{
+    struct stat status;
+    const struct ctl_path key = ctl_path_beside(doctor->path, "authority/ca.key");
+    if (access(ctl_path_beside(doctor->path, "authority/ca.pem").text, F_OK) == 0 &&
+        lstat(key.text, &status) != 0 && errno == ENOENT) {
+        doctor_find(doctor, DOCTOR_NOTE, "see docs/tasks/certificates.md#keep-the-authoritys-key",
+            "%s is missing, so mpregctl cert renew cannot sign with it", key.text);
+    }
+}
+
 static void
 look_at_certificate_files(struct doctor *doctor)
 {
@@ -48,6 +62,7 @@ look_at_certificate_files(struct doctor *doctor)
         doctor_find(doctor, DOCTOR_FAULT, NULL, "%s", json_string_value(problem));
     }
     json_decref(problems);
+    look_for_authority_key(doctor);
     if (config->link_count == 0) {
         doctor_find(doctor, DOCTOR_WARNING,
             "mpregctl peer invite NAME, or name the partner's bridge under `links`",
