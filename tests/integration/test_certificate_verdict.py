@@ -44,7 +44,7 @@ class Verdict(InitCase):
                  "keyUsage digitalSignature": self.signed(host, self.issuer, [*LEAF, "keyUsage=keyEncipherment"]) + issuer,
                  "one URI for this bridge of federation us": self.signed(host, self.issuer, [LEAF[0].replace("/us/", "/ap/"), LEAF[1]]) + issuer,
                  "other bridges would refuse it": self.signed(host, self.issuer, LEAF[1:]) + issuer,
-                 "too weak": self.signed(host, self.issuer, LEAF, "-md", "sha1") + issuer}
+                 "too weak; have it and its issuers signed with SHA-256": self.signed(host, self.issuer, LEAF, "-md", "sha1") + issuer}
         for cause, text in cases.items():
             with self.subTest(cause=cause):
                 self.use(host, text)

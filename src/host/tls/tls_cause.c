@@ -86,7 +86,7 @@ alert_advice(int alert)
         return "our certificate has expired, or the other end's clock is wrong";
     case SSL_AD_BAD_CERTIFICATE:
         return "bad certificate: ours, or its revocation list, may not be valid yet by the other "
-               "end's clock";
+               "end's clock; mpreg-bridge --check finds other causes";
     case SSL_AD_CERTIFICATE_REVOKED:
         return "our certificate is revoked";
     case SSL_AD_UNKNOWN_CA:

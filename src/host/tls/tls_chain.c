@@ -423,9 +423,13 @@ tls_chain_use(const struct tls_chain *chain, int count, SSL_CTX *context, struct
     bool done = issuers != NULL &&
                 SSL_CTX_use_cert_and_key(context, chain->leaf, chain->key, issuers, 1) == 1;
     if (!done) {
-        const char *text = ERR_reason_error_string(ERR_peek_last_error());
+        unsigned long error = ERR_peek_last_error();
+        const char *text = ERR_reason_error_string(error);
         reason_set(reason, "certificate %s is not usable: %s", chain->files.cert_file,
             text == NULL ? "out of memory" : text);
+        if (ERR_GET_LIB(error) == ERR_LIB_SSL && ERR_GET_REASON(error) == SSL_R_CA_MD_TOO_WEAK) {
+            reason_add(reason, "; have it and its issuers signed with SHA-256 or stronger");
+        }
         ERR_clear_error();
     }
     sk_X509_free(issuers); /* the certificates belong to the chain */

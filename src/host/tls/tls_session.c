@@ -96,7 +96,8 @@ say_unidentified(
             uri.size == 0 ? "(none)" : reason_escape(uri).text, pattern);
         break;
     case TLS_IDENTITY_AMBIGUOUS:
-        reason_set(reason, "certificate names more than one bridge; issue one for each");
+        reason_set(
+            reason, "certificate names more than one bridge or federation; issue one for each");
         break;
     }
 }
