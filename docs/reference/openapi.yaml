@@ -2269,6 +2269,7 @@ components:
               not_before: {type: string, format: date-time, description: the start of its validity}
               not_after: {type: [string, "null"], format: date-time, description: the end; null if it does not expire}
               days_left: {type: [integer, "null"], description: days until then}
+              superseded: {type: boolean, description: "whether it has expired, and a later copy is used in its place"}
         far_bridges:
           description: the connected bridges of partners
           type: array

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Certificates that change while the programs run: new ones serve at once, bad ones change nothing, calls go on."""
 import os
+import re
 import socket
 import ssl
 import unittest
@@ -42,6 +43,24 @@ class LinkedWithCertificates(unittest.TestCase):
         self.eu.await_fact("certificate.renewed", use="^links$", days_left="^99$|^100$")
         await_that("the metric follows", lambda: days_left(self.eu) < 101)
         self.assertEqual(self.eu.facts("certificate.refused"), [])
+
+    def test_a_bridges_certificate_that_could_sign_others_is_watched_as_its_certificate(self):
+        names = "subjectAltName=URI:spiffe://mpreg/federation/eu/bridge/eu-1"
+        Authority(self.world, "ca").sign("eu-1", [names, "basicConstraints=CA:TRUE"], -345 * DAY, 20 * DAY)
+        self.eu.await_fact("certificate.renewed", use="^links$")
+        self.assertLess(days_left(self.eu), 21)
+        await_that("the alert", lambda: "renewal-overdue" in [one["rule"] for one in self.eu.get_json("/v1/alerts")["alerts"]])
+        self.assertEqual(self.eu.get_json("/v1/certificates")["certificates"][0]["kind"], "certificate")
+        ending = await_that("the partner has it", lambda: self.us.get_json("/v1/certificates")["ending"])
+        self.assertEqual([(one["kind"], one["of_peer"]) for one in ending], [("certificate", True)])
+
+    def test_an_expired_copy_of_an_authority_is_listed_as_unused(self):
+        root = Authority(self.world, "ca")
+        root.sign("copy", ["basicConstraints=critical,CA:TRUE"], -2 * DAY, -DAY, key="ca.key")
+        root.replace("ca.pem", root.text() + Path(self.world.path("copy.pem")).read_text(encoding="ascii"))
+        self.eu.await_fact("certificate.trust_changed")
+        shown = self.world.ctl_ok("--admin", self.eu.admin_url, "cert", "show")
+        self.assertEqual(re.findall(r"unused copy +(\S+)", shown), ["CN=copy"])
 
     def test_a_bad_file_changes_nothing_and_is_named(self):
         with open(self.world.path("eu-1.pem"), encoding="ascii") as file:

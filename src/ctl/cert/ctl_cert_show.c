@@ -29,7 +29,6 @@ add(void *owner, const struct tls_item *item)
     const struct listing *listing = owner;
     json_t *json = certificate_json(item, listing->now);
     (void)json_object_set_new(json, "file", json_string(listing->file));
-    (void)json_object_set_new(json, "superseded", json_boolean(item->is_superseded));
     (void)json_array_append_new(listing->certificates, json);
 }
 

@@ -364,8 +364,7 @@ link_conn_peer(const struct link_conn *conn)
         .certificate_expiry = conn->peer_expiry,
         .dialed = conn->dialed,
     };
-    tls_list_certificate(
-        SSL_get0_peer_certificate(conn->stream.ssl), note_certificate, &peer.certificate);
+    tls_list_leaf(SSL_get0_peer_certificate(conn->stream.ssl), note_certificate, &peer.certificate);
     return peer;
 }
 

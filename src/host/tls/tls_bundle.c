@@ -733,12 +733,11 @@ note_expiries(const struct tls_bundle *bundle, STACK_OF(X509) * chain, struct wa
     tls_list_certificate(
         sk_X509_value(chain, sk_X509_num(chain) - 1), tls_expiries_keep_first, &last);
     expiries->anchor = last.of[TLS_ITEM_AUTHORITY];
-    for (int i = 0; i < sk_X509_num(chain); i++) {
-        X509 *certificate = sk_X509_value(chain, i);
-        if (i > 0) {
-            certificate = find_last_copy(bundle, certificate, sk_X509_value(chain, i - 1), now);
-        }
-        tls_list_certificate(certificate, tls_expiries_keep_first, expiries);
+    tls_list_leaf(sk_X509_value(chain, 0), tls_expiries_keep_first, expiries);
+    for (int i = 1; i < sk_X509_num(chain); i++) {
+        X509 *authority =
+            find_last_copy(bundle, sk_X509_value(chain, i), sk_X509_value(chain, i - 1), now);
+        tls_list_certificate(authority, tls_expiries_keep_first, expiries);
     }
 }
 

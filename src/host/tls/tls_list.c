@@ -117,6 +117,14 @@ tls_list_certificate(X509 *certificate, tls_visit visit, void *owner)
 }
 
 void
+tls_list_leaf(X509 *certificate, tls_visit visit, void *owner)
+{
+    struct tls_item item = describe_certificate(certificate);
+    item.kind = TLS_ITEM_CERTIFICATE;
+    visit(owner, &item);
+}
+
+void
 tls_list_crl(X509_CRL *crl, tls_visit visit, void *owner)
 {
     unsigned char digest[EVP_MAX_MD_SIZE] = { 0 };
@@ -141,8 +149,14 @@ tls_list_crl(X509_CRL *crl, tls_visit visit, void *owner)
 void
 tls_list_all(STACK_OF(X509) * certificates, STACK_OF(X509_CRL) * crls, tls_visit visit, void *owner)
 {
+    struct wall now = tls_files_now();
     for (int i = 0; i < sk_X509_num(certificates); i++) {
-        tls_list_certificate(sk_X509_value(certificates, i), visit, owner);
+        X509 *certificate = sk_X509_value(certificates, i);
+        struct tls_item item = describe_certificate(certificate);
+        item.is_superseded =
+            item.end.ns <= now.ns && tls_chain_is_superseded(certificate, certificates, now);
+        ERR_clear_error();
+        visit(owner, &item);
     }
     for (int i = 0; i < sk_X509_CRL_num(crls); i++) {
         tls_list_crl(sk_X509_CRL_value(crls, i), visit, owner);
@@ -154,22 +168,14 @@ tls_list_context(SSL_CTX *context, tls_visit visit, void *owner)
 {
     X509 *own = SSL_CTX_get0_certificate(context);
     STACK_OF(X509) *chain = NULL;
-    STACK_OF(X509_OBJECT) *store = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
+    STACK_OF(X509) *trusted = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context));
     if (own != NULL) {
-        tls_list_certificate(own, visit, owner);
+        tls_list_leaf(own, visit, owner);
     }
     (void)SSL_CTX_get0_chain_certs(context, &chain);
     tls_list_all(chain, NULL, visit, owner);
-    for (int i = 0; i < sk_X509_OBJECT_num(store); i++) {
-        const X509_OBJECT *object = sk_X509_OBJECT_value(store, i);
-        X509 *certificate = X509_OBJECT_get0_X509(object);
-        X509_CRL *crl = X509_OBJECT_get0_X509_CRL(object);
-        if (certificate != NULL) {
-            tls_list_certificate(certificate, visit, owner);
-        } else if (crl != NULL) {
-            tls_list_crl(crl, visit, owner);
-        }
-    }
+    tls_list_all(trusted, NULL, visit, owner);
+    tls_files_free_certificates(trusted);
 }
 
 void
@@ -184,7 +190,10 @@ tls_list_own_chain(SSL_CTX *context, tls_visit visit, void *owner)
         /* Only to build the chain, which goes as far as it can if this fails. */
         (void)X509_verify_cert(check);
         STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(check);
-        tls_list_all(chain, NULL, visit, owner);
+        tls_list_leaf(own, visit, owner);
+        for (int i = 1; i < sk_X509_num(chain); i++) {
+            tls_list_certificate(sk_X509_value(chain, i), visit, owner);
+        }
     }
     X509_STORE_CTX_free(check);
     ERR_clear_error();

@@ -39,7 +39,7 @@ struct tls_item {
     char fingerprint[65];            /* SHA-256, hexadecimal */
     struct wall start;
     struct wall end;    /* .ns == INT64_MAX: it does not say */
-    bool is_superseded; /* from tls_list_file(): the file has a better certificate for this key */
+    bool is_superseded; /* its file has a better certificate for this key */
 };
 
 typedef void (*tls_visit)(void *owner, const struct tls_item *item);
@@ -48,15 +48,17 @@ typedef void (*tls_visit)(void *owner, const struct tls_item *item);
 struct reason_escaped tls_list_name(const struct X509_name_st *name);
 
 void tls_list_certificate(struct x509_st *certificate, tls_visit visit, void *owner);
+/* The certificate with which a program identifies itself. It is listed as no authority, even if it has CA:TRUE. */
+void tls_list_leaf(struct x509_st *certificate, tls_visit visit, void *owner);
 void tls_list_crl(struct X509_crl_st *crl, tls_visit visit, void *owner);
-/* Either list may be NULL. */
+/* Either list may be NULL. Only an expired certificate counts as superseded, since a valid one may be in use. */
 void tls_list_all(struct stack_st_X509 *certificates, struct stack_st_X509_CRL *crls,
     tls_visit visit, void *owner);
 
 /* The own certificate and its issuers, as far as the context knows them. */
 void tls_list_own_chain(struct ssl_ctx_st *context, tls_visit visit, void *owner);
 
-/* The own certificate with its chain, then authorities and revocation lists. */
+/* The own certificate with its chain, then the authorities. */
 void tls_list_context(struct ssl_ctx_st *context, tls_visit visit, void *owner);
 
 /* All that is in a PEM file. false: nothing, or the file is damaged; *reason names it. */
