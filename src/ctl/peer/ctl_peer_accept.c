@@ -174,6 +174,11 @@ report_accepted(struct peering *peer, const char *code, const char *reply)
         peering_print_trust(peer->own);
         peering_print_addresses(peer->far);
         peering_print_addresses(peer->own);
+        if (ctl_at(peer->record, "update.id") != NULL ||
+            access(peering_path(peer, name, PEERING_SENT_UPDATE).text, F_OK) == 0) {
+            (void)puts("That is what the first exchange said. Later updates stay in effect: see "
+                       "mpregctl cert show.");
+        }
         peering_print_shared(peer, name);
         struct ctl_path policy;
         (void)peering_link_has_other_policy(peer, name, &policy);
