@@ -113,15 +113,17 @@ struct event {
         error_type;      /* EVENT_RESULT without success: the kind of failure, such as ValueError */
     uint32_t worker;     /* EVENT_WORKER_…: index of the worker in the configuration */
     struct span address; /* the far end's network address, for logs */
-    struct link_identity identity;
-    bool discarded;     /* EVENT_MESSAGE without bytes: the message was above action.receive_max */
-    bool for_good;      /* EVENT_STOP: no restart follows */
+    struct link_identity
+        identity;   /* EVENT_REFUSED: at most the name that the far bridge has claimed, unproven */
+    bool discarded; /* EVENT_MESSAGE without bytes: the message was above action.receive_max */
+    bool for_good;  /* EVENT_STOP: no restart follows */
     bool can_hand_over; /* EVENT_STOP */
     bool success;       /* EVENT_RESULT */
     bool stalled;       /* EVENT_REFUSED on PORT_LINK: TCP connected, but the handshake hung */
     bool has_yielded; /* likewise: it has left an address to a session without an open connection */
-    enum conn_cause cause;   /* of `reason`, on PORT_LINK */
-    uint64_t retry_after_ns; /* EVENT_REFUSED: the far side asks for this pause; 0: for none */
+    bool is_of_other_session; /* likewise: the dial has reached the bridge of another session */
+    enum conn_cause cause;    /* of `reason`, on PORT_LINK */
+    uint64_t retry_after_ns;  /* EVENT_REFUSED: the far side asks for this pause; 0: for none */
 };
 
 enum action_kind {

@@ -144,6 +144,30 @@ class DiagnosisTest(HostsCase):
         self.assertEqual(found["party"], "bridge")
         self.assertIn("The fault is in our bridge eu-1, or in the certificate of us", found["text"])
 
+    def test_each_of_a_partners_bridges_has_the_refusal_of_its_own_certificate(self):
+        us = self.first_bridge("us").start()
+        second = self.second_bridge(us)
+        eu = self.first_bridge("eu").start()
+        self.pair(us, eu, f"--address {us.address}:9443 --address {second.address}:9443")
+        self.carry(us, code=2)  # us-2 does not run yet
+        second.start()
+        eu.await_far("us-1", "us-2")
+        sessions = {one["far_bridge"]: one["name"] for one in eu.get_json("/v1/links")["links"]}
+        for suffix in ("pem", "key"):
+            shutil.copy(us.path(f"authority/ca.{suffix}"), self.world.path(f"root.{suffix}"))
+        root = Authority(self.world, "root")
+        root.revoke(us.path("us-1"))
+        root.make_list()  # the intermediate authority of us-2 has none
+        eu.append("peers/us.yaml", f"crl_file: {self.world.path('root.crl')}\n")
+        eu.ctl("reload")
+        eu.await_far()
+        for bridge, cause, other in (("us-1", "certificate revoked", second), ("us-2", "unable to get certificate CRL", us)):
+            def has_dialed_the_other(name=sessions[bridge], cause=cause, other=other):
+                has_dialed = f"link.refused link={name} address={other.address}:9443" in eu.text()
+                self.assertIn(cause, eu.link(name)["session"]["last_reason"])
+                return has_dialed
+            await_that(f"the session of {bridge} has dialed the other bridge", has_dialed_the_other, 60)
+
     def test_a_sibling_that_is_not_ready_is_named(self):
         us, _ = self.linked()
         self.second_bridge(us).start()  # eu does not know its address
@@ -191,6 +215,7 @@ class DiagnosisTest(HostsCase):
         self.assertIn(f"Former address: {us.address} port 9443\neu dials us at 127.0.0.1:1.\nThe link trusts the authority of this update, and drops none", accepted)
         said = us.ctl("peer update eu --address 127.0.0.1:1 --address 127.0.0.1:2 --out ../update")
         self.assertNotIn("Former address", eu.ctl(f"peer accept ../update --code {re.search(r'update: ([A-Z0-9-]+)', said)[1]}"))
+        self.assertIn("Later updates stay in effect", eu.ctl("peer accept ../invitation --out ../again"))
 
     def test_a_restore_names_another_authority(self):
         us = self.first_bridge("us")

@@ -325,6 +325,10 @@ step_link(struct bridge *bridge, const struct event *event)
         /* A refusal without a reason says that the dial found no further bridge. */
         step_session(bridge, session,
             &(struct event){ .kind = EVENT_REFUSED, .port = PORT_LINK, .ticket = event->ticket });
+    } else if (session != NULL && event->kind == EVENT_REFUSED) {
+        struct event refused = *event;
+        refused.is_of_other_session = link_sessions_pass_refusal(session, event);
+        step_session(bridge, session, &refused);
     } else if (session != NULL) {
         step_session(bridge, session, event);
         if (event->kind == EVENT_ACCEPTED && event->identity.certificate != NULL &&

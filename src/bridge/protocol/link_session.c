@@ -54,14 +54,40 @@ receive_unneeded(struct link_session *session, bool has_yielded, struct instant 
     link_session_arm_retry(session, now);
 }
 
+/* The host may have gone on to another address, or the configuration may have lost them meanwhile. */
+static struct span
+address_of_dial(const struct link_session *session, const struct event *refused)
+{
+    return refused->address.size > 0 || session->config.address_count == 0
+               ? refused->address
+               : session->config.addresses[session->address_dialed];
+}
+
+void
+link_session_note_failed_dial(struct link_session *session, const struct event *refused)
+{
+    /* A link that was stopped is not down because of this dial. */
+    if (session->state != LINK_DOWN || session->stopping) {
+        return;
+    }
+    /* A reason about a certificate gets the address, which those about the path have already. */
+    enum conn_cause cause = cause_of(refused);
+    bool is_of_certificate =
+        cause == CONN_CAUSE_WRONG_IDENTITY ||
+        (cause >= CONN_CAUSE_REVOCATION_LIST && cause <= CONN_CAUSE_UNTRUSTED_BY_PARTNER);
+    char placed[sizeof(session->stats.last_reason)];
+    link_session_compose(placed, address_of_dial(session, refused), refused->reason);
+    link_session_note_end(session, LINK_ERROR_NONE, SPAN("cannot connect"),
+        is_of_certificate && session->config.address_count > 1 ? span_from_text(placed)
+                                                               : refused->reason);
+    session->stats.last_cause = cause;
+    session->stats.has_dial_failed = true;
+}
+
 static void
 receive_refused(struct link_session *session, const struct link_turn *turn)
 {
     const struct link_session_config *config = &session->config;
-    /* The host may have gone on to another address, or the configuration may have lost them meanwhile. */
-    struct span address = turn->event->address.size > 0 || config->address_count == 0
-                              ? turn->event->address
-                              : config->addresses[session->address_dialed];
     session->dial_ticket = 0;
     session->suspension.dials_left = 0; /* this may have been the session's bridge */
     session->retry_asked_ns = asked_pause_ns(session, turn->event);
@@ -84,23 +110,12 @@ receive_refused(struct link_session *session, const struct link_turn *turn)
         link_session_note_stalled_dial(session, turn->now.mono);
     }
     LOG_WARN(session->log, "link.refused", LOG_SPAN("link", config->name),
-        LOG_SPAN("address", address), LOG_SPAN("reason", turn->event->reason));
+        LOG_SPAN("address", address_of_dial(session, turn->event)),
+        LOG_SPAN("reason", turn->event->reason));
+    if (!turn->event->is_of_other_session) {
+        link_session_note_failed_dial(session, turn->event);
+    }
     if (session->state == LINK_DOWN) {
-        /* A link that was stopped is not down because of this dial. */
-        if (!session->stopping) {
-            /* A session dials all addresses, so the certificate may be that of another bridge than its last. The reasons of the path have the address already. */
-            enum conn_cause cause = cause_of(turn->event);
-            bool is_of_certificate =
-                cause == CONN_CAUSE_WRONG_IDENTITY ||
-                (cause >= CONN_CAUSE_EXPIRED && cause <= CONN_CAUSE_UNTRUSTED_BY_PARTNER);
-            char placed[sizeof(session->stats.last_reason)];
-            link_session_compose(placed, address, turn->event->reason);
-            link_session_note_end(session, LINK_ERROR_NONE, SPAN("cannot connect"),
-                is_of_certificate && config->address_count > 1 ? span_from_text(placed)
-                                                               : turn->event->reason);
-            session->stats.last_cause = cause;
-            session->stats.has_dial_failed = true;
-        }
         link_session_arm_retry(session, turn->now.mono);
     }
 }

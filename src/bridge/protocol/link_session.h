@@ -449,6 +449,9 @@ bool link_session_share_pause(
 /* START, or after link_session_stop(): dial, or wait for the far side. */
 void link_session_start(struct link_session *session, struct now now, struct actions *actions);
 
+/* An EVENT_REFUSED becomes the reason of a session that is down. It may be that of another session's dial. */
+void link_session_note_failed_dial(struct link_session *session, const struct event *refused);
+
 /* The host has refused a connection for this link. It becomes the reason of a session that is down and waits for one. */
 void link_session_note_refusal(
     struct link_session *session, enum conn_cause cause, struct span reason);

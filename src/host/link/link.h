@@ -104,11 +104,12 @@ struct link_failure {
     const char *reason;
     /* The address that a dial has connected to, if it chose among several; otherwise NULL. */
     const char *address;
-    const char *refusing_link; /* tls_session_refusing_link() */
-    const char *claimed_link;  /* tls_session_claimed_link() */
-    bool is_by_peer;           /* the peer has refused us */
-    bool is_alert;             /* it has done so with a TLS alert */
-    bool stalled;              /* TCP connected, but the handshake hung */
+    const char *refusing_link;  /* tls_session_refusing_link() */
+    const char *claimed_link;   /* tls_session_claimed_link() */
+    struct span claimed_bridge; /* tls_session_claimed_bridge() */
+    bool is_by_peer;            /* the peer has refused us */
+    bool is_alert;              /* it has done so with a TLS alert */
+    bool stalled;               /* TCP connected, but the handshake hung */
     bool has_yielded; /* it has left an address to a session that has no open connection yet */
     uint64_t retry_after_ns; /* the least pause that the peer asks for; 0: none */
 };

@@ -289,6 +289,8 @@ report(struct link_conn *conn)
         .refusing_link =
             conn->stream.has_failed ? tls_session_refusing_link(conn->stream.ssl) : NULL,
         .claimed_link = conn->stream.has_failed ? tls_session_claimed_link(conn->stream.ssl) : NULL,
+        .claimed_bridge =
+            conn->stream.ssl == NULL ? SPAN_NONE : tls_session_claimed_bridge(conn->stream.ssl),
         .is_by_peer = conn->was_refused || conn->stream.has_alert,
         .is_alert = conn->stream.has_alert,
         .stalled = conn->stalled,

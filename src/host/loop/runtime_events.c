@@ -59,6 +59,7 @@ dial_refused(void *owner, void *user, const struct link_failure *failure)
         .ticket = dial->ticket,
         .reason = span_from_text(failure->reason),
         .address = failure->address == NULL ? SPAN_NONE : span_from_text(failure->address),
+        .identity.bridge = failure->claimed_bridge,
         .cause = failure->cause,
         .retry_after_ns = failure->retry_after_ns,
         .stalled = failure->stalled,

@@ -177,6 +177,9 @@ bool tls_session_lacks_link(const struct ssl_st *ssl);
 /* The link of the federation that the peer's hello has named, or NULL. Nothing proves that claim either. */
 const char *tls_session_claimed_link(const struct ssl_st *ssl);
 
+/* The bridge that it has named, equally unproven. Empty: none, or one of another federation than the session's link. */
+struct span tls_session_claimed_bridge(const struct ssl_st *ssl);
+
 /*
  * After the handshake: who is the peer? `expected` is the federation it must name, empty: any.
  *

@@ -541,6 +541,15 @@ tls_session_claimed_link(const struct ssl_st *ssl)
     return link == NULL ? NULL : link->settings->name;
 }
 
+struct span
+tls_session_claimed_bridge(const struct ssl_st *ssl)
+{
+    const struct session *session = session_of(ssl);
+    bool is_of_link = session != NULL && session->link != NULL &&
+                      tls_same_text(session->link->settings->federation, session->claim.federation);
+    return is_of_link ? span_from_text(session->claim.bridge) : SPAN_NONE;
+}
+
 bool
 tls_session_lacks_link(const struct ssl_st *ssl)
 {

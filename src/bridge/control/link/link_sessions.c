@@ -256,6 +256,24 @@ link_sessions_note_unneeded_dial(struct bridge *bridge, struct session *session)
     }
 }
 
+bool
+link_sessions_pass_refusal(const struct session *session, const struct event *refused)
+{
+    const struct span reached = refused->identity.bridge;
+    if (reached.size == 0 || refused->reason.size == 0 ||
+        span_equal(session->protocol.last_bridge, reached)) {
+        return false;
+    }
+    LINK_EACH_SESSION (session->link, other) {
+        if (other->protocol.state == LINK_DOWN &&
+            span_equal(other->protocol.last_bridge, reached)) {
+            link_session_note_failed_dial(&other->protocol, refused);
+            return session->protocol.last_bridge.size > 0;
+        }
+    }
+    return false;
+}
+
 void
 link_sessions_share_pause(struct bridge *bridge, const struct session *session)
 {

@@ -33,6 +33,12 @@ bool link_sessions_may_keep_dial(
 /* The session could not keep its dial. If it is suspended, sessions without a bridge dial at once. */
 void link_sessions_note_unneeded_dial(struct bridge *bridge, struct session *session);
 
+/*
+ * Each session dials all addresses of its link. If the failed dial has reached the bridge that another session had last, that session
+ * shows the reason. true: this session has another bridge, so the reason does not concern it.
+ */
+bool link_sessions_pass_refusal(const struct session *session, const struct event *refused);
+
 /* A front end has asked the session for a pause. It means this host, so the link's other idle sessions wait too. */
 void link_sessions_share_pause(struct bridge *bridge, const struct session *session);
 
