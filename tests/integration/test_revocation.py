@@ -375,7 +375,8 @@ class RevocationLists(PartnersCase):
         self.us.await_link("eu")
         cases = {10: ((-10 * DAY, 3600), (-60, 30 * DAY, point(f"fullname={URL}"))),
                  20: ((-DAY, 19 * DAY, point("onlyuser=TRUE")), (-120, -60, point(f"fullname={URL}", "onlyCA=TRUE"))),
-                 40: ((-DAY, 39 * DAY, point(f"fullname={URL}", "onlyuser=TRUE")), (-60, 50 * DAY, point(f"fullname={URL}2", "onlyCA=TRUE")))}
+                 40: ((-DAY, 39 * DAY, point(f"fullname={URL}", "onlyuser=TRUE")), (-60, 50 * DAY, point(f"fullname={URL}2", "onlyCA=TRUE"))),
+                 60: ((-DAY, 59 * DAY, point("onlyuser=TRUE")), (-60, DAY, point("onlyAA=TRUE")))}
         for days, lists in cases.items():
             with self.subTest(days):
                 self.use("".join(self.root.make_list(*one) for one in lists))
@@ -394,6 +395,17 @@ class RevocationLists(PartnersCase):
         self.use(other + self.root.make_list(-120, extensions=point("onlyuser=TRUE")))
         self.assertIn("is not valid before", self.use(other + self.root.make_list(3600, extensions=point("onlyuser=TRUE"))))
         self.assertTrue(self.admits())
+
+    def test_the_only_list_stays_until_a_successor_with_another_scope_begins(self):
+        self.use(self.root.make_list(extensions=point(f"fullname={URL}")))
+        self.assertIn("is not valid before", self.use(self.root.make_list(3600, extensions=point(f"fullname={URL}2"))))
+        self.assertTrue(self.admits())
+
+    def test_a_removed_list_without_a_scope_does_not_return_beside_a_valid_one(self):
+        self.partner("eu-1")
+        self.us.await_link("eu")
+        self.use(self.root.make_list(-DAY, 9 * DAY, point(f"fullname={URL}")) + self.root.make_list(3600, extensions=point(f"fullname={URL}2")))
+        await_that("the connection ends with the valid list", lambda: self.watched_days() == 10)
 
     def test_the_list_of_a_root_that_ca_file_leaves_out_raises_no_alert_while_the_link_is_down(self):
         issuer = Authority(self.world, "issuer", self.root)

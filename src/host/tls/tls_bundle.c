@@ -19,6 +19,7 @@
 /* The application data of a verification. */
 struct verification {
     const X509 *waived;        /* the certificate whose list covers it only by implication */
+    bool is_any_list_enough;   /* OpenSSL has checked the root against a list of another scope */
     struct tls_expiries lists; /* of the lists that OpenSSL has used, the one that ends first */
 };
 
@@ -43,6 +44,7 @@ waive_list(int good, X509_STORE_CTX *check)
         tls_crl_scope_is_implied(X509_STORE_CTX_get0_current_crl(check), certificate)) {
         work->waived = certificate;
     }
+    work->is_any_list_enough = is_anchor;
     if (!is_anchor && work->waived != certificate) {
         return 0;
     }
@@ -130,14 +132,15 @@ check_list(X509_STORE_CTX *check, X509_CRL *crl)
     int index = sk_X509_CRL_find(bundle->crls, crl);
     bool is_signed =
         index >= 0 && issuer != NULL && is_signed_by(bundle, index, X509_get0_pubkey(issuer));
+    struct verification *work = X509_STORE_CTX_get_app_data(check);
+    work->is_any_list_enough = false;
     X509_STORE_CTX_set_verify_cb(check, is_signed ? waive_signature : waive_list);
     int good = bundle->openssl_check_crl(check, is_signed ? bundle->summaries[index].dates : crl);
     X509_STORE_CTX_set_verify_cb(check, waive_list);
     if (good == 0 && is_signed && X509_STORE_CTX_get_error(check) == X509_V_ERR_CRL_HAS_EXPIRED) {
         bundle->summaries[index].has_refused = true;
     }
-    if (is_signed) {
-        struct verification *work = X509_STORE_CTX_get_app_data(check);
+    if (is_signed && !work->is_any_list_enough) {
         tls_expiries_keep_first(&work->lists, &bundle->summaries[index].item);
     }
     return good;
@@ -664,6 +667,27 @@ inherit_refusals(struct tls_bundle *bundle, const struct tls_bundle *previous, s
     }
 }
 
+/*
+ * The list of `previous` that stands in for the awaited one at `index`, or -1. Beside a valid list of that issuer it needs the same
+ * scope, since OpenSSL could prefer it to that list even after its end.
+ */
+static int
+find_predecessor(
+    const struct tls_bundle *bundle, int index, const struct tls_bundle *previous, struct wall now)
+{
+    const X509_CRL *crl = sk_X509_CRL_value(bundle->crls, index);
+    const X509_NAME *issuer = X509_CRL_get_issuer(crl);
+    EVP_PKEY *key = find_signing_key(bundle, index);
+    int present = find_crl(bundle, issuer, key, NULL, now);
+    bool has_valid = present >= 0 && bundle->summaries[present].item.end.ns > now.ns;
+    int older = find_crl(previous, issuer, key, crl, now);
+    older = older >= 0 || has_valid ? older : find_crl(previous, issuer, key, NULL, now);
+    const X509_CRL *found = older < 0 ? NULL : sk_X509_CRL_value(previous->crls, older);
+    bool fits = found != NULL && (key != NULL || !name_other_keys(crl, found)) &&
+                (!has_valid || tls_crl_scope_is_same(crl, found));
+    return fits ? older : -1;
+}
+
 void
 tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous, struct wall now)
 {
@@ -679,10 +703,7 @@ tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous,
                    X509_add_certs(bundle->authorities, previous->authorities,
                        X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP) == 1;
     for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
-        X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
-        int older = !is_awaited(bundle, i, now) ? -1
-                                                : find_crl(previous, X509_CRL_get_issuer(crl),
-                                                      find_signing_key(bundle, i), crl, now);
+        int older = is_awaited(bundle, i, now) ? find_predecessor(bundle, i, previous, now) : -1;
         changed |= older >= 0 && replace_crl(bundle, i, previous, older);
     }
     if (changed) {

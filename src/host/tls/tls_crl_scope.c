@@ -61,9 +61,15 @@ encoded_scope(const X509_CRL *crl)
 }
 
 bool
-tls_crl_scope_differs(const X509_CRL *a, const X509_CRL *b)
+tls_crl_scope_is_same(const X509_CRL *a, const X509_CRL *b)
 {
     const ASN1_OCTET_STRING *of_a = encoded_scope(a);
     const ASN1_OCTET_STRING *of_b = encoded_scope(b);
-    return of_a != NULL && of_b != NULL && ASN1_OCTET_STRING_cmp(of_a, of_b) != 0;
+    return of_a == NULL || of_b == NULL ? of_a == of_b : ASN1_OCTET_STRING_cmp(of_a, of_b) == 0;
+}
+
+bool
+tls_crl_scope_differs(const X509_CRL *a, const X509_CRL *b)
+{
+    return encoded_scope(a) != NULL && encoded_scope(b) != NULL && !tls_crl_scope_is_same(a, b);
 }

@@ -11,6 +11,9 @@ bool tls_crl_scope_is_implied(const X509_CRL *crl, X509 *certificate);
 /* Whether a list of the certificate's issuer covers it. A point without full names is taken to match. */
 bool tls_crl_scope_covers(const X509_CRL *crl, X509 *certificate);
 
+/* Whether both lists have the same scope, or none. */
+bool tls_crl_scope_is_same(const X509_CRL *a, const X509_CRL *b);
+
 /* Whether both lists have a scope and the scopes differ, so that neither list replaces the other. */
 bool tls_crl_scope_differs(const X509_CRL *a, const X509_CRL *b);
 
