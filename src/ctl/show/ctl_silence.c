@@ -53,7 +53,7 @@ pass_on(const struct ctl *ctl, const json_t *silence, bool is_end)
     bool is_complete = answer != NULL;
     CTL_EACH (bridge, ctl_at(answer, "bridges")) {
         if (ctl_at(bridge, "error") != NULL) {
-            ctl_warn(ctl, "sibling %s cannot be asked, and learns of this when it is back: %s",
+            ctl_warn(ctl, "sibling %s cannot be asked, and learns of this when it can be again: %s",
                 ctl_text(bridge, "bridge"), ctl_text(bridge, "error"));
         } else if (ctl_at(bridge, "silences") == NULL) {
             ctl_warn(ctl, "sibling %s is older than 0.6.0, and ignores silences",
