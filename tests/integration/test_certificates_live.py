@@ -62,6 +62,15 @@ class LinkedWithCertificates(unittest.TestCase):
         shown = self.world.ctl_ok("--admin", self.eu.admin_url, "cert", "show")
         self.assertEqual(re.findall(r"unused copy +(\S+)", shown), ["CN=copy"])
 
+    def test_a_partner_uses_the_copy_of_its_authority_that_ends_last(self):
+        def serial():
+            return self.eu.get_json("/v1/certificates")["far_bridges"][0]["serial"]
+        root, before = Authority(self.world, "ca"), serial()
+        copy = root.openssl("x509", "-in", "ca.pem", "-key", "ca.key", "-days", "5000", "-set_serial", "0x77")
+        root.replace("ca.pem", root.text() + copy)
+        self.eu.await_fact("certificate.trust_changed")
+        self.assertEqual((serial(), before == "77"), ("77", False))
+
     def test_a_bad_file_changes_nothing_and_is_named(self):
         with open(self.world.path("eu-1.pem"), encoding="ascii") as file:
             good = file.read()

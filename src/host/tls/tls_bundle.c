@@ -751,15 +751,14 @@ note_expiries(const struct tls_bundle *bundle, STACK_OF(X509) * chain, struct wa
     struct tls_expiries *expiries)
 {
     struct tls_expiries last = { 0 };
-    tls_list_certificate(
-        sk_X509_value(chain, sk_X509_num(chain) - 1), tls_expiries_keep_first, &last);
-    expiries->anchor = last.of[TLS_ITEM_AUTHORITY];
-    tls_list_leaf(sk_X509_value(chain, 0), tls_expiries_keep_first, expiries);
+    X509 *top = sk_X509_value(chain, 0);
+    tls_list_leaf(top, tls_expiries_keep_first, expiries);
     for (int i = 1; i < sk_X509_num(chain); i++) {
-        X509 *authority =
-            find_last_copy(bundle, sk_X509_value(chain, i), sk_X509_value(chain, i - 1), now);
-        tls_list_certificate(authority, tls_expiries_keep_first, expiries);
+        top = find_last_copy(bundle, sk_X509_value(chain, i), sk_X509_value(chain, i - 1), now);
+        tls_list_certificate(top, tls_expiries_keep_first, expiries);
     }
+    tls_list_certificate(top, tls_expiries_keep_first, &last);
+    expiries->anchor = last.of[TLS_ITEM_AUTHORITY];
 }
 
 /* Whether a list that its issuer has not signed still revokes `certificate`. It may be damaged, and a random serial is unique. */
