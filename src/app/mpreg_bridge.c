@@ -203,14 +203,15 @@ on_peer_refused(void *owner, const struct link_failure *failure, bool dialed)
     bool by_peer = failure->is_by_peer;
     /* Refusing a dialer that has no link here, such as a former partner, says nothing about this bridge. */
     if ((dialed || by_peer || named != NULL) && is_distrust) {
-        struct instant now = admin_now(admin).mono;
-        admin_bridge_note_distrust(admin, now);
-        if (by_peer && !dialed) {
-            bridge_postpone_moves(admin->bridge, instant_after(now, ADMIN_DISTRUST_NS));
-        }
+        admin_bridge_note_distrust(admin, admin_now(admin).mono);
     }
     if (dialed) {
         return;
+    }
+    /* A partner whose handshake fails for any reason could not replace a connection that we cut. */
+    if (failure->claimed_link != NULL || (by_peer && is_distrust)) {
+        bridge_postpone_moves(
+            admin->bridge, instant_after(admin_now(admin).mono, ADMIN_DISTRUST_NS));
     }
     bool is_before_tls =
         failure->cause == CONN_CAUSE_PROXY || failure->cause == CONN_CAUSE_NOT_A_BRIDGE;

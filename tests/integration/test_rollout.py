@@ -60,6 +60,25 @@ class Rollout(PartnersCase):
         self.assert_undisturbed(hub, "eu")
         self.assertEqual(obstacles(hub), [])
 
+    def test_a_listener_keeps_its_link_whichever_alert_refuses_it(self):
+        hub = self.hub(self.link("eu"), keepalive="500ms")
+        self.partner("eu-1")
+        hub.await_link("eu")
+        name, issuer = "subjectAltName=URI:spiffe://mpreg/federation/us/bridge/us-1", ["basicConstraints=critical,CA:TRUE", "keyUsage=keyCertSign"]
+        self.ca["us"].sign("clients", [*issuer, "extendedKeyUsage=clientAuth"], -60, 3600)
+        Authority(self.world, "clients", self.ca["us"]).issue("us-1", "us-43")
+        self.ca["us"].sign("us-46", [name, "1.2.3.4=critical,ASN1:NULL"], -60, 3600)
+        Authority(self.world, "impostor").sign("same-name", issuer, -60, 3600, "/CN=us-ca")
+        Authority(self.world, "same-name").sign("us-51", [name, "authorityKeyIdentifier=none"], -60, 3600)
+        for alert in (43, 46, 51):
+            with self.subTest(alert):
+                hub.config["tls"] = {"cert_file": f"us-{alert}.pem", "key_file": f"us-{alert}.key"}
+                self.reload(hub)
+                await_that("the partner has tried for a while", lambda alert=alert: len(hub.facts("link.rejected", reason=f"alert {alert}: it does not trust")) > 15)
+                self.assertEqual(hub.facts("link.moving"), [])
+                self.assert_undisturbed(hub, "eu")
+                self.assertTrue(hub.get_json("/v1/certificates")["far_bridges"][0]["outdated"])
+
     def check_alert_about_the_refusal(self, bridge, link):
         def alerted():
             return [alert["subject"] for alert in bridge.get_json("/v1/alerts")["alerts"]

@@ -112,7 +112,7 @@ static const struct {
     [CONN_CAUSE_UNTRUSTED_BY_PARTNER] = { "untrusted_by_partner", DISTRUST,
         "the partner has removed this bridge, has not accepted its reply yet, or lacks its "
         "authority in `ca_file`; if it has a `crl_file`, it needs an unexpired list of each of "
-        "our authorities" },
+        "our authorities. mpreg-bridge --check finds faults of our own certificate" },
     [CONN_CAUSE_FULL] = { "full", UNRELATED,
         "raise max_bridges of this link on the side that refuses, or stop a surplus bridge" },
     [CONN_CAUSE_REPLACED] = { "replaced", UNRELATED,

@@ -58,6 +58,9 @@ tls_cause_of_alert(int alert)
     case SSL_AD_CERTIFICATE_REVOKED:
         return CONN_CAUSE_REVOKED;
     case SSL_AD_UNKNOWN_CA:
+    case SSL_AD_UNSUPPORTED_CERTIFICATE:
+    case SSL_AD_CERTIFICATE_UNKNOWN:
+    case SSL_AD_DECRYPT_ERROR:
         return CONN_CAUSE_UNTRUSTED_BY_PARTNER;
     case SSL_AD_CERTIFICATE_REQUIRED:
         return CONN_CAUSE_UNTRUSTED;
@@ -86,11 +89,17 @@ alert_advice(int alert)
         return "our certificate has expired, or the other end's clock is wrong";
     case SSL_AD_BAD_CERTIFICATE:
         return "bad certificate: ours, or its revocation list, may not be valid yet by the other "
-               "end's clock; mpreg-bridge --check finds other causes";
+               "end's clock; --check finds other causes";
     case SSL_AD_CERTIFICATE_REVOKED:
         return "our certificate is revoked";
     case SSL_AD_UNKNOWN_CA:
         return "it does not trust the authority of our certificate";
+    case SSL_AD_UNSUPPORTED_CERTIFICATE:
+        return "it does not trust our certificate for this use; --check names the cause";
+    case SSL_AD_CERTIFICATE_UNKNOWN:
+        return "it does not trust our certificate, or cannot use its revocation list";
+    case SSL_AD_DECRYPT_ERROR:
+        return "it does not trust a signature of our chain, or of its revocation list";
     case SSL_AD_CERTIFICATE_REQUIRED:
         return "we sent no certificate";
     case SSL_AD_NO_APPLICATION_PROTOCOL:

@@ -202,7 +202,8 @@ check_link_chain(
         const X509 *top = sk_X509_value(chain->certificates, chain->path_count - 1);
         reason_set(reason,
             "certificate %s leads to no valid authority in own-authority.pem, but ends at %s. If "
-            "that is an issuing authority, append its certificate to the file; if it is a new "
+            "that is an issuing authority, the file needs its certificate, with the usage "
+            "keyCertSign; if it is a new "
             "root, announce it with mpregctl peer update, or add it to own-authority.pem",
             chain->files.cert_file, tls_list_name(X509_get_issuer_name(top)).text);
         return false;
