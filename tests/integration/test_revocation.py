@@ -401,6 +401,22 @@ class RevocationLists(PartnersCase):
         self.assertIn("is not valid before", self.use(self.root.make_list(3600, extensions=point(f"fullname={URL}2"))))
         self.assertTrue(self.admits())
 
+    def test_all_earlier_lists_stay_while_one_is_awaited(self):
+        def make(start, *scope):
+            return self.root.make_list(start, extensions=point(*scope) if scope else None)
+        users, authorities = "onlyuser=TRUE", "onlyCA=TRUE"
+        for before, after in ((make(-60), make(-60, authorities) + make(3600, users)),
+                              (make(-120, users) + make(-60, authorities), make(3600, authorities, f"fullname={URL}2") + make(3600, users, f"fullname={URL}"))):
+            self.use(before)
+            for _ in range(2):
+                self.assertIn("is not valid before", self.use(after))
+                self.assertTrue(self.admits())
+        silent = make(-60, f"fullname={URL}2")
+        self.root.revoke("eu-1")
+        for lists in (make(-120, f"fullname={URL}") + silent, make(3600, f"fullname={URL}3")):
+            self.use(lists)
+            self.assertFalse(self.admits())
+
     def test_a_removed_list_without_a_scope_does_not_return_beside_a_valid_one(self):
         self.partner("eu-1")
         self.us.await_link("eu")

@@ -52,15 +52,40 @@ waive_list(int good, X509_STORE_CTX *check)
     return 1;
 }
 
-/* The lists of `issuer` that cover `certificate`; NULL: all of that issuer. The result is NULL without memory. */
+static bool
+is_valid(const struct tls_item *item, struct wall now)
+{
+    return item->start.ns <= now.ns && now.ns < item->end.ns;
+}
+
+static bool
+is_list_for(const struct tls_bundle *bundle, int index, const X509_NAME *issuer, X509 *certificate)
+{
+    const X509_CRL *crl = sk_X509_CRL_value(bundle->crls, index);
+    return X509_NAME_cmp(X509_CRL_get_issuer(crl), issuer) == 0 &&
+           (certificate == NULL || tls_crl_scope_covers(crl, certificate));
+}
+
+/*
+ * The lists of `issuer` that cover `certificate`; NULL: all of that issuer. Stand-ins yield to a valid list of the file, since OpenSSL
+ * could prefer them even after their end. The result is NULL without memory.
+ */
 static STACK_OF(X509_CRL) *
     collect_lists(const struct tls_bundle *bundle, const X509_NAME *issuer, X509 *certificate)
 {
-    STACK_OF(X509_CRL) *lists = sk_X509_CRL_new_reserve(NULL, sk_X509_CRL_num(bundle->crls));
-    for (int i = 0; lists != NULL && i < sk_X509_CRL_num(bundle->crls); i++) {
+    struct wall now = tls_files_now();
+    int count = sk_X509_CRL_num(bundle->crls);
+    bool has_valid = false;
+    for (int i = 0; !has_valid && i < count; i++) {
+        has_valid = !bundle->summaries[i].is_stand_in &&
+                    is_valid(&bundle->summaries[i].item, now) &&
+                    is_list_for(bundle, i, issuer, certificate);
+    }
+    STACK_OF(X509_CRL) *lists = sk_X509_CRL_new_reserve(NULL, count);
+    for (int i = 0; lists != NULL && i < count; i++) {
         X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
-        if (X509_NAME_cmp(X509_CRL_get_issuer(crl), issuer) == 0 &&
-            (certificate == NULL || tls_crl_scope_covers(crl, certificate))) {
+        if (!(has_valid && bundle->summaries[i].is_stand_in) &&
+            is_list_for(bundle, i, issuer, certificate)) {
             CHECK(X509_CRL_up_ref(crl) == 1 && sk_X509_CRL_push(lists, crl) > 0);
         }
     }
@@ -220,8 +245,7 @@ has_damaged_list(const struct tls_bundle *bundle, STACK_OF(X509) * chain)
 static bool
 is_preferred(const struct tls_item *a, const struct tls_item *b, struct wall now)
 {
-    bool is_valid = a->end.ns > now.ns;
-    return is_valid != (b->end.ns > now.ns) ? is_valid : a->start.ns > b->start.ns;
+    return is_valid(a, now) != is_valid(b, now) ? is_valid(a, now) : a->start.ns > b->start.ns;
 }
 
 /* Whether both lists name their issuer's key, and the identifiers differ. */
@@ -619,24 +643,34 @@ tls_bundle_root_count(const struct tls_bundle *bundle)
 
 /* ---- Items that are not valid yet ---- */
 
-/* Put a list of `previous` into the place `index`. false: no memory, and nothing has changed. */
+/* Append a list of `previous`. false: no memory, and nothing has changed. */
 static bool
-replace_crl(
-    struct tls_bundle *bundle, int index, const struct tls_bundle *previous, int previous_index)
+add_stand_in(struct tls_bundle *bundle, const struct tls_bundle *previous, int index)
 {
-    X509_CRL *crl = sk_X509_CRL_value(previous->crls, previous_index);
-    struct tls_crl_summary summary = previous->summaries[previous_index];
-    if (X509_CRL_up_ref(crl) != 1) {
+    X509_CRL *crl = sk_X509_CRL_value(previous->crls, index);
+    struct tls_crl_summary summary = previous->summaries[index];
+    size_t count = (size_t)sk_X509_CRL_num(bundle->crls);
+    struct tls_crl_summary *summaries =
+        OPENSSL_realloc(bundle->summaries, (count + 1) * sizeof(summary));
+    bundle->summaries = summaries != NULL ? summaries : bundle->summaries;
+    if (summaries == NULL || sk_X509_CRL_push(bundle->crls, crl) <= 0) {
         return false;
     }
-    CHECK(X509_CRL_up_ref(summary.dates) == 1);
+    CHECK(X509_CRL_up_ref(crl) == 1 && X509_CRL_up_ref(summary.dates) == 1);
     CHECK(summary.signer == NULL || EVP_PKEY_up_ref(summary.signer) == 1);
     summary.wrong_key = NULL;
-    X509_CRL_free(sk_X509_CRL_value(bundle->crls, index));
-    clear_summary(&bundle->summaries[index]);
-    (void)sk_X509_CRL_set(bundle->crls, index, crl);
-    bundle->summaries[index] = summary;
+    summary.is_stand_in = true;
+    summaries[count] = summary;
     return true;
+}
+
+static void
+remove_list(struct tls_bundle *bundle, int index)
+{
+    X509_CRL_free(sk_X509_CRL_delete(bundle->crls, index));
+    clear_summary(&bundle->summaries[index]);
+    memmove(&bundle->summaries[index], &bundle->summaries[index + 1],
+        (size_t)(sk_X509_CRL_num(bundle->crls) - index) * sizeof(*bundle->summaries));
 }
 
 static bool
@@ -667,25 +701,75 @@ inherit_refusals(struct tls_bundle *bundle, const struct tls_bundle *previous, s
     }
 }
 
-/*
- * The list of `previous` that stands in for the awaited one at `index`, or -1. Beside a valid list of that issuer it needs the same
- * scope, since OpenSSL could prefer it to that list even after its end.
- */
-static int
-find_predecessor(
-    const struct tls_bundle *bundle, int index, const struct tls_bundle *previous, struct wall now)
+/* Whether list `i` of `a` and list `j` of `b` are of one issuer and key, as far as that is known. */
+static bool
+are_of_one_issuer(const struct tls_bundle *a, int i, const struct tls_bundle *b, int j)
 {
-    const X509_CRL *crl = sk_X509_CRL_value(bundle->crls, index);
-    const X509_NAME *issuer = X509_CRL_get_issuer(crl);
-    EVP_PKEY *key = find_signing_key(bundle, index);
-    int present = find_crl(bundle, issuer, key, NULL, now);
-    bool has_valid = present >= 0 && bundle->summaries[present].item.end.ns > now.ns;
-    int older = find_crl(previous, issuer, key, crl, now);
-    older = older >= 0 || has_valid ? older : find_crl(previous, issuer, key, NULL, now);
-    const X509_CRL *found = older < 0 ? NULL : sk_X509_CRL_value(previous->crls, older);
-    bool fits = found != NULL && (key != NULL || !name_other_keys(crl, found)) &&
-                (!has_valid || tls_crl_scope_is_same(crl, found));
-    return fits ? older : -1;
+    const X509_CRL *of_a = sk_X509_CRL_value(a->crls, i);
+    const X509_CRL *of_b = sk_X509_CRL_value(b->crls, j);
+    EVP_PKEY *key = a->summaries[i].signer;
+    return X509_NAME_cmp(X509_CRL_get_issuer(of_a), X509_CRL_get_issuer(of_b)) == 0 &&
+           (key != NULL ? is_signed_by(b, j, key) : !name_other_keys(of_a, of_b));
+}
+
+/* Whether the list `old` of `previous` stays: a list of its issuer is awaited, and the file has neither it nor a valid one of its scope. */
+static bool
+must_stand_in(
+    const struct tls_bundle *bundle, const struct tls_bundle *previous, int old, struct wall now)
+{
+    const X509_CRL *crl = sk_X509_CRL_value(previous->crls, old);
+    bool is_needed = false;
+    for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
+        const struct tls_crl_summary *summary = &bundle->summaries[i];
+        const X509_CRL *other = sk_X509_CRL_value(bundle->crls, i);
+        if (!are_of_one_issuer(bundle, i, previous, old)) {
+            continue;
+        }
+        if (strcmp(summary->item.fingerprint, previous->summaries[old].item.fingerprint) == 0 ||
+            (!summary->is_stand_in && is_valid(&summary->item, now) &&
+                tls_crl_scope_is_same(crl, other))) {
+            return false;
+        }
+        is_needed = is_needed || summary->is_awaited;
+    }
+    return is_needed && previous->summaries[old].item.start.ns <= now.ns;
+}
+
+/* Whether the list at `index` is awaited, and its issuer has stand-ins but no valid list in the file. */
+static bool
+is_replaced_by_stand_ins(const struct tls_bundle *bundle, int index, struct wall now)
+{
+    bool has_stand_in = false;
+    for (int i = 0; bundle->summaries[index].is_awaited && i < sk_X509_CRL_num(bundle->crls); i++) {
+        const struct tls_crl_summary *summary = &bundle->summaries[i];
+        if (are_of_one_issuer(bundle, index, bundle, i)) {
+            if (!summary->is_stand_in && is_valid(&summary->item, now)) {
+                return false;
+            }
+            has_stand_in = has_stand_in || summary->is_stand_in;
+        }
+    }
+    return has_stand_in;
+}
+
+/* All earlier lists of an issuer stay while one is awaited, since each may revoke or cover other certificates. Returns whether any stays. */
+static bool
+inherit_lists(struct tls_bundle *bundle, const struct tls_bundle *previous, struct wall now)
+{
+    int count = sk_X509_CRL_num(bundle->crls);
+    bool changed = false;
+    for (int i = 0; i < count; i++) {
+        bundle->summaries[i].is_awaited = is_awaited(bundle, i, now);
+    }
+    for (int old = 0; old < sk_X509_CRL_num(previous->crls); old++) {
+        changed |= must_stand_in(bundle, previous, old, now) && add_stand_in(bundle, previous, old);
+    }
+    for (int i = count - 1; i >= 0; i--) {
+        if (is_replaced_by_stand_ins(bundle, i, now)) {
+            remove_list(bundle, i);
+        }
+    }
+    return changed;
 }
 
 void
@@ -702,10 +786,7 @@ tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous,
                    has_begun_authority(previous, now) &&
                    X509_add_certs(bundle->authorities, previous->authorities,
                        X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP) == 1;
-    for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
-        int older = is_awaited(bundle, i, now) ? find_predecessor(bundle, i, previous, now) : -1;
-        changed |= older >= 0 && replace_crl(bundle, i, previous, older);
-    }
+    changed |= inherit_lists(bundle, previous, now);
     if (changed) {
         (void)summarize_all(bundle, now);
         build_store(bundle);

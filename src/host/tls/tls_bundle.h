@@ -13,7 +13,10 @@ struct tls_crl_summary {
     X509_CRL *dates;     /* an unsigned list with the same dates and no entries */
     EVP_PKEY *signer;    /* the key that has verified the list; NULL: none yet */
     EVP_PKEY *wrong_key; /* the last key that has failed to verify it; or NULL */
-    bool has_refused;    /* a peer has been refused because the list has expired */
+    bool
+        is_awaited; /* it has not begun, and its file has no valid predecessor; set by tls_bundle_inherit() */
+    bool is_stand_in; /* it comes from an earlier file, and stays until an awaited list begins */
+    bool has_refused; /* a peer has been refused because the list has expired */
 };
 
 struct tls_bundle {
