@@ -208,10 +208,13 @@ on_peer_refused(void *owner, const struct link_failure *failure, bool dialed)
     if (dialed) {
         return;
     }
-    /* A partner whose handshake fails for any reason could not replace a connection that we cut. */
-    if (failure->claimed_link != NULL || (by_peer && is_distrust)) {
+    /* A dialer whose handshake fails could not replace a connection that we cut. If it refuses our certificate, others may too. */
+    const struct instant until = instant_after(admin_now(admin).mono, ADMIN_DISTRUST_NS);
+    if (by_peer && is_distrust) {
+        bridge_postpone_moves(admin->bridge, SPAN_NONE, SPAN_NONE, until);
+    } else if (failure->claimed_link != NULL) {
         bridge_postpone_moves(
-            admin->bridge, instant_after(admin_now(admin).mono, ADMIN_DISTRUST_NS));
+            admin->bridge, span_from_text(failure->claimed_link), failure->claimed_bridge, until);
     }
     bool is_before_tls =
         failure->cause == CONN_CAUSE_PROXY || failure->cause == CONN_CAUSE_NOT_A_BRIDGE;

@@ -327,8 +327,12 @@ void bridge_move_link(struct bridge *bridge, uint32_t link);
 
 /* The far bridge's certificate has expired: the link moves, or else loses its connection. */
 void bridge_note_expiry(struct bridge *bridge, uint32_t link);
-/* A dialer has refused our certificate: links that wait for a dial with the new one keep their connections until then. */
-void bridge_postpone_moves(struct bridge *bridge, struct instant until);
+/*
+ * A dialer's handshake has failed: sessions that wait for a dial with our new certificate keep their connections until then.
+ * An empty `link` or `far_bridge` means any.
+ */
+void bridge_postpone_moves(
+    struct bridge *bridge, struct span link, struct span far_bridge, struct instant until);
 
 /* The host has refused the certificate of a bridge that dialed this link. A link that is down shows the reason. */
 void bridge_note_refusal(

@@ -7,6 +7,9 @@ from authority import Authority
 from partners import PartnersCase
 from world import await_that, free_port
 
+NAME = "subjectAltName=URI:spiffe://mpreg/federation/us/bridge/us-1"
+ISSUER = ["basicConstraints=critical,CA:TRUE", "keyUsage=keyCertSign"]
+
 
 def obstacles(bridge):
     try:
@@ -60,24 +63,50 @@ class Rollout(PartnersCase):
         self.assert_undisturbed(hub, "eu")
         self.assertEqual(obstacles(hub), [])
 
-    def test_a_listener_keeps_its_link_whichever_alert_refuses_it(self):
+    def check_link_stays(self, reason, partner_certificate=None):
+        """The hub renews to us-new, and the partner's further handshakes fail."""
         hub = self.hub(self.link("eu"), keepalive="500ms")
-        self.partner("eu-1")
+        partner = self.partner("eu-1")
         hub.await_link("eu")
-        name, issuer = "subjectAltName=URI:spiffe://mpreg/federation/us/bridge/us-1", ["basicConstraints=critical,CA:TRUE", "keyUsage=keyCertSign"]
-        self.ca["us"].sign("clients", [*issuer, "extendedKeyUsage=clientAuth"], -60, 3600)
-        Authority(self.world, "clients", self.ca["us"]).issue("us-1", "us-43")
-        self.ca["us"].sign("us-46", [name, "1.2.3.4=critical,ASN1:NULL"], -60, 3600)
-        Authority(self.world, "impostor").sign("same-name", issuer, -60, 3600, "/CN=us-ca")
-        Authority(self.world, "same-name").sign("us-51", [name, "authorityKeyIdentifier=none"], -60, 3600)
-        for alert in (43, 46, 51):
-            with self.subTest(alert):
-                hub.config["tls"] = {"cert_file": f"us-{alert}.pem", "key_file": f"us-{alert}.key"}
-                self.reload(hub)
-                await_that("the partner has tried for a while", lambda alert=alert: len(hub.facts("link.rejected", reason=f"alert {alert}: it does not trust")) > 15)
-                self.assertEqual(hub.facts("link.moving"), [])
-                self.assert_undisturbed(hub, "eu")
-                self.assertTrue(hub.get_json("/v1/certificates")["far_bridges"][0]["outdated"])
+        for bridge, name in ((partner, partner_certificate), (hub, "us-new")):
+            if name:
+                bridge.config["tls"] = {"cert_file": f"{name}.pem", "key_file": f"{name}.key"}
+                self.reload(bridge)
+        before = len(hub.facts("link.rejected", reason=reason))
+        await_that("the partner has tried for a while", lambda: len(hub.facts("link.rejected", reason=reason)) > before + 15)
+        self.assertEqual(hub.facts("link.moving"), [])
+        self.assert_undisturbed(hub, "eu")
+        self.assertTrue(hub.get_json("/v1/certificates")["far_bridges"][0]["outdated"])
+
+    def test_a_listener_keeps_its_link_while_its_new_issuer_is_only_for_clients(self):
+        self.ca["us"].sign("clients", [*ISSUER, "extendedKeyUsage=clientAuth"], -60, 3600)
+        Authority(self.world, "clients", self.ca["us"]).issue("us-1", "us-new")
+        self.check_link_stays("alert 43: it does not trust")
+
+    def test_a_listener_keeps_its_link_while_its_new_certificate_has_an_unknown_extension(self):
+        self.ca["us"].sign("us-new", [NAME, "1.2.3.4=critical,ASN1:NULL"], -60, 3600)
+        self.check_link_stays("alert 46: it does not trust")
+
+    def test_a_listener_keeps_its_link_while_its_new_certificate_has_a_wrong_signature(self):
+        Authority(self.world, "impostor").sign("same-name", ISSUER, -60, 3600, "/CN=us-ca")
+        Authority(self.world, "same-name").sign("us-new", [NAME, "authorityKeyIdentifier=none"], -60, 3600)
+        self.check_link_stays("alert 51: it does not trust")
+
+    def test_a_renewed_listener_keeps_its_link_while_it_refuses_the_partners_new_certificate(self):
+        self.ca["us"].issue("us-1", "us-new")
+        self.check_link_stays("certificate verify failed", "eu-foreign")
+
+    def test_a_refused_partner_keeps_no_other_link_on_the_old_certificate(self):
+        hub = self.hub(self.link("eu"), self.link("ap"), keepalive="500ms")
+        unable = self.partner("ap-1")
+        hub.await_link("ap")
+        unable.config["links"][0]["connect"] = f"127.0.0.1:{free_port()}"
+        self.reload(unable)
+        self.partner("eu-1", "eu-foreign")
+        hub.await_fact("link.rejected")
+        self.ca["us"].issue("us-1")
+        self.reload(hub)
+        hub.await_fact("link.moving", link="^ap$")
 
     def check_alert_about_the_refusal(self, bridge, link):
         def alerted():

@@ -86,11 +86,15 @@ bridge_note_expiry(struct bridge *bridge, uint32_t link)
 }
 
 void
-bridge_postpone_moves(struct bridge *bridge, struct instant until)
+bridge_postpone_moves(
+    struct bridge *bridge, struct span link, struct span far_bridge, struct instant until)
 {
     work_scheduler_request_full_pass(&bridge->scheduler);
     BRIDGE_EACH_SESSION (bridge, session) {
-        link_session_postpone_move(&session->protocol, until);
+        if ((link.size == 0 || span_equal(link, link_name(session->link))) &&
+            (far_bridge.size == 0 || span_equal(far_bridge, session->protocol.last_bridge))) {
+            link_session_postpone_move(&session->protocol, until);
+        }
     }
 }
 
