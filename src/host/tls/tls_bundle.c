@@ -58,57 +58,6 @@ is_valid(const struct tls_item *item, struct wall now)
     return item->start.ns <= now.ns && now.ns < item->end.ns;
 }
 
-static bool
-is_list_for(const struct tls_bundle *bundle, int index, const X509_NAME *issuer, X509 *certificate)
-{
-    const X509_CRL *crl = sk_X509_CRL_value(bundle->crls, index);
-    return X509_NAME_cmp(X509_CRL_get_issuer(crl), issuer) == 0 &&
-           (certificate == NULL || tls_crl_scope_covers(crl, certificate));
-}
-
-/*
- * The lists of `issuer` that cover `certificate`; NULL: all of that issuer. Stand-ins yield to a valid list of the file, since OpenSSL
- * could prefer them even after their end. The result is NULL without memory.
- */
-static STACK_OF(X509_CRL) *
-    collect_lists(const struct tls_bundle *bundle, const X509_NAME *issuer, X509 *certificate)
-{
-    struct wall now = tls_files_now();
-    int count = sk_X509_CRL_num(bundle->crls);
-    bool has_valid = false;
-    for (int i = 0; !has_valid && i < count; i++) {
-        has_valid = !bundle->summaries[i].is_stand_in &&
-                    is_valid(&bundle->summaries[i].item, now) &&
-                    is_list_for(bundle, i, issuer, certificate);
-    }
-    STACK_OF(X509_CRL) *lists = sk_X509_CRL_new_reserve(NULL, count);
-    for (int i = 0; lists != NULL && i < count; i++) {
-        X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
-        if (!(has_valid && bundle->summaries[i].is_stand_in) &&
-            is_list_for(bundle, i, issuer, certificate)) {
-            CHECK(X509_CRL_up_ref(crl) == 1 && sk_X509_CRL_push(lists, crl) > 0);
-        }
-    }
-    return lists;
-}
-
-/*
- * The lists from which OpenSSL chooses. It would prefer a newer list of another scope to one that covers the certificate by
- * implication. It gets all lists for a root, whose scope is waived, and if none covers the certificate, so that it names that cause.
- */
-static STACK_OF(X509_CRL) * offer_lists(const X509_STORE_CTX *check, const X509_NAME *issuer)
-{
-    const struct tls_bundle *bundle = X509_STORE_get_ex_data(X509_STORE_CTX_get0_store(check), 0);
-    X509 *certificate = X509_STORE_CTX_get_current_cert(check);
-    STACK_OF(X509_CRL) *lists =
-        X509_self_signed(certificate, 0) == 1 ? NULL : collect_lists(bundle, issuer, certificate);
-    if (sk_X509_CRL_num(lists) > 0) {
-        return lists;
-    }
-    sk_X509_CRL_free(lists);
-    return collect_lists(bundle, issuer, NULL);
-}
-
 /* ---- Signatures of lists ---- */
 
 /* Whether `key` has signed the list at `index`. The result is remembered, since the check hashes the whole list. */
@@ -390,6 +339,75 @@ find_partial_list(const struct tls_bundle *bundle)
         ISSUING_DIST_POINT_free(point);
     }
     return kind;
+}
+
+/* ---- The lists for a certificate ---- */
+
+/* Whether list `i` of `a` and list `j` of `b` are of one issuer and key, as far as that is known. */
+static bool
+are_of_one_issuer(const struct tls_bundle *a, int i, const struct tls_bundle *b, int j)
+{
+    const X509_CRL *of_a = sk_X509_CRL_value(a->crls, i);
+    const X509_CRL *of_b = sk_X509_CRL_value(b->crls, j);
+    EVP_PKEY *key = a->summaries[i].signer;
+    return X509_NAME_cmp(X509_CRL_get_issuer(of_a), X509_CRL_get_issuer(of_b)) == 0 &&
+           (key != NULL ? is_signed_by(b, j, key) : !name_other_keys(of_a, of_b));
+}
+
+static bool
+is_list_for(const struct tls_bundle *bundle, int index, const X509_NAME *issuer, X509 *certificate)
+{
+    const X509_CRL *crl = sk_X509_CRL_value(bundle->crls, index);
+    return X509_NAME_cmp(X509_CRL_get_issuer(crl), issuer) == 0 &&
+           (certificate == NULL || tls_crl_scope_covers(crl, certificate));
+}
+
+/* A stand-in yields to a valid list of the file for `certificate`, since OpenSSL could prefer it even after its end. */
+static bool
+has_yielded(const struct tls_bundle *bundle, int index, X509 *certificate)
+{
+    const X509_NAME *issuer = X509_CRL_get_issuer(sk_X509_CRL_value(bundle->crls, index));
+    for (int i = 0; bundle->summaries[index].is_stand_in && i < sk_X509_CRL_num(bundle->crls);
+         i++) {
+        if (!bundle->summaries[i].is_stand_in &&
+            is_valid(&bundle->summaries[i].item, tls_files_now()) &&
+            is_list_for(bundle, i, issuer, certificate) &&
+            are_of_one_issuer(bundle, index, bundle, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The lists of `issuer` that cover `certificate`; NULL: all of that issuer. The result is NULL without memory. */
+static STACK_OF(X509_CRL) *
+    collect_lists(const struct tls_bundle *bundle, const X509_NAME *issuer, X509 *certificate)
+{
+    STACK_OF(X509_CRL) *lists = sk_X509_CRL_new_reserve(NULL, sk_X509_CRL_num(bundle->crls));
+    for (int i = 0; lists != NULL && i < sk_X509_CRL_num(bundle->crls); i++) {
+        X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
+        if (is_list_for(bundle, i, issuer, certificate) && !has_yielded(bundle, i, certificate)) {
+            CHECK(X509_CRL_up_ref(crl) == 1 && sk_X509_CRL_push(lists, crl) > 0);
+        }
+    }
+    return lists;
+}
+
+/*
+ * The lists from which OpenSSL chooses. It would prefer a newer list of another scope to one that covers the certificate by
+ * implication. It gets all lists for a root, whose scope is waived, and if none covers the certificate, so that it names that cause.
+ */
+static STACK_OF(X509_CRL) * offer_lists(const X509_STORE_CTX *check, const X509_NAME *issuer)
+{
+    const struct tls_bundle *bundle = X509_STORE_get_ex_data(X509_STORE_CTX_get0_store(check), 0);
+    X509 *certificate = X509_STORE_CTX_get_current_cert(check);
+    STACK_OF(X509_CRL) *lists =
+        X509_self_signed(certificate, 0) == 1 ? NULL : collect_lists(bundle, issuer, certificate);
+    if (sk_X509_CRL_num(lists) > 0) {
+        return lists;
+    }
+    sk_X509_CRL_free(lists);
+    return collect_lists(bundle, issuer, NULL);
 }
 
 /* ---- Reading ---- */
@@ -699,17 +717,6 @@ inherit_refusals(struct tls_bundle *bundle, const struct tls_bundle *previous, s
             bundle->summaries[newest].has_refused = true;
         }
     }
-}
-
-/* Whether list `i` of `a` and list `j` of `b` are of one issuer and key, as far as that is known. */
-static bool
-are_of_one_issuer(const struct tls_bundle *a, int i, const struct tls_bundle *b, int j)
-{
-    const X509_CRL *of_a = sk_X509_CRL_value(a->crls, i);
-    const X509_CRL *of_b = sk_X509_CRL_value(b->crls, j);
-    EVP_PKEY *key = a->summaries[i].signer;
-    return X509_NAME_cmp(X509_CRL_get_issuer(of_a), X509_CRL_get_issuer(of_b)) == 0 &&
-           (key != NULL ? is_signed_by(b, j, key) : !name_other_keys(of_a, of_b));
 }
 
 /* Whether the list `old` of `previous` stays: a list of its issuer is awaited, and the file has neither it nor a valid one of its scope. */
