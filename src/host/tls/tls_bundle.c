@@ -9,6 +9,7 @@
 
 #include "host/tls/tls_chain.h"
 #include "host/tls/tls_crl_scope.h"
+#include "host/tls/tls_crls.h"
 
 /* In bytes. A shorter serial may be a counter, which two issuers can share. */
 #define RANDOM_SERIAL_SIZE_MIN 8
@@ -52,31 +53,7 @@ waive_list(int good, X509_STORE_CTX *check)
     return 1;
 }
 
-static bool
-is_valid(const struct tls_item *item, struct wall now)
-{
-    return item->start.ns <= now.ns && now.ns < item->end.ns;
-}
-
 /* ---- Signatures of lists ---- */
-
-/* Whether `key` has signed the list at `index`. The result is remembered, since the check hashes the whole list. */
-static bool
-is_signed_by(const struct tls_bundle *bundle, int index, EVP_PKEY *key)
-{
-    struct tls_crl_summary *summary = &bundle->summaries[index];
-    if (key != NULL && summary->signer != NULL && EVP_PKEY_eq(summary->signer, key) == 1) {
-        return true;
-    }
-    if (key == NULL || (summary->wrong_key != NULL && EVP_PKEY_eq(summary->wrong_key, key) == 1)) {
-        return false;
-    }
-    bool is_signed = X509_CRL_verify(sk_X509_CRL_value(bundle->crls, index), key) == 1;
-    EVP_PKEY **known = is_signed ? &summary->signer : &summary->wrong_key;
-    EVP_PKEY_free(*known);
-    *known = EVP_PKEY_up_ref(key) == 1 ? key : NULL;
-    return is_signed;
-}
 
 static int
 waive_signature(int good, X509_STORE_CTX *check)
@@ -89,7 +66,7 @@ waive_signature(int good, X509_STORE_CTX *check)
 }
 
 /*
- * OpenSSL's check of a list, without hashing the list again. If is_signed_by() holds, OpenSSL gets the list's dates in its
+ * OpenSSL's check of a list, without hashing the list again. If tls_crls_is_signed_by() holds, OpenSSL gets the list's dates in its
  * place, and their missing signature is waived. OpenSSL still chooses the list, and checks its scope and entries.
  */
 static int
@@ -104,8 +81,8 @@ check_list(X509_STORE_CTX *check, X509_CRL *crl)
         return 1;
     }
     int index = sk_X509_CRL_find(bundle->crls, crl);
-    bool is_signed =
-        index >= 0 && issuer != NULL && is_signed_by(bundle, index, X509_get0_pubkey(issuer));
+    bool is_signed = index >= 0 && issuer != NULL &&
+                     tls_crls_is_signed_by(bundle, index, X509_get0_pubkey(issuer));
     struct verification *work = X509_STORE_CTX_get_app_data(check);
     work->is_any_list_enough = false;
     X509_STORE_CTX_set_verify_cb(check, is_signed ? waive_signature : waive_list);
@@ -141,37 +118,18 @@ find_signing_key(const struct tls_bundle *bundle, int index)
     for (int i = 0; i < sk_X509_num(bundle->authorities); i++) {
         X509 *authority = sk_X509_value(bundle->authorities, i);
         if (X509_NAME_cmp(X509_get_subject_name(authority), issuer) == 0 &&
-            is_signed_by(bundle, index, X509_get0_pubkey(authority))) {
+            tls_crls_is_signed_by(bundle, index, X509_get0_pubkey(authority))) {
             return X509_get0_pubkey(authority);
         }
     }
     return NULL;
 }
 
-enum key_match {
-    KEY_UNKNOWN = 0, /* one of the two identifiers is absent */
-    KEY_SAME,
-    KEY_OTHER,
-};
-
-/* Compare the identifier of the key that the list names with `key_id`, which may be NULL. */
-static enum key_match
-match_key(const X509_CRL *crl, const ASN1_OCTET_STRING *key_id)
-{
-    AUTHORITY_KEYID *named = X509_CRL_get_ext_d2i(crl, NID_authority_key_identifier, NULL, NULL);
-    enum key_match match = KEY_UNKNOWN;
-    if (named != NULL && named->keyid != NULL && key_id != NULL) {
-        match = ASN1_OCTET_STRING_cmp(named->keyid, key_id) == 0 ? KEY_SAME : KEY_OTHER;
-    }
-    AUTHORITY_KEYID_free(named);
-    return match;
-}
-
 /* Whether the list names the key of `issuer` by its identifier. */
 static bool
 names_key_of(const X509_CRL *crl, X509 *issuer)
 {
-    return match_key(crl, X509_get0_subject_key_id(issuer)) == KEY_SAME;
+    return tls_crls_match_key(crl, X509_get0_subject_key_id(issuer)) == TLS_KEY_SAME;
 }
 
 /* Whether a list names the key of an issuer in `chain`, and that key has not signed it. It may have revoked more than it says now. */
@@ -182,65 +140,12 @@ has_damaged_list(const struct tls_bundle *bundle, STACK_OF(X509) * chain)
         for (int depth = 1; depth < sk_X509_num(chain); depth++) {
             X509 *issuer = sk_X509_value(chain, depth);
             if (names_key_of(sk_X509_CRL_value(bundle->crls, i), issuer) &&
-                !is_signed_by(bundle, i, X509_get0_pubkey(issuer))) {
+                !tls_crls_is_signed_by(bundle, i, X509_get0_pubkey(issuer))) {
                 return true;
             }
         }
     }
     return false;
-}
-
-/* Whether OpenSSL prefers list `a` to list `b`, which have both begun: a valid one comes first, and then the newer one. */
-static bool
-is_preferred(const struct tls_item *a, const struct tls_item *b, struct wall now)
-{
-    return is_valid(a, now) != is_valid(b, now) ? is_valid(a, now) : a->start.ns > b->start.ns;
-}
-
-/* Whether both lists name their issuer's key, and the identifiers differ. */
-static bool
-name_other_keys(const X509_CRL *a, const X509_CRL *b)
-{
-    AUTHORITY_KEYID *of_a = X509_CRL_get_ext_d2i(a, NID_authority_key_identifier, NULL, NULL);
-    bool differ = of_a != NULL && match_key(b, of_a->keyid) == KEY_OTHER;
-    AUTHORITY_KEYID_free(of_a);
-    return differ;
-}
-
-/*
- * The index of the list of this issuer that is in use. -1: none has begun. With `like`, lists of another scope do not count;
- * if `key` is NULL, `like` also tells apart issuers of one name, as far as it can.
- */
-static int
-find_crl(const struct tls_bundle *bundle, const X509_NAME *issuer, EVP_PKEY *key,
-    const X509_CRL *like, struct wall now)
-{
-    int best = -1;
-    for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
-        const struct tls_item *item = &bundle->summaries[i].item;
-        const X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
-        if (X509_NAME_cmp(X509_CRL_get_issuer(crl), issuer) == 0 && item->start.ns <= now.ns &&
-            (like == NULL || !tls_crl_scope_differs(like, crl)) &&
-            (best < 0 || is_preferred(item, &bundle->summaries[best].item, now)) &&
-            (key != NULL ? is_signed_by(bundle, i, key)
-                         : like == NULL || !name_other_keys(like, crl))) {
-            best = i;
-        }
-    }
-    return best;
-}
-
-/* Whether the list at `index` has not begun, and the bundle has no valid list of its issuer meanwhile. */
-static bool
-is_awaited(const struct tls_bundle *bundle, int index, struct wall now)
-{
-    if (bundle->summaries[index].item.start.ns <= now.ns) {
-        return false;
-    }
-    const X509_CRL *crl = sk_X509_CRL_value(bundle->crls, index);
-    int present =
-        find_crl(bundle, X509_CRL_get_issuer(crl), bundle->summaries[index].signer, crl, now);
-    return present < 0 || bundle->summaries[present].item.end.ns <= now.ns;
 }
 
 /* Whether the list at `index`, which no known key has signed, seems to be a current one of `authority`. An older one may be of a retired key. */
@@ -255,7 +160,7 @@ seems_current_list_of(const struct tls_bundle *bundle, int index, X509 *authorit
     if (X509_NAME_cmp(name, X509_CRL_get_issuer(crl)) != 0) {
         return false;
     }
-    int newest = find_crl(bundle, name, X509_get0_pubkey(authority), NULL, tls_files_now());
+    int newest = tls_crls_find(bundle, name, X509_get0_pubkey(authority), NULL, tls_files_now());
     return newest < 0 ||
            bundle->summaries[newest].item.start.ns <= bundle->summaries[index].item.start.ns;
 }
@@ -306,14 +211,6 @@ prepare_lists(struct tls_bundle *bundle)
     return done;
 }
 
-static void
-clear_summary(struct tls_crl_summary *summary)
-{
-    X509_CRL_free(summary->dates);
-    EVP_PKEY_free(summary->signer);
-    EVP_PKEY_free(summary->wrong_key);
-}
-
 void
 tls_bundle_list(const struct tls_bundle *bundle, tls_visit visit, void *owner)
 {
@@ -339,75 +236,6 @@ find_partial_list(const struct tls_bundle *bundle)
         ISSUING_DIST_POINT_free(point);
     }
     return kind;
-}
-
-/* ---- The lists for a certificate ---- */
-
-/* Whether list `i` of `a` and list `j` of `b` are of one issuer and key, as far as that is known. */
-static bool
-are_of_one_issuer(const struct tls_bundle *a, int i, const struct tls_bundle *b, int j)
-{
-    const X509_CRL *of_a = sk_X509_CRL_value(a->crls, i);
-    const X509_CRL *of_b = sk_X509_CRL_value(b->crls, j);
-    EVP_PKEY *key = a->summaries[i].signer;
-    return X509_NAME_cmp(X509_CRL_get_issuer(of_a), X509_CRL_get_issuer(of_b)) == 0 &&
-           (key != NULL ? is_signed_by(b, j, key) : !name_other_keys(of_a, of_b));
-}
-
-static bool
-is_list_for(const struct tls_bundle *bundle, int index, const X509_NAME *issuer, X509 *certificate)
-{
-    const X509_CRL *crl = sk_X509_CRL_value(bundle->crls, index);
-    return X509_NAME_cmp(X509_CRL_get_issuer(crl), issuer) == 0 &&
-           (certificate == NULL || tls_crl_scope_covers(crl, certificate));
-}
-
-/* A stand-in yields to a valid list of the file for `certificate`, since OpenSSL could prefer it even after its end. */
-static bool
-has_yielded(const struct tls_bundle *bundle, int index, X509 *certificate)
-{
-    const X509_NAME *issuer = X509_CRL_get_issuer(sk_X509_CRL_value(bundle->crls, index));
-    for (int i = 0; bundle->summaries[index].is_stand_in && i < sk_X509_CRL_num(bundle->crls);
-         i++) {
-        if (!bundle->summaries[i].is_stand_in &&
-            is_valid(&bundle->summaries[i].item, tls_files_now()) &&
-            is_list_for(bundle, i, issuer, certificate) &&
-            are_of_one_issuer(bundle, index, bundle, i)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* The lists of `issuer` that cover `certificate`; NULL: all of that issuer. The result is NULL without memory. */
-static STACK_OF(X509_CRL) *
-    collect_lists(const struct tls_bundle *bundle, const X509_NAME *issuer, X509 *certificate)
-{
-    STACK_OF(X509_CRL) *lists = sk_X509_CRL_new_reserve(NULL, sk_X509_CRL_num(bundle->crls));
-    for (int i = 0; lists != NULL && i < sk_X509_CRL_num(bundle->crls); i++) {
-        X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
-        if (is_list_for(bundle, i, issuer, certificate) && !has_yielded(bundle, i, certificate)) {
-            CHECK(X509_CRL_up_ref(crl) == 1 && sk_X509_CRL_push(lists, crl) > 0);
-        }
-    }
-    return lists;
-}
-
-/*
- * The lists from which OpenSSL chooses. It would prefer a newer list of another scope to one that covers the certificate by
- * implication. It gets all lists for a root, whose scope is waived, and if none covers the certificate, so that it names that cause.
- */
-static STACK_OF(X509_CRL) * offer_lists(const X509_STORE_CTX *check, const X509_NAME *issuer)
-{
-    const struct tls_bundle *bundle = X509_STORE_get_ex_data(X509_STORE_CTX_get0_store(check), 0);
-    X509 *certificate = X509_STORE_CTX_get_current_cert(check);
-    STACK_OF(X509_CRL) *lists =
-        X509_self_signed(certificate, 0) == 1 ? NULL : collect_lists(bundle, issuer, certificate);
-    if (sk_X509_CRL_num(lists) > 0) {
-        return lists;
-    }
-    sk_X509_CRL_free(lists);
-    return collect_lists(bundle, issuer, NULL);
 }
 
 /* ---- Reading ---- */
@@ -510,7 +338,7 @@ build_store(struct tls_bundle *bundle)
         (void)X509_STORE_set_flags(
             bundle->store, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
         X509_STORE_set_verify_cb(bundle->store, waive_list);
-        X509_STORE_set_lookup_crls(bundle->store, offer_lists);
+        X509_STORE_set_lookup_crls(bundle->store, tls_crls_offer);
         X509_STORE_set_check_crl(bundle->store, check_list);
     }
 }
@@ -520,7 +348,7 @@ is_expired_in_use(const struct tls_bundle *bundle, int index, struct wall now)
 {
     const X509_CRL *crl = sk_X509_CRL_value(bundle->crls, index);
     return bundle->summaries[index].item.end.ns <= now.ns &&
-           find_crl(bundle, X509_CRL_get_issuer(crl), NULL, crl, now) == index;
+           tls_crls_find(bundle, X509_CRL_get_issuer(crl), NULL, crl, now) == index;
 }
 
 /* Set `warning` for a list with a wrong signature, for one that has not begun and has no valid predecessor in the file, or for an expired one of siblings. */
@@ -536,7 +364,7 @@ warn_of_lists(struct tls_bundle *bundle, const char *crl_file, struct wall now)
             crl_file);
     }
     for (int i = 0; bundle->warning.text[0] == '\0' && i < sk_X509_CRL_num(bundle->crls); i++) {
-        if (is_awaited(bundle, i, now)) {
+        if (tls_crls_is_awaited(bundle, i, now)) {
             reason_set(&bundle->warning,
                 "revocation list %s is not valid before %s; the list before, if any, stays in use "
                 "until then",
@@ -623,7 +451,7 @@ tls_bundle_unref(struct tls_bundle *bundle)
     X509_STORE_free(bundle->store);
     tls_files_free_certificates(bundle->authorities);
     for (int i = 0; bundle->summaries != NULL && i < sk_X509_CRL_num(bundle->crls); i++) {
-        clear_summary(&bundle->summaries[i]);
+        tls_crls_clear_summary(&bundle->summaries[i]);
     }
     OPENSSL_free(bundle->summaries);
     sk_X509_CRL_pop_free(bundle->crls, X509_CRL_free);
@@ -661,36 +489,6 @@ tls_bundle_root_count(const struct tls_bundle *bundle)
 
 /* ---- Items that are not valid yet ---- */
 
-/* Append a list of `previous`. false: no memory, and nothing has changed. */
-static bool
-add_stand_in(struct tls_bundle *bundle, const struct tls_bundle *previous, int index)
-{
-    X509_CRL *crl = sk_X509_CRL_value(previous->crls, index);
-    struct tls_crl_summary summary = previous->summaries[index];
-    size_t count = (size_t)sk_X509_CRL_num(bundle->crls);
-    struct tls_crl_summary *summaries =
-        OPENSSL_realloc(bundle->summaries, (count + 1) * sizeof(summary));
-    bundle->summaries = summaries != NULL ? summaries : bundle->summaries;
-    if (summaries == NULL || sk_X509_CRL_push(bundle->crls, crl) <= 0) {
-        return false;
-    }
-    CHECK(X509_CRL_up_ref(crl) == 1 && X509_CRL_up_ref(summary.dates) == 1);
-    CHECK(summary.signer == NULL || EVP_PKEY_up_ref(summary.signer) == 1);
-    summary.wrong_key = NULL;
-    summary.is_stand_in = true;
-    summaries[count] = summary;
-    return true;
-}
-
-static void
-remove_list(struct tls_bundle *bundle, int index)
-{
-    X509_CRL_free(sk_X509_CRL_delete(bundle->crls, index));
-    clear_summary(&bundle->summaries[index]);
-    memmove(&bundle->summaries[index], &bundle->summaries[index + 1],
-        (size_t)(sk_X509_CRL_num(bundle->crls) - index) * sizeof(*bundle->summaries));
-}
-
 static bool
 has_begun_authority(const struct tls_bundle *bundle, struct wall now)
 {
@@ -703,89 +501,13 @@ has_begun_authority(const struct tls_bundle *bundle, struct wall now)
     return false;
 }
 
-/* Keep `has_refused` of each list that has no successor, so that a reload of other files does not end its alert. */
-static void
-inherit_refusals(struct tls_bundle *bundle, const struct tls_bundle *previous, struct wall now)
-{
-    for (int before = 0; before < sk_X509_CRL_num(previous->crls); before++) {
-        const struct tls_crl_summary *known = &previous->summaries[before];
-        const X509_CRL *crl = sk_X509_CRL_value(previous->crls, before);
-        int newest = known->has_refused
-                         ? find_crl(bundle, X509_CRL_get_issuer(crl), known->signer, crl, now)
-                         : -1;
-        if (newest >= 0 && bundle->summaries[newest].item.end.ns <= now.ns) {
-            bundle->summaries[newest].has_refused = true;
-        }
-    }
-}
-
-/* Whether the list `old` of `previous` stays: a list of its issuer is awaited, and the file has neither it nor a valid one of its scope. */
-static bool
-must_stand_in(
-    const struct tls_bundle *bundle, const struct tls_bundle *previous, int old, struct wall now)
-{
-    const X509_CRL *crl = sk_X509_CRL_value(previous->crls, old);
-    bool is_needed = false;
-    for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
-        const struct tls_crl_summary *summary = &bundle->summaries[i];
-        const X509_CRL *other = sk_X509_CRL_value(bundle->crls, i);
-        if (!are_of_one_issuer(bundle, i, previous, old)) {
-            continue;
-        }
-        if (strcmp(summary->item.fingerprint, previous->summaries[old].item.fingerprint) == 0 ||
-            (!summary->is_stand_in && is_valid(&summary->item, now) &&
-                tls_crl_scope_is_same(crl, other))) {
-            return false;
-        }
-        is_needed = is_needed || summary->is_awaited;
-    }
-    return is_needed && previous->summaries[old].item.start.ns <= now.ns;
-}
-
-/* Whether the list at `index` is awaited, and its issuer has stand-ins but no valid list in the file. */
-static bool
-is_replaced_by_stand_ins(const struct tls_bundle *bundle, int index, struct wall now)
-{
-    bool has_stand_in = false;
-    for (int i = 0; bundle->summaries[index].is_awaited && i < sk_X509_CRL_num(bundle->crls); i++) {
-        const struct tls_crl_summary *summary = &bundle->summaries[i];
-        if (are_of_one_issuer(bundle, index, bundle, i)) {
-            if (!summary->is_stand_in && is_valid(&summary->item, now)) {
-                return false;
-            }
-            has_stand_in = has_stand_in || summary->is_stand_in;
-        }
-    }
-    return has_stand_in;
-}
-
-/* All earlier lists of an issuer stay while one is awaited, since each may revoke or cover other certificates. Returns whether any stays. */
-static bool
-inherit_lists(struct tls_bundle *bundle, const struct tls_bundle *previous, struct wall now)
-{
-    int count = sk_X509_CRL_num(bundle->crls);
-    bool changed = false;
-    for (int i = 0; i < count; i++) {
-        bundle->summaries[i].is_awaited = is_awaited(bundle, i, now);
-    }
-    for (int old = 0; old < sk_X509_CRL_num(previous->crls); old++) {
-        changed |= must_stand_in(bundle, previous, old, now) && add_stand_in(bundle, previous, old);
-    }
-    for (int i = count - 1; i >= 0; i--) {
-        if (is_replaced_by_stand_ins(bundle, i, now)) {
-            remove_list(bundle, i);
-        }
-    }
-    return changed;
-}
-
 void
 tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous, struct wall now)
 {
     if (bundle->store == NULL || previous->store == NULL) {
         return;
     }
-    inherit_refusals(bundle, previous, now);
+    tls_crls_inherit_refusals(bundle, previous, now);
     if (bundle->next_start.ns == INT64_MAX) {
         return;
     }
@@ -793,7 +515,7 @@ tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous,
                    has_begun_authority(previous, now) &&
                    X509_add_certs(bundle->authorities, previous->authorities,
                        X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP) == 1;
-    changed |= inherit_lists(bundle, previous, now);
+    changed |= tls_crls_inherit(bundle, previous, now);
     if (changed) {
         (void)summarize_all(bundle, now);
         build_store(bundle);
@@ -867,7 +589,8 @@ is_revoked(const struct tls_bundle *bundle, STACK_OF(X509) * chain)
         for (int depth = 0; depth + 1 < sk_X509_num(chain); depth++) {
             X509 *certificate = sk_X509_value(chain, depth);
             if (X509_CRL_get0_by_cert(crl, &entry, certificate) == 1 &&
-                (is_signed_by(bundle, i, X509_get0_pubkey(sk_X509_value(chain, depth + 1))) ||
+                (tls_crls_is_signed_by(
+                     bundle, i, X509_get0_pubkey(sk_X509_value(chain, depth + 1))) ||
                     revokes_without_signature(bundle, i, certificate))) {
                 return true;
             }
@@ -886,8 +609,8 @@ is_anchor_revoked(const struct tls_bundle *bundle, STACK_OF(X509) * chain)
     for (int i = 0; !is_listed && i < sk_X509_CRL_num(bundle->crls); i++) {
         X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
         X509_REVOKED *entry = NULL;
-        is_listed =
-            X509_CRL_get0_by_cert(crl, &entry, anchor) == 1 && match_key(crl, key) != KEY_OTHER;
+        is_listed = X509_CRL_get0_by_cert(crl, &entry, anchor) == 1 &&
+                    tls_crls_match_key(crl, key) != TLS_KEY_OTHER;
     }
     return is_listed && X509_self_signed(anchor, 0) != 1;
 }
@@ -905,13 +628,13 @@ static bool
 has_unsigned_list(const struct tls_bundle *bundle, X509 *issuer)
 {
     struct wall now = tls_files_now();
-    int index = find_crl(bundle, X509_get_subject_name(issuer), NULL, NULL, now);
+    int index = tls_crls_find(bundle, X509_get_subject_name(issuer), NULL, NULL, now);
     /* A list that a known key has signed is whole, also if it is that of another authority with this name. */
     return index >= 0 && bundle->summaries[index].signer == NULL &&
            bundle->summaries[index].item.end.ns > now.ns &&
            X509_CRL_get_ext_by_NID(
                sk_X509_CRL_value(bundle->crls, index), NID_authority_key_identifier, -1) < 0 &&
-           !is_signed_by(bundle, index, X509_get0_pubkey(issuer));
+           !tls_crls_is_signed_by(bundle, index, X509_get0_pubkey(issuer));
 }
 
 int

@@ -1,0 +1,272 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tls_crls.c - see tls_crls.h. */
+#include "host/tls/tls_crls.h"
+
+#include <string.h>
+
+#include <openssl/x509v3.h>
+
+#include "host/tls/tls_crl_scope.h"
+
+static bool
+is_valid(const struct tls_item *item, struct wall now)
+{
+    return item->start.ns <= now.ns && now.ns < item->end.ns;
+}
+
+bool
+tls_crls_is_signed_by(const struct tls_bundle *bundle, int index, EVP_PKEY *key)
+{
+    struct tls_crl_summary *summary = &bundle->summaries[index];
+    if (key != NULL && summary->signer != NULL && EVP_PKEY_eq(summary->signer, key) == 1) {
+        return true;
+    }
+    if (key == NULL || (summary->wrong_key != NULL && EVP_PKEY_eq(summary->wrong_key, key) == 1)) {
+        return false;
+    }
+    bool is_signed = X509_CRL_verify(sk_X509_CRL_value(bundle->crls, index), key) == 1;
+    EVP_PKEY **known = is_signed ? &summary->signer : &summary->wrong_key;
+    EVP_PKEY_free(*known);
+    *known = EVP_PKEY_up_ref(key) == 1 ? key : NULL;
+    return is_signed;
+}
+
+enum tls_key_match
+tls_crls_match_key(const X509_CRL *crl, const ASN1_OCTET_STRING *key_id)
+{
+    AUTHORITY_KEYID *named = X509_CRL_get_ext_d2i(crl, NID_authority_key_identifier, NULL, NULL);
+    enum tls_key_match match = TLS_KEY_UNKNOWN;
+    if (named != NULL && named->keyid != NULL && key_id != NULL) {
+        match = ASN1_OCTET_STRING_cmp(named->keyid, key_id) == 0 ? TLS_KEY_SAME : TLS_KEY_OTHER;
+    }
+    AUTHORITY_KEYID_free(named);
+    return match;
+}
+
+/* Whether OpenSSL prefers list `a` to list `b`, which have both begun: a valid one comes first, and then the newer one. */
+static bool
+is_preferred(const struct tls_item *a, const struct tls_item *b, struct wall now)
+{
+    return is_valid(a, now) != is_valid(b, now) ? is_valid(a, now) : a->start.ns > b->start.ns;
+}
+
+/* Whether both lists name their issuer's key, and the identifiers differ. */
+static bool
+name_other_keys(const X509_CRL *a, const X509_CRL *b)
+{
+    AUTHORITY_KEYID *of_a = X509_CRL_get_ext_d2i(a, NID_authority_key_identifier, NULL, NULL);
+    bool differ = of_a != NULL && tls_crls_match_key(b, of_a->keyid) == TLS_KEY_OTHER;
+    AUTHORITY_KEYID_free(of_a);
+    return differ;
+}
+
+int
+tls_crls_find(const struct tls_bundle *bundle, const X509_NAME *issuer, EVP_PKEY *key,
+    const X509_CRL *like, struct wall now)
+{
+    int best = -1;
+    for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
+        const struct tls_item *item = &bundle->summaries[i].item;
+        const X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
+        if (X509_NAME_cmp(X509_CRL_get_issuer(crl), issuer) == 0 && item->start.ns <= now.ns &&
+            (like == NULL || !tls_crl_scope_differs(like, crl)) &&
+            (best < 0 || is_preferred(item, &bundle->summaries[best].item, now)) &&
+            (key != NULL ? tls_crls_is_signed_by(bundle, i, key)
+                         : like == NULL || !name_other_keys(like, crl))) {
+            best = i;
+        }
+    }
+    return best;
+}
+
+bool
+tls_crls_is_awaited(const struct tls_bundle *bundle, int index, struct wall now)
+{
+    if (bundle->summaries[index].item.start.ns <= now.ns) {
+        return false;
+    }
+    const X509_CRL *crl = sk_X509_CRL_value(bundle->crls, index);
+    int present =
+        tls_crls_find(bundle, X509_CRL_get_issuer(crl), bundle->summaries[index].signer, crl, now);
+    return present < 0 || bundle->summaries[present].item.end.ns <= now.ns;
+}
+
+/* ---- The lists for a certificate ---- */
+
+/* Whether list `i` of `a` and list `j` of `b` are of one issuer and key, as far as that is known. */
+static bool
+are_of_one_issuer(const struct tls_bundle *a, int i, const struct tls_bundle *b, int j)
+{
+    const X509_CRL *of_a = sk_X509_CRL_value(a->crls, i);
+    const X509_CRL *of_b = sk_X509_CRL_value(b->crls, j);
+    EVP_PKEY *key = a->summaries[i].signer;
+    return X509_NAME_cmp(X509_CRL_get_issuer(of_a), X509_CRL_get_issuer(of_b)) == 0 &&
+           (key != NULL ? tls_crls_is_signed_by(b, j, key) : !name_other_keys(of_a, of_b));
+}
+
+static bool
+is_list_for(const struct tls_bundle *bundle, int index, const X509_NAME *issuer, X509 *certificate)
+{
+    const X509_CRL *crl = sk_X509_CRL_value(bundle->crls, index);
+    return X509_NAME_cmp(X509_CRL_get_issuer(crl), issuer) == 0 &&
+           (certificate == NULL || tls_crl_scope_covers(crl, certificate));
+}
+
+/* A stand-in yields to a valid list of the file for `certificate`, since OpenSSL could prefer it even after its end. */
+static bool
+has_yielded(const struct tls_bundle *bundle, int index, X509 *certificate)
+{
+    const X509_NAME *issuer = X509_CRL_get_issuer(sk_X509_CRL_value(bundle->crls, index));
+    for (int i = 0; bundle->summaries[index].is_stand_in && i < sk_X509_CRL_num(bundle->crls);
+         i++) {
+        if (!bundle->summaries[i].is_stand_in &&
+            is_valid(&bundle->summaries[i].item, tls_files_now()) &&
+            is_list_for(bundle, i, issuer, certificate) &&
+            are_of_one_issuer(bundle, index, bundle, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The lists of `issuer` that cover `certificate`; NULL: all of that issuer. The result is NULL without memory. */
+static STACK_OF(X509_CRL) *
+    collect_lists(const struct tls_bundle *bundle, const X509_NAME *issuer, X509 *certificate)
+{
+    STACK_OF(X509_CRL) *lists = sk_X509_CRL_new_reserve(NULL, sk_X509_CRL_num(bundle->crls));
+    for (int i = 0; lists != NULL && i < sk_X509_CRL_num(bundle->crls); i++) {
+        X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
+        if (is_list_for(bundle, i, issuer, certificate) && !has_yielded(bundle, i, certificate)) {
+            CHECK(X509_CRL_up_ref(crl) == 1 && sk_X509_CRL_push(lists, crl) > 0);
+        }
+    }
+    return lists;
+}
+
+STACK_OF(X509_CRL) * tls_crls_offer(const X509_STORE_CTX *check, const X509_NAME *issuer)
+{
+    const struct tls_bundle *bundle = X509_STORE_get_ex_data(X509_STORE_CTX_get0_store(check), 0);
+    X509 *certificate = X509_STORE_CTX_get_current_cert(check);
+    STACK_OF(X509_CRL) *lists =
+        X509_self_signed(certificate, 0) == 1 ? NULL : collect_lists(bundle, issuer, certificate);
+    if (sk_X509_CRL_num(lists) > 0) {
+        return lists;
+    }
+    sk_X509_CRL_free(lists);
+    return collect_lists(bundle, issuer, NULL);
+}
+
+/* ---- Lists of an earlier file ---- */
+
+void
+tls_crls_clear_summary(struct tls_crl_summary *summary)
+{
+    X509_CRL_free(summary->dates);
+    EVP_PKEY_free(summary->signer);
+    EVP_PKEY_free(summary->wrong_key);
+}
+
+/* Append a list of `previous`. false: no memory, and nothing has changed. */
+static bool
+add_stand_in(struct tls_bundle *bundle, const struct tls_bundle *previous, int index)
+{
+    X509_CRL *crl = sk_X509_CRL_value(previous->crls, index);
+    struct tls_crl_summary summary = previous->summaries[index];
+    size_t count = (size_t)sk_X509_CRL_num(bundle->crls);
+    struct tls_crl_summary *summaries =
+        OPENSSL_realloc(bundle->summaries, (count + 1) * sizeof(summary));
+    bundle->summaries = summaries != NULL ? summaries : bundle->summaries;
+    if (summaries == NULL || sk_X509_CRL_push(bundle->crls, crl) <= 0) {
+        return false;
+    }
+    CHECK(X509_CRL_up_ref(crl) == 1 && X509_CRL_up_ref(summary.dates) == 1);
+    CHECK(summary.signer == NULL || EVP_PKEY_up_ref(summary.signer) == 1);
+    summary.wrong_key = NULL;
+    summary.is_stand_in = true;
+    summaries[count] = summary;
+    return true;
+}
+
+static void
+remove_list(struct tls_bundle *bundle, int index)
+{
+    X509_CRL_free(sk_X509_CRL_delete(bundle->crls, index));
+    tls_crls_clear_summary(&bundle->summaries[index]);
+    memmove(&bundle->summaries[index], &bundle->summaries[index + 1],
+        (size_t)(sk_X509_CRL_num(bundle->crls) - index) * sizeof(*bundle->summaries));
+}
+
+/* Whether the list `old` of `previous` stays: a list of its issuer is awaited, and the file has neither it nor a valid one of its scope. */
+static bool
+must_stand_in(
+    const struct tls_bundle *bundle, const struct tls_bundle *previous, int old, struct wall now)
+{
+    const X509_CRL *crl = sk_X509_CRL_value(previous->crls, old);
+    bool is_needed = false;
+    for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
+        const struct tls_crl_summary *summary = &bundle->summaries[i];
+        const X509_CRL *other = sk_X509_CRL_value(bundle->crls, i);
+        if (!are_of_one_issuer(bundle, i, previous, old)) {
+            continue;
+        }
+        if (strcmp(summary->item.fingerprint, previous->summaries[old].item.fingerprint) == 0 ||
+            (!summary->is_stand_in && is_valid(&summary->item, now) &&
+                tls_crl_scope_is_same(crl, other))) {
+            return false;
+        }
+        is_needed = is_needed || summary->is_awaited;
+    }
+    return is_needed && previous->summaries[old].item.start.ns <= now.ns;
+}
+
+/* Whether the list at `index` is awaited, and its issuer has stand-ins but no valid list in the file. */
+static bool
+is_replaced_by_stand_ins(const struct tls_bundle *bundle, int index, struct wall now)
+{
+    bool has_stand_in = false;
+    for (int i = 0; bundle->summaries[index].is_awaited && i < sk_X509_CRL_num(bundle->crls); i++) {
+        const struct tls_crl_summary *summary = &bundle->summaries[i];
+        if (are_of_one_issuer(bundle, index, bundle, i)) {
+            if (!summary->is_stand_in && is_valid(&summary->item, now)) {
+                return false;
+            }
+            has_stand_in = has_stand_in || summary->is_stand_in;
+        }
+    }
+    return has_stand_in;
+}
+
+bool
+tls_crls_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous, struct wall now)
+{
+    int count = sk_X509_CRL_num(bundle->crls);
+    bool changed = false;
+    for (int i = 0; i < count; i++) {
+        bundle->summaries[i].is_awaited = tls_crls_is_awaited(bundle, i, now);
+    }
+    for (int old = 0; old < sk_X509_CRL_num(previous->crls); old++) {
+        changed |= must_stand_in(bundle, previous, old, now) && add_stand_in(bundle, previous, old);
+    }
+    for (int i = count - 1; i >= 0; i--) {
+        if (is_replaced_by_stand_ins(bundle, i, now)) {
+            remove_list(bundle, i);
+        }
+    }
+    return changed;
+}
+
+void
+tls_crls_inherit_refusals(
+    struct tls_bundle *bundle, const struct tls_bundle *previous, struct wall now)
+{
+    for (int before = 0; before < sk_X509_CRL_num(previous->crls); before++) {
+        const struct tls_crl_summary *known = &previous->summaries[before];
+        const X509_CRL *crl = sk_X509_CRL_value(previous->crls, before);
+        int newest = known->has_refused
+                         ? tls_crls_find(bundle, X509_CRL_get_issuer(crl), known->signer, crl, now)
+                         : -1;
+        if (newest >= 0 && bundle->summaries[newest].item.end.ns <= now.ns) {
+            bundle->summaries[newest].has_refused = true;
+        }
+    }
+}
