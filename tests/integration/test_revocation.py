@@ -413,9 +413,32 @@ class RevocationLists(PartnersCase):
                 self.assertTrue(self.admits())
         silent = make(-60, f"fullname={URL}2")
         self.root.revoke("eu-1")
+        self.root.issue("eu-2")
         for lists in (make(-120, f"fullname={URL}") + silent, make(3600, f"fullname={URL}3")):
             self.use(lists)
-            self.assertFalse(self.admits())
+            self.assertEqual((self.admits(), self.admits("eu-2")), (False, True))
+
+    def test_a_future_list_goes_on_revoking_when_its_predecessor_leaves_the_file(self):
+        present = self.root.make_list()
+        self.root.revoke("eu-1")
+        self.root.issue("eu-2")
+        future = self.root.make_list(3600)
+        for lists in (present + future, future, future):
+            self.use(lists)
+            self.assertEqual((self.admits(), self.admits("eu-2")), (False, True))
+
+    def test_the_list_of_a_retired_key_succeeds_none_of_the_present_key(self):
+        self.ca["ap"].sign("retired", ["basicConstraints=critical,CA:TRUE"], -400, DAY, "/CN=eu-ca")
+        retired = Authority(self.world, "retired").make_list(-DAY)
+        for start in (-60, 3600):
+            self.use(retired + self.root.make_list(start))
+            self.assertTrue(self.admits())
+
+    def test_an_expired_list_does_not_stay_beside_a_valid_one(self):
+        self.use(self.root.make_list(-120, -60) + self.ca["ap"].make_list())
+        self.assertFalse(self.admits())
+        self.use(self.root.make_list(extensions=point(f"fullname={URL}")) + self.root.make_list(3600, extensions=point(f"fullname={URL}2")))
+        self.assertEqual((self.admits(), self.us.get_json("/v1/certificates")["ending"]), (True, []))
 
     def test_a_removed_list_without_a_scope_does_not_return_beside_a_valid_one(self):
         self.partner("eu-1")

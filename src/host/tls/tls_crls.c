@@ -99,9 +99,12 @@ are_of_one_issuer(const struct tls_bundle *a, int i, const struct tls_bundle *b,
 {
     const X509_CRL *of_a = sk_X509_CRL_value(a->crls, i);
     const X509_CRL *of_b = sk_X509_CRL_value(b->crls, j);
-    EVP_PKEY *key = a->summaries[i].signer;
-    return X509_NAME_cmp(X509_CRL_get_issuer(of_a), X509_CRL_get_issuer(of_b)) == 0 &&
-           (key != NULL ? tls_crls_is_signed_by(b, j, key) : !name_other_keys(of_a, of_b));
+    if (X509_NAME_cmp(X509_CRL_get_issuer(of_a), X509_CRL_get_issuer(of_b)) != 0) {
+        return false;
+    }
+    return a->summaries[i].signer != NULL   ? tls_crls_is_signed_by(b, j, a->summaries[i].signer)
+           : b->summaries[j].signer != NULL ? tls_crls_is_signed_by(a, i, b->summaries[j].signer)
+                                            : !name_other_keys(of_a, of_b);
 }
 
 static bool
@@ -196,27 +199,41 @@ remove_list(struct tls_bundle *bundle, int index)
         (size_t)(sk_X509_CRL_num(bundle->crls) - index) * sizeof(*bundle->summaries));
 }
 
-/* Whether the list `old` of `previous` stays: a list of its issuer is awaited, and the file has neither it nor a valid one of its scope. */
+static bool
+has_list(const struct tls_bundle *bundle, const struct tls_item *list)
+{
+    for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
+        if (strcmp(bundle->summaries[i].item.fingerprint, list->fingerprint) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Whether the list `old` of `previous` stays: a list of its issuer is awaited, and no valid one in the file succeeds it. Any of
+ * them succeeds an expired list.
+ */
 static bool
 must_stand_in(
     const struct tls_bundle *bundle, const struct tls_bundle *previous, int old, struct wall now)
 {
     const X509_CRL *crl = sk_X509_CRL_value(previous->crls, old);
+    const struct tls_item *item = &previous->summaries[old].item;
     bool is_needed = false;
     for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
         const struct tls_crl_summary *summary = &bundle->summaries[i];
-        const X509_CRL *other = sk_X509_CRL_value(bundle->crls, i);
-        if (!are_of_one_issuer(bundle, i, previous, old)) {
+        if (summary->is_stand_in || !are_of_one_issuer(bundle, i, previous, old)) {
             continue;
         }
-        if (strcmp(summary->item.fingerprint, previous->summaries[old].item.fingerprint) == 0 ||
-            (!summary->is_stand_in && is_valid(&summary->item, now) &&
-                tls_crl_scope_is_same(crl, other))) {
+        if (is_valid(&summary->item, now) &&
+            (!is_valid(item, now) ||
+                tls_crl_scope_is_same(crl, sk_X509_CRL_value(bundle->crls, i)))) {
             return false;
         }
         is_needed = is_needed || summary->is_awaited;
     }
-    return is_needed && previous->summaries[old].item.start.ns <= now.ns;
+    return is_needed && item->start.ns <= now.ns && !has_list(bundle, item);
 }
 
 /* Whether the list at `index` is awaited, and its issuer has stand-ins but no valid list in the file. */
@@ -248,7 +265,9 @@ tls_crls_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous, s
         changed |= must_stand_in(bundle, previous, old, now) && add_stand_in(bundle, previous, old);
     }
     for (int i = count - 1; i >= 0; i--) {
-        if (is_replaced_by_stand_ins(bundle, i, now)) {
+        /* A list that was there before revokes already, and must go on. */
+        if (is_replaced_by_stand_ins(bundle, i, now) &&
+            !has_list(previous, &bundle->summaries[i].item)) {
             remove_list(bundle, i);
         }
     }
