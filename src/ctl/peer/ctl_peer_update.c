@@ -89,8 +89,8 @@ peering_update(struct peering *peer)
         (void)printf(
             ctl_flag(peer->own, "keep_authorities")
                 ? "%s will trust this authority beside the present ones.\nWhen all "
-                  "partners have accepted, give each of your bridges a certificate of it, "
-                  "and repeat this command (docs/tasks/certificates.md).\n"
+                  "partners have accepted, each of your bridges needs a certificate of it. "
+                  "Then repeat this command (docs/tasks/certificates.md).\n"
                 : "%s will trust this authority alone.\nIt should accept only when each of "
                   "your bridges uses a certificate under this authority.\n",
             name);
