@@ -178,6 +178,26 @@ class TrustOfLinks(PartnersCase):
 
 
 class TrustOverTime(PartnersCase):
+    def test_an_issuer_that_is_trusted_without_its_root_counts_only_while_it_is_valid(self):
+        hub = self.hub(self.link("eu"))
+        for name, start, end, is_admitted in (("valid", -DAY, DAY, True), ("expired", -2 * DAY, -DAY, False), ("future", DAY, 2 * DAY, False)):
+            with self.subTest(name):
+                issuer = Authority(self.world, name, self.ca["eu"], start, end)
+                issuer.issue("eu-1")
+                issuer.replace("eu-ca.new.pem", issuer.text() + self.ca["ap"].text())
+                hub.config["links"][0]["ca_file"] = "eu-ca.new.pem"
+                self.reload(hub)
+                self.assertEqual(not isinstance(tls_peer.dial(self.world, self.port, "eu-1"), OSError), is_admitted)
+
+    def test_a_link_closes_at_the_end_of_an_issuer_that_is_trusted_without_its_root(self):
+        issuer = Authority(self.world, "short", self.ca["eu"], end=10)
+        issuer.issue("eu-1")
+        hub = self.hub(self.link("eu", ca_file="short.pem"))
+        self.partner("eu-1")
+        hub.await_link("eu")
+        await_that("the link is not up", lambda: hub.link("eu")["state"] != "up", 60)
+        hub.await_fact("link.rejected", reason="certificate has expired")
+
     def test_an_issuer_that_is_not_valid_yet_is_named(self):
         hub = self.hub(self.link("eu"))
         Authority(self.world, "later", self.ca["us"], start=DAY).issue("us-1")

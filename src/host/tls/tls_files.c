@@ -520,9 +520,31 @@ tls_files_is_later_copy(X509 *candidate, X509 *certificate)
            ASN1_TIME_compare(X509_get0_notAfter(candidate), X509_get0_notAfter(certificate)) > 0;
 }
 
+/*
+ * OpenSSL's check of signatures and dates, which skips an anchor that is no root unless partial chains are allowed. The flag is set
+ * only now: while the chain is built, it would end it at an intermediate authority whose root is trusted too.
+ */
+static int
+verify_with_anchor(X509_STORE_CTX *check)
+{
+    X509_STORE_CTX *plain = X509_STORE_CTX_new();
+    X509_STORE_CTX_verify_fn verify =
+        plain != NULL && X509_STORE_CTX_init(plain, NULL, NULL, NULL) == 1
+            ? X509_STORE_CTX_get_verify(plain)
+            : NULL;
+    X509_STORE_CTX_free(plain);
+    if (verify == NULL) {
+        X509_STORE_CTX_set_error(check, X509_V_ERR_OUT_OF_MEM);
+        return 0;
+    }
+    X509_STORE_CTX_set_flags(check, X509_V_FLAG_PARTIAL_CHAIN);
+    return verify(check);
+}
+
 bool
 tls_files_trust(X509_STORE *store, STACK_OF(X509) * list)
 {
+    X509_STORE_set_verify(store, verify_with_anchor);
     for (int i = 0; i < sk_X509_num(list); i++) {
         X509 *authority = sk_X509_value(list, i);
         if ((!has_issuer(list, authority) && !trust_alone(authority)) ||

@@ -54,7 +54,7 @@ MUST_CHECK EVP_PKEY *tls_files_read_key(const char *path, struct reason *reason)
 
 /*
  * Trust each of `list`, which keeps its own references. An intermediate authority whose issuer is not in the list is
- * trusted by itself. false: no memory.
+ * trusted by itself, while it is valid. false: no memory.
  */
 MUST_CHECK bool tls_files_trust(X509_STORE *store, STACK_OF(X509) * list);
 
