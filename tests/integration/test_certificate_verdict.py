@@ -203,7 +203,7 @@ class Trust(InitCase):
             self.addCleanup(host.start().end)
         await_that("both issuers are named", lambda: "its issuer is CN=other-issuer, and ours is CN=issuer" in first.ctl("links --all", 2))
         self.assertNotIn("start it", first.ctl("links --all", 2))
-        await_that("the sibling logs the cause", lambda: "siblings need the same issuing authority; mpregctl doctor on the other bridge" in second.text())
+        await_that("the sibling logs the cause", lambda: "siblings need the same issuing authority and fitting names; mpregctl doctor on the other bridge" in second.text())
         self.assertIn("its issuer is CN=other-issuer", " ".join(first.shell("mpregctl doctor || true").split()))
 
 

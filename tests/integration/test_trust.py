@@ -177,6 +177,12 @@ class TrustOfLinks(PartnersCase):
                 self.assertNotIn("sesame", done.stderr)
 
 
+class SharedIdentity(PartnersCase):
+    def test_an_identity_that_names_the_federation_of_another_link_causes_a_warning(self):
+        hub = self.hub(self.link("ap", ca_file="eu-ca.pem", identity="spiffe://mpreg/federation/eu/bridge/eu-1"), self.link("eu"))
+        hub.await_fact("certificate.shared_trust", reason="federations eu and ap have the same identity")
+
+
 class TrustOverTime(PartnersCase):
     def test_an_issuer_that_is_trusted_without_its_root_counts_only_while_it_is_valid(self):
         hub = self.hub(self.link("eu"))

@@ -86,7 +86,8 @@ alert_advice(int alert)
 {
     switch (alert) {
     case SSL_AD_CERTIFICATE_EXPIRED:
-        return "our certificate has expired, or the other end's clock is wrong";
+        return "our certificate has expired, or an issuer of it has, or the other end's clock is "
+               "wrong";
     case SSL_AD_BAD_CERTIFICATE:
         return "bad certificate: ours, or its revocation list, may not be valid yet by the other "
                "end's clock; --check finds other causes";

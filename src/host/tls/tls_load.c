@@ -269,16 +269,28 @@ find_leftover_trust(struct tls_context *context, const struct tls_link *sharing)
     }
 }
 
-/* Warn if two partners have the same `identity`, and their files have an authority in common. */
+/* Whether a certificate with the `identity` of `link` fits `other` too, by that link's own `identity` or by its federation. */
+static bool
+fits_other(
+    const struct tls_context *context, const struct tls_link *link, const struct tls_link *other)
+{
+    const char *identity = link->settings->identity;
+    return other->settings->identity != NULL
+               ? strcasecmp(other->settings->identity, identity) == 0
+               : tls_identity_matches(span_from_text(context->settings.identity),
+                     span_from_text(other->settings->federation), span_from_text(identity));
+}
+
+/* Warn if two partners have the same identity, and their files have an authority in common. */
 static bool
 find_shared_identity(struct tls_context *context)
 {
     for (size_t i = 0; i < context->settings.link_count; i++) {
         const struct tls_link *link = &context->links[i];
-        for (const struct tls_link *other = context->links;
-             link->settings->identity != NULL && other < link; other++) {
-            if (other->settings->identity != NULL &&
-                strcasecmp(other->settings->identity, link->settings->identity) == 0 &&
+        for (size_t j = 0; link->settings->identity != NULL && j < context->settings.link_count;
+             j++) {
+            const struct tls_link *other = &context->links[j];
+            if ((j < i || other->settings->identity == NULL) && fits_other(context, link, other) &&
                 !tls_same_text(other->settings->federation, link->settings->federation) &&
                 have_common_authority(
                     tls_bundle_of(context, other), tls_bundle_of(context, link), true)) {

@@ -44,12 +44,14 @@ static const struct paper_case {
         "the other end refused with TLS alert 48: it does not trust the authority of our "
         "certificate" },
     { "expired dialer", "old", "ca", "eu-1", "ca", "eu",
-        "the other end refused with TLS alert 45: our certificate has expired, or the other end's "
+        "the other end refused with TLS alert 45: our certificate has expired, or an issuer of it "
+        "has, or the other end's "
         "clock is wrong",
         "certificate verify failed: certificate has expired" },
     { "expired acceptor", "us-1", "ca", "old", "ca", "eu",
         "certificate verify failed: certificate has expired",
-        "the other end refused with TLS alert 45: our certificate has expired, or the other end's "
+        "the other end refused with TLS alert 45: our certificate has expired, or an issuer of it "
+        "has, or the other end's "
         "clock is wrong" },
     { "dialer without URI", "nameless", "ca", "eu-1", "ca", "eu",
         "the other end refused: certificate names no federation: URI (none) does not match",

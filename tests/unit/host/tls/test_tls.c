@@ -543,9 +543,11 @@ static const struct verdict_case {
         "unable to get local issuer certificate",
         "48: it does not trust the authority of our certificate" },
     { "expired dialer", "old", "ca", "us-1", "ca", NULL, 1, "certificate has expired",
-        "45: our certificate has expired, or the other end's clock is wrong" },
+        "45: our certificate has expired, or an issuer of it has, or the other end's clock is "
+        "wrong" },
     { "expired acceptor", "us-1", "ca", "old", "ca", NULL, 0, "certificate has expired",
-        "45: our certificate has expired, or the other end's clock is wrong" },
+        "45: our certificate has expired, or an issuer of it has, or the other end's clock is "
+        "wrong" },
     { "revoked dialer", "eu-1", "ca", "us-1", "ca", "list", 1, "certificate revoked",
         "44: our certificate is revoked" },
     { "authority without a list", "rogue", "ca", "us-1", "both", "list", 1,
