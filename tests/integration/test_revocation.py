@@ -423,7 +423,7 @@ class RevocationLists(PartnersCase):
         self.root.revoke("eu-1")
         self.root.issue("eu-2")
         future = self.root.make_list(3600)
-        for lists in (present + future, future, future):
+        for lists in (present + future, future, self.root.make_list(3700)):
             self.use(lists)
             self.assertEqual((self.admits(), self.admits("eu-2")), (False, True))
 

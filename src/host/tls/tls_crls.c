@@ -236,6 +236,20 @@ must_stand_in(
     return is_needed && item->start.ns <= now.ns && !has_list(bundle, item);
 }
 
+/* Whether `previous` has a list of the issuer of the list at `index` that has not begun. Such a list revokes already. */
+static bool
+had_future_list(
+    const struct tls_bundle *bundle, int index, const struct tls_bundle *previous, struct wall now)
+{
+    for (int old = 0; old < sk_X509_CRL_num(previous->crls); old++) {
+        if (previous->summaries[old].item.start.ns > now.ns &&
+            are_of_one_issuer(bundle, index, previous, old)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether the list at `index` is awaited, and its issuer has stand-ins but no valid list in the file. */
 static bool
 is_replaced_by_stand_ins(const struct tls_bundle *bundle, int index, struct wall now)
@@ -265,9 +279,8 @@ tls_crls_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous, s
         changed |= must_stand_in(bundle, previous, old, now) && add_stand_in(bundle, previous, old);
     }
     for (int i = count - 1; i >= 0; i--) {
-        /* A list that was there before revokes already, and must go on. */
         if (is_replaced_by_stand_ins(bundle, i, now) &&
-            !has_list(previous, &bundle->summaries[i].item)) {
+            !had_future_list(bundle, i, previous, now)) {
             remove_list(bundle, i);
         }
     }
