@@ -3,6 +3,7 @@
 import os
 import socket
 import subprocess
+from pathlib import Path
 
 import tls_peer
 from authority import DAY, Authority
@@ -184,24 +185,38 @@ class SharedIdentity(PartnersCase):
 
 
 class TrustOverTime(PartnersCase):
+    def trust_issuer_alone(self):
+        """Returns the hub, and a function that puts copies of eu's issuer into its ca_file, each valid from `start` to `end`."""
+        def use_copies(*periods):
+            text = self.ca["ap"].text()
+            for start, end in periods:
+                self.ca["eu"].sign("copy", ["basicConstraints=critical,CA:TRUE"], start, end, "/CN=issuer", "issuer.key")
+                text += Path(self.world.path("copy.pem")).read_text(encoding="ascii")
+            issuer.replace("alone.pem", text)
+            self.reload(hub)
+        issuer = Authority(self.world, "issuer", self.ca["eu"])
+        issuer.issue("eu-1")
+        issuer.replace("alone.pem", issuer.text())
+        hub = self.hub(self.link("eu", ca_file="alone.pem"))
+        return hub, use_copies
+
     def test_an_issuer_that_is_trusted_without_its_root_counts_only_while_it_is_valid(self):
-        hub = self.hub(self.link("eu"))
-        for name, start, end, is_admitted in (("valid", -DAY, DAY, True), ("expired", -2 * DAY, -DAY, False), ("future", DAY, 2 * DAY, False)):
-            with self.subTest(name):
-                issuer = Authority(self.world, name, self.ca["eu"], start, end)
-                issuer.issue("eu-1")
-                issuer.replace("eu-ca.new.pem", issuer.text() + self.ca["ap"].text())
-                hub.config["links"][0]["ca_file"] = "eu-ca.new.pem"
-                self.reload(hub)
-                self.assertEqual(not isinstance(tls_peer.dial(self.world, self.port, "eu-1"), OSError), is_admitted)
+        _, use_copies = self.trust_issuer_alone()
+        expired, valid, future = (-2 * DAY, -DAY), (-DAY, DAY), (DAY, 2 * DAY)
+        # A future copy keeps its valid predecessor in use.
+        for periods, alert in (([expired], "EXPIRED"), ([future], "BAD_CERTIFICATE"), ([expired, valid], None), ([future], None), ([expired], "EXPIRED")):
+            with self.subTest(periods):
+                use_copies(*periods)
+                result = tls_peer.dial(self.world, self.port, "eu-1")
+                self.assertEqual(isinstance(result, OSError), alert is not None, result)
+                self.assertIn(alert or "", str(result))
 
     def test_a_link_closes_at_the_end_of_an_issuer_that_is_trusted_without_its_root(self):
-        issuer = Authority(self.world, "short", self.ca["eu"], end=10)
-        issuer.issue("eu-1")
-        hub = self.hub(self.link("eu", ca_file="short.pem"))
+        hub, use_copies = self.trust_issuer_alone()
         self.partner("eu-1")
         hub.await_link("eu")
-        await_that("the link is not up", lambda: hub.link("eu")["state"] != "up", 60)
+        use_copies((-DAY, 3))
+        await_that("the link is not up", lambda: hub.link("eu")["state"] != "up")
         hub.await_fact("link.rejected", reason="certificate has expired")
 
     def test_an_issuer_that_is_not_valid_yet_is_named(self):

@@ -501,6 +501,24 @@ has_begun_authority(const struct tls_bundle *bundle, struct wall now)
     return false;
 }
 
+/* Whether the file has copies of `authority`, with its name and key, that have not begun, and no valid one. */
+static bool
+awaits_copy(const struct tls_bundle *bundle, X509 *authority, struct wall now)
+{
+    bool has_future = false;
+    for (int i = 0; i < sk_X509_num(bundle->authorities); i++) {
+        X509 *copy = sk_X509_value(bundle->authorities, i);
+        if (X509_subject_name_cmp(copy, authority) == 0 && !tls_chain_has_expired(copy, now) &&
+            X509_PUBKEY_eq(X509_get_X509_PUBKEY(copy), X509_get_X509_PUBKEY(authority)) == 1) {
+            if (tls_files_time(X509_get0_notBefore(copy)).ns <= now.ns) {
+                return false;
+            }
+            has_future = true;
+        }
+    }
+    return has_future;
+}
+
 void
 tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous, struct wall now)
 {
@@ -515,6 +533,12 @@ tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous,
                    has_begun_authority(previous, now) &&
                    X509_add_certs(bundle->authorities, previous->authorities,
                        X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP) == 1;
+    for (int i = 0; i < sk_X509_num(previous->authorities); i++) {
+        X509 *authority = sk_X509_value(previous->authorities, i);
+        changed |= awaits_copy(bundle, authority, now) &&
+                   X509_add_cert(bundle->authorities, authority,
+                       X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP) == 1;
+    }
     changed |= tls_crls_inherit(bundle, previous, now);
     if (changed) {
         (void)summarize_all(bundle, now);
