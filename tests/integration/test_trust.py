@@ -183,6 +183,10 @@ class SharedIdentity(PartnersCase):
         hub = self.hub(self.link("ap", ca_file="eu-ca.pem", identity="spiffe://mpreg/federation/eu/bridge/eu-1"), self.link("eu"))
         hub.await_fact("certificate.shared_trust", reason="federations eu and ap have the same identity")
 
+    def test_it_causes_none_if_that_link_accepts_only_another_bridge(self):
+        hub = self.hub(self.link("ap", ca_file="eu-ca.pem", identity="spiffe://mpreg/federation/eu/bridge/x"), self.link("eu", bridge="eu-1"))
+        self.assertEqual(hub.facts("certificate.shared_trust"), [])
+
 
 class TrustOverTime(PartnersCase):
     def trust_issuer_alone(self):

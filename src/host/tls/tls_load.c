@@ -274,11 +274,16 @@ static bool
 fits_other(
     const struct tls_context *context, const struct tls_link *link, const struct tls_link *other)
 {
+    const struct tls_link_settings *expected = other->settings;
     const char *identity = link->settings->identity;
-    return other->settings->identity != NULL
-               ? strcasecmp(other->settings->identity, identity) == 0
-               : tls_identity_matches(span_from_text(context->settings.identity),
-                     span_from_text(other->settings->federation), span_from_text(identity));
+    struct tls_identity named;
+    if (expected->identity != NULL) {
+        return strcasecmp(expected->identity, identity) == 0;
+    }
+    return tls_identity_federation(
+               span_from_text(context->settings.identity), span_from_text(identity), &named) &&
+           tls_same_text(expected->federation, named.federation) &&
+           (expected->bridge == NULL || tls_same_text(expected->bridge, named.bridge));
 }
 
 /* Warn if two partners have the same identity, and their files have an authority in common. */
