@@ -535,7 +535,7 @@ tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous,
                        X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP) == 1;
     for (int i = 0; i < sk_X509_num(previous->authorities); i++) {
         X509 *authority = sk_X509_value(previous->authorities, i);
-        changed |= awaits_copy(bundle, authority, now) &&
+        changed |= !tls_chain_has_expired(authority, now) && awaits_copy(bundle, authority, now) &&
                    X509_add_cert(bundle->authorities, authority,
                        X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP) == 1;
     }
