@@ -63,6 +63,13 @@ class Verdict(InitCase):
             self.assertIn(f"{place}.pem cannot be verified: CN=issuer has expired", said)
         host.start().end()
 
+    def test_a_port_may_trust_an_issuer_without_its_root_until_that_expires(self):
+        good = self.issue("P-256")
+        host = self.bridge("P-256", good["L"] + good["I"])
+        for letters, has_expired in (("I", False), ("iI", False), ("i", True)):
+            self.world.write(f"{host.name}/own-authority.pem", "".join(good[letter] for letter in letters))
+            self.assertEqual("every certificate in it has expired" in self.check(host, 0), has_expired, letters)
+
     def test_a_root_that_ends_before_our_certificate_is_named_until_it_is_extended(self):
         ending = Authority(self.world, "ending", end=2 * DAY)
         host = self.company_bridge()

@@ -104,7 +104,9 @@ verify_purpose(const struct verification *work, X509_STORE *store, STACK_OF(X509
     enum chain_result result = CHAIN_INVALID;
     if (sent == NULL || check == NULL ||
         X509_STORE_CTX_init(check, store, chain->leaf, sent) != 1 ||
-        (purpose != 0 && X509_STORE_CTX_set_purpose(check, purpose) != 1)) {
+        /* Without a purpose, OpenSSL rejects an issuing authority that is trusted for TLS alone. */
+        (purpose != 0 ? X509_STORE_CTX_set_purpose(check, purpose)
+                      : X509_STORE_CTX_set_trust(check, X509_TRUST_SSL_SERVER)) != 1) {
         reason_set(reason, "no memory to verify %s", chain->files.cert_file);
     } else {
         X509_STORE_CTX_set_time(check, 0, (time_t)(work->now.ns / (int64_t)SEC_NS));
@@ -303,6 +305,18 @@ check_root(
 {
     const struct verification work = { .chain = chain, .now = now };
     STACK_OF(X509) *known = tls_files_read_certificates(ca_file, "authority file", reason);
+    bool has_valid = false;
+    for (int i = 0; i < sk_X509_num(known); i++) {
+        has_valid = has_valid || !tls_chain_has_expired(sk_X509_value(known, i), now);
+    }
+    if (known != NULL && !has_valid) {
+        reason_set(reason,
+            "authority file %s: every certificate in it has expired, so all members are refused; "
+            "get the authority's new one",
+            ca_file);
+        tls_files_free_certificates(known);
+        return false;
+    }
     bool is_unknown = known != NULL && verify(&work, known, NULL, reason) == CHAIN_UNKNOWN_ROOT;
     tls_files_free_certificates(known);
     if (is_unknown) {
