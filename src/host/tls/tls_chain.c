@@ -384,7 +384,8 @@ tls_chain_check_for_links(const struct tls_chain *chain, struct wall now, struct
         bool may_sign = (X509_get_key_usage(chain->leaf) & KU_DIGITAL_SIGNATURE) != 0;
         reason_set(reason, "certificate %s may not be used for both ends of TLS; issue it with %s",
             path,
-            may_sign ? "extendedKeyUsage serverAuth and clientAuth" : "keyUsage digitalSignature");
+            may_sign ? "extendedKeyUsage serverAuth and clientAuth, and without nsCertType"
+                     : "keyUsage digitalSignature");
         return false;
     }
     return true;
@@ -429,6 +430,9 @@ tls_chain_use(const struct tls_chain *chain, int count, SSL_CTX *context, struct
             text == NULL ? "out of memory" : text);
         if (ERR_GET_LIB(error) == ERR_LIB_SSL && ERR_GET_REASON(error) == SSL_R_CA_MD_TOO_WEAK) {
             reason_add(reason, "; have it and its issuers signed with SHA-256 or stronger");
+        } else if (ERR_GET_LIB(error) == ERR_LIB_SSL &&
+                   ERR_GET_REASON(error) == SSL_R_CA_KEY_TOO_SMALL) {
+            reason_add(reason, "; each of its issuers needs a key as strong as RSA of 2048 bits");
         }
         ERR_clear_error();
     }
