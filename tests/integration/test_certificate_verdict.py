@@ -185,6 +185,13 @@ class Trust(InitCase):
                 host.ctl("cert renew --force", 2)
                 self.assertRegex(self.root.openssl("req", "-in", host.path("us-1.csr"), "-noout", "-text"), f"Alternative Name:.*\n +{sent}\n")
 
+    def test_an_invitation_warns_of_a_certificate_that_names_two_federations(self):
+        host = self.company_bridge()
+        self.assertNotIn("several federations", host.ctl("peer invite eu --files-only --out ../invitation"))
+        names = ",".join(f"URI:spiffe://mpreg/federation/{name}/bridge/{name}-1" for name in ("ap", "us"))
+        self.use(host, self.signed(host, self.issuer, [f"subjectAltName={names}", LEAF[1]]) + self.texts["I"])
+        self.assertIn("the link stays down unless eu has", host.ctl("peer invite eu --files-only --out ../invitation"))
+
     def test_a_root_is_announced_alone_and_is_known_afterwards(self):
         host = self.company_bridge()
         host.ctl("peer invite eu --files-only --out ../invitation")

@@ -139,6 +139,13 @@ peering_find_authority(struct peering *peer, const char *far, struct reason *nam
     if (!prepare_export(peer, &files, &export)) {
         return false;
     }
+    if (far != NULL && tls_export_is_ambiguous(&export)) {
+        ctl_warn(peer->ctl,
+            "%s names several federations, so the link stays down unless %s has one of those URIs "
+            "as "
+            "`identity` in its link's file",
+            export.cert_file, far);
+    }
     if (peer->authority != NULL) {
         export.is_shared = whole_file_is_same(shared, peer->authority);
         return tls_export_own(&export, &peer->text, name, &reason) ||

@@ -8,6 +8,7 @@
 
 #include "host/tls/tls_chain.h"
 #include "host/tls/tls_identity.h"
+#include "host/tls/tls_state.h"
 
 /* Issuers of a partner's trust anchor are sent only up to this chain length, which bridges of 0.5.0 can verify. */
 #define AUTHORITIES_MAX 4
@@ -142,6 +143,23 @@ tls_export_own(
     tls_files_free_certificates(authorities);
     ERR_clear_error();
     return done;
+}
+
+bool
+tls_export_is_ambiguous(const struct tls_export *own)
+{
+    struct tls_chain chain;
+    struct tls_identity identity;
+    struct reason ignored;
+    const struct tls_chain_files files = {
+        .cert_file = own->cert_file, .key_file = own->key_file, .key_is_optional = true
+    };
+    bool is_ambiguous = tls_chain_read(&chain, &files, own->now, &ignored) &&
+                        tls_identify(TLS_IDENTITY_DEFAULT, chain.leaf, SPAN_NONE, &identity,
+                            &ignored) == TLS_IDENTITY_AMBIGUOUS;
+    tls_chain_destroy(&chain);
+    ERR_clear_error();
+    return is_ambiguous;
 }
 
 static bool

@@ -34,6 +34,9 @@ struct tls_export {
 MUST_CHECK bool tls_export_own(const struct tls_export *own, struct buf *authority,
     struct reason *name, struct reason *reason);
 
+/* Whether the certificate's URIs name several bridges or federations. A partner's link then needs an `identity`. */
+bool tls_export_is_ambiguous(const struct tls_export *own);
+
 /* How many valid authorities with different keys in `ca_file` have no valid issuer there. 0 also if it cannot be read. */
 size_t tls_export_count_roots(const char *ca_file, struct wall now);
 
