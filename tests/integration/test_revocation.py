@@ -427,6 +427,12 @@ class RevocationLists(PartnersCase):
             self.use(lists)
             self.assertEqual((self.admits(), self.admits("eu-2")), (False, True))
 
+    def test_a_future_list_without_a_scope_yields_to_a_valid_one_with_a_scope(self):
+        scope = point(f"fullname={URL}")
+        for lists in (self.root.make_list(extensions=scope) + self.root.make_list(3600, extensions=scope), self.root.make_list(3700)):
+            self.use(lists)
+            self.assertTrue(self.admits())
+
     def test_the_list_of_a_retired_key_succeeds_none_of_the_present_key(self):
         self.ca["ap"].sign("retired", ["basicConstraints=critical,CA:TRUE"], -400, DAY, "/CN=eu-ca")
         retired = Authority(self.world, "retired").make_list(-DAY)

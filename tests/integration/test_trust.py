@@ -215,6 +215,13 @@ class TrustOverTime(PartnersCase):
                 self.assertEqual(isinstance(result, OSError), alert is not None, result)
                 self.assertIn(alert or "", str(result))
 
+    def test_an_authority_that_never_began_does_not_stay_for_its_later_copy(self):
+        hub, use_copies = self.trust_issuer_alone()
+        for periods in ((-2 * DAY, -DAY), (DAY, 2 * DAY), (3 * DAY, 4 * DAY)):
+            use_copies(periods)
+        listed = [one for one in hub.get_json("/v1/certificates")["certificates"] if one["subject"] == "CN=issuer"]
+        self.assertEqual([one["days_left"] for one in listed], [3])
+
     def test_a_link_closes_at_the_end_of_an_issuer_that_is_trusted_without_its_root(self):
         hub, use_copies = self.trust_issuer_alone()
         self.partner("eu-1")

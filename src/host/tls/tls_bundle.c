@@ -490,11 +490,16 @@ tls_bundle_root_count(const struct tls_bundle *bundle)
 /* ---- Items that are not valid yet ---- */
 
 static bool
+has_begun(const X509 *certificate, struct wall now)
+{
+    return tls_files_time(X509_get0_notBefore(certificate)).ns <= now.ns;
+}
+
+static bool
 has_begun_authority(const struct tls_bundle *bundle, struct wall now)
 {
     for (int i = 0; i < sk_X509_num(bundle->authorities); i++) {
-        if (tls_files_time(X509_get0_notBefore(sk_X509_value(bundle->authorities, i))).ns <=
-            now.ns) {
+        if (has_begun(sk_X509_value(bundle->authorities, i), now)) {
             return true;
         }
     }
@@ -510,7 +515,7 @@ awaits_copy(const struct tls_bundle *bundle, X509 *authority, struct wall now)
         X509 *copy = sk_X509_value(bundle->authorities, i);
         if (X509_subject_name_cmp(copy, authority) == 0 && !tls_chain_has_expired(copy, now) &&
             X509_PUBKEY_eq(X509_get_X509_PUBKEY(copy), X509_get_X509_PUBKEY(authority)) == 1) {
-            if (tls_files_time(X509_get0_notBefore(copy)).ns <= now.ns) {
+            if (has_begun(copy, now)) {
                 return false;
             }
             has_future = true;
@@ -529,13 +534,12 @@ tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous,
     if (bundle->next_start.ns == INT64_MAX) {
         return;
     }
-    bool changed = bundle->authorities != NULL && !has_begun_authority(bundle, now) &&
-                   has_begun_authority(previous, now) &&
-                   X509_add_certs(bundle->authorities, previous->authorities,
-                       X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP) == 1;
+    bool awaits_all = bundle->authorities != NULL && !has_begun_authority(bundle, now);
+    bool changed = false;
     for (int i = 0; i < sk_X509_num(previous->authorities); i++) {
         X509 *authority = sk_X509_value(previous->authorities, i);
-        changed |= !tls_chain_has_expired(authority, now) && awaits_copy(bundle, authority, now) &&
+        changed |= has_begun(authority, now) && !tls_chain_has_expired(authority, now) &&
+                   (awaits_all || awaits_copy(bundle, authority, now)) &&
                    X509_add_cert(bundle->authorities, authority,
                        X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP) == 1;
     }
@@ -570,8 +574,7 @@ find_last_copy(const struct tls_bundle *bundle, X509 *authority, X509 *issued, s
 {
     for (int i = 0; i < sk_X509_num(bundle->authorities); i++) {
         X509 *copy = sk_X509_value(bundle->authorities, i);
-        if (tls_files_is_later_copy(copy, authority) &&
-            tls_files_time(X509_get0_notBefore(copy)).ns <= now.ns &&
+        if (tls_files_is_later_copy(copy, authority) && has_begun(copy, now) &&
             X509_check_issued(copy, issued) == X509_V_OK && !is_in_a_list(bundle, copy)) {
             authority = copy;
         }

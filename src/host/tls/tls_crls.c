@@ -115,15 +115,20 @@ is_list_for(const struct tls_bundle *bundle, int index, const X509_NAME *issuer,
            (certificate == NULL || tls_crl_scope_covers(crl, certificate));
 }
 
-/* A stand-in yields to a valid list of the file for `certificate`, since OpenSSL could prefer it even after its end. */
+/*
+ * A stand-in yields to a valid list of the file for `certificate`, and a list that has not begun yields to any valid one. OpenSSL
+ * ranks the scope above the dates.
+ */
 static bool
 has_yielded(const struct tls_bundle *bundle, int index, X509 *certificate)
 {
     const X509_NAME *issuer = X509_CRL_get_issuer(sk_X509_CRL_value(bundle->crls, index));
-    for (int i = 0; bundle->summaries[index].is_stand_in && i < sk_X509_CRL_num(bundle->crls);
-         i++) {
-        if (!bundle->summaries[i].is_stand_in &&
-            is_valid(&bundle->summaries[i].item, tls_files_now()) &&
+    struct wall now = tls_files_now();
+    bool is_future = bundle->summaries[index].item.start.ns > now.ns;
+    bool can_yield = is_future || bundle->summaries[index].is_stand_in;
+    for (int i = 0; can_yield && i < sk_X509_CRL_num(bundle->crls); i++) {
+        if ((is_future || !bundle->summaries[i].is_stand_in) &&
+            is_valid(&bundle->summaries[i].item, now) &&
             is_list_for(bundle, i, issuer, certificate) &&
             are_of_one_issuer(bundle, index, bundle, i)) {
             return true;
