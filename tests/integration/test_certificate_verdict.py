@@ -95,6 +95,15 @@ class Verdict(InitCase):
         self.world.write(f"{host.name}/bridge.yaml", host.read("bridge.yaml").replace("us-1.pem", "tls.crt"))
         self.check(host, 0)
 
+    def test_a_fault_of_the_certificate_itself_is_found_without_its_issuer(self):
+        host = self.company_bridge()
+        self.world.write(f"{host.name}/bridge.yaml", host.read("bridge.yaml").replace("us-1.pem", "tls.crt"))
+        self.world.write(f"{host.name}/tls.crt", self.signed(host, self.partners, [*LEAF, "1.2.3.4=critical,ASN1:NULL"]))
+        self.assertIn("has an unknown critical extension", self.check(host, 2))
+        self.root.openssl("ecparam", "-genkey", "-name", "prime256v1", "-param_enc", "explicit", "-noout", "-out", host.path("us-1.key"))
+        self.world.write(f"{host.name}/tls.crt", self.signed(host, self.partners, LEAF))
+        self.assertIn("has explicit ECC parameters", self.check(host, 2))
+
     def test_a_key_that_does_not_fit_the_local_authority_is_named(self):
         host = Host(self.world, "ap-local")
         host.ctl(f"init --federation ap --out . --address {host.address} --seed {absent_node()}")

@@ -7,6 +7,7 @@
 
 #include <unistd.h>
 
+#include <openssl/core_names.h>
 #include <openssl/err.h>
 
 #include "host/tls/tls_cause.h"
@@ -243,6 +244,31 @@ check_signed(const struct tls_chain *chain, struct reason *reason)
     return !is_provisional;
 }
 
+/* Faults for which a peer refuses the certificate whatever it trusts. Without a known issuer, no verification would find them. */
+static bool
+check_leaf_alone(const struct tls_chain *chain, struct reason *reason)
+{
+    int is_explicit = 0;
+    if ((X509_get_extension_flags(chain->leaf) & EXFLAG_CRITICAL) != 0) {
+        reason_set(reason,
+            "certificate %s has an unknown critical extension; ask its issuer for one without it",
+            chain->files.cert_file);
+        return false;
+    }
+    /* OpenSSL lets this pass in a certificate that is its own trust anchor. */
+    if (X509_self_signed(chain->leaf, 0) != 1 &&
+        EVP_PKEY_get_int_param(X509_get0_pubkey(chain->leaf),
+            OSSL_PKEY_PARAM_EC_DECODED_FROM_EXPLICIT_PARAMS, &is_explicit) == 1 &&
+        is_explicit != 0) {
+        reason_set(reason,
+            "the key of certificate %s has explicit ECC parameters; have a key with a named curve "
+            "signed",
+            chain->files.cert_file);
+        return false;
+    }
+    return true;
+}
+
 bool
 tls_verdict_for_links(const struct tls_verdict_bridge *bridge, const char *cert_file,
     const char *key_file, struct reason *reason)
@@ -253,7 +279,7 @@ tls_verdict_for_links(const struct tls_verdict_bridge *bridge, const char *cert_
     };
     bool can_work = tls_chain_read(&chain, &files, bridge->now, reason) &&
                     check_loadable(bridge, &chain, reason) && check_signed(&chain, reason) &&
-                    check_link_chain(bridge, &chain, reason);
+                    check_leaf_alone(&chain, reason) && check_link_chain(bridge, &chain, reason);
     tls_chain_destroy(&chain);
     ERR_clear_error();
     return can_work;
