@@ -14,9 +14,6 @@
 /* In bytes. A shorter serial may be a counter, which two issuers can share. */
 #define RANDOM_SERIAL_SIZE_MIN 8
 
-/* Keys and signatures of at least 112 bits. */
-#define SECURITY_LEVEL 2
-
 /* The application data of a verification. */
 struct verification {
     const X509 *waived;        /* the certificate whose list covers it only by implication */
@@ -689,7 +686,7 @@ verify_chain(const struct tls_bundle *bundle, const struct tls_presented *peer,
         X509_STORE_CTX_set_app_data(check, &work) == 1 &&
         X509_STORE_CTX_set_default(check, peer->is_client ? "ssl_client" : "ssl_server") == 1) {
         X509_STORE_CTX_set_depth(check, TLS_CHAIN_DEPTH_MAX);
-        X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check), SECURITY_LEVEL);
+        X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check), TLS_SECURITY_LEVEL);
         if (now == NULL) {
             X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
         } else {

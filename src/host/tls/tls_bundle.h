@@ -7,6 +7,9 @@
 #include "host/tls/tls_expiry.h"
 #include "host/tls/tls_files.h"
 
+/* OpenSSL's level for links: keys and signatures of at least 112 bits. */
+#define TLS_SECURITY_LEVEL 2
+
 /* Results of a pass over a whole revocation list, stored so that a handshake does not stall the loop. */
 struct tls_crl_summary {
     struct tls_item item;

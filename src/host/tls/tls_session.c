@@ -415,7 +415,7 @@ tls_session_make_context(void)
     }
     alpn[0] = sizeof(TLS_ALPN) - 1;
     memcpy(&alpn[1], TLS_ALPN, sizeof(TLS_ALPN) - 1);
-    SSL_CTX_set_security_level(ssl, 2);
+    SSL_CTX_set_security_level(ssl, TLS_SECURITY_LEVEL);
     SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
     SSL_CTX_set_cert_verify_callback(ssl, verify_peer, NULL);
     SSL_CTX_set_max_cert_list(ssl, TLS_CHAIN_SIZE_MAX);

@@ -113,6 +113,7 @@ verify_purpose(const struct verification *work, X509_STORE *store, STACK_OF(X509
         X509_STORE_CTX_set_time(check, 0, (time_t)(work->now.ns / (int64_t)SEC_NS));
         if (work->is_for_links) {
             X509_STORE_CTX_set_depth(check, TLS_CHAIN_DEPTH_MAX);
+            X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check), TLS_SECURITY_LEVEL);
         }
         X509_STORE_CTX_set_verify_cb(check, allow_future_start);
         result = X509_verify_cert(check) == 1 ? CHAIN_VALID : explain_error(chain, check, reason);
