@@ -104,6 +104,23 @@ class Verdict(InitCase):
         self.world.write(f"{host.name}/tls.crt", self.signed(host, self.partners, LEAF))
         self.assertIn("has explicit ECC parameters", self.check(host, 2))
 
+    def test_a_root_with_a_weak_key_is_named(self):
+        self.root.openssl("req", "-x509", "-newkey", "rsa:1024", "-nodes", "-subj", "/CN=weak", "-keyout", "weak.key", "-out", "weak.pem")
+        host, weak = self.company_bridge(), Authority(self.world, "weak")
+        self.world.write(f"{host.name}/own-authority.pem", weak.text())
+        self.use(host, self.signed(host, weak))
+        self.assertIn("CN=weak is refused (CA certificate key too weak)", self.check(host, 2))
+
+    def test_the_advice_for_a_request_keeps_a_key_that_is_in_the_certificates_file(self):
+        host = self.company_bridge()
+        self.assertIn("replace this file with the result and its issuing authority", host.ctl("cert renew --force", 2))
+        host.append("us-1.pem", host.read("us-1.key"))
+        self.world.write(f"{host.name}/bridge.yaml", host.read("bridge.yaml").replace("us-1.key", "us-1.pem"))
+        os.remove(host.path("us-1.key"))
+        self.assertIn("append the result to this file", host.shell(f"cd .. && mpregctl --config {host.name}/bridge.yaml cert renew --force", 2))
+        host.append("us-1.pem", self.sign(self.issuer, f"{host.name}/us-1", -DAY, 200 * DAY))
+        self.check(host, 0)
+
     def test_a_key_that_does_not_fit_the_local_authority_is_named(self):
         host = Host(self.world, "ap-local")
         host.ctl(f"init --federation ap --out . --address {host.address} --seed {absent_node()}")

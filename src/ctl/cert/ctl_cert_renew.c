@@ -93,10 +93,12 @@ write_request(struct renewing *renewing, const struct tls_renewal *renewal)
         reason_set(&text, "%s cannot be written: %s", path.text, strerror(errno));
         report(renewing, file, "failed", APP_FAILED, text.text);
     } else {
-        reason_set(&text,
-            "%s at %s; have your authority sign %s, and replace this file with the result",
+        reason_set(&text, "%s at %s; have your authority sign %s, and %s",
             renewal->end.ns <= renewal->now.ns ? "expired" : "expires",
-            value_write_time(renewal->end).text, path.text);
+            value_write_time(renewal->end).text, path.text,
+            whole_file_is_same(name, renewal->key_file)
+                ? "append the result to this file, which holds the key too"
+                : "replace this file with the result and its issuing authority");
         if (file != config->tls.cert_file &&
             access(ctl_path_beside(renewing->config_file.text, BUNDLE_RECORD).text, F_OK) == 0) {
             reason_add(&text, "; but if mpregctl sync has copied it here, renew it at its source");
