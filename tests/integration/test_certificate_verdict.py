@@ -110,6 +110,12 @@ class Verdict(InitCase):
         self.world.write(f"{host.name}/own-authority.pem", weak.text())
         self.use(host, self.signed(host, weak))
         self.assertIn("CN=weak is refused (CA certificate key too weak)", self.check(host, 2))
+        strong = Authority(self.world, "strong", weak)
+        self.use(host, self.signed(host, strong) + strong.text())
+        self.eu.ctl("peer invite us --files-only --out ../invitation")
+        host.ctl(f"peer accept ../invitation --files-only --out ../reply --authority {self.world.path('strong.pem')}")
+        self.eu.ctl("peer remove us --files-only")
+        self.check(host, 0)
 
     def test_the_advice_for_a_request_keeps_a_key_that_is_in_the_certificates_file(self):
         host = self.company_bridge()
@@ -117,9 +123,7 @@ class Verdict(InitCase):
         host.append("us-1.pem", host.read("us-1.key"))
         self.world.write(f"{host.name}/bridge.yaml", host.read("bridge.yaml").replace("us-1.key", "us-1.pem"))
         os.remove(host.path("us-1.key"))
-        self.assertIn("append the result to this file", host.shell(f"cd .. && mpregctl --config {host.name}/bridge.yaml cert renew --force", 2))
-        host.append("us-1.pem", self.sign(self.issuer, f"{host.name}/us-1", -DAY, 200 * DAY))
-        self.check(host, 0)
+        self.assertIn("replace only the certificates", host.shell(f"cd .. && mpregctl --config {host.name}/bridge.yaml cert renew --force", 2))
 
     def test_a_key_that_does_not_fit_the_local_authority_is_named(self):
         host = Host(self.world, "ap-local")

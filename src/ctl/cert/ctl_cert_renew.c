@@ -97,7 +97,8 @@ write_request(struct renewing *renewing, const struct tls_renewal *renewal)
             renewal->end.ns <= renewal->now.ns ? "expired" : "expires",
             value_write_time(renewal->end).text, path.text,
             whole_file_is_same(name, renewal->key_file)
-                ? "append the result to this file, which holds the key too"
+                ? "replace only the certificates in this file with the result and its issuing "
+                  "authority: it holds the key too"
                 : "replace this file with the result and its issuing authority");
         if (file != config->tls.cert_file &&
             access(ctl_path_beside(renewing->config_file.text, BUNDLE_RECORD).text, F_OK) == 0) {
@@ -174,7 +175,8 @@ renew_certificate(struct renewing *renewing, const char *authority, const char *
         } else if (renewal.end.ns <= renewal.now.ns) {
             reason_set(&text,
                 "has expired on %s, and another authority has issued it; get a new one from that "
-                "authority, and write it over this file",
+                "authority, and put it in the place of this certificate; keep a key that the file "
+                "holds",
                 value_write_time(renewal.end).text);
             report(renewing, cert_file, "skipped", APP_DIFFERENT, text.text);
         } else {

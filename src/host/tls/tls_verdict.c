@@ -22,6 +22,7 @@ enum chain_result {
 struct verification {
     const struct tls_chain *chain;
     bool is_for_links;
+    bool checks_strength;
     struct wall now;
 };
 
@@ -113,6 +114,8 @@ verify_purpose(const struct verification *work, X509_STORE *store, STACK_OF(X509
         X509_STORE_CTX_set_time(check, 0, (time_t)(work->now.ns / (int64_t)SEC_NS));
         if (work->is_for_links) {
             X509_STORE_CTX_set_depth(check, TLS_CHAIN_DEPTH_MAX);
+        }
+        if (work->checks_strength) {
             X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check), TLS_SECURITY_LEVEL);
         }
         X509_STORE_CTX_set_verify_cb(check, allow_future_start);
@@ -182,6 +185,26 @@ is_file_of_init(const struct tls_settings *settings, const char *cert_file)
            strcmp(slash == NULL ? cert_file : slash + 1, name.text) == 0;
 }
 
+/* A weak root counts only if partners get it: from `authority_file`, else from earlier announcements, else as a known authority. */
+static bool
+check_strength(const struct tls_verdict_bridge *bridge, const struct tls_chain *chain,
+    STACK_OF(X509) * known, struct reason *reason)
+{
+    const struct verification work = {
+        .chain = chain, .is_for_links = true, .checks_strength = true, .now = bridge->now
+    };
+    STACK_OF(X509) *given = sk_X509_new_null();
+    if (given != NULL && bridge->authority_file != NULL) {
+        add_known_file(given, bridge->authority_file, bridge->now);
+    } else if (given != NULL) {
+        add_known(given, tls_files_parse_certificates(bridge->announced), bridge->now);
+    }
+    bool is_strong =
+        verify(&work, sk_X509_num(given) > 0 ? given : known, NULL, reason) != CHAIN_INVALID;
+    tls_files_free_certificates(given);
+    return is_strong;
+}
+
 static bool
 check_link_chain(
     const struct tls_verdict_bridge *bridge, const struct tls_chain *chain, struct reason *reason)
@@ -200,6 +223,9 @@ check_link_chain(
         add_known(known, tls_files_parse_certificates(bridge->announced), bridge->now);
     }
     enum chain_result result = verify_chain(&work, known, reason);
+    if (result == CHAIN_VALID && !check_strength(bridge, chain, known, reason)) {
+        result = CHAIN_INVALID;
+    }
     tls_files_free_certificates(known);
     if (result == CHAIN_UNKNOWN_ROOT && !bridge->allows_unknown_root &&
         is_file_of_init(&bridge->settings, chain->files.cert_file) && access(company, R_OK) == 0) {
@@ -239,7 +265,8 @@ check_signed(const struct tls_chain *chain, struct reason *reason)
     if (is_provisional) {
         reason_set(reason,
             "%s is provisional: no partner accepts it; let your authority sign the .csr file "
-            "beside it, and write its certificate over this one",
+            "beside it, and put the result in the place of this certificate; keep a key that the "
+            "file holds",
             chain->files.cert_file);
     }
     return !is_provisional;
