@@ -101,7 +101,7 @@ daemon_check_bridge_certificates(
             code = APP_DIFFERENT;
         }
         struct reason warning;
-        if (!peers_json_check_identity(config, link, tls, &warning)) {
+        if (!peers_json_check_certificate(config, link, tls, &warning)) {
             (void)fprintf(stderr, "warning: %s\n", warning.text);
         }
     }

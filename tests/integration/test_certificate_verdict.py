@@ -202,6 +202,36 @@ class Trust(InitCase):
                 self.use(host, self.signed(host, self.issuer) + self.texts["I"])
                 self.assertNotIn("identity", self.check(host, 0))
 
+    def test_a_certificate_outside_the_trust_of_one_partner_causes_a_warning(self):
+        def update(authority, options=""):
+            return host.json(f"peer update eu --files-only --out ../update {options or f'--authority ../{authority.name}-alone.pem'}")["code"]
+
+        def warns(authority, with_issuer=True):
+            self.use(host, self.signed(host, authority) + (certificates(authority.text())[0] if with_issuer else ""))
+            return f"us-1.pem, issued by CN={authority.name}, leads to no valid authority" in self.check(host, 0)
+        host = self.company_bridge()
+        issuers = [self.issuer, *(Authority(self.world, name, self.root) for name in ("second", "third", "fourth"))]
+        for one in issuers:
+            self.world.write(f"{one.name}-alone.pem", certificates(one.text())[0])
+        self.eu.ctl("peer invite us --files-only --out ../invitation")
+        host.ctl("peer accept ../invitation --files-only --out ../reply")
+        self.eu.ctl("peer remove us --files-only")
+        self.world.write(f"{host.name}/own-authority.pem", self.issuer.text())
+        self.assertEqual([warns(self.issuer, with_issuer=False), warns(issuers[1]), warns(self.issuer)], [True, False, False])
+        update(self.issuer)
+        self.assertEqual([warns(one) for one in reversed(issuers)], [True, True, True, False])
+        # These updates keep the first issuer. A repeated one is the same, and the partner does not get the list of kept authorities.
+        self.assertEqual(update(issuers[1]), update(issuers[1]))
+        update(issuers[2])
+        update(None, "--address 127.0.0.1:9")
+        self.assertNotIn("kept_authorities", host.read("../update"))
+        self.assertEqual([warns(one) for one in issuers], [False, False, False, True])
+        # An earlier release has not noted what its update keeps.
+        stored = json.loads(host.read("peers/eu.d/update.json"))
+        del stored["kept_authorities"]
+        self.world.write(f"{host.name}/peers/eu.d/update.json", json.dumps(stored))
+        self.assertFalse(warns(self.issuer))
+
     def test_a_corrected_request_has_the_partners_identity_once_and_in_its_form(self):
         foreign = "URI:spiffe://mpreg/federation/ap/bridge/ap-1"
         for sent, wrong in (("URI:spiffe://corp/federation/us/bridge/us-1", foreign), ("DNS:us.example", f"DNS:us.example,{foreign}")):

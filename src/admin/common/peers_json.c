@@ -5,8 +5,10 @@
 #include <glob.h>
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "admin/common/admin_json.h"
+#include "host/tls/tls_verdict.h"
 
 void
 peers_json_read_authorities(const char *peers_dir, const char *pattern, struct buf *out)
@@ -29,23 +31,52 @@ peers_json_read_authorities(const char *peers_dir, const char *pattern, struct b
     globfree(&files);
 }
 
+/* NULL: it cannot be read. */
+static json_t *
+load_record(const struct config_bridge *config, const char *federation, const char *suffix)
+{
+    char path[PATH_MAX];
+    if (config->peers_dir == NULL || federation == NULL) {
+        return NULL;
+    }
+    (void)snprintf(path, sizeof(path), "%s/%s%s", config->peers_dir, federation, suffix);
+    return json_load_file(path, 0, NULL);
+}
+
 struct reason
 peers_json_read_identity(const struct config_bridge *config, const struct config_link *link)
 {
-    char path[PATH_MAX];
-    struct reason identity = { "" };
-    if (config->peers_dir != NULL && link->federation != NULL) {
-        (void)snprintf(
-            path, sizeof(path), "%s/%s" PEERS_JSON_RECORD, config->peers_dir, link->federation);
-        json_t *file = json_load_file(path, 0, NULL);
-        reason_set(&identity, "%s", admin_get_text(json_object_get(file, "own"), "identity"));
-        json_decref(file);
-    }
+    struct reason identity;
+    json_t *file = load_record(config, link->federation, PEERS_JSON_RECORD);
+    reason_set(&identity, "%s", admin_get_text(json_object_get(file, "own"), "identity"));
+    json_decref(file);
     return identity;
 }
 
 bool
-peers_json_check_identity(const struct config_bridge *config, const struct config_link *link,
+peers_json_read_trust(const struct config_bridge *config, const char *federation, struct buf *out)
+{
+    json_t *update = load_record(config, federation, PEERS_JSON_UPDATE);
+    json_t *record = load_record(config, federation, PEERS_JSON_RECORD);
+    const json_t *own = json_object_get(record, "own");
+    const char *last = admin_get_text(update, "authority");
+    const char *others = admin_get_text(update, PEERS_JSON_KEPT);
+    /* Releases before 0.8.0 have not noted what an update keeps. */
+    bool is_known = others[0] != '\0' || !json_is_true(json_object_get(update, "keep_authorities"));
+    if (last[0] == '\0') {
+        last = admin_get_text(own, "authority");
+        others = admin_get_text(own, "next_authority");
+    }
+    buf_add_text(out, others);
+    buf_add_text(out, strstr(others, last) == NULL ? last : "");
+    is_known = is_known && last[0] != '\0' && !out->overflowed;
+    json_decref(record);
+    json_decref(update);
+    return is_known;
+}
+
+static bool
+check_identity(const struct config_bridge *config, const struct config_link *link,
     const struct tls_context *tls, struct reason *warning)
 {
     const struct reason sent = peers_json_read_identity(config, link);
@@ -59,4 +90,36 @@ peers_json_check_identity(const struct config_bridge *config, const struct confi
             link->cert_file != NULL ? link->cert_file : config->tls.cert_file);
     }
     return has_identity;
+}
+
+static bool
+check_authority(
+    const struct config_bridge *config, const struct config_link *link, struct reason *warning)
+{
+    struct mem mem;
+    struct buf trusted;
+    struct reason issuer;
+    const char *cert_file = link->cert_file != NULL ? link->cert_file : config->tls.cert_file;
+    const char *key_file = link->cert_file != NULL ? link->key_file : config->tls.key_file;
+    mem_init(&mem, 4 * PEERS_JSON_AUTHORITIES_SIZE_MAX);
+    buf_init(&trusted, &mem, PEERS_JSON_AUTHORITIES_SIZE_MAX);
+    bool is_trusted = !peers_json_read_trust(config, link->federation, &trusted) ||
+                      tls_verdict_is_trusted(cert_file, key_file, buf_span(&trusted), &issuer);
+    if (!is_trusted) {
+        reason_set(warning,
+            "link '%s': %s, issued by %s, leads to no valid authority that peer has last told this "
+            "partner to trust; unless the partner has added one by hand, append the missing "
+            "issuing "
+            "authority to that file, or run mpregctl peer update %s --authority FILE",
+            link->name, cert_file, issuer.text, link->federation);
+    }
+    buf_destroy(&trusted);
+    return is_trusted;
+}
+
+bool
+peers_json_check_certificate(const struct config_bridge *config, const struct config_link *link,
+    const struct tls_context *tls, struct reason *warning)
+{
+    return check_identity(config, link, tls, warning) && check_authority(config, link, warning);
 }

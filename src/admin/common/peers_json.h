@@ -9,6 +9,12 @@
 /* After a partner's name in peers_dir: the record of the last completed exchange. */
 #define PEERS_JSON_RECORD ".d/exchange.json"
 
+/* Likewise: the last update that we have written for the partner. */
+#define PEERS_JSON_UPDATE ".d/update.json"
+
+/* A key of that file, and not of the update that is sent: as PEM, the authorities that `keep_authorities` leaves in place. */
+#define PEERS_JSON_KEPT "kept_authorities"
+
 /* A limit for the buffer of peers_json_read_authorities(). */
 #define PEERS_JSON_AUTHORITIES_SIZE_MAX ((size_t)16 * 1024 * 1024)
 
@@ -22,8 +28,18 @@ void peers_json_read_authorities(const char *peers_dir, const char *pattern, str
 struct reason peers_json_read_identity(
     const struct config_bridge *config, const struct config_link *link);
 
-/* Whether the link's certificate has that identity, if there is one. false is only a *warning, since the partner may have edited its link. */
-MUST_CHECK bool peers_json_check_identity(const struct config_bridge *config,
+/*
+ * Append, as PEM, the authorities that the partner `federation` trusts once it has accepted all that `peer` has written for it. false:
+ * the records do not say.
+ */
+MUST_CHECK bool peers_json_read_trust(
+    const struct config_bridge *config, const char *federation, struct buf *out);
+
+/*
+ * Whether the link's certificate has the identity that the partner has got, and leads to an authority that it has got. false is only a
+ * *warning, since the partner may have edited its link.
+ */
+MUST_CHECK bool peers_json_check_certificate(const struct config_bridge *config,
     const struct config_link *link, const struct tls_context *tls, struct reason *warning);
 
 #endif

@@ -36,9 +36,9 @@ ctl_problems_check_certificate(const struct config_bridge *config,
     return can_work;
 }
 
-/* Warn of the first link that presents `file` without the identity that its partner has got. `config` has no errors. */
+/* Warn of the first link whose partner would refuse `file` by the identity and the authorities that it has got. `config` has no errors. */
 static void
-warn_of_identity(const struct ctl *ctl, const struct config_bridge *config, const char *file)
+warn_of_partner(const struct ctl *ctl, const struct config_bridge *config, const char *file)
 {
     struct reason reason;
     struct tls_context *tls = config->tls.yaml == NULL
@@ -48,7 +48,7 @@ warn_of_identity(const struct ctl *ctl, const struct config_bridge *config, cons
         const struct config_link *link = &config->links[i];
         if (whole_file_is_same(
                 link->cert_file != NULL ? link->cert_file : config->tls.cert_file, file) &&
-            !peers_json_check_identity(config, link, tls, &reason)) {
+            !peers_json_check_certificate(config, link, tls, &reason)) {
             ctl_warn(ctl, "%s", reason.text);
             break;
         }
@@ -76,7 +76,7 @@ ctl_problems_warn_of_file(const struct ctl *ctl, const char *config_file, const 
         }
     }
     if (config != NULL && errors.error_count == 0) {
-        warn_of_identity(ctl, config, file);
+        warn_of_partner(ctl, config, file);
     }
     config_bridge_free(config);
     yaml_errors_destroy(&errors);

@@ -173,7 +173,7 @@ const char *peering_terms_keep(const struct peering *peer, enum policy_subject s
  */
 #define PEERING_RECORD PEERS_JSON_RECORD
 
-#define PEERING_SENT_UPDATE  ".d/update.json"
+#define PEERING_SENT_UPDATE  PEERS_JSON_UPDATE
 #define PEERING_POLICY       ".d/policy.yaml"
 #define PEERING_REMOVED_LINK CONFIG_REMOVED_LINK
 

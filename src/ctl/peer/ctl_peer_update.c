@@ -10,12 +10,28 @@
 #include "host/tls/tls_export.h"
 #include "host/tls/tls_list.h"
 
+/* Store peer->own at `path`, with the authorities that it leaves in place, which --check needs. */
+static bool
+store_update(struct peering *peer, const char *name, const char *path)
+{
+    json_t *stored = json_copy(peer->own);
+    buf_reset(&peer->text);
+    if (ctl_flag(peer->own, "keep_authorities") &&
+        peers_json_read_trust(peer->config, name, &peer->text)) {
+        (void)json_object_set_new(stored, PEERS_JSON_KEPT, peering_string(&peer->text));
+    }
+    bool done = peering_write_json(peer, path, stored);
+    json_decref(stored);
+    return done;
+}
+
 /* Sets peer->own. A repeated command gives the same update. */
 static bool
 make_update(struct peering *peer, const char *name)
 {
     const struct ctl_path sent = peering_path(peer, name, PEERING_SENT_UPDATE);
     json_t *earlier = json_load_file(sent.text, 0, NULL);
+    (void)json_object_del(earlier, PEERS_JSON_KEPT);
     peer->own = peering_card_make_update(peer, name, earlier);
     if (peer->own == NULL) {
         json_decref(earlier);
@@ -31,7 +47,7 @@ make_update(struct peering *peer, const char *name)
     }
     (void)json_object_set_new(peer->own, "serial", json_integer(now_ms > next ? now_ms : next));
     return peering_card_stamp(peer, peer->own) && peering_make_folders(peer, name) &&
-           peering_write_json(peer, sent.text, peer->own);
+           store_update(peer, name, sent.text);
 }
 
 int

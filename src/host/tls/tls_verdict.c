@@ -314,6 +314,32 @@ tls_verdict_for_links(const struct tls_verdict_bridge *bridge, const char *cert_
 }
 
 bool
+tls_verdict_is_trusted(
+    const char *cert_file, const char *key_file, struct span trusted, struct reason *issuer)
+{
+    struct tls_chain chain;
+    struct reason ignored;
+    const struct tls_chain_files files = {
+        .cert_file = cert_file, .key_file = key_file, .key_is_optional = true
+    };
+    const struct verification work = {
+        .chain = &chain, .is_for_links = true, .now = tls_files_now()
+    };
+    STACK_OF(X509) *known = sk_X509_new_null();
+    if (known != NULL) {
+        add_known(known, tls_files_parse_certificates(trusted), work.now);
+    }
+    bool is_trusted = !tls_chain_read(&chain, &files, work.now, &ignored) ||
+                      verify(&work, known, NULL, &ignored) != CHAIN_UNKNOWN_ROOT;
+    if (!is_trusted) {
+        reason_set(issuer, "%s", tls_list_name(X509_get_issuer_name(chain.leaf)).text);
+    }
+    tls_chain_destroy(&chain);
+    tls_files_free_certificates(known);
+    return is_trusted;
+}
+
+bool
 tls_verdict_for_port(const struct tls_peer_files *files, struct wall now, struct reason *reason)
 {
     if (!tls_peer_check(files, now, reason)) {

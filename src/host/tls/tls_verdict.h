@@ -33,6 +33,13 @@ struct tls_verdict_bridge {
 MUST_CHECK bool tls_verdict_for_links(const struct tls_verdict_bridge *bridge,
     const char *cert_file, const char *key_file, struct reason *reason);
 
+/*
+ * Whether a certificate for links leads to a valid one of the authorities in `trusted`, which is PEM. A file that cannot be read
+ * passes. false: *issuer is the name of the certificate's issuer.
+ */
+MUST_CHECK bool tls_verdict_is_trusted(
+    const char *cert_file, const char *key_file, struct span trusted, struct reason *issuer);
+
 /* The files of cluster.tls or admin.tls. false: likewise. */
 MUST_CHECK bool tls_verdict_for_port(
     const struct tls_peer_files *files, struct wall now, struct reason *reason);
