@@ -746,6 +746,30 @@ class Partners(unittest.TestCase):
             self.eu.kill()
             self.world.write("ca.pem", roots[0])
 
+    def test_an_issuer_that_is_issued_again_outlasts_its_copy_at_the_partner(self):
+        self.issuing = Authority(self.world, "issuing", self.root)
+        self.use_issuer(self.issuing.text())
+        root = self.root.text()
+        for end in (DAY, -DAY):
+            with self.subTest(end=end):
+                self.world.write("ca.pem", root + self.root.run("-in", "issuing.csr", "-startdate", stamp(-90 * DAY), "-enddate", stamp(end)))
+                self.start()
+                self.eu.await_link("us")
+                for bridge in (self.us, self.eu):
+                    self.assertEqual([one for one in bridge.get_json("/v1/certificates")["ending"] if one["of_peer"]], [])
+                self.us.kill()
+                self.eu.kill()
+
+    def test_a_later_copy_from_the_partner_does_not_extend_an_issuer_that_is_trusted_without_its_root(self):
+        self.issuing = Authority(self.world, "issuing", self.root)
+        self.use_issuer(self.issuing.text(), self.root.text())
+        ended = self.root.run("-in", "issuing.csr", "-startdate", stamp(-9 * DAY), "-enddate", stamp(-DAY))
+        self.world.write("trusted.pem", ended + Authority(self.world, "other").text())
+        self.world.write("eu-1.yaml", pathlib.Path(self.eu.config_file).read_text(encoding="utf-8").replace("ca_file: ca.pem, crl_file", "ca_file: trusted.pem, crl_file"))
+        self.eu.start().await_fact("bridge.ready")
+        self.us.start()
+        self.eu.await_fact("link.rejected", reason="certificate has expired")
+
     def test_an_older_copy_stays_trusted_for_a_certificate_that_names_its_serial(self):
         config = pathlib.Path(self.world.path("ca.cnf"))
         config.write_text(config.read_text(encoding="ascii") + "[serial]\nauthorityKeyIdentifier=keyid,issuer:always\n", encoding="ascii")

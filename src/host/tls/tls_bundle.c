@@ -691,10 +691,16 @@ tls_bundle_check_sibling(const struct tls_bundle *bundle, STACK_OF(X509) * chain
     return verdict;
 }
 
+/* Where a chain takes an issuer from, if both have it. */
+enum issuer_source {
+    ISSUER_FROM_FILE = 0,
+    ISSUER_FROM_PEER,
+};
+
 /* `expiries` NULL: only the chain is verified, without revocation lists. */
 static int
 verify_chain(const struct tls_bundle *bundle, const struct tls_presented *peer,
-    const struct wall *now, struct tls_expiries *expiries)
+    enum issuer_source source, const struct wall *now, struct tls_expiries *expiries)
 {
     X509_STORE_CTX *check = X509_STORE_CTX_new();
     struct verification work = { .waived = NULL };
@@ -709,6 +715,10 @@ verify_chain(const struct tls_bundle *bundle, const struct tls_presented *peer,
             X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
         } else {
             X509_STORE_CTX_set_time(check, 0, (time_t)(now->ns / (int64_t)SEC_NS));
+        }
+        if (source == ISSUER_FROM_PEER) {
+            (void)X509_VERIFY_PARAM_clear_flags(
+                X509_STORE_CTX_get0_param(check), X509_V_FLAG_TRUSTED_FIRST);
         }
         if (expiries == NULL) {
             (void)X509_VERIFY_PARAM_clear_flags(X509_STORE_CTX_get0_param(check),
@@ -732,6 +742,32 @@ verify_chain(const struct tls_bundle *bundle, const struct tls_presented *peer,
     return verdict;
 }
 
+/* Check the chain's signatures first. OpenSSL would begin with the lists, so a forged issuer could have a whole list hashed. */
+static int
+verify_chain_and_lists(const struct tls_bundle *bundle, const struct tls_presented *peer,
+    enum issuer_source source, const struct wall *now, struct tls_expiries *expiries)
+{
+    int verdict = bundle->crls == NULL ? X509_V_OK : verify_chain(bundle, peer, source, now, NULL);
+    return verdict == X509_V_OK ? verify_chain(bundle, peer, source, now, expiries) : verdict;
+}
+
+/* Whether `sent` has an issuing authority with the name of one in the file, and with a later end. */
+static bool
+has_later_issuer(const struct tls_bundle *bundle, STACK_OF(X509) * sent)
+{
+    for (int i = 0; i < sk_X509_num(sent); i++) {
+        for (int j = 0; j < sk_X509_num(bundle->authorities); j++) {
+            X509 *issuer = sk_X509_value(sent, i);
+            X509 *known = sk_X509_value(bundle->authorities, j);
+            if (X509_subject_name_cmp(issuer, known) == 0 && X509_self_signed(issuer, 0) != 1 &&
+                ASN1_TIME_compare(X509_get0_notAfter(issuer), X509_get0_notAfter(known)) > 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 int
 tls_bundle_verify(const struct tls_bundle *bundle, const struct tls_presented *peer,
     const struct wall *now, struct tls_expiries *expiries)
@@ -744,9 +780,17 @@ tls_bundle_verify(const struct tls_bundle *bundle, const struct tls_presented *p
     if (ordered.chain == NULL) {
         return X509_V_ERR_OUT_OF_MEM;
     }
-    /* Check the chain's signatures first. OpenSSL would begin with the lists, so a forged issuer could have a whole list hashed. */
-    int verdict = bundle->crls == NULL ? X509_V_OK : verify_chain(bundle, &ordered, now, NULL);
-    verdict = verdict == X509_V_OK ? verify_chain(bundle, &ordered, now, expiries) : verdict;
+    int verdict = verify_chain_and_lists(bundle, &ordered, ISSUER_FROM_FILE, now, expiries);
+    /* The file's copy of an issuer must not end the trust if a trusted root has issued it again. */
+    struct tls_expiries other;
+    if ((verdict == X509_V_OK || verdict == X509_V_ERR_CERT_HAS_EXPIRED) &&
+        has_later_issuer(bundle, ordered.chain) &&
+        verify_chain_and_lists(bundle, &ordered, ISSUER_FROM_PEER, now, &other) == X509_V_OK &&
+        (verdict != X509_V_OK ||
+            other.of[TLS_ITEM_AUTHORITY].end.ns > expiries->of[TLS_ITEM_AUTHORITY].end.ns)) {
+        *expiries = other;
+        verdict = X509_V_OK;
+    }
     sk_X509_free(ordered.chain);
     return verdict;
 }
