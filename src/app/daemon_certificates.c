@@ -50,6 +50,18 @@ complain_of_link(const char *program, const struct config_link *link, const char
         stderr, "%s: link '%s' cannot use its certificate: %s\n", program, link->name, cause);
 }
 
+/* Also prints a warning about a successor in the file. */
+static bool
+check_file(const struct tls_verdict_bridge *bridge, const char *cert_file, const char *key_file,
+    struct reason *reason)
+{
+    bool can_work = tls_verdict_for_links(bridge, cert_file, key_file, reason);
+    if (can_work && !tls_verdict_for_successors(bridge, cert_file, key_file, reason)) {
+        (void)fprintf(stderr, "warning: %s\n", reason->text);
+    }
+    return can_work;
+}
+
 /* The certificates that a start would use, but that partners would refuse. */
 static bool
 check_verdicts(
@@ -65,8 +77,7 @@ check_verdicts(
         .announced = buf_span(&announced),
         .now = log_sink_now().wall };
     struct reason reason;
-    bool can_work =
-        tls_verdict_for_links(&bridge, config->tls.cert_file, config->tls.key_file, &reason);
+    bool can_work = check_file(&bridge, config->tls.cert_file, config->tls.key_file, &reason);
     if (!can_work) {
         daemon_complain(program, reason.text);
     }
@@ -74,7 +85,7 @@ check_verdicts(
         const struct config_link *link = &config->links[i];
         if (link->cert_file != NULL &&
             tls_context_link_has_certificate(tls, span_from_text(link->name)) &&
-            !tls_verdict_for_links(&bridge, link->cert_file, link->key_file, &reason)) {
+            !check_file(&bridge, link->cert_file, link->key_file, &reason)) {
             complain_of_link(program, link, reason.text);
             can_work = false;
         }

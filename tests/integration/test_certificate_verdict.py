@@ -104,6 +104,32 @@ class Verdict(InitCase):
         self.world.write(f"{host.name}/tls.crt", self.signed(host, self.partners, LEAF))
         self.assertIn("has explicit ECC parameters", self.check(host, 2))
 
+    def test_an_expired_root_is_named(self):
+        host = self.company_bridge()
+        self.world.write(f"{host.name}/own-authority.pem", self.texts["r"])
+        self.assertIn("leads to CN=root, which has expired on", self.check(host, 2))
+
+    def test_a_successor_that_cannot_work_causes_a_warning(self):
+        host = self.company_bridge()
+        for authority, warns in ((self.issuer, False), (self.partners, True)):
+            self.use(host, host.leaf + self.texts["I"] + self.sign(authority, f"{host.name}/us-1", 9 * DAY, 99 * DAY))
+            self.assertEqual("warning: the successor that begins on" in self.check(host, 0), warns)
+
+    def test_a_part_of_a_file_that_is_not_read_is_named(self):
+        host = self.company_bridge()
+        self.use(host, f"{host.leaf}issuing_ca  {self.texts['I']}")
+        self.assertRegex(self.check(host, 2), "us-1.pem has -----BEGIN behind other text")
+        good = self.issue("P-256")
+        host = self.bridge("P-256", good["L"] + good["I"])
+        host.append("partners.pem", "".join(f"# {line}\n" for line in good["R"].splitlines()))
+        self.assertNotIn("-----BEGIN", self.check(host, 0))
+        host.append("partners.pem", f"ca  {good['R']}")
+        self.assertRegex(self.check(host, 0), "link 'eu': .*partners.pem has -----BEGIN behind other text")
+
+    def test_a_duplicate_is_listed_once(self):
+        listed = self.eu.json(f"cert show {self.world.write('twice.pem', self.texts['R'] * 2)}")["certificates"]
+        self.assertEqual([one["subject"] for one in listed], ["CN=root"])
+
     def test_a_root_with_a_weak_key_is_named(self):
         self.root.openssl("req", "-x509", "-newkey", "rsa:1024", "-nodes", "-subj", "/CN=weak", "-keyout", "weak.key", "-out", "weak.pem")
         host, weak = self.company_bridge(), Authority(self.world, "weak")

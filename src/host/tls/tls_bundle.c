@@ -428,6 +428,9 @@ tls_bundle_read(const char *ca_file, const char *crl_file, struct wall now)
     } else {
         build_store(bundle);
         warn_of_lists(bundle, crl_file, now);
+        if (ca_file != NULL && bundle->warning.text[0] == '\0') {
+            tls_files_explain_format(ca_file, "a part of authority file", &bundle->warning);
+        }
     }
     return bundle;
 }

@@ -26,8 +26,9 @@ struct tls_bundle {
     size_t refs;
     X509_STORE *store; /* NULL: it trusts nobody, because of */
     struct reason fault;
-    enum conn_cause cause;    /* of `fault` */
-    struct reason warning;    /* about a list that cannot be used, although there is a store */
+    enum conn_cause cause; /* of `fault` */
+    struct reason
+        warning; /* about a part of a file that cannot be used, although there is a store */
     bool has_wrong_signature; /* the warning is about a signature */
     STACK_OF(X509) * authorities;
     STACK_OF(X509_CRL) * crls;         /* NULL: revocation is not checked */

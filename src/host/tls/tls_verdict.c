@@ -205,6 +205,34 @@ check_strength(const struct tls_verdict_bridge *bridge, const struct tls_chain *
     return is_strong;
 }
 
+/* `company` is the path of own-authority.pem. */
+static void
+explain_unknown_root(
+    const struct tls_chain *chain, const char *company, struct wall now, struct reason *reason)
+{
+    char end[32];
+    X509 *top = sk_X509_value(chain->certificates, chain->path_count - 1);
+    STACK_OF(X509) *own = tls_files_read_certificates(company, "authority file", reason);
+    const X509 *issuer = tls_chain_find_issuer(top, own, now);
+    if (issuer != NULL && tls_chain_has_expired(issuer, now)) {
+        reason_set(reason,
+            "certificate %s leads to %s, which has expired on %s in own-authority.pem; announce "
+            "its "
+            "successor with mpregctl peer update, or add that to own-authority.pem",
+            chain->files.cert_file, tls_list_name(X509_get_subject_name(issuer)).text,
+            tls_files_show_time(tls_files_time(X509_get0_notAfter(issuer)), end));
+    } else if (own != NULL) {
+        reason_set(reason,
+            "certificate %s leads to no valid authority in own-authority.pem, but ends at %s. If "
+            "that is an issuing authority, the file needs its certificate, with the usage "
+            "keyCertSign; if it is a new root, announce it with mpregctl peer update, or add it "
+            "to own-authority.pem",
+            chain->files.cert_file, tls_list_name(X509_get_issuer_name(top)).text);
+        tls_files_explain_format(chain->files.cert_file, "a part of certificate", reason);
+    }
+    tls_files_free_certificates(own);
+}
+
 static bool
 check_link_chain(
     const struct tls_verdict_bridge *bridge, const struct tls_chain *chain, struct reason *reason)
@@ -229,13 +257,7 @@ check_link_chain(
     tls_files_free_certificates(known);
     if (result == CHAIN_UNKNOWN_ROOT && !bridge->allows_unknown_root &&
         is_file_of_init(&bridge->settings, chain->files.cert_file) && access(company, R_OK) == 0) {
-        const X509 *top = sk_X509_value(chain->certificates, chain->path_count - 1);
-        reason_set(reason,
-            "certificate %s leads to no valid authority in own-authority.pem, but ends at %s. If "
-            "that is an issuing authority, the file needs its certificate, with the usage "
-            "keyCertSign; if it is a new "
-            "root, announce it with mpregctl peer update, or add it to own-authority.pem",
-            chain->files.cert_file, tls_list_name(X509_get_issuer_name(top)).text);
+        explain_unknown_root(chain, company, bridge->now, reason);
         return false;
     }
     return result != CHAIN_INVALID;
@@ -308,6 +330,33 @@ tls_verdict_for_links(const struct tls_verdict_bridge *bridge, const char *cert_
     bool can_work = tls_chain_read(&chain, &files, bridge->now, reason) &&
                     check_loadable(bridge, &chain, reason) && check_signed(&chain, reason) &&
                     check_leaf_alone(&chain, reason) && check_link_chain(bridge, &chain, reason);
+    tls_chain_destroy(&chain);
+    ERR_clear_error();
+    return can_work;
+}
+
+bool
+tls_verdict_for_successors(const struct tls_verdict_bridge *bridge, const char *cert_file,
+    const char *key_file, struct reason *warning)
+{
+    char start[32];
+    struct tls_chain chain;
+    struct reason cause;
+    const struct tls_chain_files files = { .cert_file = cert_file, .key_file = key_file };
+    struct tls_verdict_bridge later = *bridge;
+    bool is_read = tls_chain_read(&chain, &files, bridge->now, &cause);
+    bool can_work = true;
+    for (int i = 1; is_read && can_work && i < sk_X509_num(chain.certificates); i++) {
+        const X509 *other = sk_X509_value(chain.certificates, i);
+        later.now = tls_files_time(X509_get0_notBefore(other));
+        can_work = later.now.ns <= bridge->now.ns ||
+                   EVP_PKEY_eq(X509_get0_pubkey(other), chain.key) != 1 ||
+                   tls_verdict_for_links(&later, cert_file, key_file, &cause);
+    }
+    if (!can_work) {
+        reason_set(warning, "the successor that begins on %s cannot work: %s",
+            tls_files_show_time(later.now, start), cause.text);
+    }
     tls_chain_destroy(&chain);
     ERR_clear_error();
     return can_work;

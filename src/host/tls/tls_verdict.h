@@ -33,6 +33,10 @@ struct tls_verdict_bridge {
 MUST_CHECK bool tls_verdict_for_links(const struct tls_verdict_bridge *bridge,
     const char *cert_file, const char *key_file, struct reason *reason);
 
+/* The same for each certificate of this key in the file that is not valid yet, at its start. The present one works, so false is only a *warning. */
+MUST_CHECK bool tls_verdict_for_successors(const struct tls_verdict_bridge *bridge,
+    const char *cert_file, const char *key_file, struct reason *warning);
+
 /*
  * Whether a certificate for links leads to a valid one of the authorities in `trusted`, which is PEM. A file that cannot be read
  * passes. false: *issuer is the name of the certificate's issuer.
