@@ -222,9 +222,10 @@ class Trust(InitCase):
                 self.assertNotIn("identity", self.check(host, 0))
                 use_names(other)
                 self.assertIn(f"link 'eu': the partner has got the identity {sent[4:]}, which", self.check(host, 0))
+                self.assertIn(f"The request keeps the names, and lacks {sent[4:]}", host.ctl("cert renew --force", 2))
                 # A corrected request has that identity.
                 self.use(host, self.signed(host, self.issuer, []) + self.texts["I"])
-                host.ctl("cert renew --force", 2)
+                self.assertIn(f"The request corrects the name to {sent[4:]}", host.ctl("cert renew --force", 2))
                 self.use(host, self.signed(host, self.issuer) + self.texts["I"])
                 self.assertNotIn("identity", self.check(host, 0))
 
@@ -303,7 +304,7 @@ class Trust(InitCase):
             self.addCleanup(host.start().end)
         await_that("both issuers are named", lambda: "its issuer is CN=other-issuer, and ours is CN=issuer" in first.ctl("links --all", 2))
         self.assertNotIn("start it", first.ctl("links --all", 2))
-        await_that("the sibling logs the cause", lambda: "siblings need the same issuing authority and fitting names; mpregctl doctor on the other bridge" in second.text())
+        await_that("the sibling logs the cause", lambda: "siblings need the same issuing authority, fitting names and valid dates; mpregctl doctor on the other bridge" in second.text())
         self.assertIn("its issuer is CN=other-issuer", " ".join(first.shell("mpregctl doctor || true").split()))
 
 

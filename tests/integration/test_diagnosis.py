@@ -203,7 +203,7 @@ class DiagnosisTest(HostsCase):
     def test_a_removed_partner_is_told_that_it_may_be_removed(self):
         us, eu = self.linked()
         us.ctl("peer remove eu")
-        await_finding(eu, "the partner has removed this bridge")
+        await_finding(eu, "or has removed this bridge")
 
     def test_an_update_says_what_it_repeats_and_what_it_changes(self):
         us, eu = self.linked()

@@ -37,8 +37,12 @@ check_renewal(void *owner, const struct tls_expiry *item)
         admin->alerts.findings.now.wall.ns < item->end.ns - (int64_t)(lifetime_ns / 4)) {
         return;
     }
-    reason_set(&cause, "Certificate %s has not been renewed and %s at %s; run mpregctl cert renew",
-        item->name, item->end.ns < admin->alerts.findings.now.wall.ns ? "expired" : "expires",
+    reason_set(&cause, "Certificate %s", item->name);
+    if (item->link != NULL) {
+        reason_add(&cause, " (link %s)", item->link);
+    }
+    reason_add(&cause, " has not been renewed and %s at %s; run mpregctl cert renew",
+        item->end.ns < admin->alerts.findings.now.wall.ns ? "expired" : "expires",
         value_write_time(item->end).text);
     findings_report(
         admin, &(struct finding){ .kind = FINDING_RENEWAL_OVERDUE, .cause = cause.text });

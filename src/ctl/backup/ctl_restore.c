@@ -642,7 +642,7 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
     }
     if (restore->needs_signing) {
         (void)printf("Have your authority sign %s.csr (mpregctl cert renew --force writes it "
-                     "anew), and write its certificate to %s.\n",
+                     "anew), and save the result as %s, together with its issuing authority.\n",
             restore->sibling, config->tls.cert_file);
     }
     CTL_EACH (problem, restore->problems) {

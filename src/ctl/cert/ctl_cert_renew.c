@@ -86,8 +86,9 @@ write_request(struct renewing *renewing, const struct tls_renewal *renewal)
         .federation = config->bridge.federation,
         .bridge = config->bridge.name };
     const struct reason identity = find_identity(config, file);
-    if (name != NULL && !tls_request_make_for_links(&own, identity.text, &request, &text)) {
-        report(renewing, file, "failed", APP_FAILED, text.text);
+    struct reason remark;
+    if (name != NULL && !tls_request_make_for_links(&own, identity.text, &request, &remark)) {
+        report(renewing, file, "failed", APP_FAILED, remark.text);
     } else if (name == NULL ||
                !whole_file_write(&path.text[name - file], buf_span(&request), REQUEST_MODE, true)) {
         reason_set(&text, "%s cannot be written: %s", path.text, strerror(errno));
@@ -103,9 +104,12 @@ write_request(struct renewing *renewing, const struct tls_renewal *renewal)
         if (file != config->tls.cert_file &&
             access(ctl_path_beside(renewing->config_file.text, BUNDLE_RECORD).text, F_OK) == 0) {
             reason_add(&text, "; but if mpregctl sync has copied it here, renew it at its source");
-        } else if (access(renewal->ca_key_file, F_OK) == 0) {
+        } else if (file == config->tls.cert_file && access(renewal->ca_key_file, F_OK) == 0) {
             reason_add(
                 &text, "; or return to the local authority with mpregctl cert issue --force");
+        }
+        if (remark.text[0] != '\0') {
+            reason_add(&text, ". The request %s", remark.text);
         }
         report(renewing, file, "requested", APP_DIFFERENT, text.text);
     }

@@ -408,8 +408,9 @@ print_steps(const struct making *making)
     (void)printf("%s is the configuration of bridge %s. What is left to do:\n\n",
         files[FILE_CONFIG].text, init->bridge);
     if (init->authority != NULL && !making->keeps_certificate) {
-        (void)printf("%d. Let your authority sign %s, and write its certificate to %s.\n", step++,
-            files[FILE_REQUEST].text, files[FILE_CERT].text);
+        (void)printf("%d. Let your authority sign %s, and save the result as %s, together with its "
+                     "issuing authority.\n",
+            step++, files[FILE_REQUEST].text, files[FILE_CERT].text);
     }
     if (init->far == NULL) {
         (void)printf("%d. Start or restart the bridge.\n%d. mpregctl peer invite NAME --config %s, "

@@ -173,23 +173,28 @@ tls_context_names_itself(const struct tls_context *context)
 }
 
 bool
+tls_own_has_identity(const struct tls_own *own, const struct tls_settings *settings,
+    const X509 *certificate, const char *identity)
+{
+    const char *pattern = settings->identity == NULL ? TLS_IDENTITY_DEFAULT : settings->identity;
+    /* For a name that fits the pattern, the partner's link has no `identity`, and accepts any bridge of this federation. */
+    if (tls_identity_matches(span_from_text(pattern), span_from_text(settings->federation),
+            span_from_text(identity))) {
+        return own->is_named;
+    }
+    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+    bool has_name = tls_has_name(names, identity);
+    GENERAL_NAMES_free(names);
+    return has_name;
+}
+
+bool
 tls_context_link_has_identity(
     const struct tls_context *context, struct span name, const char *identity)
 {
     const struct tls_own *own = tls_own_of(context, tls_link_named(context, name));
-    if (own->ssl == NULL) {
-        return true;
-    }
-    /* For a name that fits the pattern, the partner's link has no `identity`, and accepts any bridge of this federation. */
-    if (tls_identity_matches(span_from_text(context->settings.identity),
-            span_from_text(context->settings.federation), span_from_text(identity))) {
-        return own->is_named;
-    }
-    GENERAL_NAMES *names =
-        X509_get_ext_d2i(SSL_CTX_get0_certificate(own->ssl), NID_subject_alt_name, NULL, NULL);
-    bool has_name = tls_has_name(names, identity);
-    GENERAL_NAMES_free(names);
-    return has_name;
+    return own->ssl == NULL || tls_own_has_identity(own, &context->settings,
+                                   SSL_CTX_get0_certificate(own->ssl), identity);
 }
 
 /* ---- Contents ---- */

@@ -124,7 +124,7 @@ struct tls_settings;
 
 /*
  * The same for the files in `own`, but usages or names for which the bridge would refuse the certificate are corrected. `identity` is
- * the URI or DNS name that partners expect, or empty.
+ * the URI or DNS name that partners expect, or empty. true: *reason is empty, or completes the sentence "The request ...".
  */
 MUST_CHECK bool tls_request_make_for_links(
     const struct tls_settings *own, const char *identity, struct buf *out, struct reason *reason);

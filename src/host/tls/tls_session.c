@@ -717,10 +717,10 @@ explain_alert(const struct session *session, int alert, struct reason *reason)
 {
     bool is_of_issuer = session != NULL && session->is_sibling && alert == SSL_AD_BAD_CERTIFICATE;
     tls_describe_alert(alert,
-        is_of_issuer
-            ? "bad certificate: siblings need the same issuing authority and fitting names; "
-              "mpregctl doctor on the other bridge names the cause"
-            : NULL,
+        is_of_issuer ? "bad certificate: siblings need the same issuing authority, fitting names "
+                       "and valid dates; "
+                       "mpregctl doctor on the other bridge names the cause"
+                     : NULL,
         reason);
     return is_of_issuer ? CONN_CAUSE_UNTRUSTED_BY_PARTNER : tls_cause_of_alert(alert);
 }

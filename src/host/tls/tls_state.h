@@ -85,6 +85,10 @@ MUST_CHECK bool tls_own_use_chain(struct tls_own *own, const struct tls_settings
 MUST_CHECK bool tls_own_check_name(
     struct tls_own *own, const struct tls_settings *settings, const struct tls_chain *chain);
 
+/* tls.c: whether a partner that has got `identity` from us accepts `certificate`, which has passed tls_own_check_name(). */
+bool tls_own_has_identity(const struct tls_own *own, const struct tls_settings *settings,
+    const X509 *certificate, const char *identity);
+
 /* tls_front.c: read what a link needs for front ends. false: no memory. */
 MUST_CHECK bool tls_front_read(struct tls_context *context, struct tls_link *link);
 void tls_front_free(struct tls_front *front);
