@@ -199,6 +199,13 @@ class Mistakes(FrontEndCase):
         await_that("three refusals", lambda: len(eu.facts("link.refused")) >= 3)
         self.assertEqual({fact["address"] for fact in eu.facts("link.refused")}, {wrong})
 
+    def test_a_closed_port_is_logged_with_its_own_address(self):
+        self.listener()
+        right, closed = f"127.0.0.1:{self.port}", f"127.0.0.1:{free_port()}"
+        eu = self.partner("eu-1", connect=[right, closed], max_bridges=2)
+        await_that("three refusals", lambda: len(eu.facts("link.refused", reason=closed)) >= 3)
+        self.assertEqual({fact["address"] for fact in eu.facts("link.refused", reason=f"^{closed}")}, {closed})
+
     def test_an_address_of_the_wrong_form_is_named(self):
         self.listener()
         self.nginx()

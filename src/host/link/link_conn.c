@@ -281,11 +281,12 @@ static void
 report(struct link_conn *conn)
 {
     const struct link_callbacks *callbacks = &conn->host->callbacks;
-    const struct reason address = link_setup_show_address(&conn->setup);
+    const struct reason address =
+        conn->address[0] != '\0' ? link_setup_show_address(&conn->setup) : conn->setup.unreached;
     const struct link_failure failure = {
         .cause = conn->cause,
         .reason = conn->reason.text,
-        .address = conn->setup.takes_many && conn->address[0] != '\0' ? address.text : NULL,
+        .address = conn->setup.takes_many && address.text[0] != '\0' ? address.text : NULL,
         .refusing_link =
             conn->stream.has_failed ? tls_session_refusing_link(conn->stream.ssl) : NULL,
         .claimed_link = conn->stream.has_failed ? tls_session_claimed_link(conn->stream.ssl) : NULL,

@@ -145,6 +145,8 @@ struct link_setup {
     size_t address_first;      /* of the link's addresses */
     size_t address_asked;      /* the one that the engine has named */
     size_t addresses_tried;
+    struct reason
+        unreached;       /* the first address at which this dial has failed to connect; "": none */
     uint64_t place;      /* a hash of the address that is dialed */
     uint64_t aliases[4]; /* other addresses that have led to the same bridge */
     size_t alias_count;

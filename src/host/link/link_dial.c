@@ -102,6 +102,9 @@ claim(struct link_conn *conn, const char *address)
 static void
 leave_name(struct link_conn *conn)
 {
+    if (conn->reason.text[0] != '\0' && conn->setup.unreached.text[0] == '\0') {
+        conn->setup.unreached = link_setup_show_address(&conn->setup);
+    }
     if (!link_setup_aim_next(conn)) {
         link_claim_note_exhausted(conn);
         link_conn_go(conn);
