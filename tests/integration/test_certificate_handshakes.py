@@ -760,6 +760,18 @@ class Partners(unittest.TestCase):
                 self.us.kill()
                 self.eu.kill()
 
+    def test_the_lists_decide_about_an_issuer_whose_copy_at_the_partner_has_expired(self):
+        self.issuing = Authority(self.world, "issuing", self.root)
+        self.use_issuer(self.issuing.text())
+        self.world.write("ca.pem", self.root.text() + self.root.run("-in", "issuing.csr", "-startdate", stamp(-90 * DAY), "-enddate", stamp(-DAY)))
+        self.start()
+        self.eu.await_link("us")
+        self.root.revoke("issuing")
+        self.root.replace("lists.crl", self.root.make_list() + self.issuing.make_list())
+        self.eu.await_fact("link.down", reason="certificate revoked")
+        self.root.replace("lists.crl", self.root.make_list())
+        self.eu.await_fact("link.rejected", reason="unable to get certificate CRL")
+
     def test_a_later_copy_from_the_partner_does_not_extend_an_issuer_that_is_trusted_without_its_root(self):
         self.issuing = Authority(self.world, "issuing", self.root)
         self.use_issuer(self.issuing.text(), self.root.text())

@@ -745,15 +745,6 @@ verify_chain(const struct tls_bundle *bundle, const struct tls_presented *peer,
     return verdict;
 }
 
-/* Check the chain's signatures first. OpenSSL would begin with the lists, so a forged issuer could have a whole list hashed. */
-static int
-verify_chain_and_lists(const struct tls_bundle *bundle, const struct tls_presented *peer,
-    enum issuer_source source, const struct wall *now, struct tls_expiries *expiries)
-{
-    int verdict = bundle->crls == NULL ? X509_V_OK : verify_chain(bundle, peer, source, now, NULL);
-    return verdict == X509_V_OK ? verify_chain(bundle, peer, source, now, expiries) : verdict;
-}
-
 /* Whether `sent` has an issuing authority with the name of one in the file, and with a later end. */
 static bool
 has_later_issuer(const struct tls_bundle *bundle, STACK_OF(X509) * sent)
@@ -783,16 +774,24 @@ tls_bundle_verify(const struct tls_bundle *bundle, const struct tls_presented *p
     if (ordered.chain == NULL) {
         return X509_V_ERR_OUT_OF_MEM;
     }
-    int verdict = verify_chain_and_lists(bundle, &ordered, ISSUER_FROM_FILE, now, expiries);
+    /* Check the chain's signatures first. OpenSSL would begin with the lists, so a forged issuer could have a whole list hashed. */
+    int verdict = bundle->crls == NULL
+                      ? X509_V_OK
+                      : verify_chain(bundle, &ordered, ISSUER_FROM_FILE, now, NULL);
+    verdict = verdict == X509_V_OK ? verify_chain(bundle, &ordered, ISSUER_FROM_FILE, now, expiries)
+                                   : verdict;
     /* The file's copy of an issuer must not end the trust if a trusted root has issued it again. */
-    struct tls_expiries other;
     if ((verdict == X509_V_OK || verdict == X509_V_ERR_CERT_HAS_EXPIRED) &&
         has_later_issuer(bundle, ordered.chain) &&
-        verify_chain_and_lists(bundle, &ordered, ISSUER_FROM_PEER, now, &other) == X509_V_OK &&
-        (verdict != X509_V_OK ||
-            other.of[TLS_ITEM_AUTHORITY].end.ns > expiries->of[TLS_ITEM_AUTHORITY].end.ns)) {
-        *expiries = other;
-        verdict = X509_V_OK;
+        verify_chain(bundle, &ordered, ISSUER_FROM_PEER, now, NULL) == X509_V_OK) {
+        struct tls_expiries other = { 0 };
+        int of_other = verify_chain(bundle, &ordered, ISSUER_FROM_PEER, now, &other);
+        if (verdict != X509_V_OK ||
+            (of_other == X509_V_OK &&
+                other.of[TLS_ITEM_AUTHORITY].end.ns > expiries->of[TLS_ITEM_AUTHORITY].end.ns)) {
+            *expiries = other;
+            verdict = of_other;
+        }
     }
     sk_X509_free(ordered.chain);
     return verdict;
