@@ -2,6 +2,7 @@
 """Certificates with which a bridge starts, but that cannot work; and which authority and name a partner is asked to trust."""
 import json
 import os
+import re
 import shutil
 
 from authority import DAY, Authority
@@ -141,6 +142,7 @@ class Verdict(InitCase):
         self.eu.ctl("peer invite us --files-only --out ../invitation")
         host.ctl(f"peer accept ../invitation --files-only --out ../reply --authority {self.world.path('strong.pem')}")
         self.eu.ctl("peer remove us --files-only")
+        self.assertIn("CN=weak is refused", host.ctl("peer invite sa --dial --files-only", 1))
         self.check(host, 0)
 
     def test_the_advice_for_a_request_keeps_a_key_that_is_in_the_certificates_file(self):
@@ -150,6 +152,8 @@ class Verdict(InitCase):
         self.world.write(f"{host.name}/bridge.yaml", host.read("bridge.yaml").replace("us-1.key", "us-1.pem"))
         os.remove(host.path("us-1.key"))
         self.assertIn("replace only the certificates", host.shell(f"cd .. && mpregctl --config {host.name}/bridge.yaml cert renew --force", 2))
+        self.use(host, self.signed(host, self.issuer) + self.texts["I"] + re.search(r"(?s)-----BEGIN PRIVATE KEY.*", host.read("us-1.pem"))[0])
+        self.check(host, 0)
 
     def test_a_key_that_does_not_fit_the_local_authority_is_named(self):
         host = Host(self.world, "ap-local")
@@ -167,7 +171,7 @@ class Verdict(InitCase):
         host = self.company_bridge()
         for extensions in ([], ["subjectAltName=URI:spiffe://mpreg/federation/ap/bridge/ap-1", "extendedKeyUsage=serverAuth"]):
             self.use(host, self.signed(host, self.issuer, extensions) + self.texts["I"])
-            host.ctl("cert renew --force", 2)
+            self.assertEqual("corrects the usages, and corrects the name" in host.ctl("cert renew --force", 2), extensions != [])
             self.use(host, self.signed(host, self.issuer) + self.texts["I"])
             self.check(host, 0)
 
@@ -259,6 +263,17 @@ class Trust(InitCase):
         self.world.write(f"{host.name}/peers/eu.d/update.json", json.dumps(stored))
         self.assertFalse(warns(self.issuer))
 
+    def test_an_issuer_does_not_outlast_the_root_that_the_partner_has_got_with_it(self):
+        host = self.company_bridge()
+        self.eu.ctl("peer invite us --files-only --out ../invitation")
+        host.ctl("peer accept ../invitation --files-only --out ../reply")
+        self.eu.ctl("peer remove us --files-only")
+        record = json.loads(host.read("peers/eu.d/exchange.json"))
+        for root, warns in (("R", False), ("r", True)):
+            record["own"]["authority"] = self.texts["I"] + self.texts[root]
+            self.world.write(f"{host.name}/peers/eu.d/exchange.json", json.dumps(record))
+            self.assertEqual("leads to no valid authority" in self.check(host, 0), warns)
+
     def test_a_corrected_request_has_the_partners_identity_once_and_in_its_form(self):
         foreign = "URI:spiffe://mpreg/federation/ap/bridge/ap-1"
         for sent, wrong in (("URI:spiffe://corp/federation/us/bridge/us-1", foreign), ("DNS:us.example", f"DNS:us.example,{foreign}")):
@@ -283,6 +298,7 @@ class Trust(InitCase):
         host = self.company_bridge()
         host.ctl("peer invite eu --files-only --out ../invitation")
         self.eu.ctl("peer accept ../invitation --files-only --out ../reply")
+        self.eu.ctl("peer remove us --files-only")
         self.assertIn("Authority of eu: CN=eu", host.ctl("peer accept ../reply --files-only"))
         self.world.write(f"{host.name}/own-authority.pem", Authority(self.world, "former").text())
         self.check(host, 0)

@@ -225,14 +225,14 @@ class TrustOverTime(PartnersCase):
     def test_an_issuer_under_an_invalid_root_does_not_stay_for_a_future_authority(self):
         hub = self.hub(self.link("eu", ca_file="own.pem"))
         future = Authority(self.world, "future", start=DAY)
-        for name, start, end in (("expired", -2 * DAY, -DAY), ("early", DAY, 2 * DAY)):
+        for name, start, end in (("expired", -2 * DAY, -DAY), ("early", DAY, 2 * DAY), ("valid", -DAY, DAY)):
             root = Authority(self.world, name, start=start, end=end)
             issuer = Authority(self.world, f"under-{name}", root)
             issuer.issue("eu-1")
             for text in (root.text() + issuer.text(), future.text()):
                 root.replace("own.pem", text)
                 self.reload(hub)
-                self.assertIsInstance(tls_peer.dial(self.world, self.port, "eu-1"), OSError, name)
+                self.assertEqual(isinstance(tls_peer.dial(self.world, self.port, "eu-1"), OSError), name != "valid", name)
 
     def test_a_link_closes_at_the_end_of_an_issuer_that_is_trusted_without_its_root(self):
         hub, use_copies = self.trust_issuer_alone()

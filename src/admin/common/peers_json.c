@@ -98,20 +98,20 @@ check_authority(
 {
     struct mem mem;
     struct buf trusted;
-    struct reason issuer;
+    struct reason cause;
     const char *cert_file = link->cert_file != NULL ? link->cert_file : config->tls.cert_file;
     const char *key_file = link->cert_file != NULL ? link->key_file : config->tls.key_file;
     mem_init(&mem, 4 * PEERS_JSON_AUTHORITIES_SIZE_MAX);
     buf_init(&trusted, &mem, PEERS_JSON_AUTHORITIES_SIZE_MAX);
     bool is_trusted = !peers_json_read_trust(config, link->federation, &trusted) ||
-                      tls_verdict_is_trusted(cert_file, key_file, buf_span(&trusted), &issuer);
+                      tls_verdict_for_partner(cert_file, key_file, buf_span(&trusted), &cause) !=
+                          TLS_VERDICT_UNKNOWN;
     if (!is_trusted) {
         reason_set(warning,
-            "link '%s': %s, issued by %s, leads to no valid authority that peer has last told this "
-            "partner to trust; unless the partner has added one by hand, append the missing "
-            "issuing "
-            "authority to that file, or run mpregctl peer update %s --authority FILE",
-            link->name, cert_file, issuer.text, link->federation);
+            "link '%s': %s that the partner trusts by the records in peers_dir; append a missing "
+            "issuing authority to the file, or run mpregctl peer update %s --authority FILE. If "
+            "that was done on a sibling, run mpregctl sync there",
+            link->name, cause.text, link->federation);
     }
     buf_destroy(&trusted);
     return is_trusted;

@@ -125,25 +125,24 @@ export_from_updates(struct peering *peer, const struct tls_export *export, struc
 }
 
 /* Without --authority it is that of the earlier invitation, or where `init` has put it, or in tls.ca_file, or in an update. */
-bool
-peering_find_authority(struct peering *peer, const char *far, struct reason *name)
+static bool
+export_authority(
+    struct peering *peer, const struct own_files *files, const char *far, struct reason *name)
 {
     const struct ctl_path company = ctl_path_beside(peer->config_file, "own-authority.pem");
     const struct ctl_path local = ctl_path_beside(peer->config_file, "authority/ca.pem");
     const char *shared = peer->config->tls.ca_file;
     const char *const places[] = { company.text, local.text, shared };
-    const struct own_files files = find_own_files(peer, far);
     struct tls_export export;
     struct reason reason;
     struct reason first = { "" };
-    if (!prepare_export(peer, &files, &export)) {
+    if (!prepare_export(peer, files, &export)) {
         return false;
     }
     if (far != NULL && tls_export_is_ambiguous(&export)) {
         ctl_warn(peer->ctl,
             "%s names several federations, so the link stays down unless %s has one of those URIs "
-            "as "
-            "`identity` in its link's file",
+            "as `identity` in its link's file",
             export.cert_file, far);
     }
     if (peer->authority != NULL) {
@@ -174,6 +173,18 @@ peering_find_authority(struct peering *peer, const char *far, struct reason *nam
                "the authority that has issued %s was not found%s; name its certificate with "
                "--authority",
                export.cert_file, first.text);
+}
+
+bool
+peering_find_authority(struct peering *peer, const char *far, struct reason *name)
+{
+    const struct own_files files = find_own_files(peer, far);
+    struct reason reason;
+    return export_authority(peer, &files, far, name) &&
+           (far == NULL ||
+               tls_verdict_for_partner(files.cert.text, files.key.text, buf_span(&peer->text),
+                   &reason) != TLS_VERDICT_WEAK ||
+               peering_fail(peer, "%s", reason.text));
 }
 
 bool

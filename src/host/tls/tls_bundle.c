@@ -524,24 +524,6 @@ awaits_copy(const struct tls_bundle *bundle, X509 *authority, struct wall now)
     return has_future;
 }
 
-/* Whether `authority` is valid, and so is a chain from it to an anchor of the bundle. Without its invalid root, it would become an anchor itself. */
-static bool
-is_trusted_now(const struct tls_bundle *bundle, X509 *authority, struct wall now)
-{
-    for (int depth = 0; depth <= TLS_CHAIN_DEPTH_MAX; depth++) {
-        if (!has_begun(authority, now) || tls_chain_has_expired(authority, now)) {
-            return false;
-        }
-        authority = X509_self_signed(authority, 0) == 1
-                        ? NULL
-                        : tls_chain_find_issuer(authority, bundle->authorities, now);
-        if (authority == NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void
 tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous, struct wall now)
 {
@@ -557,7 +539,7 @@ tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous,
     for (int i = 0; i < sk_X509_num(previous->authorities); i++) {
         X509 *authority = sk_X509_value(previous->authorities, i);
         changed |= (awaits_all || awaits_copy(bundle, authority, now)) &&
-                   is_trusted_now(previous, authority, now) &&
+                   tls_chain_is_valid_in(authority, previous->authorities, now) &&
                    X509_add_cert(bundle->authorities, authority,
                        X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP) == 1;
     }

@@ -191,6 +191,21 @@ tls_chain_find_issuer(X509 *certificate, STACK_OF(X509) * candidates, struct wal
     return best != NULL ? best : find_unsorted_issuer(certificate, candidates, 0, now);
 }
 
+bool
+tls_chain_is_valid_in(X509 *authority, STACK_OF(X509) * list, struct wall now)
+{
+    for (int depth = 0; depth <= TLS_CHAIN_DEPTH_MAX && validity_of(authority, now) == VALID_NOW;
+         depth++) {
+        authority = X509_self_signed(authority, 0) == 1
+                        ? NULL
+                        : tls_chain_find_issuer(authority, list, now);
+        if (authority == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether one of the first `count` certificates in `list` is valid, and has the name and key identifier of the issuer of `certificate`. */
 static bool
 has_named_issuer(X509 *certificate, STACK_OF(X509) * list, int count)

@@ -66,6 +66,9 @@ bool tls_chain_is_provisional(const X509 *certificate);
 /* The issuer of `certificate` in `candidates`: a valid one before others, then a root, then the first or its last copy. NULL: there is none. */
 X509 *tls_chain_find_issuer(X509 *certificate, STACK_OF(X509) * candidates, struct wall now);
 
+/* Whether `authority` is valid, and so are its issuers in `list`. Taken out of the list without an invalid issuer, it would become a trust anchor. */
+bool tls_chain_is_valid_in(X509 *authority, STACK_OF(X509) * list, struct wall now);
+
 /*
  * A copy of the list `sent`, which may be NULL, in which the certificates that lead to a valid one of `trusted` come first. OpenSSL follows
  * only the first issuer that fits, and that may be a version under another root. The order grants no trust, so signatures are not

@@ -102,12 +102,14 @@ correct_leaf(const struct tls_settings *settings, const char *identity,
 {
     struct tls_own own = { .ssl = NULL };
     bool done = true;
+    const char *usages = "";
     reason->text[0] = '\0';
     if (X509_check_purpose(chain->leaf, X509_PURPOSE_SSL_SERVER, 0) != 1 ||
         X509_check_purpose(chain->leaf, X509_PURPOSE_SSL_CLIENT, 0) != 1) {
         done = replace_extension(chain->leaf, NID_key_usage, "critical,digitalSignature") &&
                replace_extension(chain->leaf, NID_ext_key_usage, "serverAuth,clientAuth");
         reason_set(reason, "corrects the usages");
+        usages = "corrects the usages, and ";
     }
     if (done && !tls_own_check_name(&own, settings, chain)) {
         *reason = own.fault;
@@ -118,10 +120,11 @@ correct_leaf(const struct tls_settings *settings, const char *identity,
         if (!replace_uris(chain->leaf, name.text) || !tls_own_check_name(&own, settings, chain)) {
             return false;
         }
-        reason_set(reason, "corrects the name to %s", name.text);
+        reason_set(reason, "%scorrects the name to %s", usages, name.text);
     } else if (done && identity[0] != '\0' &&
                !tls_own_has_identity(&own, settings, chain->leaf, identity)) {
-        reason_set(reason, "keeps the names, and lacks %s, which a partner has got", identity);
+        reason_set(
+            reason, "%skeeps the names, and lacks %s, which a partner has got", usages, identity);
     }
     if (!done) {
         reason_set(reason, "no memory for the request");

@@ -362,30 +362,45 @@ tls_verdict_for_successors(const struct tls_verdict_bridge *bridge, const char *
     return can_work;
 }
 
-bool
-tls_verdict_is_trusted(
-    const char *cert_file, const char *key_file, struct span trusted, struct reason *issuer)
+/* The authorities in `pem` that can end a chain at a partner. NULL: no memory. */
+static STACK_OF(X509) * parse_trusted(struct span pem, struct wall now)
+{
+    STACK_OF(X509) *all = tls_files_parse_certificates(pem);
+    STACK_OF(X509) *valid = sk_X509_new_null();
+    for (int i = 0; valid != NULL && i < sk_X509_num(all); i++) {
+        if (tls_chain_is_valid_in(sk_X509_value(all, i), all, now)) {
+            (void)X509_add_cert(valid, sk_X509_value(all, i), X509_ADD_FLAG_UP_REF);
+        }
+    }
+    tls_files_free_certificates(all);
+    return valid;
+}
+
+enum tls_verdict_trust
+tls_verdict_for_partner(
+    const char *cert_file, const char *key_file, struct span trusted, struct reason *reason)
 {
     struct tls_chain chain;
-    struct reason ignored;
     const struct tls_chain_files files = {
         .cert_file = cert_file, .key_file = key_file, .key_is_optional = true
     };
-    const struct verification work = {
-        .chain = &chain, .is_for_links = true, .now = tls_files_now()
-    };
-    STACK_OF(X509) *known = sk_X509_new_null();
-    if (known != NULL) {
-        add_known(known, tls_files_parse_certificates(trusted), work.now);
-    }
-    bool is_trusted = !tls_chain_read(&chain, &files, work.now, &ignored) ||
-                      verify(&work, known, NULL, &ignored) != CHAIN_UNKNOWN_ROOT;
-    if (!is_trusted) {
-        reason_set(issuer, "%s", tls_list_name(X509_get_issuer_name(chain.leaf)).text);
+    struct verification work = { .chain = &chain, .is_for_links = true, .now = tls_files_now() };
+    STACK_OF(X509) *known = parse_trusted(trusted, work.now);
+    enum chain_result result = tls_chain_read(&chain, &files, work.now, reason)
+                                   ? verify(&work, known, NULL, reason)
+                                   : CHAIN_INVALID;
+    enum tls_verdict_trust trust = TLS_VERDICT_NO_OBJECTION;
+    work.checks_strength = true;
+    if (result == CHAIN_UNKNOWN_ROOT) {
+        trust = TLS_VERDICT_UNKNOWN;
+        reason_set(reason, "%s, issued by %s, leads to no valid authority", cert_file,
+            tls_list_name(X509_get_issuer_name(chain.leaf)).text);
+    } else if (result == CHAIN_VALID && verify(&work, known, NULL, reason) == CHAIN_INVALID) {
+        trust = TLS_VERDICT_WEAK;
     }
     tls_chain_destroy(&chain);
     tls_files_free_certificates(known);
-    return is_trusted;
+    return trust;
 }
 
 bool

@@ -37,12 +37,15 @@ MUST_CHECK bool tls_verdict_for_links(const struct tls_verdict_bridge *bridge,
 MUST_CHECK bool tls_verdict_for_successors(const struct tls_verdict_bridge *bridge,
     const char *cert_file, const char *key_file, struct reason *warning);
 
-/*
- * Whether a certificate for links leads to a valid one of the authorities in `trusted`, which is PEM. A file that cannot be read
- * passes. false: *issuer is the name of the certificate's issuer.
- */
-MUST_CHECK bool tls_verdict_is_trusted(
-    const char *cert_file, const char *key_file, struct span trusted, struct reason *issuer);
+enum tls_verdict_trust {
+    TLS_VERDICT_NO_OBJECTION = 0, /* also for the faults that tls_verdict_for_links() finds */
+    TLS_VERDICT_UNKNOWN,          /* *reason ends with "leads to no valid authority" */
+    TLS_VERDICT_WEAK,             /* a key or signature of the chain; *reason says which */
+};
+
+/* A certificate for links, as a partner judges it that has the authorities in `trusted`, which is PEM. */
+MUST_CHECK enum tls_verdict_trust tls_verdict_for_partner(
+    const char *cert_file, const char *key_file, struct span trusted, struct reason *reason);
 
 /* The files of cluster.tls or admin.tls. false: likewise. */
 MUST_CHECK bool tls_verdict_for_port(
