@@ -9,7 +9,7 @@ import unittest
 
 from authority import Authority
 from hosts import HostsCase, absent_node
-from world import Bridge
+from world import Bridge, await_that
 
 PR_CAPBSET_DROP, CAP_DAC_OVERRIDE, CAP_DAC_READ_SEARCH = 24, 1, 2
 
@@ -117,6 +117,41 @@ class SecondBridge(HostsCase):
                         "-copy_extensions", "copy", "-out", second.path("us-2.pem"))
         self.carry(us, "--files-only")
         self.assertEqual(second.read("us-2.key"), key)
+
+    def test_both_bridges_move_to_a_companys_root_by_the_steps_of_the_manual(self):
+        def update():
+            eu.ctl(f"peer accept ../update --code {us.json('peer update eu --authority ../root.pem --out ../update')['code']}")
+
+        def assert_no_warning():
+            for host in (us, second):
+                self.assertNotRegex(host.shell("mpreg-bridge --check --config bridge.yaml"), "warning: .*(authority|certificate)")
+        root = Authority(self.world, "root")
+        issuer = Authority(self.world, "issuer", root)
+        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(eu, us, "--import 'math.*' --prefix us.", "--export 'math.*'")
+        second = self.second_bridge(us).start()
+        eu.await_far("us-1", "us-2")
+        update()
+        self.carry(us)
+        for host in (us, second):
+            os.rename(host.path("authority"), self.world.path(f"former-{host.name}"))
+            host.ctl("cert renew --force", 2)
+            root.replace(f"{host.name}/{host.name}.pem", issuer.run("-in", host.path(f"{host.name}.csr"), "-days", "90") + issuer.text())
+            assert_no_warning()
+        await_that("eu sees the new root", lambda: [one["authority"] for one in eu.json("cert show")["far_bridges"]] == ["CN=root"] * 2)
+        await_that("us has no old connection", lambda: not any(one["outdated"] for one in us.json("cert show")["far_bridges"]))
+        update()
+        shutil.copy(self.world.path("root.pem"), us.path("own-authority.pem"))
+        self.carry(us)
+        assert_no_warning()
+        self.assertEqual([eu.read("peers/us.d/ca.pem"), second.read("own-authority.pem")], [root.text()] * 2)
+        self.assertFalse(os.path.exists(second.path("authority")))
+        us.stop()
+        second.stop()
+        second.start()
+        eu.await_far("us-2")
+        eu.node.await_knows("us.math.add")
+        self.assertEqual(eu.node.call("us.math.add", 1, 2), 3)
 
     def test_a_sibling_that_was_never_met_is_named_by_both(self):
         us = self.first_bridge("us", "--far eu", seed=absent_node()).start()
