@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shutil
+import ssl
 
 from authority import DAY, Authority
 from hosts import Host, absent_node
@@ -126,6 +127,17 @@ class Verdict(InitCase):
         self.assertNotIn("-----BEGIN", self.check(host, 0))
         host.append("partners.pem", f"ca  {good['R']}")
         self.assertRegex(self.check(host, 0), "link 'eu': .*partners.pem has -----BEGIN behind other text")
+
+    def test_a_binary_part_or_one_in_another_encoding_is_named(self):
+        good = self.issue("P-256")
+        host = self.bridge("P-256", good["L"] + good["I"])
+        pem, der = self.partners.text().encode(), ssl.PEM_cert_to_DER_cert(good["R"])
+        wide = good["R"].encode("utf-16")
+        for content, is_named in ((pem + der, True), (der + pem, True), (pem + wide, True), (wide + pem + b"\n" * (len(pem) % 2), True),
+                                  (wide + pem + b"\n" * (1 - len(pem) % 2), True), (wide, False), (pem + b"\0", False)):
+            with open(host.path("partners.pem"), "wb") as file:
+                file.write(content)
+            self.assertEqual(bool(re.search("link 'eu': .*partners.pem (is|has) binary", self.check(host, 0))), is_named, content[-40:])
 
     def test_a_duplicate_is_listed_once(self):
         listed = self.eu.json(f"cert show {self.world.write('twice.pem', self.texts['R'] * 2)}")["certificates"]
