@@ -10,6 +10,7 @@ import task_pages
 from authority import DAY, Authority
 from fault_proxy import Proxy
 from front_ends import PAGE, FrontEndCase
+from test_health import set_clock
 from world import ROOT, await_that, free_port
 
 
@@ -205,6 +206,13 @@ class Mistakes(FrontEndCase):
         eu = self.partner("eu-1", connect=[right, closed], max_bridges=2)
         await_that("three refusals", lambda: len(eu.facts("link.refused", reason=closed)) >= 3)
         self.assertEqual({fact["address"] for fact in eu.facts("link.refused", reason=f"^{closed}")}, {closed})
+
+    def test_a_failed_lookup_is_logged_with_its_own_address(self):
+        self.listener()
+        unknown = "us.unanswered.invalid:9443"
+        eu = self.partner("eu-1", starts=False, connect=[f"127.0.0.1:{free_port()}", unknown], max_bridges=2)
+        eu.start(env=os.environ | set_clock(self.world, 0))
+        self.assertEqual(eu.await_fact("link.refused", reason="^the name")["address"], unknown)
 
     def test_an_address_of_the_wrong_form_is_named(self):
         self.listener()

@@ -102,7 +102,7 @@ struct link_peer {
 struct link_failure {
     enum conn_cause cause;
     const char *reason;
-    /* If a dial chose among several addresses: the one that it has connected to, else the first that has failed. Otherwise NULL. */
+    /* If a dial chose among several addresses: the one that it has connected to, else the first that `reason` names. Otherwise NULL. */
     const char *address;
     const char *refusing_link;  /* tls_session_refusing_link() */
     const char *claimed_link;   /* tls_session_claimed_link() */

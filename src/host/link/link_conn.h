@@ -145,10 +145,9 @@ struct link_setup {
     size_t address_first;      /* of the link's addresses */
     size_t address_asked;      /* the one that the engine has named */
     size_t addresses_tried;
-    struct reason
-        unreached;       /* the first address at which this dial has failed to connect; "": none */
-    uint64_t place;      /* a hash of the address that is dialed */
-    uint64_t aliases[4]; /* other addresses that have led to the same bridge */
+    struct reason unreached; /* the address with whose failure the dial's reason begins; "": none */
+    uint64_t place;          /* a hash of the address that is dialed */
+    uint64_t aliases[4];     /* other addresses that have led to the same bridge */
     size_t alias_count;
     bool has_two_addresses; /* two dialed addresses of one family have led to this bridge */
     bool has_skipped;       /* this dial has left an address to another session */

@@ -272,13 +272,21 @@ note_places(struct link_conn *conn, const struct addrinfo *found)
     }
 }
 
+/* The reason of a failed lookup replaces those of earlier addresses. */
+static void
+begin_lookup_failure(struct link_conn *conn)
+{
+    conn->cause = blame_proxy_or(conn, CONN_CAUSE_NAME_LOOKUP);
+    conn->setup.unreached = link_setup_show_address(&conn->setup);
+}
+
 static void
 on_answer(struct names_lookup *lookup, const struct addrinfo *found, const char *why_not)
 {
     struct link_conn *conn = CONTAINER_OF(lookup, struct link_conn, lookup);
     CHECK(conn->state == LINK_CONN_RESOLVING);
     if (found == NULL) {
-        conn->cause = blame_proxy_or(conn, CONN_CAUSE_NAME_LOOKUP);
+        begin_lookup_failure(conn);
         reason_set(&conn->reason, "the name %s cannot be looked up: %s", conn->host_name, why_not);
         leave_name(conn);
         return;
@@ -307,7 +315,7 @@ void
 link_dial_late(struct link_conn *conn)
 {
     if (conn->state == LINK_CONN_RESOLVING) {
-        conn->cause = blame_proxy_or(conn, CONN_CAUSE_NAME_LOOKUP);
+        begin_lookup_failure(conn);
         reason_set(&conn->reason, "looking up the name %s took longer than %llu ms",
             conn->host_name, in_ms(conn->connect_timeout_ns));
         leave_name(conn);
