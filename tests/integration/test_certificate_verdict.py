@@ -156,6 +156,8 @@ class Verdict(InitCase):
         self.eu.ctl("peer remove us --files-only")
         self.assertIn("CN=weak is refused", host.ctl("peer invite sa --dial --files-only", 1))
         self.check(host, 0)
+        good = self.issue("P-256")
+        self.assertIn("key is too short", self.bridge("P-256", good["L"] + good["I"]).ctl("peer update eu --files-only --authority ../weak.pem", 1))
 
     def test_the_advice_for_a_request_keeps_a_key_that_is_in_the_certificates_file(self):
         host = self.company_bridge()
@@ -281,8 +283,9 @@ class Trust(InitCase):
         host.ctl("peer accept ../invitation --files-only --out ../reply")
         self.eu.ctl("peer remove us --files-only")
         record = json.loads(host.read("peers/eu.d/exchange.json"))
-        for root, warns in (("R", False), ("r", True)):
-            record["own"]["authority"] = self.texts["I"] + self.texts[root]
+        future = self.sign(self.root, "root", DAY, 90 * DAY, "-selfsign")
+        for root, warns in ((self.texts["R"], False), (self.texts["r"], True), (future, False)):
+            record["own"]["authority"] = self.texts["I"] + root
             self.world.write(f"{host.name}/peers/eu.d/exchange.json", json.dumps(record))
             self.assertEqual("leads to no valid authority" in self.check(host, 0), warns)
 

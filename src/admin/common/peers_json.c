@@ -110,7 +110,7 @@ check_authority(
         reason_set(warning,
             "link '%s': %s that the partner trusts by the records in peers_dir; append a missing "
             "issuing authority to the file, or run mpregctl peer update %s --authority FILE. If "
-            "that was done on a sibling, run mpregctl sync there",
+            "that was done on a sibling, repeat it here, or run mpregctl sync at the source",
             link->name, cause.text, link->federation);
     }
     buf_destroy(&trusted);

@@ -9,9 +9,6 @@
 
 #include "host/tls/tls_issue.h"
 
-/* As OpenSSL's security level 2, by which a link verifies its peer. */
-#define SECURITY_BITS_MIN 112
-
 /* Anyone can send a chain, and the work of tls_chain_order_for() grows with the cube of its length. */
 #define ORDERED_COUNT_MAX (3 * TLS_CHAIN_DEPTH_MAX)
 
@@ -365,7 +362,7 @@ tls_chain_check_leaf(const struct tls_chain *chain, struct reason *reason)
             "certificate %s has a key type that TLS 1.3 does not allow; use RSA, P-256, P-384, "
             "P-521, Ed25519 or Ed448",
             path);
-    } else if (EVP_PKEY_get_security_bits(key) < SECURITY_BITS_MIN) {
+    } else if (EVP_PKEY_get_security_bits(key) < TLS_SECURITY_BITS_MIN) {
         reason_set(reason,
             "certificate %s has a key of %d bits, which is too short; RSA needs 2048", path,
             EVP_PKEY_get_bits(key));

@@ -9,6 +9,9 @@
 
 #include "host/tls/tls_files.h"
 
+/* As OpenSSL's security level 2, by which a link verifies its peer. */
+#define TLS_SECURITY_BITS_MIN 112
+
 struct tls_chain_files {
     const char *cert_file;
     const char *key_file; /* NULL: the leaf is a certificate that has issued no other in the file */

@@ -312,6 +312,18 @@ tls_export_file(const char *cert_file, const char *key_file, struct buf *out, st
     return done;
 }
 
+static bool
+has_weak_key(const struct tls_chain *chain)
+{
+    for (int i = 0; i < chain->path_count; i++) {
+        const EVP_PKEY *key = X509_get0_pubkey(sk_X509_value(chain->certificates, i));
+        if (key == NULL || EVP_PKEY_get_security_bits(key) < TLS_SECURITY_BITS_MIN) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool
 tls_export_authority(
     const char *ca_file, struct wall now, struct buf *authority, struct reason *reason)
@@ -321,6 +333,10 @@ tls_export_authority(
     bool done = tls_chain_read(&chain, &files, now, reason);
     if (done && (X509_check_ca(chain.leaf) == 0 || tls_chain_has_expired(chain.leaf, now))) {
         reason_set(reason, "%s is not the certificate of an authority, or has expired", ca_file);
+        done = false;
+    } else if (done && has_weak_key(&chain)) {
+        reason_set(
+            reason, "%s has an authority whose key is too short; RSA needs 2048 bits", ca_file);
         done = false;
     } else if (done &&
                !add_with_issuers(chain.leaf, chain.certificates, AUTHORITIES_MAX, now, authority)) {

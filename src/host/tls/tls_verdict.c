@@ -362,13 +362,19 @@ tls_verdict_for_successors(const struct tls_verdict_bridge *bridge, const char *
     return can_work;
 }
 
-/* The authorities in `pem` that can end a chain at a partner. NULL: no memory. */
+/* The authorities in `pem` that can end a chain at a partner, now or when all have begun. NULL: no memory. */
 static STACK_OF(X509) * parse_trusted(struct span pem, struct wall now)
 {
     STACK_OF(X509) *all = tls_files_parse_certificates(pem);
     STACK_OF(X509) *valid = sk_X509_new_null();
+    struct wall later = now;
+    for (int i = 0; i < sk_X509_num(all); i++) {
+        struct wall start = tls_files_time(X509_get0_notBefore(sk_X509_value(all, i)));
+        later = start.ns > later.ns ? start : later;
+    }
     for (int i = 0; valid != NULL && i < sk_X509_num(all); i++) {
-        if (tls_chain_is_valid_in(sk_X509_value(all, i), all, now)) {
+        if (tls_chain_is_valid_in(sk_X509_value(all, i), all, now) ||
+            tls_chain_is_valid_in(sk_X509_value(all, i), all, later)) {
             (void)X509_add_cert(valid, sk_X509_value(all, i), X509_ADD_FLAG_UP_REF);
         }
     }
