@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Certificates with which a bridge starts, but that cannot work; and which authority and name a partner is asked to trust."""
+import base64
 import json
 import os
 import re
@@ -134,7 +135,10 @@ class Verdict(InitCase):
         pem, der = self.partners.text().encode(), ssl.PEM_cert_to_DER_cert(good["R"])
         wide = good["R"].encode("utf-16")
         for content, is_named in ((pem + der, True), (der + pem, True), (pem + wide, True), (wide + pem + b"\n" * (len(pem) % 2), True),
-                                  (wide + pem + b"\n" * (1 - len(pem) % 2), True), (wide, False), (pem + b"\0", False)):
+                                  (wide + pem + b"\n" * (1 - len(pem) % 2), True), (wide, False), (pem + b"\0", False),
+                                  (pem + base64.b64encode(good["R"].encode()), True), (pem + base64.encodebytes(der), True),
+                                  (pem + good["R"].split("\n", 1)[1].encode(), True),
+                                  (pem + self.root.openssl("x509", "-in", "root.pem", "-text", "-fingerprint").encode(), False)):
             with open(host.path("partners.pem"), "wb") as file:
                 file.write(content)
             self.assertEqual(bool(re.search("link 'eu': .*partners.pem (is|has) binary", self.check(host, 0))), is_named, content[-40:])

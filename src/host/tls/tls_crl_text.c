@@ -68,9 +68,9 @@ is_stray_data(struct span line)
            (span_starts_with(line, SPAN("-----B")) && span_starts_with(CRL_BEGIN, line));
 }
 
-/* Whether data stands outside the parts, or a part lacks its END. OpenSSL takes such a part and the next for one, and reads only the first. */
-static bool
-has_stray_text(struct span text)
+/* OpenSSL takes a part without its END and the next for one, and reads only the first. */
+bool
+tls_crl_text_has_stray_data(struct span text)
 {
     bool is_in_part = false;
     bool awaits_list = false;
@@ -157,7 +157,8 @@ tls_crl_text_hides_list(struct span content)
     while (content.size > 1 && content.data[1] >= 0x80 && sequence_size(content) > 0) {
         content = span_after(content, sequence_size(content));
     }
-    bool hides = content.size > 0 && (has_stray_text(content) || has_unread_part(content));
+    bool hides =
+        content.size > 0 && (tls_crl_text_has_stray_data(content) || has_unread_part(content));
     ERR_clear_error();
     return hides;
 }

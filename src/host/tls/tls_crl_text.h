@@ -11,4 +11,7 @@
  */
 bool tls_crl_text_hides_list(struct span content);
 
+/* Whether PEM text of any kind has binary or encoded data outside its parts, or a part without its END. */
+bool tls_crl_text_has_stray_data(struct span text);
+
 #endif

@@ -145,20 +145,6 @@ has_inline_boundary(struct span text)
     return false;
 }
 
-/* Whether tidied text has binary data or UTF-16, other than NULs at its end, or ASCII dashes that were decoded as UTF-16 (U+2D2D). */
-static bool
-has_other_encoding(struct span text)
-{
-    static const char misread_dashes[] = "\u2d2d\u2d2d";
-    while (
-        text.size > 0 && (text.data[text.size - 1] == '\0' || text.data[text.size - 1] == '\n')) {
-        text.size--;
-    }
-    return text.size > 0 &&
-           (span_find(text, '\0') < text.size ||
-               memmem(text.data, text.size, misread_dashes, strlen(misread_dashes)) != NULL);
-}
-
 static bool
 is_pkcs7(struct span der)
 {
@@ -210,11 +196,12 @@ static void
 explain_format(struct span content, const char *path, const char *what, struct reason *reason)
 {
     const char *problem = NULL;
-    if (!is_der(content) && has_other_encoding(content)) {
-        problem = "has binary data, or text in another encoding; convert each part to PEM in "
-                  "ASCII before you join them";
-    } else if (!is_der(content)) {
+    if (!is_der(content)) {
         problem = has_inline_boundary(content) ? INLINE_BOUNDARY : find_other_format(content);
+        if (problem == NULL && tls_crl_text_has_stray_data(content)) {
+            problem = "has binary or encoded data outside whole PEM parts; each part must be in "
+                      "ASCII, from its -----BEGIN line to its -----END line";
+        }
     } else if (is_pkcs7(content)) {
         problem = "is PKCS #7; convert it: openssl pkcs7 -print_certs -inform DER -in FILE";
     } else if (is_pkcs12(content)) {
