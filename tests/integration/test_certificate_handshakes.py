@@ -730,6 +730,15 @@ class Partners(unittest.TestCase):
             self.us.kill()
             self.eu.kill()
 
+    def test_the_version_of_an_issuer_that_ends_first_is_watched_in_any_order(self):
+        self.issuing = Authority(self.world, "issuing", self.root, end=DAY)
+        versions = [self.issuing.text(), Authority(self.world, "other", end=900 * DAY).run("-in", "issuing.csr", "-days", "800")]
+        for order in (versions, versions[::-1]):
+            self.use_issuer(*order)
+            self.us.start().await_fact("bridge.ready")
+            self.assertEqual([one["name"] for one in self.us.get_json("/v1/certificates")["ending"] if not one["of_peer"]], ["CN=issuing"])
+            self.us.kill()
+
     def test_the_last_copy_of_an_authority_counts_in_any_order(self):
         self.issuing = Authority(self.world, "issuing", self.root)
         dates = ["-startdate", stamp(-900 * DAY), "-enddate", stamp(DAY)]

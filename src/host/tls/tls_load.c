@@ -158,8 +158,13 @@ note_dates(struct tls_context *context, const struct tls_chain *chain, struct tl
         tls_list_certificate(root, tls_expiries_keep_first, &own->expiries);
     }
     for (int i = 0; i < sk_X509_num(chain->certificates); i++) {
-        const X509 *certificate = sk_X509_value(chain->certificates, i);
+        X509 *certificate = sk_X509_value(chain->certificates, i);
         struct wall start = tls_files_time(X509_get0_notBefore(certificate));
+        /* Partners may trust different versions of a cross-signed authority, so each one counts. */
+        if (i > 0 && i < count_sent(chain) &&
+            !tls_chain_is_superseded(certificate, chain->certificates, context->read_at)) {
+            tls_list_certificate(certificate, tls_expiries_keep_first, &own->expiries);
+        }
         /* A successor in the same file comes into use when the file is read again. */
         note_start(context, start);
         if (i < count_sent(chain) && start.ns > context->read_at.ns) {
