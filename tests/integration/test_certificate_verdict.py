@@ -107,6 +107,13 @@ class Verdict(InitCase):
         self.world.write(f"{host.name}/tls.crt", self.signed(host, self.partners, LEAF))
         self.assertIn("has explicit ECC parameters", self.check(host, 2))
 
+    def test_a_key_that_cannot_sign_a_handshake_is_named(self):
+        host = self.company_bridge()
+        self.root.openssl("genpkey", "-algorithm", "RSA-PSS", "-out", host.path("us-1.key"),
+                          *(word for one in ("md:sha256", "mgf1_md:sha256", "saltlen:64") for word in ("-pkeyopt", f"rsa_pss_keygen_{one}")))
+        self.use(host, self.signed(host, self.issuer, LEAF) + self.texts["I"])
+        self.assertIn("cannot sign a TLS 1.3 handshake", self.check(host, 2))
+
     def test_an_expired_root_is_named(self):
         host = self.company_bridge()
         self.world.write(f"{host.name}/own-authority.pem", self.texts["r"])

@@ -322,9 +322,12 @@ has_tls_signature_scheme(const EVP_PKEY *key)
            (is_brainpool && OPENSSL_VERSION_PREREQ(3, 2));
 }
 
-/* A host's OpenSSL configuration may forbid a signature scheme. Only a handshake shows that, so one is begun in memory. */
-static bool
-is_forbidden_on_host(const struct tls_chain *chain)
+/*
+ * A host's OpenSSL configuration may forbid a signature scheme, and a key's parameters may rule it out. Only a handshake shows
+ * that, so one is begun in memory. Returns OpenSSL's reason code; 0: no error.
+ */
+static int
+try_handshake(const struct tls_chain *chain)
 {
     BIO *ends[2] = { NULL, NULL };
     SSL_CTX *context = SSL_CTX_new(TLS_method());
@@ -335,21 +338,20 @@ is_forbidden_on_host(const struct tls_chain *chain)
     is_ready = is_ready && SSL_CTX_set1_groups(context, (int[]){ NID_X9_62_prime256v1 }, 1) == 1;
     SSL *client = is_ready ? SSL_new(context) : NULL;
     SSL *server = is_ready ? SSL_new(context) : NULL;
-    bool is_forbidden = false;
+    int error = 0;
     if (client != NULL && server != NULL && BIO_new_bio_pair(&ends[0], 0, &ends[1], 0) == 1) {
         SSL_set_bio(client, ends[0], ends[0]);
         SSL_set_bio(server, ends[1], ends[1]);
         (void)SSL_connect(client);
         ERR_clear_error();
         (void)SSL_accept(server);
-        is_forbidden =
-            ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_NO_SUITABLE_SIGNATURE_ALGORITHM;
+        error = ERR_GET_REASON(ERR_peek_last_error());
     }
     SSL_free(client);
     SSL_free(server);
     SSL_CTX_free(context);
     ERR_clear_error();
-    return is_forbidden;
+    return error;
 }
 
 bool
@@ -357,6 +359,7 @@ tls_chain_check_leaf(const struct tls_chain *chain, struct reason *reason)
 {
     const char *path = chain->files.cert_file;
     const EVP_PKEY *key = X509_get0_pubkey(chain->leaf);
+    int error = chain->key == NULL ? 0 : try_handshake(chain);
     if (!has_tls_signature_scheme(key)) {
         reason_set(reason,
             "certificate %s has a key type that TLS 1.3 does not allow; use RSA, P-256, P-384, "
@@ -370,11 +373,16 @@ tls_chain_check_leaf(const struct tls_chain *chain, struct reason *reason)
         reason_set(reason,
             "certificate %s has an extension twice, or one that cannot be read; issue it anew",
             path);
-    } else if (chain->key != NULL && is_forbidden_on_host(chain)) {
+    } else if (error == SSL_R_NO_SUITABLE_SIGNATURE_ALGORITHM) {
         reason_set(reason,
             "certificate %s has a key of the type %s, which the OpenSSL configuration of this host "
             "forbids (SignatureAlgorithms); use another type",
             path, EVP_PKEY_get0_type_name(key));
+    } else if (error == ERR_R_EVP_LIB) {
+        reason_set(reason,
+            "certificate %s has a key that cannot sign a TLS 1.3 handshake, as an RSA-PSS key "
+            "that demands a longer salt than its digest; use another key",
+            path);
     } else {
         return true;
     }
