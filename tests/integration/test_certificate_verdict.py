@@ -142,7 +142,7 @@ class Verdict(InitCase):
         pem, der = self.partners.text().encode(), ssl.PEM_cert_to_DER_cert(good["R"])
         wide = good["R"].encode("utf-16")
         for content, is_named in ((pem + der, True), (der + pem, True), (pem + wide, True), (wide + pem + b"\n" * (len(pem) % 2), True),
-                                  (wide + pem + b"\n" * (1 - len(pem) % 2), True), (wide, False), (pem + b"\0", False),
+                                  (wide + pem + b"\n" * (1 - len(pem) % 2), True), (wide, False), (pem + bytes(16), False),
                                   (pem + base64.b64encode(good["R"].encode()), True), (pem + base64.encodebytes(der), True),
                                   (pem + good["R"].split("\n", 1)[1].encode(), True),
                                   (pem + self.root.openssl("x509", "-in", "root.pem", "-text", "-fingerprint").encode(), False)):

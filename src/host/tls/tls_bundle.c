@@ -377,6 +377,18 @@ warn_of_lists(struct tls_bundle *bundle, const char *crl_file, struct wall now)
     ERR_clear_error();
 }
 
+/* Add to `warning` if a part of the file has not been read. */
+static void
+warn_of_format(struct tls_bundle *bundle, const char *ca_file)
+{
+    struct reason part = { "" };
+    tls_files_explain_format(ca_file, "a part of authority file", &part);
+    if (part.text[0] != '\0') {
+        reason_add(
+            &bundle->warning, "%s%s", bundle->warning.text[0] == '\0' ? "" : "; ", part.text);
+    }
+}
+
 struct tls_bundle *
 tls_bundle_read(const char *ca_file, const char *crl_file, struct wall now)
 {
@@ -428,8 +440,8 @@ tls_bundle_read(const char *ca_file, const char *crl_file, struct wall now)
     } else {
         build_store(bundle);
         warn_of_lists(bundle, crl_file, now);
-        if (ca_file != NULL && bundle->warning.text[0] == '\0') {
-            tls_files_explain_format(ca_file, "a part of authority file", &bundle->warning);
+        if (ca_file != NULL) {
+            warn_of_format(bundle, ca_file);
         }
     }
     return bundle;

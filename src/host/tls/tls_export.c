@@ -317,7 +317,7 @@ has_weak_key(const struct tls_chain *chain)
 {
     for (int i = 0; i < chain->path_count; i++) {
         const EVP_PKEY *key = X509_get0_pubkey(sk_X509_value(chain->certificates, i));
-        if (key == NULL || EVP_PKEY_get_security_bits(key) < TLS_SECURITY_BITS_MIN) {
+        if (key != NULL && EVP_PKEY_get_security_bits(key) < TLS_SECURITY_BITS_MIN) {
             return true;
         }
     }

@@ -192,13 +192,24 @@ find_other_format(struct span text)
     return problem;
 }
 
+/* Without the NULs and line ends at its end. */
+static struct span
+without_padding(struct span text)
+{
+    while (
+        text.size > 0 && (text.data[text.size - 1] == '\0' || text.data[text.size - 1] == '\n')) {
+        text.size--;
+    }
+    return text;
+}
+
 static void
 explain_format(struct span content, const char *path, const char *what, struct reason *reason)
 {
     const char *problem = NULL;
     if (!is_der(content)) {
         problem = has_inline_boundary(content) ? INLINE_BOUNDARY : find_other_format(content);
-        if (problem == NULL && tls_crl_text_has_stray_data(content)) {
+        if (problem == NULL && tls_crl_text_has_stray_data(without_padding(content))) {
             problem = "has binary or encoded data outside whole PEM parts; each part must be in "
                       "ASCII, from its -----BEGIN line to its -----END line";
         }
