@@ -275,10 +275,11 @@ static bool
 read_certificate(BIO *pem, void *list)
 {
     X509 *certificate = PEM_read_bio_X509(pem, NULL, NULL, NULL);
-    bool is_read = certificate != NULL && X509_add_cert(list, certificate,
-                                              X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP) == 1;
-    X509_free(certificate);
-    return is_read;
+    if (certificate == NULL || sk_X509_push(list, certificate) == 0) {
+        X509_free(certificate);
+        return false;
+    }
+    return true;
 }
 
 struct span

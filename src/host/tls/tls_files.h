@@ -26,7 +26,7 @@
 /* For signatures: OpenSSL chooses the digest by the key. That is SHA-256 for RSA and ECDSA; EdDSA refuses any. */
 #define TLS_FILES_DIGEST NULL
 
-/* All certificates of a PEM file, at least one, without duplicates. NULL: *reason names the file. */
+/* All certificates of a PEM file, at least one. NULL: *reason names the file. */
 MUST_CHECK STACK_OF(X509) *
     tls_files_read_certificates(const char *path, const char *what, struct reason *reason);
 

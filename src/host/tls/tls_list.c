@@ -146,11 +146,25 @@ tls_list_crl(X509_CRL *crl, tls_visit visit, void *owner)
 
 /* ---- All items ---- */
 
+static bool
+is_duplicate(STACK_OF(X509) * list, int index)
+{
+    for (int i = 0; i < index; i++) {
+        if (X509_cmp(sk_X509_value(list, i), sk_X509_value(list, index)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void
 tls_list_all(STACK_OF(X509) * certificates, STACK_OF(X509_CRL) * crls, tls_visit visit, void *owner)
 {
     struct wall now = tls_files_now();
     for (int i = 0; i < sk_X509_num(certificates); i++) {
+        if (is_duplicate(certificates, i)) {
+            continue;
+        }
         X509 *certificate = sk_X509_value(certificates, i);
         struct tls_item item = describe_certificate(certificate);
         item.is_superseded =
@@ -211,6 +225,9 @@ tls_list_file(const char *path, tls_visit visit, void *owner, struct reason *rea
         found = false;
     }
     for (int i = 0; found && i < sk_X509_num(certificates); i++) {
+        if (is_duplicate(certificates, i)) {
+            continue;
+        }
         X509 *certificate = sk_X509_value(certificates, i);
         struct tls_item item = describe_certificate(certificate);
         item.is_superseded = tls_chain_is_superseded(certificate, certificates, tls_files_now());
