@@ -791,6 +791,26 @@ class Partners(unittest.TestCase):
         self.us.start()
         self.eu.await_fact("link.rejected", reason="certificate has expired")
 
+    def test_an_added_root_or_a_renewal_that_is_taken_back_leaves_no_connection_outdated(self):
+        def change(bridge, name, text):
+            def serials():
+                return [one["serial"] for one in bridge.get_json("/v1/certificates")["certificates"]]
+            before = serials()
+            self.root.replace(f"{name}.pem", text)
+            await_that("the file is in use", lambda: serials() != before)
+            return [one["outdated"] for one in bridge.get_json("/v1/certificates")["far_bridges"]]
+        self.issuing = Authority(self.world, "issuing", self.root)
+        self.use_issuer(self.issuing.text())
+        self.world.write("eu-1.yaml", pathlib.Path(self.eu.config_file).read_text(encoding="utf-8") + "resume_window: 0s\n")
+        self.start()
+        self.eu.await_link("us")
+        for bridge, name in ((self.us, "us-1"), (self.eu, "for-us")):
+            first = pathlib.Path(self.world.path(f"{name}.pem")).read_text(encoding="ascii")
+            self.assertEqual(change(bridge, name, first + self.root.text()), [False])
+            self.assertEqual(bridge.facts("certificate.renewed"), [])
+            self.assertEqual(change(bridge, name, self.issuing.run("-in", f"{name}.csr", "-days", "90") + self.issuing.text()), [True])
+            self.assertEqual(change(bridge, name, first), [False])
+
     def test_an_older_copy_stays_trusted_for_a_certificate_that_names_its_serial(self):
         config = pathlib.Path(self.world.path("ca.cnf"))
         config.write_text(config.read_text(encoding="ascii") + "[serial]\nauthorityKeyIdentifier=keyid,issuer:always\n", encoding="ascii")

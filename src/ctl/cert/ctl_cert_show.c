@@ -90,9 +90,8 @@ print_table(const json_t *answer)
     ctl_print_rows(ctl_at(answer, "far_bridges"), far_columns, true);
     CTL_EACH (item, ctl_at(answer, "far_bridges")) {
         if (ctl_flag(item, "outdated")) {
-            ctl_print_line("%s: the connection with %s still has our previous certificate; unless "
-                           "it is replaced, it "
-                           "breaks when that expires",
+            ctl_print_line("%s: the connection with %s still has our previous certificate or "
+                           "chain; unless it is replaced, it breaks when that expires",
                 place_of(item).text, ctl_text(item, "far_bridge"));
         }
     }

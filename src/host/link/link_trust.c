@@ -85,6 +85,11 @@ link_host_set_tls(struct link_host *host, struct tls_context *tls)
         tls_context_unref(conn->tls);
         conn->tls = tls_context_ref(tls);
         enum tls_standing standing = tls_session_follow(conn->stream.ssl, tls, &reason);
+        /* A renewal may have been taken back. */
+        if (conn->is_outdated && conn->state == LINK_CONN_OPEN &&
+            tls_session_has_present_certificate(conn->stream.ssl)) {
+            conn->is_outdated = false;
+        }
         /* The engine ends the open connection of a removed link, and tells the far side why. */
         if (standing == TLS_STANDING_DISTRUSTED ||
             (standing == TLS_STANDING_NO_LINK && conn->state != LINK_CONN_OPEN)) {

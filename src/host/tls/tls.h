@@ -203,6 +203,9 @@ enum tls_standing {
 MUST_CHECK enum tls_standing tls_session_follow(
     struct ssl_st *ssl, struct tls_context *context, struct reason *reason);
 
+/* After the handshake: whether the session has presented what its link would present now. */
+bool tls_session_has_present_certificate(struct ssl_st *ssl);
+
 /* What ends first in the peer's verified chain and among its revocation lists. */
 const struct tls_expiries *tls_session_expiries(const struct ssl_st *ssl);
 

@@ -260,22 +260,47 @@ tls_list_check_trust_files(const char *ca_file, const char *crl_file, struct rea
     return is_usable;
 }
 
-/* Intermediate certificates count: the far side judges their dates too. */
+/* Whether `b` has each certificate of `a` that is no root. */
+static bool
+has_issuers(STACK_OF(X509) * a, STACK_OF(X509) * b)
+{
+    bool has_all = true;
+    for (int i = 0; has_all && i < sk_X509_num(a); i++) {
+        has_all = X509_self_signed(sk_X509_value(a, i), 0) == 1;
+        for (int j = 0; !has_all && j < sk_X509_num(b); j++) {
+            has_all = X509_cmp(sk_X509_value(a, i), sk_X509_value(b, j)) == 0;
+        }
+    }
+    return has_all;
+}
+
+/* Intermediate certificates count, since the far side judges their dates too. It takes a root from its own file. */
+static bool
+presents(SSL_CTX *context, const X509 *leaf, STACK_OF(X509) * issuers)
+{
+    const X509 *own = SSL_CTX_get0_certificate(context);
+    STACK_OF(X509) *chain = NULL;
+    if (own == NULL || leaf == NULL) {
+        return own == leaf;
+    }
+    (void)SSL_CTX_get0_chain_certs(context, &chain);
+    return X509_cmp(own, leaf) == 0 && has_issuers(chain, issuers) && has_issuers(issuers, chain);
+}
+
 bool
 tls_list_same_own(SSL_CTX *a, SSL_CTX *b)
 {
-    const X509 *own[2] = { SSL_CTX_get0_certificate(a), SSL_CTX_get0_certificate(b) };
-    STACK_OF(X509) * chains[2] = { NULL, NULL };
-    if (own[0] == NULL || own[1] == NULL) {
-        return own[0] == own[1];
-    }
-    (void)SSL_CTX_get0_chain_certs(a, &chains[0]);
-    (void)SSL_CTX_get0_chain_certs(b, &chains[1]);
-    bool same = X509_cmp(own[0], own[1]) == 0 && sk_X509_num(chains[0]) == sk_X509_num(chains[1]);
-    for (int i = 0; same && i < sk_X509_num(chains[0]); i++) {
-        same = X509_cmp(sk_X509_value(chains[0], i), sk_X509_value(chains[1], i)) == 0;
-    }
-    return same;
+    STACK_OF(X509) *chain = NULL;
+    (void)SSL_CTX_get0_chain_certs(b, &chain);
+    return presents(a, SSL_CTX_get0_certificate(b), chain);
+}
+
+bool
+tls_list_same_as_session(SSL_CTX *context, SSL *session)
+{
+    STACK_OF(X509) *chain = NULL;
+    (void)SSL_get0_chain_certs(session, &chain);
+    return presents(context, SSL_get_certificate(session), chain);
 }
 
 bool

@@ -16,6 +16,7 @@
 #define TLS_ITEM_SERIAL_SIZE ((size_t)64)
 
 struct ssl_ctx_st; /* OpenSSL's SSL_CTX */
+struct ssl_st;     /* OpenSSL's SSL */
 struct x509_st;
 struct X509_crl_st;
 struct X509_name_st;
@@ -71,6 +72,9 @@ MUST_CHECK bool tls_list_check_trust_files(
 
 /* Whether both send the same certificate and issuers. */
 bool tls_list_same_own(struct ssl_ctx_st *a, struct ssl_ctx_st *b);
+
+/* The same for a context and the certificate that a session has presented. */
+bool tls_list_same_as_session(struct ssl_ctx_st *context, struct ssl_st *session);
 
 /* Whether both trust the same authorities, in any order. */
 bool tls_list_same_trust(const struct ssl_ctx_st *a, const struct ssl_ctx_st *b);

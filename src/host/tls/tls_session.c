@@ -698,6 +698,14 @@ tls_session_follow(struct ssl_st *ssl, struct tls_context *context, struct reaso
     return standing;
 }
 
+bool
+tls_session_has_present_certificate(struct ssl_st *ssl)
+{
+    const struct session *session = session_of(ssl);
+    SSL_CTX *own = tls_own_of(session->context, session->link)->ssl;
+    return own != NULL && tls_list_same_as_session(own, ssl);
+}
+
 const struct tls_expiries *
 tls_session_expiries(const struct ssl_st *ssl)
 {
