@@ -250,13 +250,25 @@ class Trust(InitCase):
                 use_names(same)
                 self.assertNotIn("identity", self.check(host, 0))
                 use_names(other)
-                self.assertIn(f"link 'eu': the partner has got the identity {sent[4:]}, which", self.check(host, 0))
+                self.assertIn(f"link 'eu': the partner expects the identity {sent[4:]}, which", self.check(host, 0))
                 self.assertIn(f"The request keeps the names, and lacks {sent[4:]}", host.ctl("cert renew --force", 2))
                 # A corrected request has that identity.
                 self.use(host, self.signed(host, self.issuer, []) + self.texts["I"])
                 self.assertIn(f"The request corrects the name to {sent[4:]}", host.ctl("cert renew --force", 2))
                 self.use(host, self.signed(host, self.issuer) + self.texts["I"])
                 self.assertNotIn("identity", self.check(host, 0))
+
+    def test_a_sibling_is_advised_to_get_its_own_name(self):
+        host = self.company_bridge()
+        self.eu.ctl("peer invite us --files-only --out ../invitation")
+        host.ctl("peer accept ../invitation --files-only --out ../reply")
+        self.eu.ctl("peer remove us --files-only")
+        self.world.write(f"{host.name}/bridge.yaml", re.sub(r"name: ['\"]?us-1['\"]?", "name: us-2", host.read("bridge.yaml")))
+        own = "spiffe://mpreg/federation/us/bridge/us-2"
+        self.assertIn(f"corrects the name to {own}", host.ctl("cert renew --force", 2))
+        self.use(host, self.signed(host, self.issuer, ["subjectAltName=DNS:us.example", LEAF[1]]) + self.texts["I"])
+        self.assertIn(f"expects the identity {own}", self.check(host, 0))
+        self.assertIn(f"lacks {own}", host.ctl("cert renew --force", 2))
 
     def test_a_certificate_outside_the_trust_of_one_partner_causes_a_warning(self):
         def update(authority, options=""):

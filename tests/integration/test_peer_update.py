@@ -305,7 +305,7 @@ class SharedIdentity(HostsCase):
         us.ctl("cert ca --out new --name us-2036")
         eu.ctl(f"peer accept ../update --code {us.json('peer update eu --authority new/ca.pem --out ../update')['code']}")
         us.shell("mv authority old && mv new authority")
-        self.assertIn("the partner has got the identity bridge.us.example",
+        self.assertIn("the partner expects the identity bridge.us.example",
                       us.ctl("cert issue --ca authority --federation us --bridge us-1 --out us-1 --force"))
         self.assertNotIn("identity", us.ctl("cert issue --ca authority --name bridge --dns bridge.us.example --out us-1 --force"))
         us.shell("mpregctl sync")

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "admin/common/admin_json.h"
+#include "host/tls/tls_identity.h"
 #include "host/tls/tls_verdict.h"
 
 void
@@ -50,6 +51,15 @@ peers_json_read_identity(const struct config_bridge *config, const struct config
     json_t *file = load_record(config, link->federation, PEERS_JSON_RECORD);
     reason_set(&identity, "%s", admin_get_text(json_object_get(file, "own"), "identity"));
     json_decref(file);
+    /* The record may be a sibling's. A partner accepts such a URI with any bridge as its last segment. */
+    char *slash = strrchr(identity.text, '/');
+    if (slash != NULL && config->bridge.name != NULL && config->bridge.federation != NULL &&
+        tls_identity_matches(span_from_text(config->tls.identity == NULL ? TLS_IDENTITY_DEFAULT
+                                                                         : config->tls.identity),
+            span_from_text(config->bridge.federation), span_from_text(identity.text))) {
+        slash[1] = '\0';
+        reason_add(&identity, "%s", config->bridge.name);
+    }
     return identity;
 }
 
@@ -84,7 +94,7 @@ check_identity(const struct config_bridge *config, const struct config_link *lin
                         tls_context_link_has_identity(tls, span_from_text(link->name), sent.text);
     if (!has_identity) {
         reason_set(warning,
-            "link '%s': the partner has got the identity %s, which %s lacks; have it issued with "
+            "link '%s': the partner expects the identity %s, which %s lacks; have it issued with "
             "that name, unless the partner's link has another of its names as `identity`",
             link->name, sent.text,
             link->cert_file != NULL ? link->cert_file : config->tls.cert_file);

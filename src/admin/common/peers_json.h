@@ -24,7 +24,7 @@
  */
 void peers_json_read_authorities(const char *peers_dir, const char *pattern, struct buf *out);
 
-/* The identity that the link's partner has got from us in an invitation or reply. Empty: none is recorded. */
+/* The identity that the link's partner expects of this bridge, by our invitation or reply. Empty: none is recorded. */
 struct reason peers_json_read_identity(
     const struct config_bridge *config, const struct config_link *link);
 

@@ -77,25 +77,6 @@ replace_uris(X509 *certificate, const char *identity)
     return done;
 }
 
-/* The name that a partner who has got `identity` expects. That may be a sibling's URI, whose last segment names the bridge. */
-static struct reason
-expected_name(const struct tls_settings *settings, const char *identity)
-{
-    struct reason name;
-    const char *pattern = settings->identity == NULL ? TLS_IDENTITY_DEFAULT : settings->identity;
-    const char *slash = strrchr(identity, '/');
-    if (identity[0] == '\0') {
-        reason_set(&name, TLS_IDENTITY_URI, settings->federation, settings->bridge);
-    } else if (slash != NULL &&
-               tls_identity_matches(span_from_text(pattern), span_from_text(settings->federation),
-                   span_from_text(identity))) {
-        reason_set(&name, "%.*s/%s", (int)(slash - identity), identity, settings->bridge);
-    } else {
-        reason_set(&name, "%s", identity);
-    }
-    return name;
-}
-
 static bool
 correct_leaf(const struct tls_settings *settings, const char *identity,
     const struct tls_chain *chain, struct reason *reason)
@@ -116,7 +97,11 @@ correct_leaf(const struct tls_settings *settings, const char *identity,
         if (settings->bridge == NULL) {
             return false;
         }
-        const struct reason name = expected_name(settings, identity);
+        struct reason name;
+        reason_set(&name, "%s", identity);
+        if (identity[0] == '\0') {
+            reason_set(&name, TLS_IDENTITY_URI, settings->federation, settings->bridge);
+        }
         if (!replace_uris(chain->leaf, name.text) || !tls_own_check_name(&own, settings, chain)) {
             return false;
         }
@@ -124,7 +109,7 @@ correct_leaf(const struct tls_settings *settings, const char *identity,
     } else if (done && identity[0] != '\0' &&
                !tls_own_has_identity(&own, settings, chain->leaf, identity)) {
         reason_set(
-            reason, "%skeeps the names, and lacks %s, which a partner has got", usages, identity);
+            reason, "%skeeps the names, and lacks %s, which a partner expects", usages, identity);
     }
     if (!done) {
         reason_set(reason, "no memory for the request");
