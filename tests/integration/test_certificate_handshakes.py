@@ -809,6 +809,7 @@ class Partners(unittest.TestCase):
             self.assertEqual(change(bridge, name, first + self.root.text()), [False])
             self.assertEqual(bridge.facts("certificate.renewed"), [])
             self.assertEqual(change(bridge, name, self.issuing.run("-in", f"{name}.csr", "-days", "90") + self.issuing.text()), [True])
+            bridge.await_fact("certificate.renewed")
             self.assertEqual(change(bridge, name, first), [False])
 
     def test_an_older_copy_stays_trusted_for_a_certificate_that_names_its_serial(self):

@@ -44,6 +44,16 @@ load_record(const struct config_bridge *config, const char *federation, const ch
     return json_load_file(path, 0, NULL);
 }
 
+static bool
+fits_pattern(const struct config_bridge *config, const char *uri)
+{
+    const char *pattern =
+        config->tls.identity == NULL ? TLS_IDENTITY_DEFAULT : config->tls.identity;
+    return config->bridge.federation != NULL &&
+           tls_identity_matches(span_from_text(pattern), span_from_text(config->bridge.federation),
+               span_from_text(uri));
+}
+
 struct reason
 peers_json_read_identity(const struct config_bridge *config, const struct config_link *link)
 {
@@ -51,14 +61,13 @@ peers_json_read_identity(const struct config_bridge *config, const struct config
     json_t *file = load_record(config, link->federation, PEERS_JSON_RECORD);
     reason_set(&identity, "%s", admin_get_text(json_object_get(file, "own"), "identity"));
     json_decref(file);
-    /* The record may be a sibling's. A partner accepts such a URI with any bridge as its last segment. */
-    char *slash = strrchr(identity.text, '/');
-    if (slash != NULL && config->bridge.name != NULL && config->bridge.federation != NULL &&
-        tls_identity_matches(span_from_text(config->tls.identity == NULL ? TLS_IDENTITY_DEFAULT
-                                                                         : config->tls.identity),
-            span_from_text(config->bridge.federation), span_from_text(identity.text))) {
-        slash[1] = '\0';
-        reason_add(&identity, "%s", config->bridge.name);
+    /* The record may be a sibling's. A partner with our pattern accepts any bridge as the last segment. */
+    struct reason own;
+    const char *slash = strrchr(identity.text, '/');
+    if (slash != NULL && config->bridge.name != NULL && fits_pattern(config, identity.text)) {
+        reason_set(
+            &own, "%.*s/%s", (int)(slash - identity.text), identity.text, config->bridge.name);
+        identity = fits_pattern(config, own.text) ? own : identity;
     }
     return identity;
 }
@@ -95,7 +104,8 @@ check_identity(const struct config_bridge *config, const struct config_link *lin
     if (!has_identity) {
         reason_set(warning,
             "link '%s': the partner expects the identity %s, which %s lacks; have it issued with "
-            "that name, unless the partner's link has another of its names as `identity`",
+            "that name, unless the partner's link has another name as `identity`, as it may if the "
+            "partner has another tls.identity",
             link->name, sent.text,
             link->cert_file != NULL ? link->cert_file : config->tls.cert_file);
     }
