@@ -104,8 +104,8 @@ print_table(const json_t *answer)
             ctl_text(item, "not_after"));
     }
     CTL_EACH (item, ctl_at(answer, "refused")) {
-        ctl_print_line("the present files of %s are refused: %s", place_of(item).text,
-            ctl_text(item, "reason"));
+        ctl_print_line(
+            "a present file of %s is refused: %s", place_of(item).text, ctl_text(item, "reason"));
     }
     CTL_EACH (warning, ctl_at(answer, "warnings")) {
         ctl_print_line("warning: %s", json_string_value(warning));

@@ -251,11 +251,10 @@ report(struct runtime_keeper *keeper, enum runtime_certificate_use use, bool ren
     if (fault != NULL) {
         LOG_WARN(reminder.log, "certificate.refused",
             LOG_TEXT("use", runtime_certificate_use_name(use)), LOG_TEXT("reason", fault),
-            LOG_TEXT("advice", "the ones before, if any, stay in use"));
-    } else if (renewed) {
-        runtime_list_expiries(keeper->runtime, use, tell_of_renewal, &reminder);
+            LOG_TEXT("advice", "the last good contents of that file, if any, stay in use"));
     }
     if (renewed) {
+        runtime_list_expiries(keeper->runtime, use, tell_of_renewal, &reminder);
         keeper->told.ns = INT64_MIN;
     }
 }
@@ -362,7 +361,9 @@ read_port(struct port *port, struct wall now)
     port->fresh_start.ns = is_listed ? next.start.ns : INT64_MAX;
     memset(&port->fresh_expiries, 0, sizeof(port->fresh_expiries));
     port->fresh_fault.text[0] = '\0';
-    port->fresh = tls_peer_context_create(&port->files, &port->fresh_fault);
+    port->fresh = port->context == NULL ? tls_peer_context_create(&port->files, &port->fresh_fault)
+                                        : tls_peer_context_renew(
+                                              port->context, &port->files, now, &port->fresh_fault);
     if (port->fresh != NULL) {
         tls_list_own_chain(port->fresh, tls_expiries_keep_first, &port->fresh_expiries);
     }
@@ -432,8 +433,7 @@ take_port(struct runtime_keeper *keeper, struct port *port)
 {
     schedule_port(keeper, port);
     port->fault = port->fresh_fault;
-    bool is_usable = port->fresh != NULL && tls_peer_is_valid(port->fresh, port->files.cert_file,
-                                                keeper->read_at, &port->fault);
+    bool is_usable = port->fresh != NULL;
     bool renewed = is_usable && !tls_list_same_own(port->fresh, port->context);
     if (is_usable && !tls_list_same_trust(port->fresh, port->context)) {
         LOG_INFO(keeper->runtime->config.log, "certificate.trust_changed",
@@ -444,8 +444,6 @@ take_port(struct runtime_keeper *keeper, struct port *port)
     if (is_usable) {
         use_fresh(keeper->runtime, port);
     }
-    tls_peer_context_free(port->fresh);
-    port->fresh = NULL;
     report(keeper, port->use, renewed, NULL);
 }
 

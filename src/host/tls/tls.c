@@ -40,6 +40,7 @@ tls_context_unref(struct tls_context *context)
     }
     tls_bundle_unref(context->bundle);
     tls_bundle_unref(context->sibling_lists);
+    tls_bundle_unref(context->authorities);
     SSL_CTX_free(context->own.ssl);
     SSL_CTX_free(context->front_server);
     sk_OPENSSL_STRING_pop_free(context->texts, free_text);

@@ -448,6 +448,33 @@ tls_bundle_read(const char *ca_file, const char *crl_file, struct wall now)
 }
 
 struct tls_bundle *
+tls_bundle_join(const struct tls_bundle *authorities, const struct tls_bundle *lists,
+    const char *crl_file, struct wall now)
+{
+    struct tls_bundle *bundle = OPENSSL_zalloc(sizeof(*bundle));
+    if (bundle == NULL) {
+        return NULL;
+    }
+    bundle->refs = 1;
+    bundle->next_start.ns = INT64_MAX;
+    bundle->authorities = X509_chain_up_ref(authorities->authorities);
+    bundle->openssl_check_crl = lists->openssl_check_crl;
+    if (bundle->authorities != NULL && tls_crls_copy(bundle, lists)) {
+        for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
+            (void)find_signing_key(bundle, i);
+        }
+        (void)summarize_all(bundle, now);
+        build_store(bundle);
+        warn_of_lists(bundle, crl_file, now);
+    }
+    if (bundle->store == NULL) {
+        tls_bundle_unref(bundle);
+        return NULL;
+    }
+    return bundle;
+}
+
+struct tls_bundle *
 tls_bundle_ref(struct tls_bundle *bundle)
 {
     bundle->refs++;

@@ -195,6 +195,19 @@ add_stand_in(struct tls_bundle *bundle, const struct tls_bundle *previous, int i
     return true;
 }
 
+bool
+tls_crls_copy(struct tls_bundle *bundle, const struct tls_bundle *from)
+{
+    bundle->crls = sk_X509_CRL_new_null();
+    for (int i = 0; bundle->crls != NULL && i < sk_X509_CRL_num(from->crls); i++) {
+        if (!add_stand_in(bundle, from, i)) {
+            return false;
+        }
+        bundle->summaries[i].is_stand_in = from->summaries[i].is_stand_in;
+    }
+    return bundle->crls != NULL;
+}
+
 static void
 remove_list(struct tls_bundle *bundle, int index)
 {

@@ -43,4 +43,7 @@ bool tls_crls_inherit(
 void tls_crls_inherit_refusals(
     struct tls_bundle *bundle, const struct tls_bundle *previous, struct wall now);
 
+/* Give a bundle without lists those of `from`. false: no memory. */
+MUST_CHECK bool tls_crls_copy(struct tls_bundle *bundle, const struct tls_bundle *from);
+
 #endif

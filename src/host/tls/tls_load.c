@@ -377,6 +377,13 @@ read_shared(struct tls_context *context)
         context->bundle_fault = context->bundle->fault;
         note_start(context, context->bundle->next_start);
     }
+    if (context->shares_lists && context->bundle->store == NULL) {
+        context->authorities = tls_bundle_read(settings->ca_file, NULL, context->read_at);
+        if (context->authorities == NULL) {
+            return false;
+        }
+        note_start(context, context->authorities->next_start);
+    }
     if (settings->crl_file != NULL) {
         context->sibling_lists = context->shares_lists && context->bundle->store != NULL
                                      ? tls_bundle_ref(context->bundle)
@@ -484,6 +491,27 @@ inherit_sibling_lists(struct tls_context *context, const struct tls_context *pre
     }
 }
 
+/*
+ * The bundle for shared files of which one is invalid, with the last good contents of that one from `before`. A damaged file
+ * must not keep the other from removing an authority or revoking a certificate.
+ */
+static struct tls_bundle *
+keep_last_good(struct tls_context *context, struct tls_bundle *before)
+{
+    struct tls_bundle *authorities = context->authorities;
+    const struct tls_bundle *lists = context->sibling_lists;
+    if (authorities == NULL) {
+        return tls_bundle_ref(before);
+    }
+    tls_bundle_inherit(authorities, before, context->read_at);
+    /* Siblings use lists that have all expired, but links do not. */
+    bool has_lists =
+        lists->store != NULL && lists->last.of[TLS_ITEM_REVOCATIONS].end.ns > context->read_at.ns;
+    struct tls_bundle *joined = tls_bundle_join(authorities->store != NULL ? authorities : before,
+        has_lists ? lists : before, context->settings.crl_file, context->read_at);
+    return joined != NULL ? joined : tls_bundle_ref(before);
+}
+
 static void
 inherit_shared_bundle(struct tls_context *context, const struct tls_context *previous)
 {
@@ -497,7 +525,7 @@ inherit_shared_bundle(struct tls_context *context, const struct tls_context *pre
         (!context->shares_lists ||
             tls_same_text(context->settings.crl_file, previous->settings.crl_file))) {
         tls_bundle_unref(context->bundle);
-        context->bundle = tls_bundle_ref(previous->bundle);
+        context->bundle = keep_last_good(context, previous->bundle);
         /* The siblings' authority may have come from the file that is damaged now. */
         tls_sibling_add_shared_issuer(context);
     }

@@ -63,31 +63,76 @@ choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *out_size,
     return SSL_TLSEXT_ERR_NOACK;
 }
 
-static bool
-configure(SSL_CTX *context, const struct tls_peer_files *files, struct reason *reason)
-{
-    CHECK(SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1);
-    CHECK(SSL_CTX_set_num_tickets(context, 0) == 1);
-    (void)SSL_CTX_set_mode(context, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
-    (void)SSL_CTX_set_max_cert_list(context, TLS_CHAIN_SIZE_MAX);
-    SSL_CTX_set_alpn_select_cb(context, choose_protocol, NULL);
-    ERR_clear_error();
-    return (files->cert_file == NULL || use_certificate(context, files, reason)) &&
-           (files->ca_file == NULL || use_authorities(context, files->ca_file, reason));
-}
-
-SSL_CTX *
-tls_peer_context_create(const struct tls_peer_files *files, struct reason *reason)
+/* One without files. NULL: *reason says so. */
+static SSL_CTX *
+make_context(struct reason *reason)
 {
     SSL_CTX *context = SSL_CTX_new(TLS_method());
     if (context == NULL) {
         reason_set(reason, "no memory for TLS");
         return NULL;
     }
-    if (!configure(context, files, reason)) {
+    CHECK(SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1);
+    CHECK(SSL_CTX_set_num_tickets(context, 0) == 1);
+    (void)SSL_CTX_set_mode(context, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
+    (void)SSL_CTX_set_max_cert_list(context, TLS_CHAIN_SIZE_MAX);
+    SSL_CTX_set_alpn_select_cb(context, choose_protocol, NULL);
+    ERR_clear_error();
+    return context;
+}
+
+SSL_CTX *
+tls_peer_context_create(const struct tls_peer_files *files, struct reason *reason)
+{
+    SSL_CTX *context = make_context(reason);
+    if (context == NULL || (files->cert_file != NULL && !use_certificate(context, files, reason)) ||
+        (files->ca_file != NULL && !use_authorities(context, files->ca_file, reason))) {
         SSL_CTX_free(context);
         return NULL;
     }
+    return context;
+}
+
+/* A context with the certificate of `own` and the authorities of `trusting`. NULL: no memory. */
+static SSL_CTX *
+join(SSL_CTX *own, const SSL_CTX *trusting, struct reason *reason)
+{
+    STACK_OF(X509) *issuers = NULL;
+    X509 *certificate = SSL_CTX_get0_certificate(own);
+    SSL_CTX *context = make_context(reason);
+    (void)SSL_CTX_get0_chain_certs(own, &issuers);
+    if (context == NULL ||
+        (certificate != NULL && SSL_CTX_use_cert_and_key(context, certificate,
+                                    SSL_CTX_get0_privatekey(own), issuers, 1) != 1)) {
+        reason_set(reason, "no memory for TLS");
+        SSL_CTX_free(context);
+        ERR_clear_error();
+        return NULL;
+    }
+    SSL_CTX_set1_cert_store(context, SSL_CTX_get_cert_store(trusting));
+    return context;
+}
+
+SSL_CTX *
+tls_peer_context_renew(
+    SSL_CTX *previous, const struct tls_peer_files *files, struct wall now, struct reason *fault)
+{
+    struct reason of_authorities = { "" };
+    const struct tls_peer_files own_files = { .cert_file = files->cert_file,
+        .key_file = files->key_file };
+    const struct tls_peer_files trust_files = { .ca_file = files->ca_file };
+    SSL_CTX *own = tls_peer_context_create(&own_files, fault);
+    SSL_CTX *trusting = tls_peer_context_create(&trust_files, &of_authorities);
+    bool is_own_good = own != NULL && tls_peer_is_valid(own, files->cert_file, now, fault);
+    if (is_own_good) {
+        *fault = of_authorities;
+    } else if (trusting == NULL) {
+        reason_add(fault, "; %s", of_authorities.text);
+    }
+    SSL_CTX *context =
+        join(is_own_good ? own : previous, trusting != NULL ? trusting : previous, fault);
+    SSL_CTX_free(own);
+    SSL_CTX_free(trusting);
     return context;
 }
 

@@ -37,6 +37,13 @@ enum tls_peer_client_check {
 MUST_CHECK struct ssl_ctx_st *tls_peer_context_create(
     const struct tls_peer_files *files, struct reason *reason);
 
+/*
+ * The same, but `previous` supplies the certificate or the authorities if their files are invalid, so that neither holds the other
+ * back. A certificate must be valid at `now`. *fault names the invalid files, or is empty. NULL: no memory.
+ */
+MUST_CHECK struct ssl_ctx_st *tls_peer_context_renew(struct ssl_ctx_st *previous,
+    const struct tls_peer_files *files, struct wall now, struct reason *fault);
+
 /* Whether the own certificate is good at `now`. false: *reason names `cert_file`. */
 MUST_CHECK bool tls_peer_is_valid(const struct ssl_ctx_st *context, const char *cert_file,
     struct wall now, struct reason *reason);

@@ -44,10 +44,12 @@ struct tls_context {
     struct tls_bundle *bundle;        /* NULL: there is no shared ca_file */
     bool shares_lists;                /* `bundle` has the shared crl_file, since a link uses it */
     struct tls_bundle *sibling_lists; /* NULL: there is no shared crl_file. It may be `bundle` */
-    struct reason bundle_fault;       /* of either */
-    struct reason mixed_trust;        /* tls_context_mixes_trust() */
-    struct tls_link *links;           /* as settings.links */
-    SSL_CTX *front_server;            /* NULL: no link accepts WebSockets */
+    /* tls.ca_file alone, if it cannot be used together with tls.crl_file; otherwise NULL. */
+    struct tls_bundle *authorities;
+    struct reason bundle_fault; /* of either */
+    struct reason mixed_trust;  /* tls_context_mixes_trust() */
+    struct tls_link *links;     /* as settings.links */
+    SSL_CTX *front_server;      /* NULL: no link accepts WebSockets */
 };
 
 /* What counts for a link; `link` may be NULL. */

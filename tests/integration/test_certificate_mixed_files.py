@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: Apache-2.0
+"""One file of a port or of the links is invalid, and another changes: the valid one comes into use."""
+import json
+
+from authority import DAY, Authority
+from test_certificate_handshakes import FILES, LINK, PLACES, Case
+from world import await_that
+
+# A sibling needs our own authority, whatever ca_file has.
+TRUSTING = [place for place in PLACES if place != "sibling port"]
+OF_LINKS = [place for place in TRUSTING if PLACES[place][0] == LINK]
+
+
+class MixedFiles(Case):
+    def setUp(self):
+        super().setUp()
+        world = self.world
+        self.other = Authority(world, "other")
+        self.other.issue("eu-1", "newcomer", "URI:spiffe://mpreg/federation/eu/bridge/eu-1,IP:127.0.0.1")
+        self.other.replace("lists.crl", world.read("ca.crl") + self.other.make_list())
+        self.trust(world.root, self.other)
+        self.await_newcomer(TRUSTING, True)
+
+    def trust(self, *authorities):
+        self.world.root.replace("trusted.pem", "".join(one.text() for one in authorities))
+
+    def await_newcomer(self, places, is_accepted):
+        for place in places:
+            await_that(f"the {place} accepts the newcomer: {is_accepted}", lambda place=place: self.world.accepts(place, "newcomer") == is_accepted)
+
+    def await_refusal(self, owner, words):
+        await_that(f"{owner} refuses {words}", lambda: words in json.dumps(self.world.ask(owner, "cert", "show")["refused"]))
+
+    def test_an_authority_is_removed_while_the_own_certificate_is_refused(self):
+        world = self.world
+        served = self.in_files()
+
+        def damage():
+            for name in FILES:
+                world.root.replace(f"{name}.pem", "damaged\n")
+        for change, words in ((lambda: world.issue(world.root, start=DAY), "is not valid before"), (damage, "not a whole PEM file")):
+            change()
+            self.trust(world.root)
+            self.await_newcomer(TRUSTING, False)
+            for owner in world.programs:
+                self.await_refusal(owner, words)
+            self.await_served(served)
+            self.trust(world.root, self.other)
+            self.await_newcomer(TRUSTING, True)
+
+    def test_a_certificate_is_renewed_while_the_authority_file_is_damaged(self):
+        world = self.world
+        world.root.replace("trusted.pem", "damaged\n")
+        world.issue(world.root, "RSA")
+        self.await_served(self.in_files())
+        self.await_newcomer(TRUSTING, True)
+        for owner in world.programs:
+            self.await_refusal(owner, "trusted.pem")
+
+    def test_an_authority_is_removed_while_the_revocation_lists_are_damaged(self):
+        world = self.world
+        world.root.issue("eu-1", "revoked", "URI:spiffe://mpreg/federation/eu/bridge/eu-1,IP:127.0.0.1")
+        world.root.revoke("revoked")
+        world.root.replace("lists.crl", world.root.make_list() + world.read("other.crl"))
+        await_that("the list is in use", lambda: not world.accepts("link port", "revoked"))
+        world.root.replace("lists.crl", "damaged\n")
+        self.await_refusal("us-1", "lists.crl")
+        self.trust(world.root)
+        self.await_newcomer(OF_LINKS, False)
+        self.assertEqual([world.accepts("link port", visitor) for visitor in ("visitor", "revoked")], [True, False])
+
+    def test_a_certificate_is_revoked_while_the_authority_file_is_damaged(self):
+        world = self.world
+        world.root.replace("trusted.pem", "damaged\n")
+        self.await_refusal("us-1", "trusted.pem")
+        self.other.revoke("newcomer")
+        self.other.replace("lists.crl", world.read("ca.crl") + self.other.make_list())
+        self.await_newcomer(OF_LINKS, False)
+        self.assertTrue(world.accepts("link port", "visitor"))
+        # The last good lists are now those with the revocation.
+        self.other.replace("lists.crl", "damaged\n")
+        self.trust(world.root, self.other)
+        self.await_refusal("us-1", "lists.crl")
+        self.assertEqual([world.accepts("link port", visitor) for visitor in ("visitor", "newcomer")], [True, False])
