@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "admin/store/admin_state.h"
+#include "config/config_tls_warnings.h"
 #include "host/loop/memory_trim.h"
 
 /* ---- Reading, beside the loop ---- */
@@ -16,6 +17,10 @@ read_certificates(struct bridge_settings *settings, const struct config_bridge *
 {
     struct reason reason;
     const struct config_bridge_name *running = &settings->started->bridge;
+    config_tls_warn_of_refusal(
+        errors, "cluster.tls", &settings->started->cluster.tls, config->cluster.tls.yaml);
+    config_tls_warn_of_refusal(
+        errors, "admin.tls", &settings->started->admin.tls, config->admin.tls.yaml);
     if (config->tls.yaml == NULL) {
         return true;
     }

@@ -11,6 +11,7 @@
 #include "app/daemon_certificates.h"
 #include "app/node_deployment.h"
 #include "config/config_node.h"
+#include "config/config_tls_warnings.h"
 #include "config/config_write.h"
 
 #define PROGRAM "mpreg-node"
@@ -47,7 +48,14 @@ static void *
 load(void *self, struct yaml_errors *errors)
 {
     const struct service *service = self;
-    return load_file(service->path, errors);
+    struct config_node *config = load_file(service->path, errors);
+    if (config != NULL) {
+        config_tls_warn_of_refusal(
+            errors, "node.tls", &service->started->node.tls, config->node.tls.yaml);
+        config_tls_warn_of_refusal(
+            errors, "admin.tls", &service->started->admin.tls, config->admin.tls.yaml);
+    }
+    return config;
 }
 
 /* What needs a restart is compared with what the node was started with. */

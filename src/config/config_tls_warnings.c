@@ -39,6 +39,23 @@ config_tls_check_cluster_chain(const struct config_cluster *cluster, struct reas
     return tls_verdict_for_peers(&files, &use, log_sink_now().wall, reason);
 }
 
+void
+config_tls_warn_of_refusal(struct yaml_errors *errors, const char *key,
+    const struct config_tls *used, const struct yaml_node *place)
+{
+    struct reason reason;
+    const struct tls_peer_files files = files_of(used);
+    if (used->yaml == NULL || place == NULL) {
+        return;
+    }
+    struct ssl_ctx_st *context = tls_peer_context_create(&files, &reason);
+    if (context == NULL ||
+        !tls_peer_is_valid(context, files.cert_file, log_sink_now().wall, &reason)) {
+        YAML_WARN(errors, place, "%s: %s", key, reason.text);
+    }
+    tls_peer_context_free(context);
+}
+
 static void
 add_warning(struct config_tls_warnings *warnings, const char *key, const struct reason *reason)
 {

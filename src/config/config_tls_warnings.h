@@ -26,6 +26,10 @@ struct config_tls_warnings config_tls_check_bridge(const struct config_bridge *c
 struct config_tls_warnings config_tls_check_node(
     const struct config_cluster *node, const struct config_admin *admin);
 
+/* For a reload: warn if a running program would refuse the present files of `used`. `key` and `place` name them in the new configuration. */
+void config_tls_warn_of_refusal(struct yaml_errors *errors, const char *key,
+    const struct config_tls *used, const struct yaml_node *place);
+
 /* Two of the checks of cluster.tls: that it names the advertised host, and that its chain and usage fit. false: *reason says why not. */
 MUST_CHECK bool config_tls_check_cluster_name(
     const struct config_cluster *cluster, struct reason *reason);

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """One file of a port or of the links is invalid, and another changes: the valid one comes into use."""
 import json
+import signal
 
 from authority import DAY, Authority
 from test_certificate_handshakes import FILES, LINK, PLACES, Case
@@ -47,6 +48,16 @@ class MixedFiles(Case):
             self.await_served(served)
             self.trust(world.root, self.other)
             self.await_newcomer(TRUSTING, True)
+
+    def test_a_reload_warns_of_the_refused_file_of_each_port(self):
+        world = self.world
+        ports = {"us-1": ("cluster", "admin"), "node": ("node", "node-admin")}
+        world.issue(world.root, start=DAY, files=ports["us-1"] + ports["node"])
+        for owner, names in ports.items():
+            world.programs[owner].popen.send_signal(signal.SIGHUP)
+            for name in names:
+                await_that(f"{owner} warns of {name}", lambda owner=owner, name=name: any(
+                    f"/{name}.pem is not valid before" in json.dumps(fact) for fact in world.programs[owner].facts("config.fault")))
 
     def test_a_certificate_is_renewed_while_the_authority_file_is_damaged(self):
         world = self.world
