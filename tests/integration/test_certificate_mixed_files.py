@@ -80,6 +80,24 @@ class MixedFiles(Case):
         self.await_newcomer(OF_LINKS, False)
         self.assertEqual([world.accepts("link port", visitor) for visitor in ("visitor", "revoked")], [True, False])
 
+    def test_valid_lists_outlast_expired_and_future_ones_while_the_authority_file_is_damaged(self):
+        world = self.world
+        world.root.replace("trusted.pem", "damaged\n")
+        self.await_refusal("us-1", "trusted.pem")
+        for start, end in ((-2 * DAY, -DAY), (DAY, 2 * DAY)):
+            world.root.replace("lists.crl", world.root.make_list(start, end))
+            # The renewal shows when the files have been read.
+            world.issue(world.root, files=("shared",))
+            self.await_served(self.in_files())
+            self.assertTrue(world.accepts("link port", "visitor"), start)
+
+    def test_each_invalid_file_of_the_links_is_named(self):
+        names = ("shared.pem", "trusted.pem", "lists.crl")
+        for name in names:
+            self.world.root.replace(name, "damaged\n")
+        await_that("all are named", lambda: any(one["use"] == "links" and all(name in one["reason"] for name in names)
+                                                for one in self.world.ask("us-1", "cert", "show")["refused"]))
+
     def test_a_certificate_is_revoked_while_the_authority_file_is_damaged(self):
         world = self.world
         world.root.replace("trusted.pem", "damaged\n")

@@ -97,8 +97,7 @@ text_or_null(const struct reason *fault)
 const char *
 tls_context_fault(const struct tls_context *context)
 {
-    const char *own = text_or_null(&context->own.fault);
-    return own != NULL ? own : text_or_null(&context->bundle_fault);
+    return text_or_null(&context->faults);
 }
 
 const char *

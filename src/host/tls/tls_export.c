@@ -107,9 +107,9 @@ add_anchor(const struct tls_export *own, const struct tls_chain *chain,
         const struct reason_escaped issuer = tls_list_name(
             X509_get_issuer_name(sk_X509_value(chain->certificates, chain->path_count - 1)));
         reason_set(reason,
-            "no authority in %s has issued %s; add its issuing authority to that file, or the "
+            "no authority in %s has issued %s; add its issuing authority to %s, or the "
             "certificate of %s",
-            own->ca_file, own->cert_file, issuer.text);
+            own->ca_file, own->cert_file, own->ca_file, issuer.text);
     } else if (tls_chain_has_expired(anchor, own->now)) {
         reason_set(reason, "the authority in %s that has issued %s has expired on %s", own->ca_file,
             own->cert_file, tls_files_show_time(tls_files_time(X509_get0_notAfter(anchor)), end));

@@ -399,6 +399,20 @@ read_shared(struct tls_context *context)
     return true;
 }
 
+/* Each invalid file is named, since the last good contents of each stay in use. */
+static void
+list_faults(struct tls_context *context)
+{
+    const char *const faults[] = { context->own.fault.text, context->bundle_fault.text,
+        context->sibling_lists == NULL ? "" : context->sibling_lists->fault.text };
+    for (size_t i = 0; i < COUNT_OF(faults); i++) {
+        if (strstr(context->faults.text, faults[i]) == NULL) {
+            reason_add(
+                &context->faults, "%s%s", context->faults.text[0] == '\0' ? "" : "; ", faults[i]);
+        }
+    }
+}
+
 static struct tls_context *
 read_context(const struct tls_settings *settings, struct wall now)
 {
@@ -420,6 +434,7 @@ read_context(const struct tls_settings *settings, struct wall now)
     }
     read_own(context, settings->cert_file, settings->key_file, &context->own);
     find_mixed_trust(context);
+    list_faults(context);
     return context;
 }
 
@@ -503,13 +518,16 @@ keep_last_good(struct tls_context *context, struct tls_bundle *before)
     if (authorities == NULL) {
         return tls_bundle_ref(before);
     }
-    tls_bundle_inherit(authorities, before, context->read_at);
     /* Siblings use lists that have all expired, but links do not. */
     bool has_lists =
         lists->store != NULL && lists->last.of[TLS_ITEM_REVOCATIONS].end.ns > context->read_at.ns;
     struct tls_bundle *joined = tls_bundle_join(authorities->store != NULL ? authorities : before,
         has_lists ? lists : before, context->settings.crl_file, context->read_at);
-    return joined != NULL ? joined : tls_bundle_ref(before);
+    if (joined == NULL) {
+        return tls_bundle_ref(before);
+    }
+    tls_bundle_inherit(joined, before, context->read_at);
+    return joined;
 }
 
 static void
@@ -536,8 +554,9 @@ tls_context_inherit(struct tls_context *context, const struct tls_context *previ
 {
     const struct tls_settings *settings = &context->settings;
     inherit_own(&context->own, &previous->own);
-    inherit_sibling_lists(context, previous);
+    /* First the links, which need the lists as they were read. */
     inherit_shared_bundle(context, previous);
+    inherit_sibling_lists(context, previous);
     for (size_t i = 0; i < settings->link_count; i++) {
         struct tls_link *link = &context->links[i];
         const struct tls_link *before = tls_link_like(previous, link);
