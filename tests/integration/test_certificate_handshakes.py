@@ -13,6 +13,7 @@ import socket
 import socketserver
 import ssl
 import subprocess
+import textwrap
 import threading
 import unittest
 import urllib.request
@@ -381,6 +382,10 @@ class RefusedByPeers(Case):
         world.root.openssl("x509", "-in", "ca.pem", "-outform", "DER", "-out", "receiver.pem")
         [warning] = self.warnings(config)
         self.assertRegex(warning, "^alerts.webhook.ca_file: .*receiver.pem is binary")
+        first, second = world.root.text(), Authority(world, "other").text()
+        for content in ((first.strip() + second).encode(), first.encode("utf-16"), (first + textwrap.indent(second, "  ")).encode()):
+            pathlib.Path(world.path("receiver.pem")).write_bytes(content)
+            self.assertRegex("".join(self.warnings(config)), "receiver.pem has a certificate that the webhook's client cannot read")
 
     def test_each_cause_is_named_and_ordinary_certificates_pass(self):
         world = self.world

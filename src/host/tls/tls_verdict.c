@@ -544,12 +544,34 @@ tls_verdict_for_peers(const struct tls_peer_files *files, const struct tls_verdi
     return fits || !is_read;
 }
 
+static bool
+has_all(X509_STORE *store, STACK_OF(X509) * list)
+{
+    STACK_OF(X509) *stored = X509_STORE_get1_all_certs(store);
+    bool has_one = true;
+    for (int i = 0; has_one && i < sk_X509_num(list); i++) {
+        has_one = false;
+        for (int j = 0; !has_one && j < sk_X509_num(stored); j++) {
+            has_one = X509_cmp(sk_X509_value(list, i), sk_X509_value(stored, j)) == 0;
+        }
+    }
+    tls_files_free_certificates(stored);
+    return has_one;
+}
+
 bool
 tls_verdict_for_webhook(const char *ca_file, struct reason *reason)
 {
     STACK_OF(X509) *list = tls_files_read_certificates(ca_file, "authority file", reason);
-    X509_STORE *store = list == NULL ? X509_STORE_new() : NULL;
-    bool can_load = list != NULL || (store != NULL && X509_STORE_load_file(store, ca_file) == 1);
+    X509_STORE *store = X509_STORE_new();
+    bool can_load =
+        store != NULL && X509_STORE_load_file(store, ca_file) == 1 && has_all(store, list);
+    if (!can_load && list != NULL) {
+        reason_set(reason,
+            "authority file %s has a certificate that the webhook's client cannot read; write the "
+            "file in ASCII, with each -----BEGIN at the start of a line",
+            ca_file);
+    }
     X509_STORE_free(store);
     tls_files_free_certificates(list);
     ERR_clear_error();

@@ -67,7 +67,7 @@ struct tls_verdict_use {
 MUST_CHECK bool tls_verdict_for_peers(const struct tls_peer_files *files,
     const struct tls_verdict_use *use, struct wall now, struct reason *reason);
 
-/* Whether libcurl can load this file of authorities. It reads more PEM types than the bridge does. false: *reason names the file and the cause. */
+/* Whether libcurl can load all authorities of this file. It reads more PEM types than the bridge does, and fewer layouts. false: *reason names the file and the cause. */
 MUST_CHECK bool tls_verdict_for_webhook(const char *ca_file, struct reason *reason);
 
 /* false: the certificate can be read, and is not issued for `host`, a name or an address. */
