@@ -160,6 +160,14 @@ class UpdatesOnHosts(HostsCase):
         self.issue_new()
         self.assertNotIn("does not verify", self.us.ctl("peer accept ../reply"))
 
+    def test_an_authority_of_one_partner_is_not_passed_on_to_the_next(self):
+        theirs = self.world.write("of-eu.pem", self.eu.read("authority/ca.pem"))
+        self.update(f"--authority {theirs}")
+        ap = self.first_bridge("ap").start()
+        self.assertIn("does not get the authority of the last update for eu", self.us.ctl("peer invite ap --out ../invitation"))
+        ap.ctl("peer accept ../invitation --out ../reply")
+        self.assertEqual(ap.read("peers/us.d/ca.pem"), self.us.read("authority/ca.pem"))
+
     def test_an_invitation_that_was_open_during_the_replacement_needs_an_update(self):
         ap = self.first_bridge("ap").start()
         self.us.ctl("peer invite ap --out ../invitation")

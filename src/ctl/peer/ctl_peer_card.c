@@ -263,7 +263,10 @@ check(struct peering *peer, json_t *card, const char *what)
     return NULL;
 }
 
-/* During a replacement, a new partner gets the authority that the others were asked to trust beside the present one. */
+/*
+ * During a replacement, a new partner gets the authority that the others were asked to trust beside the present one. That needs
+ * its key: an update may also name a partner's own authority, with which that partner could act as us towards the new one.
+ */
 static void
 add_next_authority(const struct peering *peer, json_t *card)
 {
@@ -275,13 +278,18 @@ add_next_authority(const struct peering *peer, json_t *card)
         json_t *next = ctl_at(update, "authority");
         if (ctl_flag(update, "keep_authorities") && !json_equal(next, ctl_at(card, "authority"))) {
             /* The authority of an expired update may be a retired one. */
-            bool is_open = !peering_card_expired(update);
-            (void)json_object_set(card, "next_authority", is_open ? next : NULL);
-            (void)fprintf(stderr, "%s: %s the new authority of the last update for %s\n",
-                peer->ctl->program,
-                is_open ? "the partner also gets"
-                        : "warning: the partner may need mpregctl peer update with",
-                name);
+            bool is_passed_on = !peering_card_expired(update) && ctl_flag(update, PEERING_IS_OURS);
+            if (is_passed_on) {
+                (void)json_object_set(card, "next_authority", next);
+                (void)fprintf(stderr,
+                    "%s: the partner also gets the new authority of the last update for %s\n",
+                    peer->ctl->program, name);
+            } else {
+                ctl_warn(peer->ctl,
+                    "the partner does not get the authority of the last update for %s; if it is to "
+                    "see a certificate of that authority, send it mpregctl peer update too",
+                    name);
+            }
         }
         json_decref(update);
     }

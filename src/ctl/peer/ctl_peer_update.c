@@ -12,9 +12,10 @@
 
 /* Store peer->own at `path`, with the authorities that it leaves in place, which --check needs. */
 static bool
-store_update(struct peering *peer, const char *name, const char *path)
+store_update(struct peering *peer, const char *name, const char *path, bool is_ours)
 {
     json_t *stored = json_copy(peer->own);
+    (void)json_object_set(stored, PEERING_IS_OURS, json_boolean(is_ours));
     buf_reset(&peer->text);
     if (ctl_flag(peer->own, "keep_authorities") &&
         peers_json_read_trust(peer->config, name, &peer->text)) {
@@ -31,6 +32,10 @@ make_update(struct peering *peer, const char *name)
 {
     const struct ctl_path sent = peering_path(peer, name, PEERING_SENT_UPDATE);
     json_t *earlier = json_load_file(sent.text, 0, NULL);
+    bool is_ours = peer->authority == NULL ? ctl_flag(earlier, PEERING_IS_OURS)
+                                           : tls_export_has_root_key(peer->authority,
+                                                 ctl_path_beside(peer->authority, "ca.key").text);
+    (void)json_object_del(earlier, PEERING_IS_OURS);
     (void)json_object_del(earlier, PEERS_JSON_KEPT);
     peer->own = peering_card_make_update(peer, name, earlier);
     if (peer->own == NULL) {
@@ -47,7 +52,7 @@ make_update(struct peering *peer, const char *name)
     }
     (void)json_object_set_new(peer->own, "serial", json_integer(now_ms > next ? now_ms : next));
     return peering_card_stamp(peer, peer->own) && peering_make_folders(peer, name) &&
-           store_update(peer, name, sent.text);
+           store_update(peer, name, sent.text, is_ours);
 }
 
 int
@@ -104,8 +109,9 @@ peering_update(struct peering *peer)
     if (peer->authority != NULL) {
         (void)printf(
             ctl_flag(peer->own, "keep_authorities")
-                ? "%s will trust this authority beside the present ones.\nWhen all "
-                  "partners have accepted, each of your bridges needs a certificate of it. "
+                ? "%s will trust this authority beside the present ones.\nWhen the partners that "
+                  "are to see a certificate of it "
+                  "have accepted, give each of your bridges one, unless it has one. "
                   "Then repeat this command (docs/tasks/certificates.md).\n"
                 : "%s will trust this authority alone.\nIt should accept only when each of "
                   "your bridges uses a certificate under this authority.\n",

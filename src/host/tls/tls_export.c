@@ -314,6 +314,21 @@ tls_export_file(const char *cert_file, const char *key_file, struct buf *out, st
     return done;
 }
 
+bool
+tls_export_has_root_key(const char *ca_file, const char *key_file)
+{
+    struct tls_chain chain;
+    struct reason ignored;
+    const struct tls_chain_files files = {
+        .cert_file = ca_file, .key_file = key_file, .is_authority = true
+    };
+    bool has_key = tls_chain_read(&chain, &files, tls_files_now(), &ignored) &&
+                   X509_self_signed(chain.leaf, 1) == 1;
+    tls_chain_destroy(&chain);
+    ERR_clear_error();
+    return has_key;
+}
+
 static bool
 has_weak_key(const struct tls_chain *chain)
 {
