@@ -112,7 +112,7 @@ daemon_check_bridge_certificates(
             code = APP_DIFFERENT;
         }
         struct reason warning;
-        if (!peers_json_check_certificate(config, link, tls, &warning)) {
+        if (!peers_json_check_certificate(config, link, log_sink_now().wall, &warning)) {
             (void)fprintf(stderr, "warning: %s\n", warning.text);
         }
     }

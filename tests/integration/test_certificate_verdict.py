@@ -258,6 +258,20 @@ class Trust(InitCase):
                 self.use(host, self.signed(host, self.issuer) + self.texts["I"])
                 self.assertNotIn("identity", self.check(host, 0))
 
+    def test_a_successor_is_judged_as_the_partner_will_judge_it(self):
+        host = self.company_bridge()
+        self.eu.ctl("peer invite us --files-only --out ../invitation")
+        host.ctl(f"peer accept ../invitation --files-only --out ../reply --authority {self.world.write('narrow.pem', self.texts['I'])}")
+        self.eu.ctl("peer remove us --files-only")
+        other = Authority(self.world, "next-issuer", self.root)
+        for authority, names, words in ((self.issuer, LEAF[0], None), (other, LEAF[0], "leads to no valid authority"),
+                                        (self.issuer, "subjectAltName=DNS:x.example", "expects the identity")):
+            self.signed(host, authority, [names, LEAF[1]])
+            self.use(host, host.leaf + self.texts["I"] + self.sign(authority, f"{host.name}/other", 9 * DAY, 99 * DAY) + other.text())
+            said = self.check(host, 0)
+            self.assertEqual("successor" in said, words is not None, said)
+            self.assertIn(words or "", said)
+
     def test_a_sibling_is_advised_to_get_its_own_name(self):
         host = self.company_bridge()
         self.eu.ctl("peer invite us --files-only --out ../invitation")

@@ -94,44 +94,34 @@ peers_json_read_trust(const struct config_bridge *config, const char *federation
     return is_known;
 }
 
+/* `own` has the link's certificate. false: *warning says what the partner refuses at `now`. */
 static bool
-check_identity(const struct config_bridge *config, const struct config_link *link,
-    const struct tls_context *tls, struct reason *warning)
-{
-    const struct reason sent = peers_json_read_identity(config, link);
-    bool has_identity = sent.text[0] == '\0' ||
-                        tls_context_link_has_identity(tls, span_from_text(link->name), sent.text);
-    if (!has_identity) {
-        reason_set(warning,
-            "link '%s': the partner expects the identity %s, which %s lacks; have it issued with "
-            "that name, unless the partner's link has another name as `identity`, as it may if the "
-            "partner has another tls.identity",
-            link->name, sent.text,
-            link->cert_file != NULL ? link->cert_file : config->tls.cert_file);
-    }
-    return has_identity;
-}
-
-static bool
-check_authority(
-    const struct config_bridge *config, const struct config_link *link, struct reason *warning)
+check_at(const struct config_bridge *config, const struct config_link *link,
+    const struct tls_settings *own, struct wall now, struct reason *warning)
 {
     struct mem mem;
     struct buf trusted;
     struct reason cause;
-    const char *cert_file = link->cert_file != NULL ? link->cert_file : config->tls.cert_file;
-    const char *key_file = link->cert_file != NULL ? link->key_file : config->tls.key_file;
+    const struct reason identity = peers_json_read_identity(config, link);
+    if (identity.text[0] != '\0' && !tls_verdict_has_identity(own, identity.text, now)) {
+        reason_set(warning,
+            "the partner expects the identity %s, which %s lacks; have it issued with "
+            "that name, unless the partner's link has another name as `identity`, as it may if the "
+            "partner has another tls.identity",
+            identity.text, own->cert_file);
+        return false;
+    }
     mem_init(&mem, 4 * PEERS_JSON_AUTHORITIES_SIZE_MAX);
     buf_init(&trusted, &mem, PEERS_JSON_AUTHORITIES_SIZE_MAX);
     bool is_trusted = !peers_json_read_trust(config, link->federation, &trusted) ||
-                      tls_verdict_for_partner(cert_file, key_file, buf_span(&trusted), &cause) !=
-                          TLS_VERDICT_UNKNOWN;
+                      tls_verdict_for_partner(own->cert_file, own->key_file, buf_span(&trusted),
+                          now, &cause) != TLS_VERDICT_UNKNOWN;
     if (!is_trusted) {
         reason_set(warning,
-            "link '%s': %s that the partner trusts by the records in peers_dir; append a missing "
+            "%s that the partner trusts by the records in peers_dir; append a missing "
             "issuing authority to the file, or run mpregctl peer update %s --authority FILE. If "
             "that was done on a sibling, repeat it here, or run mpregctl sync at the source",
-            link->name, cause.text, link->federation);
+            cause.text, link->federation);
     }
     buf_destroy(&trusted);
     return is_trusted;
@@ -139,7 +129,29 @@ check_authority(
 
 bool
 peers_json_check_certificate(const struct config_bridge *config, const struct config_link *link,
-    const struct tls_context *tls, struct reason *warning)
+    struct wall now, struct reason *warning)
 {
-    return check_identity(config, link, tls, warning) && check_authority(config, link, warning);
+    struct reason cause;
+    const struct tls_settings own = { .cert_file = link->cert_file != NULL ? link->cert_file
+                                                                           : config->tls.cert_file,
+        .key_file = link->cert_file != NULL ? link->key_file : config->tls.key_file,
+        .identity = config->tls.identity,
+        .federation = config->bridge.federation,
+        .bridge = config->bridge.name };
+    if (config->peers_dir == NULL) {
+        return true;
+    }
+    for (struct wall at = now; at.ns != INT64_MAX;
+         at = tls_verdict_next_successor(own.cert_file, own.key_file, at)) {
+        if (!check_at(config, link, &own, at, &cause)) {
+            reason_set(warning, "link '%s': ", link->name);
+            if (at.ns != now.ns) {
+                reason_add(
+                    warning, "with the successor that begins on %s, ", value_write_time(at).text);
+            }
+            reason_add(warning, "%s", cause.text);
+            return false;
+        }
+    }
+    return true;
 }

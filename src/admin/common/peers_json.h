@@ -36,10 +36,10 @@ MUST_CHECK bool peers_json_read_trust(
     const struct config_bridge *config, const char *federation, struct buf *out);
 
 /*
- * Whether the link's certificate has the identity that the partner expects, and leads to an authority that it has got. false is only a
+ * Whether the link's certificate, and each successor in its file, has the identity that the partner expects, and leads to an authority that it has got. false is only a
  * *warning, since the partner may have edited its link.
  */
 MUST_CHECK bool peers_json_check_certificate(const struct config_bridge *config,
-    const struct config_link *link, const struct tls_context *tls, struct reason *warning);
+    const struct config_link *link, struct wall now, struct reason *warning);
 
 #endif

@@ -41,19 +41,15 @@ static void
 warn_of_partner(const struct ctl *ctl, const struct config_bridge *config, const char *file)
 {
     struct reason reason;
-    struct tls_context *tls = config->tls.yaml == NULL
-                                  ? NULL
-                                  : config_bridge_read_tls(config, &config->bridge, NULL, &reason);
-    for (size_t i = 0; tls != NULL && i < config->link_count; i++) {
+    for (size_t i = 0; config->tls.yaml != NULL && i < config->link_count; i++) {
         const struct config_link *link = &config->links[i];
         if (whole_file_is_same(
                 link->cert_file != NULL ? link->cert_file : config->tls.cert_file, file) &&
-            !peers_json_check_certificate(config, link, tls, &reason)) {
+            !peers_json_check_certificate(config, link, log_sink_now().wall, &reason)) {
             ctl_warn(ctl, "%s", reason.text);
             break;
         }
     }
-    tls_context_unref(tls);
 }
 
 void

@@ -183,7 +183,7 @@ peering_find_authority(struct peering *peer, const char *far, struct reason *nam
     return export_authority(peer, &files, far, name) &&
            (far == NULL ||
                tls_verdict_for_partner(files.cert.text, files.key.text, buf_span(&peer->text),
-                   &reason) != TLS_VERDICT_WEAK ||
+                   log_sink_now().wall, &reason) != TLS_VERDICT_WEAK ||
                peering_fail(peer, "%s", reason.text));
 }
 

@@ -188,15 +188,6 @@ tls_own_has_identity(const struct tls_own *own, const struct tls_settings *setti
     return has_name;
 }
 
-bool
-tls_context_link_has_identity(
-    const struct tls_context *context, struct span name, const char *identity)
-{
-    const struct tls_own *own = tls_own_of(context, tls_link_named(context, name));
-    return own->ssl == NULL || tls_own_has_identity(own, &context->settings,
-                                   SSL_CTX_get0_certificate(own->ssl), identity);
-}
-
 /* ---- Contents ---- */
 
 static void

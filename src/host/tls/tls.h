@@ -126,10 +126,6 @@ bool tls_context_mixes_trust(const struct tls_context *context, struct reason *w
 /* Whether the shared own certificate matches the identity pattern. If not, far bridges need an `identity` for it. */
 bool tls_context_names_itself(const struct tls_context *context);
 
-/* Whether a partner that has got `identity` from `mpregctl peer` finds it in the link's certificate. true also if the link has none. */
-bool tls_context_link_has_identity(
-    const struct tls_context *context, struct span name, const char *identity);
-
 /* The contents of the shared files, or of the files of one link (tls_list.h). */
 void tls_context_list(const struct tls_context *context, tls_visit visit, void *owner);
 void tls_context_list_link(

@@ -335,31 +335,61 @@ tls_verdict_for_links(const struct tls_verdict_bridge *bridge, const char *cert_
     return can_work;
 }
 
+struct wall
+tls_verdict_next_successor(const char *cert_file, const char *key_file, struct wall after)
+{
+    struct tls_chain chain;
+    struct reason ignored;
+    const struct tls_chain_files files = {
+        .cert_file = cert_file, .key_file = key_file, .key_is_optional = true
+    };
+    struct wall next = { .ns = INT64_MAX };
+    bool is_read = tls_chain_read(&chain, &files, after, &ignored);
+    for (int i = 1; is_read && i < sk_X509_num(chain.certificates); i++) {
+        const X509 *other = sk_X509_value(chain.certificates, i);
+        struct wall start = tls_files_time(X509_get0_notBefore(other));
+        if (start.ns > after.ns && start.ns < next.ns &&
+            X509_PUBKEY_eq(X509_get_X509_PUBKEY(other), X509_get_X509_PUBKEY(chain.leaf)) == 1) {
+            next = start;
+        }
+    }
+    tls_chain_destroy(&chain);
+    ERR_clear_error();
+    return next;
+}
+
 bool
 tls_verdict_for_successors(const struct tls_verdict_bridge *bridge, const char *cert_file,
     const char *key_file, struct reason *warning)
 {
     char start[32];
-    struct tls_chain chain;
     struct reason cause;
-    const struct tls_chain_files files = { .cert_file = cert_file, .key_file = key_file };
     struct tls_verdict_bridge later = *bridge;
-    bool is_read = tls_chain_read(&chain, &files, bridge->now, &cause);
-    bool can_work = true;
-    for (int i = 1; is_read && can_work && i < sk_X509_num(chain.certificates); i++) {
-        const X509 *other = sk_X509_value(chain.certificates, i);
-        later.now = tls_files_time(X509_get0_notBefore(other));
-        can_work = later.now.ns <= bridge->now.ns ||
-                   EVP_PKEY_eq(X509_get0_pubkey(other), chain.key) != 1 ||
-                   tls_verdict_for_links(&later, cert_file, key_file, &cause);
+    while (
+        (later.now = tls_verdict_next_successor(cert_file, key_file, later.now)).ns != INT64_MAX) {
+        if (!tls_verdict_for_links(&later, cert_file, key_file, &cause)) {
+            reason_set(warning, "the successor that begins on %s cannot work: %s",
+                tls_files_show_time(later.now, start), cause.text);
+            return false;
+        }
     }
-    if (!can_work) {
-        reason_set(warning, "the successor that begins on %s cannot work: %s",
-            tls_files_show_time(later.now, start), cause.text);
-    }
+    return true;
+}
+
+bool
+tls_verdict_has_identity(const struct tls_settings *own, const char *identity, struct wall now)
+{
+    struct tls_chain chain;
+    struct tls_own judged = { .ssl = NULL };
+    const struct tls_chain_files files = {
+        .cert_file = own->cert_file, .key_file = own->key_file, .key_is_optional = true
+    };
+    bool has_identity = !tls_chain_read(&chain, &files, now, &judged.fault) ||
+                        !tls_own_check_name(&judged, own, &chain) ||
+                        tls_own_has_identity(&judged, own, chain.leaf, identity);
     tls_chain_destroy(&chain);
     ERR_clear_error();
-    return can_work;
+    return has_identity;
 }
 
 /* The authorities in `pem` that can end a chain at a partner, now or when all have begun. NULL: no memory. */
@@ -383,14 +413,14 @@ static STACK_OF(X509) * parse_trusted(struct span pem, struct wall now)
 }
 
 enum tls_verdict_trust
-tls_verdict_for_partner(
-    const char *cert_file, const char *key_file, struct span trusted, struct reason *reason)
+tls_verdict_for_partner(const char *cert_file, const char *key_file, struct span trusted,
+    struct wall now, struct reason *reason)
 {
     struct tls_chain chain;
     const struct tls_chain_files files = {
         .cert_file = cert_file, .key_file = key_file, .key_is_optional = true
     };
-    struct verification work = { .chain = &chain, .is_for_links = true, .now = tls_files_now() };
+    struct verification work = { .chain = &chain, .is_for_links = true, .now = now };
     STACK_OF(X509) *known = parse_trusted(trusted, work.now);
     enum chain_result result = tls_chain_read(&chain, &files, work.now, reason)
                                    ? verify(&work, known, NULL, reason)

@@ -37,6 +37,14 @@ MUST_CHECK bool tls_verdict_for_links(const struct tls_verdict_bridge *bridge,
 MUST_CHECK bool tls_verdict_for_successors(const struct tls_verdict_bridge *bridge,
     const char *cert_file, const char *key_file, struct reason *warning);
 
+/* The first time later than `after` at which another certificate of this key begins in the file. .ns == INT64_MAX: there is none. */
+struct wall tls_verdict_next_successor(
+    const char *cert_file, const char *key_file, struct wall after);
+
+/* Whether a partner that expects `identity` finds it in the certificate of `own` at `now`. The faults that tls_verdict_for_links() finds pass. */
+bool tls_verdict_has_identity(
+    const struct tls_settings *own, const char *identity, struct wall now);
+
 enum tls_verdict_trust {
     TLS_VERDICT_NO_OBJECTION = 0, /* also for the faults that tls_verdict_for_links() finds */
     TLS_VERDICT_UNKNOWN,          /* *reason ends with "leads to no valid authority" */
@@ -44,8 +52,8 @@ enum tls_verdict_trust {
 };
 
 /* A certificate for links, as a partner judges it that has the authorities in `trusted`, which is PEM. */
-MUST_CHECK enum tls_verdict_trust tls_verdict_for_partner(
-    const char *cert_file, const char *key_file, struct span trusted, struct reason *reason);
+MUST_CHECK enum tls_verdict_trust tls_verdict_for_partner(const char *cert_file,
+    const char *key_file, struct span trusted, struct wall now, struct reason *reason);
 
 /* The files of cluster.tls or admin.tls. false: likewise. */
 MUST_CHECK bool tls_verdict_for_port(
