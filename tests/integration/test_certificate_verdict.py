@@ -362,6 +362,16 @@ class Trust(InitCase):
         self.assertEqual(self.pinned(host), self.partners.text())
         host.ctl("backup --sibling us-2 saved")
 
+    def test_a_partners_root_that_has_signed_ours_does_not_reach_the_next_partner(self):
+        host = self.company_bridge()
+        self.eu.ctl("peer invite us --files-only --out ../invitation")
+        host.ctl("peer accept ../invitation --files-only --out ../reply")
+        self.eu.ctl("peer remove us --files-only")
+        self.world.write(f"{host.name}/own-authority.pem", Authority(self.world, "former").text())
+        crossed = self.sign(self.partners, "root", -DAY, 300 * DAY)
+        host.ctl(f"peer update eu --files-only --authority {self.world.write('for-eu.pem', crossed + self.partners.text())}")
+        self.assertEqual(self.pinned(host), crossed)
+
     def test_siblings_of_two_issuing_authorities_name_both(self):
         first, second = self.company_bridge(), Host(self.world, "us-2")
         first.ctl("backup --sibling us-2 ../bundle")

@@ -168,6 +168,16 @@ class UpdatesOnHosts(HostsCase):
         ap.ctl("peer accept ../invitation --out ../reply")
         self.assertEqual(ap.read("peers/us.d/ca.pem"), self.us.read("authority/ca.pem"))
 
+    def test_only_a_root_whose_key_the_last_update_had_is_passed_on(self):
+        def is_passed_on(options):
+            self.us.ctl(f"peer update eu {options} --out ../update")
+            self.us.ctl("peer invite ap --out ../invitation")
+            return "next_authority" in self.us.read("../invitation")
+        self.world.write("us-1/new/theirs.pem", self.eu.read("authority/ca.pem"))
+        self.world.write("copy.pem", self.us.read("new/ca.pem"))
+        options = ("--authority new/theirs.pem", "--authority ../copy.pem", "--authority new/ca.pem", "--address 127.0.0.1:9")
+        self.assertEqual([is_passed_on(one) for one in options], [False, False, True, False])
+
     def test_an_invitation_that_was_open_during_the_replacement_needs_an_update(self):
         ap = self.first_bridge("ap").start()
         self.us.ctl("peer invite ap --out ../invitation")

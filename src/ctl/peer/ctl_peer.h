@@ -79,7 +79,7 @@ MUST_CHECK json_t *peering_card_make(struct peering *peer, const char *far);
 /* An update with the addresses and the authority of the command line, else with those of the `earlier` update. */
 MUST_CHECK json_t *peering_card_make_update(struct peering *peer, const char *far, json_t *earlier);
 
-/* A key of PEERING_SENT_UPDATE, and not of the update that is sent: true if the key of its authority was here. */
+/* A key of PEERING_SENT_UPDATE, and not of the update that is sent: true if its command had --authority, and the key of that root. */
 #define PEERING_IS_OURS "authority_is_ours"
 
 /* A format of its own, so that a program without updates refuses the file. */

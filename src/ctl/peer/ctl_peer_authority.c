@@ -109,17 +109,17 @@ export_from_text(
     struct reason ignored;
     export.ca_file = "a file of mpregctl peer";
     export.ca_text = text;
-    export.is_shared = false;
     return text.size > 0 && tls_export_own(&export, &peer->text, name, &ignored);
 }
 
-/* After a change of the root, the updates have the new one. */
+/* After a change of the root, the updates have the new one. They may also have a partner's own, which may have signed ours. */
 static bool
-export_from_updates(struct peering *peer, const struct tls_export *export, struct reason *name)
+export_from_updates(struct peering *peer, struct tls_export export, struct reason *name)
 {
+    export.is_shared = true;
     struct buf sent = ctl_buf(16 * PEERING_TEXT_SIZE_MAX);
     peers_json_read_authorities(peer->config->peers_dir, "update.json", &sent);
-    bool done = export_from_text(peer, *export, buf_span(&sent), name);
+    bool done = export_from_text(peer, export, buf_span(&sent), name);
     buf_destroy(&sent);
     return done;
 }
@@ -168,7 +168,7 @@ export_authority(
             reason_set(&first, " (%s)", reason.text);
         }
     }
-    return export_from_updates(peer, &export, name) ||
+    return export_from_updates(peer, export, name) ||
            peering_fail(peer,
                "the authority that has issued %s was not found%s; name its certificate with "
                "--authority",

@@ -270,29 +270,35 @@ check(struct peering *peer, json_t *card, const char *what)
 static void
 add_next_authority(const struct peering *peer, json_t *card)
 {
+    json_t *left_out = NULL;
+    const char *left_out_of = NULL;
     for (size_t i = 0; i < peer->config->link_count && ctl_at(card, "next_authority") == NULL;
          i++) {
         const char *name = peer->config->links[i].federation;
         json_t *update =
             json_load_file(peering_path(peer, name, PEERING_SENT_UPDATE).text, 0, NULL);
         json_t *next = ctl_at(update, "authority");
-        if (ctl_flag(update, "keep_authorities") && !json_equal(next, ctl_at(card, "authority"))) {
-            /* The authority of an expired update may be a retired one. */
-            bool is_passed_on = !peering_card_expired(update) && ctl_flag(update, PEERING_IS_OURS);
-            if (is_passed_on) {
-                (void)json_object_set(card, "next_authority", next);
-                (void)fprintf(stderr,
-                    "%s: the partner also gets the new authority of the last update for %s\n",
-                    peer->ctl->program, name);
-            } else {
-                ctl_warn(peer->ctl,
-                    "the partner does not get the authority of the last update for %s; if it is to "
-                    "see a certificate of that authority, send it mpregctl peer update too",
-                    name);
-            }
+        bool is_next =
+            ctl_flag(update, "keep_authorities") && !json_equal(next, ctl_at(card, "authority"));
+        /* The authority of an expired update may be a retired one. */
+        if (is_next && !peering_card_expired(update) && ctl_flag(update, PEERING_IS_OURS)) {
+            (void)json_object_set(card, "next_authority", next);
+            (void)fprintf(stderr,
+                "%s: the partner also gets the new authority of the last update for %s\n",
+                peer->ctl->program, name);
+        } else if (is_next && left_out == NULL) {
+            left_out = json_incref(next);
+            left_out_of = name;
         }
         json_decref(update);
     }
+    if (left_out != NULL && !json_equal(left_out, ctl_at(card, "next_authority"))) {
+        ctl_warn(peer->ctl,
+            "the partner does not get the authority of the last update for %s; if it is to "
+            "see a certificate of that authority, send it mpregctl peer update too",
+            left_out_of);
+    }
+    json_decref(left_out);
 }
 
 json_t *

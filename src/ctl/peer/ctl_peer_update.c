@@ -32,9 +32,7 @@ make_update(struct peering *peer, const char *name)
 {
     const struct ctl_path sent = peering_path(peer, name, PEERING_SENT_UPDATE);
     json_t *earlier = json_load_file(sent.text, 0, NULL);
-    bool is_ours = peer->authority == NULL ? ctl_flag(earlier, PEERING_IS_OURS)
-                                           : tls_export_has_root_key(peer->authority,
-                                                 ctl_path_beside(peer->authority, "ca.key").text);
+    bool was_ours = ctl_flag(earlier, PEERING_IS_OURS);
     (void)json_object_del(earlier, PEERING_IS_OURS);
     (void)json_object_del(earlier, PEERS_JSON_KEPT);
     peer->own = peering_card_make_update(peer, name, earlier);
@@ -47,8 +45,11 @@ make_update(struct peering *peer, const char *name)
     json_int_t next = ctl_integer(earlier, "serial") + 1;
     json_int_t now_ms = log_sink_now().wall.ns / (int64_t)MS_NS;
     json_decref(earlier);
+    bool is_ours = peer->authority != NULL &&
+                   tls_export_has_root_key(span_from_text(ctl_text(peer->own, "authority")),
+                       ctl_path_beside(peer->authority, "ca.key").text);
     if (is_reused) {
-        return true;
+        return was_ours || !is_ours || store_update(peer, name, sent.text, true);
     }
     (void)json_object_set_new(peer->own, "serial", json_integer(now_ms > next ? now_ms : next));
     return peering_card_stamp(peer, peer->own) && peering_make_folders(peer, name) &&

@@ -315,16 +315,16 @@ tls_export_file(const char *cert_file, const char *key_file, struct buf *out, st
 }
 
 bool
-tls_export_has_root_key(const char *ca_file, const char *key_file)
+tls_export_has_root_key(struct span authority, const char *key_file)
 {
-    struct tls_chain chain;
     struct reason ignored;
-    const struct tls_chain_files files = {
-        .cert_file = ca_file, .key_file = key_file, .is_authority = true
-    };
-    bool has_key = tls_chain_read(&chain, &files, tls_files_now(), &ignored) &&
-                   X509_self_signed(chain.leaf, 1) == 1;
-    tls_chain_destroy(&chain);
+    STACK_OF(X509) *list = tls_files_parse_certificates(authority);
+    EVP_PKEY *key = list == NULL ? NULL : tls_files_read_key(key_file, &ignored);
+    X509 *top = key == NULL ? NULL : sk_X509_value(list, sk_X509_num(list) - 1);
+    bool has_key =
+        top != NULL && X509_self_signed(top, 1) == 1 && X509_check_private_key(top, key) == 1;
+    EVP_PKEY_free(key);
+    tls_files_free_certificates(list);
     ERR_clear_error();
     return has_key;
 }

@@ -56,8 +56,8 @@ bool tls_export_trusts_peer(struct span authority, struct span peer);
 MUST_CHECK bool tls_export_file(
     const char *cert_file, const char *key_file, struct buf *out, struct reason *reason);
 
-/* Whether `key_file` has the key of a root in `ca_file`. */
-bool tls_export_has_root_key(const char *ca_file, const char *key_file);
+/* Whether `key_file` has the key of the root with which an exported authority ends. */
+bool tls_export_has_root_key(struct span authority, const char *key_file);
 
 /* Append the lowest authority in `ca_file`, then its issuers there. false: *reason says why. */
 MUST_CHECK bool tls_export_authority(
