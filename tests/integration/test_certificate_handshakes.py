@@ -385,7 +385,7 @@ class RefusedByPeers(Case):
         first, second = world.root.text(), Authority(world, "other").text()
         for content in ((first.strip() + second).encode(), first.encode("utf-16"), (first + textwrap.indent(second, "  ")).encode()):
             pathlib.Path(world.path("receiver.pem")).write_bytes(content)
-            self.assertRegex("".join(self.warnings(config)), "receiver.pem has a certificate that the webhook's client cannot read")
+            self.assertRegex("".join(self.warnings(config)), "receiver.pem has a part that the webhook's client cannot read")
 
     def test_each_cause_is_named_and_ordinary_certificates_pass(self):
         world = self.world

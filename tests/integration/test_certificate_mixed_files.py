@@ -92,11 +92,15 @@ class MixedFiles(Case):
             self.assertTrue(world.accepts("link port", "visitor"), start)
 
     def test_each_invalid_file_of_the_links_is_named(self):
-        names = ("shared.pem", "trusted.pem", "lists.crl")
-        for name in names:
-            self.world.root.replace(name, "damaged\n")
-        await_that("all are named", lambda: any(one["use"] == "links" and all(name in one["reason"] for name in names)
-                                                for one in self.world.ask("us-1", "cert", "show")["refused"]))
+        world = self.world
+        world.root.replace("lists.crl", "damaged\n")
+        for name, text in (("shared.pem", "damaged\n"), ("trusted.pem", "damaged\n"), ("trusted.pem", world.root.text() + world.read("visitor.pem"))):
+            before = world.read(name)
+            world.root.replace(name, text)
+            words = f"{name} is not a whole" if text == "damaged\n" else "not an authority's"
+            await_that(f"both are named: {words}", lambda words=words: any(
+                one["use"] == "links" and words in one["reason"] and "lists.crl" in one["reason"] for one in world.ask("us-1", "cert", "show")["refused"]))
+            world.root.replace(name, before)
 
     def test_a_certificate_is_revoked_while_the_authority_file_is_damaged(self):
         world = self.world

@@ -404,6 +404,7 @@ static void
 list_faults(struct tls_context *context)
 {
     const char *const faults[] = { context->own.fault.text, context->bundle_fault.text,
+        context->authorities == NULL ? "" : context->authorities->fault.text,
         context->sibling_lists == NULL ? "" : context->sibling_lists->fault.text };
     for (size_t i = 0; i < COUNT_OF(faults); i++) {
         if (strstr(context->faults.text, faults[i]) == NULL) {

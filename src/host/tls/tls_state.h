@@ -47,7 +47,7 @@ struct tls_context {
     /* tls.ca_file alone, if it cannot be used together with tls.crl_file; otherwise NULL. */
     struct tls_bundle *authorities;
     struct reason bundle_fault; /* of either */
-    struct reason faults;       /* of `own`, `bundle` and `sibling_lists` */
+    struct reason faults;       /* of all shared files */
     struct reason mixed_trust;  /* tls_context_mixes_trust() */
     struct tls_link *links;     /* as settings.links */
     SSL_CTX *front_server;      /* NULL: no link accepts WebSockets */

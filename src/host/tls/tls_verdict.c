@@ -598,8 +598,8 @@ tls_verdict_for_webhook(const char *ca_file, struct reason *reason)
         store != NULL && X509_STORE_load_file(store, ca_file) == 1 && has_all(store, list);
     if (!can_load && list != NULL) {
         reason_set(reason,
-            "authority file %s has a certificate that the webhook's client cannot read; write the "
-            "file in ASCII, with each -----BEGIN at the start of a line",
+            "authority file %s has a part that the webhook's client cannot read; write the "
+            "file in ASCII, with each -----BEGIN at the start of a line, and no damaged part",
             ca_file);
     }
     X509_STORE_free(store);
