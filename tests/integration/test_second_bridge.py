@@ -153,6 +153,18 @@ class SecondBridge(HostsCase):
         eu.node.await_knows("us.math.add")
         self.assertEqual(eu.node.call("us.math.add", 1, 2), 3)
 
+    def test_a_certificate_with_only_a_dns_name_has_the_authority_that_siblings_need(self):
+        us = self.first_bridge("us", "--identity bridge.us.example", seed=absent_node())
+        self.second_bridge(us)
+        root = us.read("authority/ca.pem")
+        self.assertIn(root, us.read("us-1.pem"))
+        us.ctl("cert issue --ca authority --name bridge --dns bridge.us.example --out us-1 --force")
+        if os.geteuid() == 0:
+            self.assertRegex(" ".join(us.ctl("doctor --user nobody", 1).split()), r"nobody cannot read \S*authority/ca.pem")
+        us.ctl("cert renew --force")
+        self.assertIn(root, us.read("us-1.pem"))
+        self.assertNotRegex(us.ctl("doctor --user nobody", 1), r"read\s+\S*authority/ca.pem")
+
     def test_a_sibling_that_was_never_met_is_named_by_both(self):
         us = self.first_bridge("us", "--far eu", seed=absent_node()).start()
         second = self.second_bridge(us).start()

@@ -156,6 +156,7 @@ renew_certificate(struct renewing *renewing, const char *authority, const char *
         .ca_cert_file = ca_cert.text,
         .ca_key_file = ca_key.text,
         .now = log_sink_now().wall,
+        .is_for_links = is_of_links,
         .force = renewing->force };
     enum tls_renew_result result = tls_renew(&renewal, &text);
     struct reason cause;

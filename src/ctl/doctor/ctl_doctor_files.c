@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/common/expected_siblings.h"
 #include "base/shell_quote.h"
 #include "config/yaml/yaml_errors.h"
 #include "ctl/common/ctl_local.h"
@@ -126,6 +127,32 @@ try_file(struct doctor *doctor, const char *user, const char *path)
 }
 
 static void
+count_item(void *count, const struct tls_item *item)
+{
+    (void)item;
+    ++*(size_t *)count;
+}
+
+/* Whether the bridge has siblings, and can know them only by the authority in `ca_file`. */
+static bool
+needs_authority(const struct doctor *doctor, const char *ca_file)
+{
+    struct reason ignored;
+    size_t count = 0;
+    const struct config_bridge *config = doctor->config;
+    if (config->tls.cert_file == NULL || config->tls.ca_file != NULL ||
+        config->bridge.name == NULL || access(ca_file, F_OK) != 0 ||
+        !tls_list_file(config->tls.cert_file, count_item, &count, &ignored)) {
+        return false;
+    }
+    json_t *names = expected_siblings_read(doctor->path);
+    (void)json_object_del(names, config->bridge.name);
+    bool is_needed = count == 1 && json_object_size(names) > 0;
+    json_decref(names);
+    return is_needed;
+}
+
+static void
 try_authority_key(struct doctor *doctor, const char *user, const char *config_file)
 {
     const struct ctl_path key = ctl_path_beside(config_file, "authority/ca.key");
@@ -154,6 +181,9 @@ doctor_look_at_access(struct doctor *doctor)
     const gid_t own_group = getegid();
     size_t faults = doctor->faults;
     char *config_file = realpath(doctor->path, NULL);
+    const struct ctl_path authority =
+        ctl_path_beside(config_file == NULL ? doctor->path : config_file, "authority/ca.pem");
+    bool is_authority_needed = needs_authority(doctor, authority.text);
     if (initgroups(name, user.pw_gid) != 0 || setegid(user.pw_gid) != 0 ||
         seteuid(user.pw_uid) != 0) {
         doctor_find(doctor, DOCTOR_SKIPPED, "run this as root",
@@ -165,6 +195,7 @@ doctor_look_at_access(struct doctor *doctor)
             try_file(doctor, name, json_string_value(file));
         }
         json_decref(files);
+        try_file(doctor, name, is_authority_needed ? authority.text : NULL);
         if (doctor->faults == faults) {
             doctor_find(doctor, DOCTOR_OK, NULL, "the user %s can read all files", name);
         }

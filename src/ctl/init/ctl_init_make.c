@@ -279,6 +279,7 @@ issue(const struct making *making)
                                         : uri,
         .hosts = &init->identity,
         .host_count = is_dns,
+        .is_for_links = true,
         .now = now,
         .files = { .cert_file = making->files[FILE_CERT].text,
             .key_file = making->files[FILE_KEY].text,

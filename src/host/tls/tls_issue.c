@@ -521,7 +521,8 @@ tls_issue_create_certificate(const struct tls_issue_request *request, struct rea
     if (!check_request(request->name, request->days, &request->files, reason)) {
         return false;
     }
-    struct work work = { .adds_root = request->uri != NULL || request->is_authority };
+    struct work work = { .adds_root = request->uri != NULL || request->is_for_links ||
+                                      request->is_authority };
     bool done = issue(request, &work, reason);
     destroy_work(&work);
     return done;

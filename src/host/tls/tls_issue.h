@@ -54,6 +54,7 @@ struct tls_issue_request {
     struct wall not_after; /* .ns != 0: this instead of days; in the past: for tests of refusal */
     bool
         is_authority; /* an intermediate one that issues no further authority, and ends with its issuer */
+    bool is_for_links; /* its file gets the root as with `uri`, also if it has only a DNS name */
     struct tls_issue_files files;
 };
 
@@ -92,7 +93,8 @@ struct tls_renewal {
     const char *ca_cert_file; /* need not exist */
     const char *ca_key_file;  /* read only if the certificate is due */
     struct wall now;
-    bool force; /* renew before two thirds of the lifetime are over */
+    bool is_for_links; /* the file gets the authority, also if the certificate has no URI */
+    bool force;        /* renew before two thirds of the lifetime are over */
     /* Results, for the certificate that is in the file afterwards; not set after a failure. */
     struct wall due;
     struct wall end;

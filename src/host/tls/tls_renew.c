@@ -106,11 +106,12 @@ reissue(struct tls_renewal *renewal, STACK_OF(X509) * chain, const struct tls_ch
 
 /* A bridge recognises its siblings by the issuer in its file. */
 static void
-add_issuer(STACK_OF(X509) * chain, X509 *issuer)
+add_issuer(STACK_OF(X509) * chain, X509 *issuer, bool is_for_links)
 {
     struct span uris[TLS_FILES_URIS_MAX];
     GENERAL_NAMES *names = NULL;
-    if (sk_X509_num(chain) == 1 && tls_files_uris(sk_X509_value(chain, 0), &names, uris) > 0) {
+    if (sk_X509_num(chain) == 1 &&
+        (is_for_links || tls_files_uris(sk_X509_value(chain, 0), &names, uris) > 0)) {
         (void)X509_add_cert(chain, issuer, X509_ADD_FLAG_UP_REF);
     }
     GENERAL_NAMES_free(names);
@@ -143,7 +144,7 @@ renew_chain(struct tls_renewal *renewal, STACK_OF(X509) * chain, struct reason *
     if (is_read && X509_verify(certificate, X509_get0_pubkey(authority.leaf)) != 1) {
         result = TLS_RENEW_OTHER_AUTHORITY;
     } else if (authority.key != NULL) {
-        add_issuer(chain, authority.leaf);
+        add_issuer(chain, authority.leaf, renewal->is_for_links);
         result = reissue(renewal, chain, &authority, reason) ? TLS_RENEW_DONE : TLS_RENEW_FAILED;
     } else if (is_read) {
         reason_add(reason, "; if the authority is kept elsewhere, see --ca");
