@@ -150,6 +150,20 @@ class Verdict(InitCase):
                 file.write(content)
             self.assertEqual(bool(re.search("link 'eu': .*partners.pem (is|has) binary", self.check(host, 0))), is_named, content[-40:])
 
+    def test_a_pipe_as_the_authority_is_named(self):
+        host = self.company_bridge()
+        for command in (f"{host.init} --force", "peer invite sa --dial --files-only"):
+            self.assertIn("--authority needs a regular file", host.shell(f"mpregctl {command} --authority <(cat ../root.pem)", 1))
+
+    def test_a_port_that_is_not_valid_yet_or_cannot_sign_causes_a_warning(self):
+        good = self.issue("P-256")
+        self.request("P-256", [*LEAF, "keyUsage=nonRepudiation"])
+        for text, words in ((good["N"], "is not valid before"), (self.sign(self.issuer, "P-256", -DAY, 9 * DAY), "keyUsage digitalSignature")):
+            host = self.bridge("P-256", good["L"] + good["I"])
+            for place in ("cluster", "admin"):
+                self.put(host, place, "P-256", text + good["I"])
+            self.assertRegex(self.check(host, 0), f"warning: cluster.tls: .*{words}.*\nwarning: admin.tls: .*{words}")
+
     def test_a_duplicate_is_listed_once(self):
         listed = self.eu.json(f"cert show {self.world.write('twice.pem', self.texts['R'] * 2)}")["certificates"]
         self.assertEqual([one["subject"] for one in listed], ["CN=root"])

@@ -23,6 +23,17 @@ ctl_fail_path(struct ctl *ctl, const char *action, const char *path)
     return ctl_refuse(ctl, "cannot %s '%s': %s", action, path, strerror(errno));
 }
 
+bool
+ctl_check_rereadable(struct ctl *ctl, const char *option, const char *path)
+{
+    struct stat status;
+    return path == NULL || stat(path, &status) != 0 || S_ISREG(status.st_mode) ||
+           S_ISDIR(status.st_mode) ||
+           ctl_refuse(ctl,
+               "%s needs a regular file, since it is read more than once; save '%s' to one", option,
+               path);
+}
+
 /* Paths need not be UTF-8. */
 static void
 log_change(const struct ctl_changes *changes, const char *path, const char *old)

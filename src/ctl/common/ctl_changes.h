@@ -19,6 +19,9 @@ struct ctl_changes {
 /* Report "cannot ACTION 'PATH'" with errno, and return false. */
 bool ctl_fail_path(struct ctl *ctl, const char *action, const char *path);
 
+/* For the value of an option that is read more than once: report a pipe or a terminal, and return false. `path` may be NULL. */
+MUST_CHECK bool ctl_check_rereadable(struct ctl *ctl, const char *option, const char *path);
+
 /* A new folder gets `mode` whatever the umask, since the service is another user. An existing one stays as it is. */
 MUST_CHECK bool ctl_changes_make_folder(
     const struct ctl_changes *changes, const char *path, mode_t mode);

@@ -206,6 +206,9 @@ static bool
 read_company_authority(struct making *making)
 {
     const char *path = making->init->authority;
+    if (!ctl_check_rereadable(making->ctl, "--authority", path)) {
+        return false;
+    }
     if (!whole_file_read(path, &making->ca)) {
         return ctl_fail_path(making->ctl, "read", path);
     }

@@ -189,6 +189,8 @@ read_options(struct peering *peer)
             options_fault(&ctl->line, "--all needs the running bridge; leave out --files-only");
     } else if (wanted != NULL && peer->argument == NULL) {
         ctl->exit_code = options_fault(&ctl->line, "%s is missing", wanted);
+    } else if (!ctl_check_rereadable(ctl, "--authority", peer->authority)) {
+        ctl->exit_code = APP_FAILED;
     }
     return ctl->exit_code == OPTIONS_END;
 }

@@ -470,10 +470,12 @@ check_usage(const struct tls_chain *chain, const struct tls_verdict_use *use, st
         !use->serves || X509_check_purpose(chain->leaf, X509_PURPOSE_SSL_SERVER, 0) == 1;
     bool can_dial = !use->dials || X509_check_purpose(chain->leaf, X509_PURPOSE_SSL_CLIENT, 0) == 1;
     if (!can_serve || !can_dial) {
+        bool may_sign = (X509_get_key_usage(chain->leaf) & KU_DIGITAL_SIGNATURE) != 0;
         reason_set(reason,
             "certificate %s may not be used by a TLS %s, so peers refuse it; issue it with "
-            "extendedKeyUsage %s",
+            "%sextendedKeyUsage %s",
             chain->files.cert_file, can_serve ? "client" : "server",
+            may_sign ? "" : "keyUsage digitalSignature, and ",
             use->dials ? "serverAuth and clientAuth" : "serverAuth");
     }
     return can_serve && can_dial;
@@ -562,7 +564,11 @@ tls_verdict_for_peers(const struct tls_peer_files *files, const struct tls_verdi
         .cert_file = files->cert_file, .key_file = files->key_file, .key_is_optional = true
     };
     bool is_read = tls_chain_read(&chain, &own, now, reason);
-    bool fits = is_read && check_usage(&chain, use, reason) &&
+    /* An expired certificate is an error of tls_verdict_for_port(). */
+    bool fits = is_read &&
+                (tls_chain_has_expired(chain.leaf, now) ||
+                    tls_files_judge_dates(chain.leaf, files->cert_file, now, reason)) &&
+                check_usage(&chain, use, reason) &&
                 (use->address == NULL || check_address(&chain, use->address, reason)) &&
                 (!use->shares_ca_file || files->ca_file == NULL ||
                     check_root(&chain, files->ca_file, now, reason));
