@@ -383,8 +383,16 @@ class Trust(InitCase):
         self.eu.ctl("peer remove us --files-only")
         self.world.write(f"{host.name}/own-authority.pem", Authority(self.world, "former").text())
         crossed = self.sign(self.partners, "root", -DAY, 300 * DAY)
-        host.ctl(f"peer update eu --files-only --authority {self.world.write('for-eu.pem', crossed + self.partners.text())}")
-        self.assertEqual(self.pinned(host), crossed)
+        self.world.write(f"{host.name}/peers/eu.d/ca.pem", self.partners.text())
+        for in_file, in_update in (("", crossed), (crossed, "")):
+            self.use(host, host.leaf + self.texts["I"] + in_file)
+            host.ctl(f"peer update eu --files-only --authority {self.world.write('for-eu.pem', in_update + self.partners.text())}")
+            for command in ("peer invite sa --dial --files-only", "backup --sibling us-2 saved"):
+                self.assertIn("was not found", host.ctl(command, 1))
+        # Our own root is still taken from an update, with the issuer that the bridge's file lacks.
+        self.use(host, host.leaf)
+        host.ctl(f"peer update eu --files-only --authority {self.world.write('ours.pem', self.texts['I'] + self.texts['R'])}")
+        self.assertEqual(self.pinned(host), self.texts["R"] + self.texts["I"])
 
     def test_siblings_of_two_issuing_authorities_name_both(self):
         first, second = self.company_bridge(), Host(self.world, "us-2")

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """mpregctl peer update: a partner gets a new address or authority, and nothing else changes."""
 import json
+import os
 import re
 import shutil
 from pathlib import Path
 
-from authority import Authority
+from authority import DAY, Authority
 from hosts import HostsCase, printed_commands
 from load import Load
 from peering import PeerCase
@@ -173,9 +174,12 @@ class UpdatesOnHosts(HostsCase):
             self.us.ctl(f"peer update eu {options} --out ../update")
             self.us.ctl("peer invite ap --out ../invitation")
             return "next_authority" in self.us.read("../invitation")
-        self.world.write("us-1/new/theirs.pem", self.eu.read("authority/ca.pem"))
+        Authority(self.world, "ended", start=-9 * DAY, end=-DAY)
+        os.mkdir(self.us.path("mixed"))
+        shutil.copy(self.world.path("ended.key"), self.us.path("mixed/ca.key"))
+        self.world.write("us-1/mixed/ca.pem", self.us.read("../ended.pem") + self.eu.read("authority/ca.pem"))
         self.world.write("copy.pem", self.us.read("new/ca.pem"))
-        options = ("--authority new/theirs.pem", "--authority ../copy.pem", "--authority new/ca.pem", "--address 127.0.0.1:9")
+        options = ("--authority mixed/ca.pem", "--authority ../copy.pem", "--authority new/ca.pem", "--address 127.0.0.1:9")
         self.assertEqual([is_passed_on(one) for one in options], [False, False, True, False])
 
     def test_an_invitation_that_was_open_during_the_replacement_needs_an_update(self):

@@ -109,17 +109,47 @@ export_from_text(
     struct reason ignored;
     export.ca_file = "a file of mpregctl peer";
     export.ca_text = text;
+    export.is_shared = false;
     return text.size > 0 && tls_export_own(&export, &peer->text, name, &ignored);
 }
 
-/* After a change of the root, the updates have the new one. They may also have a partner's own, which may have signed ours. */
-static bool
-export_from_updates(struct peering *peer, struct tls_export export, struct reason *name)
+struct search {
+    struct tls_item wanted;
+    bool is_found;
+};
+
+static void
+compare_item(void *owner, const struct tls_item *item)
 {
-    export.is_shared = true;
+    struct search *search = owner;
+    search->is_found |= strcmp(item->fingerprint, search->wanted.fingerprint) == 0;
+}
+
+/* Whether a link trusts the highest authority in peer->text for its partner. */
+static bool
+is_of_partner(const struct peering *peer)
+{
+    struct reason ignored;
+    struct search search = { .is_found = false };
+    const struct config_bridge *config = peer->config;
+    bool has_root = tls_export_describe(buf_span(&peer->text), &search.wanted);
+    for (size_t i = 0; has_root && !search.is_found && i < config->link_count; i++) {
+        const char *file =
+            config->links[i].ca_file != NULL ? config->links[i].ca_file : config->tls.ca_file;
+        if (file != NULL && !tls_list_file(file, compare_item, &search, &ignored)) {
+            return true; /* it may be in that file */
+        }
+    }
+    return search.is_found;
+}
+
+/* After a change of the root, the updates have the new one. They may also have a partner's own root that has signed ours. */
+static bool
+export_from_updates(struct peering *peer, const struct tls_export *export, struct reason *name)
+{
     struct buf sent = ctl_buf(16 * PEERING_TEXT_SIZE_MAX);
     peers_json_read_authorities(peer->config->peers_dir, "update.json", &sent);
-    bool done = export_from_text(peer, export, buf_span(&sent), name);
+    bool done = export_from_text(peer, *export, buf_span(&sent), name) && !is_of_partner(peer);
     buf_destroy(&sent);
     return done;
 }
@@ -168,7 +198,7 @@ export_authority(
             reason_set(&first, " (%s)", reason.text);
         }
     }
-    return export_from_updates(peer, export, name) ||
+    return export_from_updates(peer, &export, name) ||
            peering_fail(peer,
                "the authority that has issued %s was not found%s; name its certificate with "
                "--authority",
