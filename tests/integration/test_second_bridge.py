@@ -159,11 +159,23 @@ class SecondBridge(HostsCase):
         root = us.read("authority/ca.pem")
         self.assertIn(root, us.read("us-1.pem"))
         us.ctl("cert issue --ca authority --name bridge --dns bridge.us.example --out us-1 --force")
-        if os.geteuid() == 0:
-            self.assertRegex(" ".join(us.ctl("doctor --user nobody", 1).split()), r"nobody cannot read \S*authority/ca.pem")
+        self.assertIn(root, us.read("us-1.pem"))
+        self.world.write("us-1/us-1.pem", us.read("us-1.pem").replace(root, ""))
         us.ctl("cert renew --force")
         self.assertIn(root, us.read("us-1.pem"))
-        self.assertNotRegex(us.ctl("doctor --user nobody", 1), r"read\s+\S*authority/ca.pem")
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can look as another user")
+    def test_doctor_names_an_unreadable_authority_only_if_siblings_need_it(self):
+        def is_named():
+            return any("to accept its siblings" in one["text"] for one in us.json("doctor --user nobody", 1)["checks"])
+        us = self.first_bridge("us", seed=absent_node())
+        root, whole = us.read("authority/ca.pem"), us.read("us-1.pem")
+        self.second_bridge(us)
+        self.assertFalse(is_named())
+        self.world.write("us-1/us-1.pem", whole.replace(root, ""))
+        self.assertTrue(is_named())
+        self.world.write("us-1/own-authority.pem", root)
+        self.assertFalse(is_named())
 
     def test_a_sibling_that_was_never_met_is_named_by_both(self):
         us = self.first_bridge("us", "--far eu", seed=absent_node()).start()

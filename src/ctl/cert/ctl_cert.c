@@ -161,6 +161,11 @@ issue(const struct cert *cert)
         return ctl_fail(cert->ctl, "--domain, --federation and --bridge take printable characters "
                                    "other than '/' and space");
     }
+    const struct ctl_path beside = ctl_path_beside(files[2].text, "bridge.yaml");
+    const char *config_file = cert->ctl->config_file == NULL && strchr(cert->out, '/') != NULL &&
+                                      access(beside.text, F_OK) == 0
+                                  ? beside.text
+                                  : ctl_local_config_file(cert->ctl);
     const struct tls_issue_request request = {
         .ca_cert_file = files[0].text,
         .ca_key_file = files[1].text,
@@ -168,6 +173,7 @@ issue(const struct cert *cert)
         .uri = is_bridge ? uri : NULL,
         .hosts = cert->hosts,
         .host_count = cert->host_count,
+        .is_for_links = ctl_problems_is_shared_certificate(config_file, files[2].text),
         .now = log_sink_now().wall,
         .days = cert->days,
         .files = { .cert_file = files[2].text, .key_file = files[3].text, .force = cert->force },
@@ -176,11 +182,6 @@ issue(const struct cert *cert)
         return ctl_fail(cert->ctl, "%s", reason.text);
     }
     int code = report_made(cert->ctl, &files[2], &files[3], request.uri);
-    const struct ctl_path beside = ctl_path_beside(files[2].text, "bridge.yaml");
-    const char *config_file = cert->ctl->config_file == NULL && strchr(cert->out, '/') != NULL &&
-                                      access(beside.text, F_OK) == 0
-                                  ? beside.text
-                                  : ctl_local_config_file(cert->ctl);
     ctl_problems_warn_of_file(cert->ctl, config_file, files[2].text);
     ctl_carry_print_for_file(cert->ctl, config_file, files[2].text);
     return code;

@@ -52,6 +52,19 @@ warn_of_partner(const struct ctl *ctl, const struct config_bridge *config, const
     }
 }
 
+bool
+ctl_problems_is_shared_certificate(const char *config_file, const char *file)
+{
+    static struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    struct config_bridge *config =
+        config_bridge_load(config_file, CONFIG_LOAD_PARTLY, &yaml_process_environment, &errors);
+    bool is_shared = config != NULL && whole_file_is_same(config->tls.cert_file, file);
+    config_bridge_free(config);
+    yaml_errors_destroy(&errors);
+    return is_shared;
+}
+
 void
 ctl_problems_warn_of_file(const struct ctl *ctl, const char *config_file, const char *file)
 {

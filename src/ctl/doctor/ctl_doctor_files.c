@@ -17,6 +17,9 @@
 #include "ctl/init/ctl_init.h"
 #include "host/loop/log_sink.h"
 #include "host/system/whole_file.h"
+#include "host/tls/tls_export.h"
+
+#define AUTHORITY_SIZE_MAX ((size_t)256 * 1024)
 
 static bool
 is_placeholder(const char *path)
@@ -133,23 +136,52 @@ count_item(void *count, const struct tls_item *item)
     ++*(size_t *)count;
 }
 
-/* Whether the bridge has siblings, and can know them only by the authority in `ca_file`. */
 static bool
-needs_authority(const struct doctor *doctor, const char *ca_file)
+has_issued(const char *ca_file, const char *cert_file)
+{
+    struct reason name;
+    struct reason ignored;
+    struct buf authority = ctl_buf(AUTHORITY_SIZE_MAX);
+    const struct tls_export export = {
+        .cert_file = cert_file, .ca_file = ca_file, .now = log_sink_now().wall
+    };
+    bool is_issuer = ca_file != NULL && tls_export_own(&export, &authority, &name, &ignored);
+    buf_destroy(&authority);
+    return is_issuer;
+}
+
+/* The file authority/ca.pem, if the bridge has siblings and can know them only by that file. Otherwise "". */
+static struct ctl_path
+find_needed_authority(const struct doctor *doctor)
 {
     struct reason ignored;
     size_t count = 0;
     const struct config_bridge *config = doctor->config;
-    if (config->tls.cert_file == NULL || config->tls.ca_file != NULL ||
-        config->bridge.name == NULL || access(ca_file, F_OK) != 0 ||
-        !tls_list_file(config->tls.cert_file, count_item, &count, &ignored)) {
-        return false;
+    char *cert_file = config->tls.cert_file == NULL ? NULL : realpath(config->tls.cert_file, NULL);
+    if (cert_file == NULL) {
+        return (struct ctl_path){ "" };
     }
+    const struct ctl_path local = ctl_path_beside(cert_file, "authority/ca.pem");
     json_t *names = expected_siblings_read(doctor->path);
-    (void)json_object_del(names, config->bridge.name);
-    bool is_needed = count == 1 && json_object_size(names) > 0;
+    /* The names include this bridge's. */
+    bool is_needed = json_object_size(names) > 1 &&
+                     tls_list_file(cert_file, count_item, &count, &ignored) && count == 1 &&
+                     has_issued(local.text, cert_file) &&
+                     !has_issued(config->tls.ca_file, cert_file) &&
+                     !has_issued(ctl_path_beside(cert_file, "own-authority.pem").text, cert_file);
     json_decref(names);
-    return is_needed;
+    free(cert_file);
+    return is_needed ? local : (struct ctl_path){ "" };
+}
+
+static void
+try_authority(struct doctor *doctor, const char *user, const char *path)
+{
+    if (path[0] != '\0' && faccessat(AT_FDCWD, path, R_OK, AT_EACCESS) != 0) {
+        doctor_find(doctor, DOCTOR_FAULT, "mpregctl cert renew --force appends it to tls.cert_file",
+            "the user %s cannot read %s, which the bridge needs to accept its siblings", user,
+            path);
+    }
 }
 
 static void
@@ -181,9 +213,7 @@ doctor_look_at_access(struct doctor *doctor)
     const gid_t own_group = getegid();
     size_t faults = doctor->faults;
     char *config_file = realpath(doctor->path, NULL);
-    const struct ctl_path authority =
-        ctl_path_beside(config_file == NULL ? doctor->path : config_file, "authority/ca.pem");
-    bool is_authority_needed = needs_authority(doctor, authority.text);
+    const struct ctl_path authority = find_needed_authority(doctor);
     if (initgroups(name, user.pw_gid) != 0 || setegid(user.pw_gid) != 0 ||
         seteuid(user.pw_uid) != 0) {
         doctor_find(doctor, DOCTOR_SKIPPED, "run this as root",
@@ -195,7 +225,7 @@ doctor_look_at_access(struct doctor *doctor)
             try_file(doctor, name, json_string_value(file));
         }
         json_decref(files);
-        try_file(doctor, name, is_authority_needed ? authority.text : NULL);
+        try_authority(doctor, name, authority.text);
         if (doctor->faults == faults) {
             doctor_find(doctor, DOCTOR_OK, NULL, "the user %s can read all files", name);
         }
