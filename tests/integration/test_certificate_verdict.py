@@ -72,6 +72,9 @@ class Verdict(InitCase):
         for letters, has_expired in (("I", False), ("iI", False), ("i", True)):
             self.world.write(f"{host.name}/own-authority.pem", "".join(good[letter] for letter in letters))
             self.assertEqual("every certificate in it has expired" in self.check(host, 0), has_expired, letters)
+        self.world.write(f"{host.name}/own-authority.pem", good["R"] + good["i"])
+        self.put(host, "cluster", "P-256", good["L"])
+        self.assertRegex(self.check(host, 0), "warning: cluster.tls: .*CN=issuer has expired")
 
     def test_a_root_that_ends_before_our_certificate_is_named_until_it_is_extended(self):
         ending = Authority(self.world, "ending", end=2 * DAY)

@@ -477,6 +477,9 @@ check_usage(const struct tls_chain *chain, const struct tls_verdict_use *use, st
             chain->files.cert_file, can_serve ? "client" : "server",
             may_sign ? "" : "keyUsage digitalSignature, and ",
             use->dials ? "serverAuth and clientAuth" : "serverAuth");
+        if (X509_get_ext_by_NID(chain->leaf, NID_netscape_cert_type, -1) >= 0) {
+            reason_add(reason, ", and without nsCertType");
+        }
     }
     return can_serve && can_dial;
 }
@@ -499,7 +502,8 @@ check_root(
         tls_files_free_certificates(known);
         return false;
     }
-    bool is_unknown = known != NULL && verify(&work, known, NULL, reason) == CHAIN_UNKNOWN_ROOT;
+    enum chain_result result = known == NULL ? CHAIN_VALID : verify(&work, known, NULL, reason);
+    bool is_unknown = result == CHAIN_UNKNOWN_ROOT;
     tls_files_free_certificates(known);
     if (is_unknown) {
         const X509 *top = sk_X509_value(chain->certificates, chain->path_count - 1);
@@ -509,7 +513,7 @@ check_root(
             "the file; if it is a root, add it to ca_file here and at each member",
             chain->files.cert_file, tls_list_name(X509_get_issuer_name(top)).text);
     }
-    return !is_unknown;
+    return result == CHAIN_VALID;
 }
 
 /* Check that the file does not lack an intermediate authority. A certificate does not say whether its issuer is one, so look in `other_file`. */
@@ -552,6 +556,20 @@ check_address(const struct tls_chain *chain, const char *address, struct reason 
     return fits;
 }
 
+static bool
+check_start(const struct tls_chain *chain, struct wall now, struct reason *reason)
+{
+    char text[32];
+    struct wall start = tls_files_time(X509_get0_notBefore(chain->leaf));
+    if (start.ns > now.ns) {
+        reason_set(reason,
+            "certificate %s is not valid before %s, so do not restart before then, and check the "
+            "clock",
+            chain->files.cert_file, tls_files_show_time(start, text));
+    }
+    return start.ns <= now.ns;
+}
+
 bool
 tls_verdict_for_peers(const struct tls_peer_files *files, const struct tls_verdict_use *use,
     struct wall now, struct reason *reason)
@@ -564,17 +582,14 @@ tls_verdict_for_peers(const struct tls_peer_files *files, const struct tls_verdi
         .cert_file = files->cert_file, .key_file = files->key_file, .key_is_optional = true
     };
     bool is_read = tls_chain_read(&chain, &own, now, reason);
-    /* An expired certificate is an error of tls_verdict_for_port(). */
-    bool fits = is_read &&
-                (tls_chain_has_expired(chain.leaf, now) ||
-                    tls_files_judge_dates(chain.leaf, files->cert_file, now, reason)) &&
-                check_usage(&chain, use, reason) &&
+    bool fits = is_read && check_usage(&chain, use, reason) &&
                 (use->address == NULL || check_address(&chain, use->address, reason)) &&
                 (!use->shares_ca_file || files->ca_file == NULL ||
                     check_root(&chain, files->ca_file, now, reason));
     for (size_t i = 0; fits && i < COUNT_OF(use->other_files); i++) {
         fits = check_issuer_is_sent(&chain, use->other_files[i], now, reason);
     }
+    fits = fits && check_start(&chain, now, reason);
     tls_chain_destroy(&chain);
     ERR_clear_error();
     return fits || !is_read;
