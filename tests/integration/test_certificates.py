@@ -78,7 +78,7 @@ class CertificateTest(unittest.TestCase):
                                link_port=self.link_port)
         ap.start().await_fact("bridge.ready")
         us = self.start_dialer("us-1", "us")
-        self.assert_link_tells(us, "the certificate names another federation: ap")
+        self.assert_link_tells(us, "the bridge or its certificate names another federation: ap")
         self.assertEqual(ap.link("us")["session"]["count"], 0)
 
     def test_an_expired_certificate_of_who_dials(self):

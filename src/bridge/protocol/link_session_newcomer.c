@@ -131,7 +131,7 @@ link_session_admit(struct link_session *session, const struct link_turn *turn)
             SPAN("the certificate names our own federation"), far->federation);
     } else if (!span_equal(far->federation, config->federation)) {
         refuse_newcomer(session, turn, LINK_ERROR_IDENTITY, CONN_CAUSE_WRONG_IDENTITY,
-            SPAN("the certificate names another federation"), far->federation);
+            SPAN("the bridge or its certificate names another federation"), far->federation);
     } else if (config->bridge.size > 0 && !span_equal(far->bridge, config->bridge)) {
         refuse_newcomer(session, turn, LINK_ERROR_IDENTITY, CONN_CAUSE_WRONG_BRIDGE,
             SPAN("the certificate names another bridge than the link does"), far->bridge);

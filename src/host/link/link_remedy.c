@@ -87,7 +87,7 @@ static const struct {
     [CONN_CAUSE_WRONG_BRIDGE] = { "wrong_bridge", DISTRUST,
         "correct or remove `bridge` in the link on the side that refuses" },
     [CONN_CAUSE_WRONG_IDENTITY] = { "wrong_identity", DISTRUST,
-        "`federation` and `identity` of each link must match the other side's certificate: "
+        "`federation` and `identity` of each link must match the other side's `bridge.federation` and certificate: "
         "mpregctl cert show FILE" },
     [CONN_CAUSE_AUTHORITY_FILE] = { "authority_file", DISTRUST,
         "repair the `ca_file` of this link on the side that refuses" },
