@@ -21,6 +21,8 @@ read_certificates(struct bridge_settings *settings, const struct config_bridge *
         errors, "cluster.tls", &settings->started->cluster.tls, config->cluster.tls.yaml);
     config_tls_warn_of_refusal(
         errors, "admin.tls", &settings->started->admin.tls, config->admin.tls.yaml);
+    const struct config_tls_warnings warnings = config_tls_check_bridge(config);
+    config_tls_add_warnings(errors, &warnings, yaml_doc_root(config->doc));
     if (config->tls.yaml == NULL) {
         return true;
     }

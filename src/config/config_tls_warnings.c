@@ -48,12 +48,19 @@ config_tls_warn_of_refusal(struct yaml_errors *errors, const char *key,
     if (used->yaml == NULL || place == NULL) {
         return;
     }
-    struct ssl_ctx_st *context = tls_peer_context_create(&files, &reason);
-    if (context == NULL ||
-        !tls_peer_is_valid(context, files.cert_file, log_sink_now().wall, &reason)) {
+    /* A certificate that is not valid yet is among the other warnings. */
+    if (!tls_peer_check(&files, log_sink_now().wall, &reason)) {
         YAML_WARN(errors, place, "%s: %s", key, reason.text);
     }
-    tls_peer_context_free(context);
+}
+
+void
+config_tls_add_warnings(struct yaml_errors *errors, const struct config_tls_warnings *warnings,
+    const struct yaml_node *place)
+{
+    for (size_t i = 0; i < warnings->count; i++) {
+        YAML_WARN(errors, place, "%s: %s", warnings->items[i].key, warnings->items[i].reason.text);
+    }
 }
 
 static void
@@ -61,6 +68,18 @@ add_warning(struct config_tls_warnings *warnings, const char *key, const struct 
 {
     CHECK(warnings->count < COUNT_OF(warnings->items));
     warnings->items[warnings->count++] = (struct config_tls_warning){ key, *reason };
+}
+
+/* Returns whether it has warned. */
+static bool
+warn_of_skipped_part(struct config_tls_warnings *warnings, const char *key, const char *file)
+{
+    struct reason reason;
+    bool is_whole = tls_verdict_is_read_whole(file, &reason);
+    if (!is_whole) {
+        add_warning(warnings, key, &reason);
+    }
+    return !is_whole;
 }
 
 /* `link_cert_file` is NULL for a node. */
@@ -87,6 +106,10 @@ check_ports(const char *cluster_key, const struct config_cluster *cluster,
     if (!tls_verdict_for_peers(&files, &use, log_sink_now().wall, &reason)) {
         add_warning(&warnings, "admin.tls", &reason);
     }
+    (void)warn_of_skipped_part(&warnings, cluster_key, cluster->tls.cert_file);
+    (void)warn_of_skipped_part(&warnings, cluster_key, cluster->tls.ca_file);
+    (void)warn_of_skipped_part(&warnings, "admin.tls", admin->tls.cert_file);
+    (void)warn_of_skipped_part(&warnings, "admin.tls", admin->tls.ca_file);
     return warnings;
 }
 
@@ -99,6 +122,12 @@ config_tls_check_bridge(const struct config_bridge *config)
     struct reason reason;
     if (ca_file != NULL && !tls_verdict_for_webhook(ca_file, &reason)) {
         add_warning(&warnings, "alerts.webhook.ca_file", &reason);
+    }
+    (void)warn_of_skipped_part(&warnings, "tls", config->tls.cert_file);
+    /* Of the links' own files, only the first is named. */
+    bool has_warned = false;
+    for (size_t i = 0; !has_warned && i < config->link_count; i++) {
+        has_warned = warn_of_skipped_part(&warnings, "links", config->links[i].cert_file);
     }
     return warnings;
 }

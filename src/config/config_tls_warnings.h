@@ -2,14 +2,14 @@
 /*
  * config_tls_warnings.h - certificate files with which a program starts, but with which its connections probably fail.
  *
- * What the peers trust is not known here, so these are only warnings. --check, doctor and cert show print them.
+ * What the peers trust is not known here, so these are only warnings. --check, a reload, doctor and cert show print them.
  */
 #ifndef CONFIG_CONFIG_TLS_WARNINGS_H
 #define CONFIG_CONFIG_TLS_WARNINGS_H
 
 #include "config/config_bridge.h"
 
-#define CONFIG_TLS_WARNINGS_MAX 4u
+#define CONFIG_TLS_WARNINGS_MAX 10u
 
 struct config_tls_warnings {
     size_t count;
@@ -19,12 +19,16 @@ struct config_tls_warnings {
     } items[CONFIG_TLS_WARNINGS_MAX];
 };
 
-/* For cluster.tls, admin.tls and alerts.webhook.ca_file. `config` may be loaded partly. */
+/* For cluster.tls, admin.tls, alerts.webhook.ca_file, and skipped parts of the certificates for links. `config` may be loaded partly. */
 struct config_tls_warnings config_tls_check_bridge(const struct config_bridge *config);
 
 /* For node.tls and admin.tls. */
 struct config_tls_warnings config_tls_check_node(
     const struct config_cluster *node, const struct config_admin *admin);
+
+/* For a reload: add them to `errors`, at `place`. */
+void config_tls_add_warnings(struct yaml_errors *errors, const struct config_tls_warnings *warnings,
+    const struct yaml_node *place);
 
 /* For a reload: warn if a running program would refuse the present files of `used`. `key` and `place` name them in the new configuration. */
 void config_tls_warn_of_refusal(struct yaml_errors *errors, const char *key,

@@ -59,6 +59,18 @@ class MixedFiles(Case):
                 await_that(f"{owner} warns of {name}", lambda owner=owner, name=name: any(
                     f"/{name}.pem is not valid before" in json.dumps(fact) for fact in world.programs[owner].facts("config.fault")))
 
+    def test_a_reload_and_cert_show_warn_of_a_skipped_part_in_each_file(self):
+        world = self.world
+        for name in (*FILES, "trusted"):
+            world.root.replace(f"{name}.pem", world.read(f"{name}.pem") + self.other.text().split("\n", 1)[1])
+        for owner, process in world.programs.items():
+            names = ["trusted", *(name for name in FILES if FILES[name][0] == owner)]
+            warnings = " ".join(world.ask(owner, "cert", "show")["warnings"])
+            process.popen.send_signal(signal.SIGHUP)
+            for words in (f"/{name}.pem has binary or encoded data" for name in names):
+                self.assertIn(words, warnings)
+                await_that(f"{owner} logs {words}", lambda process=process, words=words: words in json.dumps(process.facts("config.fault")))
+
     def test_a_certificate_is_renewed_while_the_authority_file_is_damaged(self):
         world = self.world
         world.root.replace("trusted.pem", "damaged\n")

@@ -630,6 +630,20 @@ tls_verdict_for_webhook(const char *ca_file, struct reason *reason)
 }
 
 bool
+tls_verdict_is_read_whole(const char *file, struct reason *reason)
+{
+    struct reason ignored;
+    STACK_OF(X509) *list =
+        file == NULL ? NULL : tls_files_read_certificates(file, "file", &ignored);
+    reason->text[0] = '\0';
+    if (list != NULL) {
+        tls_files_explain_format(file, "a part of", reason);
+    }
+    tls_files_free_certificates(list);
+    return reason->text[0] == '\0';
+}
+
+bool
 tls_verdict_names_host(const struct tls_peer_files *files, const char *host)
 {
     struct tls_chain chain;

@@ -78,6 +78,9 @@ MUST_CHECK bool tls_verdict_for_peers(const struct tls_peer_files *files,
 /* Whether libcurl can load all authorities of this file. It reads more PEM types than the bridge does, and fewer layouts. false: *reason names the file and the cause. */
 MUST_CHECK bool tls_verdict_for_webhook(const char *ca_file, struct reason *reason);
 
+/* false: `file`, which may be NULL, has certificates, and a part in a format that is skipped. *reason says which. */
+MUST_CHECK bool tls_verdict_is_read_whole(const char *file, struct reason *reason);
+
 /* false: the certificate can be read, and is not issued for `host`, a name or an address. */
 bool tls_verdict_names_host(const struct tls_peer_files *files, const char *host);
 
