@@ -74,7 +74,7 @@ class Verdict(InitCase):
             self.assertEqual("every certificate in it has expired" in self.check(host, 0), has_expired, letters)
         self.world.write(f"{host.name}/own-authority.pem", good["R"] + good["i"])
         self.put(host, "cluster", "P-256", good["L"])
-        self.assertRegex(self.check(host, 0), "warning: cluster.tls: .*CN=issuer has expired")
+        self.assertRegex(self.check(host, 0), "warning: cluster.tls: .*own-authority.pem.*CN=issuer.* has expired")
 
     def test_a_root_that_ends_before_our_certificate_is_named_until_it_is_extended(self):
         ending = Authority(self.world, "ending", end=2 * DAY)
@@ -387,11 +387,21 @@ class Trust(InitCase):
         self.world.write(f"{host.name}/own-authority.pem", Authority(self.world, "former").text())
         crossed = self.sign(self.partners, "root", -DAY, 300 * DAY)
         self.world.write(f"{host.name}/peers/eu.d/ca.pem", self.partners.text())
-        for in_file, in_update in (("", crossed), (crossed, "")):
-            self.use(host, host.leaf + self.texts["I"] + in_file)
-            host.ctl(f"peer update eu --files-only --authority {self.world.write('for-eu.pem', in_update + self.partners.text())}")
-            for command in ("peer invite sa --dial --files-only", "backup --sibling us-2 saved"):
-                self.assertIn("was not found", host.ctl(command, 1))
+        host.ctl(f"peer update eu --files-only --authority {self.world.write('for-eu.pem', crossed + self.partners.text())}")
+        self.assertEqual(self.pinned(host), crossed)
+        host.ctl("peer remove sa --files-only")
+        self.use(host, host.leaf + self.texts["I"] + crossed)
+        host.ctl("peer update eu --files-only --authority ../partners.pem")
+        for command in ("peer invite sa --dial --files-only", "backup --sibling us-2 saved"):
+            self.assertIn("may be a partner's own, since eu is trusted by it", host.ctl(command, 1))
+        # Once eu has another authority, a second partner shows that the root is not meant for all.
+        self.world.write(f"{host.name}/peers/eu.d/ca.pem", self.eu.read("authority/ca.pem"))
+        ap = Host(self.world, f"ap.{next(self.numbers)}")
+        ap.ctl("init --federation ap --out .")
+        ap.ctl("peer invite us --files-only --out ../invitation")
+        host.ctl("peer accept ../invitation --files-only --out ../reply --authority ../root.pem")
+        self.assertIn("since ap has not got it", host.ctl("peer invite sa --dial --files-only", 1))
+        host.ctl("peer remove ap --files-only")
         # Our own root is still taken from an update, with the issuer that the bridge's file lacks.
         self.use(host, host.leaf)
         host.ctl(f"peer update eu --files-only --authority {self.world.write('ours.pem', self.texts['I'] + self.texts['R'])}")

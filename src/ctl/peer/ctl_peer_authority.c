@@ -109,47 +109,76 @@ export_from_text(
     struct reason ignored;
     export.ca_file = "a file of mpregctl peer";
     export.ca_text = text;
-    export.is_shared = false;
     return text.size > 0 && tls_export_own(&export, &peer->text, name, &ignored);
 }
 
+/* Counts the items, or with `wanted` only those that equal it. */
 struct search {
-    struct tls_item wanted;
-    bool is_found;
+    const struct tls_item *wanted;
+    size_t count;
 };
 
 static void
-compare_item(void *owner, const struct tls_item *item)
+count_item(void *owner, const struct tls_item *item)
 {
     struct search *search = owner;
-    search->is_found |= strcmp(item->fingerprint, search->wanted.fingerprint) == 0;
+    search->count +=
+        search->wanted == NULL || strcmp(item->fingerprint, search->wanted->fingerprint) == 0;
 }
 
-/* Whether a link trusts the highest authority in peer->text for its partner. */
-static bool
-is_of_partner(const struct peering *peer)
+static size_t
+count_in_file(const char *file, const struct tls_item *wanted)
 {
     struct reason ignored;
-    struct search search = { .is_found = false };
-    const struct config_bridge *config = peer->config;
-    bool has_root = tls_export_describe(buf_span(&peer->text), &search.wanted);
-    for (size_t i = 0; has_root && !search.is_found && i < config->link_count; i++) {
-        const char *file =
-            config->links[i].ca_file != NULL ? config->links[i].ca_file : config->tls.ca_file;
-        if (file != NULL && !tls_list_file(file, compare_item, &search, &ignored)) {
-            return true; /* it may be in that file */
-        }
-    }
-    return search.is_found;
+    struct search search = { .wanted = wanted };
+    return file != NULL && tls_list_file(file, count_item, &search, &ignored) ? search.count : 0;
 }
 
-/* After a change of the root, the updates have the new one. They may also have a partner's own root that has signed ours. */
+/* Check that the authority in peer->text is ours, as far as the links tell: all partners have got it, and none is trusted by it. */
 static bool
-export_from_updates(struct peering *peer, const struct tls_export *export, struct reason *name)
+check_is_ours(struct peering *peer)
+{
+    struct tls_item top;
+    const struct config_bridge *config = peer->config;
+    struct buf trusted = ctl_buf(PEERS_JSON_AUTHORITIES_SIZE_MAX);
+    bool is_ours =
+        tls_export_describe(buf_span(&peer->text), &top) ||
+        peering_fail(peer, "the authority of an update is damaged; name yours with --authority");
+    for (size_t i = 0; is_ours && i < config->link_count; i++) {
+        const struct config_link *link = &config->links[i];
+        buf_reset(&trusted);
+        bool has_got = !peers_json_read_trust(config, link->federation, &trusted) ||
+                       memmem(trusted.data, trusted.size, peer->text.data, peer->text.size) != NULL;
+        is_ours =
+            (has_got && count_in_file(link->ca_file != NULL ? link->ca_file : config->tls.ca_file,
+                            &top) == 0) ||
+            peering_fail(peer,
+                "only an update has an authority of this bridge's certificate, %s, and that may be "
+                "a partner's own, since "
+                "%s %s; copy your own root to own-authority.pem, or name it with --authority",
+                top.subject, link->federation, has_got ? "is trusted by it" : "has not got it");
+    }
+    if (is_ours) {
+        ctl_warn(peer->ctl,
+            "the authority %s is taken from an update; if it is yours, copy your root to "
+            "own-authority.pem",
+            top.subject);
+    }
+    buf_destroy(&trusted);
+    return is_ours;
+}
+
+/*
+ * After a change of the root, the updates have the new one. They may also have a partner's own root that has signed ours, so
+ * issuers of the direct authority are taken only for a file that lacks its issuing authority.
+ */
+static bool
+export_from_updates(struct peering *peer, struct tls_export export, struct reason *name)
 {
     struct buf sent = ctl_buf(16 * PEERING_TEXT_SIZE_MAX);
     peers_json_read_authorities(peer->config->peers_dir, "update.json", &sent);
-    bool done = export_from_text(peer, *export, buf_span(&sent), name) && !is_of_partner(peer);
+    export.is_shared = count_in_file(export.cert_file, NULL) > 1;
+    bool done = export_from_text(peer, export, buf_span(&sent), name);
     buf_destroy(&sent);
     return done;
 }
@@ -198,11 +227,12 @@ export_authority(
             reason_set(&first, " (%s)", reason.text);
         }
     }
-    return export_from_updates(peer, &export, name) ||
-           peering_fail(peer,
-               "the authority that has issued %s was not found%s; name its certificate with "
-               "--authority",
-               export.cert_file, first.text);
+    return export_from_updates(peer, export, name)
+               ? check_is_ours(peer)
+               : peering_fail(peer,
+                     "the authority that has issued %s was not found%s; name its certificate with "
+                     "--authority",
+                     export.cert_file, first.text);
 }
 
 bool

@@ -484,6 +484,22 @@ check_usage(const struct tls_chain *chain, const struct tls_verdict_use *use, st
     return can_serve && can_dial;
 }
 
+/* Whether `known`, the contents of `ca_file`, has the certificate's issuer only as an expired copy, which hides one that is sent. */
+static bool
+has_expired_issuer(const struct tls_chain *chain, STACK_OF(X509) * known, const char *ca_file,
+    struct wall now, struct reason *reason)
+{
+    const X509 *issuer = tls_chain_find_issuer(chain->leaf, known, now);
+    bool has_expired = issuer != NULL && tls_chain_has_expired(issuer, now);
+    if (has_expired) {
+        reason_set(reason,
+            "in authority file %s, the issuer %s has expired, so members with that file refuse %s; "
+            "replace it there and at each member",
+            ca_file, tls_list_name(X509_get_subject_name(issuer)).text, chain->files.cert_file);
+    }
+    return has_expired;
+}
+
 static bool
 check_root(
     const struct tls_chain *chain, const char *ca_file, struct wall now, struct reason *reason)
@@ -502,8 +518,8 @@ check_root(
         tls_files_free_certificates(known);
         return false;
     }
-    enum chain_result result = known == NULL ? CHAIN_VALID : verify(&work, known, NULL, reason);
-    bool is_unknown = result == CHAIN_UNKNOWN_ROOT;
+    bool is_unknown = known != NULL && verify(&work, known, NULL, reason) == CHAIN_UNKNOWN_ROOT;
+    bool has_ended = has_expired_issuer(chain, known, ca_file, now, reason);
     tls_files_free_certificates(known);
     if (is_unknown) {
         const X509 *top = sk_X509_value(chain->certificates, chain->path_count - 1);
@@ -513,7 +529,7 @@ check_root(
             "the file; if it is a root, add it to ca_file here and at each member",
             chain->files.cert_file, tls_list_name(X509_get_issuer_name(top)).text);
     }
-    return result == CHAIN_VALID;
+    return !is_unknown && !has_ended;
 }
 
 /* Check that the file does not lack an intermediate authority. A certificate does not say whether its issuer is one, so look in `other_file`. */
@@ -589,7 +605,12 @@ tls_verdict_for_peers(const struct tls_peer_files *files, const struct tls_verdi
     for (size_t i = 0; fits && i < COUNT_OF(use->other_files); i++) {
         fits = check_issuer_is_sent(&chain, use->other_files[i], now, reason);
     }
-    fits = fits && check_start(&chain, now, reason);
+    struct reason early;
+    if (is_read && !check_start(&chain, now, &early)) {
+        reason_add(&early, "%s%s", fits ? "" : "; also, ", fits ? "" : reason->text);
+        *reason = early;
+        fits = false;
+    }
     tls_chain_destroy(&chain);
     ERR_clear_error();
     return fits || !is_read;
