@@ -158,6 +158,7 @@ class SecondBridge(HostsCase):
         self.second_bridge(us)
         root = us.read("authority/ca.pem")
         self.assertIn(root, us.read("us-1.pem"))
+        os.remove(us.path("us-1.pem"))
         us.ctl("cert issue --ca authority --name bridge --dns bridge.us.example --out us-1 --force")
         self.assertIn(root, us.read("us-1.pem"))
         self.world.write("us-1/us-1.pem", us.read("us-1.pem").replace(root, ""))

@@ -3,6 +3,7 @@
 #include "ctl/common/ctl_problems.h"
 
 #include <errno.h>
+#include <string.h>
 
 #include "admin/common/peers_json.h"
 #include "config/config_tls_warnings.h"
@@ -52,6 +53,13 @@ warn_of_partner(const struct ctl *ctl, const struct config_bridge *config, const
     }
 }
 
+static const char *
+base_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash == NULL ? path : slash + 1;
+}
+
 bool
 ctl_problems_is_shared_certificate(const char *config_file, const char *file)
 {
@@ -59,7 +67,13 @@ ctl_problems_is_shared_certificate(const char *config_file, const char *file)
     yaml_errors_init(&errors);
     struct config_bridge *config =
         config_bridge_load(config_file, CONFIG_LOAD_PARTLY, &yaml_process_environment, &errors);
-    bool is_shared = config != NULL && whole_file_is_same(config->tls.cert_file, file);
+    const char *own = config == NULL ? NULL : config->tls.cert_file;
+    /* The file may have been removed, so its folder and its name are compared too. */
+    bool is_shared =
+        own != NULL &&
+        (whole_file_is_same(own, file) ||
+            (whole_file_is_same(ctl_path_beside(own, ".").text, ctl_path_beside(file, ".").text) &&
+                strcmp(base_name(own), base_name(file)) == 0));
     config_bridge_free(config);
     yaml_errors_destroy(&errors);
     return is_shared;

@@ -43,7 +43,7 @@ void ctl_problems_add_lists(json_t *problems, const struct tls_context *tls);
 /* Addresses to listen on that this host does not have. */
 void ctl_problems_add_addresses(json_t *problems, const struct config_bridge *config);
 
-/* Whether `file` exists, and is the tls.cert_file of this configuration. */
+/* Whether `file` is the tls.cert_file of this configuration. */
 bool ctl_problems_is_shared_certificate(const char *config_file, const char *file);
 
 #endif

@@ -157,7 +157,7 @@ find_needed_authority(const struct doctor *doctor)
     struct reason ignored;
     size_t count = 0;
     const struct config_bridge *config = doctor->config;
-    char *cert_file = config->tls.cert_file == NULL ? NULL : realpath(config->tls.cert_file, NULL);
+    const char *cert_file = config->tls.cert_file;
     if (cert_file == NULL) {
         return (struct ctl_path){ "" };
     }
@@ -170,7 +170,6 @@ find_needed_authority(const struct doctor *doctor)
                      !has_issued(config->tls.ca_file, cert_file) &&
                      !has_issued(ctl_path_beside(cert_file, "own-authority.pem").text, cert_file);
     json_decref(names);
-    free(cert_file);
     return is_needed ? local : (struct ctl_path){ "" };
 }
 
