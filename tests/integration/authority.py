@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """authority.py - a certificate authority made with `openssl ca`, for names, dates and lists that mpregctl does not issue."""
+import base64
 import os
 import subprocess
 import time
@@ -80,3 +81,23 @@ class Authority:
         text = self.run("-gencrl", "-crl_lastupdate", stamp(start), "-crl_nextupdate", stamp(end), *(["-crlexts", "list"] if extensions else []))
         self.replace(f"{self.name}.crl", text)
         return text
+
+    def make_list_of(self, entries):
+        """The text of a list with these (serial, reason code) in this order. Unlike `openssl ca`, it takes a serial twice."""
+        def der(tag, *parts):
+            content = b"".join(parts)
+            size = len(content)
+            return bytes([tag, size] if size < 128 else [tag, 0x81, size] if size < 256 else [tag, 0x82, *size.to_bytes(2, "big")]) + content
+
+        def date(seconds):
+            return der(0x17, stamp(seconds)[2:].encode())
+
+        def entry(serial, reason):
+            number = int(serial, 16)
+            return der(0x30, der(2, number.to_bytes(number.bit_length() // 8 + 1, "big")), date(-60),
+                       der(0x30, der(0x30, der(6, b"\x55\x1d\x15"), der(4, der(10, bytes([reason]))))))
+        ecdsa_with_sha256 = der(0x30, der(6, bytes.fromhex("2a8648ce3d040302")))
+        issuer = der(0x30, der(0x31, der(0x30, der(6, b"\x55\x04\x03"), der(12, self.name.encode()))))
+        body = der(0x30, der(2, b"\x01"), ecdsa_with_sha256, issuer, date(-60), date(30 * DAY), der(0x30, *(entry(*one) for one in entries)))
+        signature = subprocess.run(["openssl", "dgst", "-sha256", "-sign", self.world.path(f"{self.name}.key")], input=body, capture_output=True, check=True).stdout
+        return f"-----BEGIN X509 CRL-----\n{base64.encodebytes(der(0x30, body, ecdsa_with_sha256, der(3, bytes(1), signature))).decode()}-----END X509 CRL-----\n"

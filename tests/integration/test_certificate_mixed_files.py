@@ -92,6 +92,13 @@ class MixedFiles(Case):
         self.await_newcomer(OF_LINKS, False)
         self.assertEqual([world.accepts("link port", visitor) for visitor in ("visitor", "revoked")], [True, False])
 
+    def test_a_removal_revokes_nothing_and_hides_no_revocation(self):
+        world = self.world
+        serial = world.root.openssl("x509", "-in", "newcomer.pem", "-noout", "-serial").strip().split("=")[1]
+        for reasons, is_accepted in (((8, 1), False), ((8,), True), ((1, 8), False)):
+            self.other.replace("lists.crl", world.read("ca.crl") + self.other.make_list_of([(serial, reason) for reason in reasons]))
+            self.await_newcomer(OF_LINKS, is_accepted)
+
     def test_valid_lists_outlast_expired_and_future_ones_while_the_authority_file_is_damaged(self):
         world = self.world
         world.root.replace("trusted.pem", "damaged\n")

@@ -595,9 +595,8 @@ tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous,
 static bool
 is_in_a_list(const struct tls_bundle *bundle, X509 *certificate)
 {
-    X509_REVOKED *entry = NULL;
     for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
-        if (X509_CRL_get0_by_cert(sk_X509_CRL_value(bundle->crls, i), &entry, certificate) == 1) {
+        if (tls_crls_revokes(sk_X509_CRL_value(bundle->crls, i), certificate)) {
             return true;
         }
     }
@@ -651,10 +650,9 @@ is_revoked(const struct tls_bundle *bundle, STACK_OF(X509) * chain)
 {
     for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
         X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
-        X509_REVOKED *entry = NULL;
         for (int depth = 0; depth + 1 < sk_X509_num(chain); depth++) {
             X509 *certificate = sk_X509_value(chain, depth);
-            if (X509_CRL_get0_by_cert(crl, &entry, certificate) == 1 &&
+            if (tls_crls_revokes(crl, certificate) &&
                 (tls_crls_is_signed_by(
                      bundle, i, X509_get0_pubkey(sk_X509_value(chain, depth + 1))) ||
                     revokes_without_signature(bundle, i, certificate))) {
@@ -674,9 +672,7 @@ is_anchor_revoked(const struct tls_bundle *bundle, STACK_OF(X509) * chain)
     bool is_listed = false;
     for (int i = 0; !is_listed && i < sk_X509_CRL_num(bundle->crls); i++) {
         X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
-        X509_REVOKED *entry = NULL;
-        is_listed = X509_CRL_get0_by_cert(crl, &entry, anchor) == 1 &&
-                    tls_crls_match_key(crl, key) != TLS_KEY_OTHER;
+        is_listed = tls_crls_revokes(crl, anchor) && tls_crls_match_key(crl, key) != TLS_KEY_OTHER;
     }
     return is_listed && X509_self_signed(anchor, 0) != 1;
 }

@@ -164,6 +164,33 @@ STACK_OF(X509_CRL) * tls_crls_offer(const X509_STORE_CTX *check, const X509_NAME
     return collect_lists(bundle, issuer, NULL);
 }
 
+static bool
+is_removal(const X509_REVOKED *entry)
+{
+    ASN1_ENUMERATED *code = X509_REVOKED_get_ext_d2i(entry, NID_crl_reason, NULL, NULL);
+    bool removes = code != NULL && ASN1_ENUMERATED_get(code) == CRL_REASON_REMOVE_FROM_CRL;
+    ASN1_ENUMERATED_free(code);
+    return removes;
+}
+
+bool
+tls_crls_revokes(X509_CRL *crl, X509 *certificate)
+{
+    X509_REVOKED *first = NULL;
+    int found = X509_CRL_get0_by_cert(crl, &first, certificate);
+    STACK_OF(X509_REVOKED) *entries = X509_CRL_get_REVOKED(crl);
+    /* 2: OpenSSL has stopped at a removal, although another entry may have the serial too. */
+    for (int i = 0; found == 2 && i < sk_X509_REVOKED_num(entries); i++) {
+        const X509_REVOKED *entry = sk_X509_REVOKED_value(entries, i);
+        if (ASN1_INTEGER_cmp(
+                X509_REVOKED_get0_serialNumber(entry), X509_get0_serialNumber(certificate)) == 0 &&
+            !is_removal(entry)) {
+            return true;
+        }
+    }
+    return found == 1;
+}
+
 /* ---- Lists of an earlier file ---- */
 
 void

@@ -43,6 +43,9 @@ bool tls_crls_inherit(
 void tls_crls_inherit_refusals(
     struct tls_bundle *bundle, const struct tls_bundle *previous, struct wall now);
 
+/* Whether the list has an entry for the certificate with another reason than removeFromCRL. Its signature is not checked. */
+bool tls_crls_revokes(X509_CRL *crl, X509 *certificate);
+
 /* Give a bundle without lists those of `from`. false: no memory. */
 MUST_CHECK bool tls_crls_copy(struct tls_bundle *bundle, const struct tls_bundle *from);
 
