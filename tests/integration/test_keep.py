@@ -368,9 +368,10 @@ class KeepTest(unittest.TestCase):
         subscriber.await_count(20)
         self.publish([20])
         subscriber.await_count(21)
+        # The sibling has sent it, so this bridge may not even have stored it yet, and its backlog would seem empty.
+        await_that("the last publication is confirmed", lambda: books(self.near, "orders")["delivered"] > 0)
         put_back()
         self.await_backlog(waiting=0)
-        await_that("the last publication is confirmed", lambda: books(self.near, "orders")["delivered"] > 0)
         self.expect_books(delivered=1, uncertain=20)
         self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(21)))
 
