@@ -132,6 +132,7 @@ class Verdict(InitCase):
         host = self.company_bridge()
         self.use(host, f"{host.leaf}issuing_ca  {self.texts['I']}")
         self.assertRegex(self.check(host, 2), "us-1.pem has -----BEGIN behind other text")
+        self.assertIn("us-1.pem has -----BEGIN behind other text", host.ctl("cert show us-1.pem", 2))
         good = self.issue("P-256")
         host = self.bridge("P-256", good["L"] + good["I"])
         host.append("partners.pem", "".join(f"# {line}\n" for line in good["R"].splitlines()))
@@ -282,6 +283,7 @@ class Trust(InitCase):
         self.eu.ctl("peer remove us --files-only")
         other = Authority(self.world, "next-issuer", self.root)
         for authority, names, words in ((self.issuer, LEAF[0], None), (other, LEAF[0], "leads to no valid authority"),
+                                        (other, "subjectAltName=DNS:x.example", "leads to no valid authority"),
                                         (self.issuer, "subjectAltName=DNS:x.example", "expects the identity")):
             self.signed(host, authority, [names, LEAF[1]])
             self.use(host, host.leaf + self.texts["I"] + self.sign(authority, f"{host.name}/other", 9 * DAY, 99 * DAY) + other.text())

@@ -102,15 +102,6 @@ check_at(const struct config_bridge *config, const struct config_link *link,
     struct mem mem;
     struct buf trusted;
     struct reason cause;
-    const struct reason identity = peers_json_read_identity(config, link);
-    if (identity.text[0] != '\0' && !tls_verdict_has_identity(own, identity.text, now)) {
-        reason_set(warning,
-            "the partner expects the identity %s, which %s lacks; have it issued with "
-            "that name, unless the partner's link has another name as `identity`, as it may if the "
-            "partner has another tls.identity",
-            identity.text, own->cert_file);
-        return false;
-    }
     mem_init(&mem, 4 * PEERS_JSON_AUTHORITIES_SIZE_MAX);
     buf_init(&trusted, &mem, PEERS_JSON_AUTHORITIES_SIZE_MAX);
     bool is_trusted = !peers_json_read_trust(config, link->federation, &trusted) ||
@@ -124,6 +115,17 @@ check_at(const struct config_bridge *config, const struct config_link *link,
             cause.text, link->federation);
     }
     buf_destroy(&trusted);
+    /* The identity comes last, since its warning stays after the partner has changed its link. */
+    const struct reason identity = peers_json_read_identity(config, link);
+    if (is_trusted && identity.text[0] != '\0' &&
+        !tls_verdict_has_identity(own, identity.text, now)) {
+        reason_set(warning,
+            "the partner expects the identity %s, which %s lacks; have it issued with "
+            "that name, unless the partner's link has another name as `identity`, as it may if the "
+            "partner has another tls.identity",
+            identity.text, own->cert_file);
+        return false;
+    }
     return is_trusted;
 }
 

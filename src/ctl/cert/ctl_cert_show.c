@@ -8,6 +8,7 @@
 #include "ctl/show/ctl_view.h"
 #include "host/loop/log_sink.h"
 #include "host/tls/tls_expiry.h"
+#include "host/tls/tls_verdict.h"
 
 #define FILES_MAX 64
 #define SOON_NS   (UINT64_C(7) * 86400 * SEC_NS)
@@ -46,7 +47,18 @@ read_files(const struct ctl *ctl, const char *const *files, size_t count)
             return NULL;
         }
     }
-    return json_pack("{s:o,s:[]}", "certificates", listing.certificates, "refused");
+    json_t *answer = json_pack("{s:o,s:[]}", "certificates", listing.certificates, "refused");
+    json_t *warnings = json_array();
+    for (size_t i = 0; i < count; i++) {
+        if (!tls_verdict_is_read_whole(files[i], &reason)) {
+            (void)json_array_append_new(warnings, json_string_nocheck(reason.text));
+        }
+    }
+    if (json_array_size(warnings) > 0) {
+        (void)json_object_set(answer, "warnings", warnings);
+    }
+    json_decref(warnings);
+    return answer;
 }
 
 /* The item's file, link or use. With --all, its bridge comes first. */

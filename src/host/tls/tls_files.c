@@ -211,7 +211,7 @@ explain_format(struct span content, const char *path, const char *what, struct r
         problem = has_inline_boundary(content) ? INLINE_BOUNDARY : find_other_format(content);
         if (problem == NULL && tls_crl_text_has_stray_data(without_padding(content))) {
             problem = "has binary or encoded data outside whole PEM parts; each part must be in "
-                      "ASCII, from its -----BEGIN line to its -----END line";
+                      "one encoding, from its -----BEGIN line to its -----END line";
         }
     } else if (is_pkcs7(content)) {
         problem = "is PKCS #7; convert it: openssl pkcs7 -print_certs -inform DER -in FILE";
