@@ -396,6 +396,10 @@ class Trust(InitCase):
         host.ctl("peer update eu --files-only --authority ../partners.pem")
         for command in ("peer invite sa --dial --files-only", "backup --sibling us-2 saved"):
             self.assertIn("may be a partner's own, since eu is trusted by it", host.ctl(command, 1))
+        narrow = certificates(Authority(self.world, "eu-issuer", self.partners).text())[0]
+        for text, words in ((narrow, "is trusted by it"), ("damaged\n", "has a ca_file that cannot be read")):
+            self.world.write(f"{host.name}/peers/eu.d/ca.pem", text)
+            self.assertIn(f"since eu {words}", host.ctl("peer invite sa --dial --files-only", 1))
         # Once eu has another authority, a second partner shows that the root is not meant for all.
         self.world.write(f"{host.name}/peers/eu.d/ca.pem", self.eu.read("authority/ca.pem"))
         ap = Host(self.world, f"ap.{next(self.numbers)}")
@@ -405,7 +409,7 @@ class Trust(InitCase):
         self.assertIn("since ap has not got it", host.ctl("peer invite sa --dial --files-only", 1))
         host.ctl("peer remove ap --files-only")
         # Our own root is still taken from an update, with the issuer that the bridge's file lacks.
-        self.use(host, host.leaf)
+        self.use(host, host.leaf + self.signed(host, self.issuer))
         host.ctl(f"peer update eu --files-only --authority {self.world.write('ours.pem', self.texts['I'] + self.texts['R'])}")
         self.assertEqual(self.pinned(host), self.texts["R"] + self.texts["I"])
 

@@ -109,29 +109,8 @@ export_from_text(
     struct reason ignored;
     export.ca_file = "a file of mpregctl peer";
     export.ca_text = text;
+    export.is_shared = false;
     return text.size > 0 && tls_export_own(&export, &peer->text, name, &ignored);
-}
-
-/* Counts the items, or with `wanted` only those that equal it. */
-struct search {
-    const struct tls_item *wanted;
-    size_t count;
-};
-
-static void
-count_item(void *owner, const struct tls_item *item)
-{
-    struct search *search = owner;
-    search->count +=
-        search->wanted == NULL || strcmp(item->fingerprint, search->wanted->fingerprint) == 0;
-}
-
-static size_t
-count_in_file(const char *file, const struct tls_item *wanted)
-{
-    struct reason ignored;
-    struct search search = { .wanted = wanted };
-    return file != NULL && tls_list_file(file, count_item, &search, &ignored) ? search.count : 0;
 }
 
 /* Check that the authority in peer->text is ours, as far as the links tell: all partners have got it, and none is trusted by it. */
@@ -149,14 +128,18 @@ check_is_ours(struct peering *peer)
         buf_reset(&trusted);
         bool has_got = !peers_json_read_trust(config, link->federation, &trusted) ||
                        memmem(trusted.data, trusted.size, peer->text.data, peer->text.size) != NULL;
-        is_ours =
-            (has_got && count_in_file(link->ca_file != NULL ? link->ca_file : config->tls.ca_file,
-                            &top) == 0) ||
-            peering_fail(peer,
-                "only an update has an authority of this bridge's certificate, %s, and that may be "
-                "a partner's own, since "
-                "%s %s; copy your own root to own-authority.pem, or name it with --authority",
-                top.subject, link->federation, has_got ? "is trusted by it" : "has not got it");
+        const char *file = link->ca_file != NULL ? link->ca_file : config->tls.ca_file;
+        enum tls_export_relation relation =
+            file == NULL ? TLS_EXPORT_UNRELATED : tls_export_relate(buf_span(&peer->text), file);
+        is_ours = (has_got && relation == TLS_EXPORT_UNRELATED) ||
+                  peering_fail(peer,
+                      "only an update has an authority of this bridge's certificate, %s, and that "
+                      "may be a partner's own, since "
+                      "%s %s; copy your own root to own-authority.pem, or name it with --authority",
+                      top.subject, link->federation,
+                      !has_got                         ? "has not got it"
+                      : relation == TLS_EXPORT_RELATED ? "is trusted by it"
+                                                       : "has a ca_file that cannot be read");
     }
     if (is_ours) {
         ctl_warn(peer->ctl,
@@ -177,7 +160,7 @@ export_from_updates(struct peering *peer, struct tls_export export, struct reaso
 {
     struct buf sent = ctl_buf(16 * PEERING_TEXT_SIZE_MAX);
     peers_json_read_authorities(peer->config->peers_dir, "update.json", &sent);
-    export.is_shared = count_in_file(export.cert_file, NULL) > 1;
+    export.omits_issuers = true;
     bool done = export_from_text(peer, export, buf_span(&sent), name);
     buf_destroy(&sent);
     return done;

@@ -113,7 +113,10 @@ add_anchor(const struct tls_export *own, const struct tls_chain *chain,
     } else if (tls_chain_has_expired(anchor, own->now)) {
         reason_set(reason, "the authority in %s that has issued %s has expired on %s", own->ca_file,
             own->cert_file, tls_files_show_time(tls_files_time(X509_get0_notAfter(anchor)), end));
-    } else if (!add_with_issuers(anchor, authorities, own->is_shared ? 1 : AUTHORITIES_MAX - depth,
+    } else if (!add_with_issuers(anchor, authorities,
+                   own->is_shared || (own->omits_issuers && chain->path_count > 1)
+                       ? 1
+                       : AUTHORITIES_MAX - depth,
                    own->now, out)) {
         reason_set(reason, "no memory for the authority");
     } else {
@@ -312,6 +315,30 @@ tls_export_file(const char *cert_file, const char *key_file, struct buf *out, st
     tls_chain_destroy(&chain);
     ERR_clear_error();
     return done;
+}
+
+enum tls_export_relation
+tls_export_relate(struct span authority, const char *ca_file)
+{
+    struct reason ignored;
+    STACK_OF(X509) *exported = tls_files_parse_certificates(authority);
+    STACK_OF(X509) *trusted = tls_files_read_certificates(ca_file, "authority file", &ignored);
+    enum tls_export_relation relation =
+        trusted == NULL ? TLS_EXPORT_UNREADABLE : TLS_EXPORT_UNRELATED;
+    for (int i = 0; i < sk_X509_num(exported); i++) {
+        for (int j = 0; j < sk_X509_num(trusted); j++) {
+            X509 *ours = sk_X509_value(exported, i);
+            X509 *theirs = sk_X509_value(trusted, j);
+            if (X509_PUBKEY_eq(X509_get_X509_PUBKEY(ours), X509_get_X509_PUBKEY(theirs)) == 1 ||
+                tls_files_has_issued(ours, theirs)) {
+                relation = TLS_EXPORT_RELATED;
+            }
+        }
+    }
+    tls_files_free_certificates(exported);
+    tls_files_free_certificates(trusted);
+    ERR_clear_error();
+    return relation;
 }
 
 bool

@@ -22,6 +22,7 @@ struct tls_export {
     struct span ca_text; /* PEM; unless it is empty, it stands for the contents of ca_file */
     /* ca_file also has authorities of partners. One of them could sign our authority, so only the direct issuer is exported. */
     bool is_shared;
+    bool omits_issuers; /* of the authority, if cert_file has the issuer of its certificate */
     struct wall now;
 };
 
@@ -55,6 +56,15 @@ bool tls_export_trusts_peer(struct span authority, struct span peer);
 /* A certificate file with its key as plain PEM, the leaf first; or with `key_file` NULL all its authorities. false: *reason says why. */
 MUST_CHECK bool tls_export_file(
     const char *cert_file, const char *key_file, struct buf *out, struct reason *reason);
+
+enum tls_export_relation {
+    TLS_EXPORT_UNRELATED = 0,
+    TLS_EXPORT_RELATED,
+    TLS_EXPORT_UNREADABLE, /* the file */
+};
+
+/* Whether a certificate of an exported authority has the key of one in `ca_file`, or has issued one there. */
+enum tls_export_relation tls_export_relate(struct span authority, const char *ca_file);
 
 /* Whether `key_file` has the key of the root with which an exported authority ends. */
 bool tls_export_has_root_key(struct span authority, const char *key_file);
