@@ -75,6 +75,10 @@ class Verdict(InitCase):
         self.world.write(f"{host.name}/own-authority.pem", good["R"] + good["i"])
         self.put(host, "cluster", "P-256", good["L"])
         self.assertRegex(self.check(host, 0), "warning: cluster.tls: .*own-authority.pem.*CN=issuer.* has expired")
+        self.put(host, "cluster", "P-256", good["L"] + good["I"])
+        for letters in ("r", "rI"):
+            self.world.write(f"{host.name}/own-authority.pem", "".join(good[letter] for letter in letters) + self.partners.text())
+            self.assertRegex(self.check(host, 0), "warning: cluster.tls: .*own-authority.pem.*CN=root.* has expired")
 
     def test_a_root_that_ends_before_our_certificate_is_named_until_it_is_extended(self):
         ending = Authority(self.world, "ending", end=2 * DAY)

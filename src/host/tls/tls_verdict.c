@@ -484,12 +484,24 @@ check_usage(const struct tls_chain *chain, const struct tls_verdict_use *use, st
     return can_serve && can_dial;
 }
 
-/* Whether `known`, the contents of `ca_file`, has the certificate's issuer only as an expired copy, which hides one that is sent. */
+/* Whether `known`, the contents of `ca_file`, has an issuer of the chain only as an expired copy, which hides one that is sent. */
 static bool
 has_expired_issuer(const struct tls_chain *chain, STACK_OF(X509) * known, const char *ca_file,
     struct wall now, struct reason *reason)
 {
-    const X509 *issuer = tls_chain_find_issuer(chain->leaf, known, now);
+    const X509 *issuer = NULL;
+    /* The lowest certificate with an issuer in the file decides. Go on upwards there, since its root may have ended. */
+    for (int i = 0; issuer == NULL && i < chain->path_count; i++) {
+        X509 *below = sk_X509_value(chain->certificates, i);
+        for (int depth = 0; below != NULL && depth <= TLS_CHAIN_DEPTH_MAX; depth++) {
+            below = tls_chain_find_issuer(below, known, now);
+            issuer = below != NULL ? below : issuer;
+            below = below != NULL &&
+                            (tls_chain_has_expired(below, now) || X509_self_signed(below, 0) == 1)
+                        ? NULL
+                        : below;
+        }
+    }
     bool has_expired = issuer != NULL && tls_chain_has_expired(issuer, now);
     if (has_expired) {
         reason_set(reason,
