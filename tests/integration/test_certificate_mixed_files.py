@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """One file of a port or of the links is invalid, and another changes: the valid one comes into use."""
 import json
+import os
 import signal
 
-from authority import DAY, Authority
+from authority import DAY, Authority, stamp
 from test_certificate_handshakes import FILES, LINK, PLACES, Case
+from test_health import set_clock
 from world import await_that
 
 # A sibling needs our own authority, whatever ca_file has.
@@ -91,6 +93,24 @@ class MixedFiles(Case):
         self.trust(world.root)
         self.await_newcomer(OF_LINKS, False)
         self.assertEqual([world.accepts("link port", visitor) for visitor in ("visitor", "revoked")], [True, False])
+
+    def test_another_version_of_an_issuer_is_no_longer_sent_once_it_has_ended(self):
+        world = self.world
+        issuer = Authority(world, "issuer", world.root)
+        world.issue(issuer)
+        lasting = self.in_files()
+        ending = self.other.run("-in", "issuer.csr", "-startdate", stamp(-DAY), "-enddate", stamp(3600))
+        for name in FILES:
+            world.root.replace(f"{name}.pem", world.read(f"{name}.pem") + ending)
+        for process in world.programs.values():
+            process.kill()
+            process.start(env=os.environ | set_clock(world, 0))
+
+        def subjects(owner):
+            return [one["issuer"] for one in world.ask(owner, "cert", "show").get("certificates", []) if one["subject"] == "CN=issuer"]
+        await_that("both versions are in use", lambda: "CN=other" in subjects("us-1"))
+        set_clock(world, 7200)
+        self.await_served(lasting)
 
     def test_a_removal_revokes_nothing_and_hides_no_revocation(self):
         world = self.world

@@ -349,6 +349,11 @@ keep_next_start(void *owner, const struct tls_item *item)
     if (item->start.ns > next->now.ns && item->start.ns < next->start.ns) {
         next->start = item->start;
     }
+    /* Another version of an authority takes its place. */
+    if (item->kind == TLS_ITEM_AUTHORITY && item->end.ns > next->now.ns &&
+        item->end.ns < next->start.ns) {
+        next->start = item->end;
+    }
 }
 
 static void

@@ -260,13 +260,14 @@ tls_list_check_trust_files(const char *ca_file, const char *crl_file, struct rea
     return is_usable;
 }
 
-/* Whether `b` has each certificate of `a` that is no root. */
+/* Whether `b` has each certificate of `a` that is no root and has not expired. */
 static bool
 has_issuers(STACK_OF(X509) * a, STACK_OF(X509) * b)
 {
     bool has_all = true;
     for (int i = 0; has_all && i < sk_X509_num(a); i++) {
-        has_all = X509_self_signed(sk_X509_value(a, i), 0) == 1;
+        has_all = X509_self_signed(sk_X509_value(a, i), 0) == 1 ||
+                  tls_chain_has_expired(sk_X509_value(a, i), tls_files_now());
         for (int j = 0; !has_all && j < sk_X509_num(b); j++) {
             has_all = X509_cmp(sk_X509_value(a, i), sk_X509_value(b, j)) == 0;
         }

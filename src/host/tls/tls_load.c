@@ -167,6 +167,10 @@ note_dates(struct tls_context *context, const struct tls_chain *chain, struct tl
         }
         /* A successor in the same file comes into use when the file is read again. */
         note_start(context, start);
+        /* So does another version of an authority, once the one in use has ended. */
+        if (i > 0 && i < count_sent(chain)) {
+            note_start(context, tls_files_time(X509_get0_notAfter(certificate)));
+        }
         if (i < count_sent(chain) && start.ns > context->read_at.ns) {
             struct reason which;
             reason_set(&which, "%s", chain->files.cert_file);
