@@ -133,6 +133,8 @@ class SecretsTest(HostsCase):
     def test_doctor_looks_at_that_key_as_the_user_of_the_bridge(self):
         os.chmod(self.world.folder, 0o755)
         self.assertNotIn("authority's key", self.us.ctl("doctor --user nobody", 1))
+        self.us.shell("mpregctl backup --sibling us-2 ../bundle; chmod 755 authority authority/us-2 && chmod 644 authority/us-2/ca.key")
+        self.assertIn("key of a sibling's authority", " ".join(self.us.ctl("doctor --user nobody", 1).split()))
         self.us.shell("chown -R nobody authority")
         self.assertIn("as nobody can read the authority's key", self.us.ctl("doctor --user nobody", 1))
 

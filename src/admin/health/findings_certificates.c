@@ -41,7 +41,9 @@ check_renewal(void *owner, const struct tls_expiry *item)
     if (item->link != NULL) {
         reason_add(&cause, " (link %s)", item->link);
     }
-    reason_add(&cause, " has not been renewed and %s at %s; run mpregctl cert renew",
+    reason_add(&cause,
+        " is still in use and %s at %s; run mpregctl cert renew, unless a successor waits in its "
+        "file",
         item->end.ns < admin->alerts.findings.now.wall.ns ? "expired" : "expires",
         value_write_time(item->end).text);
     findings_report(

@@ -2,6 +2,7 @@
 /* ctl_doctor_files.c - the configuration, its policies, and what mpregctl init left for people to do. */
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <grp.h>
 #include <pwd.h>
 #include <stdlib.h>
@@ -191,7 +192,20 @@ try_authority_key(struct doctor *doctor, const char *user, const char *config_fi
         doctor_find(doctor, DOCTOR_NOTE,
             "only mpregctl needs it; see docs/tasks/certificates.md#keep-the-authoritys-key",
             "a bridge that runs here as %s can read the authority's key, %s", user, key.text);
+        return;
     }
+    glob_t keys = { 0 };
+    bool has_keys =
+        glob(ctl_path_beside(config_file, "authority/*/ca.key").text, 0, NULL, &keys) == 0;
+    for (size_t i = 0; has_keys && i < keys.gl_pathc; i++) {
+        if (faccessat(AT_FDCWD, keys.gl_pathv[i], R_OK, AT_EACCESS) == 0) {
+            doctor_find(doctor, DOCTOR_NOTE,
+                "only mpregctl needs it; see docs/tasks/certificates.md#keep-the-authoritys-key",
+                "a bridge that runs here as %s can read the key of a sibling's authority, %s", user,
+                keys.gl_pathv[i]);
+        }
+    }
+    globfree(&keys);
 }
 
 void

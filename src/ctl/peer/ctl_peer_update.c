@@ -104,7 +104,7 @@ peering_update(struct peering *peer)
     if (json_array_size(peer->addresses) == 0 &&
         json_array_size(ctl_at(peer->own, "addresses")) > 0) {
         (void)puts(
-            "That repeats the last update of this bridge. If it is outdated, add --address.");
+            "That repeats the last update's addresses. If they are outdated, add --address.");
     }
     peering_print_trust(peer->own);
     if (peer->authority != NULL) {
