@@ -135,8 +135,9 @@ report(const struct ask *ask, CURLcode code)
     struct reason pin = { "" };
     if (code == CURLE_PEER_FAILED_VERIFICATION && ask->ctl->admin_is_pinned) {
         reason_set(&pin,
-            "; it does not present a valid certificate of %s. A program keeps its earlier "
-            "certificate if it refuses a new one, so correct that file; mpregctl doctor checks it",
+            "; it does not present a valid certificate of %s. That certificate is faulty, or the "
+            "program has refused it and kept its earlier one, so correct that file; mpregctl "
+            "doctor checks it",
             ask->ctl->admin_ca);
     }
     /* A program that answers in the handshake runs, so doctor must not advise a restart. */

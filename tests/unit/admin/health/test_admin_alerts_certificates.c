@@ -136,7 +136,7 @@ TEST_LOOP(an_overdue_renewal_says_whether_the_certificate_has_expired, 0, 2)
     expiry = (struct tls_expiry){ .kind = TLS_ITEM_CERTIFICATE, .name = "CN=us-1" };
     expiry.end.ns = rig->now.wall.ns + (_i == 0 ? 100 : -100) * (int64_t)SEC_NS;
     judge();
-    expect_state("firing", _i == 0 ? "renewed and expires at " : "renewed and expired at ");
+    expect_state("firing", _i == 0 ? "in use and expires at " : "in use and expired at ");
 }
 
 TEST(the_acknowledgement_of_a_rules_alert_reaches_its_finding)
