@@ -399,14 +399,17 @@ class Trust(InitCase):
         crossed = self.sign(self.partners, "root", -DAY, 300 * DAY)
         self.world.write(f"{host.name}/peers/eu.d/ca.pem", self.partners.text())
         host.ctl(f"peer update eu --files-only --authority {self.world.write('for-eu.pem', crossed + self.partners.text())}")
+        self.assertIn("may be a partner's own", host.ctl("peer invite sa --dial --files-only", 1))
+        self.world.write(f"{host.name}/peers/eu.d/ca.pem", self.eu.read("authority/ca.pem"))
         self.assertEqual(self.pinned(host), crossed)
         host.ctl("peer remove sa --files-only")
+        self.world.write(f"{host.name}/peers/eu.d/ca.pem", self.partners.text())
         self.use(host, host.leaf + self.texts["I"] + crossed)
         host.ctl("peer update eu --files-only --authority ../partners.pem")
         for command in ("peer invite sa --dial --files-only", "backup --sibling us-2 saved"):
-            self.assertIn("may be a partner's own, since eu is trusted by it", host.ctl(command, 1))
+            self.assertIn("may be a partner's own, since eu is trusted by a related one", host.ctl(command, 1))
         narrow = certificates(Authority(self.world, "eu-issuer", self.partners).text())[0]
-        for text, words in ((narrow, "is trusted by it"), ("damaged\n", "has a ca_file that cannot be read")):
+        for text, words in ((narrow, "is trusted by a related one"), ("damaged\n", "has a ca_file that cannot be read")):
             self.world.write(f"{host.name}/peers/eu.d/ca.pem", text)
             self.assertIn(f"since eu {words}", host.ctl("peer invite sa --dial --files-only", 1))
         # Once eu has another authority, a second partner shows that the root is not meant for all.
@@ -417,10 +420,10 @@ class Trust(InitCase):
         host.ctl("peer accept ../invitation --files-only --out ../reply --authority ../root.pem")
         self.assertIn("since ap has not got it", host.ctl("peer invite sa --dial --files-only", 1))
         host.ctl("peer remove ap --files-only")
-        # Our own root is still taken from an update, with the issuer that the bridge's file lacks.
+        # Above an issuer that the bridge's file lacks, an update could have anyone's root.
         self.use(host, host.leaf + self.signed(host, self.issuer))
         host.ctl(f"peer update eu --files-only --authority {self.world.write('ours.pem', self.texts['I'] + self.texts['R'])}")
-        self.assertEqual(self.pinned(host), self.texts["R"] + self.texts["I"])
+        self.assertEqual(self.pinned(host), self.texts["I"])
 
     def test_siblings_of_two_issuing_authorities_name_both(self):
         first, second = self.company_bridge(), Host(self.world, "us-2")

@@ -109,7 +109,6 @@ export_from_text(
     struct reason ignored;
     export.ca_file = "a file of mpregctl peer";
     export.ca_text = text;
-    export.is_shared = false;
     return text.size > 0 && tls_export_own(&export, &peer->text, name, &ignored);
 }
 
@@ -138,7 +137,7 @@ check_is_ours(struct peering *peer)
                       "%s %s; copy your own root to own-authority.pem, or name it with --authority",
                       top.subject, link->federation,
                       !has_got                         ? "has not got it"
-                      : relation == TLS_EXPORT_RELATED ? "is trusted by it"
+                      : relation == TLS_EXPORT_RELATED ? "is trusted by a related one"
                                                        : "has a ca_file that cannot be read");
     }
     if (is_ours) {
@@ -153,14 +152,14 @@ check_is_ours(struct peering *peer)
 
 /*
  * After a change of the root, the updates have the new one. They may also have a partner's own root that has signed ours, so
- * issuers of the direct authority are taken only for a file that lacks its issuing authority.
+ * only the direct issuer of the bridge's file is taken.
  */
 static bool
 export_from_updates(struct peering *peer, struct tls_export export, struct reason *name)
 {
     struct buf sent = ctl_buf(16 * PEERING_TEXT_SIZE_MAX);
     peers_json_read_authorities(peer->config->peers_dir, "update.json", &sent);
-    export.omits_issuers = true;
+    export.is_shared = true;
     bool done = export_from_text(peer, export, buf_span(&sent), name);
     buf_destroy(&sent);
     return done;

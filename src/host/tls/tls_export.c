@@ -115,10 +115,7 @@ add_anchor(const struct tls_export *own, const struct tls_chain *chain,
     } else if (tls_chain_has_expired(anchor, own->now)) {
         reason_set(reason, "the authority in %s that has issued %s has expired on %s", own->ca_file,
             own->cert_file, tls_files_show_time(tls_files_time(X509_get0_notAfter(anchor)), end));
-    } else if (!add_with_issuers(anchor, authorities,
-                   own->is_shared || (own->omits_issuers && chain->path_count > 1)
-                       ? 1
-                       : AUTHORITIES_MAX - depth,
+    } else if (!add_with_issuers(anchor, authorities, own->is_shared ? 1 : AUTHORITIES_MAX - depth,
                    own->now, out)) {
         reason_set(reason, "no memory for the authority");
     } else {
@@ -332,7 +329,7 @@ tls_export_relate(struct span authority, const char *ca_file)
             X509 *ours = sk_X509_value(exported, i);
             X509 *theirs = sk_X509_value(trusted, j);
             if (X509_PUBKEY_eq(X509_get_X509_PUBKEY(ours), X509_get_X509_PUBKEY(theirs)) == 1 ||
-                tls_files_has_issued(ours, theirs)) {
+                tls_files_has_issued(ours, theirs) || tls_files_has_issued(theirs, ours)) {
                 relation = TLS_EXPORT_RELATED;
             }
         }

@@ -22,7 +22,6 @@ struct tls_export {
     struct span ca_text; /* PEM; unless it is empty, it stands for the contents of ca_file */
     /* ca_file also has authorities of partners. One of them could sign our authority, so only the direct issuer is exported. */
     bool is_shared;
-    bool omits_issuers; /* of the authority, if cert_file has the issuer of its certificate */
     struct wall now;
 };
 
@@ -63,7 +62,7 @@ enum tls_export_relation {
     TLS_EXPORT_UNREADABLE, /* the file */
 };
 
-/* Whether a certificate of an exported authority has the key of one in `ca_file`, or has issued one there. */
+/* Whether a certificate of an exported authority has the key of one in `ca_file`, has issued one there, or is issued by one. */
 enum tls_export_relation tls_export_relate(struct span authority, const char *ca_file);
 
 /* Whether `key_file` has the key of the root with which an exported authority ends. */
