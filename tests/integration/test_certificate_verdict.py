@@ -362,11 +362,6 @@ class Trust(InitCase):
                 host.ctl("cert renew --force", 2)
                 self.assertRegex(self.root.openssl("req", "-in", host.path("us-1.csr"), "-noout", "-text"), f"Alternative Name:.*\n +{sent}\n")
 
-    def test_a_wildcard_is_the_identity_only_if_there_is_no_other_name(self):
-        host = self.company_bridge()
-        self.use(host, self.signed(host, self.issuer, ["subjectAltName=DNS:*.us.example,DNS:bridge.us.example,DNS:other.example", LEAF[1]]) + self.texts["I"])
-        self.assertIn("Identity of us: bridge.us.example\n", host.ctl("peer invite sa --dial --files-only"))
-
     def test_an_invitation_warns_of_a_certificate_that_names_two_federations(self):
         host = self.company_bridge()
         self.assertNotIn("several federations", host.ctl("peer invite eu --files-only --out ../invitation"))

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_doctor_files.c - the configuration, its policies, and what mpregctl init left for people to do. */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <grp.h>
 #include <pwd.h>
 #include <stdlib.h>
@@ -194,18 +194,20 @@ try_authority_key(struct doctor *doctor, const char *user, const char *config_fi
             "a bridge that runs here as %s can read the authority's key, %s", user, key.text);
         return;
     }
-    glob_t keys = { 0 };
-    bool has_keys =
-        glob(ctl_path_beside(config_file, "authority/*/ca.key").text, 0, NULL, &keys) == 0;
-    for (size_t i = 0; has_keys && i < keys.gl_pathc; i++) {
-        if (faccessat(AT_FDCWD, keys.gl_pathv[i], R_OK, AT_EACCESS) == 0) {
+    DIR *folder = opendir(ctl_path_beside(config_file, "authority").text);
+    for (const struct dirent *entry; folder != NULL && (entry = readdir(folder)) != NULL;) {
+        const struct ctl_path other =
+            ctl_path_beside(key.text, ctl_path("%s/ca.key", entry->d_name).text);
+        if (entry->d_name[0] != '.' && faccessat(AT_FDCWD, other.text, R_OK, AT_EACCESS) == 0) {
             doctor_find(doctor, DOCTOR_NOTE,
                 "only mpregctl needs it; see docs/tasks/certificates.md#keep-the-authoritys-key",
                 "a bridge that runs here as %s can read the key of a sibling's authority, %s", user,
-                keys.gl_pathv[i]);
+                other.text);
         }
     }
-    globfree(&keys);
+    if (folder != NULL) {
+        (void)closedir(folder);
+    }
 }
 
 void

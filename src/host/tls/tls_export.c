@@ -38,9 +38,7 @@ choose_name(const X509 *certificate, struct reason *chosen)
         }
         struct span text =
             span_from(ASN1_STRING_get0_data(name->d.ia5), (size_t)ASN1_STRING_length(name->d.ia5));
-        /* A wildcard matches only itself, so a later name is better. */
         if (chosen->text[0] == '\0' ||
-            (chosen->text[0] == '*' && !span_starts_with(text, SPAN("*"))) ||
             tls_identity_federation(SPAN(TLS_IDENTITY_DEFAULT), text, &identity)) {
             reason_set(chosen, "%.*s", SPAN_ARGS(text));
         }

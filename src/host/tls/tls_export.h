@@ -28,7 +28,7 @@ struct tls_export {
 /*
  * Append the valid authority in ca_file at which the chain in cert_file ends, then its issuers in ca_file, and nothing else of
  * that file. Of several roots, the one that ends last is chosen.
- * *name is what a partner can expect: the certificate's URI of the default pattern, else its first URI or DNS name, a wildcard last.
+ * *name is what a partner can expect: the certificate's URI of the default pattern, else its first URI or DNS name.
  * false: *reason says why.
  */
 MUST_CHECK bool tls_export_own(const struct tls_export *own, struct buf *authority,
