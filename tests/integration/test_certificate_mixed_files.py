@@ -101,14 +101,17 @@ class MixedFiles(Case):
         lasting = self.in_files()
         ending = self.other.run("-in", "issuer.csr", "-startdate", stamp(-DAY), "-enddate", stamp(3600))
         for name in FILES:
-            world.root.replace(f"{name}.pem", world.read(f"{name}.pem") + ending)
+            # Siblings follow the first version. So does mpregctl, which must reach the admin ports.
+            leaf = lasting[name][0]
+            world.root.replace(f"{name}.pem", leaf + (issuer.text() + ending if "admin" in name else ending + issuer.text()))
         for process in world.programs.values():
             process.kill()
             process.start(env=os.environ | set_clock(world, 0))
 
         def subjects(owner):
             return [one["issuer"] for one in world.ask(owner, "cert", "show").get("certificates", []) if one["subject"] == "CN=issuer"]
-        await_that("both versions are in use", lambda: "CN=other" in subjects("us-1"))
+        for owner in world.programs:
+            await_that(f"{owner} uses both versions", lambda owner=owner: "CN=other" in subjects(owner))
         set_clock(world, 7200)
         self.await_served(lasting)
 
