@@ -82,6 +82,15 @@ class SecondBridge(HostsCase):
         self.carry(us)
         self.assertEqual(second.files()["peers/eu.yaml"], us.files()["peers/eu.yaml"])
 
+    def test_each_bridge_keeps_its_own_signing_requests(self):
+        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(eu, us)
+        second = self.second_bridge(us)
+        for host in (us, second):
+            self.world.write(f"{host.name}/peers/eu.d/own.csr", host.name)
+        self.carry(us, "--files-only")
+        self.assertEqual(second.read("peers/eu.d/own.csr"), "us-2")
+
     def test_a_partner_removed_at_the_sibling_does_not_return(self):
         us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
         self.pair(eu, us)

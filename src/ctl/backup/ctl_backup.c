@@ -92,6 +92,14 @@ is_wanted(const struct dirent *entry)
     return entry->d_name[0] != '.' && entry->d_name[strlen(entry->d_name) - 1] != '~';
 }
 
+/* Each bridge writes its own signing requests, so a sibling would report ours as a conflict. */
+static int
+is_wanted_by_sibling(const struct dirent *entry)
+{
+    const char *suffix = strrchr(entry->d_name, '.');
+    return is_wanted(entry) && (suffix == NULL || strcmp(suffix, ".csr") != 0);
+}
+
 /* Add the file or folder at an absolute path, after the folders that lead to it. */
 static bool
 add_tree(struct backup *backup, const char *path)
@@ -131,7 +139,10 @@ add_tree(struct backup *backup, const char *path)
             ctl_at(backup->bundle.head, "missing"), json_string(&name.text[1]));
     }
     struct dirent **entries = NULL;
-    int count = done ? scandir(path, &entries, is_wanted, alphasort) : 0;
+    int count =
+        done ? scandir(path, &entries,
+                   backup->peer->sibling != NULL ? is_wanted_by_sibling : is_wanted, alphasort)
+             : 0;
     done = done && (count >= 0 || errno == ENOTDIR || errno == ENOENT ||
                        ctl_fail_path(backup->peer->ctl, "read", path));
     for (int i = 0; i < count; i++) {
