@@ -176,7 +176,8 @@ warn_of_end(void *owner, const struct tls_expiry *item)
         LOG_TEXT("serial", item->serial), LOG_U64("days_left", days < 0 ? 0 : (uint64_t)days),
         LOG_TEXT("advice",
             item->kind == TLS_ITEM_REVOCATIONS ? "fetch the authority's new list into crl_file"
-            : item->of_peer ? "the link closes when it has expired; ask the partner for a new one"
+            : item->of_peer ? "the connection ends with it, and the link too unless the partner "
+                              "has a successor; ask for one"
             : item->kind == TLS_ITEM_AUTHORITY
                 ? TLS_AUTHORITY_REMEDY
                 : "renew it (mpregctl cert renew); it is used as soon as it is in its file"));

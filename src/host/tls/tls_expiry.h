@@ -22,7 +22,7 @@ struct tls_expiry {
 
 /* For an authority that is not known to be a partner's. `mpregctl cert renew` renews no authority. */
 #define TLS_AUTHORITY_REMEDY                                                                       \
-    "get the authority's successor, or replace your own: "                                         \
+    "unless the file has a later version, get the authority's successor, or replace your own: "    \
     "docs/tasks/certificates.md#replace-the-authority"
 
 typedef void (*tls_visit_expiry)(void *owner, const struct tls_expiry *expiry);

@@ -108,8 +108,10 @@ correct_leaf(const struct tls_settings *settings, const char *identity,
         reason_set(reason, "%scorrects the name to %s", usages, name.text);
     } else if (done && identity[0] != '\0' &&
                !tls_own_has_identity(&own, settings, chain->leaf, identity)) {
-        reason_set(
-            reason, "%skeeps the names, and lacks %s, which a partner expects", usages, identity);
+        reason_set(reason,
+            "%skeeps the names, and lacks %s, which a partner expects unless it has edited its "
+            "link",
+            usages, identity);
     }
     if (!done) {
         reason_set(reason, "no memory for the request");
