@@ -270,6 +270,13 @@ tls_context_list_expiries(
     tls_expiries_list(&shared, NULL, false, visit, owner);
 }
 
+const struct tls_own *
+tls_own_presented(const struct tls_context *context, const struct tls_link *link)
+{
+    const struct tls_own *own = tls_own_of(context, link);
+    return own->ssl != NULL ? own : &context->own;
+}
+
 static bool
 same_own(const struct tls_own *a, const struct tls_own *b)
 {
@@ -300,7 +307,8 @@ tls_context_same(const struct tls_context *a, const struct tls_context *b)
 bool
 tls_context_same_own(const struct tls_context *a, const struct tls_context *b, struct span link)
 {
-    return same_own(tls_own_of(a, tls_link_named(a, link)), tls_own_of(b, tls_link_named(b, link)));
+    return same_own(tls_own_presented(a, tls_link_named(a, link)),
+        tls_own_presented(b, tls_link_named(b, link)));
 }
 
 struct span

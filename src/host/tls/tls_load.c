@@ -566,7 +566,10 @@ tls_context_inherit(struct tls_context *context, const struct tls_context *previ
         struct tls_link *link = &context->links[i];
         const struct tls_link *before = tls_link_like(previous, link);
         if (before != NULL && link->own != NULL) {
-            inherit_own(link->own, tls_own_of(previous, before));
+            /* A stand-in follows the renewals of `tls`. */
+            bool was_shared = before->own == NULL || before->own->is_stand_in;
+            inherit_own(link->own, was_shared ? &context->own : before->own);
+            link->own->is_stand_in = link->own->ssl != NULL && link->own->ssl == context->own.ssl;
         }
         if (before != NULL && link->bundle != NULL &&
             tls_same_text(ca_file_of(context, link), ca_file_of(previous, before))) {

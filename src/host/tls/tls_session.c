@@ -702,7 +702,7 @@ bool
 tls_session_has_present_certificate(struct ssl_st *ssl)
 {
     const struct session *session = session_of(ssl);
-    SSL_CTX *own = tls_own_of(session->context, session->link)->ssl;
+    SSL_CTX *own = tls_own_presented(session->context, session->link)->ssl;
     return own != NULL && tls_list_same_as_session(own, ssl);
 }
 

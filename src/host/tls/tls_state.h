@@ -14,7 +14,9 @@ struct tls_own {
     SSL_CTX *ssl;        /* NULL: none */
     struct reason fault; /* of the files; "": none */
     bool is_early;       /* `ssl` is not valid yet */
-    bool is_named;       /* by the identity pattern */
+    bool
+        is_stand_in; /* a link's: it is the certificate of `tls`, until the link's own files are good */
+    bool is_named; /* by the identity pattern */
     struct tls_expiries expiries;
 };
 
@@ -87,6 +89,10 @@ MUST_CHECK bool tls_own_use_chain(struct tls_own *own, const struct tls_settings
 /* tls_load.c: only the check of the leaf's names. Sets own->is_named. */
 MUST_CHECK bool tls_own_check_name(
     struct tls_own *own, const struct tls_settings *settings, const struct tls_chain *chain);
+
+/* tls.c: the certificate that a dialer of the link gets: that of `tls` while the link's own is not loaded. `link` may be NULL. */
+const struct tls_own *tls_own_presented(
+    const struct tls_context *context, const struct tls_link *link);
 
 /* tls.c: whether a partner that has got `identity` from us accepts `certificate`, which has passed tls_own_check_name(). */
 bool tls_own_has_identity(const struct tls_own *own, const struct tls_settings *settings,
