@@ -28,8 +28,11 @@ class Fallback(unittest.TestCase):
     def assert_follows_renewals(self):
         for days in (77, 88):
             self.root.replace("eu-1.pem", self.root.run("-in", "eu-1.csr", "-days", str(days)))
-            await_that(f"the partner sees the certificate of {days} days", lambda days=days: round(
-                self.us.metric("mpreg_chain_lifetime_seconds", link="eu", side="peer", kind="certificate") / DAY) == days)
+            self.await_seen(days)
+
+    def await_seen(self, days):
+        await_that(f"the partner sees the certificate of {days} days",
+                   lambda: round(self.us.metric("mpreg_chain_lifetime_seconds", link="eu", side="peer", kind="certificate") / DAY) == days)
 
     def test_after_a_start(self):
         self.link(OWN_FILES)
@@ -41,3 +44,12 @@ class Fallback(unittest.TestCase):
         self.eu.popen.send_signal(signal.SIGHUP)
         self.eu.await_fact("certificate.refused", reason="absent")
         self.assert_follows_renewals()
+        # The link stays with the issuer that its partner knows.
+        self.root.replace("eu-1.pem", Authority(self.world, "other").run("-in", "eu-1.csr", "-days", "99"))
+        self.eu.await_fact("certificate.renewed", days_left="^9[89]$")
+        self.us.stop()
+        self.us.start().await_link("eu")
+        self.await_seen(88)
+        # Its own files take over when they arrive.
+        self.root.issue("eu-1", "absent", end=66 * DAY)
+        self.await_seen(66)

@@ -496,6 +496,19 @@ inherit_own(struct tls_own *own, const struct tls_own *previous)
     }
 }
 
+static bool
+have_same_issuer(const struct tls_own *a, const struct tls_own *b)
+{
+    X509 *of_a = a->ssl == NULL ? NULL : SSL_CTX_get0_certificate(a->ssl);
+    X509 *of_b = b->ssl == NULL ? NULL : SSL_CTX_get0_certificate(b->ssl);
+    if (of_a == NULL || of_b == NULL || X509_issuer_name_cmp(of_a, of_b) != 0) {
+        return false;
+    }
+    const ASN1_OCTET_STRING *key_a = X509_get0_authority_key_id(of_a);
+    const ASN1_OCTET_STRING *key_b = X509_get0_authority_key_id(of_b);
+    return key_a == NULL || key_b == NULL || ASN1_OCTET_STRING_cmp(key_a, key_b) == 0;
+}
+
 static void
 inherit_sibling_lists(struct tls_context *context, const struct tls_context *previous)
 {
@@ -566,9 +579,11 @@ tls_context_inherit(struct tls_context *context, const struct tls_context *previ
         struct tls_link *link = &context->links[i];
         const struct tls_link *before = tls_link_like(previous, link);
         if (before != NULL && link->own != NULL) {
-            /* A stand-in follows the renewals of `tls`. */
-            bool was_shared = before->own == NULL || before->own->is_stand_in;
-            inherit_own(link->own, was_shared ? &context->own : before->own);
+            /* A stand-in follows the renewals of `tls`, but not to an issuer that this partner may not trust. */
+            const struct tls_own *last = tls_own_of(previous, before);
+            bool follows =
+                (before->own == NULL || last->is_stand_in) && have_same_issuer(last, &context->own);
+            inherit_own(link->own, follows ? &context->own : last);
             link->own->is_stand_in = link->own->ssl != NULL && link->own->ssl == context->own.ssl;
         }
         if (before != NULL && link->bundle != NULL &&
