@@ -362,6 +362,11 @@ class Trust(InitCase):
                 host.ctl("cert renew --force", 2)
                 self.assertRegex(self.root.openssl("req", "-in", host.path("us-1.csr"), "-noout", "-text"), f"Alternative Name:.*\n +{sent}\n")
 
+    def test_the_first_name_is_the_identity_also_if_it_is_a_wildcard(self):
+        host = self.company_bridge()
+        self.use(host, self.signed(host, self.issuer, ["subjectAltName=DNS:*.us.example,DNS:us.example", LEAF[1]]) + self.texts["I"])
+        self.assertIn("Identity of us: *.us.example\n", host.ctl("peer invite sa --dial --files-only"))
+
     def test_an_invitation_warns_of_a_certificate_that_names_two_federations(self):
         host = self.company_bridge()
         self.assertNotIn("several federations", host.ctl("peer invite eu --files-only --out ../invitation"))
@@ -402,9 +407,9 @@ class Trust(InitCase):
         self.use(host, host.leaf + self.texts["I"] + crossed)
         host.ctl("peer update eu --files-only --authority ../partners.pem")
         for command in ("peer invite sa --dial --files-only", "backup --sibling us-2 saved"):
-            self.assertIn("may be a partner's own, since eu is trusted by a related one", host.ctl(command, 1))
+            self.assertIn("may be a partner's own, since eu has that authority in its link's ca_file", host.ctl(command, 1))
         narrow = certificates(Authority(self.world, "eu-issuer", self.partners).text())[0]
-        for text, words in ((narrow, "is trusted by a related one"), ("damaged\n", "has a ca_file that cannot be read")):
+        for text, words in ((narrow, "has that authority in its link's ca_file"), ("damaged\n", "has a ca_file that cannot be read")):
             self.world.write(f"{host.name}/peers/eu.d/ca.pem", text)
             self.assertIn(f"since eu {words}", host.ctl("peer invite sa --dial --files-only", 1))
         # Once eu has another authority, a second partner shows that the root is not meant for all.

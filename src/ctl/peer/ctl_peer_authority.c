@@ -112,7 +112,7 @@ export_from_text(
     return text.size > 0 && tls_export_own(&export, &peer->text, name, &ignored);
 }
 
-/* Check that the authority in peer->text is ours, as far as the links tell: all partners have got it, and none is trusted by it. */
+/* Check that the authority in peer->text is ours, as far as the links tell: all partners have got it, and no link trusts a related one. */
 static bool
 check_is_ours(struct peering *peer)
 {
@@ -130,20 +130,22 @@ check_is_ours(struct peering *peer)
         const char *file = link->ca_file != NULL ? link->ca_file : config->tls.ca_file;
         enum tls_export_relation relation =
             file == NULL ? TLS_EXPORT_UNRELATED : tls_export_relate(buf_span(&peer->text), file);
-        is_ours = (has_got && relation == TLS_EXPORT_UNRELATED) ||
-                  peering_fail(peer,
-                      "only an update has an authority of this bridge's certificate, %s, and that "
-                      "may be a partner's own, since "
-                      "%s %s; copy your own root to own-authority.pem, or name it with --authority",
-                      top.subject, link->federation,
-                      !has_got                         ? "has not got it"
-                      : relation == TLS_EXPORT_RELATED ? "is trusted by a related one"
-                                                       : "has a ca_file that cannot be read");
+        is_ours =
+            (has_got && relation == TLS_EXPORT_UNRELATED) ||
+            peering_fail(peer,
+                "only an update has an authority of this bridge's certificate, %s, and that "
+                "may be a partner's own, since "
+                "%s %s; copy your own root to own-authority.pem, or name it with --authority",
+                top.subject, link->federation,
+                !has_got ? "has not got it"
+                : relation == TLS_EXPORT_RELATED
+                    ? "has that authority in its link's ca_file, or one directly above or below it"
+                    : "has a ca_file that cannot be read");
     }
     if (is_ours) {
         ctl_warn(peer->ctl,
-            "the authority %s is taken from an update; if it is yours, copy your root to "
-            "own-authority.pem",
+            "the authority %s is taken from an update, and is trusted without those above it; if "
+            "it is yours, add it and your root to own-authority.pem",
             top.subject);
     }
     buf_destroy(&trusted);
