@@ -73,6 +73,16 @@ class MixedFiles(Case):
                 self.assertIn(words, warnings)
                 await_that(f"{owner} logs {words}", lambda process=process, words=words: words in json.dumps(process.facts("config.fault")))
 
+    def test_a_named_pipe_is_refused_and_holds_back_no_other_file(self):
+        world = self.world
+        for name in ("shared", "cluster", "node"):
+            os.mkfifo(world.path("pipe"))
+            os.replace(world.path("pipe"), world.path(f"{name}.pem"))
+        for owner in world.programs:
+            self.await_refusal(owner, "must not be a named pipe")
+        self.trust(world.root)
+        self.await_newcomer(TRUSTING, False)
+
     def test_a_certificate_is_renewed_while_the_authority_file_is_damaged(self):
         world = self.world
         world.root.replace("trusted.pem", "damaged\n")

@@ -86,7 +86,7 @@ headers_file_read(
     mem_init(&mem, 8 * FILE_SIZE_MAX);
     buf_init(&text, &mem, FILE_SIZE_MAX);
     buf_init(&decoded, &mem, DECODED_SIZE_MAX(FILE_SIZE_MAX));
-    bool is_read = whole_file_read(path, &text);
+    bool is_read = whole_file_read_watched(path, &text);
     if (!is_read) {
         reason_set(reason, "cannot read the file: %s", strerror(errno));
     }

@@ -3,6 +3,7 @@
 #include "host/system/whole_file.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,6 +53,19 @@ whole_file_read(const char *path, struct buf *into)
     (void)close(descriptor);
     errno = error;
     return done;
+}
+
+bool
+whole_file_read_watched(const char *path, struct buf *into)
+{
+    struct stat status;
+    char real[PATH_MAX];
+    /* The pipe behind /dev/stdin has no real path, and has its writer already. */
+    if (stat(path, &status) == 0 && S_ISFIFO(status.st_mode) && realpath(path, real) != NULL) {
+        errno = ESPIPE;
+        return false;
+    }
+    return whole_file_read(path, into);
 }
 
 bool

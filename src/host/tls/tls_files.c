@@ -25,6 +25,7 @@ static void
 say_unreadable(const char *path, const char *what, int error, struct reason *reason)
 {
     const char *advice = error == EACCES   ? "; let the user this process runs as read it"
+                         : error == ESPIPE ? "; it must not be a named pipe"
                          : error == ENOENT ? "; check the path"
                                            : "";
     reason_set(reason, "%s %s cannot be read: %s%s", what, path, strerror(error), advice);
@@ -106,7 +107,7 @@ read_file(const char *path, const char *what, size_t size_max, struct mem *mem, 
     mem_init(mem, 8 * size_max);
     buf_init(&content, mem, size_max);
     buf_init(pem, mem, 2 * size_max);
-    bool done = whole_file_read(path, &content);
+    bool done = whole_file_read_watched(path, &content);
     if (!done && errno == EFBIG) {
         reason_set(reason, "%s %s is larger than %zu MiB; is it the right file?", what, path,
             size_max / 1024 / 1024);
