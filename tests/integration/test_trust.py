@@ -60,7 +60,7 @@ class TrustOfLinks(PartnersCase):
         del hub.config["tls"]["ca_file"]
         hub.config["links"][1]["ca_file"] = "copy.pem"
         self.reload(hub)
-        hub.await_fact("certificate.shared_trust", reason="each could act as the other")
+        hub.await_fact("certificate.shared_trust", reason="one could act as the other")
 
     def test_one_identity_under_a_root_and_under_its_issuer_causes_a_warning(self):
         Authority(self.world, "issuing", self.ca["eu"])

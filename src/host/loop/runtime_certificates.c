@@ -326,7 +326,8 @@ report_links(const struct runtime_keeper *keeper, const struct tls_context *befo
     if ((before == NULL || !tls_context_mixes_trust(before, &warning)) &&
         tls_context_mixes_trust(keeper->links, &warning)) {
         LOG_WARN(log, "certificate.shared_trust", LOG_TEXT("reason", warning.text),
-            LOG_TEXT("advice", "give each link a ca_file with only its partner's authority"));
+            LOG_TEXT("advice", "give each link a ca_file with only its partner's authority, and "
+                               "its own identity"));
     }
     if ((before == NULL || tls_context_names_itself(before)) &&
         !tls_context_names_itself(keeper->links)) {

@@ -494,7 +494,8 @@ tls_files_judge_dates(
     }
     if (start.ns > now.ns) {
         reason_set(reason,
-            "certificate %s is not valid before %s, and comes into use then; if that time has "
+            "certificate %s is not valid before %s; until then a running program keeps its earlier "
+            "one, and one that has started with this one presents it in vain; if that time has "
             "passed, check the clock of this machine",
             path, tls_files_show_time(start, text));
         return false;
