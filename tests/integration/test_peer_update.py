@@ -161,6 +161,16 @@ class UpdatesOnHosts(HostsCase):
         self.issue_new()
         self.assertNotIn("does not verify", self.us.ctl("peer accept ../reply"))
 
+    def test_an_added_authority_keeps_a_file_in_utf_16_and_needs_a_whole_one(self):
+        old, file = self.us.read("authority/ca.pem"), Path(self.eu.path("peers/us.d/ca.pem"))
+        file.write_text(old + old[:100], encoding="ascii")
+        self.assertIn("nothing was changed", self.update("--authority new/ca.pem", code=1))
+        self.assertEqual(file.read_text(encoding="ascii"), old + old[:100])
+        file.write_text(old, encoding="utf-16")
+        self.update("--authority new/ca.pem")
+        self.assertEqual(file.read_text(encoding="ascii"), self.us.read("new/ca.pem") + old)
+        self.eu.await_far("us-1")
+
     def test_an_authority_of_one_partner_is_not_passed_on_to_the_next(self):
         theirs = self.world.write("of-eu.pem", self.eu.read("authority/ca.pem"))
         self.update(f"--authority {theirs}")

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/decode.h"
 #include "config/policy/policy_draft.h"
 #include "config/yaml/yaml_edit.h"
 #include "ctl/init/ctl_init.h"
@@ -275,6 +276,36 @@ peering_write_policy(struct peering *peer, const char *name)
     return peering_write_text(peer, beside.text, path.text);
 }
 
+static void
+ignore_item(void *owner, const struct tls_item *item)
+{
+    (void)owner;
+    (void)item;
+}
+
+/* Append the text of the link's file to the new authority in peer->text, or put it in its place if it has that authority. */
+static bool
+add_present_authorities(struct peering *peer, const char *path)
+{
+    struct reason reason;
+    struct buf content = ctl_buf(PEERING_TEXT_SIZE_MAX);
+    struct buf decoded = ctl_buf(DECODED_SIZE_MAX(PEERING_TEXT_SIZE_MAX));
+    bool done = (whole_file_read(path, &content) || ctl_fail_path(peer->ctl, "read", path)) &&
+                (tls_list_file(path, ignore_item, NULL, &reason) ||
+                    peering_fail(
+                        peer, "nothing was changed: %s; repair it, and accept again", reason.text));
+    if (done) {
+        const struct span present = decode_text(buf_span(&content), &decoded);
+        if (memmem(present.data, present.size, peer->text.data, peer->text.size) != NULL) {
+            buf_reset(&peer->text);
+        }
+        buf_add(&peer->text, present);
+    }
+    buf_destroy(&decoded);
+    buf_destroy(&content);
+    return done;
+}
+
 bool
 peering_write_authority(struct peering *peer, const char *name)
 {
@@ -288,17 +319,9 @@ peering_write_authority(struct peering *peer, const char *name)
             !tls_export_far(span_from_text(next), log_sink_now().wall, &peer->text))) {
         return peering_fail(peer, "an authority of %s is damaged or has expired", name);
     }
-    if (peering_card_is_update(peer->far) && ctl_flag(peer->far, "keep_authorities")) {
-        json_t *present = peering_read_text(peer, path.text);
-        if (present == NULL) {
-            return ctl_fail_path(peer->ctl, "read", path.text);
-        }
-        if (memmem(json_string_value(present), json_string_length(present), peer->text.data,
-                peer->text.size) != NULL) {
-            buf_reset(&peer->text);
-        }
-        buf_add_text(&peer->text, json_string_value(present));
-        json_decref(present);
+    if (peering_card_is_update(peer->far) && ctl_flag(peer->far, "keep_authorities") &&
+        !add_present_authorities(peer, path.text)) {
+        return false;
     }
     return peering_write_text(peer, path.text, path.text);
 }
