@@ -386,6 +386,8 @@ class RefusedByPeers(Case):
         for content in ((first.strip() + second).encode(), first.encode("utf-16"), (first + textwrap.indent(second, "  ")).encode()):
             pathlib.Path(world.path("receiver.pem")).write_bytes(content)
             self.assertRegex("".join(self.warnings(config)), "receiver.pem has a part that the webhook's client cannot read")
+        pathlib.Path(world.path("receiver.pem")).write_bytes(first.encode() + ssl.PEM_cert_to_DER_cert(second))
+        self.assertRegex("".join(self.warnings(config)), "alerts.webhook.ca_file: .*receiver.pem")
 
     def test_each_cause_is_named_and_ordinary_certificates_pass(self):
         world = self.world

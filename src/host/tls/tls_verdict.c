@@ -656,6 +656,11 @@ tls_verdict_for_webhook(const char *ca_file, struct reason *reason)
             "file in ASCII, with each -----BEGIN at the start of a line, and no damaged part",
             ca_file);
     }
+    /* A part that we skip is lost to libcurl too, unless that has read more certificates. */
+    STACK_OF(X509) *stored = can_load ? X509_STORE_get1_all_certs(store) : NULL;
+    can_load = can_load && (sk_X509_num(stored) > sk_X509_num(list) ||
+                               tls_verdict_is_read_whole(ca_file, reason));
+    tls_files_free_certificates(stored);
     X509_STORE_free(store);
     tls_files_free_certificates(list);
     ERR_clear_error();
