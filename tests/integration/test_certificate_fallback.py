@@ -50,6 +50,8 @@ class Fallback(unittest.TestCase):
         self.us.stop()
         self.us.start().await_link("eu")
         self.await_seen(88)
+        self.root.replace("eu-1.pem", self.root.run("-in", "eu-1.csr", "-days", "55"))
+        self.await_seen(55)
         # Its own files take over when they arrive.
         self.root.issue("eu-1", "absent", end=66 * DAY)
         self.await_seen(66)

@@ -581,10 +581,12 @@ tls_context_inherit(struct tls_context *context, const struct tls_context *previ
         if (before != NULL && link->own != NULL) {
             /* A stand-in follows the renewals of `tls`, but not to an issuer that this partner may not trust. */
             const struct tls_own *last = tls_own_of(previous, before);
-            bool follows =
-                (before->own == NULL || last->is_stand_in) && have_same_issuer(last, &context->own);
-            inherit_own(link->own, follows ? &context->own : last);
-            link->own->is_stand_in = link->own->ssl != NULL && link->own->ssl == context->own.ssl;
+            bool was_shared = before->own == NULL || last->is_stand_in;
+            const struct tls_own *source =
+                was_shared && have_same_issuer(last, &context->own) ? &context->own : last;
+            inherit_own(link->own, source);
+            link->own->is_stand_in =
+                was_shared && link->own->ssl != NULL && link->own->ssl == source->ssl;
         }
         if (before != NULL && link->bundle != NULL &&
             tls_same_text(ca_file_of(context, link), ca_file_of(previous, before))) {
