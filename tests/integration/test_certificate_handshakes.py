@@ -387,7 +387,7 @@ class RefusedByPeers(Case):
             pathlib.Path(world.path("receiver.pem")).write_bytes(content)
             self.assertRegex("".join(self.warnings(config)), "receiver.pem has a part that the webhook's client cannot read")
         pathlib.Path(world.path("receiver.pem")).write_bytes(first.encode() + ssl.PEM_cert_to_DER_cert(second))
-        self.assertRegex("".join(self.warnings(config)), "alerts.webhook.ca_file: .*receiver.pem")
+        self.assertRegex("".join(self.warnings(config)), "receiver.pem has binary or encoded data")
 
     def test_each_cause_is_named_and_ordinary_certificates_pass(self):
         world = self.world

@@ -78,8 +78,8 @@ class MixedFiles(Case):
         for name in ("shared", "cluster", "node"):
             os.mkfifo(world.path("pipe"))
             os.replace(world.path("pipe"), world.path(f"{name}.pem"))
-        for owner in world.programs:
-            self.await_refusal(owner, "must not be a named pipe")
+        for name in ("shared", "cluster", "node"):
+            self.await_refusal(FILES[name][0], f"/{name}.pem cannot be read: Illegal seek; it must not be a named pipe")
         self.trust(world.root)
         self.await_newcomer(TRUSTING, False)
 

@@ -166,6 +166,7 @@ class UpdatesOnHosts(HostsCase):
         file.write_text(old + old[:100], encoding="ascii")
         self.assertIn("nothing was changed", self.update("--authority new/ca.pem", code=1))
         self.assertEqual(file.read_text(encoding="ascii"), old + old[:100])
+        old += "# " + self.us.read("new/ca.pem")
         file.write_text(old, encoding="utf-16")
         self.update("--authority new/ca.pem")
         self.assertEqual(file.read_text(encoding="ascii"), self.us.read("new/ca.pem") + old)

@@ -290,13 +290,16 @@ add_present_authorities(struct peering *peer, const char *path)
     struct reason reason;
     struct buf content = ctl_buf(PEERING_TEXT_SIZE_MAX);
     struct buf decoded = ctl_buf(DECODED_SIZE_MAX(PEERING_TEXT_SIZE_MAX));
-    bool done = (whole_file_read(path, &content) || ctl_fail_path(peer->ctl, "read", path)) &&
-                (tls_list_file(path, ignore_item, NULL, &reason) ||
-                    peering_fail(
-                        peer, "nothing was changed: %s; repair it, and accept again", reason.text));
+    bool done =
+        (whole_file_read_watched(path, &content) || ctl_fail_path(peer->ctl, "read", path)) &&
+        (tls_list_file(path, ignore_item, NULL, &reason) ||
+            peering_fail(
+                peer, "nothing was changed: %s; repair it, and accept again", reason.text));
     if (done) {
         const struct span present = decode_text(buf_span(&content), &decoded);
-        if (memmem(present.data, present.size, peer->text.data, peer->text.size) != NULL) {
+        const uint8_t *found = memmem(present.data, present.size, peer->text.data, peer->text.size);
+        /* Behind other text, as in a comment, it is not in use. */
+        if (found != NULL && (found == present.data || found[-1] == '\n')) {
             buf_reset(&peer->text);
         }
         buf_add(&peer->text, present);

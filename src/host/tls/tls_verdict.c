@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <stdio.h>
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <openssl/core_names.h>
@@ -646,6 +647,12 @@ has_all(X509_STORE *store, STACK_OF(X509) * list)
 bool
 tls_verdict_for_webhook(const char *ca_file, struct reason *reason)
 {
+    struct stat status;
+    /* OpenSSL would wait for a pipe's writer. */
+    if (stat(ca_file, &status) == 0 && S_ISFIFO(status.st_mode)) {
+        reason_set(reason, "authority file %s must not be a pipe", ca_file);
+        return false;
+    }
     STACK_OF(X509) *list = tls_files_read_certificates(ca_file, "authority file", reason);
     X509_STORE *store = X509_STORE_new();
     bool can_load =
