@@ -79,7 +79,7 @@ class MixedFiles(Case):
             os.mkfifo(world.path("pipe"))
             os.replace(world.path("pipe"), world.path(f"{name}.pem"))
         for name in ("shared", "cluster", "node"):
-            self.await_refusal(FILES[name][0], f"/{name}.pem cannot be read: Illegal seek; it must not be a named pipe")
+            self.await_refusal(FILES[name][0], f"/{name}.pem cannot be read: Illegal seek; it is a named pipe without a writer")
         self.trust(world.root)
         self.await_newcomer(TRUSTING, False)
 

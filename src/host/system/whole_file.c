@@ -9,13 +9,15 @@
 #include <string.h>
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/minmax.h"
 
-#define READ_SIZE ((size_t)16 * 1024)
+#define PIPE_WAIT_MS 500
+#define READ_SIZE    ((size_t)16 * 1024)
 
 bool
 whole_file_read_from(int descriptor, struct buf *into)
@@ -61,11 +63,20 @@ whole_file_read_watched(const char *path, struct buf *into)
     struct stat status;
     char real[PATH_MAX];
     /* The pipe behind /dev/stdin has no real path, and has its writer already. */
-    if (stat(path, &status) == 0 && S_ISFIFO(status.st_mode) && realpath(path, real) != NULL) {
-        errno = ESPIPE;
+    if (stat(path, &status) != 0 || !S_ISFIFO(status.st_mode) || realpath(path, real) == NULL) {
+        return whole_file_read(path, into);
+    }
+    struct pollfd pipe = { .fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC), .events = POLLIN };
+    if (pipe.fd < 0) {
         return false;
     }
-    return whole_file_read(path, into);
+    bool has_writer = poll(&pipe, 1, PIPE_WAIT_MS) == 1;
+    bool done =
+        has_writer && fcntl(pipe.fd, F_SETFL, 0) == 0 && whole_file_read_from(pipe.fd, into);
+    int error = has_writer ? errno : ESPIPE;
+    (void)close(pipe.fd);
+    errno = error;
+    return done;
 }
 
 bool

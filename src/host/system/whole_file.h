@@ -11,7 +11,7 @@
 MUST_CHECK bool whole_file_read(const char *path, struct buf *into);
 MUST_CHECK bool whole_file_read_from(int descriptor, struct buf *into);
 
-/* The same for a file that is read again and again. A named pipe fails with ESPIPE, since opening it could block for good. */
+/* The same for a file that is read again and again. A named pipe that stays silent for half a second fails with ESPIPE, and does not block for good. */
 MUST_CHECK bool whole_file_read_watched(const char *path, struct buf *into);
 
 /* Whether both paths lead to one existing file. Either may be NULL. */

@@ -343,7 +343,7 @@ tls_export_has_root_key(struct span authority, const char *key_file)
 {
     struct reason ignored;
     STACK_OF(X509) *list = tls_files_parse_certificates(authority);
-    EVP_PKEY *key = list == NULL ? NULL : tls_files_read_key(key_file, &ignored);
+    EVP_PKEY *key = list == NULL ? NULL : tls_files_read_key(key_file, false, &ignored);
     X509 *top = key == NULL ? NULL : sk_X509_value(list, sk_X509_num(list) - 1);
     bool has_key =
         top != NULL && X509_self_signed(top, 1) == 1 && X509_check_private_key(top, key) == 1;

@@ -25,7 +25,7 @@ static void
 say_unreadable(const char *path, const char *what, int error, struct reason *reason)
 {
     const char *advice = error == EACCES   ? "; let the user this process runs as read it"
-                         : error == ESPIPE ? "; it must not be a named pipe"
+                         : error == ESPIPE ? "; it is a named pipe without a writer"
                          : error == ENOENT ? "; check the path"
                                            : "";
     reason_set(reason, "%s %s cannot be read: %s%s", what, path, strerror(error), advice);
@@ -99,15 +99,15 @@ tidy_pem(struct span text, struct buf *tidy)
 
 /* The text of a PEM file, tidied, or DER as it is. `pem` is initialised here, and destroyed by the caller in any case. */
 static bool
-read_file(const char *path, const char *what, size_t size_max, struct mem *mem, struct buf *pem,
-    struct reason *reason)
+read_file_by(bool (*read)(const char *, struct buf *), const char *path, const char *what,
+    size_t size_max, struct mem *mem, struct buf *pem, struct reason *reason)
 {
     struct buf content;
     struct buf decoded;
     mem_init(mem, 8 * size_max);
     buf_init(&content, mem, size_max);
     buf_init(pem, mem, 2 * size_max);
-    bool done = whole_file_read_watched(path, &content);
+    bool done = read(path, &content);
     if (!done && errno == EFBIG) {
         reason_set(reason, "%s %s is larger than %zu MiB; is it the right file?", what, path,
             size_max / 1024 / 1024);
@@ -122,6 +122,13 @@ read_file(const char *path, const char *what, size_t size_max, struct mem *mem, 
     }
     destroy_secret(&content);
     return done;
+}
+
+static bool
+read_file(const char *path, const char *what, size_t size_max, struct mem *mem, struct buf *pem,
+    struct reason *reason)
+{
+    return read_file_by(whole_file_read_watched, path, what, size_max, mem, pem, reason);
 }
 
 /* ---- Formats that are not read ---- */
@@ -406,13 +413,14 @@ note_password(char *password, int size, int writing, void *asked)
 }
 
 EVP_PKEY *
-tls_files_read_key(const char *path, struct reason *reason)
+tls_files_read_key(const char *path, bool is_of_authority, struct reason *reason)
 {
     struct mem mem;
     struct buf content;
     bool encrypted = false;
     EVP_PKEY *key = NULL;
-    if (read_file(path, "key file", TLS_FILES_SIZE_MAX, &mem, &content, reason)) {
+    if (read_file_by(is_of_authority ? whole_file_read : whole_file_read_watched, path, "key file",
+            TLS_FILES_SIZE_MAX, &mem, &content, reason)) {
         BIO *pem = BIO_new_mem_buf(content.data, (int)content.size);
         key = pem == NULL ? NULL : PEM_read_bio_PrivateKey(pem, NULL, note_password, &encrypted);
         BIO_free(pem);
