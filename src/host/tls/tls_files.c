@@ -97,17 +97,27 @@ tidy_pem(struct span text, struct buf *tidy)
     }
 }
 
+struct source {
+    const char *path;
+    const char *what;
+    size_t size_max;
+    bool waits_for_pipe;
+};
+
 /* The text of a PEM file, tidied, or DER as it is. `pem` is initialised here, and destroyed by the caller in any case. */
 static bool
-read_file_by(bool (*read)(const char *, struct buf *), const char *path, const char *what,
-    size_t size_max, struct mem *mem, struct buf *pem, struct reason *reason)
+read_source(const struct source *source, struct mem *mem, struct buf *pem, struct reason *reason)
 {
+    const char *path = source->path;
+    const char *what = source->what;
+    size_t size_max = source->size_max;
     struct buf content;
     struct buf decoded;
     mem_init(mem, 8 * size_max);
     buf_init(&content, mem, size_max);
     buf_init(pem, mem, 2 * size_max);
-    bool done = read(path, &content);
+    bool done = source->waits_for_pipe ? whole_file_read(path, &content)
+                                       : whole_file_read_watched(path, &content);
     if (!done && errno == EFBIG) {
         reason_set(reason, "%s %s is larger than %zu MiB; is it the right file?", what, path,
             size_max / 1024 / 1024);
@@ -128,7 +138,8 @@ static bool
 read_file(const char *path, const char *what, size_t size_max, struct mem *mem, struct buf *pem,
     struct reason *reason)
 {
-    return read_file_by(whole_file_read_watched, path, what, size_max, mem, pem, reason);
+    const struct source source = { .path = path, .what = what, .size_max = size_max };
+    return read_source(&source, mem, pem, reason);
 }
 
 /* ---- Formats that are not read ---- */
@@ -419,8 +430,11 @@ tls_files_read_key(const char *path, bool is_of_authority, struct reason *reason
     struct buf content;
     bool encrypted = false;
     EVP_PKEY *key = NULL;
-    if (read_file_by(is_of_authority ? whole_file_read : whole_file_read_watched, path, "key file",
-            TLS_FILES_SIZE_MAX, &mem, &content, reason)) {
+    const struct source source = { .path = path,
+        .what = "key file",
+        .size_max = TLS_FILES_SIZE_MAX,
+        .waits_for_pipe = is_of_authority };
+    if (read_source(&source, &mem, &content, reason)) {
         BIO *pem = BIO_new_mem_buf(content.data, (int)content.size);
         key = pem == NULL ? NULL : PEM_read_bio_PrivateKey(pem, NULL, note_password, &encrypted);
         BIO_free(pem);
