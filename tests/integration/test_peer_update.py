@@ -163,9 +163,11 @@ class UpdatesOnHosts(HostsCase):
 
     def test_an_added_authority_keeps_a_file_in_utf_16_and_needs_a_whole_one(self):
         old, file = self.us.read("authority/ca.pem"), Path(self.eu.path("peers/us.d/ca.pem"))
-        file.write_text(old + old[:100], encoding="ascii")
-        self.assertIn("nothing was changed", self.update("--authority new/ca.pem", code=1))
-        self.assertEqual(file.read_text(encoding="ascii"), old + old[:100])
+        # A cut certificate, and one that is no authority's: with either, the link trusts nothing.
+        for text in (old + old[:100], self.us.read("us-1.pem")):
+            file.write_text(text, encoding="ascii")
+            self.assertIn("nothing was changed", self.update("--authority new/ca.pem", code=1))
+            self.assertEqual(file.read_text(encoding="ascii"), text)
         old += "# " + self.us.read("new/ca.pem")
         file.write_text(old, encoding="utf-16")
         self.update("--authority new/ca.pem")

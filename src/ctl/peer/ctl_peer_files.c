@@ -276,13 +276,6 @@ peering_write_policy(struct peering *peer, const char *name)
     return peering_write_text(peer, beside.text, path.text);
 }
 
-static void
-ignore_item(void *owner, const struct tls_item *item)
-{
-    (void)owner;
-    (void)item;
-}
-
 /* Append the text of the link's file to the new authority in peer->text, or put it in its place if it has that authority. */
 static bool
 add_present_authorities(struct peering *peer, const char *path)
@@ -292,7 +285,7 @@ add_present_authorities(struct peering *peer, const char *path)
     struct buf decoded = ctl_buf(DECODED_SIZE_MAX(PEERING_TEXT_SIZE_MAX));
     bool done =
         (whole_file_read_watched(path, &content) || ctl_fail_path(peer->ctl, "read", path)) &&
-        (tls_list_file(path, ignore_item, NULL, &reason) ||
+        (tls_list_check_trust_files(path, NULL, &reason) ||
             peering_fail(
                 peer, "nothing was changed: %s; repair it, and accept again", reason.text));
     if (done) {
