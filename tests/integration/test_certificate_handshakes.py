@@ -388,6 +388,10 @@ class RefusedByPeers(Case):
             self.assertRegex("".join(self.warnings(config)), "receiver.pem has a part that the webhook's client cannot read")
         pathlib.Path(world.path("receiver.pem")).write_bytes(first.encode() + ssl.PEM_cert_to_DER_cert(second))
         self.assertRegex("".join(self.warnings(config)), "receiver.pem has binary or encoded data")
+        world.write("receiver.pem", first * 2 + world.root.openssl("x509", "-in", "other.pem", "-addtrust", "serverAuth"))
+        self.assertEqual(self.warnings(config), [])
+        os.mkfifo(world.path("pipe.pem"))
+        self.assertRegex("".join(self.warnings(config.replace("receiver.pem", "pipe.pem"))), "pipe.pem must not be a pipe")
 
     def test_each_cause_is_named_and_ordinary_certificates_pass(self):
         world = self.world

@@ -630,9 +630,8 @@ tls_verdict_for_peers(const struct tls_peer_files *files, const struct tls_verdi
 }
 
 static bool
-has_all(X509_STORE *store, STACK_OF(X509) * list)
+has_all(STACK_OF(X509) * stored, STACK_OF(X509) * list)
 {
-    STACK_OF(X509) *stored = X509_STORE_get1_all_certs(store);
     bool has_one = true;
     for (int i = 0; has_one && i < sk_X509_num(list); i++) {
         has_one = false;
@@ -640,7 +639,6 @@ has_all(X509_STORE *store, STACK_OF(X509) * list)
             has_one = X509_cmp(sk_X509_value(list, i), sk_X509_value(stored, j)) == 0;
         }
     }
-    tls_files_free_certificates(stored);
     return has_one;
 }
 
@@ -655,8 +653,10 @@ tls_verdict_for_webhook(const char *ca_file, struct reason *reason)
     }
     STACK_OF(X509) *list = tls_files_read_certificates(ca_file, "authority file", reason);
     X509_STORE *store = X509_STORE_new();
-    bool can_load =
-        store != NULL && X509_STORE_load_file(store, ca_file) == 1 && has_all(store, list);
+    STACK_OF(X509) *stored = store != NULL && X509_STORE_load_file(store, ca_file) == 1
+                                 ? X509_STORE_get1_all_certs(store)
+                                 : NULL;
+    bool can_load = stored != NULL && has_all(stored, list);
     if (!can_load && list != NULL) {
         reason_set(reason,
             "authority file %s has a part that the webhook's client cannot read; write the "
@@ -664,9 +664,7 @@ tls_verdict_for_webhook(const char *ca_file, struct reason *reason)
             ca_file);
     }
     /* A part that we skip is lost to libcurl too, unless that has read more certificates. */
-    STACK_OF(X509) *stored = can_load ? X509_STORE_get1_all_certs(store) : NULL;
-    can_load = can_load && (sk_X509_num(stored) > sk_X509_num(list) ||
-                               tls_verdict_is_read_whole(ca_file, reason));
+    can_load = can_load && (!has_all(list, stored) || tls_verdict_is_read_whole(ca_file, reason));
     tls_files_free_certificates(stored);
     X509_STORE_free(store);
     tls_files_free_certificates(list);
