@@ -25,6 +25,8 @@
 /* The exit codes of a shell that does not find a command, and of ssh that does not get as far as the command. */
 #define EXIT_NOT_FOUND 127
 #define EXIT_OF_SSH    255
+/* In place of an exit code: the remote command has reached another bridge than the sibling. */
+#define RAN_ELSEWHERE 256
 
 struct sync {
     const struct peering *peer;
@@ -269,7 +271,9 @@ describe_result(const struct sync *sync, int code)
 {
     bool has_run = code == APP_OK || code == APP_DIFFERENT;
     if (sync->words != NULL) {
-        return has_run              ? "has run the same command"
+        return has_run ? "has run the same command"
+               : code == RAN_ELSEWHERE
+                   ? "was not reached: the command ran on another bridge; see --ssh and --remote"
                : code == APP_FAILED ? "could not run the same command; see the error above"
                                     : "could not run the same command; see --ssh and --remote";
     }
@@ -359,6 +363,15 @@ carry_to(const struct sync *sync, const char *sibling)
     return result;
 }
 
+/* Whether the first line of a repeated command's output lists `name` as a sibling. A bridge does not list itself. */
+static bool
+lists_as_sibling(struct span said, const char *name)
+{
+    const struct span line = span_take_until(&said, '\n');
+    const struct ctl_path mark = ctl_path("Sibling %s ", name);
+    return line.size > 0 && memmem(line.data, line.size, mark.text, strlen(mark.text)) != NULL;
+}
+
 int
 ctl_sync_run_there(
     const struct peering *peer, const char *sibling, const char *words, json_t *results, FILE *out)
@@ -368,6 +381,7 @@ ctl_sync_run_there(
     /* A valid name cannot be an option of ssh. */
     int code = ctl_init_check_name(sibling) == NULL ? run_ssh(&sync, sibling, SPAN(""), &said)
                                                     : APP_FAILED;
+    code = lists_as_sibling(buf_span(&said), sibling) ? RAN_ELSEWHERE : code;
     (void)report(&sync, sibling, code, buf_span(&said));
     buf_destroy(&said);
     return code;
