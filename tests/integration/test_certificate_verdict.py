@@ -454,6 +454,8 @@ class Ports(InitCase):
         self.assertIn("does not belong", host.ctl("links --admin-cert admin.pem --admin-key ../partners.key", 1))
         said = host.ctl("doctor", 1)
         self.assertRegex(said, r"cannot be asked: .*HTTP 403.*--admin-cert")
+        self.world.write(f"{host.name}/admin.pem", "damaged")
+        self.assertIn("that file is admin.tls.cert_file", host.ctl("links", 1))
         self.assertNotIn("already in use", said)
         self.assertNotRegex(said, "start it|before the bridge runs")
 

@@ -80,7 +80,7 @@ class LinkedWithCertificates(unittest.TestCase):
         self.assertEqual(self.eu.link("us")["state"], "up")
         shown = self.world.ctl("--admin", self.eu.admin_url, "cert", "show")
         self.assertEqual(shown.returncode, 2, shown.stderr)
-        self.assertIn("a present file of links is refused: certificate", shown.stdout)
+        self.assertIn("a file of links is refused: certificate", shown.stdout)
         self.assertIn("URI:spiffe://mpreg/federation/eu/bridge/eu-1", shown.stdout)
         Authority(self.world, "ca").issue("eu-1", start=-345 * DAY, end=20 * DAY)
         self.eu.await_fact("certificate.renewed", use="^links$")

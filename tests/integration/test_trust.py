@@ -89,7 +89,7 @@ class TrustOfLinks(PartnersCase):
         self.partner("eu-1").await_link("us")
         self.await_reason(self.partner("ap-1"), "us", UNKNOWN)
         self.assertRegex(self.world.ctl("doctor", hub.config_file).stdout, r"failed +link ap: authority file")
-        self.assertIn("a present file of link ap is refused", self.world.ctl("--admin", hub.admin_url, "cert", "show").stdout)
+        self.assertIn("a file of link ap is refused", self.world.ctl("--admin", hub.admin_url, "cert", "show").stdout)
         self.world.write("missing.pem", self.ca["ap"].text())
         self.reload(hub)
         hub.await_link("ap")

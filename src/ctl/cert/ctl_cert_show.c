@@ -117,7 +117,7 @@ print_table(const json_t *answer)
     }
     CTL_EACH (item, ctl_at(answer, "refused")) {
         ctl_print_line(
-            "a present file of %s is refused: %s", place_of(item).text, ctl_text(item, "reason"));
+            "a file of %s is refused: %s", place_of(item).text, ctl_text(item, "reason"));
     }
     CTL_EACH (warning, ctl_at(answer, "warnings")) {
         ctl_print_line("warning: %s", json_string_value(warning));

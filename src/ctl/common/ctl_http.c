@@ -139,6 +139,9 @@ report(const struct ask *ask, CURLcode code)
             "program has refused it and kept its earlier one, so correct that file; mpregctl "
             "doctor checks it",
             ask->ctl->admin_ca);
+    } else if (code == CURLE_SSL_CACERT_BADFILE && ask->ctl->admin_is_pinned) {
+        reason_set(
+            &pin, "; that file is admin.tls.cert_file, which mpregctl trusts without --admin-ca");
     }
     /* A program that answers in the handshake runs, so doctor must not advise a restart. */
     if (ask->ctl->refusal != NULL &&
@@ -178,7 +181,7 @@ report(const struct ask *ask, CURLcode code)
             ask->ctl, "%s does not answer within %ld s", ask->base, timeout_ms(ask->ctl) / 1000);
         break;
     default:
-        (void)ctl_fail(ask->ctl, "cannot ask %s: %s", ask->base, cause);
+        (void)ctl_fail(ask->ctl, "cannot ask %s: %s%s", ask->base, cause, pin.text);
         break;
     }
 }

@@ -216,7 +216,8 @@ read_company_authority(struct making *making)
     if (!has(text, "-----BEGIN CERTIFICATE-----")) {
         struct reason reason;
         reason_set(&reason,
-            "'%s' has no certificate in ASCII; --authority takes the PEM file of your authority",
+            "'%s' has no certificate in ASCII or UTF-8; --authority takes the PEM file of your "
+            "authority",
             path);
         tls_export_explain_format(path, &reason);
         return ctl_refuse(making->ctl, "%s", reason.text);

@@ -369,7 +369,8 @@ tls_verdict_for_successors(const struct tls_verdict_bridge *bridge, const char *
     while (
         (later.now = tls_verdict_next_successor(cert_file, key_file, later.now)).ns != INT64_MAX) {
         if (!tls_verdict_for_links(&later, cert_file, key_file, &cause)) {
-            reason_set(warning, "the successor that begins on %s cannot work: %s",
+            reason_set(warning,
+                "the successor that begins on %s cannot work; a check on that day would say: %s",
                 tls_files_show_time(later.now, start), cause.text);
             return false;
         }
@@ -660,7 +661,7 @@ tls_verdict_for_webhook(const char *ca_file, struct reason *reason)
     if (!can_load && list != NULL) {
         reason_set(reason,
             "authority file %s has a part that the webhook's client cannot read; write the "
-            "file in ASCII, with each -----BEGIN at the start of a line, and no damaged part",
+            "file in UTF-8, with each -----BEGIN at the start of a line, and no damaged part",
             ca_file);
     }
     /* A part that we skip is lost to libcurl too, unless that has read more certificates. */
