@@ -77,9 +77,14 @@ class MixedFiles(Case):
         world = self.world
         for name in ("shared", "cluster", "node"):
             os.mkfifo(world.path("pipe"))
+            if name == "cluster":
+                # This pipe has a writer, which stalls after its first bytes.
+                writer = os.open(world.path("pipe"), os.O_RDWR)
+                self.addCleanup(os.close, writer)
+                os.write(writer, b"-----BEGIN")
             os.replace(world.path("pipe"), world.path(f"{name}.pem"))
         for name in ("shared", "cluster", "node"):
-            self.await_refusal(FILES[name][0], f"/{name}.pem cannot be read: Illegal seek; it is a named pipe without a writer")
+            self.await_refusal(FILES[name][0], f"/{name}.pem cannot be read: it is a named pipe")
         self.trust(world.root)
         self.await_newcomer(TRUSTING, False)
 

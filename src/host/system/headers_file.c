@@ -88,7 +88,7 @@ headers_file_read(
     buf_init(&decoded, &mem, DECODED_SIZE_MAX(FILE_SIZE_MAX));
     bool is_read = whole_file_read_watched(path, &text);
     if (!is_read) {
-        reason_set(reason, "cannot read the file: %s", strerror(errno));
+        reason_set(reason, "cannot read the file: %s", whole_file_error_text(errno));
     }
     bool done = is_read && parse(decode_text(buf_span(&text), &decoded), lines, reason);
     buf_destroy(&decoded);

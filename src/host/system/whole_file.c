@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include <fcntl.h>
 #include <poll.h>
@@ -57,6 +58,14 @@ whole_file_read(const char *path, struct buf *into)
     return done;
 }
 
+static int64_t
+monotonic_ms(void)
+{
+    struct timespec now;
+    CHECK(clock_gettime(CLOCK_MONOTONIC, &now) == 0);
+    return ((int64_t)now.tv_sec * 1000) + (now.tv_nsec / 1000000);
+}
+
 bool
 whole_file_read_watched(const char *path, struct buf *into)
 {
@@ -70,13 +79,25 @@ whole_file_read_watched(const char *path, struct buf *into)
     if (pipe.fd < 0) {
         return false;
     }
-    bool has_writer = poll(&pipe, 1, PIPE_WAIT_MS) == 1;
-    bool done =
-        has_writer && fcntl(pipe.fd, F_SETFL, 0) == 0 && whole_file_read_from(pipe.fd, into);
-    int error = has_writer ? errno : ESPIPE;
+    const int64_t end_ms = monotonic_ms() + PIPE_WAIT_MS;
+    int error = EAGAIN;
+    while (error == EAGAIN) {
+        int64_t left_ms = end_ms - monotonic_ms();
+        error = left_ms <= 0 || poll(&pipe, 1, (int)left_ms) != 1 ? ESPIPE
+                : whole_file_read_from(pipe.fd, into)             ? 0
+                                                                  : errno;
+    }
     (void)close(pipe.fd);
     errno = error;
-    return done;
+    return error == 0;
+}
+
+const char *
+whole_file_error_text(int error)
+{
+    return error == ESPIPE ? "it is a named pipe, and one reading got no whole file within 0.5 s; "
+                             "use a regular file"
+                           : strerror(error);
 }
 
 bool

@@ -11,8 +11,11 @@
 MUST_CHECK bool whole_file_read(const char *path, struct buf *into);
 MUST_CHECK bool whole_file_read_from(int descriptor, struct buf *into);
 
-/* The same for a file that is read again and again. A named pipe that stays silent for half a second fails with ESPIPE, and does not block for good. */
+/* The same for a file that is read again and again. A named pipe that has not ended after half a second fails with ESPIPE. */
 MUST_CHECK bool whole_file_read_watched(const char *path, struct buf *into);
+
+/* As strerror(), for the errno of whole_file_read_watched(). */
+const char *whole_file_error_text(int error);
 
 /* Whether both paths lead to one existing file. Either may be NULL. */
 bool whole_file_is_same(const char *a, const char *b);

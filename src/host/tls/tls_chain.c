@@ -269,8 +269,9 @@ tls_chain_read(struct tls_chain *chain, const struct tls_chain_files *files, str
         return false;
     }
     if (files->key_file != NULL) {
-        chain->key = tls_files_read_key(
-            files->key_file, files->is_authority, files->key_is_optional ? &ignored : reason);
+        chain->key =
+            tls_files_read_key(files->key_file, files->is_authority && !files->key_is_optional,
+                files->key_is_optional ? &ignored : reason);
         if (chain->key == NULL && !files->key_is_optional) {
             return false;
         }

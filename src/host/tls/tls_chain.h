@@ -16,7 +16,7 @@ struct tls_chain_files {
     const char *cert_file;
     const char *key_file; /* NULL: the leaf is a certificate that has issued no other in the file */
     bool key_is_optional; /* a key file that cannot be read counts as NULL */
-    bool is_authority;    /* changes the wording of errors */
+    bool is_authority;    /* changes the wording of errors; a key that is required may be a pipe */
 };
 
 struct tls_chain {

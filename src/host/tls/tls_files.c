@@ -25,10 +25,10 @@ static void
 say_unreadable(const char *path, const char *what, int error, struct reason *reason)
 {
     const char *advice = error == EACCES   ? "; let the user this process runs as read it"
-                         : error == ESPIPE ? "; it is a named pipe without a writer"
                          : error == ENOENT ? "; check the path"
                                            : "";
-    reason_set(reason, "%s %s cannot be read: %s%s", what, path, strerror(error), advice);
+    reason_set(
+        reason, "%s %s cannot be read: %s%s", what, path, whole_file_error_text(error), advice);
 }
 
 /* It may be a key: nothing of it stays in memory. */
@@ -424,7 +424,7 @@ note_password(char *password, int size, int writing, void *asked)
 }
 
 EVP_PKEY *
-tls_files_read_key(const char *path, bool is_of_authority, struct reason *reason)
+tls_files_read_key(const char *path, bool waits_for_pipe, struct reason *reason)
 {
     struct mem mem;
     struct buf content;
@@ -433,7 +433,7 @@ tls_files_read_key(const char *path, bool is_of_authority, struct reason *reason
     const struct source source = { .path = path,
         .what = "key file",
         .size_max = TLS_FILES_SIZE_MAX,
-        .waits_for_pipe = is_of_authority };
+        .waits_for_pipe = waits_for_pipe };
     if (read_source(&source, &mem, &content, reason)) {
         BIO *pem = BIO_new_mem_buf(content.data, (int)content.size);
         key = pem == NULL ? NULL : PEM_read_bio_PrivateKey(pem, NULL, note_password, &encrypted);

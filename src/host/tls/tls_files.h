@@ -49,9 +49,9 @@ MUST_CHECK bool tls_files_copy_other_parts(const char *path, BIO *into, struct r
 /* The list and what is in it. NULL is allowed. */
 void tls_files_free_certificates(STACK_OF(X509) * list);
 
-/* The private key of a PEM file. Only mpregctl reads that of an authority, and may wait for a pipe. NULL: *reason names the file. */
+/* The private key of a PEM file. Only mpregctl may wait for a pipe, for the key that it signs with. NULL: *reason names the file. */
 MUST_CHECK EVP_PKEY *tls_files_read_key(
-    const char *path, bool is_of_authority, struct reason *reason);
+    const char *path, bool waits_for_pipe, struct reason *reason);
 
 /*
  * Trust each of `list`, which keeps its own references. An intermediate authority whose issuer is not in the list is
