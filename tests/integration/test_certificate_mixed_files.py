@@ -88,6 +88,12 @@ class MixedFiles(Case):
         self.trust(world.root)
         self.await_newcomer(TRUSTING, False)
 
+    def test_a_damaged_revocation_list_is_not_taken_for_a_certificate(self):
+        world = self.world
+        lists = world.root.make_list()
+        world.write("cut.crl", lists[:len(lists) // 2])
+        self.assertIn("-----BEGIN X509 CRL-----", world.ctl("cert", "show", world.path("cut.crl")).stderr)
+
     def test_a_certificate_is_renewed_while_the_authority_file_is_damaged(self):
         world = self.world
         world.root.replace("trusted.pem", "damaged\n")

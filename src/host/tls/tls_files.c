@@ -222,12 +222,24 @@ without_padding(struct span text)
     return text;
 }
 
+static bool
+has_label(struct span content, const char *label)
+{
+    char end[32];
+    int size = snprintf(end, sizeof(end), " %s-----", label);
+    return content.size > 0 && memmem(content.data, content.size, end, (size_t)size) != NULL;
+}
+
 static void
 explain_format(struct span content, const char *path, const char *what, struct reason *reason)
 {
     const char *problem = NULL;
     if (!is_der(content)) {
         problem = has_inline_boundary(content) ? INLINE_BOUNDARY : find_other_format(content);
+        if (problem == NULL && has_label(content, "X509 CRL") &&
+            !has_label(content, "CERTIFICATE")) {
+            problem = TLS_FILES_ONLY_LISTS;
+        }
         if (problem == NULL && tls_crl_text_has_stray_data(without_padding(content))) {
             problem = "has binary or encoded data outside whole PEM parts; each part must be in "
                       "one encoding, from its -----BEGIN line to its -----END line";

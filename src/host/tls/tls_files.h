@@ -17,7 +17,9 @@
 
 /* Part of the error of tls_files_read_crls() for a file that has good lists, and one that cannot be read. */
 #define TLS_FILES_HIDDEN_LIST "has a damaged list, or one in another format"
-#define TLS_FILES_URIS_MAX    ((size_t)256)
+/* Part of the error of tls_files_read_certificates() for a file of revocation lists. */
+#define TLS_FILES_ONLY_LISTS "has a revocation list, and no certificate"
+#define TLS_FILES_URIS_MAX   ((size_t)256)
 /* Authorities between a link's certificate and the trusted one. */
 #define TLS_CHAIN_DEPTH_MAX 10
 /* The certificates that one side sends in a handshake. */

@@ -220,7 +220,8 @@ tls_list_file(const char *path, tls_visit visit, void *owner, struct reason *rea
     STACK_OF(X509) *certificates = tls_files_read_certificates(path, "file", reason);
     STACK_OF(X509_CRL) *crls = tls_files_read_crls(path, "file", &other);
     bool found = certificates != NULL || crls != NULL;
-    if (crls == NULL && strstr(other.text, TLS_FILES_HIDDEN_LIST) != NULL) {
+    if (crls == NULL && (strstr(other.text, TLS_FILES_HIDDEN_LIST) != NULL ||
+                            (!found && strstr(reason->text, TLS_FILES_ONLY_LISTS) != NULL))) {
         *reason = other;
         found = false;
     }
