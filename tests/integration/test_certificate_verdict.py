@@ -131,6 +131,7 @@ class Verdict(InitCase):
         for authority, warns in ((self.issuer, False), (self.partners, True)):
             self.use(host, host.leaf + self.texts["I"] + self.sign(authority, f"{host.name}/us-1", 9 * DAY, 99 * DAY))
             self.assertEqual("warning: the successor that begins on" in self.check(host, 0), warns)
+        self.assertIn("has a successor already", host.ctl("cert renew --force", 2))
 
     def test_a_part_of_a_file_that_is_not_read_is_named(self):
         host = self.company_bridge()

@@ -175,7 +175,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY("correct the files, and run mpregctl reload"),
         ALERT("reload", "error", 0) },
     [FINDING_CERTIFICATE_REFUSED] = { "certificate-refused", "alerts", FINDING_WARNING, CERTIFICATE, PARTY_BRIDGE, HARM_NONE,
-        REMEDY("repair or replace those files; the bridge takes them by itself"),
+        REMEDY("repair or replace those files, or wait if they are not valid yet; the bridge takes them by itself"),
         ALERT("certificate", "error", 0) },
     [FINDING_CERTIFICATE_EXPIRING] = { "certificate-expiring", "certificates", FINDING_WARNING, CERTIFICATE, PARTY_BRIDGE, HARM_NONE,
         REMEDY(RENEW) },

@@ -101,8 +101,11 @@ write_request(struct renewing *renewing, const struct tls_renewal *renewal)
                 ? "replace only the certificates in this file with the result and its issuing "
                   "authority: it holds the key too"
                 : "replace this file with the result and its issuing authority");
-        if (file != config->tls.cert_file &&
-            access(ctl_path_beside(renewing->config_file.text, BUNDLE_RECORD).text, F_OK) == 0) {
+        if (tls_verdict_next_successor(name, renewal->key_file, renewal->now).ns != INT64_MAX) {
+            reason_add(&text, "; but the file has a successor already, which is not valid yet");
+        } else if (file != config->tls.cert_file &&
+                   access(ctl_path_beside(renewing->config_file.text, BUNDLE_RECORD).text, F_OK) ==
+                       0) {
             reason_add(&text, "; but if mpregctl sync has copied it here, renew it at its source");
         } else if (file == config->tls.cert_file && access(renewal->ca_key_file, F_OK) == 0) {
             reason_add(

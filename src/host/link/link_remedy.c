@@ -101,7 +101,7 @@ static const struct {
         "renew the expired certificate, authority or revocation list, and check both clocks: "
         "mpregctl cert show FILE" },
     [CONN_CAUSE_NOT_YET_VALID] = { "not_yet_valid", INVALID,
-        "set the clocks of both hosts, or wait until the certificate is valid" },
+        "set the clocks of both hosts, or wait until the certificate or revocation list is valid" },
     [CONN_CAUSE_REVOKED] = { "revoked", INVALID,
         "issue a new certificate for the revoked bridge; if its issuing authority is the "
         "revoked one, use another authority" },

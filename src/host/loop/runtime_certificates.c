@@ -180,7 +180,8 @@ warn_of_end(void *owner, const struct tls_expiry *item)
                               "has a successor; ask for one"
             : item->kind == TLS_ITEM_AUTHORITY
                 ? TLS_AUTHORITY_REMEDY
-                : "renew it (mpregctl cert renew); it is used as soon as it is in its file"));
+                : "renew it (mpregctl cert renew), or get a new one from its issuer; a valid one "
+                  "is used as soon as it is in its file"));
 }
 
 void
@@ -252,7 +253,8 @@ report(struct runtime_keeper *keeper, enum runtime_certificate_use use, bool ren
     if (fault != NULL) {
         LOG_WARN(reminder.log, "certificate.refused",
             LOG_TEXT("use", runtime_certificate_use_name(use)), LOG_TEXT("reason", fault),
-            LOG_TEXT("advice", "the last good contents of that file, if any, stay in use"));
+            LOG_TEXT("advice", "the last good contents of that file, if any, stay in use, except "
+                               "as the authorities of a link with its own crl_file"));
     }
     if (renewed) {
         runtime_list_expiries(keeper->runtime, use, tell_of_renewal, &reminder);
@@ -275,7 +277,7 @@ report_link(const struct runtime_keeper *keeper, const struct tls_context *befor
     if (fault != NULL && (known == NULL || strcmp(fault, known) != 0)) {
         LOG_WARN(keeper->runtime->config.log, "certificate.refused", LOG_TEXT("use", "links"),
             LOG_SPAN("link", name), LOG_TEXT("reason", fault),
-            LOG_TEXT("advice", "correct the file; other links are not affected"));
+            LOG_TEXT("advice", "correct the file; only links that use it are affected"));
     }
 }
 

@@ -363,8 +363,8 @@ warn_of_lists(struct tls_bundle *bundle, const char *crl_file, struct wall now)
     for (int i = 0; bundle->warning.text[0] == '\0' && i < sk_X509_CRL_num(bundle->crls); i++) {
         if (tls_crls_is_awaited(bundle, i, now)) {
             reason_set(&bundle->warning,
-                "revocation list %s is not valid before %s; the list before, if any, stays in use "
-                "until then",
+                "revocation list %s is not valid before %s; until then a running bridge keeps its "
+                "earlier list, if any, but a restart may shut that issuer out",
                 crl_file, tls_files_show_time(bundle->summaries[i].item.start, text));
         } else if (bundle->authorities == NULL && is_expired_in_use(bundle, i, now)) {
             reason_set(&bundle->warning,

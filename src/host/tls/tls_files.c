@@ -528,9 +528,8 @@ tls_files_judge_dates(
     }
     if (start.ns > now.ns) {
         reason_set(reason,
-            "certificate %s is not valid before %s; until then a running program keeps its earlier "
-            "one, and one that has started with this one presents it in vain; if that time has "
-            "passed, check the clock of this machine",
+            "certificate %s is not valid before %s; a running program keeps its earlier one until "
+            "then, so do not restart, and check the clock",
             path, tls_files_show_time(start, text));
         return false;
     }
