@@ -371,9 +371,20 @@ class Trust(InitCase):
     def test_an_invitation_warns_of_a_certificate_that_names_two_federations(self):
         host = self.company_bridge()
         self.assertNotIn("several federations", host.ctl("peer invite eu --files-only --out ../invitation"))
-        names = ",".join(f"URI:spiffe://mpreg/federation/{name}/bridge/{name}-1" for name in ("ap", "us"))
-        self.use(host, self.signed(host, self.issuer, [f"subjectAltName={names}", LEAF[1]]) + self.texts["I"])
-        self.assertIn("the link stays down unless eu has", host.ctl("peer invite eu --files-only --out ../invitation"))
+        for order in (("ap", "us"), ("us", "ap")):
+            names = ",".join(f"URI:spiffe://mpreg/federation/{name}/bridge/{name}-1" for name in order)
+            self.use(host, self.signed(host, self.issuer, [f"subjectAltName={names}", LEAF[1]]) + self.texts["I"])
+            said = host.ctl("peer invite eu --files-only --out ../invitation")
+            self.assertIn("the link stays down unless eu has", said)
+            self.assertIn("Identity of us: spiffe://mpreg/federation/us/bridge/us-1\n", said)
+
+    def test_the_identity_is_not_a_uri_of_another_federation_by_the_bridges_own_pattern(self):
+        host = self.company_bridge()
+        self.world.write(f"{host.name}/bridge.yaml", host.read("bridge.yaml").replace("\ntls: {", "\ntls: {identity: 'spiffe://corp/{federation}/*', "))
+        self.use(host, self.signed(host, self.issuer, ["subjectAltName=URI:spiffe://corp/ap/ap-1,URI:spiffe://corp/us/us-1", LEAF[1]]) + self.texts["I"])
+        said = host.ctl("peer invite eu --files-only --out ../invitation")
+        self.assertIn("Identity of us: spiffe://corp/us/us-1\n", said)
+        self.assertIn("several federations", said)
 
     def test_a_root_is_announced_alone_and_is_known_afterwards(self):
         host = self.company_bridge()

@@ -89,6 +89,8 @@ prepare_export(struct peering *peer, const struct own_files *files, struct tls_e
     *export = (struct tls_export){ .cert_file = files->cert.text,
         .key_file = files->key.text,
         .ca_file = peer->authority,
+        .federation = peer->config->bridge.federation,
+        .pattern = peer->config->tls.identity,
         .now = log_sink_now().wall };
     buf_reset(&peer->text);
     /* The caller looks for the root itself, and an update may announce a new one. */
@@ -184,7 +186,7 @@ export_authority(
     }
     if (far != NULL && tls_export_is_ambiguous(&export)) {
         ctl_warn(peer->ctl,
-            "%s names several federations, so the link stays down unless %s has one of those URIs "
+            "%s names several federations, so the link stays down unless %s has our own URI "
             "as `identity` in its link's file",
             export.cert_file, far);
     }

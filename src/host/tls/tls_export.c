@@ -2,6 +2,8 @@
 /* tls_export.c - see tls_export.h. */
 #include "host/tls/tls_export.h"
 
+#include <string.h>
+
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
@@ -25,10 +27,34 @@ add_pem(const X509 *certificate, struct buf *out)
     return done && !out->overflowed;
 }
 
-static void
-choose_name(const X509 *certificate, struct reason *chosen)
+/* How well a name of the certificate serves as this bridge's identity. The best one is last. */
+enum fitness {
+    FITNESS_NONE = 0,
+    FITNESS_FOREIGN, /* it names another federation, whose certificates have it too */
+    FITNESS_PLAIN,
+    FITNESS_OWN_URI,
+};
+
+static enum fitness
+fitness_of(const struct tls_export *own, struct span name)
 {
+    const char *const patterns[] = { own->pattern, TLS_IDENTITY_DEFAULT };
     struct tls_identity identity;
+    for (size_t i = 0; own->federation != NULL && i < COUNT_OF(patterns); i++) {
+        if (patterns[i] != NULL &&
+            tls_identity_federation(span_from_text(patterns[i]), name, &identity) &&
+            strcmp(identity.federation, own->federation) != 0) {
+            return FITNESS_FOREIGN;
+        }
+    }
+    return tls_identity_federation(SPAN(TLS_IDENTITY_DEFAULT), name, &identity) ? FITNESS_OWN_URI
+                                                                                : FITNESS_PLAIN;
+}
+
+static void
+choose_name(const struct tls_export *own, const X509 *certificate, struct reason *chosen)
+{
+    enum fitness best = FITNESS_NONE;
     GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
     chosen->text[0] = '\0';
     for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
@@ -38,8 +64,9 @@ choose_name(const X509 *certificate, struct reason *chosen)
         }
         struct span text =
             span_from(ASN1_STRING_get0_data(name->d.ia5), (size_t)ASN1_STRING_length(name->d.ia5));
-        if (chosen->text[0] == '\0' ||
-            tls_identity_federation(SPAN(TLS_IDENTITY_DEFAULT), text, &identity)) {
+        enum fitness fitness = fitness_of(own, text);
+        if (fitness > best || fitness == FITNESS_OWN_URI) {
+            best = fitness;
             reason_set(chosen, "%.*s", SPAN_ARGS(text));
         }
     }
@@ -139,7 +166,7 @@ tls_export_own(
     }
     bool done = authorities != NULL && add_anchor(own, &chain, authorities, authority, reason);
     if (done) {
-        choose_name(chain.leaf, name);
+        choose_name(own, chain.leaf, name);
     }
     tls_chain_destroy(&chain);
     tls_files_free_certificates(authorities);
@@ -157,8 +184,8 @@ tls_export_is_ambiguous(const struct tls_export *own)
         .cert_file = own->cert_file, .key_file = own->key_file, .key_is_optional = true
     };
     bool is_ambiguous = tls_chain_read(&chain, &files, own->now, &ignored) &&
-                        tls_identify(TLS_IDENTITY_DEFAULT, chain.leaf, SPAN_NONE, &identity,
-                            &ignored) == TLS_IDENTITY_AMBIGUOUS;
+                        tls_identify(own->pattern != NULL ? own->pattern : TLS_IDENTITY_DEFAULT,
+                            chain.leaf, SPAN_NONE, &identity, &ignored) == TLS_IDENTITY_AMBIGUOUS;
     tls_chain_destroy(&chain);
     ERR_clear_error();
     return is_ambiguous;

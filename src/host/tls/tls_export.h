@@ -22,6 +22,8 @@ struct tls_export {
     struct span ca_text; /* PEM; unless it is empty, it stands for the contents of ca_file */
     /* ca_file also has authorities of partners. One of them could sign our authority, so only the direct issuer is exported. */
     bool is_shared;
+    const char *federation; /* ours; NULL if the name is not needed */
+    const char *pattern;    /* tls.identity; or NULL */
     struct wall now;
 };
 
@@ -29,6 +31,7 @@ struct tls_export {
  * Append the valid authority in ca_file at which the chain in cert_file ends, then its issuers in ca_file, and nothing else of
  * that file. Of several roots, the one that ends last is chosen.
  * *name is what a partner can expect: the certificate's URI of the default pattern, else its first URI or DNS name.
+ * A URI of another federation is taken only if there is no other name.
  * false: *reason says why.
  */
 MUST_CHECK bool tls_export_own(const struct tls_export *own, struct buf *authority,
