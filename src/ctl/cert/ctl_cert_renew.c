@@ -94,9 +94,10 @@ write_request(struct renewing *renewing, const struct tls_renewal *renewal)
         reason_set(&text, "%s cannot be written: %s", path.text, strerror(errno));
         report(renewing, file, "failed", APP_FAILED, text.text);
     } else {
-        reason_set(&text, "%s at %s; have your authority sign %s, and %s",
+        reason_set(&text, "%s at %s; have %s sign %s, and %s",
             renewal->end.ns <= renewal->now.ns ? "expired" : "expires",
-            value_write_time(renewal->end).text, path.text,
+            value_write_time(renewal->end).text,
+            file == config->tls.cert_file ? "your authority" : "its issuer", path.text,
             whole_file_is_same(name, renewal->key_file)
                 ? "replace only the certificates in this file with the result and its issuing "
                   "authority: it holds the key too"

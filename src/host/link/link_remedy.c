@@ -110,7 +110,7 @@ static const struct {
         "chain in `cert_file`; a load balancer between them must let TLS pass unopened, or "
         "have a wss:// address" },
     [CONN_CAUSE_UNTRUSTED_BY_PARTNER] = { "untrusted_by_partner", DISTRUST,
-        "the partner lacks our authority in `ca_file`, has not accepted our reply yet, or has "
+        "the partner lacks our authority in `ca_file`, expects another identity, has not accepted our reply yet, or has "
         "removed this bridge; if it has a `crl_file`, it needs an unexpired list of each of "
         "our authorities. mpreg-bridge --check finds faults of our own certificate" },
     [CONN_CAUSE_FULL] = { "full", UNRELATED,

@@ -630,7 +630,8 @@ explain_link(const struct session *session, long verdict, struct reason *reason)
     }
     const struct tls_bundle *bundle = tls_bundle_of(session->context, session->link);
     if (session->link == NULL) {
-        reason_add(reason, "; no link fits this certificate's names and federation");
+        reason_add(reason, "; no link fits this certificate's names and federation, so no link's "
+                           "own ca_file was tried");
     } else if (bundle->store == NULL) {
         reason_set(reason, "link %s trusts no certificate: %s", session->link->settings->name,
             bundle->fault.text);
