@@ -61,6 +61,16 @@ class MixedFiles(Case):
                 await_that(f"{owner} warns of {name}", lambda owner=owner, name=name: any(
                     f"/{name}.pem is not valid before" in json.dumps(fact) for fact in world.programs[owner].facts("config.fault")))
 
+    def test_a_certificate_whose_issuer_is_not_valid_yet_is_refused_in_each_place(self):
+        world = self.world
+        served = self.in_files()
+        world.issue(Authority(world, "later", world.root, start=DAY))
+        for name in FILES:
+            self.await_refusal(FILES[name][0], f"/{name}.pem is not valid before")
+        self.await_served(served)
+        for name in ("cluster", "admin"):
+            self.assertIn(f"/{name}.pem is not valid before", " ".join(world.ask("us-1", "cert", "show")["warnings"]))
+
     def test_a_reload_and_cert_show_warn_of_a_skipped_part_in_each_file(self):
         world = self.world
         for name in (*FILES, "trusted"):

@@ -8,6 +8,7 @@
 #include <openssl/objects.h>
 
 #include "host/tls/tls_issue.h"
+#include "host/tls/tls_list.h"
 
 /* Anyone can send a chain, and the work of tls_chain_order_for() grows with the cube of its length. */
 #define ORDERED_COUNT_MAX (3 * TLS_CHAIN_DEPTH_MAX)
@@ -408,6 +409,22 @@ tls_chain_check_for_links(const struct tls_chain *chain, struct wall now, struct
             may_sign ? "extendedKeyUsage serverAuth and clientAuth, and without nsCertType"
                      : "keyUsage digitalSignature");
         return false;
+    }
+    return true;
+}
+
+bool
+tls_chain_have_begun(
+    STACK_OF(X509) * list, int count, const char *cert_file, struct wall now, struct reason *reason)
+{
+    for (int i = 0; i < count; i++) {
+        X509 *issuer = sk_X509_value(list, i);
+        if (validity_of(issuer, now) == VALID_LATER && X509_self_signed(issuer, 0) != 1) {
+            struct reason which;
+            reason_set(&which, "of the authority %s in %s",
+                tls_list_name(X509_get_subject_name(issuer)).text, cert_file);
+            return tls_files_judge_dates(issuer, which.text, now, reason);
+        }
     }
     return true;
 }

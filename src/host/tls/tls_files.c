@@ -528,8 +528,8 @@ tls_files_judge_dates(
     }
     if (start.ns > now.ns) {
         reason_set(reason,
-            "certificate %s is not valid before %s; a running program keeps its earlier one until "
-            "then, so do not restart, and check the clock",
+            "certificate %s is not valid before %s; check the clock. Until then a program keeps "
+            "its earlier one, if it has one, but not after a restart",
             path, tls_files_show_time(start, text));
         return false;
     }

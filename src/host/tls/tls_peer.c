@@ -144,11 +144,14 @@ tls_peer_context_ref(SSL_CTX *context)
 }
 
 bool
-tls_peer_is_valid(
-    const SSL_CTX *context, const char *cert_file, struct wall now, struct reason *reason)
+tls_peer_is_valid(SSL_CTX *context, const char *cert_file, struct wall now, struct reason *reason)
 {
     const X509 *own = SSL_CTX_get0_certificate(context);
-    return own == NULL || tls_files_judge_dates(own, cert_file, now, reason);
+    STACK_OF(X509) *sent = NULL;
+    (void)SSL_CTX_get0_chain_certs(context, &sent);
+    return own == NULL ||
+           (tls_files_judge_dates(own, cert_file, now, reason) &&
+               tls_chain_have_begun(sent, sk_X509_num(sent), cert_file, now, reason));
 }
 
 bool
@@ -156,9 +159,9 @@ tls_peer_check(const struct tls_peer_files *files, struct wall now, struct reaso
 {
     SSL_CTX *context = tls_peer_context_create(files, reason);
     const X509 *own = context == NULL ? NULL : SSL_CTX_get0_certificate(context);
-    bool is_early = own != NULL && tls_files_time(X509_get0_notBefore(own)).ns > now.ns;
-    bool is_usable =
-        context != NULL && (is_early || tls_peer_is_valid(context, files->cert_file, now, reason));
+    bool has_expired = own != NULL && tls_chain_has_expired(own, now);
+    bool is_usable = context != NULL &&
+                     (!has_expired || tls_files_judge_dates(own, files->cert_file, now, reason));
     SSL_CTX_free(context);
     return is_usable;
 }

@@ -597,7 +597,8 @@ check_start(const struct tls_chain *chain, struct wall now, struct reason *reaso
             "clock",
             chain->files.cert_file, tls_files_show_time(start, text));
     }
-    return start.ns <= now.ns;
+    return start.ns <= now.ns && tls_chain_have_begun(chain->certificates, chain->path_count,
+                                     chain->files.cert_file, now, reason);
 }
 
 bool
