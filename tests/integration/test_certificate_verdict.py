@@ -375,7 +375,7 @@ class Trust(InitCase):
             names = ",".join(f"URI:spiffe://mpreg/federation/{name}/bridge/{name}-1" for name in order)
             self.use(host, self.signed(host, self.issuer, [f"subjectAltName={names}", LEAF[1]]) + self.texts["I"])
             said = host.ctl("peer invite eu --files-only --out ../invitation")
-            self.assertIn("the link stays down unless eu has", said)
+            self.assertIn("if the link stays down, eu must have", said)
             self.assertIn("Identity of us: spiffe://mpreg/federation/us/bridge/us-1\n", said)
 
     def test_the_identity_is_not_a_uri_of_another_federation_by_the_bridges_own_pattern(self):
@@ -385,6 +385,11 @@ class Trust(InitCase):
         said = host.ctl("peer invite eu --files-only --out ../invitation")
         self.assertIn("Identity of us: spiffe://corp/us/us-1\n", said)
         self.assertIn("several federations", said)
+        self.world.write(f"{host.name}/bridge.yaml", host.read("bridge.yaml").replace("corp/{federation}/*", "corp/federation/prod-{federation}/bridge/*"))
+        own = "spiffe://corp/federation/prod-us/bridge/us-1"
+        for other in ("URI:spiffe://corp/federation/prod-ap/bridge/ap-1", "DNS:bridges.corp.example"):
+            self.use(host, self.signed(host, self.issuer, [f"subjectAltName={other},URI:{own}", LEAF[1]]) + self.texts["I"])
+            self.assertIn(f"Identity of us: {own}\n", host.ctl("peer invite eu --files-only --out ../invitation"))
 
     def test_a_root_is_announced_alone_and_is_known_afterwards(self):
         host = self.company_bridge()

@@ -186,8 +186,8 @@ export_authority(
     }
     if (far != NULL && tls_export_is_ambiguous(&export)) {
         ctl_warn(peer->ctl,
-            "%s names several federations, so the link stays down unless %s has our own URI "
-            "as `identity` in its link's file",
+            "%s names several federations; if the link stays down, %s must have our own URI as "
+            "`identity` in its link's file",
             export.cert_file, far);
     }
     if (peer->authority != NULL) {

@@ -38,17 +38,16 @@ enum fitness {
 static enum fitness
 fitness_of(const struct tls_export *own, struct span name)
 {
-    const char *const patterns[] = { own->pattern, TLS_IDENTITY_DEFAULT };
     struct tls_identity identity;
-    for (size_t i = 0; own->federation != NULL && i < COUNT_OF(patterns); i++) {
-        if (patterns[i] != NULL &&
-            tls_identity_federation(span_from_text(patterns[i]), name, &identity) &&
-            strcmp(identity.federation, own->federation) != 0) {
-            return FITNESS_FOREIGN;
-        }
+    bool is_default = tls_identity_federation(SPAN(TLS_IDENTITY_DEFAULT), name, &identity);
+    /* If both patterns match, ours says which federation is meant. */
+    bool is_custom = own->pattern != NULL &&
+                     tls_identity_federation(span_from_text(own->pattern), name, &identity);
+    if ((is_default || is_custom) && own->federation != NULL &&
+        strcmp(identity.federation, own->federation) != 0) {
+        return FITNESS_FOREIGN;
     }
-    return tls_identity_federation(SPAN(TLS_IDENTITY_DEFAULT), name, &identity) ? FITNESS_OWN_URI
-                                                                                : FITNESS_PLAIN;
+    return is_default ? FITNESS_OWN_URI : FITNESS_PLAIN;
 }
 
 static void
