@@ -389,7 +389,7 @@ class EmergencyTest(SiblingsCase):
     def test_a_command_that_leads_back_to_this_bridge_does_not_count_for_the_sibling(self):
         us, (second,) = self.us, self.add_siblings("us-2")
         second.stop()
-        said = us.shell("mpregctl unshare eu --export math.add --yes --all --remote 'cd ../us-1 && mpregctl'", 2)
+        said = us.shell("mpregctl unshare eu --export math.add --yes --all --remote 'echo Welcome; cd ../us-1 && mpregctl'", 2)
         self.assertIn("Sibling us-2 was not reached: the command ran on another bridge", said)
         self.assertIn("Sibling us-2 cannot be asked, and may still share this", said)
 

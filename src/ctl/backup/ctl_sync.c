@@ -363,13 +363,12 @@ carry_to(const struct sync *sync, const char *sibling)
     return result;
 }
 
-/* Whether the first line of a repeated command's output lists `name` as a sibling. A bridge does not list itself. */
+/* Whether a repeated command's output lists `name` as a sibling. A bridge does not list itself. */
 static bool
 lists_as_sibling(struct span said, const char *name)
 {
-    const struct span line = span_take_until(&said, '\n');
     const struct ctl_path mark = ctl_path("Sibling %s ", name);
-    return line.size > 0 && memmem(line.data, line.size, mark.text, strlen(mark.text)) != NULL;
+    return said.size > 0 && memmem(said.data, said.size, mark.text, strlen(mark.text)) != NULL;
 }
 
 int
