@@ -328,7 +328,7 @@ class BadFiles(Case):
         world = self.world
         served = self.in_files()
         world.issue(world.root, "RSA", start=-100 * DAY, end=-DAY)
-        self.await_refused(served, "renew it (mpregctl cert renew), or get a new one from its issuer")
+        self.await_refused(served, "renew it (mpregctl cert renew; for a node, cert issue --force), or get a new one from its issuer")
         self.renew()
 
     def test_a_certificate_that_ends_soon_and_its_remedy(self):

@@ -98,6 +98,12 @@ class MixedFiles(Case):
         self.trust(world.root)
         self.await_newcomer(TRUSTING, False)
 
+    def test_doctor_does_not_wait_for_a_named_pipe(self):
+        world = self.world
+        os.mkfifo(world.path("pipe"))
+        os.replace(world.path("pipe"), world.path("trusted.pem"))
+        self.assertIn("named pipe", " ".join(world.ctl("doctor", world.programs["us-1"].config_file).stdout.split()))
+
     def test_a_damaged_revocation_list_is_not_taken_for_a_certificate(self):
         world = self.world
         lists = world.root.make_list()

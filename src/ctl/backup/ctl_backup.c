@@ -73,10 +73,11 @@ add(struct backup *backup, const char *name, const char *path, json_t *text)
         return peering_fail(backup->peer,
             "nothing was written: %s is one of the files to back up; name another one", path);
     }
+    if (done && text == NULL && !S_ISDIR(status.st_mode) && !S_ISREG(status.st_mode)) {
+        return peering_fail(backup->peer, "cannot read '%s': it is not a regular file", path);
+    }
     if (done && !S_ISDIR(status.st_mode)) {
-        errno = EINVAL;
-        text =
-            text != NULL || !S_ISREG(status.st_mode) ? text : peering_read_text(backup->peer, path);
+        text = text != NULL ? text : peering_read_text(backup->peer, path);
         done = json_object_set(backup->bundle.texts, name, text) == 0 &&
                json_object_set_new(
                    file, "size", json_integer((json_int_t)json_string_length(text))) == 0;

@@ -20,7 +20,7 @@
 bool
 ctl_fail_path(struct ctl *ctl, const char *action, const char *path)
 {
-    return ctl_refuse(ctl, "cannot %s '%s': %s", action, path, strerror(errno));
+    return ctl_refuse(ctl, "cannot %s '%s': %s", action, path, whole_file_error_text(errno));
 }
 
 bool

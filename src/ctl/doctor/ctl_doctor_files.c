@@ -26,7 +26,7 @@ static bool
 is_placeholder(const char *path)
 {
     struct buf text = ctl_buf((size_t)2 * 1024 * 1024);
-    bool found = whole_file_read(path, &text) &&
+    bool found = whole_file_read_watched(path, &text) &&
                  span_starts_with(buf_span(&text), SPAN(CTL_INIT_PLACEHOLDER));
     buf_destroy(&text);
     return found;

@@ -180,7 +180,8 @@ warn_of_end(void *owner, const struct tls_expiry *item)
                               "has a successor; ask for one"
             : item->kind == TLS_ITEM_AUTHORITY
                 ? TLS_AUTHORITY_REMEDY
-                : "renew it (mpregctl cert renew), or get a new one from its issuer; a valid one "
+                : "renew it (mpregctl cert renew; for a node, cert issue --force), or get a new "
+                  "one from its issuer; a valid one "
                   "is used as soon as it is in its file"));
 }
 

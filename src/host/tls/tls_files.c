@@ -521,7 +521,8 @@ tls_files_judge_dates(
     struct wall start = tls_files_time(X509_get0_notBefore(certificate));
     if (end.ns <= now.ns) {
         reason_set(reason,
-            "certificate %s has expired on %s; renew it (mpregctl cert renew), or get a new one "
+            "certificate %s has expired on %s; renew it (mpregctl cert renew; for a node, cert "
+            "issue --force), or get a new one "
             "from its issuer. If the authority has expired too, replace that first",
             path, tls_files_show_time(end, text));
         return false;
