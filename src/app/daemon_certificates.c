@@ -103,6 +103,8 @@ daemon_check_bridge_certificates(
     if (tls == NULL) {
         return config->tls.yaml == NULL ? code : APP_DIFFERENT;
     }
+    /* A certificate's own fault comes first, since the warnings about partners may follow from it. */
+    code = check_verdicts(program, config, tls) ? code : APP_DIFFERENT;
     for (size_t i = 0; i < config->link_count; i++) {
         const struct config_link *link = &config->links[i];
         /* A link's file that is absent stays a warning: it may be delivered later. */
@@ -116,5 +118,5 @@ daemon_check_bridge_certificates(
             (void)fprintf(stderr, "warning: %s\n", warning.text);
         }
     }
-    return check_verdicts(program, config, tls) ? code : APP_DIFFERENT;
+    return code;
 }

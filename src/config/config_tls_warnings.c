@@ -49,7 +49,7 @@ config_tls_warn_of_refusal(struct yaml_errors *errors, const char *key,
         return;
     }
     /* A certificate that is not valid yet is among the other warnings. */
-    if (!tls_peer_check(&files, log_sink_now().wall, &reason)) {
+    if (!tls_verdict_for_port(&files, log_sink_now().wall, &reason)) {
         YAML_WARN(errors, place, "%s: %s", key, reason.text);
     }
 }

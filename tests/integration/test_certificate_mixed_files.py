@@ -61,6 +61,13 @@ class MixedFiles(Case):
                 await_that(f"{owner} warns of {name}", lambda owner=owner, name=name: any(
                     f"/{name}.pem is not valid before" in json.dumps(fact) for fact in world.programs[owner].facts("config.fault")))
 
+    def test_a_reload_warns_of_an_expired_issuer_in_a_ports_file(self):
+        world = self.world
+        world.issue(Authority(world, "former", world.root, end=-DAY), files=("cluster",))
+        bridge = world.programs["us-1"]
+        bridge.popen.send_signal(signal.SIGHUP)
+        await_that("the reload warns", lambda: "CN=former has expired on" in json.dumps(bridge.facts("config.fault")))
+
     def test_a_certificate_whose_issuer_is_not_valid_yet_is_refused_in_each_place(self):
         world = self.world
         served = self.in_files()
