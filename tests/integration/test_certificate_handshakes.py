@@ -397,6 +397,8 @@ class RefusedByPeers(Case):
         world = self.world
         issuer = Authority(world, "issuer", world.root)
         other = Authority(world, "other")
+        world.root.sign("servers", ["basicConstraints=critical,CA:TRUE", "extendedKeyUsage=serverAuth"], -DAY, 400 * DAY)
+        servers = Authority(world, "servers", world.root)
         world.issue(issuer, files=("shared",))
         # Doctor asks only a seed that the running bridge does not report as missing.
         ports = world.ports | {"cluster dial": free_port()}
@@ -407,6 +409,8 @@ class RefusedByPeers(Case):
                 ("cluster", other, [here], True, "ends at CN=other"),
                 ("cluster", issuer, [here, "extendedKeyUsage=serverAuth"], True, "may not be used by a TLS client"),
                 ("admin", issuer, [here, "extendedKeyUsage=serverAuth"], True, None),
+                ("cluster", servers, [here], True, "CN=servers may not issue for"),
+                ("admin", servers, [here], True, None),
                 ("admin", other, [here], False, None),
                 ("admin", issuer, ["subjectAltName=DNS:proxy.example,IP:127.9.9.9"], True, None),
                 ("admin", issuer, ["subjectAltName=IP:127.9.9.9"], True, "is not issued for 127.0.0.1"),

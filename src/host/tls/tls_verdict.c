@@ -23,6 +23,7 @@ enum chain_result {
 struct verification {
     const struct tls_chain *chain;
     bool is_for_links;
+    int purpose; /* of a port; 0: any */
     bool checks_strength;
     struct wall now;
 };
@@ -149,7 +150,7 @@ verify(const struct verification *work, STACK_OF(X509) * known, X509 *anchor, st
                      ? verify_purpose(work, store, sent, X509_PURPOSE_SSL_CLIENT, reason)
                      : result;
     } else {
-        result = verify_purpose(work, store, sent, 0, reason);
+        result = verify_purpose(work, store, sent, work->purpose, reason);
     }
     sk_X509_free(sent); /* the certificates belong to the chain */
     sk_X509_free(issuers);
@@ -486,6 +487,29 @@ check_usage(const struct tls_chain *chain, const struct tls_verdict_use *use, st
     return can_serve && can_dial;
 }
 
+/* Check that the issuers allow the port's use. Other faults of the chain are left to tls_verdict_for_port(). */
+static bool
+check_usage_of_issuers(const struct tls_chain *chain, const struct tls_verdict_use *use,
+    const char *ca_file, struct wall now, struct reason *reason)
+{
+    const struct verification any = { .chain = chain, .now = now };
+    const struct verification server = {
+        .chain = chain, .purpose = X509_PURPOSE_SSL_SERVER, .now = now
+    };
+    const struct verification client = {
+        .chain = chain, .purpose = X509_PURPOSE_SSL_CLIENT, .now = now
+    };
+    STACK_OF(X509) *known = sk_X509_new_null();
+    if (known != NULL) {
+        add_known_file(known, ca_file, now);
+    }
+    bool is_allowed = verify_chain(&any, known, reason) == CHAIN_INVALID ||
+                      ((!use->serves || verify_chain(&server, known, reason) != CHAIN_INVALID) &&
+                          (!use->dials || verify_chain(&client, known, reason) != CHAIN_INVALID));
+    tls_files_free_certificates(known);
+    return is_allowed;
+}
+
 /* Whether `known`, the contents of `ca_file`, has an issuer of the chain only as an expired copy, which hides one that is sent. */
 static bool
 has_expired_issuer(const struct tls_chain *chain, STACK_OF(X509) * known, const char *ca_file,
@@ -614,6 +638,7 @@ tls_verdict_for_peers(const struct tls_peer_files *files, const struct tls_verdi
     };
     bool is_read = tls_chain_read(&chain, &own, now, reason);
     bool fits = is_read && check_usage(&chain, use, reason) &&
+                check_usage_of_issuers(&chain, use, files->ca_file, now, reason) &&
                 (use->address == NULL || check_address(&chain, use->address, reason)) &&
                 (!use->shares_ca_file || files->ca_file == NULL ||
                     check_root(&chain, files->ca_file, now, reason));
