@@ -105,11 +105,14 @@ class MixedFiles(Case):
         self.trust(world.root)
         self.await_newcomer(TRUSTING, False)
 
-    def test_doctor_does_not_wait_for_a_named_pipe(self):
+    def test_mpregctl_does_not_wait_for_a_named_pipe(self):
         world = self.world
         os.mkfifo(world.path("pipe"))
         os.replace(world.path("pipe"), world.path("trusted.pem"))
         self.assertIn("named pipe", " ".join(world.ctl("doctor", world.programs["us-1"].config_file).stdout.split()))
+        self.assertIn("not a regular file", world.ctl("backup", world.path("saved"), "--config", world.programs["us-1"].config_file).stderr)
+        os.replace(world.path("trusted.pem"), world.path("admin.pem"))
+        self.assertIn("named pipe", world.ctl("status", "--config", world.programs["us-1"].config_file).stderr)
 
     def test_a_damaged_revocation_list_is_not_taken_for_a_certificate(self):
         world = self.world

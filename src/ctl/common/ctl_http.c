@@ -236,7 +236,17 @@ set_pem(CURL *curl, struct ask *ask, const char *cert_file, const char *key_file
     buf_destroy(&pem);
 }
 
-static void
+/* Whether curl could wait for good: it would open a pipe that set_pem() has failed to read. */
+static bool
+is_failed_pipe(const struct ask *ask, const char *path)
+{
+    struct stat status;
+    return path != NULL && strstr(ask->file_error.text, path) != NULL && stat(path, &status) == 0 &&
+           S_ISFIFO(status.st_mode);
+}
+
+/* CURLE_OK, or the error for a file that curl must not open. */
+static CURLcode
 set_tls(CURL *curl, struct ask *ask)
 {
     const struct ctl *ctl = ask->ctl;
@@ -247,11 +257,16 @@ set_tls(CURL *curl, struct ask *ask)
         (void)curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, ctl->admin_is_pinned ? 0L : 2L);
         set_pem(curl, ask, ca_file, NULL);
     }
+    if (is_failed_pipe(ask, ca_file)) {
+        return CURLE_SSL_CACERT_BADFILE;
+    }
     (void)curl_easy_setopt(curl, CURLOPT_SSLCERT, cert_file);
     (void)curl_easy_setopt(curl, CURLOPT_SSLKEY, key_file);
     if (cert_file != NULL) {
         set_pem(curl, ask, cert_file, key_file != NULL ? key_file : cert_file);
     }
+    return is_failed_pipe(ask, cert_file) || is_failed_pipe(ask, key_file) ? CURLE_SSL_CERTPROBLEM
+                                                                           : CURLE_OK;
 }
 
 static CURLcode
@@ -275,8 +290,10 @@ perform(struct ask *ask)
     (void)curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_body);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEDATA, ask);
     (void)curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, on_header);
-    set_tls(curl, ask);
-    CURLcode code = curl_easy_perform(curl);
+    CURLcode code = set_tls(curl, ask);
+    if (code == CURLE_OK || strncasecmp(ask->url, "https:", strlen("https:")) != 0) {
+        code = curl_easy_perform(curl);
+    }
     if (code == CURLE_OK) {
         (void)curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &ask->status);
     }
