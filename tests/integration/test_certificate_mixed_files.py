@@ -78,6 +78,14 @@ class MixedFiles(Case):
         for name in ("cluster", "admin"):
             self.assertIn(f"/{name}.pem is not valid before", " ".join(world.ask("us-1", "cert", "show")["warnings"]))
 
+    def test_a_port_takes_a_file_with_a_future_version_of_the_root(self):
+        world = self.world
+        self.other.sign("crossed", ["basicConstraints=critical,CA:TRUE"], DAY, 400 * DAY, subject="/CN=ca", key="ca.key")
+        issuer = Authority(world, "issuer", world.root)
+        issuer.sign("next", ["subjectAltName=IP:127.0.0.1"], -60, 77 * DAY, key="cluster.key")
+        world.root.replace("cluster.pem", world.read("next.pem") + world.read("crossed.pem"))
+        world.programs["us-1"].await_fact("certificate.renewed", use="cluster", days_left="76")
+
     def test_a_reload_and_cert_show_warn_of_a_skipped_part_in_each_file(self):
         world = self.world
         for name in (*FILES, "trusted"):

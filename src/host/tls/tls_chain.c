@@ -414,19 +414,17 @@ tls_chain_check_for_links(const struct tls_chain *chain, struct wall now, struct
 }
 
 bool
-tls_chain_have_begun(
-    STACK_OF(X509) * list, int count, const char *cert_file, struct wall now, struct reason *reason)
+tls_chain_check_issuer_start(
+    X509 *issuer, const char *cert_file, struct wall now, struct reason *reason)
 {
-    for (int i = 0; i < count; i++) {
-        X509 *issuer = sk_X509_value(list, i);
-        if (validity_of(issuer, now) == VALID_LATER && X509_self_signed(issuer, 0) != 1) {
-            struct reason which;
-            reason_set(&which, "of the authority %s in %s",
-                tls_list_name(X509_get_subject_name(issuer)).text, cert_file);
-            return tls_files_judge_dates(issuer, which.text, now, reason);
-        }
+    struct reason which;
+    if (issuer == NULL || validity_of(issuer, now) != VALID_LATER ||
+        X509_self_signed(issuer, 0) == 1) {
+        return true;
     }
-    return true;
+    reason_set(&which, "of the authority %s in %s",
+        tls_list_name(X509_get_subject_name(issuer)).text, cert_file);
+    return tls_files_judge_dates(issuer, which.text, now, reason);
 }
 
 STACK_OF(X509) * tls_chain_issuers_to_send(const struct tls_chain *chain, int count)

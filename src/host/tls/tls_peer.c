@@ -151,7 +151,7 @@ tls_peer_is_valid(SSL_CTX *context, const char *cert_file, struct wall now, stru
     (void)SSL_CTX_get0_chain_certs(context, &sent);
     return own == NULL ||
            (tls_files_judge_dates(own, cert_file, now, reason) &&
-               tls_chain_have_begun(sent, sk_X509_num(sent), cert_file, now, reason));
+               tls_chain_check_issuer_start(sk_X509_value(sent, 0), cert_file, now, reason));
 }
 
 bool

@@ -44,7 +44,7 @@ MUST_CHECK struct ssl_ctx_st *tls_peer_context_create(
 MUST_CHECK struct ssl_ctx_st *tls_peer_context_renew(struct ssl_ctx_st *previous,
     const struct tls_peer_files *files, struct wall now, struct reason *fault);
 
-/* Whether the own certificate is valid at `now`, and its issuers have begun. false: *reason names `cert_file`. */
+/* Whether the own certificate is valid at `now`, and its direct issuer has begun. false: *reason names `cert_file`. */
 MUST_CHECK bool tls_peer_is_valid(
     struct ssl_ctx_st *context, const char *cert_file, struct wall now, struct reason *reason);
 

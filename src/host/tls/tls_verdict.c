@@ -621,8 +621,10 @@ check_start(const struct tls_chain *chain, struct wall now, struct reason *reaso
             "clock",
             chain->files.cert_file, tls_files_show_time(start, text));
     }
-    return start.ns <= now.ns && tls_chain_have_begun(chain->certificates, chain->path_count,
-                                     chain->files.cert_file, now, reason);
+    return start.ns <= now.ns &&
+           tls_chain_check_issuer_start(
+               chain->path_count > 1 ? sk_X509_value(chain->certificates, 1) : NULL,
+               chain->files.cert_file, now, reason);
 }
 
 bool
