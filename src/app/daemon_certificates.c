@@ -110,7 +110,7 @@ daemon_check_bridge_certificates(
         /* A link's file that is absent stays a warning: it may be delivered later. */
         if (!tls_context_link_has_certificate(tls, span_from_text(link->name)) &&
             access(link->cert_file, R_OK) == 0 && access(link->key_file, R_OK) == 0) {
-            complain_of_link(program, link, "see the warning above");
+            complain_of_link(program, link, "see the warning about that link");
             code = APP_DIFFERENT;
         }
         struct reason warning;

@@ -387,8 +387,9 @@ class Trust(InitCase):
         self.assertIn("several federations", said)
         self.world.write(f"{host.name}/bridge.yaml", host.read("bridge.yaml").replace("corp/{federation}/*", "corp/federation/prod-{federation}/bridge/*"))
         own = "spiffe://corp/federation/prod-us/bridge/us-1"
-        for other in ("URI:spiffe://corp/federation/prod-ap/bridge/ap-1", "DNS:bridges.corp.example"):
-            self.use(host, self.signed(host, self.issuer, [f"subjectAltName={other},URI:{own}", LEAF[1]]) + self.texts["I"])
+        for names in (f"URI:spiffe://corp/federation/prod-ap/bridge/ap-1,URI:{own}", f"DNS:bridges.corp.example,URI:{own}",
+                      f"URI:{own},URI:spiffe://corp/federation/us/bridge/old"):
+            self.use(host, self.signed(host, self.issuer, [f"subjectAltName={names}", LEAF[1]]) + self.texts["I"])
             self.assertIn(f"Identity of us: {own}\n", host.ctl("peer invite eu --files-only --out ../invitation"))
 
     def test_a_root_is_announced_alone_and_is_known_afterwards(self):

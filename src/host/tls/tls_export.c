@@ -32,6 +32,7 @@ enum fitness {
     FITNESS_NONE = 0,
     FITNESS_FOREIGN, /* it names another federation, whose certificates have it too */
     FITNESS_PLAIN,
+    FITNESS_DEFAULT_URI, /* of the default pattern, which is not ours */
     FITNESS_OWN_URI,
 };
 
@@ -47,7 +48,7 @@ fitness_of(const struct tls_export *own, struct span name)
         strcmp(identity.federation, own->federation) != 0) {
         return FITNESS_FOREIGN;
     }
-    return is_default ? FITNESS_OWN_URI : FITNESS_PLAIN;
+    return !is_default ? FITNESS_PLAIN : is_custom ? FITNESS_OWN_URI : FITNESS_DEFAULT_URI;
 }
 
 static void
@@ -64,7 +65,7 @@ choose_name(const struct tls_export *own, const X509 *certificate, struct reason
         struct span text =
             span_from(ASN1_STRING_get0_data(name->d.ia5), (size_t)ASN1_STRING_length(name->d.ia5));
         enum fitness fitness = fitness_of(own, text);
-        if (fitness > best || fitness == FITNESS_OWN_URI) {
+        if (fitness > best || (fitness == best && fitness > FITNESS_PLAIN)) {
             best = fitness;
             reason_set(chosen, "%.*s", SPAN_ARGS(text));
         }
