@@ -120,6 +120,9 @@ class Verdict(InitCase):
                           *(word for one in ("md:sha256", "mgf1_md:sha256", "saltlen:64") for word in ("-pkeyopt", f"rsa_pss_keygen_{one}")))
         self.use(host, self.signed(host, self.issuer, LEAF) + self.texts["I"])
         self.assertIn("cannot sign a TLS 1.3 handshake", self.check(host, 2))
+        self.root.openssl("genpkey", "-algorithm", "RSA-PSS", "-out", host.path("us-1.key"), "-pkeyopt", "rsa_pss_keygen_md:sha224")
+        self.use(host, self.signed(host, self.issuer, LEAF) + self.texts["I"])
+        self.assertIn("restricted to a digest below SHA-256", self.check(host, 2))
 
     def test_an_expired_root_is_named(self):
         host = self.company_bridge()

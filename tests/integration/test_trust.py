@@ -231,8 +231,9 @@ class TrustOverTime(PartnersCase):
             issuer.issue("eu-1")
             for text in (root.text() + issuer.text(), future.text()):
                 root.replace("own.pem", text)
-                self.reload(hub)
+                said = self.reload(hub)
                 self.assertEqual(isinstance(tls_peer.dial(self.world, self.port, "eu-1"), OSError), name != "valid", name)
+            self.assertRegex(said, "own.pem is not valid before .* still trusts its earlier authorities")
 
     def test_a_link_closes_at_the_end_of_an_issuer_that_is_trusted_without_its_root(self):
         hub, use_copies = self.trust_issuer_alone()

@@ -254,8 +254,10 @@ report(struct runtime_keeper *keeper, enum runtime_certificate_use use, bool ren
     if (fault != NULL) {
         LOG_WARN(reminder.log, "certificate.refused",
             LOG_TEXT("use", runtime_certificate_use_name(use)), LOG_TEXT("reason", fault),
-            LOG_TEXT("advice", "the last good contents of that file, if any, stay in use, except "
-                               "as the authorities of a link with its own crl_file"));
+            LOG_TEXT("advice", use == RUNTIME_CERTIFICATE_LINKS
+                                   ? "the last good contents of that file, if any, stay in use, "
+                                     "except as the authorities of a link with its own crl_file"
+                                   : "the last good contents of that file, if any, stay in use"));
     }
     if (renewed) {
         runtime_list_expiries(keeper->runtime, use, tell_of_renewal, &reminder);

@@ -377,6 +377,25 @@ warn_of_lists(struct tls_bundle *bundle, const char *crl_file, struct wall now)
     ERR_clear_error();
 }
 
+/* Unless there is a `warning`, set it if no authority has begun. tls_bundle_inherit() then keeps the earlier ones trusted. */
+static void
+warn_of_start(struct tls_bundle *bundle, const char *ca_file, struct wall now)
+{
+    char text[32];
+    struct wall first = { .ns = INT64_MAX };
+    for (int i = 0; i < sk_X509_num(bundle->authorities); i++) {
+        struct wall start =
+            tls_files_time(X509_get0_notBefore(sk_X509_value(bundle->authorities, i)));
+        first = start.ns < first.ns ? start : first;
+    }
+    if (bundle->warning.text[0] == '\0' && first.ns > now.ns) {
+        reason_set(&bundle->warning,
+            "authority file %s is not valid before %s; until then a running bridge still trusts "
+            "its earlier authorities, if any, but none after a restart",
+            ca_file, tls_files_show_time(first, text));
+    }
+}
+
 /* Add to `warning` if a part of the file has not been read. */
 static void
 warn_of_format(struct tls_bundle *bundle, const char *ca_file)
@@ -441,6 +460,7 @@ tls_bundle_read(const char *ca_file, const char *crl_file, struct wall now)
         build_store(bundle);
         warn_of_lists(bundle, crl_file, now);
         if (ca_file != NULL) {
+            warn_of_start(bundle, ca_file, now);
             warn_of_format(bundle, ca_file);
         }
     }

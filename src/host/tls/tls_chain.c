@@ -375,6 +375,13 @@ tls_chain_check_leaf(const struct tls_chain *chain, struct reason *reason)
         reason_set(reason,
             "certificate %s has an extension twice, or one that cannot be read; issue it anew",
             path);
+    } else if (error == SSL_R_NO_SUITABLE_SIGNATURE_ALGORITHM &&
+               EVP_PKEY_is_a(key, "RSA-PSS") == 1) {
+        reason_set(reason,
+            "certificate %s has an RSA-PSS key that is restricted to a digest below SHA-256, or "
+            "that the OpenSSL configuration of this host forbids (SignatureAlgorithms); use "
+            "another key",
+            path);
     } else if (error == SSL_R_NO_SUITABLE_SIGNATURE_ALGORITHM) {
         reason_set(reason,
             "certificate %s has a key of the type %s, which the OpenSSL configuration of this host "

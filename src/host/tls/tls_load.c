@@ -309,7 +309,7 @@ find_shared_identity(struct tls_context *context)
                 have_common_authority(
                     tls_bundle_of(context, other), tls_bundle_of(context, link), true)) {
                 reason_set(&context->mixed_trust,
-                    "federations %s and %s have the same identity and an authority in common: one "
+                    "federations %s and %s have the same identity and related authorities: one "
                     "could act as the other, so give them different identities",
                     other->settings->federation, link->settings->federation);
                 return true;
