@@ -119,6 +119,8 @@ class MixedFiles(Case):
         os.replace(world.path("pipe"), world.path("trusted.pem"))
         self.assertIn("named pipe", " ".join(world.ctl("doctor", world.programs["us-1"].config_file).stdout.split()))
         self.assertIn("not a regular file", world.ctl("backup", world.path("saved"), "--config", world.programs["us-1"].config_file).stderr)
+        self.assertEqual(world.ctl("status", "--config", world.programs["us-1"].config_file, "--admin-cert", world.write("odd.pem", "odd"),
+                                   "--admin-key", world.path("trusted.pem")).returncode, 1)
         os.replace(world.path("trusted.pem"), world.path("admin.pem"))
         self.assertIn("named pipe", world.ctl("status", "--config", world.programs["us-1"].config_file).stderr)
 

@@ -11,9 +11,6 @@
 #include <string.h>
 #include <time.h>
 
-#include <curl/curl.h>
-#include <sys/stat.h>
-
 #include "admin/common/admin_json.h"
 #include "base/reason.h"
 #include "base/redact.h"
@@ -22,7 +19,9 @@
 #include "ctl/common/ctl_tree.h"
 #include "host/http/http_curl.h"
 #include "host/loop/runtime.h"
+#include "host/system/whole_file.h"
 #include "host/tls/tls_export.h"
+#include <curl/curl.h>
 
 /* A program rereads a changed certificate after a second, and later on a busy host. */
 #define REREAD_SECONDS_MAX 4
@@ -214,13 +213,14 @@ add_headers(const struct ask *ask, struct curl_slist **headers)
 
 /*
  * Give curl a file as the daemons read it. Where that fails, curl reads the path itself: it knows more formats, and some builds
- * take no blobs.
+ * take no blobs. false: curl must not try that, since one of the files is a pipe.
  */
-static void
+static bool
 set_pem(CURL *curl, struct ask *ask, const char *cert_file, const char *key_file)
 {
     struct buf pem = ctl_buf(PEM_SIZE_MAX);
-    if (tls_export_file(cert_file, key_file, &pem, &ask->file_error)) {
+    bool is_read = tls_export_file(cert_file, key_file, &pem, &ask->file_error);
+    if (is_read) {
         struct curl_blob blob = { .data = pem.data, .len = pem.size, .flags = CURL_BLOB_COPY };
         if (key_file == NULL) {
 #if CURL_AT_LEAST_VERSION(7, 77, 0)
@@ -234,15 +234,7 @@ set_pem(CURL *curl, struct ask *ask, const char *cert_file, const char *key_file
         explicit_bzero(pem.data, pem.size);
     }
     buf_destroy(&pem);
-}
-
-/* Whether curl could wait for good: it would open a pipe that set_pem() has failed to read. */
-static bool
-is_failed_pipe(const struct ask *ask, const char *path)
-{
-    struct stat status;
-    return path != NULL && strstr(ask->file_error.text, path) != NULL && stat(path, &status) == 0 &&
-           S_ISFIFO(status.st_mode);
+    return is_read || (!whole_file_is_pipe(cert_file) && !whole_file_is_pipe(key_file));
 }
 
 /* CURLE_OK, or the error for a file that curl must not open. */
@@ -255,18 +247,16 @@ set_tls(CURL *curl, struct ask *ask)
     const char *key_file = ctl_setting(ctl->admin_key, "MPREG_ADMIN_KEY");
     if (ca_file != NULL) {
         (void)curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, ctl->admin_is_pinned ? 0L : 2L);
-        set_pem(curl, ask, ca_file, NULL);
-    }
-    if (is_failed_pipe(ask, ca_file)) {
-        return CURLE_SSL_CACERT_BADFILE;
+        if (!set_pem(curl, ask, ca_file, NULL)) {
+            return CURLE_SSL_CACERT_BADFILE;
+        }
     }
     (void)curl_easy_setopt(curl, CURLOPT_SSLCERT, cert_file);
     (void)curl_easy_setopt(curl, CURLOPT_SSLKEY, key_file);
-    if (cert_file != NULL) {
-        set_pem(curl, ask, cert_file, key_file != NULL ? key_file : cert_file);
-    }
-    return is_failed_pipe(ask, cert_file) || is_failed_pipe(ask, key_file) ? CURLE_SSL_CERTPROBLEM
-                                                                           : CURLE_OK;
+    return cert_file == NULL ||
+                   set_pem(curl, ask, cert_file, key_file != NULL ? key_file : cert_file)
+               ? CURLE_OK
+               : CURLE_SSL_CERTPROBLEM;
 }
 
 static CURLcode

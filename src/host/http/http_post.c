@@ -3,10 +3,13 @@
 #include "host/http/http_post.h"
 
 #include <stdio.h>
+#include <string.h>
+#include <strings.h>
 
 #include <curl/curl.h>
 
 #include "host/http/http_curl.h"
+#include "host/system/whole_file.h"
 
 #define CONTENT_TYPE_SIZE_MAX 128
 
@@ -94,6 +97,11 @@ judge(CURL *curl, const char *failure, struct reason *reason)
 bool
 http_post(const struct http_post *post, struct reason *reason)
 {
+    if (whole_file_is_pipe(post->ca_file) &&
+        strncasecmp(post->url, "https:", strlen("https:")) == 0) {
+        reason_set(reason, "authority file %s must not be a pipe", post->ca_file);
+        return false;
+    }
     CURL *curl = http_curl_create(post->ca_file);
     struct curl_slist *headers = make_headers(post);
     char detail[CURL_ERROR_SIZE] = "";

@@ -58,6 +58,13 @@ whole_file_read(const char *path, struct buf *into)
     return done;
 }
 
+bool
+whole_file_is_pipe(const char *path)
+{
+    struct stat status;
+    return path != NULL && stat(path, &status) == 0 && S_ISFIFO(status.st_mode);
+}
+
 static int64_t
 monotonic_ms(void)
 {
@@ -69,10 +76,9 @@ monotonic_ms(void)
 bool
 whole_file_read_watched(const char *path, struct buf *into)
 {
-    struct stat status;
     char real[PATH_MAX];
     /* The pipe behind /dev/stdin has no real path, and has its writer already. */
-    if (stat(path, &status) != 0 || !S_ISFIFO(status.st_mode) || realpath(path, real) == NULL) {
+    if (!whole_file_is_pipe(path) || realpath(path, real) == NULL) {
         return whole_file_read(path, into);
     }
     struct pollfd pipe = { .fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC), .events = POLLIN };

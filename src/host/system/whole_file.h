@@ -17,6 +17,9 @@ MUST_CHECK bool whole_file_read_watched(const char *path, struct buf *into);
 /* As strerror(), for the errno of whole_file_read_watched(). */
 const char *whole_file_error_text(int error);
 
+/* Whether `path`, which may be NULL, leads to a pipe. A library that opens one can wait for good. */
+bool whole_file_is_pipe(const char *path);
+
 /* Whether both paths lead to one existing file. Either may be NULL. */
 bool whole_file_is_same(const char *a, const char *b);
 

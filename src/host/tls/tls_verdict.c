@@ -5,12 +5,12 @@
 #include <limits.h>
 #include <stdio.h>
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <openssl/core_names.h>
 #include <openssl/err.h>
 
+#include "host/system/whole_file.h"
 #include "host/tls/tls_cause.h"
 #include "host/tls/tls_state.h"
 
@@ -674,9 +674,7 @@ has_all(STACK_OF(X509) * stored, STACK_OF(X509) * list)
 bool
 tls_verdict_for_webhook(const char *ca_file, struct reason *reason)
 {
-    struct stat status;
-    /* OpenSSL would wait for a pipe's writer. */
-    if (stat(ca_file, &status) == 0 && S_ISFIFO(status.st_mode)) {
+    if (whole_file_is_pipe(ca_file)) {
         reason_set(reason, "authority file %s must not be a pipe", ca_file);
         return false;
     }
