@@ -233,7 +233,9 @@ class TrustOverTime(PartnersCase):
                 root.replace("own.pem", text)
                 said = self.reload(hub)
                 self.assertEqual(isinstance(tls_peer.dial(self.world, self.port, "eu-1"), OSError), name != "valid", name)
-            self.assertRegex(said, "own.pem is not valid before .* still trusts its earlier authorities")
+            self.assertRegex(said, "own.pem has no valid authority before .* may trust that file's earlier ones")
+        future.replace("own.pem", Authority(self.world, "expired").text() + future.text())
+        self.assertIn("own.pem has no valid authority before", self.reload(hub))
 
     def test_a_link_closes_at_the_end_of_an_issuer_that_is_trusted_without_its_root(self):
         hub, use_copies = self.trust_issuer_alone()

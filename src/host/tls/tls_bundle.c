@@ -377,22 +377,25 @@ warn_of_lists(struct tls_bundle *bundle, const char *crl_file, struct wall now)
     ERR_clear_error();
 }
 
-/* Unless there is a `warning`, set it if no authority has begun. tls_bundle_inherit() then keeps the earlier ones trusted. */
+/* Begin `warning` with a note if no authority is valid, and one begins later. tls_bundle_inherit() may then keep the earlier ones trusted. */
 static void
 warn_of_start(struct tls_bundle *bundle, const char *ca_file, struct wall now)
 {
     char text[32];
     struct wall first = { .ns = INT64_MAX };
     for (int i = 0; i < sk_X509_num(bundle->authorities); i++) {
-        struct wall start =
-            tls_files_time(X509_get0_notBefore(sk_X509_value(bundle->authorities, i)));
-        first = start.ns < first.ns ? start : first;
+        const X509 *authority = sk_X509_value(bundle->authorities, i);
+        struct wall start = tls_files_time(X509_get0_notBefore(authority));
+        first = start.ns < first.ns && !tls_chain_has_expired(authority, now) ? start : first;
     }
-    if (bundle->warning.text[0] == '\0' && first.ns > now.ns) {
+    /* A caller that ignores dates passes the time 0. */
+    if (now.ns > 0 && first.ns > now.ns && first.ns != INT64_MAX) {
+        const struct reason others = bundle->warning;
         reason_set(&bundle->warning,
-            "authority file %s is not valid before %s; until then a running bridge still trusts "
-            "its earlier authorities, if any, but none after a restart",
-            ca_file, tls_files_show_time(first, text));
+            "authority file %s has no valid authority before %s; until then a running bridge may "
+            "trust that file's earlier ones, but not after a restart%s%s",
+            ca_file, tls_files_show_time(first, text), others.text[0] == '\0' ? "" : "; ",
+            others.text);
     }
 }
 
@@ -469,7 +472,7 @@ tls_bundle_read(const char *ca_file, const char *crl_file, struct wall now)
 
 struct tls_bundle *
 tls_bundle_join(const struct tls_bundle *authorities, const struct tls_bundle *lists,
-    const char *crl_file, struct wall now)
+    const char *ca_file, const char *crl_file, struct wall now)
 {
     struct tls_bundle *bundle = OPENSSL_zalloc(sizeof(*bundle));
     if (bundle == NULL) {
@@ -486,6 +489,7 @@ tls_bundle_join(const struct tls_bundle *authorities, const struct tls_bundle *l
         (void)summarize_all(bundle, now);
         build_store(bundle);
         warn_of_lists(bundle, crl_file, now);
+        warn_of_start(bundle, ca_file, now);
     }
     if (bundle->store == NULL) {
         tls_bundle_unref(bundle);

@@ -48,9 +48,9 @@ struct tls_bundle {
 MUST_CHECK struct tls_bundle *tls_bundle_read(
     const char *ca_file, const char *crl_file, struct wall now);
 
-/* A bundle with the authorities of one and the lists of another, which came from `crl_file`. Both have a store. NULL: no memory. */
+/* A bundle with the authorities of one and the lists of another, which came from these files. Both have a store. NULL: no memory. */
 MUST_CHECK struct tls_bundle *tls_bundle_join(const struct tls_bundle *authorities,
-    const struct tls_bundle *lists, const char *crl_file, struct wall now);
+    const struct tls_bundle *lists, const char *ca_file, const char *crl_file, struct wall now);
 
 struct tls_bundle *tls_bundle_ref(struct tls_bundle *bundle);
 /* NULL is allowed. */

@@ -540,7 +540,8 @@ keep_last_good(struct tls_context *context, struct tls_bundle *before)
     bool has_lists =
         lists->store != NULL && lists->last.of[TLS_ITEM_REVOCATIONS].end.ns > context->read_at.ns;
     struct tls_bundle *joined = tls_bundle_join(authorities->store != NULL ? authorities : before,
-        has_lists ? lists : before, context->settings.crl_file, context->read_at);
+        has_lists ? lists : before, context->settings.ca_file, context->settings.crl_file,
+        context->read_at);
     if (joined == NULL) {
         return tls_bundle_ref(before);
     }
