@@ -85,6 +85,7 @@ class MixedFiles(Case):
         issuer.sign("next", ["subjectAltName=IP:127.0.0.1"], -60, 77 * DAY, key="cluster.key")
         world.root.replace("cluster.pem", world.read("next.pem") + world.read("crossed.pem"))
         world.programs["us-1"].await_fact("certificate.renewed", use="cluster", days_left="76")
+        self.assertIn("clients that need it refuse", " ".join(world.ask("us-1", "cert", "show")["warnings"]))
 
     def test_a_reload_and_cert_show_warn_of_a_skipped_part_in_each_file(self):
         world = self.world

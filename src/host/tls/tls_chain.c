@@ -8,7 +8,6 @@
 #include <openssl/objects.h>
 
 #include "host/tls/tls_issue.h"
-#include "host/tls/tls_list.h"
 
 /* Anyone can send a chain, and the work of tls_chain_order_for() grows with the cube of its length. */
 #define ORDERED_COUNT_MAX (3 * TLS_CHAIN_DEPTH_MAX)
@@ -418,20 +417,6 @@ tls_chain_check_for_links(const struct tls_chain *chain, struct wall now, struct
         return false;
     }
     return true;
-}
-
-bool
-tls_chain_check_issuer_start(
-    X509 *issuer, const char *cert_file, struct wall now, struct reason *reason)
-{
-    struct reason which;
-    if (issuer == NULL || validity_of(issuer, now) != VALID_LATER ||
-        X509_self_signed(issuer, 0) == 1) {
-        return true;
-    }
-    reason_set(&which, "of the authority %s in %s",
-        tls_list_name(X509_get_subject_name(issuer)).text, cert_file);
-    return tls_files_judge_dates(issuer, which.text, now, reason);
 }
 
 STACK_OF(X509) * tls_chain_issuers_to_send(const struct tls_chain *chain, int count)

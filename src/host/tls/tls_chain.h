@@ -79,8 +79,4 @@ bool tls_chain_is_valid_in(X509 *authority, STACK_OF(X509) * list, struct wall n
  */
 MUST_CHECK STACK_OF(X509) * tls_chain_order_for(STACK_OF(X509) * sent, STACK_OF(X509) * trusted);
 
-/* Whether a leaf's direct issuer has begun. NULL passes, and so does a root, since a peer uses its own copy. */
-MUST_CHECK bool tls_chain_check_issuer_start(
-    X509 *issuer, const char *cert_file, struct wall now, struct reason *reason);
-
 #endif

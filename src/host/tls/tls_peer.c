@@ -12,6 +12,7 @@
 #include <openssl/x509v3.h>
 
 #include "host/tls/tls_chain.h"
+#include "host/tls/tls_list.h"
 
 static bool
 use_certificate(SSL_CTX *context, const struct tls_peer_files *files, struct reason *reason)
@@ -143,15 +144,28 @@ tls_peer_context_ref(SSL_CTX *context)
     return context;
 }
 
+/* Whether a leaf's direct issuer has begun. NULL passes, and so does a root, since a peer uses its own copy. */
+static bool
+check_issuer_start(X509 *issuer, const char *cert_file, struct wall now, struct reason *reason)
+{
+    struct reason which;
+    if (issuer == NULL || tls_files_time(X509_get0_notBefore(issuer)).ns <= now.ns ||
+        X509_self_signed(issuer, 0) == 1) {
+        return true;
+    }
+    reason_set(&which, "of the authority %s in %s",
+        tls_list_name(X509_get_subject_name(issuer)).text, cert_file);
+    return tls_files_judge_dates(issuer, which.text, now, reason);
+}
+
 bool
 tls_peer_is_valid(SSL_CTX *context, const char *cert_file, struct wall now, struct reason *reason)
 {
     const X509 *own = SSL_CTX_get0_certificate(context);
     STACK_OF(X509) *sent = NULL;
     (void)SSL_CTX_get0_chain_certs(context, &sent);
-    return own == NULL ||
-           (tls_files_judge_dates(own, cert_file, now, reason) &&
-               tls_chain_check_issuer_start(sk_X509_value(sent, 0), cert_file, now, reason));
+    return own == NULL || (tls_files_judge_dates(own, cert_file, now, reason) &&
+                              check_issuer_start(sk_X509_value(sent, 0), cert_file, now, reason));
 }
 
 bool

@@ -580,7 +580,8 @@ check_issuer_is_sent(
     }
     STACK_OF(X509) *others = tls_files_read_certificates(other_file, "certificate", reason);
     X509 *issuer = tls_chain_find_issuer(chain->leaf, others, now);
-    bool is_missing = issuer != NULL && X509_self_signed(issuer, 0) != 1;
+    bool is_missing = issuer != NULL && X509_self_signed(issuer, 0) != 1 &&
+                      tls_files_time(X509_get0_notBefore(issuer)).ns <= now.ns;
     if (is_missing) {
         reason_set(reason,
             "certificate %s lacks its issuing authority %s, so clients that trust only the root "
@@ -621,10 +622,27 @@ check_start(const struct tls_chain *chain, struct wall now, struct reason *reaso
             "clock",
             chain->files.cert_file, tls_files_show_time(start, text));
     }
-    return start.ns <= now.ns &&
-           tls_chain_check_issuer_start(
-               chain->path_count > 1 ? sk_X509_value(chain->certificates, 1) : NULL,
-               chain->files.cert_file, now, reason);
+    return start.ns <= now.ns;
+}
+
+/* A port refuses only a direct issuer that has not begun. A higher one may be a cross-signed root that no client needs. */
+static bool
+check_start_of_issuers(const struct tls_chain *chain, struct wall now, struct reason *reason)
+{
+    char text[32];
+    for (int i = 1; i < chain->path_count; i++) {
+        X509 *issuer = sk_X509_value(chain->certificates, i);
+        struct wall start = tls_files_time(X509_get0_notBefore(issuer));
+        if (start.ns > now.ns && X509_self_signed(issuer, 0) != 1) {
+            reason_set(reason,
+                "the authority %s in %s is not valid before %s; clients that need it refuse the "
+                "file until then",
+                tls_list_name(X509_get_subject_name(issuer)).text, chain->files.cert_file,
+                tls_files_show_time(start, text));
+            return false;
+        }
+    }
+    return true;
 }
 
 bool
@@ -640,7 +658,8 @@ tls_verdict_for_peers(const struct tls_peer_files *files, const struct tls_verdi
     };
     bool is_read = tls_chain_read(&chain, &own, now, reason);
     bool fits = is_read && check_usage(&chain, use, reason) &&
-                check_usage_of_issuers(&chain, use, files->ca_file, now, reason) &&
+                check_usage_of_issuers(
+                    &chain, use, use->shares_ca_file ? files->ca_file : NULL, now, reason) &&
                 (use->address == NULL || check_address(&chain, use->address, reason)) &&
                 (!use->shares_ca_file || files->ca_file == NULL ||
                     check_root(&chain, files->ca_file, now, reason));
@@ -648,7 +667,8 @@ tls_verdict_for_peers(const struct tls_peer_files *files, const struct tls_verdi
         fits = check_issuer_is_sent(&chain, use->other_files[i], now, reason);
     }
     struct reason early;
-    if (is_read && !check_start(&chain, now, &early)) {
+    if (is_read &&
+        (!check_start(&chain, now, &early) || !check_start_of_issuers(&chain, now, &early))) {
         reason_add(&early, "%s%s", fits ? "" : "; also, ", fits ? "" : reason->text);
         *reason = early;
         fits = false;
