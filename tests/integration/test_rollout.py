@@ -107,6 +107,7 @@ class Rollout(PartnersCase):
         self.ca["us"].issue("us-1")
         self.reload(hub)
         hub.await_fact("link.moving", link="^ap$")
+        hub.await_fact("link.down", link="^ap$", reason="check that new connections get through")
 
     def check_alert_about_the_refusal(self, bridge, link):
         def alerted():

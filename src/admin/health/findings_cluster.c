@@ -493,7 +493,8 @@ check_sibling(struct admin_bridge *admin, const struct admin_sibling *sibling)
     const char *error = admin_get_text(entry, "error");
     struct reason cause;
     struct reason remedy = {
-        "compare bridge.federation of both bridges. If it differs, give it no authority: correct "
+        "run mpreg-bridge --check on both bridges, and compare bridge.federation. If it differs, "
+        "give it no authority: correct "
         "that name, or the cluster of one bridge. "
         "If it is the same, give it the present authority: "
         "docs/tasks/second-bridge.md#keep-them-alike; "

@@ -104,7 +104,8 @@ look_at_seed(struct doctor *doctor, const struct value_url *seed)
                              "certificates, below"
                            : "start that node, or correct `cluster.seeds` and `cluster.tls`: "
                              "docs/tasks/seeds.md",
-            "nobody answers at the seed %s:%s", seed->text, after_url);
+            "%s the seed %s:%s", seed->secure ? "cannot ask" : "nobody answers at", seed->text,
+            after_url);
     } else if (cluster_id[0] != '\0' &&
                strcmp(cluster_id, doctor->config->cluster.cluster_id) != 0) {
         struct reason help;
