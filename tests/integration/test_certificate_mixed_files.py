@@ -76,7 +76,7 @@ class MixedFiles(Case):
             self.await_refusal(FILES[name][0], f"/{name}.pem is not valid before")
         self.await_served(served)
         for name in ("cluster", "admin"):
-            self.assertIn(f"/{name}.pem is not valid before", " ".join(world.ask("us-1", "cert", "show")["warnings"]))
+            self.assertRegex("\n".join(world.ask("us-1", "cert", "show")["warnings"]), f"/{name}.pem is not valid before .* do not restart")
 
     def test_a_port_takes_a_file_with_a_future_version_of_the_root(self):
         world = self.world

@@ -235,7 +235,8 @@ class TrustOverTime(PartnersCase):
                 self.assertEqual(isinstance(tls_peer.dial(self.world, self.port, "eu-1"), OSError), name != "valid", name)
             self.assertRegex(said, "own.pem has no valid authority before .* may trust that file's earlier ones")
         future.replace("own.pem", Authority(self.world, "expired").text() + future.text())
-        self.assertIn("own.pem has no valid authority before", self.reload(hub))
+        self.assertRegex(self.reload(hub), 'own.pem has no valid authority before [^ ;]*"')
+        self.assertIsInstance(tls_peer.dial(self.world, self.port, "eu-1"), OSError)
 
     def test_a_link_closes_at_the_end_of_an_issuer_that_is_trusted_without_its_root(self):
         hub, use_copies = self.trust_issuer_alone()

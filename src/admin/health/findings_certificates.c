@@ -173,8 +173,9 @@ report_outdated(void *owner, const char *link, const char *bridge)
     }
     struct reason cause;
     reason_set(&cause,
-        "link %s: bridge %s has not accepted our new certificate, or we refuse its own", link,
-        bridge);
+        "link %s: bridge %s has not accepted our new certificate, or we refuse its own, or new "
+        "connections do not get through",
+        link, bridge);
     findings_report(
         owner, &(struct finding){ FINDING_CERTIFICATE_NOT_ACCEPTED, span_from_text(link),
                    .cause = cause.text, .link = span_from_text(link) });

@@ -205,7 +205,7 @@ link_session_end_reconnecting(struct link_session *session, const struct link_tu
     }
     LOG_WARN(session->log, "link.down", LOG_SPAN("link", session->config.name),
         LOG_TEXT("reason", "its connection was closed to be replaced, and the session has not "
-                           "resumed; check that new connections get through"));
+                           "resumed; check that new connections get through and are accepted"));
     link_session_keep_end(session);
     deliver_end(session, turn, LINK_DELIVERS_CUT);
 }

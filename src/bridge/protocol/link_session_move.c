@@ -106,7 +106,7 @@ link_session_make_move(struct link_session *session, const struct link_turn *tur
         link_session_send_ping(session, turn);
     } else {
         link_session_break_off(session, turn, LINK_ERROR_REPLACED,
-            SPAN("the certificates have changed; dial again"), SPAN_NONE);
+            SPAN("certificates or settings have changed or expired; dial again"), SPAN_NONE);
     }
 }
 

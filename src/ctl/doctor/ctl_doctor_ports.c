@@ -100,8 +100,8 @@ look_at_seed(struct doctor *doctor, const struct value_url *seed)
         bool may_be_refused =
             seed->secure && !config_tls_check_cluster_chain(&doctor->config->cluster, &cause);
         doctor_find(doctor, DOCTOR_WARNING,
-            may_be_refused ? "if that node runs, it refuses the certificate of `cluster.tls`: see "
-                             "certificates, below"
+            may_be_refused ? "start that node; if it runs, it may be that it refuses the "
+                             "certificate of `cluster.tls`: see certificates, below"
                            : "start that node, or correct `cluster.seeds` and `cluster.tls`: "
                              "docs/tasks/seeds.md",
             "%s the seed %s:%s", seed->secure ? "cannot ask" : "nobody answers at", seed->text,

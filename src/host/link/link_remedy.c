@@ -119,7 +119,7 @@ static const struct {
         "if this repeats, two processes run as the same bridge: give each its own name and "
         "certificate" },
     [CONN_CAUSE_RECONNECTING] = { "reconnecting", UNRELATED,
-        "wait: the side that dials tries again by itself" },
+        "wait: the side that dials tries again by itself; if the link stays down, check that new connections get through" },
     [CONN_CAUSE_DISABLED] = { "disabled", UNRELATED,
         "the operator who closed the link can reopen it with mpregctl link enable" },
     [CONN_CAUSE_SHUTDOWN] = { "shutdown", UNRELATED,

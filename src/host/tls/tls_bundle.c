@@ -377,6 +377,23 @@ warn_of_lists(struct tls_bundle *bundle, const char *crl_file, struct wall now)
     ERR_clear_error();
 }
 
+static bool
+has_begun(const X509 *certificate, struct wall now)
+{
+    return tls_files_time(X509_get0_notBefore(certificate)).ns <= now.ns;
+}
+
+static bool
+has_begun_authority(const struct tls_bundle *bundle, struct wall now)
+{
+    for (int i = 0; i < sk_X509_num(bundle->authorities); i++) {
+        if (has_begun(sk_X509_value(bundle->authorities, i), now)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Begin `warning` with a note if no authority is valid, and one begins later. tls_bundle_inherit() may then keep the earlier ones trusted. */
 static void
 warn_of_start(struct tls_bundle *bundle, const char *ca_file, struct wall now)
@@ -391,11 +408,12 @@ warn_of_start(struct tls_bundle *bundle, const char *ca_file, struct wall now)
     /* A caller that ignores dates passes the time 0. */
     if (now.ns > 0 && first.ns > now.ns && first.ns != INT64_MAX) {
         const struct reason others = bundle->warning;
-        reason_set(&bundle->warning,
-            "authority file %s has no valid authority before %s; until then a running bridge may "
-            "trust that file's earlier ones, but not after a restart%s%s",
-            ca_file, tls_files_show_time(first, text), others.text[0] == '\0' ? "" : "; ",
-            others.text);
+        reason_set(&bundle->warning, "authority file %s has no valid authority before %s%s%s%s",
+            ca_file, tls_files_show_time(first, text),
+            has_begun_authority(bundle, now) ? ""
+                                             : "; until then a running bridge may trust that "
+                                               "file's earlier ones, but not after a restart",
+            others.text[0] == '\0' ? "" : "; ", others.text);
     }
 }
 
@@ -551,23 +569,6 @@ tls_bundle_root_count(const struct tls_bundle *bundle)
 }
 
 /* ---- Items that are not valid yet ---- */
-
-static bool
-has_begun(const X509 *certificate, struct wall now)
-{
-    return tls_files_time(X509_get0_notBefore(certificate)).ns <= now.ns;
-}
-
-static bool
-has_begun_authority(const struct tls_bundle *bundle, struct wall now)
-{
-    for (int i = 0; i < sk_X509_num(bundle->authorities); i++) {
-        if (has_begun(sk_X509_value(bundle->authorities, i), now)) {
-            return true;
-        }
-    }
-    return false;
-}
 
 /* Whether the file has copies of `authority`, with its name and key, that have not begun, and no valid one. */
 static bool

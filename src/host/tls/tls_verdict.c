@@ -636,7 +636,7 @@ check_start_of_issuers(const struct tls_chain *chain, struct wall now, struct re
         if (start.ns > now.ns && X509_self_signed(issuer, 0) != 1) {
             reason_set(reason,
                 "the authority %s in %s is not valid before %s; clients that need it refuse the "
-                "file until then",
+                "file until then, so do not restart",
                 tls_list_name(X509_get_subject_name(issuer)).text, chain->files.cert_file,
                 tls_files_show_time(start, text));
             return false;
