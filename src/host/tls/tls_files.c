@@ -459,7 +459,7 @@ tls_files_read_key(const char *path, bool waits_for_pipe, struct reason *reason)
         } else if (key == NULL) {
             reason_set(reason,
                 "key file %s is not a PEM private key; it must have a part that "
-                "begins with -----BEGIN PRIVATE KEY-----",
+                "begins with -----BEGIN PRIVATE KEY-----, and no damaged part",
                 path);
             if (has_inline_boundary(buf_span(&content))) {
                 reason_set(reason, "key file %s " INLINE_BOUNDARY, path);
