@@ -6,10 +6,11 @@
 #include <string.h>
 #include <strings.h>
 
+#include <sys/stat.h>
+
 #include <curl/curl.h>
 
 #include "host/http/http_curl.h"
-#include "host/system/whole_file.h"
 
 #define CONTENT_TYPE_SIZE_MAX 128
 
@@ -97,7 +98,9 @@ judge(CURL *curl, const char *failure, struct reason *reason)
 bool
 http_post(const struct http_post *post, struct reason *reason)
 {
-    if (whole_file_is_pipe(post->ca_file) &&
+    struct stat status;
+    /* libcurl would wait for a pipe's writer. */
+    if (post->ca_file != NULL && stat(post->ca_file, &status) == 0 && S_ISFIFO(status.st_mode) &&
         strncasecmp(post->url, "https:", strlen("https:")) == 0) {
         reason_set(reason, "authority file %s must not be a pipe", post->ca_file);
         return false;
