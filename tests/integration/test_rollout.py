@@ -96,6 +96,11 @@ class Rollout(PartnersCase):
         self.ca["us"].issue("us-1", "us-new")
         self.check_link_stays("certificate verify failed", "eu-foreign")
 
+    def test_a_renewed_listener_keeps_its_link_while_it_refuses_the_partners_new_name(self):
+        self.ca["us"].issue("us-1", "us-new")
+        self.ca["eu"].issue("eu-1", "eu-renamed", "DNS:bridge.eu.example")
+        self.check_link_stays("names no federation", "eu-renamed")
+
     def test_a_refused_partner_keeps_no_other_link_on_the_old_certificate(self):
         hub = self.hub(self.link("eu"), self.link("ap"), keepalive="500ms")
         unable = self.partner("ap-1")

@@ -283,13 +283,19 @@ report(struct link_conn *conn)
     const struct link_callbacks *callbacks = &conn->host->callbacks;
     const struct reason address =
         conn->address[0] != '\0' ? link_setup_show_address(&conn->setup) : conn->setup.unreached;
+    /* A name is refused only after TLS has finished. */
+    bool is_name_refused =
+        conn->stream.ssl != NULL && !conn->was_refused &&
+        (conn->cause == CONN_CAUSE_WRONG_IDENTITY || conn->cause == CONN_CAUSE_WRONG_BRIDGE);
     const struct link_failure failure = {
         .cause = conn->cause,
         .reason = conn->reason.text,
         .address = conn->setup.takes_many && address.text[0] != '\0' ? address.text : NULL,
         .refusing_link =
             conn->stream.has_failed ? tls_session_refusing_link(conn->stream.ssl) : NULL,
-        .claimed_link = conn->stream.has_failed ? tls_session_claimed_link(conn->stream.ssl) : NULL,
+        .claimed_link = conn->stream.has_failed || is_name_refused
+                            ? tls_session_claimed_link(conn->stream.ssl)
+                            : NULL,
         .claimed_bridge =
             conn->stream.ssl == NULL ? SPAN_NONE : tls_session_claimed_bridge(conn->stream.ssl),
         .is_by_peer = conn->was_refused || conn->stream.has_alert,
