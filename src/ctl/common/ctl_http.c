@@ -11,6 +11,9 @@
 #include <string.h>
 #include <time.h>
 
+#include <curl/curl.h>
+#include <sys/stat.h>
+
 #include "admin/common/admin_json.h"
 #include "base/reason.h"
 #include "base/redact.h"
@@ -21,7 +24,6 @@
 #include "host/loop/runtime.h"
 #include "host/system/whole_file.h"
 #include "host/tls/tls_export.h"
-#include <curl/curl.h>
 
 /* A program rereads a changed certificate after a second, and later on a busy host. */
 #define REREAD_SECONDS_MAX 4
