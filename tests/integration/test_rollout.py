@@ -51,8 +51,7 @@ class Rollout(PartnersCase):
     def refuse_renewal(self, hub):
         """The hub takes a foreign certificate, and is refused more often than it would ask before it cuts a connection."""
         hub.await_link("eu")
-        hub.config["tls"] = {"cert_file": "us-foreign.pem", "key_file": "us-foreign.key"}
-        self.reload(hub)
+        self.use(hub, "us-foreign")
         await_that("the partner has tried for a while", lambda: len(hub.facts("link.rejected")) > 15)
 
     def test_a_listener_keeps_its_link_while_its_new_certificate_is_refused(self):
@@ -70,8 +69,7 @@ class Rollout(PartnersCase):
         hub.await_link("eu")
         for bridge, name in ((partner, partner_certificate), (hub, "us-new")):
             if name:
-                bridge.config["tls"] = {"cert_file": f"{name}.pem", "key_file": f"{name}.key"}
-                self.reload(bridge)
+                self.use(bridge, name)
         before = len(hub.facts("link.rejected", reason=reason))
         await_that("the partner has tried for a while", lambda: len(hub.facts("link.rejected", reason=reason)) > before + 15)
         self.assertEqual(hub.facts("link.moving"), [])
@@ -100,6 +98,32 @@ class Rollout(PartnersCase):
         self.ca["us"].issue("us-1", "us-new")
         self.ca["eu"].issue("eu-1", "eu-renamed", "DNS:bridge.eu.example")
         self.check_link_stays("names no federation", "eu-renamed")
+
+    def slow_partner(self, certificate=None):
+        """It dials the hub, and waits far longer after a failure than the hub asks before it cuts a connection."""
+        return self.bridge("eu-1", [self.link("us", accept=None, connect=f"127.0.0.1:{self.port}")], certificate,
+                           retry={"base": "5m", "cap": "5m"})
+
+    def use(self, bridge, certificate):
+        bridge.config["tls"] = {"cert_file": f"{certificate}.pem", "key_file": f"{certificate}.key"}
+        self.reload(bridge)
+
+    def test_a_listener_that_renews_between_two_refused_dials_keeps_its_link(self):
+        hub = self.hub(self.link("eu"), self.link("ap"), keepalive="200ms")
+        partner = self.slow_partner()
+        unable = self.partner("ap-1")
+        hub.await_link("eu")
+        hub.await_link("ap")
+        unable.config["links"][0]["connect"] = f"127.0.0.1:{free_port()}"
+        self.reload(unable)
+        self.use(partner, "eu-foreign")
+        hub.await_fact("link.rejected")
+        self.ca["us"].issue("us-1", "us-new")
+        self.use(hub, "us-new")
+        # Both links are asked in the same turns, so the cut of one shows that the other has outlasted its requests.
+        hub.await_fact("link.down", link="^ap$")
+        self.assertEqual(hub.facts("link.moving", link="^eu$"), [])
+        self.assert_undisturbed(hub, "eu")
 
     def test_a_refused_partner_keeps_no_other_link_on_the_old_certificate(self):
         hub = self.hub(self.link("eu"), self.link("ap"), keepalive="500ms")

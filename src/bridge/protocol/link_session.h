@@ -363,6 +363,7 @@ struct link_session {
     struct instant redialed_at;     /* the last dial beside a silent connection */
     struct instant move_at;         /* to another connection; INSTANT_NEVER: this one is good */
     struct instant renew_socket_at; /* no move for an outdated socket comes sooner */
+    struct instant keep_until;      /* see link_session_postpone_move() */
     uint32_t moves_asked;           /* PINGs that asked the far side to dial again */
     bool must_move;        /* the far certificate has expired, so the move cannot be postponed */
     bool is_trial;         /* the move only tests new settings: link_session_try_settings() */
@@ -614,7 +615,10 @@ void link_session_move(struct link_session *session);
 void link_session_try_settings(struct link_session *session);
 /* End the pause before the next dial, since the settings that failed have changed. Does nothing if there is no pause. */
 void link_session_retry_now(struct link_session *session);
-/* A session that asks the far side to dial again goes on asking, but keeps its connection until then. */
+/*
+ * Do not cut this connection for a move before `until`, since the far side's dials fail. This holds for a move that begins
+ * later too: the far side's next dial may come only after our last request.
+ */
 void link_session_postpone_move(struct link_session *session, struct instant until);
 
 /* Payload of the largest frame that the far side takes. */

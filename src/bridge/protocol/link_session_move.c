@@ -44,9 +44,7 @@ link_session_move(struct link_session *session)
     session->stats.dial_refusal[0] = '\0';
     session->stats.dial_refusal_cause = CONN_CAUSE_NONE;
     session->is_trial = false;
-    /* A request under way stands: a dialer that has refused us dials too seldom to postpone the cut a second time. */
-    bool is_asking = session->moves_asked > 0 && !session->must_move;
-    if (!is_asking && (session->state == LINK_GREETING || can_move(session))) {
+    if (session->state == LINK_GREETING || can_move(session)) {
         session->move_at = (struct instant){ .ns = 0 };
         session->moves_asked = 0;
     }
@@ -63,9 +61,7 @@ link_session_try_settings(struct link_session *session)
 void
 link_session_postpone_move(struct link_session *session, struct instant until)
 {
-    if (session->moves_asked > 0 && !session->must_move) {
-        session->move_at = until;
-    }
+    session->keep_until = until;
 }
 
 /* A reload may have removed the addresses of a connection that we dialed. */
@@ -104,6 +100,8 @@ link_session_make_move(struct link_session *session, const struct link_turn *tur
         session->moves_asked++;
         session->move_at = instant_after(turn->now.mono, session->config.keepalive_ns);
         link_session_send_ping(session, turn);
+    } else if (!session->must_move && !instant_reached(session->keep_until, turn->now.mono)) {
+        session->move_at = session->keep_until;
     } else {
         link_session_break_off(session, turn, LINK_ERROR_REPLACED,
             SPAN("certificates or settings have changed or expired; dial again"), SPAN_NONE);

@@ -85,6 +85,7 @@ greet_newcomer(struct link_session *session, const struct link_turn *turn)
     bool is_outdated = session->dialed && session->dial_is_outdated;
     session->move_at = is_outdated ? (struct instant){ .ns = 0 } : INSTANT_NEVER;
     session->moves_asked = 0;
+    session->keep_until = (struct instant){ .ns = 0 };
     session->must_move = false;
     session->is_trial = false;
     session->stats.far_endpoint = endpoint_of(event);
