@@ -125,6 +125,21 @@ class Rollout(PartnersCase):
         self.assertEqual(hub.facts("link.moving", link="^eu$"), [])
         self.assert_undisturbed(hub, "eu")
 
+    def test_a_corrected_certificate_ends_the_dialers_pause(self):
+        self.hub(self.link("eu"))
+        partner = self.slow_partner("eu-foreign")
+        self.await_refused(partner)
+        self.use(partner, "eu-1")
+        partner.await_link("us")
+
+    def test_a_corrected_authority_ends_the_dialers_pause(self):
+        self.hub(self.link("eu"), certificate="us-foreign")
+        partner = self.slow_partner()
+        self.await_refused(partner)
+        partner.config["links"][0]["ca_file"] = "other-ca.pem"
+        self.reload(partner)
+        partner.await_link("us")
+
     def test_a_refused_partner_keeps_no_other_link_on_the_old_certificate(self):
         hub = self.hub(self.link("eu"), self.link("ap"), keepalive="500ms")
         unable = self.partner("ap-1")

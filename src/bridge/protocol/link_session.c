@@ -300,6 +300,7 @@ link_session_retry_now(struct link_session *session)
     if (session->state == LINK_DOWN && session->dial_ticket == 0 && !session->stopping) {
         session->retry_at =
             session->config.address_count > 0 ? (struct instant){ .ns = 0 } : INSTANT_NEVER;
+        session->asked_until = (struct instant){ .ns = 0 };
     }
 }
 

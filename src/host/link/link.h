@@ -204,7 +204,7 @@ struct link_config {
     bool (*can_serve)(void *owner);
     /* A session was dialed with settings that have changed since. May be NULL. */
     void (*try_settings)(void *owner, const char *session);
-    /* The proxy, server name or a wss_ file of a link has changed, so a failed dial may work now. May be NULL. */
+    /* The proxy, server name, certificate or trust of a link has changed, so a failed dial may work now. May be NULL. */
     void (*retry_link)(void *owner, const char *link);
     void *engine; /* the owner of these five */
 };

@@ -64,9 +64,11 @@ link_host_set_tls(struct link_host *host, struct tls_context *tls)
     struct reason reason;
     host->tls = tls_context_ref(tls);
     for (size_t i = 0; i < host->config.link_count; i++) {
-        const char *link = host->config.links[i].name;
-        if (!tls_front_same(tls, before, span_from_text(link))) {
-            report_changed_settings(host, link);
+        const struct span link = span_from_text(host->config.links[i].name);
+        if (!tls_front_same(tls, before, link) || !tls_context_same_own(tls, before, link) ||
+            !span_equal(
+                tls_context_trust_digest(tls, link), tls_context_trust_digest(before, link))) {
+            report_changed_settings(host, host->config.links[i].name);
         }
     }
     tls_context_unref(before);
