@@ -8,7 +8,7 @@
 #include "policy/provider_class.h"
 
 static_assert(LINK_TAG_ROUTE_CLASSES < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
-static_assert(LINK_TAG_HELLO_STALE < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
+static_assert(LINK_TAG_HELLO_NO_RESUME < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
 static_assert(PATH_COUNT_MAX <= UINT8_MAX, "CALL counts its path in one byte");
 static_assert(NAME_SIZE_MAX <= UINT16_MAX, "CALL and REPLY give texts two bytes of size");
 
@@ -16,7 +16,7 @@ static enum link_result
 decode_hello(struct span payload, struct link_hello *hello)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_HELLO_CLUSTER), 0);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_HELLO_NO_RESUME), 0);
     hello->version_min = take_u32(&fields, LINK_TAG_HELLO_VERSION_MIN);
     hello->version_max = take_u32(&fields, LINK_TAG_HELLO_VERSION_MAX);
     hello->features = optional_u64(&fields, LINK_TAG_HELLO_FEATURES);
@@ -32,6 +32,7 @@ decode_hello(struct span payload, struct link_hello *hello)
     }
     hello->stale = optional_u64(&fields, LINK_TAG_HELLO_STALE);
     hello->cluster = optional_u64(&fields, LINK_TAG_HELLO_CLUSTER);
+    hello->cannot_resume = optional_u64(&fields, LINK_TAG_HELLO_NO_RESUME) != 0;
     if (has(&fields, LINK_TAG_HELLO_FRAME_MAX)) {
         hello->frame_size_max = take_u32(&fields, LINK_TAG_HELLO_FRAME_MAX);
         if (hello->frame_size_max < LINK_FRAME_SIZE_MIN) {

@@ -122,6 +122,7 @@ link_encode_hello(struct buf *out, const struct link_hello *hello)
         add_u32(out, LINK_TAG_HELLO_FRAME_MAX, hello->frame_size_max);
     }
     add_optional_u64(out, LINK_TAG_HELLO_CLUSTER, hello->cluster);
+    add_optional_u64(out, LINK_TAG_HELLO_NO_RESUME, hello->cannot_resume);
     end_frame(out, start, 0);
 }
 

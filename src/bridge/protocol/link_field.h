@@ -35,6 +35,7 @@ enum link_tag_hello {
     LINK_TAG_HELLO_STALE,
     LINK_TAG_HELLO_FRAME_MAX,
     LINK_TAG_HELLO_CLUSTER,
+    LINK_TAG_HELLO_NO_RESUME,
 };
 
 enum link_tag_table {

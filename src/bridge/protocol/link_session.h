@@ -196,8 +196,8 @@ struct link_session_stats {
     uint64_t rtt_ns; /* of the newest pong of this session; 0: none yet */
     struct link_health health;
     struct link_traffic traffic;
-    struct link_site far_site; /* by the session's last PING */
-    bool far_cannot_resume; /* by this connection's last PING: a move would fail the open calls */
+    struct link_site far_site;   /* by the session's last PING */
+    bool far_cannot_resume;      /* by its HELLO or last PING: a move would fail the open calls */
     struct link_progress socket; /* of the current connection */
     struct instant up_since;     /* meaningful while SYNCING, UP or DRAINING */
     struct instant began_at;     /* the start of the session; a resumption keeps it */

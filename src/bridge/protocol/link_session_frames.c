@@ -123,6 +123,7 @@ enter_greeted(
     session->ping_number = 0;
     session->deferred_pause_ns = 0;
     session->dials_before_pause = 0;
+    stats->far_cannot_resume = hello->cannot_resume;
     stats->up_since = turn->now.mono;
     stats->broke_at = INSTANT_NEVER;
     stats->rtt_ns = 0;

@@ -74,6 +74,7 @@ link_session_send_hello(struct link_session *session, const struct link_turn *tu
         .received = session->offers ? session->stats.sequence_received : 0,
         .stale = session->stale_routes,
         .cluster = config->own_cluster,
+        .cannot_resume = config->resume_window_ns == 0,
     };
     buf_reset(&session->scratch);
     link_encode_hello(&session->scratch, &hello);

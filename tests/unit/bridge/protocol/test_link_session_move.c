@@ -210,6 +210,28 @@ TEST_LOOP(a_session_stays_while_the_far_side_cannot_resume, 0, 2)
         _i == 0 ? session.dial_ticket != 0 : last_sent(LINK_FRAME_PING, session.conn)->ping.move);
 }
 
+TEST(a_session_stays_if_the_hello_says_that_the_far_side_cannot_resume)
+{
+    struct link_frame hello = sample_hello();
+    hello.hello.cannot_resume = true;
+    start();
+    (void)open_to(SPAN("eu"), SPAN("eu-1"));
+    hear(&hello);
+    link_session_move(&session);
+    tick();
+    ck_assert_uint_eq(count_actions(ACTION_DIAL), 0);
+}
+
+TEST_LOOP(the_hello_says_whether_we_can_resume, 0, 2)
+{
+    struct link_session_config config = session.config;
+    config.resume_window_ns = _i == 0 ? 0 : SEC_NS;
+    renew(&config);
+    start();
+    struct conn_id conn = open_to(SPAN("eu"), SPAN("eu-1"));
+    ck_assert(sent(LINK_FRAME_HELLO, conn)->hello.cannot_resume == (_i == 0));
+}
+
 /* A dialer that has refused our certificate dials only every `retry.cap`, however often it is asked. */
 TEST(a_further_renewal_keeps_a_postponed_connection_but_an_expiry_does_not)
 {
