@@ -147,7 +147,7 @@ class MovingWithCertificates(unittest.TestCase):
 
     def test_the_end_that_was_dialed_asks_for_it(self):
         self.check_moves(self.world.eu_bridge, "eu")
-        self.assertEqual(self.world.us_bridge.facts("link.down", reason="have changed or expired"), [])
+        self.assertEqual(self.world.us_bridge.facts("link.moving", reason="have changed or expired"), [])
 
 
 class WssWithCertificates(unittest.TestCase):
