@@ -301,6 +301,9 @@ link_session_retry_now(struct link_session *session)
         session->retry_at =
             session->config.address_count > 0 ? (struct instant){ .ns = 0 } : INSTANT_NEVER;
         session->asked_until = (struct instant){ .ns = 0 };
+    } else if (session->dialed && session->moves_asked == 0 &&
+               session->move_at.ns != INSTANT_NEVER.ns) {
+        session->move_at = (struct instant){ .ns = 0 };
     }
 }
 

@@ -20,6 +20,9 @@
 #define STALLS_BEFORE_BACKOFF 2u
 #define REDIAL_DOUBLINGS_MAX  3u
 
+/* The far side keeps the old connection for a minute after a refused dial, so the next one must come sooner. */
+#define MOVE_RETRY_MAX_NS (30 * SEC_NS)
+
 /* A move repeats what is in flight, so a round trip that keeps changing must not cause many. */
 #define RENEW_SOCKET_PAUSE_NS (60 * SEC_NS)
 
@@ -93,7 +96,8 @@ link_session_make_move(struct link_session *session, const struct link_turn *tur
             session->suspension.balanced_dials_left = link_session_count_balanced_dials(session);
             session->found_no_bridge = false;
         }
-        session->move_at = instant_after(turn->now.mono, session->config.retry.cap_ns);
+        session->move_at =
+            instant_after(turn->now.mono, min_u64(session->config.retry.cap_ns, MOVE_RETRY_MAX_NS));
         dial_again(session, turn);
     } else if (session->moves_asked < LINK_MOVE_REQUESTS ||
                link_session_is_silent(session, turn->now.mono)) {

@@ -3,6 +3,9 @@
 #include "tests/support/link_world.h"
 #include "tests/support/test.h"
 
+/* The longest pause between the dials of a move. CAP_NS is longer. */
+#define MOVE_RETRY_NS (30 * SEC_NS)
+
 static void
 set_up(void)
 {
@@ -148,7 +151,7 @@ TEST(a_dial_that_fails_is_repeated_and_costs_nothing)
     expect_dial_of(addresses[0]);
     refuse("connection refused");
     expect_state("refused", LINK_UP);
-    pass(CAP_NS - 1);
+    pass(MOVE_RETRY_NS - 1);
     hear_ping(LINK_FRAME_PING, 1);
     tick();
     ck_assert_uint_eq(count_actions(ACTION_DIAL), 0);
@@ -251,6 +254,47 @@ TEST(a_further_renewal_keeps_a_postponed_connection_but_an_expiry_does_not)
     link_session_move(&session);
     answer_pings_for(patience_ns);
     ck_assert(link_session_is_suspended(&session));
+}
+
+TEST(a_refusal_before_the_move_postpones_the_cut_until_its_time_has_passed)
+{
+    const uint64_t patience_ns = (LINK_MOVE_REQUESTS + 1) * KEEPALIVE_NS;
+    bring_up();
+    link_session_postpone_move(&session, instant_after(now.mono, 3 * patience_ns));
+    link_session_move(&session);
+    tick();
+    answer_pings_for(2 * patience_ns);
+    expect_state("postponed", LINK_UP);
+    answer_pings_for(patience_ns);
+    ck_assert(link_session_is_suspended(&session));
+}
+
+TEST(a_postponement_ends_with_its_connection)
+{
+    const uint64_t patience_ns = (LINK_MOVE_REQUESTS + 1) * KEEPALIVE_NS;
+    bring_up();
+    link_session_postpone_move(&session, instant_after(now.mono, 10 * patience_ns));
+    (void)accept();
+    hear_hello();
+    link_session_move(&session);
+    tick();
+    answer_pings_for(patience_ns);
+    ck_assert(link_session_is_suspended(&session));
+}
+
+TEST(a_refused_move_is_repeated_within_the_far_sides_patience_and_at_once_after_a_correction)
+{
+    struct link_session_config config = session.config;
+    config.retry.cap_ns = 3600 * SEC_NS;
+    renew(&config);
+    (void)dial_and_bring_up();
+    link_session_move(&session);
+    tick();
+    refuse("certificate verify failed");
+    ck_assert_uint_eq(instant_between(now.mono, session.move_at), MOVE_RETRY_NS);
+    link_session_retry_now(&session);
+    tick();
+    expect_dial_of(addresses[0]);
 }
 
 TEST(a_request_is_heard_by_who_has_dialed_and_not_too_often)
@@ -490,7 +534,7 @@ TEST(a_move_that_keeps_meeting_other_bridges_slows_down_and_says_why)
     bring_up_at("wss://gateway/any", NULL);
     link_session_move(&session);
     meet_another_bridge(16);
-    ck_assert_uint_eq(instant_between(now.mono, session.move_at), CAP_NS);
+    ck_assert_uint_eq(instant_between(now.mono, session.move_at), MOVE_RETRY_NS);
     ck_assert_str_eq(session.stats.dial_refusal, "the address leads to another bridge");
 }
 
