@@ -155,6 +155,15 @@ class RenewFiles(RenewCase):
         self.assert_fails("--ca")
         self.assertEqual(self.renew("--ca", self.keep_authority("us-ca", "safe")), {"us-1.pem": "renewed"})
 
+    def test_a_missing_key_is_reported_and_stops_no_renewal(self):
+        self.ca["us"].issue("us-1", out="admin", start=-250 * DAY, end=115 * DAY)
+        self.configure(admin={**self.us.config["admin"], "tls": {"cert_file": "admin.pem", "key_file": "admin.key"}})
+        for name in ("us-1", "admin"):
+            os.remove(self.world.path(f"{name}.key"))
+        for code, state in ((2, "renewed"), (1, "failed")):
+            self.assertEqual(self.renew(code=code), {"us-1.pem": state, "admin.pem": state})
+            self.assertRegex(self.said, r"(?s)us-1\.key is missing.*admin\.key is missing")
+
     def test_no_certificate_outlives_its_authority(self):
         old = Authority(self.world, "old-ca", end=200 * DAY)
         self.keep_authority("old-ca")

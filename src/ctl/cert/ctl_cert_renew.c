@@ -130,6 +130,15 @@ check_certificate(const struct renewing *renewing, const struct tls_renewal *ren
     if (result != TLS_RENEW_DONE && result != TLS_RENEW_NOT_DUE) {
         return true;
     }
+    /* A key that only the bridge's user may read is no fault. */
+    if (access(renewal->key_file, F_OK) != 0 && errno == ENOENT) {
+        reason_set(reason, "key file %s is missing; restore it, or replace the key and %s",
+            renewal->key_file, renewal->cert_file);
+        return false;
+    }
+    if (!renewal->is_for_links) {
+        return true;
+    }
     /* The renewed file is in the working directory; its path may lead elsewhere by now. */
     const char *file =
         result == TLS_RENEW_DONE ? strrchr(renewal->target, '/') + 1 : renewal->cert_file;
@@ -164,7 +173,7 @@ renew_certificate(struct renewing *renewing, const char *authority, const char *
         .force = renewing->force };
     enum tls_renew_result result = tls_renew(&renewal, &text);
     struct reason cause;
-    bool can_work = !is_of_links || check_certificate(renewing, &renewal, result, &cause);
+    bool can_work = check_certificate(renewing, &renewal, result, &cause);
     switch (result) {
     case TLS_RENEW_NOT_DUE:
         reason_set(&text, "is not due before %s", value_write_time(renewal.due).text);
