@@ -22,7 +22,7 @@ read_certificates(struct bridge_settings *settings, const struct config_bridge *
     config_tls_warn_of_refusal(
         errors, "admin.tls", &settings->started->admin.tls, config->admin.tls.yaml);
     const struct config_tls_warnings warnings = config_tls_check_bridge(config);
-    config_tls_add_warnings(errors, &warnings, yaml_doc_root(config->doc));
+    config_tls_add_warnings(errors, &warnings);
     if (config->tls.yaml == NULL) {
         return true;
     }

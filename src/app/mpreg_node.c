@@ -52,7 +52,7 @@ load(void *self, struct yaml_errors *errors)
     if (config != NULL) {
         const struct config_tls_warnings warnings =
             config_tls_check_node(&config->node, &config->admin);
-        config_tls_add_warnings(errors, &warnings, yaml_doc_root(config->doc));
+        config_tls_add_warnings(errors, &warnings);
         config_tls_warn_of_refusal(
             errors, "node.tls", &service->started->node.tls, config->node.tls.yaml);
         config_tls_warn_of_refusal(

@@ -55,29 +55,31 @@ config_tls_warn_of_refusal(struct yaml_errors *errors, const char *key,
 }
 
 void
-config_tls_add_warnings(struct yaml_errors *errors, const struct config_tls_warnings *warnings,
-    const struct yaml_node *place)
+config_tls_add_warnings(struct yaml_errors *errors, const struct config_tls_warnings *warnings)
 {
     for (size_t i = 0; i < warnings->count; i++) {
-        YAML_WARN(errors, place, "%s: %s", warnings->items[i].key, warnings->items[i].reason.text);
+        const struct config_tls_warning *warning = &warnings->items[i];
+        YAML_WARN(errors, warning->place, "%s: %s", warning->key, warning->reason.text);
     }
 }
 
 static void
-add_warning(struct config_tls_warnings *warnings, const char *key, const struct reason *reason)
+add_warning(struct config_tls_warnings *warnings, const char *key, const struct yaml_node *place,
+    const struct reason *reason)
 {
     CHECK(warnings->count < COUNT_OF(warnings->items));
-    warnings->items[warnings->count++] = (struct config_tls_warning){ key, *reason };
+    warnings->items[warnings->count++] = (struct config_tls_warning){ key, place, *reason };
 }
 
 /* Returns whether it has warned. */
 static bool
-warn_of_skipped_part(struct config_tls_warnings *warnings, const char *key, const char *file)
+warn_of_skipped_part(struct config_tls_warnings *warnings, const char *key,
+    const struct yaml_node *place, const char *file)
 {
     struct reason reason;
     bool is_whole = tls_verdict_is_read_whole(file, &reason);
     if (!is_whole) {
-        add_warning(warnings, key, &reason);
+        add_warning(warnings, key, place, &reason);
     }
     return !is_whole;
 }
@@ -90,10 +92,10 @@ check_ports(const char *cluster_key, const struct config_cluster *cluster,
     struct config_tls_warnings warnings = { .count = 0 };
     struct reason reason;
     if (!config_tls_check_cluster_name(cluster, &reason)) {
-        add_warning(&warnings, cluster_key, &reason);
+        add_warning(&warnings, cluster_key, cluster->tls.yaml, &reason);
     }
     if (!config_tls_check_cluster_chain(cluster, &reason)) {
-        add_warning(&warnings, cluster_key, &reason);
+        add_warning(&warnings, cluster_key, cluster->tls.yaml, &reason);
     }
     const char *host = admin->listen.host;
     /* A wildcard address has only zeros. */
@@ -104,12 +106,12 @@ check_ports(const char *cluster_key, const struct config_cluster *cluster,
         .address = is_one_address ? host : NULL,
         .other_files = { cluster->tls.cert_file, link_cert_file } };
     if (!tls_verdict_for_peers(&files, &use, log_sink_now().wall, &reason)) {
-        add_warning(&warnings, "admin.tls", &reason);
+        add_warning(&warnings, "admin.tls", admin->tls.yaml, &reason);
     }
-    (void)warn_of_skipped_part(&warnings, cluster_key, cluster->tls.cert_file);
-    (void)warn_of_skipped_part(&warnings, cluster_key, cluster->tls.ca_file);
-    (void)warn_of_skipped_part(&warnings, "admin.tls", admin->tls.cert_file);
-    (void)warn_of_skipped_part(&warnings, "admin.tls", admin->tls.ca_file);
+    (void)warn_of_skipped_part(&warnings, cluster_key, cluster->tls.yaml, cluster->tls.cert_file);
+    (void)warn_of_skipped_part(&warnings, cluster_key, cluster->tls.yaml, cluster->tls.ca_file);
+    (void)warn_of_skipped_part(&warnings, "admin.tls", admin->tls.yaml, admin->tls.cert_file);
+    (void)warn_of_skipped_part(&warnings, "admin.tls", admin->tls.yaml, admin->tls.ca_file);
     return warnings;
 }
 
@@ -121,13 +123,14 @@ config_tls_check_bridge(const struct config_bridge *config)
     const char *ca_file = config->alerts.webhook.ca_file;
     struct reason reason;
     if (ca_file != NULL && !tls_verdict_for_webhook(ca_file, &reason)) {
-        add_warning(&warnings, "alerts.webhook.ca_file", &reason);
+        add_warning(&warnings, "alerts.webhook.ca_file", config->alerts.webhook.yaml, &reason);
     }
-    (void)warn_of_skipped_part(&warnings, "tls", config->tls.cert_file);
+    (void)warn_of_skipped_part(&warnings, "tls", config->tls.yaml, config->tls.cert_file);
     /* Of the links' own files, only the first is named. */
     bool has_warned = false;
     for (size_t i = 0; !has_warned && i < config->link_count; i++) {
-        has_warned = warn_of_skipped_part(&warnings, "links", config->links[i].cert_file);
+        has_warned = warn_of_skipped_part(
+            &warnings, "links", config->links[i].yaml, config->links[i].cert_file);
     }
     return warnings;
 }

@@ -188,6 +188,15 @@ class RenewFiles(RenewCase):
         for name in names:
             self.ca["us"].openssl("verify", "-CAfile", f"etc/{name}/authority/ca.pem", f"etc/{name}/{name}-1.pem")
 
+    def test_a_reload_places_a_certificates_warning_at_its_key(self):
+        self.us.start().await_fact("bridge.ready")
+        self.world.write("us-1.pem", self.read("us-1.pem") + "".join(self.read("eu-ca.pem").splitlines(True)[1:-1]))
+        text = json.dumps(self.us.config, indent=1)
+        self.world.write(f"{self.us.name}.yaml", text)
+        said = self.world.ctl("--admin", self.us.admin_url, "--token-file", self.world.path("token"), "reload")
+        first = text.splitlines().index(' "tls": {') + 1
+        self.assertRegex(said.stdout + said.stderr, rf"yaml:{first}:\d+: warning: tls: a part of")
+
     def test_an_overdue_renewal_alerts_until_it_is_done(self):
         def firing():
             return [one["rule"] for one in self.us.get_json("/v1/alerts")["alerts"] if one["state"] == "firing"]
