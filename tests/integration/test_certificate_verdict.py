@@ -152,15 +152,18 @@ class Verdict(InitCase):
         good = self.issue("P-256")
         host = self.bridge("P-256", good["L"] + good["I"])
         pem, der = self.partners.text().encode(), ssl.PEM_cert_to_DER_cert(good["R"])
-        wide = good["R"].encode("utf-16")
+        wide, swapped = (("\ufeff" + good["R"]).encode(order) for order in ("utf-16-le", "utf-16-be"))
         for content, is_named in ((pem + der, True), (der + pem, True), (pem + wide, True), (wide + pem + b"\n" * (len(pem) % 2), True),
                                   (wide + pem + b"\n" * (1 - len(pem) % 2), True), (wide, False), (pem + bytes(16), False),
+                                  (wide + swapped, True), (swapped + wide, True), (swapped, False),
                                   (pem + base64.b64encode(good["R"].encode()), True), (pem + base64.encodebytes(der), True),
                                   (pem + good["R"].split("\n", 1)[1].encode(), True),
                                   (pem + self.root.openssl("x509", "-in", "root.pem", "-text", "-fingerprint").encode(), False)):
             with open(host.path("partners.pem"), "wb") as file:
                 file.write(content)
             self.assertEqual(bool(re.search("link 'eu': .*partners.pem (is|has) binary", self.check(host, 0))), is_named, content[-40:])
+        self.world.write(f"{host.name}/partners.pem", self.partners.text() + good["R"].replace("CERTIFICATE", "certificate"))
+        self.assertIn("partners.pem has a certificate with another label", self.check(host, 0))
 
     def test_a_pipe_as_the_authority_is_named(self):
         host = self.company_bridge()

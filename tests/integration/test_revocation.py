@@ -252,6 +252,7 @@ class RevocationLists(PartnersCase):
                  "second in its part": ssl.DER_cert_to_PEM_cert(der(empty) + der(revoking)).replace("CERTIFICATE", "X509 CRL")}
         files = {name: empty.encode() + (rest if isinstance(rest, bytes) else rest.encode()) for name, rest in rests.items()}
         files |= {"after DER": der(empty) + (headless + empty).encode(), "after UTF-16": empty.encode("utf-16") + revoking.encode()}
+        files["in the other byte order"] = ("\ufeff" + empty).encode("utf-16-le") + ("\ufeff" + revoking).encode("utf-16-be")
         for name, content in files.items():
             with self.subTest(name):
                 self.assertIn("eu-ca.crl", self.use(content))

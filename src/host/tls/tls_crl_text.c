@@ -18,6 +18,9 @@
 /* Four dashes that were appended to a file in UTF-16, as they are after its conversion to UTF-8. */
 #define MISREAD_DASHES SPAN("\xe2\xb4\xad\xe2\xb4\xad")
 
+/* Two dashes in UTF-16 of the other byte order, likewise. */
+#define SWAPPED_DASHES SPAN("\xe2\xb4\x80\xe2\xb4\x80")
+
 /* A line of PEM has 64 characters, and words are shorter. */
 #define ENCODED_SIZE_MIN 60
 
@@ -64,6 +67,7 @@ static bool
 is_stray_data(struct span line)
 {
     return (has_base64(line) && !contains(line, SPAN("://"))) || contains(line, MISREAD_DASHES) ||
+           contains(line, SWAPPED_DASHES) ||
            (line.size >= BINARY_SIZE_MIN && span_find(line, '\0') < line.size) ||
            (span_starts_with(line, SPAN("-----B")) && span_starts_with(CRL_BEGIN, line));
 }

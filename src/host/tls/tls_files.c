@@ -185,6 +185,16 @@ is_pkcs12(struct span der)
     return is_parsed;
 }
 
+static bool
+is_certificate(struct span der)
+{
+    const unsigned char *at = der.data;
+    X509 *parsed = d2i_X509(NULL, &at, (long)der.size);
+    bool is_parsed = parsed != NULL;
+    X509_free(parsed);
+    return is_parsed;
+}
+
 /* The problem of the first PEM part that has certificates in another format. NULL: there is none. */
 static const char *
 find_other_format(struct span text)
@@ -202,6 +212,10 @@ find_other_format(struct span text)
                       "openssl crl2pkcs7 -nocrl -certfile FILE | openssl pkcs7 -print_certs";
         } else if (is_pkcs7(span_from(data, (size_t)size))) {
             problem = "is PKCS #7; convert it: openssl pkcs7 -print_certs -in FILE";
+        } else if (strcmp(label, PEM_STRING_X509) != 0 && strcmp(label, PEM_STRING_X509_OLD) != 0 &&
+                   is_certificate(span_from(data, (size_t)size))) {
+            problem = "has a certificate with another label than CERTIFICATE; correct its "
+                      "-----BEGIN and -----END lines";
         }
         OPENSSL_free(label);
         OPENSSL_free(header);
