@@ -196,10 +196,14 @@ warn_of_faults(
     }
     for (size_t i = 0; i < config->link_count; i++) {
         const struct config_link *link = &config->links[i];
-        const char *fault = tls_context_link_fault(tls, span_from_text(link->name));
-        fault = fault != NULL ? fault : tls_context_link_warning(tls, span_from_text(link->name));
-        if (fault != NULL) {
-            YAML_WARN(errors, link->yaml, "link '%s': %s", link->name, fault);
+        const struct span name = span_from_text(link->name);
+        const struct tls_link_faults faults = tls_context_link_faults(tls, name);
+        for (size_t j = 0; j < faults.count; j++) {
+            YAML_WARN(errors, link->yaml, "link '%s': %s", link->name, faults.texts[j]);
+        }
+        const char *warning = tls_context_link_warning(tls, name);
+        if (warning != NULL) {
+            YAML_WARN(errors, link->yaml, "link '%s': %s", link->name, warning);
         }
     }
 }

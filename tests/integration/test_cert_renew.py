@@ -197,6 +197,20 @@ class RenewFiles(RenewCase):
         first = text.splitlines().index(' "tls": {') + 1
         self.assertRegex(said.stdout + said.stderr, rf"yaml:{first}:\d+: warning: tls: a part of")
 
+    def test_a_fault_in_a_links_trust_hides_none_in_its_certificate(self):
+        self.ca["us"].issue("us-1", out="own", start=-9 * DAY, end=-DAY)
+        self.us.config["links"] = [self.link("eu", ca_file="absent.pem", cert_file="own.pem", key_file="own.key")]
+        config = self.world.write(f"{self.us.name}.yaml", json.dumps(self.us.config))
+        self.us.start().await_fact("bridge.ready")
+        runs = {"--check": subprocess.run([program("mpreg-bridge"), "--check", "--config", config], capture_output=True, text=True,
+                                          timeout=PATIENCE_SECONDS, check=False),
+                "backup": self.world.ctl("backup", self.world.path("saved"), "--config", config),
+                "cert show": self.world.ctl("--admin", self.us.admin_url, "--token-file", self.world.path("token"), "cert", "show")}
+        said = {verb: done.stdout + done.stderr for verb, done in runs.items()} | {"log": str(self.us.facts("certificate.refused"))}
+        for verb, words in said.items():
+            self.assertIn("absent.pem cannot be read", words, verb)
+            self.assertIn("own.pem has expired", words, verb)
+
     def test_an_overdue_renewal_alerts_until_it_is_done(self):
         def firing():
             return [one["rule"] for one in self.us.get_json("/v1/alerts")["alerts"] if one["state"] == "firing"]

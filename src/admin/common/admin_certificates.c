@@ -121,12 +121,17 @@ add_far_bridges(struct listing *listing, const struct runtime *runtime)
 static void
 add_refused(struct listing *listing, const struct runtime *runtime)
 {
-    const char *fault = listing->link == NULL
-                            ? runtime_certificates_fault(runtime, listing->use)
-                            : tls_context_link_fault(runtime_link_certificates(runtime),
-                                  span_from_text(listing->link));
-    if (fault != NULL) {
-        add(listing, json_pack("{s:o}", "reason", admin_string(fault)), listing->link);
+    if (listing->link == NULL) {
+        const char *fault = runtime_certificates_fault(runtime, listing->use);
+        if (fault != NULL) {
+            add(listing, json_pack("{s:o}", "reason", admin_string(fault)), NULL);
+        }
+        return;
+    }
+    const struct tls_link_faults faults =
+        tls_context_link_faults(runtime_link_certificates(runtime), span_from_text(listing->link));
+    for (size_t i = 0; i < faults.count; i++) {
+        add(listing, json_pack("{s:o}", "reason", admin_string(faults.texts[i])), listing->link);
     }
 }
 

@@ -150,14 +150,15 @@ ctl_problems_add_certificates(json_t *problems, const struct config_bridge *conf
     }
     for (size_t i = 0; tls != NULL && i < config->link_count; i++) {
         const struct config_link *link = &config->links[i];
-        const char *fault = tls_context_link_fault(tls, span_from_text(link->name));
-        if (fault == NULL && link->cert_file != NULL &&
+        const struct span name = span_from_text(link->name);
+        const struct tls_link_faults faults = tls_context_link_faults(tls, name);
+        for (size_t j = 0; j < faults.count; j++) {
+            add_problem(problems, ctl_path("link %s: %s", link->name, faults.texts[j]).text);
+        }
+        if (link->cert_file != NULL && tls_context_link_own_fault(tls, name) == NULL &&
             !ctl_problems_check_certificate(
                 config, usual, link->cert_file, link->key_file, &reason)) {
-            fault = reason.text;
-        }
-        if (fault != NULL) {
-            add_problem(problems, ctl_path("link %s: %s", link->name, fault).text);
+            add_problem(problems, ctl_path("link %s: %s", link->name, reason.text).text);
         }
     }
     return tls;

@@ -265,22 +265,31 @@ report(struct runtime_keeper *keeper, enum runtime_certificate_use use, bool ren
     }
 }
 
-static const char *
-fault_or_warning(const struct tls_context *context, struct span name)
+/* Whether `text` is among the faults of the link in `context`, or is its warning. */
+static bool
+has_fault(const struct tls_context *context, struct span name, const char *text)
 {
-    const char *fault = tls_context_link_fault(context, name);
-    return fault != NULL ? fault : tls_context_link_warning(context, name);
+    const struct tls_link_faults faults = tls_context_link_faults(context, name);
+    const char *warning = tls_context_link_warning(context, name);
+    bool has_it = warning != NULL && strcmp(warning, text) == 0;
+    for (size_t i = 0; i < faults.count; i++) {
+        has_it = has_it || strcmp(faults.texts[i], text) == 0;
+    }
+    return has_it;
 }
 
 static void
 report_link(const struct runtime_keeper *keeper, const struct tls_context *before, struct span name)
 {
-    const char *fault = fault_or_warning(keeper->links, name);
-    const char *known = before == NULL ? NULL : fault_or_warning(before, name);
-    if (fault != NULL && (known == NULL || strcmp(fault, known) != 0)) {
-        LOG_WARN(keeper->runtime->config.log, "certificate.refused", LOG_TEXT("use", "links"),
-            LOG_SPAN("link", name), LOG_TEXT("reason", fault),
-            LOG_TEXT("advice", "correct the file; only links that use it are affected"));
+    const struct tls_link_faults faults = tls_context_link_faults(keeper->links, name);
+    for (size_t i = 0; i <= faults.count; i++) {
+        const char *text =
+            i < faults.count ? faults.texts[i] : tls_context_link_warning(keeper->links, name);
+        if (text != NULL && (before == NULL || !has_fault(before, name, text))) {
+            LOG_WARN(keeper->runtime->config.log, "certificate.refused", LOG_TEXT("use", "links"),
+                LOG_SPAN("link", name), LOG_TEXT("reason", text),
+                LOG_TEXT("advice", "correct the file; only links that use it are affected"));
+        }
     }
 }
 

@@ -100,16 +100,25 @@ tls_context_fault(const struct tls_context *context)
     return text_or_null(&context->faults);
 }
 
-const char *
-tls_context_link_fault(const struct tls_context *context, struct span name)
+struct tls_link_faults
+tls_context_link_faults(const struct tls_context *context, struct span name)
 {
+    struct tls_link_faults faults = { .count = 0 };
     const struct tls_link *link = tls_link_named(context, name);
     if (link == NULL) {
-        return NULL;
+        return faults;
     }
-    const char *fault = text_or_null(&tls_bundle_of(context, link)->fault);
-    fault = fault != NULL || link->own == NULL ? fault : text_or_null(&link->own->fault);
-    return fault != NULL || link->front == NULL ? fault : text_or_null(&link->front->fault);
+    const char *const texts[COUNT_OF(faults.texts)] = {
+        text_or_null(&tls_bundle_of(context, link)->fault),
+        link->own == NULL ? NULL : text_or_null(&link->own->fault),
+        link->front == NULL ? NULL : text_or_null(&link->front->fault),
+    };
+    for (size_t i = 0; i < COUNT_OF(texts); i++) {
+        if (texts[i] != NULL) {
+            faults.texts[faults.count++] = texts[i];
+        }
+    }
+    return faults;
 }
 
 const char *

@@ -73,7 +73,7 @@ struct tls_settings {
  * Read the files. `now` judges the own certificate, the authorities and the CRLs.
  *
  * NULL: no link could work; *reason names the file, what is wrong with it and what to do. For the files of
- * single links see tls_context_link_fault().
+ * single links see tls_context_link_faults().
  */
 MUST_CHECK struct tls_context *tls_context_create(
     const struct tls_settings *settings, struct wall now, struct reason *reason);
@@ -99,9 +99,15 @@ const struct tls_settings *tls_context_settings(const struct tls_context *contex
 /* SIZE_MAX: there is no such link. */
 size_t tls_context_find_link(const struct tls_context *context, struct span name);
 
-/* What is wrong with the shared files, or with those of one link. NULL: nothing. */
+/* What is wrong with the shared files. NULL: nothing. */
 const char *tls_context_fault(const struct tls_context *context);
-const char *tls_context_link_fault(const struct tls_context *context, struct span name);
+
+/* What is wrong with the files of one link: with its trust, its own certificate and its files for wss. */
+struct tls_link_faults {
+    size_t count;
+    const char *texts[3];
+};
+struct tls_link_faults tls_context_link_faults(const struct tls_context *context, struct span name);
 
 /* Why a revocation list of the link cannot be used, although its file is in use. NULL: all can. */
 const char *tls_context_link_warning(const struct tls_context *context, struct span name);
