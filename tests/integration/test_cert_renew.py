@@ -204,6 +204,7 @@ class RenewFiles(RenewCase):
         self.us.start().await_fact("bridge.ready")
         runs = {"--check": subprocess.run([program("mpreg-bridge"), "--check", "--config", config], capture_output=True, text=True,
                                           timeout=PATIENCE_SECONDS, check=False),
+                "doctor": self.world.ctl("doctor", config),
                 "backup": self.world.ctl("backup", self.world.path("saved"), "--config", config),
                 "cert show": self.world.ctl("--admin", self.us.admin_url, "--token-file", self.world.path("token"), "cert", "show")}
         said = {verb: done.stdout + done.stderr for verb, done in runs.items()} | {"log": str(self.us.facts("certificate.refused"))}

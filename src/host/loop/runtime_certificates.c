@@ -279,18 +279,24 @@ has_fault(const struct tls_context *context, struct span name, const char *text)
 }
 
 static void
+report_new_fault(const struct runtime_keeper *keeper, const struct tls_context *before,
+    struct span name, const char *text)
+{
+    if (text != NULL && (before == NULL || !has_fault(before, name, text))) {
+        LOG_WARN(keeper->runtime->config.log, "certificate.refused", LOG_TEXT("use", "links"),
+            LOG_SPAN("link", name), LOG_TEXT("reason", text),
+            LOG_TEXT("advice", "correct the file; only links that use it are affected"));
+    }
+}
+
+static void
 report_link(const struct runtime_keeper *keeper, const struct tls_context *before, struct span name)
 {
     const struct tls_link_faults faults = tls_context_link_faults(keeper->links, name);
-    for (size_t i = 0; i <= faults.count; i++) {
-        const char *text =
-            i < faults.count ? faults.texts[i] : tls_context_link_warning(keeper->links, name);
-        if (text != NULL && (before == NULL || !has_fault(before, name, text))) {
-            LOG_WARN(keeper->runtime->config.log, "certificate.refused", LOG_TEXT("use", "links"),
-                LOG_SPAN("link", name), LOG_TEXT("reason", text),
-                LOG_TEXT("advice", "correct the file; only links that use it are affected"));
-        }
+    for (size_t i = 0; i < faults.count; i++) {
+        report_new_fault(keeper, before, name, faults.texts[i]);
     }
+    report_new_fault(keeper, before, name, tls_context_link_warning(keeper->links, name));
 }
 
 static void
