@@ -163,6 +163,8 @@ class RenewFiles(RenewCase):
         for code, state in ((2, "renewed"), (1, "failed")):
             self.assertEqual(self.renew(code=code), {"us-1.pem": state, "admin.pem": state})
             self.assertRegex(self.said, r"(?s)us-1\.key is missing.*admin\.key is missing")
+        shutil.rmtree(self.world.path("authority"))
+        self.assertEqual(self.renew("--force", code=1), {"us-1.pem": "failed", "admin.pem": "failed"})
 
     def test_no_certificate_outlives_its_authority(self):
         old = Authority(self.world, "old-ca", end=200 * DAY)

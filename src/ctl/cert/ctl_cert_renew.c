@@ -127,7 +127,7 @@ check_certificate(const struct renewing *renewing, const struct tls_renewal *ren
 {
     const struct tls_verdict_bridge options = { .config_file = renewing->config_file.text,
         .key_is_optional = true };
-    if (result != TLS_RENEW_DONE && result != TLS_RENEW_NOT_DUE) {
+    if (result == TLS_RENEW_FAILED) {
         return true;
     }
     /* A key that only the bridge's user may read is no fault. */
@@ -136,7 +136,7 @@ check_certificate(const struct renewing *renewing, const struct tls_renewal *ren
             renewal->key_file, renewal->cert_file);
         return false;
     }
-    if (!renewal->is_for_links) {
+    if (!renewal->is_for_links || result == TLS_RENEW_OTHER_AUTHORITY) {
         return true;
     }
     /* The renewed file is in the working directory; its path may lead elsewhere by now. */
@@ -188,7 +188,9 @@ renew_certificate(struct renewing *renewing, const char *authority, const char *
         report(renewing, cert_file, "renewed", can_work ? APP_OK : APP_DIFFERENT, text.text);
         break;
     case TLS_RENEW_OTHER_AUTHORITY:
-        if (is_of_links) {
+        if (!can_work) {
+            report(renewing, cert_file, "failed", APP_FAILED, cause.text);
+        } else if (is_of_links) {
             write_request(renewing, &renewal);
         } else if (renewal.end.ns <= renewal.now.ns) {
             reason_set(&text,
