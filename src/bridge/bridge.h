@@ -328,7 +328,7 @@ void bridge_move_link(struct bridge *bridge, uint32_t link);
 /* The far bridge's certificate has expired: the link moves, or else loses its connection. */
 void bridge_note_expiry(struct bridge *bridge, uint32_t link);
 /*
- * A dialer's handshake has failed: sessions keep their connections until then, also if our certificate changes.
+ * A dialer's handshake has failed: sessions keep their connections until `until`, also if our certificate changes.
  * An empty `link` or `far_bridge` means any.
  */
 void bridge_postpone_moves(

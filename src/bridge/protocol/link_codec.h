@@ -143,7 +143,7 @@ struct link_hello {
     uint64_t cluster;      /* link_cluster_digest() of the sender's cluster; 0: not named */
     uint32_t
         frame_size_max; /* payload of the largest frame that the sender takes; 0: LINK_FRAME_SIZE_MAX */
-    bool cannot_resume; /* as in a PING, which can change it */
+    bool cannot_resume; /* the sender ends a session with its connection; its PINGs update this */
 };
 
 /* The first 8 bytes of the SHA-256 of a cluster_id. A partner can recognize the id by it, but does not learn it. */

@@ -196,8 +196,8 @@ struct link_session_stats {
     uint64_t rtt_ns; /* of the newest pong of this session; 0: none yet */
     struct link_health health;
     struct link_traffic traffic;
-    struct link_site far_site;   /* by the session's last PING */
-    bool far_cannot_resume;      /* by its HELLO or last PING: a move would fail the open calls */
+    struct link_site far_site; /* by the session's last PING */
+    bool far_cannot_resume;    /* by the far HELLO or last PING: a move would fail the open calls */
     struct link_progress socket; /* of the current connection */
     struct instant up_since;     /* meaningful while SYNCING, UP or DRAINING */
     struct instant began_at;     /* the start of the session; a resumption keeps it */
@@ -363,7 +363,7 @@ struct link_session {
     struct instant redialed_at;     /* the last dial beside a silent connection */
     struct instant move_at;         /* to another connection; INSTANT_NEVER: this one is good */
     struct instant renew_socket_at; /* no move for an outdated socket comes sooner */
-    struct instant keep_until;      /* see link_session_postpone_move() */
+    struct instant keep_until;      /* a move cuts the connection no sooner, unless must_move */
     uint32_t moves_asked;           /* PINGs that asked the far side to dial again */
     bool must_move;        /* the far certificate has expired, so the move cannot be postponed */
     bool is_trial;         /* the move only tests new settings: link_session_try_settings() */
@@ -613,7 +613,7 @@ void link_session_pause(
 void link_session_move(struct link_session *session);
 /* Move, to test new settings for dialing. A direct dial that finds another bridge ends the test. */
 void link_session_try_settings(struct link_session *session);
-/* End the pause before the next dial, since the settings that failed have changed. Does nothing if there is no pause. */
+/* End the pause before the next dial, also that of a move, since the settings that failed have changed. A pending dial is not repeated. */
 void link_session_retry_now(struct link_session *session);
 /*
  * Do not cut this connection for a move before `until`, since the far side's dials fail. This holds for a move that begins

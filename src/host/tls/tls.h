@@ -99,10 +99,10 @@ const struct tls_settings *tls_context_settings(const struct tls_context *contex
 /* SIZE_MAX: there is no such link. */
 size_t tls_context_find_link(const struct tls_context *context, struct span name);
 
-/* What is wrong with the shared files. NULL: nothing. */
+/* The error message for the files under `tls`, which the links share. NULL: they have no error. */
 const char *tls_context_fault(const struct tls_context *context);
 
-/* What is wrong with the files of one link: with its trust, its own certificate and its files for wss. */
+/* The error messages for one link's files: at most one each for its trust, its own certificate and its wss_ files. */
 struct tls_link_faults {
     size_t count;
     const char *texts[3];
