@@ -6,7 +6,7 @@
 # The presets take Ninja, which script/bootstrap installs; without it add -G "Unix Makefiles" to the first.
 # If this system's CMake or compiler is too old, script/toolchain installs newer ones.
 cmake_minimum_required(VERSION 4.4)
-project(mpreg-bridge VERSION 0.8.0 LANGUAGES C
+project(mpreg-bridge VERSION 0.9.0 LANGUAGES C
     DESCRIPTION "Gateway between federations of MPREG clusters")
 
 option(MPREG_IPO "Optimise the programs as a whole (LTO)" OFF)

@@ -48,7 +48,7 @@ COPY docker/entrypoint docker/healthcheck /usr/local/lib/mpreg/
 
 # A release passes the commit as REVISION, and the repository's address as SOURCE.
 ARG BASE
-ARG VERSION=0.8.0
+ARG VERSION=0.9.0
 ARG REVISION=""
 ARG SOURCE=""
 LABEL org.opencontainers.image.title="mpreg-bridge" \

@@ -7,7 +7,7 @@
 # configuration and the version of clang-tidy. Exit 77: no files are given and the history is missing.
 set -u -o pipefail
 cd "$(dirname "$0")/.." || exit 1
-since=fad1fe07 # the last release
+since=b31f77a5 # the last release
 since=${CHANGED_SINCE:-$since}
 # The analyzer's default of 225,000 steps for each function takes six times as long.
 flags=(-xc -std=c23 -D_GNU_SOURCE -Isrc -I. -Ibuild/tidy -Xclang -analyzer-config -Xclang max-nodes=30000)
