@@ -13,6 +13,7 @@ import signal
 import sys
 import time
 
+import dialects
 import outbox_flow
 from flows import (
     CALL_SECONDS,
@@ -26,9 +27,12 @@ from flows import (
     asks_for_unknown_item,
 )
 
-if os.environ.get("REFERENCE"):
+if dialects.checkout():
     from loguru import logger
-    from mpreg.client.pubsub_client import MPREGPubSubExtendedClient as Client
+    if dialects.VERSION == "0.1":
+        from mpreg.client.pubsub_client import MPREGPubSubExtendedClient as Client
+    else:
+        from mpreg import MPREGClient as Client
     logger.remove()
 else:
     from stand_in_client import Client
@@ -122,10 +126,10 @@ async def publish(client):
         if number >= due:
             name, due = f"{CONFIG['name']}-{number}", number + RECORD_SECONDS * CONFIG["rate"]
             old, record = record, {"name": name, "namespace": CONFIG["site"], "protocol": "tcp", "port": 80}
-            await within(CALL_SECONDS, client.call("dns_register", {**record, "targets": ["127.0.0.1"]}))
+            await within(CALL_SECONDS, client.call(dialects.built_in("dns_register"), {**record, "targets": ["127.0.0.1"]}))
             note("registered", record=name)
             if old:
-                await within(CALL_SECONDS, client.call("dns_unregister", old))
+                await within(CALL_SECONDS, client.call(dialects.built_in("dns_unregister"), old))
                 note("unregistered", record=old["name"])
 
 
@@ -133,10 +137,14 @@ async def subscribe(client):
     """The look at the service records also keeps the server from closing the connection as idle."""
     def receive(message):
         note("received", flow=message.topic, publisher=message.payload[0], number=message.payload[1])
-    await within(SILENCE_SECONDS, client.subscribe(CONFIG["topics"], receive, get_backlog=False))
+
+    async def receive_in_order(message):
+        receive(message)
+    has_threads = dialects.checkout() and dialects.VERSION != "0.1"  # in which that client runs a plain callback
+    await within(SILENCE_SECONDS, client.subscribe(CONFIG["topics"], receive_in_order if has_threads else receive, get_backlog=False))
     note("subscribed", flows=CONFIG["topics"])
     while not stopping.is_set():
-        listing = await within(SILENCE_SECONDS, client.call("dns_list", {}))
+        listing = await within(SILENCE_SECONDS, client.call(dialects.built_in("dns_list"), {}))
         note("listed", records=sorted({item["name"] for item in listing["items"]}))
         with contextlib.suppress(TimeoutError):
             await asyncio.wait_for(stopping.wait(), LOOK_SECONDS)

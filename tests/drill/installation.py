@@ -14,7 +14,7 @@ import struct
 import subprocess
 import urllib.parse
 
-import server_functions
+import pubsub
 from hosts import Host
 from servers import Server
 from world import ROOT, World, await_that, free_port, program, programs_folder
@@ -134,7 +134,7 @@ class Installation(Network):
         name, urls = f"{PARTNER[side]}.{self.function}", {bridge.url for bridge in self.bridges[side]}
 
         def is_listed():
-            items = server_functions.call(self.members[side][-1].url, "rpc_list", {"function_name": name}).get("items", [])
+            items = pubsub.call(self.members[side][-1], "rpc_list", {"function_name": name})["items"]
             return urls <= {item["node_id"] for item in items if item["identity"]["name"] == name}
         await_that(f"{side} lists {name}", is_listed, SETUP_SECONDS)
 
@@ -146,7 +146,7 @@ class Installation(Network):
         member = (Server(self, name, side, [self.function], seeds) if self.has_servers
                   else self.node(name, side, free_port(), seeds, [(self.function, "")]))
         members.append(self.enrol(member).start())
-        await_that(f"{name} answers", lambda: server_functions.call(member.url, "rpc_list", {}), SETUP_SECONDS)
+        await_that(f"{name} answers", lambda: pubsub.call(member, "rpc_list", {}), SETUP_SECONDS)
         return member
 
     def add_host(self, side):

@@ -25,7 +25,7 @@ MAP_FIXED = 0x10
 def preload():
     sys.path.append(str(pathlib.Path(__file__).parents[1] / "integration"))  # last, since that folder has an mpreg.py of its own
     names = ["asyncio", "server_functions", "outbox_flow"]
-    if os.environ.get("REFERENCE"):
+    if importlib.import_module("dialects").checkout():
         names += ["mpreg.server", "mpreg.client.pubsub_client"]
         for package in ("mpreg.core", "mpreg.dns", "mpreg.fabric"):
             names += [module.name for module in pkgutil.walk_packages(importlib.import_module(package).__path__, f"{package}.")]

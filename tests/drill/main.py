@@ -13,6 +13,7 @@ import sys
 import time
 import traceback
 
+import dialects
 import judge
 import law_more
 import play
@@ -186,7 +187,7 @@ def main():
     for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda *_: sys.exit("interrupted; --resume goes on with the saved records"))
     if not options.judge:
-        print("servers and clients:", "MPREG's own" if os.environ.get("REFERENCE") else "stand-ins", flush=True)
+        print("servers and clients:", "MPREG's own" if dialects.checkout() else "stand-ins", "of version", dialects.VERSION, flush=True)
     chosen.sort(key=rank, reverse=True)  # so that no long row runs alone at the end
     jobs = 1 if options.judge else options.jobs or (12 if options.short else os.cpu_count() * (2 if options.promise else 6))
     runner = Runner(options.programs, options.records or pathlib.Path(options.programs, "log/drill"), jobs, options.short)

@@ -81,8 +81,9 @@ class Runner:
         return output
 
     def run_case(self, name):
+        version = {"MPREG_VERSION": "0.1"} if name.startswith("upgrade/") else {}  # the only one that the released bridge knows
         with self.places:
-            return self.execute(name, "verdict.py", *name.split("/"), DRILL_SLACK_SECONDS="10" if self.is_short else "0")
+            return self.execute(name, "verdict.py", *name.split("/"), DRILL_SLACK_SECONDS="10" if self.is_short else "0", **version)
 
     def await_cpu(self):
         """Wait until the running rows leave CPU time for one more. So their number follows what else the machine does."""

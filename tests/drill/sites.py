@@ -16,10 +16,10 @@ import subprocess
 import sys
 import time
 
+import dialects
 import flows
 import outbox_flow
 import pubsub
-import server_functions
 from authority import Authority
 from balancer import Balancer
 from hosts import Host
@@ -128,7 +128,7 @@ class Sites(Network):
         for bridge in firsts:
             self.write_policies(bridge)
         siblings = [self.add_sibling(first.site, host) for first in firsts for host in self.bridge_hosts(first.site)[1:]]
-        await_slowly("the servers answer", lambda: all(server_functions.call(server.url, "dns_list", {}) for server in self.find("server")))
+        await_slowly("the servers answer", lambda: all(pubsub.call(server, "dns_list", {}) for server in self.find("server")))
         for host in (1, 2):
             self.add_client("subscriber", "us", host)
         # The first bridges become the carriers, so the number in an event's name says whether it hits one. A hub's bridge needs its seed.
@@ -169,7 +169,7 @@ class Sites(Network):
         urls = {bridge.url for bridge in self.find("bridge", server.site)}
         if server.site != "us":
             return urls <= {entry["node_id"] for entry in pubsub.subscriptions(server) if f"{server.site}.{flows.LIVE}" in entry["patterns"]}
-        listed = {(item["node_id"], item["identity"]["name"]) for item in server_functions.call(server.url, "rpc_list", {})["items"]}
+        listed = {(item["node_id"], item["identity"]["name"]) for item in pubsub.all_pages(server, "rpc_list", {})}
         return listed >= {(url, f"{origin}.{name}") for url in urls for origin in self.row.origins for name in flows.list_functions(self.row)}
 
     # ---- Processes
@@ -195,7 +195,7 @@ class Sites(Network):
             server = Script(self, name, SERVER, json.dumps({
                 "name": name, "cluster_id": site, "host": address, "port": SERVER_PORT, "seeds": seeds, "executed": executed, "says_goodbye": True,
                 "dial_seconds": 2, "route_seconds": ROUTE_SECONDS, "advertised_urls": [], "holds_snapshots": False, "functions": functions}))
-        server.url = url
+        server.url, server.version = url, dialects.VERSION
         return self.place(server, "server", site, host).start()
 
     def add_client(self, role, site, host, like=None):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """pubsub.py - clients for topics and services. They work with mpreg-node, with the stand-in and with real servers.
 
-A `node` is anything with a `url`, and optionally a `tls` context. A message is the client's: topic, payload, headers and so on.
+A `node` is anything with a `url`, and optionally a `tls` context and MPREG's `version`. A message is the client's: topic, payload, headers and so on.
 A server caches the route of a topic for 30 s, so call await_subscription() before the first publication on a topic.
 """
 from __future__ import annotations
@@ -14,6 +14,7 @@ import time
 from collections.abc import Callable, Iterable
 from typing import Any
 
+import dialects
 import mpreg
 import servers
 import ws
@@ -39,8 +40,14 @@ def envelope(inner: Message, cluster_id: str, routing_path: Iterable[str], hop_b
                     "federation_path": [cluster_id], "hop_budget": hop_budget}}}
 
 
+def built_in(node: Any, name: str) -> str:
+    """mpreg-node has no version, and serves the old names too."""
+    return dialects.built_in(name, getattr(node, "version", "0.1"))
+
+
 class Client:
     def __init__(self, node: Any) -> None:
+        self.node = node
         self.connection = ws.connect(node.url, getattr(node, "tls", None))
 
     def __enter__(self) -> Any:
@@ -190,7 +197,7 @@ class Subscriber(Client, Inbox):
             while not self.stopping.is_set():
                 if time.monotonic() > due:
                     due = time.monotonic() + KEEPALIVE_SECONDS
-                    self.send("rpc", cmds=[{"name": "r", "fun": "dns_list", "args": [{"limit": 1}]}])
+                    self.send("rpc", cmds=[{"name": "r", "fun": built_in(self.node, "dns_list"), "args": [{"limit": 1}]}])
                 with contextlib.suppress(ws.Silent):
                     if (received := self.connection.receive(0.05)).get("role") == "pubsub-notification":
                         self.add(received["message"])
@@ -203,7 +210,6 @@ class Responder(Subscriber):
 
     def __init__(self, node: Any, *patterns: str, answer: Callable[[Message], Any] = lambda asked: asked["payload"],
                  known_at: Iterable[Any] = ()) -> None:
-        self.node = node
         self.answer = answer
         super().__init__(node, *patterns, known_at=known_at)
 
@@ -217,7 +223,7 @@ class Responder(Subscriber):
 
 def call(node: Any, function: str, request: dict[str, Any]) -> Any:
     with mpreg.Client(node.url, getattr(node, "tls", None)) as client:
-        return client.call(function, request)
+        return client.call(built_in(node, function), request)
 
 
 def all_pages(node: Any, function: str, query: dict[str, Any]) -> list[dict[str, Any]]:

@@ -3,20 +3,25 @@
 
 It finishes each call before it reads on, caches routes and "not found", takes the provider with the fewest clients, sends
 its whole catalog in one message, and calls only on connections that it opened (docs/internals/cluster-protocol.md).
-HabitsTest in test_servers_bridged.py holds it and the real server to the same behaviour.
-serial_topics.py and serial_services.py have its topics and services.
+As version 0.3 it puts bare names into a namespace, matches them by their last part, and closes a member's connection at an
+exception that it does not expect. HabitsTest in test_servers_bridged.py holds it and the real server to the same behaviour.
+serial_commands.py, serial_topics.py and serial_services.py have its built-in commands, topics and services.
 """
 import contextlib
 import json
+import operator
 import os
 import queue
+import re
 import signal
 import socket
 import sys
 import threading
 import time
 
+import dialects
 import mpreg
+import serial_commands
 import serial_services
 import serial_topics
 import server_functions
@@ -27,6 +32,15 @@ STATUS_SECONDS = 5
 REFRESH_SECONDS = 60
 READ_AHEAD = 16
 DIALED_MESSAGE_MAX = 2**20
+UPDATE_ID_SECONDS = 300
+SNAPSHOT_ID = "catalog-rev:"
+# From 0.3 on, a server answers a member only after these.
+EXPECTED_EXCEPTIONS = (OSError, ValueError, TypeError, KeyError, RuntimeError)
+COMPARISONS = {"": operator.eq, "==": operator.eq, ">=": operator.ge, "<=": operator.le, ">": operator.gt, "<": operator.lt}
+
+
+class Refusal(Exception):
+    """The arguments are a cause of dialects.ERRORS, and the details."""
 
 
 def spawn(function, *arguments):
@@ -43,15 +57,26 @@ def key_of(entry):
     return entry["node_id"], entry["identity"]["name"], entry["identity"]["version"], frozenset(entry["resources"])
 
 
+def satisfies(version, constraint):
+    def parse(text):
+        return [*map(int, text.split(".")), 0, 0][:3]
+    return all(COMPARISONS[sign](parse(version), parse(bound)) for sign, bound in re.findall(r"([<>=]*) *([\d.]+)", constraint or ""))
+
+
 class Server:
     def __init__(self, config):
         self.config = config
         self.host = config.get("host", "127.0.0.1")
         self.url = f"ws://{self.host}:{config['port']}"
         self.cluster_id = config["cluster_id"]
+        self.version = dialects.VERSION
+        self.namespace = config.get("namespace") or dialects.NAMESPACE
+        self.functions = [{**function, "written": function["name"], "name": dialects.registered(function["name"], self.version, self.namespace)}
+                          for function in config["functions"]]
         self.instance_id = make_ulid()
         self.catalog = {}      # key_of() -> endpoint of another node
-        self.ids = {function["name"]: function["name"] for function in config["functions"]}
+        self.ids = {function["name"]: function["name"] for function in self.functions}
+        self.applied = {}      # update id -> its sent_at
         self.nodes = {}        # URL -> descriptor
         self.statuses = {}     # URL -> STATUS, while it is connected
         self.dialed = {}       # URL -> connection
@@ -64,11 +89,7 @@ class Server:
         self.released = threading.Event()
         self.topics = serial_topics.Topics(self)
         self.services = serial_services.Services(self)
-        self.built_in = {"dns_register": self.services.register, "dns_unregister": self.services.unregister,
-                         "dns_list": self.services.query, "catalog_query": self.query_catalog,
-                         "rpc_list": self.list_functions, "cluster_map": self.cluster_map, "cluster_map_v2": self.local_map,
-                         "propose": self.propose, "stand_in_dialed": lambda _: sorted(self.dialed),
-                         "stand_in_held": lambda _: [*self.held], "stand_in_release": lambda _: self.released.set()}
+        self.commands = serial_commands.Commands(self)
 
     def run(self):
         ws.Listener(self.config["port"], self.accept, self.host)
@@ -91,6 +112,8 @@ class Server:
                     self.send(connection, mpreg.gossip(self.url, self.cluster_id, functions=self.own(), nodes=[self.descriptor()]))
             if time.monotonic() > refresh_due:
                 refresh_due += REFRESH_SECONDS
+                for connection in [*self.dialed.values()]:
+                    self.send(connection, mpreg.gossip(self.url, self.cluster_id, functions=self.built_in()))
                 self.topics.refresh()
                 self.services.refresh()
             time.sleep(0.2)
@@ -104,7 +127,11 @@ class Server:
 
     def status(self):
         return mpreg.status(self.url, self.cluster_id, self.instance_id, active_clients=len(self.accepted), metrics={"route_metrics": {}},
-                            advertised_urls=self.config["advertised_urls"] or [self.url])
+                            funs=sorted({*self.commands.resources, *(function["name"] for function in self.functions)}),
+                            advertised_urls=self.advertised_urls())
+
+    def advertised_urls(self):
+        return self.config["advertised_urls"] or [self.url]
 
     def descriptor(self):
         """The URLs for clients are listed as internal endpoints too."""
@@ -117,32 +144,39 @@ class Server:
         """An expired descriptor is still dialed and counted in votes, but is in no map or snapshot."""
         return [node for node in [*self.nodes.values()] if node["advertised_at"] + node["ttl_seconds"] > time.time()]
 
-    def cluster_map(self, _):
-        nodes = [{**node, "advertised_urls": self.statuses.get(node["node_id"], {}).get("advertised_urls") or [node["node_id"]]}
-                 for node in self.live_nodes()]
-        return {"cluster_id": self.cluster_id, "nodes": [{**self.descriptor(), "advertised_urls": self.status()["server"]["advertised_urls"]}, *nodes]}
-
-    def local_map(self, query):
-        if query.get("scope") != "local":
-            raise ValueError("the stand-in has cluster_map_v2 only with the scope local")
-        return {"cluster_id": self.cluster_id, "nodes": [self.descriptor()]}
-
-    def propose(self, _):
-        """The votes that a unanimous decision needs: one of each member with a descriptor."""
-        return len(self.nodes) + 1
-
     def own(self):
-        return [{**mpreg.endpoint(function["name"], self.url, self.cluster_id, function.get("tags", ()), function["version"]), "resources": function["resources"]}
-                for function in self.config["functions"]]
+        """Only a function with the tag `described` has a spec."""
+        entries = [{**mpreg.endpoint(function["name"], self.url, self.cluster_id, function.get("tags", ()), function["version"]),
+                    "resources": function["resources"]} for function in self.functions]
+        for entry in entries:
+            if "described" in entry["tags"]:
+                summary = serial_commands.describe(entry["identity"])[0]
+                entry.update(rpc_summary=summary, spec_digest=summary["spec_digest"])
+        return entries
+
+    def built_in(self):
+        return [{**mpreg.endpoint(name, self.url, self.cluster_id, ()), "resources": resources} for name, resources in self.commands.resources.items()]
 
     def endpoints(self):
-        return [entry for entry in (*self.own(), *self.catalog.values()) if entry["advertised_at"] + entry["ttl_seconds"] > time.time()]
+        return [entry for entry in (*self.own(), *self.built_in(), *self.catalog.values()) if entry["advertised_at"] + entry["ttl_seconds"] > time.time()]
 
     def snapshot(self):
         message = mpreg.gossip(self.url, self.cluster_id, functions=self.endpoints(), nodes=[self.descriptor(), *self.live_nodes()],
                                topics=self.topics.entries())
         message["payload"]["ttl"] = 0
+        if self.version != "0.1":
+            message["payload"]["payload"]["update_id"] = f"{SNAPSHOT_ID}{self.cluster_id}:{len(self.catalog)}"
         return message
+
+    def is_new(self, delta):
+        """From 0.3 on, an update needs an id of its own. Unlike a real server, this one takes each snapshot, so that no test depends on luck."""
+        update_id, sent_at = delta.get("update_id"), delta.get("sent_at", time.time())
+        if self.version == "0.1" or (update_id or "").startswith(SNAPSHOT_ID):
+            return True
+        if not update_id or sent_at < self.applied.get(update_id, 0) + UPDATE_ID_SECONDS:
+            return False
+        self.applied[update_id] = sent_at
+        return True
 
     def believe(self, delta):
         for key in delta.get("function_removals", []):
@@ -165,16 +199,6 @@ class Server:
         for url in {*self.dialed, *self.inbound}:
             self.post(url, mpreg.gossip(self.url, self.cluster_id, **delta))
 
-    def query_catalog(self, query):
-        if query["entry_type"] != "topics":
-            raise ValueError("the stand-in lists only topics with catalog_query")
-        tags = set(query.get("tags", ()))
-        return serial_services.page([entry for entry in self.topics.entries() if tags <= set(entry["tags"])], query)
-
-    def list_functions(self, query):
-        return {"items": [{"identity": entry["identity"], "node_id": entry["node_id"]} for entry in self.endpoints()
-                          if query.get("node_id") in (None, entry["node_id"])]}
-
     def load(self, url):
         if url == self.url:
             return len(self.accepted)
@@ -184,12 +208,17 @@ class Server:
         is_old = time.time() - status.get("timestamp", time.time()) > 3 * STATUS_SECONDS
         return status["active_clients"] + 1000 * (status["status"] != "ok") + 500 * is_old
 
-    def route(self, name, locs, constraint):
-        url, expiry = self.routes.get((name, locs, constraint), (None, 0))
+    def provides(self, entry, command):
+        identity = entry["identity"]
+        return (dialects.is_match(command["fun"], identity["name"], self.version) and command.get("function_id") in (None, identity["function_id"])
+                and set(command.get("locs", ())) <= set(entry["resources"]) and satisfies(identity["version"], command.get("version_constraint")))
+
+    def route(self, command):
+        key = command["fun"], command.get("function_id"), frozenset(command.get("locs", ())), command.get("version_constraint")
+        url, expiry = self.routes.get(key, (None, 0))
         if time.monotonic() >= expiry:
-            urls = [entry["node_id"] for entry in self.endpoints() if entry["identity"]["name"] == name and locs <= set(entry["resources"])]
-            url = min(sorted(urls), key=self.load, default=None)
-            self.routes[name, locs, constraint] = url, time.monotonic() + self.config["route_seconds"]
+            url = min(sorted(entry["node_id"] for entry in self.endpoints() if self.provides(entry, command)), key=self.load, default=None)
+            self.routes[key] = url, time.monotonic() + self.config["route_seconds"]
         return url
 
     # ---- connections
@@ -203,6 +232,13 @@ class Server:
             for url, known in [*self.dialed.items()]:
                 if known is connection:
                     self.dialed.pop(url, None)
+
+    def answer(self, connection, request, value=None, refusal=None):
+        answer = {"u": request.get("u"), "r": value, "error": refusal and dialects.make_error(*refusal.args, self.version)}
+        if self.version != "0.1":
+            trace = request.get("traceparent")
+            answer.update(headers={"traceparent": trace} if trace else {}, traceparent=trace, tracestate=None)
+        self.send(connection, answer)
 
     def post(self, url, message):
         """Never blocks: messages for a peer that does not read are queued without a limit."""
@@ -260,6 +296,8 @@ class Server:
             self.hear_client(connection, message)
         elif role in ("pubsub-publish", "pubsub-subscribe", "pubsub-unsubscribe"):
             self.topics.hear_client(connection, message)
+        elif not dialed and role and not role.startswith(("rpc", "pubsub", "fabric")):
+            self.answer(connection, message, refusal=Refusal("unknown role", f"Invalid RPC request role: {role}"))
 
     def hear_gossip_late(self, message):
         """A server reads its connections independently. Here the one that it dialed stops at the first functions, until it is released."""
@@ -273,7 +311,8 @@ class Server:
         """News of members, subscriptions and service records that may travel go on to all members, the sender included."""
         gossip = message["payload"]
         delta = gossip.get("payload") or {}
-        self.believe(delta)
+        if self.is_new(delta):
+            self.believe(delta)
         is_first_hand = gossip.get("hop_count", 0) == 0 or gossip.get("propagation_path") == [gossip.get("sender_id")]
         if (any(delta.get(key) for key in ("nodes", "topics", "services", "service_removals")) and is_first_hand
                 and gossip.get("ttl", 10) > 0 and gossip.get("max_hops", 5) > 0):
@@ -289,10 +328,15 @@ class Server:
             self.topics.forget(url)
             spawn(self.close_connections, url)
             return
+        if body["cluster_id"] != self.cluster_id and not dialed:
+            reason = (f"Connection rejected: cluster_id mismatch. Local: {self.cluster_id}, Remote: {body['cluster_id']}. "
+                      "Cross-federation connections not allowed in current federation mode.")
+            self.answer(connection, message, refusal=Refusal("other cluster", reason))
+            raise serial_topics.InvalidMessage(reason)
         self.statuses[body["server_url"]] = body
         if not dialed:
             self.send(connection, self.status())
-            self.send(connection, {"r": "STATUS", "error": None, "u": message["u"]})
+            self.answer(connection, message, "STATUS")
             if self.inbound.get(body["server_url"]) is not connection:
                 self.inbound[body["server_url"]] = connection
                 self.send(self.dialed.get(body["server_url"], connection), self.snapshot())
@@ -305,33 +349,37 @@ class Server:
 
     # ---- calls
 
-    def execute(self, name, args):
-        """Whether it succeeded, and the value or the error."""
-        if name not in self.built_in and all(function["name"] != name for function in self.config["functions"]):
-            return False, {"error": "fabric_route_not_found", "command": name}
-        try:
-            if name in self.built_in:
-                return True, self.built_in[name](*args or [{}])
-            return True, server_functions.run(self.config, name, *args)
-        except (ValueError, ConnectionError) as error:
-            return False, {"error": str(error), "command": name, "error_type": type(error).__name__}
+    def execute(self, command):
+        """The registry needs the exact name, although the catalog may not."""
+        if self.commands.has(command["fun"]):
+            return self.commands.run(command["fun"], command.get("args", []), command.get("kwargs", {}))
+        for function in self.functions:
+            if function["name"] == command["fun"]:
+                return server_functions.run(self.config, function["written"], *command.get("args", []))
+        raise Refusal("not found", f"Command not found: {command['fun']}")
 
     def hear_call(self, message):
         payload = message["payload"]
         if payload.get("kind") == "rpc-response":
             self.waiting.pop(payload["request_id"], queue.Queue()).put(payload["result" if payload["success"] else "error"])
         elif payload.get("kind") == "rpc-request":
-            fits = payload["command"] in self.built_in or any(
-                function["name"] == payload["command"] and set(payload["resources"]) <= set(function["resources"])
-                for function in self.config["functions"])
-            success, value = self.execute(payload["command"] if fits else None, payload["args"])
-            self.post(payload["reply_to"],
-                      mpreg.response(self.url, self.cluster_id, message, success, **{"result" if success else "error": value}))
+            outcome = self.serve_member({**payload, "fun": payload["command"], "locs": payload["resources"]})
+            self.post(payload["reply_to"], mpreg.response(self.url, self.cluster_id, message, "result" in outcome, **outcome))
+
+    def serve_member(self, command):
+        if not any(self.provides(entry, command) for entry in (*self.own(), *self.built_in())):
+            return {"error": {"error": "fabric_route_not_found", "command": command["fun"]}}
+        try:
+            return {"result": self.execute(command)}
+        except Exception as error:
+            if self.version != "0.1" and not isinstance(error, EXPECTED_EXCEPTIONS):
+                raise serial_topics.InvalidMessage(repr(error)) from error
+            return {"error": {"error": str(error), "command": command["fun"], "error_type": type(error).__name__}}
 
     def forward(self, url, command):
-        message = mpreg.request(self.url, self.cluster_id, command["fun"], command["args"], target_node=url)
-        message["payload"]["payload"]["resources"] = command.get("locs", [])
-        message["payload"]["payload"]["version_constraint"] = command.get("version_constraint")
+        message = mpreg.request(self.url, self.cluster_id, command["fun"], command.get("args", []), command.get("kwargs"), target_node=url)
+        message["payload"]["payload"].update(resources=command.get("locs", []), function_id=command.get("function_id"),
+                                             version_constraint=command.get("version_constraint"))
         answers = self.waiting[message["payload"]["message_id"]] = queue.Queue()
         connection = self.dialed.get(url)
         if connection is None:
@@ -364,19 +412,28 @@ class Server:
 
     def hear_client(self, connection, message):
         command, = message["cmds"]
-        name, value, error = command["fun"], None, None
-        if name in self.built_in:
-            value = self.execute(name, command["args"])[1]
-        elif (url := self.route(name, frozenset(command.get("locs", ())), command.get("version_constraint"))) is None:
-            error = {"code": 1001, "message": f"Command not found: {name}"}
-        else:
-            try:
-                value = self.execute(name, command["args"])[1] if url == self.url else self.forward(url, command)
-            except queue.Empty:
-                error = {"code": 1004, "message": "Timeout"}
-            except OSError:
-                error = {"code": 1003, "message": "RPC execution failed"}
-        self.send(connection, {"u": message["u"], "r": None if error else {command["name"]: value}, "error": error})
+        name = dialects.registered(command["fun"], self.version, self.namespace)
+        function_id = name if command.get("function_id") == command["fun"] else command.get("function_id")
+        try:
+            self.answer(connection, message, {command["name"]: self.serve_client({**command, "fun": name, "function_id": function_id})})
+        except Refusal as refusal:
+            self.answer(connection, message, refusal=refusal)
+        except queue.Empty:
+            self.answer(connection, message, refusal=Refusal("timeout", "Timeout"))
+        except Exception as error:  # noqa: BLE001 - it is the function's, and the caller's to know
+            self.answer(connection, message, refusal=Refusal("exception", f"{type(error).__name__}: {error}"))
+
+    def serve_client(self, command):
+        name, cluster, constraint = command["fun"], command.get("target_cluster"), command.get("version_constraint")
+        missing = f"Command not found: {name}"
+        if cluster not in (None, self.cluster_id):
+            raise Refusal("no such cluster", missing if self.version == "0.1" else f"No fabric route to cluster '{cluster}' for command '{name}'.")
+        url = self.url if self.commands.has(name) and name not in self.commands.routed else self.route(command)
+        if url is None and constraint and self.version != "0.1" and any(function["name"] == name for function in self.functions):
+            raise Refusal("no such version", f"No endpoint for {name} matching {constraint}")
+        if url is None:
+            raise Refusal("not found", missing)
+        return self.execute(command) if url == self.url else self.forward(url, command)
 
 
 if __name__ == "__main__":

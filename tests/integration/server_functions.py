@@ -12,6 +12,10 @@ import ws
 serial = threading.Lock()
 
 
+class OutOfStock(Exception):
+    """An application's own exception."""
+
+
 def call(url, function, *args, **options):
     """As a client: the value, or the error."""
     connection = ws.connect(url)
@@ -30,6 +34,8 @@ def run(config, name, *args):
     kind = name.rpartition(".")[2]
     if kind == "fail":
         raise ValueError(args[0])
+    if kind == "take":
+        raise OutOfStock("none left")
     if kind == "upper" and args == (None,):
         raise ValueError("the argument is no text")
     if kind == "same":

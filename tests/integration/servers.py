@@ -1,38 +1,45 @@
 # SPDX-License-Identifier: Apache-2.0
-"""servers.py - worlds with MPREG servers: real ones if REFERENCE is set (tests/reference/README.md), else stand-ins."""
+"""servers.py - worlds with MPREG servers: real ones if their checkout is set (tests/reference/README.md), else stand-ins.
+
+REFERENCE here is the checkout of the run's version, which MPREG_VERSION chooses.
+"""
 import json
 import os
 import shlex
 import subprocess
 import sys
 
+import dialects
 import server_functions
 from world import HERE, ROOT, Federations, Process, await_that, free_port
 
-REFERENCE = os.environ.get("REFERENCE")
+REFERENCE = dialects.checkout()
 ROUTE_SECONDS = 30
 
 
-def reference_script(name):
+def reference_script(name, version=dialects.VERSION):
     """The command and the environment that run a script of tests/reference with the reference's Python."""
     return ([*shlex.split(os.environ.get("REFERENCE_PYTHON", "python3.14")), os.path.join(ROOT, "tests/reference", name)],
-            {**os.environ, "PYTHONDONTWRITEBYTECODE": "1", "LOGURU_DIAGNOSE": "NO",
-             "PYTHONPATH": os.pathsep.join(filter(None, [REFERENCE, os.environ.get("PYTHONPATH")]))})
+            {**os.environ, "PYTHONDONTWRITEBYTECODE": "1", "LOGURU_DIAGNOSE": "NO", "MPREG_VERSION": version,
+             "PYTHONPATH": os.pathsep.join(filter(None, [dialects.checkout(version), os.environ.get("PYTHONPATH")]))})
 
 
 class Server(Process):
     def __init__(self, world, name, cluster_id, functions, seeds=(), route_seconds=ROUTE_SECONDS, advertised_urls=(), holds_snapshots=False,
-                 says_goodbye=False, own_resources=()):
+                 says_goodbye=False, own_resources=(), version=dialects.VERSION, namespace=dialects.NAMESPACE):
         """functions: "name[@version] resource… #tag…" each. own_resources: those of its settings.
         route_seconds: only a stand-in can cache routes for another time.
         holds_snapshots: a stand-in applies a snapshot on a connection that it dialed only after a call of stand_in_release.
-        says_goodbye: TERM makes it leave in order."""
+        says_goodbye: TERM makes it leave in order.
+        version: of MPREG; a change of this attribute takes effect at the next start. namespace: that of bare names, from 0.3 on."""
+        self.version, self.namespace = version, namespace
         port = free_port()
         self.url = f"ws://127.0.0.1:{port}"
         self.executed_file = world.write(f"{name}.executed", "")
         super().__init__(world, name, "server", json.dumps({
             "name": name, "cluster_id": cluster_id, "port": port, "seeds": seeds, "executed": self.executed_file, "resources": own_resources,
             "route_seconds": route_seconds, "advertised_urls": advertised_urls, "holds_snapshots": holds_snapshots, "says_goodbye": says_goodbye,
+            "namespace": namespace,
             "functions": [{"name": name.partition("@")[0], "version": name.partition("@")[2] or "1.0.0",
                            "resources": [word for word in words if word[0] != "#"], "tags": [word[1:] for word in words if word[0] == "#"]}
                           for name, *words in map(str.split, functions)]}))
@@ -40,18 +47,20 @@ class Server(Process):
 
     def start(self):
         command = [sys.executable, os.path.join(HERE, "serial_server.py")]
-        environment = {**os.environ, "PYTHONDONTWRITEBYTECODE": "1"}
-        if REFERENCE:
-            command, environment = reference_script("real_server.py")
+        environment = {**os.environ, "PYTHONDONTWRITEBYTECODE": "1", "MPREG_VERSION": self.version}
+        if dialects.checkout(self.version):
+            command, environment = reference_script("real_server.py", self.version)
         with open(self.log_file, "ab") as log:
             self.popen = subprocess.Popen([*self.wrapper, *command, self.config_file], env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         return self
 
     def call(self, function, *args, **options):
-        return server_functions.call(self.url, function, *args, **options)
+        """A built-in command gets the name that this version has for it."""
+        return server_functions.call(self.url, dialects.built_in(function, self.version), *args, **options)
 
     def providers(self, name):
-        """From the catalog, which leaves the route cache as it is."""
+        """From the catalog, which leaves the route cache as it is. A bare name stands for what this server makes of it."""
+        name = dialects.registered(name, self.version, self.namespace)
         items = self.call("rpc_list", {"function_name": name})["items"]
         return {item["node_id"] for item in items if item["identity"]["name"] == name}
 

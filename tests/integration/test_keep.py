@@ -17,6 +17,7 @@ import time
 import unittest
 
 import pubsub
+from servers import REFERENCE
 from topic_world import StoringWorld, books, count, topics
 from world import await_that, programs_folder
 
@@ -818,12 +819,12 @@ class KeepTest(unittest.TestCase):
         self.near.start().await_fact("bridge.ready")
         self.await_backlog(waiting=3)
 
-    @unittest.skipUnless(os.environ.get("REFERENCE"), "needs MPREG's client")
+    @unittest.skipUnless(REFERENCE, "needs MPREG's client")
     def test_the_manuals_subscriber_stays_connected_reconnects_and_drops_copies(self):
         def start():
             with output.open("a") as file:
                 process = subprocess.Popen([os.environ.get("REFERENCE_PYTHON", "python3"), "-c", code, self.world.eu[0].url, "orders.#"], stdout=file,
-                                           stderr=subprocess.DEVNULL, cwd=output.parent, env={**os.environ, "PYTHONPATH": os.environ["REFERENCE"]})
+                                           stderr=subprocess.DEVNULL, cwd=output.parent, env={**os.environ, "PYTHONPATH": REFERENCE})
             self.addCleanup(process.wait)
             self.addCleanup(process.kill)
             return process

@@ -351,7 +351,7 @@ class ServiceHabitsTest(ServersCase):
         self.await_names(self.a, names)
 
         def ask(**query: Any) -> dict[str, Any]:
-            request = mpreg.request(peer.url, "us", "dns_list", [{"namespace": self.topic, **query}], target_node=self.a.url)
+            request = mpreg.request(peer.url, "us", pubsub.built_in(self.a, "dns_list"), [{"namespace": self.topic, **query}], target_node=self.a.url)
             peer.dialed[self.a.url].send(request)
             return peer.await_that("a page", lambda: peer.answers.get(request["payload"]["message_id"]))["result"]
         first = ask()

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """tests/reference/migration.py PROGRAMS - the steps of docs/tasks/migration.md between real servers, under load.
 
-Needs REFERENCE and REFERENCE_PYTHON (README.md); exit 77 without them. Prints what callers and subscribers notice in each step.
+Needs real servers (README.md); exit 77 without them. Prints what callers and subscribers notice in each step.
 """
 import collections
 import importlib
@@ -167,6 +167,6 @@ def main():
 
 if __name__ == "__main__":
     if not servers.REFERENCE:
-        print("set REFERENCE to a checkout of the reference implementation")
+        print("set REFERENCE_0_3 to a checkout of MPREG 0.3, or REFERENCE to one of 0.1 with MPREG_VERSION=0.1")
         sys.exit(77)
     sys.exit(main())

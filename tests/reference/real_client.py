@@ -17,6 +17,8 @@ replies: set[asyncio.Task[bool]] = set()  # the loop keeps only weak references 
 
 
 async def operate(client: MPREGPubSubExtendedClient, request: dict[str, Any]) -> Any:
+    loop = asyncio.get_running_loop()
+
     def receive(message: PubSubMessage) -> None:
         print(message.model_dump_json(), flush=True)
         if request["responds"] and (reply_to := message.headers.get("reply_to")):
@@ -25,7 +27,7 @@ async def operate(client: MPREGPubSubExtendedClient, request: dict[str, Any]) ->
             task.add_done_callback(replies.discard)
 
     if request["operation"] == "subscribe":
-        return await client.subscribe(request["patterns"], receive, get_backlog=False)
+        return await client.subscribe(request["patterns"], lambda message: loop.call_soon_threadsafe(receive, message), get_backlog=False)
     headers = MessageHeaders(custom_headers=request["headers"])
     if request["operation"] == "publish":
         return await client.publish(request["topic"], request["payload"], headers)

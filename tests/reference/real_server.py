@@ -17,7 +17,7 @@ from mpreg.server import MPREGServer, MPREGSettings
 
 # Last in the path: that folder has an mpreg.py of its own.
 sys.path.append(str(pathlib.Path(__file__).parent.parent / "integration"))
-functions = importlib.import_module("server_functions")
+dialects, functions = map(importlib.import_module, ("dialects", "server_functions"))
 config = json.loads(pathlib.Path(sys.argv[1]).read_text(encoding="utf-8"))
 threads = ThreadPoolExecutor(128)
 
@@ -29,9 +29,11 @@ def implement(name):
 
 
 federation = {"federation_config": create_explicit_bridging_config(config["cluster_id"], {config["trusts"]})} if config.get("trusts") else {}
+newer = {} if dialects.VERSION == "0.1" else {"default_rpc_namespace": config.get("namespace", dialects.NAMESPACE),
+                                              "enable_default_queue": True, "enable_default_cache": True}
 server = MPREGServer(MPREGSettings(host=config.get("host", "127.0.0.1"), port=config["port"], cluster_id=config["cluster_id"], peers=config["seeds"],
                                    resources=set(config.get("resources", ())) or None,
-                                   advertised_urls=config["advertised_urls"], monitoring_enabled=False, log_level="ERROR", **federation))
+                                   advertised_urls=config["advertised_urls"], monitoring_enabled=False, log_level="ERROR", **federation, **newer))
 
 
 async def offer_queue():

@@ -2,12 +2,18 @@
 """MPREG's own client library, with the few conveniences that scenes need."""
 import asyncio
 import contextlib
+import importlib
+import pathlib
+import sys
 import time
 import uuid
 
 from mpreg.client.client import Client
 from mpreg.core.model import MPREGException, RPCCommand
 from mpreg.core.transport.interfaces import TransportError
+
+sys.path.append(str(pathlib.Path(__file__).parents[2] / "integration"))  # last, since that folder has an mpreg.py of its own
+dialects = importlib.import_module("dialects")
 
 NO_ANSWER = "no answer"
 PATIENCE_SECONDS = 20  # for what takes milliseconds on an idle machine
@@ -51,7 +57,11 @@ class Connection:
                 await self.client.connect()
             return await operation(self.client)
         except MPREGException as error:
-            # The details of code 1003 are a traceback, of which only the last line is about the call.
+            # From 0.3 on, the library's own timeout looks like a server's error.
+            if isinstance(error.__cause__, TimeoutError):
+                await self.close()
+                return NO_ANSWER
+            # The details of an exception can be a traceback, of which only the last line is about the call.
             return {"error": error.rpc_error.message, "code": error.rpc_error.code, "details": str(error.rpc_error.details).strip().split("\n")[-1]}
         except asyncio.CancelledError:
             # The library cancels its open requests when the server closes the connection.
@@ -70,7 +80,7 @@ class Connection:
         return await self.exchange(send)
 
     async def call(self, function, *args, seconds=PATIENCE_SECONDS, **options):
-        return await self.request([{"name": "_result", "fun": function, "args": args, **options}], seconds)
+        return await self.request([{"name": "_result", "fun": dialects.built_in(function), "args": args, **options}], seconds)
 
     async def items(self, function, **query):
         """The first page of a listing, or no items if the server does not answer."""
@@ -80,7 +90,7 @@ class Connection:
     async def submit(self, role, **fields):
         """Send a message as written, without the defaults that the Python models would add. Whether the server accepts it, or NO_ANSWER."""
         answer = await self.exchange(lambda client: client.send_raw_message({"role": role, **fields}))
-        # After 10 s without an answer, the library makes one up with the status "sent".
+        # After 10 s without an answer, the library of 0.1 makes one up with the status "sent".
         return NO_ANSWER if answer == NO_ANSWER or answer.get("status") == "sent" else bool(answer.get("success"))
 
     async def send(self, role, **fields):

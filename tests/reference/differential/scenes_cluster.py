@@ -2,7 +2,7 @@
 """Scenes about what stays inside a cluster. A bridge beside it must change none of this."""
 import asyncio
 
-from client import NO_ANSWER, poll
+from client import NO_ANSWER, dialects, poll
 from mpreg.client.cluster_client import MPREGClusterClient
 from mpreg.core.model import MPREGException
 from scene import Scene
@@ -33,7 +33,7 @@ class Map(ClusterScene):
                         for field in ("cluster_id", "region", "scope", "resources", "transport_endpoints", "advertised_urls"):
                             self.observe(f"{label}.{field}", entry.get(field), f".{servers[entry[key]]}")
                 self.observe(f"{label}.claims_of_a_server_url", [url for entry in others for url in entry.get("advertised_urls", []) if url in servers])
-            described = await connection.call("rpc_describe", {"mode": "scatter", "function_name": "echo"})
+            described = await connection.call("rpc_describe", {"mode": "scatter", "function_name": dialects.built_in("echo")})
             self.observe("cluster.describe", [sorted(item["node_id"] for item in described["items"] if item["node_id"] in servers), described.get("errors")])
 
 
@@ -58,7 +58,7 @@ class Regions(ClusterScene):
         async with MPREGClusterClient((self.world.url(self.consumer),), full_log=False, preferred_region=preferred) as cluster:
             for _ in range(self.CALLS):
                 # list_peers leaves out the server that answers it.
-                peers = {peer["url"] for peer in await cluster.call("list_peers", timeout=10)}
+                peers = {peer["url"] for peer in await cluster.call(dialects.built_in("list_peers"), timeout=10)}
                 used.update(name for url, name in servers.items() if url not in peers)
             for _ in range(self.CALLS):
                 try:
