@@ -383,9 +383,11 @@ class Server(REAL):
         return [function for function in self.registry.registrations() if function.spec.identity.name not in self.built_in]
 
     def register_command(self, name: str, *arguments: Any, **options: Any) -> None:
+        """From 0.3 on, the registry has a bare name in a namespace."""
         super().register_command(name, *arguments, **options)
         if self.process is not None:
-            registered = [function for function in self.own_functions() if function.spec.identity.name == name]
+            registered = [function for function in self.own_functions()
+                          if name in (function.spec.identity.name, function.spec.identity.name.rpartition(".")[2])]
             self.worker.register(registered)
             self.await_functions(registered)
 
@@ -450,7 +452,7 @@ class Server(REAL):
             items = {orjson.dumps(item): item for item in answer[str(number)]["items"]}
             before = self.copied[name]
             new = {text: item for text, item in items.items() if text not in before}
-            told = RoutingCatalogDelta.from_dict({"cluster_id": self.settings.cluster_id, name: list(new.values())})
+            told = RoutingCatalogDelta.from_dict({"update_id": os.urandom(8).hex(), "cluster_id": self.settings.cluster_id, name: list(new.values())})
             keys = [entry.subscription_id if name == "topics" else entry.key() for entry in getattr(told, name)]
             self.copied[name] = {text: key for text, key in before.items() if text in items} | dict(zip(new, keys))
             gone = {key for text, key in before.items() if text not in items} - set(keys)
