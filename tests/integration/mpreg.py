@@ -157,8 +157,9 @@ class FakeServer:
     everything there, as the reference does. So that a test can rely on it, that is every node in `quick_calls`.
     """
 
-    def __init__(self, cluster_id, port, functions=None, quick_calls=()):
-        """functions: name -> (tags, what it does)."""
+    def __init__(self, cluster_id, port, functions=None, quick_calls=(), status_keys=None):
+        """functions: name -> (tags, what it does). status_keys: replace those of its STATUS."""
+        self.status_keys = status_keys or {}
         self.url = f"ws://127.0.0.1:{port}"
         self.cluster_id = cluster_id
         self.instance_id = uuid.uuid4().hex
@@ -207,7 +208,7 @@ class FakeServer:
             self.dialing.add(url)
         try:
             connection = ws.connect(url)
-            connection.send(status(self.url, self.cluster_id, self.instance_id))
+            connection.send(status(self.url, self.cluster_id, self.instance_id, **self.status_keys))
             connection.send(self.snapshot())
         except (OSError, ws.Closed):
             return
@@ -239,7 +240,7 @@ class FakeServer:
     def _tick(self):
         while not self.closing.wait(5):
             for connection in self.own_connections():
-                self._send(connection, status(self.url, self.cluster_id, self.instance_id))
+                self._send(connection, status(self.url, self.cluster_id, self.instance_id, **self.status_keys))
                 self._send(connection, self.snapshot())
 
     def own_connections(self):
@@ -287,7 +288,7 @@ class FakeServer:
                     self.statuses[body["server_url"]] = body
                     self.changed.notify_all()
                 if not dialed_url:
-                    self._send(connection, status(self.url, self.cluster_id, self.instance_id))
+                    self._send(connection, status(self.url, self.cluster_id, self.instance_id, **self.status_keys))
                     self._send(connection, {"r": "STATUS", "error": None, "u": message["u"]})
             else:
                 self._send(connection, {"r": "GOODBYE_PROCESSED", "error": None, "u": message["u"]})
