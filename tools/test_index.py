@@ -20,7 +20,6 @@ STEP_OF_FILES = {
     "package/*": "package",
     "released/stored*.py": "released",
     "released/*": "released-link",
-    "integration/released_*": "released-link",
 }
 C_TEST = re.compile(r"(?m)^TEST(?:_LOOP|_IF)?\(\s*(\w+)")
 PYTHON_TEST = re.compile(r"(?m)^(?:    def (?=test_)|class )(\w+)")

@@ -14,7 +14,7 @@ from world import ROOT, await_that
 
 CASES = {}
 DAY_SECONDS = 86400
-RELEASE = "c670eda"  # from which bridges are upgraded
+RELEASE = "b31f77a"  # from which bridges are upgraded
 RELEASED = os.path.join(ROOT, "build-released", RELEASE, "programs")
 POLICY = "peers/eu.d/policy.yaml"
 

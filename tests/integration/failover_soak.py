@@ -5,7 +5,7 @@ us and eu have two bridges each, in a full mesh over an emulated path. A third p
 in transit through eu. The four bridges begin as the released programs and are upgraded one by one. Then restarts, renewals,
 blackouts, drains and kills take turns, and our nodes also use target_cluster to call a name that each federation has.
 
-No call may run twice. A call may fail only if it overlaps a kill, or the stop of a released bridge; these are counted.
+No call may run twice. A call may fail only if it overlaps a kill; these are counted.
 """
 from __future__ import annotations
 
@@ -110,7 +110,10 @@ class Sites(World):
                 node.start()
                 await_that(f"{node.name} listens", lambda node=node: node.call("rpc_list", {}), 120)
         for name, bridge in self.bridges.items():
-            bridge.programs = released if name in MESH else None
+            if name in MESH:
+                bridge.programs = released
+                with open(bridge.config_file, "a", encoding="utf-8") as config:
+                    config.write(f"leave_time: {LEAVE_SECONDS}s\n")
             with self.at(name):
                 bridge.start()
         self.await_whole()
@@ -170,8 +173,6 @@ class Soak:
 
     def upgrade(self, bridge: Any) -> None:
         bridge.programs = None
-        with open(bridge.config_file, "a", encoding="utf-8") as config:
-            config.write(f"leave_time: {LEAVE_SECONDS}s\n")
         self.restart(bridge)
 
     def kill(self, bridge: Any) -> None:
@@ -210,8 +211,6 @@ class Soak:
         """Each kind of event happens at least once."""
         end = time.monotonic() + seconds
         for number, events in enumerate(self.rounds()):
-            if number == 1:  # the released bridges do not know target_cluster
-                self.start_targeted_callers()
             for title, act, name in events:
                 time.sleep(REST_SECONDS)
                 if self.faults or (number > 1 and time.monotonic() > end):
@@ -220,7 +219,7 @@ class Soak:
                 with self.world.at(name):
                     act(self.world.bridges[name])
                 self.world.await_whole()
-                self.events.append(Event(title, began, time.monotonic(), act in (self.upgrade, self.kill)))
+                self.events.append(Event(title, began, time.monotonic(), act == self.kill))
 
     def start_caller(self, own: str, *arguments: Any) -> None:
         self.callers.append(threading.Thread(target=self.keep_calling, args=(own, *arguments), daemon=True))
@@ -236,6 +235,7 @@ class Soak:
         for own, far in DIRECTIONS:
             for size, pause_seconds in [(LARGE_SIZE, 3), *[(100, 0.05)] * SMALL_CALLERS]:
                 self.start_caller(own, far, size, pause_seconds)
+        self.start_targeted_callers()
         try:
             self.disturb(seconds)
         finally:

@@ -63,8 +63,6 @@ class Folder:
 
 def observe_configuration(folder, name, items):
     done = folder.run(DAEMONS[name.split("-")[0]], "--check", "--config", name)
-    if done.returncode != 0 and os.path.exists(os.path.join(HERE, "files", name)):
-        return  # it has keys of a later release
     items.see(f"{name}: exit code", done.returncode)
     if done.returncode == 0:
         items.see_values(name, yaml.safe_load(done.stdout.replace(folder.path, "FOLDER")))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""going_back.py - the manual's steps for going back: today's bridge, a released one and today's again use one folder."""
+"""going_back.py - the manual's steps for going back: today's bridge, the last release's and today's again use one folder."""
 import os
 import re
 import subprocess
@@ -12,7 +12,6 @@ from stored_wss import BILLS, crash_with_backlog, edit, read_bills
 from world import PATIENCE_SECONDS, ROOT, Bridge, await_that, program
 
 TOPICS = 'topics: {export: {rules: [{id: news, match: {topic: "news.*"}, action: accept}]}}\n'
-POLICY = "us/peers/eu.d/policy.yaml"
 
 
 def run_released(name: str, *arguments: str) -> subprocess.CompletedProcess[str]:
@@ -20,14 +19,10 @@ def run_released(name: str, *arguments: str) -> subprocess.CompletedProcess[str]
                           stdin=subprocess.DEVNULL, timeout=PATIENCE_SECONDS, check=False)
 
 
-class GoingBackCase(unittest.TestCase):
+class GoingBackTest(unittest.TestCase):
     """us exports math.* and the topics news.* to eu, and has a link to af. Today's `init` and `peer` have written all files."""
 
-    versions: tuple[str, ...] = ()
-
     def setUp(self) -> None:
-        if run_released("mpreg-bridge", "--version").stdout.split()[1] not in self.versions:
-            self.skipTest("these steps are for another version")
         self.world = site = Site()
         self.addCleanup(site.close)
         for name in ("us", "eu", "af"):
@@ -51,11 +46,6 @@ class GoingBackCase(unittest.TestCase):
         done = run_released("mpreg-bridge", "--check", "--config", self.world.path("us/bridge.yaml"))
         self.assertIn(done.returncode, (0, 2), done.stderr)
         return done.stderr if done.returncode else ""
-
-    def remove_sections(self) -> None:
-        """`peer` writes topics and services last."""
-        policy = Path(self.world.path(POLICY))
-        policy.write_text(policy.read_text(encoding="utf-8").partition("\ntopics:")[0], encoding="utf-8")
 
     def apply(self, text: str) -> None:
         self.world.ask("us", "policy", "apply", self.world.write("applied.yaml", text), "--force")
@@ -91,29 +81,6 @@ class GoingBackCase(unittest.TestCase):
         edit(self.world, "eu", "share us --import-topic bills.* --keep 1h")
         crash_with_backlog(self.world, self.us_node, self.us)
 
-
-class BackTo3Test(GoingBackCase):
-    versions = ("0.3.0",)
-
-    def test_the_keys_that_the_manual_lists_are_refused(self) -> None:
-        for section in ("topics", "services"):
-            self.assertIn(f"unknown key '{section}'", self.refusal())
-        self.remove_sections()
-        self.assertEqual(self.refusal(), "")
-        for name, addition, word in (
-                (POLICY, "tests: [{name: t, export: {topic: a.b}, expect: {action: reject}}]", "topic"),
-                (POLICY, "assert: [{never: {export: {service: a.b}}}]", "service"),
-                ("us/peers/eu.yaml", "mss: 1200", "mss"),
-                ("us/peers/eu.yaml", "enabled: false", "enabled"),
-                ("us/bridge.yaml", "alerts: {rules: [{name: differ, when: siblings}]}", "siblings")):
-            with self.subTest(addition):
-                file = Path(self.world.path(name))
-                before = file.read_text(encoding="utf-8")
-                file.write_text(f"{before}\n{addition}\n", encoding="utf-8")
-                self.world.peer("us", "list", "--files-only")  # fails unless today's version takes the file
-                self.assertIn(f"'{word}'", self.refusal())
-                file.write_text(before, encoding="utf-8")
-
     def test_blocks_policies_audit_and_usage_survive_both_changes(self) -> None:
         site = self.world
         self.start()
@@ -122,17 +89,11 @@ class BackTo3Test(GoingBackCase):
             await_that("a publication crosses", lambda: pubsub.publish(self.us_node, "news.new", 1) and subscriber.payloads())
         self.apply(APPLIED + TOPICS)
         self.call_under_the_applied_policy(1)
-
-        self.remove_sections()
-        site.ask("us", "reload", "--force")
-        self.await_exports(2, 0)  # the edited file has replaced the applied policy
-        self.apply(APPLIED)
         self.assertEqual(self.refusal(), "")
         publications = await_that("usage has the publications", lambda: self.usage()["topics"])
         audit = self.us.get_json("/v1/audit?limit=1000")["records"]
 
         self.restart(self.us, released=True)
-        self.assertIn("policy.not_restored", self.us.text())  # the older versions, which have topics
         self.call_under_the_applied_policy(2)
         listed = run_released("mpregctl", "peer", "list", "--config", site.path("us/bridge.yaml"))
         self.assertEqual(listed.returncode, 0, listed.stderr)
@@ -145,60 +106,15 @@ class BackTo3Test(GoingBackCase):
         self.assertEqual([record for record in audit if record not in now], [])
         site.ask("us", "audit", "verify")
 
-    def test_a_stored_policy_with_topics_passes_nothing_until_the_policies_are_reloaded(self) -> None:
-        self.remove_sections()
-        self.start()
-        self.apply(APPLIED + TOPICS)
-        self.restart(self.us, released=True)
-        self.assertIn("policy.not_restored", self.us.text())
-        self.await_exports(0, 2)
-        self.world.ask("us", "policy", "reload", "--force")
-        self.await_exports(2, 0)
-        self.world.ask("us", "policy", "rollback")
-        self.await_exports(0, 2)
-
-
-class BackTo6Test(GoingBackCase):
-    versions = ("0.6.0",)
-
-    def test_a_start_and_a_stop_after_a_crash_save_the_backlog_while_the_partner_is_away(self) -> None:
-        self.crash_with_backlog()
-        self.eu.stop()
-        journal = Path(self.world.path("us/state/keep/journal.db"))
-        self.assertTrue(journal.exists())
-        self.restart(self.us, released=False)
-        self.assertEqual(self.us.stop(), 0)
-        self.assertFalse(journal.exists())
-        self.assertEqual(self.refusal(), "")
-        self.restart(self.us, released=True)
-        self.restart(self.eu, released=False)
-        self.assertEqual(read_bills(self.eu_node), BILLS)
-
-    def test_a_list_in_purge_on_must_leave_the_files_and_the_applied_policy(self) -> None:
-        text = APPLIED.replace("action: accept", "cache: {for: 1m, purge_on: [a.b]}, action: accept")
-        self.start()
-        self.apply(text.replace("[a.b]", "[a.b, a.c]"))
-        self.world.write(POLICY, text)
-        self.assertIn("purge_on", self.refusal())
-        self.world.write(POLICY, text.replace("[a.b]", "a.b"))
-        self.world.ask("us", "policy", "reload", "--force")
-        self.assertEqual(self.refusal(), "")
-        self.restart(self.us, released=True)
-        self.assertIn("policy.not_restored", self.us.text())  # the past version
-        self.await_exports(1, 1)
-
-
-class BackTo7Test(GoingBackCase):
-    versions = ("0.7.0",)
-
     def test_the_steps_name_each_key_that_the_release_refuses(self) -> None:
         steps = Path(ROOT, "docs/tasks/upgrade.md").read_text(encoding="utf-8").split("To go back to ")[1]
-        for name, section in (("mpreg-bridge", "%s"), ("mpreg-bridge", "links: [%s]"), ("mpreg-node", "%s"), ("mpreg-node", "functions: [%s]")):
+        for name, section in (("mpreg-bridge", "%s"), ("mpreg-bridge", "cluster: %s"), ("mpreg-bridge", "links: [%s]"),
+                              ("mpreg-node", "%s"), ("mpreg-node", "node: %s"), ("mpreg-node", "functions: [%s]")):
             arguments = ("--check", "--config", self.world.write("keys.yaml", section % "{no_such_key: 1}"))
             today = subprocess.run([program(name), *arguments], capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
             new, old = (set(re.search(r"'no_such_key'.*\(allowed: (.*)\)", done.stderr)[1].split(", "))
                         for done in (today, run_released(name, *arguments)))
-            self.assertEqual([key for key in new - old if f"`{key}`" not in steps], [])
+            self.assertEqual([key for key in new - old if not re.search(rf"[`.]{key}`", steps)], [])
 
     def test_the_backlog_of_a_crash_arrives(self) -> None:
         self.crash_with_backlog()

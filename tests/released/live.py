@@ -16,7 +16,6 @@ import urllib.request
 
 import pubsub
 import wire
-from commandline import knows
 from place import EU_POLICY, TOKEN, US_POLICY, Place
 from record import Items
 from test_siblings import Siblings
@@ -179,19 +178,15 @@ class Story:
         self.answers(bridge, 400, "GET", "/v1/events?limit=many", when="with a limit that is no number")
 
     def step_operator_verbs(self):
-        """Verbs that came with 0.2.0."""
-        if not knows(["mpregctl", "doctor"]):
-            return
         bridge, node = self.place.us_bridge, self.place.us_node
         # The alert of link eu fires too, from the start until the first evaluation after that link is up.
         alert = await_that("the alert of link ap", lambda: [alert["id"] for alert in bridge.get_json("/v1/alerts")["alerts"]
                                                             if alert["state"] == "firing" and alert["subject"] == "ap"])[0]
         for member, path in ((bridge, "links[].series.rtt_seconds[]"), (node, "cluster.nodes[]")):
             await_that("the history has a sample", lambda member=member, path=path: any(words_at(member.get_json("/v1/history"), path)), 30)
-        if "verdict" in bridge.get_json("/v1/status"):
-            await_that("the verdict names a link", lambda: bridge.get_json("/v1/status")["verdict"]["link"], 30)
-            self.ctl(0, "status", when="a bridge")
-            self.look(bridge, "/v1/status", "/v1/findings")
+        await_that("the verdict names a link", lambda: bridge.get_json("/v1/status")["verdict"]["link"], 30)
+        self.ctl(0, "status", when="a bridge")
+        self.look(bridge, "/v1/status", "/v1/findings")
         self.ctl(2, "alerts", when="one fires")
         self.look_at_monitoring(bridge)
         self.look_at_monitoring(node)
@@ -215,12 +210,10 @@ class Story:
             self.place.write(member.config_file, config)
             self.answers(member, 401, "POST", "/v1/reload", {}, token=None, when="without the token")
         self.ctl(0, "reload", member=node)
+        self.ctl(0, "reload", "--workers", member=node)
         self.answers(node, 202, "POST", "/v1/reload", {})
 
     def step_records_and_partners(self):
-        """Verbs that came with 0.3.0."""
-        if not knows(["mpregctl", "audit"]):
-            return
         bridge = self.place.eu_bridge
         await_that("usage is stored", lambda: bridge.get_json("/v1/usage")["functions"])
         for verb in (("audit",), ("audit", "verify"), ("usage",)):
@@ -231,19 +224,16 @@ class Story:
         self.ctl(2, "peer", "accept", "sa-to-oc.invitation", "--config", "oc/bridge.yaml", subject="peer accept", when="no bridge runs")
 
     def step_backups_and_updates(self):
-        """Verbs that came with 0.4.0. They use the folders of the step before."""
-        if not knows(["mpregctl", "backup"]):
-            return
+        """They use the folders of the step before."""
         self.ctl(0, "peer", "update", "sa", "--address", "127.0.4.2:9443", "--files-only", "--config", "oc/bridge.yaml", subject="peer update")
         self.ctl(0, "backup", "oc.backup", "--config", "oc/bridge.yaml", subject="backup FILE")
         self.ctl(0, "backup", "oc-2.bundle", "--sibling", "oc-2", "--config", "oc/bridge.yaml", subject="backup FILE --sibling NAME")
+        self.ctl(0, "restore", "oc.backup", "--dry-run", "--config", "restored/bridge.yaml", subject="restore FILE --dry-run")
         self.ctl(0, "restore", "oc.backup", "--config", "restored/bridge.yaml", subject="restore FILE")
         self.ctl(0, "restore", "oc-2.bundle", "--address", "127.0.4.2", "--config", "oc-2/bridge.yaml", subject="restore FILE", when="a sibling's")
 
     def step_blocks(self):
-        """Blocks of the federation came with 0.5.0. They get two federations of their own."""
-        if "blocked_partners" not in self.place.us_bridge.get_json("/v1/status"):
-            return
+        """In two federations of their own."""
         with contextlib.closing(Siblings()) as world:
             await_that("the siblings have met", lambda: len(world.one.get_json("/v1/siblings?fresh=1")["bridges"]) == 2)
             for verb, state in (("disable", "disabled"), ("enable", "up")):
@@ -255,9 +245,7 @@ class Story:
                     self.admin.see_fields("mpreg-bridge GET /v1/status", {"blocked_partners": world.one.get_json("/v1/status")["blocked_partners"]})
 
     def step_topics_and_services(self):
-        """Verbs, pages and metrics that came with 0.4.0, in two federations of their own."""
-        if not knows(["mpregctl", "topics"]):
-            return
+        """In two federations of their own."""
         with contextlib.closing(TopicWorld(servers=False)) as world, pubsub.Subscriber(world.eu[0], "us.news.#") as subscriber:
             pubsub.register_service(world.us[0], "db", "shop")
             await_that("a publication crosses", lambda: pubsub.publish(world.us[0], "news.new", 1) and subscriber.payloads())
@@ -290,10 +278,8 @@ class Story:
             self.monitoring.see_fields(subject, json.loads(text), MONITORING_NAMES)
 
     def step_failing_probe_in_the_ledger(self):
-        """The ledger came with 0.6.0. It needs some seconds of the probes' calls."""
+        """The ledger needs some seconds of the probes' calls."""
         bridge = self.place.us_bridge
-        if self.request(bridge, "GET", "/v1/ledger")[0] != 200:
-            return
         for page, path in (("/v1/ledger", "functions[].since"), ("/v1/ledger", "functions[].usual.success_ratio"),
                            ("/v1/findings", "findings[].error_type"), ("/v1/findings", "findings[].explained_by")):
             await_that(f"{page} has {path}", lambda page=page, path=path: any(words_at(bridge.get_json(page), path)), 2 * STATE_SECONDS)
@@ -460,7 +446,7 @@ class Story:
     def step_far_bridge_that_leaves(self):
         bridge = self.place.us_bridge
         self.daemons.see("mpreg-bridge, stopped by TERM: exit code", self.place.eu_bridge.stop())
-        # Since 0.3.0 TERM announces a restart, which is no flap. INT stops for good.
+        # TERM announces a restart, which is no flap. INT stops for good.
         self.place.eu_bridge.start().await_link("us")
         bridge.await_link("eu")
         self.place.eu_bridge.await_connected((self.place.eu_node,))
@@ -501,10 +487,8 @@ class Story:
         self.daemons.see("mpreg-bridge, HUP: policies are read again", "true")
 
     def step_finding_with_alert(self):
-        """Findings came with 0.5.0. A refused reload is one that has an alert at once."""
+        """A refused reload is a finding that has an alert at once."""
         bridge = self.place.us_bridge
-        if self.request(bridge, "GET", "/v1/findings")[0] != 200:
-            return
         with open(bridge.config_file, encoding="utf-8") as file:
             self.place.write(bridge.config_file, file.read() + "no_key: 1\n")
         bridge.popen.send_signal(signal.SIGHUP)

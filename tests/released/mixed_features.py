@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""mixed_features.py - transit, `keep`, `cache` and silences between today's bridges and released ones that have them too."""
+"""mixed_features.py - transit, `keep`, `cache`, silences, `share` and workers, between today's programs and released ones."""
 import itertools
 import os
-import subprocess
 import unittest
 from unittest import mock
 
@@ -11,20 +10,19 @@ import test_balancer
 import test_blocks
 import test_cache
 import test_caller
+import test_hub_topics
 import test_keep
 import test_providers
+import test_share_siblings
+import test_worker_pools
 from hub_world import HubWorld, without_probes
 from peering import PeerCase
+from test_share_siblings import POLICY, exported, still_shared
 from topic_world import StoringWorld, topics
-from two_versions import MixedSiblings, released_is_before, use_released_programs
-from world import PATIENCE_SECONDS, await_that, free_port, program
+from two_versions import MixedSiblings, use_released_programs
+from world import await_that
 
 COUNT = 50
-
-
-def setUpModule():
-    if released_is_before(0, 6):
-        raise unittest.SkipTest("these features came with 0.6.0")
 
 
 def with_released(world_class, *names):
@@ -78,51 +76,33 @@ class HubsTest(unittest.TestCase):
             pubsub.register_service(world.members[origin], origin, "shop")
             await_that("the record passes both hubs", lambda origin=origin, target=target: pubsub.list_services(world.members[target], name=origin))
 
+    def test_kept_publications_wait_at_a_hub_of_the_other_version_through_its_restart(self):
+        for released in (("hb-1",), ("us-1", "eu-1")):
+            test = test_hub_topics.KeepingHubTest()
+            self.addCleanup(test.doCleanups)
+            with self.subTest(released), mock.patch("test_hub_topics.HubWorld", with_released(HubWorld, *released)):
+                test.test_a_hub_keeps_publications_for_a_spoke_that_is_away_through_its_own_restart()
+
 
 class ProvidersTest(unittest.TestCase):
-    def setUp(self):
-        if not released_is_before(0, 8):
-            self.skipTest("0.8.0 lists the classes of providers")
-
-    def test_doctor_warns_of_a_released_sibling(self):
-        world = self.world = test_providers.Supply({"eu0": [{"name": "f"}]})
-        self.addCleanup(world.close)
-        policy = world.set_policy(test_providers.BORDERS[3], [test_providers.NO_STAGING, test_providers.ALL])
-        world.make_certificate("shop", "shop-2")
-        sibling = world.bridge("shop-2", "shop", free_port(), [world.nodes["shop0"].url], ["{name: hub, federation: hub, accept: true}"],
-                               link_port=free_port(), policies=[policy], token_file=world.path("token"))
-        sibling.programs = os.environ["RELEASED_PROGRAMS"]
-        sibling.start()
-        await_that("doctor names the sibling", lambda: "cannot be enforced by shop-2" in world.say("shop", "doctor"))
-
-    def test_calls_pass_a_released_bridge_and_doctor_warns_of_a_rule_on_tags(self):
+    def test_a_rule_on_tags_tells_providers_apart_through_a_released_bridge(self):
         for released, border in (("eu-1", 2), ("eu-1", 3), ("hub-1", 3), ("shop-1", 3)):
             with self.subTest(released=released, border=border):
                 self.check(released, test_providers.BORDERS[border])
 
     def check(self, released, border):
-        world = self.world = with_released(test_providers.Supply, released)({"eu0": [{"name": "f"}], "eu1": [{"name": "f", "tags": ["new"]}]})
+        world = self.world = with_released(test_providers.Supply, released)({"eu0": [{"name": "f"}], "eu1": [{"name": "f", "tags": ["staging"]}]})
         self.addCleanup(world.close)
-        self.assertNotIn("cannot be enforced", world.say(border[0], "doctor"))
+        await_that("both providers serve", lambda: world.tally("f", 10).keys() == {"eu0", "eu1"})
         world.set_policy(border, [test_providers.NO_STAGING, test_providers.ALL])
-        await_that("both providers serve", lambda: world.tally("f", 10) == {"eu0": 5, "eu1": 5})
-        self.assertIn("cannot be enforced", world.say(border[0], "doctor"))
-        self.assertEqual("older than 0.8.0" in world.say(border[0], "explain", "f"), released != "shop-1")
+        await_that("only the accepted provider serves", lambda: world.tally("f", 10) == {"eu0": 10})
 
 
 class CallerTest(unittest.TestCase):
-    def test_released_partners_and_hubs_are_named_and_a_released_sibling_fails_doctor(self):
+    def test_released_partners_and_hubs_are_named(self):
         world = self.world = with_released(test_caller.Supplier, "hub-1", "cog-1")()
         self.addCleanup(world.close)
         self.assertEqual([world.nodes[site].call("f.who", 1)[0] for site in test_caller.CALLERS], [*test_caller.CALLERS.values()])
-        if released_is_before(0, 8):
-            world.make_certificate("supplier", "supplier-2")
-            sibling = world.bridge("supplier-2", "supplier", free_port(), [world.nodes["supplier"].url], link_port=free_port(),
-                                   links=[f"{{name: {far}, federation: {far}, accept: true}}" for far in ("acme", "hub")],
-                                   policies=[world.path("supplier-out.yaml")])
-            sibling.programs = os.environ["RELEASED_PROGRAMS"]
-            sibling.start()
-            await_that("doctor names the sibling", lambda: "supplier-2 exports with version" in world.ctl("doctor", "--config", world.bridges["supplier"].config_file).stdout)
 
 
 class CallsInTransitTest(test_blocks.TwoRoutesCase):
@@ -153,14 +133,13 @@ class SiblingsTest(unittest.TestCase):
             world.run(bridge, "silence", "--for", "1h", "--topic", "#")
         self.assertEqual({one["kind"] for bridge in (world.one, world.two) for one in bridge.get_json("/v1/silences")["silences"]}, {"topic"})
 
-    def test_mpregctl_names_a_bridge_that_is_too_old_for_an_option(self):
+    def test_mpregctl_reads_rules_usage_and_stability_of_a_released_sibling(self):
         world = self.world = MixedSiblings()
         self.addCleanup(world.close)
-        recent, released = sorted((world.one, world.two), key=lambda bridge: bridge.programs is not None)
-        for bridge, command in ((released, "policy show --rules"), (released, "usage --until 1d"), (recent, "usage --until 1d --all")):
-            done = world.ctl("--config", bridge.config_file, *command.split())
-            self.assertEqual(f"needs a bridge of 0.7.0 or later, and {released.name} has" in done.stderr, released_is_before(0, 7), done.stderr)
-        self.assertEqual(world.ctl("--config", released.config_file, "report", world.path("report.zip")).returncode, 0)
+        for bridge in (world.one, world.two):
+            for command in ("policy show --rules", "usage --until 1d --all", "links --stability", f"report {world.path(bridge.name)}.zip"):
+                done = world.ctl("--config", bridge.config_file, *command.split())
+                self.assertEqual(done.returncode, 0, f"{command}: {done.stderr}")
 
     def check_kept_stream_moves(self, *released):
         world = self.world = with_released(StoringWorld, *released)(pairs=2, servers=False, rules=test_keep.RULES, more="leave_time: 0s\n")
@@ -186,17 +165,6 @@ class SiblingsTest(unittest.TestCase):
 
 
 class FrontEndTest(PeerCase):
-    def test_a_release_without_front_ends_refuses_their_invitation(self):
-        if not released_is_before(0, 7):
-            self.skipTest("0.7.0 has front ends")
-        us, eu = self.side("us", starts=False), self.side("eu", starts=False)
-        invitation = self.send(us, "invite", "eu", "--address", "wss://gateway.example/us-1")
-        done = subprocess.run([program("mpregctl", os.environ["RELEASED_PROGRAMS"]), "peer", "accept", invitation["file"], "--config", eu.config_file],
-                              capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
-        self.assertEqual(done.returncode, 1)
-        self.assertIn("addresses, each as HOST:PORT", done.stderr)
-        self.assertEqual(self.states(eu), {})
-
     def test_a_released_bridge_dials_a_port_that_also_speaks_http(self):
         self.hub(self.link("eu", wss_accept=True))
         eu = self.partner("eu-1", starts=False)
@@ -205,11 +173,6 @@ class FrontEndTest(PeerCase):
 
 
 class BalancerTest(test_balancer.BalancerCase):
-    def setUp(self):
-        if released_is_before(0, 7):
-            self.skipTest("front ends came with 0.7.0")
-        super().setUp()
-
     def test_a_later_bridge_of_a_released_partner_is_found(self):
         node = self.node()
         first, second = self.listener(starts=False, **self.member_of(node)), self.second_listener(starts=False, **self.member_of(node))
@@ -221,3 +184,35 @@ class BalancerTest(test_balancer.BalancerCase):
         self.await_rounds(eu)
         second.start()
         self.await_bridges(eu, "us-1", "us-2")
+
+
+class ShareTest(test_share_siblings.SiblingsCase):
+    def test_share_and_unshare_reach_a_released_sibling(self):
+        us, (sibling,) = self.us, self.add_siblings("us-2", programs=os.environ["RELEASED_PROGRAMS"])
+        us.ctl("unshare eu --export 'math.*' --yes")
+        await_that("today's bridge reports the difference", lambda: still_shared(us))
+        for verb, names in (("unshare", set()), ("share", {"math.add"})):
+            us.ctl(f"{verb} eu --export 'math.*' --yes --all")
+            self.assertEqual((exported(sibling), sibling.read(POLICY)), (names, us.read(POLICY)))
+
+    def test_each_mpregctl_undoes_the_edits_of_the_other(self):
+        us, released = self.us, os.environ["RELEASED_PROGRAMS"]
+        for pattern in ("math.add", "'math.*'"):
+            for stopping, resuming in ((released, None), (None, released)):
+                us.programs = stopping
+                us.ctl(f"unshare eu --export {pattern} --yes")
+                self.assertEqual(exported(us), set())
+                us.programs = resuming
+                us.ctl(f"share eu --export {pattern}")
+                self.assertEqual(exported(us), {"math.add"})
+
+
+class NodeTest(test_worker_pools.PoolCase):
+    def test_mpregctl_shows_and_replaces_the_workers_of_a_released_node(self):
+        self.node.programs = os.environ["RELEASED_PROGRAMS"]
+        self.start()
+        before = self.workers("pid")
+        self.assertIn("WORKER", self.ctl(0, "status"))
+        self.ctl(0, "doctor")
+        self.ctl(0, "reload", "--workers")
+        await_that("the worker is another one", lambda: not set(before) & set(self.workers("pid")))

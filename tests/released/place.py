@@ -7,7 +7,6 @@ eu: two nodes and bridge eu-1, which nobody may change.
 import os
 import sys
 
-from commandline import knows
 from fault_proxy import Proxy
 from world import Bridge, Federations, Member, free_port
 
@@ -66,8 +65,8 @@ class Place(Federations):
         probes = ("{function: eu.a.ping, every: 200ms, timeout: 190ms}, "
                   "{function: eu.a.absent, every: 200ms, timeout: 100ms}, "
                   "{function: eu.a.hangs, args: hang, every: 200ms, timeout: 50ms}")
-        alerts = "alerts: {rules: [{name: down, when: link_down, for: 0s}]}\n" if knows(["mpregctl", "alerts"]) else ""
-        state = "state_dir: state\n" if knows(["mpregctl", "audit"]) else ""
+        alerts = "alerts: {rules: [{name: down, when: link_down, for: 0s}]}\n"
+        state = "state_dir: state\n"
         self.us_bridge = self.add_bridge(
             "us-1", "us", us[0], us[1:], US_POLICY, "hold_down: 1h\n" + alerts, "token_file: token, ",
             f'{{name: eu, federation: eu, connect: ["127.0.0.1:{proxy_port}"], probes: [{probes}]}}',

@@ -104,11 +104,8 @@ def load(folder):
     return files
 
 
-def save(folder, files, earlier):
-    """Write the items that none of the earlier records has with the same value."""
+def save(folder, files):
+    os.makedirs(folder, exist_ok=True)
     for name, items in files.items():
-        lines = [f"{key} = {seen}\n" for key, seen in sorted(items.items())
-                 if all(record.get(name, {}).get(key) != seen for record in earlier)]
-        if lines:
-            with open(os.path.join(folder, name), "w", encoding="utf-8") as file:
-                file.writelines(lines)
+        with open(os.path.join(folder, name), "w", encoding="utf-8") as file:
+            file.writelines(f"{key} = {seen}\n" for key, seen in sorted(items.items()))

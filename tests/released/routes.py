@@ -31,19 +31,30 @@ class Routes(Story):
     def verb(self, line):
         self.admin.see_fields(f"mpregctl {line} -o json", self.us.json(line), NAMES)
 
+    def recorded(self, function):
+        """Its row in the stability record, or None."""
+        return next((row for row in self.us.get_json("/v1/stability?functions=all")["links"][0]["functions"] if row["function"] == function), None)
+
     def observe(self):
         us, eu = self.us, self.eu
         await_that("the siblings have met", lambda: len(us.get_json("/v1/siblings?fresh=1")["bridges"]) == 2)
         # The round trip and the partner's clock offset are null until the first ping is answered.
         await_that("the link has a round trip", lambda: us.get_json("/v1/links")["links"][0]["session"]["rtt_seconds"])
         for line in ("share eu --export text.upper --dry-run", "share eu --export text.upper --cache 1m", "share eu",
-                     "share eu --export-topic 'bills.*' --keep 1h", "unshare eu --export text.upper --yes --force", "sync",
-                     "policy show --rules", "links --stability", "report ../report.zip"):
+                     "share eu --export-topic 'bills.*' --keep 1h"):
+            self.verb(line)
+        await_that("the record has the function", lambda: self.recorded("text.upper"))
+        self.verb("unshare eu --export text.upper --yes --force")
+        await_that("the record has its prune", lambda: any(outage["pruned_at"] for outage in self.recorded("text.upper")["outages"]))
+        for line in ("sync --dry-run", "sync", "share eu --all", "policy show --rules", "policy show --all", "links --stability", "report ../report.zip"):
             self.verb(line)
         eu.ctl("share us --import-topic 'bills.*' --keep 1h")
         eu.node.await_knows("us.math.add")
         await_that("usage has a call", lambda: eu.node.call("us.math.add", 1, 2) and us.get_json("/v1/usage")["functions"])
-        for page in ("usage?details=1", "audit", "audit/verify", "policy/source?link=eu", "policy/rules?link=eu"):
+        await_that("the function is in use", lambda: self.recorded("math.add")["in_use"])
+        for line in ("links --stability --since 1h", "events --kind pruned --since 1h"):
+            self.verb(line)
+        for page in ("stability?bars=2", "usage?details=1", "audit", "audit/verify", "policy/source?link=eu", "policy/rules?link=eu"):
             self.route("GET", f"/v1/{page}")
         await_that("a publication waits", lambda: pubsub.publish(us.node, "bills.new", 1) and topics(us)["streams"]["backlogs"][0]["waiting"])
         self.route("POST", "/v1/links/eu/discard", {"rule": topics(us)["streams"]["backlogs"][0]["rule"]})

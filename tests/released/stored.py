@@ -9,7 +9,7 @@ for eu that announces that sibling, and the chart's values for a federation oc.
 
 From 0.5.0 on, us has blocked the partner me, and has removed the partner nz with a block. us-fallback has the last good files of us.
 
-From 0.6.0 on, the state of us also has what stored_traffic.py describes.
+From 0.6.0 on, the state of us also has what stored_traffic.py describes, and from 0.8.0 on what stored_stability.py does.
 
 Certificates and usage records expire, so the programs run with their wall clock set to an hour after the recording.
 """
@@ -28,9 +28,9 @@ import unittest
 from pathlib import Path
 
 import pubsub
+import stored_stability
 import stored_traffic
 import yaml
-from commandline import knows
 from world import (
     PATIENCE_SECONDS,
     WORKER,
@@ -56,9 +56,9 @@ export:
     - {id: block, match: {function: math.square}, action: reject}
     - {id: math, match: {function: "math.*"}, action: accept}
 """
-SECTIONS = """topics: {export: {rules: [{id: news, match: {topic: "news.*"}, action: accept}]}}
+SECTIONS = """topics: {export: {rules: [{id: news, match: {topic: "news.*"}, action: accept}, KEEP]}}
 services: {export: {rules: [{id: db, match: {service: db.shop}, action: accept}]}}
-"""
+""".replace("KEEP", stored_traffic.KEEP_RULE)
 
 
 class Site(World):
@@ -101,13 +101,14 @@ class Site(World):
 
     def start(self, name):
         """The node and the bridge of a federation."""
+        return self.start_node(name, ("math.add", "math.square") if name == "us" else ()), self.start_bridge(f"{name}-1", name, ADDRESSES[name])
+
+    def start_node(self, name, functions):
         address = ADDRESSES[name]
         worker = [sys.executable, WORKER, self.path("executed")]
-        functions = [{"name": function, "exec": worker} for function in ("math.add", "math.square") if name == "us"]
-        config = {"node": {"cluster_id": name, "listen": f"ws://{address}:9101"}, "functions": functions,
-                  "admin": {"listen": f"{address}:9181"}}
-        node = Member(self, f"{name}-node", "mpreg-node", json.dumps(config), (9101, 9181))
-        return self.start_process(node, address), self.start_bridge(f"{name}-1", name, address)
+        config = {"node": {"cluster_id": name, "listen": f"ws://{address}:9101"}, "admin": {"listen": f"{address}:9181"},
+                  "functions": [{"name": function, "exec": worker} for function in functions]}
+        return self.start_process(Member(self, f"{name}-node", "mpreg-node", json.dumps(config), (9101, 9181)), address)
 
     def start_bridge(self, name, folder, address):
         bridge = Bridge(self, name, "mpreg-bridge", "", (9100, 9180))
@@ -160,11 +161,10 @@ def write_values(site, source):
 
 
 def write_portable_files(site, source):
-    """The files that operators carry to other hosts. Returns their entries of the manifest."""
+    """The files that operators carry to other hosts, apart from the bundle. Returns the manifest's entries for all."""
     addresses = [word for host in (ADDRESSES["us"], SIBLING_ADDRESS) for word in ("--address", f"{host}:9443")]
     update = site.peer("us", "update", "eu", *addresses)
     site.run("backup", "us.backup", "--config", "us/bridge.yaml")
-    site.run("backup", "us-2.bundle", "--sibling", "us-2", "--config", "us/bridge.yaml")
     write_values(site, source)
     return {"files": {"backup": "us.backup", "bundle": "us-2.bundle", "update": update["file"], "values": "oc-values.yaml"},
             "update_code": update["code"]}
@@ -187,9 +187,6 @@ def block_partners(site, us):
 
 def record(commit, source):
     """Let the programs write stored/COMMIT. source: the release's source tree."""
-    has_topics = knows(["mpregctl", "topics"])
-    has_keep = knows(["mpregctl", "link", "discard"])
-    sections = SECTIONS.replace("accept}]", f"accept}}, {stored_traffic.KEEP_RULE}]", 1) if has_keep else SECTIONS
     with contextlib.closing(Site()) as site:
         for name, address in ADDRESSES.items():
             far = ("--far", "us", "--connect", f"{ADDRESSES['us']}:9443") if name == "sa" else ()
@@ -200,31 +197,31 @@ def record(commit, source):
         for name in ("eu", "af"):
             nodes[name], bridges[name] = site.start(name)
             add_partner(site, name, "--prefix", "us.")
-        blocks = block_partners(site, us) if "blocked_partners" in us.get_json("/v1/status") else {}
-        if has_topics:
-            with open(site.path("eu/peers/us.d/policy.yaml"), "a", encoding="utf-8") as policy:
-                policy.write(sections.replace("export", "import"))
-            site.ask("eu", "policy", "reload")
+        blocks = block_partners(site, us)
+        with open(site.path("eu/peers/us.d/policy.yaml"), "a", encoding="utf-8") as policy:
+            policy.write(SECTIONS.replace("export", "import"))
+        site.ask("eu", "policy", "reload")
         nodes["eu"].await_knows("us.math.add", "us.math.square")
         for _ in range(CALLS):
             nodes["eu"].call("us.math.add", 1, 2)
         site.ask("us", "link", "disable", "af")
-        site.ask("us", "policy", "apply", site.write("applied.yaml", APPLIED + sections * has_topics), "--force")
-        if has_topics:
-            await_publication_and_service(us_node, nodes["eu"])
-            await_that("usage has the publications", lambda: site.ask("us", "usage")["topics"])
-        traffic = stored_traffic.record(site, (us_node, us), (nodes["eu"], bridges["eu"])) if has_keep else {}
+        site.run("backup", "us-2.bundle", "--sibling", "us-2", "--config", "us/bridge.yaml")  # refused once a policy is applied
+        site.ask("us", "policy", "apply", site.write("applied.yaml", APPLIED + SECTIONS), "--force")
+        await_publication_and_service(us_node, nodes["eu"])
+        await_that("usage has the publications", lambda: site.ask("us", "usage")["topics"])
+        stability = stored_stability.record(us)
+        traffic = stored_traffic.record(site, (us_node, us), (nodes["eu"], bridges["eu"]))
         invitation = site.peer("us", "invite", "ap", "--export", "math.add")
         audit = us.get_json("/v1/audit?limit=1000")["records"]
-        portable = write_portable_files(site, source) if knows(["mpregctl", "backup"]) else {}
+        portable = write_portable_files(site, source)
         us.stop()  # first, so that it still knows its members
         for process in site.processes:
             if process.is_running():
                 process.stop()
-        for name in (*nodes, *(BLOCKED if blocks else ())):
+        for name in (*nodes, *BLOCKED):
             shutil.rmtree(site.path(f"{name}/state"))
         os.remove(site.path("us/state/state.db-shm"))  # SQLite's index of the log, which it builds again
-        save(site, STORED / commit, {"recorded_at": int(time.time()), "audit": audit, **portable, **blocks, **traffic,
+        save(site, STORED / commit, {"recorded_at": int(time.time()), "audit": audit, **portable, **blocks, **traffic, **stability,
                                      "invitation": {key: invitation[key] for key in ("file", "code")}})
 
 
@@ -370,6 +367,18 @@ class TrafficTest(stored_traffic.Tests, StoredCase):
     pass
 
 
+class StabilityTest(stored_stability.Tests, StoredCase):
+    pass
+
+
+class RestoredStabilityTest(stored_stability.Tests, RestoredCase):
+    pass
+
+
+class UseTest(stored_stability.UseTests, StoredCase):
+    pass
+
+
 class MembersTest(StoredCase):
     def start_us(self):
         self.member = stored_traffic.start_member(self.site, [])
@@ -390,6 +399,8 @@ def list_tests():
             cases += [BlocksTest, RestoredBlocksTest, LastGoodFilesTest]
         if "traffic" in manifest:
             cases += [TrafficTest, MembersTest]
+        if "stability" in manifest:
+            cases += [StabilityTest, RestoredStabilityTest, UseTest]
         yield from ((folder, case, name) for case in cases for name in unittest.defaultTestLoader.getTestCaseNames(case))
 
 

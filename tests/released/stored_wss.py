@@ -12,7 +12,6 @@ import unittest
 from pathlib import Path
 
 import pubsub
-from commandline import knows
 from stored import ADDRESSES, STORED, Site, StoredCase, save
 from topic_world import topics
 from world import ROOT, await_that
@@ -59,8 +58,6 @@ def read_bills(node):
 
 
 def record(commit):
-    if not knows(["mpregctl", "share"]):
-        return
     with contextlib.closing(Site()) as site:
         for name in ("us", "eu", "ap"):
             site.run("init", "--federation", name, "--address", ADDRESSES[name])

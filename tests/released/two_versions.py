@@ -1,24 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """two_versions.py - a federation of released programs linked to one of today's; its bridge dials, or is dialed."""
-import contextlib
 import itertools
 import json
 import os
 import subprocess
 import unittest
 
-import mpreg
 import pubsub
-import ws
 import yaml
 from case import SharedTest
 from record import Items, compare
-from servers import REFERENCE, Server, ServerFederations
-from service_world import ServiceWorld
 from test_resume import CutFederations
 from test_siblings import Siblings, check_ledger_is_the_sum
-from topic_world import RULES, StoringWorld, TopicWorld, count, counting, topics
-from world import PATIENCE_SECONDS, await_that, free_port, program
+from topic_world import TopicWorld
+from world import PATIENCE_SECONDS, await_that, program
 
 CALLS = 20
 VERBS = ("status", "links", "functions", "events", "policy show", "policy versions", "policy stats")
@@ -103,11 +98,6 @@ class Tests:
     def test_configurations_of_released_programs_mean_the_same(self):
         for process in self.world.released_processes():
             then, now = (self.load(process, folder) for folder in (process.programs, None))
-            # The two defaults that changed on purpose (README.md). These files set neither resume_buffer nor accept: false.
-            if then.get(f"{process.name}: resume_buffer") == "8MiB":
-                then[f"{process.name}: resume_buffer"] = "auto"
-            if then.get(f"{process.name}: links[0].accept") == "false":
-                del then[f"{process.name}: links[0].accept"]
             self.assertEqual(compare(then, now), {}, process.name)
 
     def load(self, process, folder):
@@ -174,25 +164,13 @@ class TodayDialsReleasedTest(Tests, SharedTest):
         return TwoVersions("eu")
 
 
-def released_has_topics():
-    """Topics, services and the siblings' channel came with 0.4.0."""
-    return subprocess.run([program("mpregctl", os.environ["RELEASED_PROGRAMS"]), "topics", "--help"], capture_output=True,
-                          timeout=PATIENCE_SECONDS, check=False).returncode == 0
-
-
-def released_is_before(*version):
-    said = subprocess.run([program("mpregctl", os.environ["RELEASED_PROGRAMS"]), "--version"], capture_output=True, text=True,
-                          timeout=PATIENCE_SECONDS, check=True).stdout
-    return tuple(map(int, said.split()[1].split("."))) < version
-
-
 def use_released_programs(world, names):
     for process in world.processes:
         process.programs = os.environ["RELEASED_PROGRAMS"] if process.name in names else None
 
 
 class TopicsWithReleased(TopicWorld):
-    """The processes with these names have released programs. A released bridge has only the rules for functions."""
+    """The processes with these names have released programs."""
 
     def __init__(self, *released):
         self.released = released
@@ -201,8 +179,6 @@ class TopicsWithReleased(TopicWorld):
     def _describe(self):
         super()._describe()
         use_released_programs(self, self.released)
-        if "eu-1" in self.released:
-            self.write("eu-us.yaml", ("policy: eu-us\nlinks: us\n" + RULES[:RULES.index("topics:")]).replace("OWN", "eu").replace("FAR", "us"))
 
     def await_whole(self):
         self.us[0].await_knows("eu.same")
@@ -215,65 +191,12 @@ class TopicsTest(unittest.TestCase):
         self.addCleanup(world.close)
         return world
 
-    def test_a_released_bridge_gets_no_frame_of_topics_or_services(self):
-        if released_has_topics():
-            self.skipTest("this release has topics")
-        world = self.begin("eu-1")
-        near, _ = world.pairs[0]
-        pubsub.await_subscription(world.us[0], "news.#")
-        pubsub.register_service(world.us[0], "db", "shop")
-        pubsub.publish(world.us[0], "news.new", 1)
-        await_that("the bridge has judged both",
-                   lambda: count(near, "export", "no_interest") and near.metric("mpreg_services", direction="export"))
-        self.assertFalse(topics(near)["partner"]["supports"])
-        self.assertIn("too old", str(topics(near)["import"]["obstacle"]))
-        self.assertEqual((near.link("eu")["state"], near.metric("mpreg_link_sessions_total")), ("up", 1))
-
     def test_publications_cross_between_released_nodes(self):
         world = self.begin("us0", "eu0")
-        if "subscriptions" not in world.us[0].get("/metrics"):
-            self.skipTest("this release's node has no topics")
         with pubsub.Responder(world.eu[0], "us.orders.ask"):
             world.await_interest("us.orders.#")
             pubsub.await_subscription(world.us[0], "orders.#")
             self.assertEqual(pubsub.publish_with_reply(world.us[0], "orders.ask", 7)["payload"], 7)
-
-
-class LongVersions(ServerFederations):
-    """us imports a function whose version has more digits than released programs read."""
-
-    def _describe(self):
-        self.make_authority()
-        self.us = Server(self, "us", "us", ["us.own"])
-        self.eu = Server(self, "eu", "eu", ["job.where", "job.dated@1.0.2026122618"])
-        rules = "".join(f'{direction}: {{rules: [{{id: jobs, match: {{function: "job.*"}}, action: accept}}]}}\n' for direction in ("export", "import"))
-        self.us_bridge, _ = self.bridge_pair(1, [self.us], [self.eu], rules)
-
-    def await_whole(self):
-        self.us.await_offers(self.us_bridge, "job.where", "job.dated")
-
-
-class LongVersionsTest(unittest.TestCase):
-    def test_a_released_node_joins_after_a_long_version_was_offered(self):
-        world = self.world = LongVersions()
-        self.addCleanup(world.close)
-        for name, seed in (("by-server", world.us), ("by-bridge", world.us_bridge)):
-            with self.subTest(name):
-                node = world.node(name, "us", free_port(), [seed.url])
-                node.programs = os.environ["RELEASED_PROGRAMS"]
-                node.start()
-                if seed is world.us and not REFERENCE:
-                    # The node closes at each snapshot, so its own descriptor reaches the stand-in only by chance.
-                    with contextlib.closing(ws.connect(seed.url)) as connection:
-                        connection.send(mpreg.gossip(node.url, "us", nodes=[mpreg.describe_node(node.url, "us")]))
-                node.await_knows("us.own", "job.where")
-                self.assertEqual(node.call("job.where"), "eu")
-                if released_is_before(0, 5):
-                    await_that("the long version is withdrawn", lambda: not world.us.providers("job.dated"))
-                else:
-                    node.await_knows("job.dated")
-                self.assertEqual(node.stop(), 0)
-                world.await_whole()
 
 
 class MixedPairs(TopicWorld):
@@ -287,38 +210,14 @@ class MixedPairs(TopicWorld):
         use_released_programs(self, ("us-1", "eu-2"))
 
 
-class KeepingBesideReleased(StoringWorld):
-    """One bridge a side. That of us is of today, and all its topic rules have `keep`."""
-
-    def __init__(self):
-        super().__init__(servers=False, more="leave_time: 0s\n")
-
-    def _describe(self):
-        super()._describe()
-        rule = '{rules: [{id: all, match: {topic: "**"}, keep: {for: 1h}, action: accept}]}'
-        self.write("us-eu.yaml", f"policy: us-eu\nlinks: eu\ntopics: {{export: {rule}, import: {rule}}}\n")
-        use_released_programs(self, ("eu-1",))
-
-
 class MixedSiblings(Siblings):
     def _describe(self):
         super()._describe()
         use_released_programs(self, ("us-2",))
 
 
-class ReleasedSpoke(ServiceWorld):
-    def __init__(self):
-        super().__init__([("old", "hub"), ("new", "hub")], hubs=["hub"])
-
-    def _describe(self):
-        super()._describe()
-        use_released_programs(self, ("old-1",))
-
-
 class SiblingsTest(unittest.TestCase):
     def begin(self, make_world):
-        if not released_has_topics():
-            self.skipTest("this release has no topics, and no channel between siblings")
         self.world = make_world()
         self.addCleanup(self.world.close)
         return self.world
@@ -340,43 +239,7 @@ class SiblingsTest(unittest.TestCase):
             for bridge in world.carrying_pair():
                 self.assertEqual(bridge.stop(), 0)
 
-    def test_a_released_spoke_is_an_origin_of_records_and_gets_none_in_transit(self):
-        if released_is_before(0, 5) or not released_is_before(0, 6):
-            self.skipTest("0.5.0 stands for the releases without records in transit")
-        world = self.begin(ReleasedSpoke)
-        for federation in ("old", "new"):
-            pubsub.register_service(world.members[federation], f"of-{federation}", "shop")
-        world.await_listed("new", "of-old", "old")
-        await_that("doctor says why", lambda: "link old: service records in transit are not sent, since the partner's bridge is older than 0.6.0: 1"
-                   in world.ctl("--admin", world.bridges["hub"].admin_url, "doctor", "--config", world.bridges["hub"].config_file).stdout)
-        pubsub.register_service(world.members["hub"], "of-hub", "shop")
-        world.await_listed("old", "of-hub", "hub")
-        self.assertEqual(world.listed("old", "of-new"), set())
-        pubsub.unregister_service(world.members["old"], "of-old", "shop")
-        world.await_unlisted("new", "of-old")
-
-    def test_rules_with_keep_deliver_live_and_in_order_through_restarts_of_both_versions(self):
-        if released_is_before(0, 5) or not released_is_before(0, 6):
-            self.skipTest("0.5.0 stands for the releases without keep")
-        world = self.begin(KeepingBesideReleased)
-        us, eu = world.us[0], world.eu[0]
-        with pubsub.Subscriber(eu, "us.ticks.out") as far, pubsub.Subscriber(us, "eu.news.in") as near, \
-                counting(us, "us.ticks.out") as exported, counting(eu, "news.in") as imported:
-            for bridge in (*world.pairs[0], None):
-                for subscriber, sent in (far, exported), (near, imported):
-                    first = len(sent)
-                    await_that("new publications arrive", lambda subscriber=subscriber, first=first: max(subscriber.payloads(), default=-1) > first)
-                if bridge:
-                    self.assertEqual(bridge.stop(), 0)
-                    bridge.start()
-            for subscriber in far, near:
-                payloads = subscriber.payloads()
-                self.assertEqual(payloads, sorted(set(payloads)))
-        await_that("doctor says why", lambda: "live only: the partner's bridge is older than 0.6.0" in world.pairs[0][0].get("/v1/findings"))
-
-    def test_the_ledger_counts_the_calls_of_an_older_sibling(self):
-        if released_is_before(0, 5):
-            self.skipTest("this release does not add up its usage by partner")
+    def test_the_ledger_counts_the_calls_of_a_released_sibling(self):
         world = self.begin(MixedSiblings)
         world.eu_node.await_knows("us.math.add")
 
@@ -385,34 +248,17 @@ class SiblingsTest(unittest.TestCase):
             return all(bridge.get_json("/v1/usage/recent")["functions"] for bridge in (world.one, world.two))
         await_that("both bridges have carried calls", both_have_calls)
         check_ledger_is_the_sum(self, world, "math.add")
-        self.assertEqual([bridge["has_ledger"] for bridge in world.one.get_json("/v1/ledger")["bridges"]], [True, not released_is_before(0, 6)])
+        self.assertEqual([bridge["has_ledger"] for bridge in world.one.get_json("/v1/ledger")["bridges"]], [True, True])
 
     def test_a_block_reaches_the_sibling_of_the_other_version(self):
         world = self.begin(MixedSiblings)
-        warns = released_is_before(0, 5)
         for (bridge, link), (other, other_link) in itertools.permutations(((world.one, "eu"), (world.two, "europe"))):
             for verb, state in (("disable", "disabled"), ("enable", "up")):
                 done = world.run(bridge, "link", verb, link, "--all")
                 self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
                 other.await_link(other_link, state)
-                self.assertEqual("Its version is 0.4.0" in done.stdout, warns and verb == "disable" and other.programs is not None)
-                self.assertEqual("this bridge has version 0.4.0" in done.stderr, warns and verb == "disable" and bridge.programs is not None)
-                self.assertNotIn("no newer bridge", done.stderr)
+                self.assertEqual(done.stderr, "")
             self.assertEqual(bridge.get_json("/v1/siblings?fresh=1")["differences"], [])
-
-    def test_a_block_that_only_an_older_bridge_gets_has_a_warning(self):
-        if not released_is_before(0, 5):
-            self.skipTest("this release shares blocks")
-        world = self.begin(MixedSiblings)
-        (old, link), (new, _) = sorted(((world.one, "eu"), (world.two, "europe")), key=lambda pair: pair[0].programs is None)
-        await_that("the siblings have met", lambda: len(old.get_json("/v1/siblings?fresh=1")["bridges"]) == 2)
-        new.kill()
-        done = world.run(old, "link", "disable", link, "--all")
-        self.assertEqual(done.returncode, 2, done.stdout + done.stderr)
-        self.assertIn("Repeat this command as soon as it answers", done.stdout)
-        self.assertIn("no newer bridge has confirmed the block", done.stderr)
-        old.await_link(link, "disabled")
-        self.assertIs(json.loads(world.run(old, "link", "disable", link, "--all", "-o", "json").stdout)["shares_blocks"], False)
 
     def test_a_block_holds_after_going_back_and_can_be_ended_through_either_version(self):
         world = self.begin(MixedSiblings)

@@ -39,7 +39,6 @@ def join(folder: Path, header_names: set[str]) -> None:
 
 def main(source: Path) -> None:
     header_names = {name for path in source.rglob("*.h") for name in defined_names(path.read_text(encoding="utf-8"))}
-    header_names.add("on_exit")  # a function of stdlib.h, and a static one of 0.1.0
     for folder in {path.parent for path in source.rglob("*.c")}:
         join(folder, header_names)
 

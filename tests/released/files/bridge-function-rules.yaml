@@ -1,4 +1,3 @@
-# Keys that came with 0.6.0.
 bridge: {name: us-1, federation: us}
 cluster: {cluster_id: us, listen: "ws://127.0.0.1:9100"}
 error_messages: false

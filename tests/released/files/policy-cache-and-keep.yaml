@@ -1,4 +1,3 @@
-# Keys that came with 0.6.0.
 policy: us-hub
 links: [hub]
 export:

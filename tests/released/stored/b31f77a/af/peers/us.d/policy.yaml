@@ -1,0 +1,15 @@
+# The first rule that matches a function decides; without one it does not pass.
+# After a change: mpregctl reload
+policy: us
+federation: af
+links: us
+
+export:
+  rules: []
+
+import:
+  rules:
+    - id: import-1
+      match: {function: 'math.{part1}'}
+      set: {function: 'us.math.{part1}'}
+      action: accept

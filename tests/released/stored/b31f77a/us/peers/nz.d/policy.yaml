@@ -1,0 +1,14 @@
+# The first rule that matches a function decides; without one it does not pass.
+# After a change: mpregctl reload
+policy: nz
+federation: us
+links: nz
+
+export:
+  rules:
+    - id: export-1
+      match: {function: 'math.*'}
+      action: accept
+
+import:
+  rules: []
