@@ -1,16 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""chart_changes.py - what the chart renders for a folder that changes: merged values, `kubectl apply`, and the values of earlier releases."""
+"""chart_changes.py - what the chart renders for a folder that changes: merged values, `kubectl apply`, and the values of the last release."""
 import json
 import pathlib
 import re
 
 import yaml
 from chart_case import CHART, EVERYTHING, ChartCase, bridge_pod, files_of, named, pod_of
-from commands import ROOT, attempt, documented, edit, sh
+from commands import RELEASE, ROOT, attempt, documented, edit, sh
 
 REMOVE = "mpregctl --config us/bridge.yaml peer remove eu --files-only"
-# The values-from of 0.4.0 printed no `folder`.
-OLD_VALUES = f"{CHART}/values-from us | sed '/^folder:/,/^files:/c files:' >before"
 
 
 class Changes(ChartCase):
@@ -50,12 +48,8 @@ class Changes(ChartCase):
             self.assertEqual(self.parse(self.merged()), self.render())
             self.assertNotIn("peers__eu.yaml", files_of(self.render()))
 
-    def test_a_removed_partner_is_gone_from_the_values_of_0_4_0(self):
-        sh(f"{OLD_VALUES}; {REMOVE}")
-        self.assertEqual(self.parse(self.merged()), self.render())
-
     def test_a_partner_of_unknown_origin_is_an_error_and_other_files_stay(self):
-        sh(f"{OLD_VALUES}; rm -r us/peers")
+        sh(f"{CHART}/values-from us | sed '/^folder:/,/^files:/c files:' >before; rm -r us/peers")
         self.assertIn("the values have the partner peers/eu.yaml", attempt(self.merged()).stdout)
         self.assertIn("peers__eu.yaml", files_of(self.parse(self.merged("--set folder=null"))))
         self.assertEqual(files_of(self.render("--set node.enabled=true,files.more=text"))["more"], "text")
@@ -139,23 +133,15 @@ class Changes(ChartCase):
             variables = bridge_pod(self.render(f"--set node.enabled=true{options}"))["spec"]["containers"][0]["env"]
             self.assertEqual([item["value"] for item in variables if item["name"] == "MPREG_FALLBACK_DIR"], [folder])
 
-    def check_upgrade(self, commit):
-        """Returns the objects that an upgrade from that release removes.
-
-        --reuse-values also keeps the defaults of the old chart, so a copy of this chart gets its values.yaml."""
-        if attempt(f"mkdir old; git -c safe.directory='*' -C {ROOT} archive {commit} deploy | tar -x -C old").returncode != 0:
+    def test_the_last_release_can_be_upgraded_with_its_values(self):
+        """--reuse-values also keeps the defaults of the old chart, so a copy of this chart gets its values.yaml."""
+        if attempt(f"mkdir old; git -c safe.directory='*' -C {ROOT} archive {RELEASE} deploy | tar -x -C old").returncode != 0:
             self.skipTest("the history is missing")
-        sh(f"cp {ROOT}/tests/released/stored/{commit}/oc-values.yaml before; cp -RL {CHART} new; cp old/deploy/helm/values.yaml new")
+        sh(f"cp {ROOT}/tests/released/stored/{RELEASE}/oc-values.yaml before; cp -RL {CHART} new; cp old/deploy/helm/values.yaml new")
         options = "-f before --set node.enabled=true,node.image=own,monitoring.serviceMonitor=true"
         old, new = self.parse(f"helm template us old/deploy/helm {options} --is-upgrade"), self.parse(f"helm template us new {options} --is-upgrade")
         self.assertEqual(new, self.parse(f"helm template us {CHART} {options} --is-upgrade"))
         fixed = [json.dumps({key: value for key, value in objects["StatefulSet", "us"]["spec"].items() if key != "template"}) for objects in (old, new)]
         self.assertEqual(*fixed)
         self.assertEqual(*(pod_of(objects["StatefulSet", "us-node"]) for objects in (old, new)))
-        return old.keys() - new.keys()
-
-    def test_a_release_of_0_4_0_can_be_upgraded_with_its_values(self):
-        self.assertEqual(sorted(name.rpartition("-")[0] for _, name in self.check_upgrade("c670eda")), ["us", "us-issue"])
-
-    def test_a_release_of_0_5_0_can_be_upgraded_with_its_values(self):
-        self.assertLessEqual({kind for kind, _ in self.check_upgrade("4b12625")}, {"Job", "Pod"})
+        self.assertLessEqual({kind for kind, _ in old.keys() - new.keys()}, {"Job", "Pod"})

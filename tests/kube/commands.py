@@ -7,6 +7,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 VERSION = re.search(r"^appVersion: (.*)$", (ROOT / "deploy/helm/Chart.yaml").read_text(), re.MULTILINE)[1]
+RELEASE = (ROOT / "tests/released/release.txt").read_text().strip()
 REPOSITORY = "localhost/mpreg-bridge"
 PATIENCE_SECONDS = 300
 

@@ -11,11 +11,20 @@ import signal
 import subprocess
 import time
 
-from commands import REPOSITORY, ROOT, VERSION, attempt, documented, edit, sh, until
+from commands import (
+    RELEASE,
+    REPOSITORY,
+    ROOT,
+    VERSION,
+    attempt,
+    documented,
+    edit,
+    sh,
+    until,
+)
 from traffic import Calls, Publications, call
 
 REFERENCE = os.environ.get("REFERENCE")
-RELEASE = "8a71192"  # 0.3.0
 # An MPREG server keeps a route for 30 s, so a fault of a step can show this much later.
 ROUTE_SECONDS = 35
 IPV6 = os.environ.get("KUBE_IP_FAMILY") == "IPv6"
@@ -396,20 +405,21 @@ class Federations:
         self._settle()
 
     def upgrade(self):
-        """The federation ap runs the manifests and programs of 0.3.0, and follows the README of deploy/kubernetes."""
+        """The federation ap runs the manifests and programs of the last release, and follows the README of deploy/kubernetes."""
         sh(f"mkdir ap; git -c safe.directory='*' -C {ROOT} archive {RELEASE}:deploy/kubernetes | tar -x -C ap; cd ap;"
            r"sed -i 's/\bus\b/ap/g' *; mv us-eu.yaml ap-eu.yaml; sed -i /monitor.yaml/d kustomization.yaml;"
            r"sed -n 's/^       \(mkdir\|mpregctl\|cp\|openssl\)/\1/p' README.md | sh -e; cp ../eu/authority/ca.pem secret/ca.pem")
-        edit("ap/bridge.yaml", "eu.example:9443", "eu-link-0.mpreg:9443, eu-link-1.mpreg:9443")
-        edit("ap/bridge.yaml", "ca_file: ca.pem", "ca_file: ca.pem, identity: bridge.eu.example")
+        for number in range(2):
+            edit("ap/bridge.yaml", f"eu-{number}.example:9443", f"eu-link-{number}.mpreg:9443")
         edit("ap/ap-eu.yaml", '{function: "eu.**"}', '{function: example.hello}, set: {function: eu.example.hello}')
         if IPV6:
-            edit("ap/bridge.yaml", "ws://0.0.0.0:9100", '"ws://[::]:9100"')
-            sh(r"""sed -i 's/0\.0\.0\.0:[0-9]*/"[::]:&"/; s/0\.0\.0\.0://' ap/bridge.yaml""")
+            edit("ap/bridge.yaml", "0.0.0.0", "[::]")
+            edit("ap/bridge.yaml", "ws://${POD_IP}", "ws://[${POD_IP}]")
         with open("ap/kustomization.yaml", "a", encoding="utf-8") as file:
-            file.write(f"images: [{{name: mpreg-bridge, newName: {REPOSITORY}, newTag: 0.3.0}}]\n")
+            file.write(f"images: [{{name: mpreg-bridge, newName: {REPOSITORY}, newTag: released}}]\n")
         sh("mkdir eu/peers/ap.d; cp ap/authority/ca.pem eu/peers/ap.d; sed 's/: us$/: ap/; /^import:/,$d' eu/peers/us.d/policy.yaml >eu/peers/ap.d/policy.yaml")
-        pathlib.Path("eu/peers/ap.yaml").write_text("{name: ap, federation: ap, max_bridges: 2, accept: true, ca_file: ap.d/ca.pem, policy: ap.d/policy.yaml}\n")
+        pathlib.Path("eu/peers/ap.yaml").write_text("{name: ap, federation: ap, max_bridges: 4, accept: true, ca_file: ap.d/ca.pem,"
+                                                    " identity: bridge.ap.example, policy: ap.d/policy.yaml}\n")
         make_namespace("ap")
         sh(f"helm template mpreg deploy/helm -n ap -s templates/node.yaml --set image.repository={REPOSITORY},node.enabled=true,replicas=0"
            f" --set config.bridge.federation=ap,certificate.existingSecret=none{' --set cluster.ipFamily=IPv6' * IPV6} 2>/dev/null | kubectl apply -f -")
@@ -422,9 +432,7 @@ class Federations:
         self.calls.append(Calls(service_url("-n ap mpreg-node"), "eu.example.hello", 20))
 
         sh("cp deploy/kubernetes/{bridges,services,disruption-budget,network-policy}.yaml ap")
-        edit("ap/bridge.yaml", "ws://${NAME}.mpreg-bridge:9100", '"ws://[${POD_IP}]:9100"' if IPV6 else "ws://${POD_IP}:9100")
-        edit("ap/bridge.yaml", "accept: true", "max_bridges: 4, accept: true")
-        edit("ap/kustomization.yaml", "newTag: 0.3.0", f"newTag: {VERSION}")
+        edit("ap/kustomization.yaml", "newTag: released", f"newTag: {VERSION}")
         sh("kubectl -n ap apply -k ap; kubectl -n ap rollout status statefulset mpreg-bridge --timeout 5m")
         for pod in ("-n ap mpreg-bridge-0", "-n ap mpreg-bridge-1"):
             assert ctl(pod, "status")["version"] == VERSION

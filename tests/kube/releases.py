@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""releases.py - steps that add a third federation as a partner of eu: one deployed without Helm's release, and one installed with 0.4.0."""
+"""releases.py - steps that add a third federation as a partner of eu: one deployed without Helm's release, and one installed with the last release."""
 import pathlib
 import re
 
-from commands import REPOSITORY, ROOT, VERSION, documented, sh, until
+from commands import RELEASE, REPOSITORY, ROOT, VERSION, documented, sh, until
 from federations import (
     IPV6,
     await_files,
@@ -18,7 +18,6 @@ from federations import (
 )
 from traffic import Calls
 
-RELEASE = "c670eda"  # 0.4.0
 SANDBOX = f"--set service.type=ClusterIP{',cluster.ipFamily=IPv6' * IPV6}"
 
 
@@ -100,12 +99,12 @@ def from_git(federations):
 
 
 def chart_upgrade(federations):
-    """The federation me is installed with the chart and image of 0.4.0, and upgraded with the values that Helm has stored."""
+    """The federation me is installed with the chart and image of the last release, and upgraded with the values that Helm has stored."""
     sh(f"mkdir released; git -c safe.directory='*' -C {ROOT} archive {RELEASE} deploy | tar -x -C released;"
        "mpregctl init --federation me --identity bridge.me.example")
     peer_with_eu(federations, "me")
     sh(f"released/deploy/helm/values-from me | helm install me released/deploy/helm -f - --wait {SANDBOX}"
-       f" --set image.repository={REPOSITORY},image.tag=0.4.0,node.enabled=true,node.image={REPOSITORY}:0.4.0")
+       f" --set image.repository={REPOSITORY},image.tag=released,node.enabled=true,node.image={REPOSITORY}:released")
     start_calls(federations, "me")
     secrets, node = get("secret me-admin")["data"], get("pod me-node-0")["metadata"]["uid"]
 

@@ -1,5 +1,5 @@
 {{/*
-`helm upgrade --reuse-values` keeps the defaults of the installed chart, so the templates must work without the values that were added after 0.4.0.
+`helm upgrade --reuse-values` keeps the defaults of the chart that was installed first, so the templates must work without newer values.
 */}}
 
 {{/* The name of the StatefulSet, and the prefix of all other names. */}}

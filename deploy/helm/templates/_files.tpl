@@ -25,8 +25,7 @@ folder.files has those that its last run took. The difference was removed from t
 {{- else if hasKey ($folder.known | default dict) $path }}
 {{- else if not (include "mpreg.isPeerFile" (list $peers $path)) }}
 {{- $_ := set $files $path $text }}
-{{- /* The values-from of 0.4.0 printed no folder.known, but `peer remove` leaves this file. */}}
-{{- else if not (hasKey $.Values.files (print (trimSuffix (ext $path) $path) ".d/removed-link.yaml")) }}
+{{- else }}
 {{- fail (printf "the values have the partner %s, but the folder of values-from does not. To remove it, upgrade once without the old values or --reuse-values. To keep it, copy it into the folder, or add --set folder=null" $path) }}
 {{- end }}
 {{- end }}

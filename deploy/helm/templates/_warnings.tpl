@@ -59,7 +59,7 @@ warning: the NetworkPolicy blocks the seed {{ $host }}, unless that is a pod of 
 {{- end }}
 {{- end }}
 
-{{/* A line for each value that has no effect, or may have changed. They are no errors, since the chart of 0.4.0 took most of them. */}}
+{{/* A line for each value that has no effect, or may have changed. */}}
 {{- define "mpreg.warnings" -}}
 {{- $values := .Values }}
 {{- $ignored := dict }}

@@ -1,7 +1,7 @@
 {{- if not .Values.admin.existingSecret -}}
 {{- $name := include "mpreg.adminSecret" . }}
 {{- $installed := lookup "v1" "Secret" .Release.Namespace $name }}
-{{- /* The chart of 0.4.0 rendered the data. Helm would delete it if an upgrade left it out. */}}
+{{- /* A Secret without that annotation has data that an earlier chart rendered. Helm would delete it if an upgrade left it out. */}}
 {{- $rendered := and (not (dig "metadata" "annotations" "mpreg-bridge/filled-by" "" $installed)) $installed.data -}}
 # Tokens and the certificate of the admin interface. They do not depend on the certificate for links, so mpregctl works when that is bad.
 # A job makes them in the cluster, so the manifests hold no random value.
