@@ -74,10 +74,7 @@ if(NOT MPREG_SANITIZE)
 endif()
 
 if(MPREG_HARDEN AND CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT MPREG_SANITIZE)
-    # A packager may ask for a higher level.
-    if(NOT CMAKE_C_FLAGS MATCHES "_FORTIFY_SOURCE=3")
-        add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
-    endif()
+    add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3)
     include(CheckCCompilerFlag)
     foreach(flag IN ITEMS -fstack-clash-protection -fcf-protection=full -mbranch-protection=standard)
         string(MAKE_C_IDENTIFIER "HAS${flag}" has_flag)

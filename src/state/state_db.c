@@ -16,7 +16,6 @@
 #include <sqlite3.h>
 
 #include "base/sha256.h"
-#include "host/system/whole_file.h"
 #include "state/state_usage.h"
 
 #define BUSY_MS   1000
@@ -383,7 +382,6 @@ state_db_copy_to_memory(struct state_db *db)
     return done || fail(db, "it is too large to be copied in memory");
 }
 
-#if SQLITE_VERSION_NUMBER >= 3036000
 bool
 state_db_serialize(struct state_db *db, struct buf *out)
 {
@@ -396,29 +394,6 @@ state_db_serialize(struct state_db *db, struct buf *out)
     sqlite3_free(image);
     return (done && !out->overflowed) || fail(db, "it is too large to be copied in memory");
 }
-#else
-/* This SQLite may lack sqlite3_serialize(), so the copy passes through a private file. */
-bool
-state_db_serialize(struct state_db *db, struct buf *out)
-{
-    char folder[] = P_tmpdir "/mpreg-state.XXXXXX";
-    char path[sizeof(folder) + sizeof("/copy")];
-    if (mkdtemp(folder) == NULL) {
-        return fail(db, "no folder for its copy can be made in " P_tmpdir);
-    }
-    (void)snprintf(path, sizeof(path), "%s/copy", folder);
-    sqlite3 *copy = NULL;
-    sqlite3_backup *backup = sqlite3_open(path, &copy) == SQLITE_OK
-                                 ? sqlite3_backup_init(copy, "main", db->handle, "main")
-                                 : NULL;
-    bool done = backup != NULL && sqlite3_backup_step(backup, -1) == SQLITE_DONE;
-    done = sqlite3_backup_finish(backup) == SQLITE_OK && done;
-    done = sqlite3_close(copy) == SQLITE_OK && done && whole_file_read(path, out);
-    (void)unlink(path);
-    (void)rmdir(folder);
-    return done || fail(db, "it is too large to be copied through " P_tmpdir);
-}
-#endif
 
 /* ---- Writing ---- */
 

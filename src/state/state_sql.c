@@ -3,7 +3,7 @@
  * state_sql.c - all SQL except the upkeep in state_db.c and the sums in state_usage.c.
  *
  * A change of the schema or of a stored document needs a new STATE_SCHEMA_VERSION and a migration, which
- * tests/integration/state_v1.sql then exercises. All SQL must work with SQLite 3.34.
+ * tests/integration/state_v1.sql then exercises. All SQL must work with SQLite 3.40.
  */
 #include "state/state_sql.h"
 
@@ -155,25 +155,18 @@ static const char query_verify[] =
 
 #define KEY(name_) "json_extract(key, '$." name_ "')"
 
-/* A hint only makes a query faster. */
-#if SQLITE_VERSION_NUMBER >= 3035000
-#define HINT(text_) text_
-#else
-#define HINT(text_) ""
-#endif
-
 #define OUTCOME(name_) "'" name_ "', sum(iif(outcome = '" name_ "', count, 0))"
 
 /* state_usage_sum() has made the tables `sums` and `cache_sums`. With ?6 the sessions of a link are added up, unless ?3 names one. */
 static const char query_usage[] =
-    "WITH named AS " HINT("NOT MATERIALIZED") " (SELECT *, " KEY("link") " AS link, " KEY("direction") " AS direction,"
+    "WITH named AS NOT MATERIALIZED (SELECT *, " KEY("link") " AS link, " KEY("direction") " AS direction,"
     "  iif(?6 AND " KEY("member") " <> ?3, NULL, " KEY("member") ") AS member,"
     "  iif(?5, key, json_object('link', " KEY("link") ","
     "  'member', iif(?6 AND " KEY("member") " <> ?3, NULL, " KEY("member") "),"
     "  'direction', " KEY("direction") ","
     "  'function', " KEY("function") ")) AS name"
     "  FROM sums CROSS JOIN usage_keys USING(id) WHERE ?3 IN ('', " KEY("link") ", " KEY("member") ")),"
-    " items AS " HINT("MATERIALIZED") " (SELECT " USAGE_ITEM("name")
+    " items AS MATERIALIZED (SELECT " USAGE_ITEM("name")
     "  FROM named GROUP BY name ORDER BY sum(calls) DESC, name LIMIT ?4 + 1),"
     " periods AS (SELECT * FROM recorded WHERE until > ?1 AND since <= ?2 UNION SELECT ?2, ?2),"
     " gaps AS (SELECT since AS ends, ifnull(max(until) OVER (ORDER BY since"

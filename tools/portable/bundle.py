@@ -13,8 +13,6 @@ import sys
 from pathlib import Path
 from typing import Any
 
-import unused
-
 GLIBC = re.compile(r"(lib(c|m|dl|rt|pthread|resolv|util)|ld-linux.*)\.so")
 # OpenSSL loads configuration and modules from below its prefix, so it must be a folder that only root can make.
 RUNTIME_PREFIX = b"/usr/lib/mpreg"
@@ -25,12 +23,12 @@ def run(*command: object) -> str:
 
 
 def find_libraries(toolchain: Path, programs: list[Path]) -> list[str]:
-    """All that the programs load, except glibc and what unused.py replaces."""
+    """All that the programs load, except glibc."""
     names: set[str] = set()
     waiting = list(programs)
     while waiting:
         for name in run(toolchain / "bin/patchelf", "--print-needed", waiting.pop()).split():
-            if name not in names and not GLIBC.match(name) and not unused.LIBRARIES.match(name):
+            if name not in names and not GLIBC.match(name):
                 names.add(name)
                 waiting.append(toolchain / "lib" / name)
     return sorted(names)
@@ -72,8 +70,6 @@ def main(toolchain: Path, prefix: Path) -> None:
         source, copy = (toolchain / "lib" / name).resolve(), prefix / "lib/mpreg" / name
         run(next(toolchain.glob("bin/*-gnu-strip")), "--strip-unneeded", "-o", copy, source)
         copy.chmod(0o755)
-        if name.startswith("libcurl."):
-            relocate(toolchain, unused.replace(toolchain, copy), "$ORIGIN")
         relocate(toolchain, copy, "$ORIGIN")
         package = owners[source]
         copy_licence(toolchain, packages, package, licences / package["name"])

@@ -225,9 +225,7 @@ set_pem(CURL *curl, struct ask *ask, const char *cert_file, const char *key_file
     if (is_read) {
         struct curl_blob blob = { .data = pem.data, .len = pem.size, .flags = CURL_BLOB_COPY };
         if (key_file == NULL) {
-#if CURL_AT_LEAST_VERSION(7, 77, 0)
             (void)curl_easy_setopt(curl, CURLOPT_CAINFO_BLOB, &blob);
-#endif
         } else if (curl_easy_setopt(curl, CURLOPT_SSLCERT_BLOB, &blob) == CURLE_OK &&
                    curl_easy_setopt(curl, CURLOPT_SSLKEY_BLOB, &blob) == CURLE_OK) {
             (void)curl_easy_setopt(curl, CURLOPT_SSLCERT, NULL);

@@ -29,15 +29,9 @@ http_curl_create(const char *ca_file)
     if (curl == NULL) {
         return NULL;
     }
-#if CURL_AT_LEAST_VERSION(7, 85, 0)
     (void)curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-#else
-    (void)curl_easy_setopt(curl, CURLOPT_PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
-#endif
-#if CURL_AT_LEAST_VERSION(7, 87, 0)
     /* After a timeout, do not wait for the thread that looks up the name. */
     (void)curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);
-#endif
     (void)curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
     (void)curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     const char *authorities = ca_file != NULL ? ca_file : find_authorities();
