@@ -12,7 +12,7 @@ jobs:
   versions:
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: tools/check_versions.py --tag "$GITHUB_REF_NAME"
@@ -36,10 +36,10 @@ jobs:
     steps:
       - name: Install what the checkout needs
         run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - name: Install GCC, CMake and Node.js
@@ -50,7 +50,7 @@ jobs:
         env:
           DEBIAN: ${{ matrix.debian }}
         run: cd build/package && tar -cf "mpreg-bridge-${GITHUB_REF_NAME#v}-debian$DEBIAN.tar" -- *.deb
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: debian${{ matrix.debian }}
           path: build/package/*.tar
@@ -66,17 +66,17 @@ jobs:
     steps:
       - name: Install what the checkout and the tests need
         run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git systemd-container
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - name: Install GCC, CMake and Node.js
         run: script/toolchain /opt/toolchain && echo /opt/toolchain/bin >>"$GITHUB_PATH"
       - run: script/package --portable
       - run: tests/package/portable build/package
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: portable
           path: |
@@ -89,10 +89,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: azure/setup-helm@v4
+      - uses: azure/setup-helm@v5
       - name: Build the image and the chart
         shell: bash
         run: |
@@ -103,7 +103,7 @@ jobs:
           docker run --rm "mpreg-bridge:$version" --version | grep -F "mpreg-bridge $version "
           docker save "mpreg-bridge:$version" | gzip >"build/release/mpreg-bridge-$version-image.tar.gz"
           helm package deploy/helm --destination build/release
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: image-and-chart
           path: build/release
@@ -115,7 +115,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           merge-multiple: true
       - name: Make a draft release
