@@ -1,4 +1,4 @@
-# The slow checks, with real MPREG servers. CONTRIBUTING.md describes the image that they need.
+# The slow checks, with real servers of MPREG 0.1.0 and 0.3.2. CONTRIBUTING.md describes the image that they need.
 name: Nightly
 
 on:
@@ -13,7 +13,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 300
     container:
       # Tests make network and mount namespaces, and leave orphans to reap.
       image: ${{ vars.REFERENCE_IMAGE || 'debian:12' }}

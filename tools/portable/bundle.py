@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 GLIBC = re.compile(r"(lib(c|m|dl|rt|pthread|resolv|util)|ld-linux.*)\.so")
-# OpenSSL loads configuration and modules from below its prefix, so it must be a folder that only root can make.
+# OpenSSL and Kerberos load configuration and modules from below their prefix, so it must be a folder that only root can make.
 RUNTIME_PREFIX = b"/usr/lib/mpreg"
 
 
