@@ -230,6 +230,9 @@ class Inside:
 class Connection(Inside):
     is_connected = True
 
+    async def send(self, _data: bytes) -> None:
+        """From 0.3 on, the server's object gossips each registration. The node does that in its place."""
+
 
 class Counters(Inside):
     """Counters that tests read inside a server, as far as the node shows them."""
