@@ -10,6 +10,7 @@ import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+import dialects
 import mpreg
 from browser import Browser
 from servers import REFERENCE, ROUTE_SECONDS, Server, ServerFederations
@@ -218,7 +219,7 @@ class OnlyBridgeTest(BetweenServers):
         with self.call_while_absent(bridge, answers):
             bridge.start()
         if bridge.facts("peer.refused", reason="first_fabric"):
-            self.assertEqual((answers[0]["code"], len(self.world.executed(self.world.eu))), (1004, executed))
+            self.assertEqual((answers[0]["code"], len(self.world.executed(self.world.eu))), (dialects.ERRORS["timeout"][dialects.VERSION][0], executed))
             self.skipTest("the server's redial came before the new process had met that server, so the call was refused")
         self.assertEqual((answers, len(self.world.executed(self.world.eu))), ([None], executed + 1))
 

@@ -28,7 +28,7 @@ class UnusualServers(ServerFederations):
         self.make_authority()
         self.us = Server(self, "us", "us", [])
         self.fronted = Server(self, "fronted", "us", [], [self.us.url], advertised_urls=["wss://127.0.0.1:1"])
-        self.eu = Server(self, "eu", "eu", ["job.where", "job.dated@1.0.2026122618", "private.job@1.0.12345678901234567890"])
+        self.eu = Server(self, "eu", "eu", ["propose", "job.where", "job.dated@1.0.2026122618", "private.job@1.0.12345678901234567890"])
         self.us_bridge, self.eu_bridge = self.bridge_pair(1, [self.us], [self.eu], RULES)
 
     def await_whole(self):

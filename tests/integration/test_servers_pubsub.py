@@ -380,11 +380,11 @@ class ServiceHabitsTest(ServersCase):
     def test_goodbye_leaves_the_services(self) -> None:
         peer = self.keep(Peer(self.servers))
         peer.announce(services=[self.record(peer, "db")])
-        peer.announce_only_to(self.a, functions=[mpreg.endpoint(self.topic, peer.url, "us", ())])
+        peer.announce_only_to(self.a, functions=[mpreg.endpoint(f"{self.topic}.get", peer.url, "us", ())])
         self.await_names(self.a, ["db"])
-        self.a.await_offers(peer, self.topic)
+        self.a.await_offers(peer, f"{self.topic}.get")
         peer.say_goodbye()
-        await_that("its function is gone", lambda: not self.a.providers(self.topic))
+        await_that("its function is gone", lambda: not self.a.providers(f"{self.topic}.get"))
         self.assertEqual([item["node_id"] for item in pubsub.list_services(self.a, namespace=self.topic)], [peer.url])
 
 

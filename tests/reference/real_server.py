@@ -62,10 +62,11 @@ async def leave():
 async def main():
     if config.get("says_goodbye"):
         asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, lambda: asyncio.create_task(leave()))
-    server.register_command("propose", propose, [])
     for function in config["functions"]:
         if function["name"] == "job.enqueue":
             await offer_queue()
+        elif function["name"] == "propose":
+            server.register_command("propose", propose, [])
         else:
             server.register_command(function["name"], implement(function["name"]), function["resources"], version=function["version"],
                                     tags=function.get("tags"))
