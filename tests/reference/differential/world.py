@@ -17,6 +17,7 @@ from bridges import PARTNER, Bridges
 from client import NO_ANSWER, PATIENCE_SECONDS, Connection, poll
 from deployment import DEPLOYMENTS, DNS_PORT, FRONT_PORT, SERVER_PORT, SERVERS
 from mpreg.client.dns_client import MPREGDnsClient
+from mpreg.core.model import MPREGException
 
 STORE_SECONDS = 2  # a bridge stores its members each second
 
@@ -76,7 +77,7 @@ class World:
         """The records that the server's DNS gateway answers, or NO_ANSWER."""
         try:
             return (await MPREGDnsClient(self.host, DNS_PORT + SERVERS.index(name), use_tcp=True, timeout=10).resolve(question, kind)).answers
-        except (OSError, EOFError):
+        except (OSError, EOFError, MPREGException):  # from 0.3 on, the client wraps the first two
             return NO_ANSWER
 
     async def require(self, what, probe, seconds=40):
