@@ -158,7 +158,7 @@ describe_node(struct member *member, const struct member_node *node)
 {
     bool up = node->dialed_up || node->inbound_up;
     const struct catalog_node *known = catalog_find_node(member_catalog(member), node->url);
-    return json_pack("{s:o,s:b,s:o,s:s,s:b,s:b,s:b,s:o,s:o,s:o,s:o,s:b}", "url",
+    return json_pack("{s:o,s:b,s:o,s:s,s:b,s:b,s:b,s:o,s:o,s:o,s:o,s:b,s:b,s:s?}", "url",
         admin_text(node->url), "is_bridge", member_is_bridge(member, node->url), "cluster_id",
         admin_text(node->cluster_id), "state", up ? "up" : "down", "silent",
         up && !member_is_answering(member, node->url), "dialed", node->dialed_up, "inbound",
@@ -167,7 +167,10 @@ describe_node(struct member *member, const struct member_node *node)
         admin_time_or_null(node->lost_at), "clock_offset_seconds",
         node->known_clock ? json_real((double)node->clock_offset_ns / (double)SEC_NS) : json_null(),
         "resources", known == NULL ? json_array() : admin_texts(&known->descriptor.resources),
-        "is_server", node->is_server);
+        "is_server", node->is_server, "keeps_closing", node->keeps_closing, "dialect",
+        node->is_dialect_unknown ? "unknown"
+        : node->is_server        ? dialect_name(node->dialect)
+                                 : NULL);
 }
 
 json_t *
@@ -212,7 +215,7 @@ admin_cluster(struct member *member, const struct member_stats *stats, struct no
     while (member_next_node(member, &cursor, now, &node)) {
         (void)json_array_append_new(nodes, describe_node(member, &node));
     }
-    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:b}", "cluster_id",
+    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:b,s:o,s:s?}", "cluster_id",
         admin_text(config->cluster_id), "url", admin_text(config->url), "functions_known",
         admin_u64(catalog_count(member_catalog(member))), "calls_in_flight",
         admin_u64(stats->calls_in_flight), "connections",
@@ -221,7 +224,10 @@ admin_cluster(struct member *member, const struct member_stats *stats, struct no
         admin_counts(stats->isolation, ISOLATION_REASON_COUNT, isolation_reason_at),
         "malformed_messages", admin_u64(stats->malformed), "nodes", nodes, "missing_seeds",
         list_missing_seeds(member), "skipped", admin_list_skipped(member, NULL), "has_servers",
-        member_has_servers(member));
+        member_has_servers(member), "namespace", admin_text(config->namespace), "names",
+        dialect_habits(member_dialect(member))->qualifies_names ? "qualified"
+        : member_has_provider(member)                           ? "bare"
+                                                                : NULL);
 }
 
 /* ---- Query arguments ---- */

@@ -24,13 +24,14 @@
 
 /* Mark the links whose policy a reload would refuse. An unsafe policy is removed from its links. */
 static void
-prove_policies(struct bridge_fallback *fallback, struct policy_set *set)
+prove_policies(
+    struct bridge_fallback *fallback, struct policy_set *set, struct policy_cluster cluster)
 {
     static struct yaml_errors errors;
     yaml_errors_init(&errors);
     for (size_t i = 0; i < set->file_count; i++) {
         enum policy_file_verdict verdict =
-            policy_file_prove(set->files[i], log_sink_now().wall, &errors);
+            policy_file_prove(set->files[i], cluster, log_sink_now().wall, &errors);
         for (size_t link = 0; link < set->bridge->link_count; link++) {
             if (set->of_link[link] == set->files[i]) {
                 fallback->refused[link] = verdict == POLICY_FILE_PASSES ? NULL : set->files[i];
@@ -83,7 +84,8 @@ bridge_fallback_select(struct bridge_fallback *fallback, const char *path, bool 
 {
     const char *folder = getenv("MPREG_FALLBACK_DIR");
     if (is_valid) {
-        prove_policies(fallback, &(*config)->policy_set);
+        prove_policies(
+            fallback, &(*config)->policy_set, config_policy_cluster(&(*config)->cluster));
     }
     if (folder == NULL || folder[0] == '\0') {
         return BRIDGE_FALLBACK_FILES;

@@ -420,7 +420,8 @@ main(int argc, char **argv)
         /* A bridge starts despite failing tests and asserts, so they leave the exit code alone. */
         yaml_errors_destroy(&errors);
         for (size_t i = 0; i < config->policy_set.file_count; i++) {
-            policy_file_prove(config->policy_set.files[i], log_sink_now().wall, &errors);
+            policy_file_prove(config->policy_set.files[i], config_policy_cluster(&config->cluster),
+                log_sink_now().wall, &errors);
         }
         (void)fputs(
             errors.error_count > 0 ? "warning: a reload refuses these policies:\n" : "", stderr);

@@ -26,6 +26,7 @@
 #include "bridge/state/call_limits.h"
 #include "core/member/member.h"
 #include "policy/policy.h"
+#include "policy/policy_spelling.h"
 
 /* How long calls under way may still take after EVENT_STOP. */
 #define BRIDGE_DRAIN_NS (UINT64_C(5) * SEC_NS)
@@ -370,5 +371,8 @@ bool bridge_cluster_provides(const struct bridge *bridge, struct span name);
 void bridge_postpone_exit(struct bridge *bridge, struct instant until);
 /* The cluster is joined, and each link is up or has had its chance: a dial failed, or the far side did not come in time. */
 bool bridge_has_tried(const struct bridge *bridge);
+
+/* The cluster as export rules see it now. Without a server or node, its names are unknown. */
+struct policy_cluster bridge_policy_cluster(const struct bridge *bridge);
 
 #endif

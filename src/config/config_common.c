@@ -122,6 +122,17 @@ check_origin(const char *text)
     return good ? NULL : "is not an origin; write https://HOST, https://HOST:PORT, or '*' for any";
 }
 
+const char *
+config_check_namespace(const char *text)
+{
+    const struct span name = span_from_text(text);
+    if (name.size == 0 || name.size > SPELLING_NAMESPACE_SIZE_MAX || text[0] == '.' ||
+        text[name.size - 1] == '.' || strpbrk(text, " \t\n*?{}\\") != NULL) {
+        return "is not a namespace; write the servers' default_rpc_namespace, such as app";
+    }
+    return dialect_is_reserved(name) ? "is reserved for MPREG's own commands" : NULL;
+}
+
 static const struct yaml_key cluster_keys[] = {
     YAML_TEXT(struct config_cluster, cluster_id, "cluster_id", .required = true,
         .check = config_check_cluster, .on_reload = YAML_RESTART),
@@ -135,6 +146,8 @@ static const struct yaml_key cluster_keys[] = {
         .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label, .on_reload = YAML_RESTART),
     YAML_TEXT(struct config_cluster, region, "region", .fallback = "local",
         .check = config_check_label, .on_reload = YAML_RESTART),
+    YAML_TEXT(struct config_cluster, namespace, "namespace", .fallback = SPELLING_NAMESPACE_DEFAULT,
+        .check = config_check_namespace, .on_reload = YAML_RESTART),
     YAML_TEXTS(struct config_cluster, origins, origin_count, "allowed_origins", .or_one = true,
         .max = LIST_COUNT_MAX, .check = check_origin, .on_reload = YAML_RESTART),
     YAML_GROUP(struct config_cluster, tls, &tls_shape, "tls"),
@@ -398,6 +411,7 @@ config_cluster_member(
         .cluster_id = span_from_text(cluster->cluster_id),
         .url = span_from_text(cluster->advertise.text),
         .region = span_from_text(cluster->region),
+        .namespace = span_from_text(cluster->namespace),
         .dials_tls = cluster->tls.yaml != NULL,
         .function_count_max = CATALOG_FUNCTIONS_MAX,
         .call_timeout_ns = NODE_REQUEST_TIMEOUT_NS,

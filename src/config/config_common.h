@@ -17,6 +17,7 @@
 #include "host/loop/log_sink.h"
 #include "host/loop/runtime.h"
 #include "host/ws/ws.h"
+#include "policy/policy_spelling.h"
 
 /* Less than this, and an engine cannot hold one large message. */
 #define CONFIG_MEMORY_MIN          ((uint64_t)64 * 1024 * 1024)
@@ -90,6 +91,7 @@ struct config_cluster {
     const char *const *tags;
     size_t tag_count;
     const char *region;
+    const char *namespace;
     const char *const *origins; /* web pages that may connect */
     size_t origin_count;
     struct config_tls tls;
@@ -188,5 +190,15 @@ struct runtime_cluster_port config_cluster_port(
  */
 const char *config_path(const struct yaml_node *node, const char *folder, const char *written,
     struct yaml_errors *errors);
+
+/* NULL, or why the text is not the namespace of a cluster. */
+const char *config_check_namespace(const char *text);
+
+/* The cluster as its configuration describes it to policies: with its namespace, and of either version. */
+static inline struct policy_cluster
+config_policy_cluster(const struct config_cluster *cluster)
+{
+    return (struct policy_cluster){ .namespace = span_from_text(cluster->namespace) };
+}
 
 #endif

@@ -24,6 +24,7 @@ struct job {
     struct wall confirm_until; /* .ns 0: it has not begun to wait */
     struct list files;
     struct wall now;
+    struct policy_cluster cluster;
     bool is_compared;
     bool resumes; /* it changes only `deferred_link` */
     size_t deferred_link;
@@ -628,7 +629,7 @@ load_files(struct policy_store *store)
     }
     bool are_valid = errors->error_count == 0;
     for (size_t i = 0; are_valid && i < set->file_count; i++) {
-        policy_file_prove(set->files[i], job->now, errors);
+        policy_file_prove(set->files[i], job->cluster, job->now, errors);
     }
     /* A sent text that stayed unread on disk would come into use at the next reload, unconfirmed. */
     if (is_sent && job->change.confirm_within_ns > 0) {
@@ -660,7 +661,7 @@ load_deferred(struct policy_store *store)
     policy_set_copy(&job->read, &store->configured);
     replace_links(&job->read, store->at_start, chosen);
     if (file != NULL) {
-        policy_file_prove(file, job->now, &store->errors);
+        policy_file_prove(file, job->cluster, job->now, &store->errors);
     }
 }
 
@@ -671,8 +672,8 @@ prove_rollback(struct policy_store *store)
     const struct policy_set *set = &store->job.version.set;
     for (size_t i = 0; i < set->bridge->link_count; i++) {
         if (set->of_link[i] != NULL && !policy_set_agrees(&store->versions[0].set, set, i) &&
-            policy_file_prove(set->of_link[i], store->job.now, &store->errors) ==
-                POLICY_FILE_UNSAFE) {
+            policy_file_prove(set->of_link[i], store->job.cluster, store->job.now,
+                &store->errors) == POLICY_FILE_UNSAFE) {
             return;
         }
         yaml_errors_destroy(&store->errors);
@@ -735,6 +736,7 @@ begin(struct policy_store *store, const struct job *begun, const struct policy_c
     job->resumes = begun->resumes;
     job->deferred_link = begun->deferred_link;
     job->now = now;
+    job->cluster = bridge_policy_cluster(store->bridge);
     job->version = (struct policy_version){ .origin = begun->version.origin };
     set_author(&job->version, change->author);
     policy_set_init(&job->version.set, &job->config->policy_bridge);

@@ -31,11 +31,30 @@
             "roll back after TIME (1s to 24h) unless confirmed with mpregctl policy confirm"       \
     }
 
+#define MPREG_OPTION                                                                               \
+    {                                                                                              \
+        0, "mpreg", "VERSION", COMMAND_WORD, "0.1|0.3",                                            \
+            "judge exports for servers of this version (either, with a warning if they differ)"    \
+    }
+#define NAMESPACE_OPTION                                                                           \
+    {                                                                                              \
+        0, "namespace", "NAME", COMMAND_TEXT, NULL,                                                \
+            "the namespace that servers of 0.3 give names without a dot (app)"                     \
+    }
+
+static const struct command_option cluster_options[] = {
+    MPREG_OPTION,
+    NAMESPACE_OPTION,
+    END,
+};
+
 static const struct command_option test_options[] = {
     { 'm', "coverage-min", "N", COMMAND_TEXT, NULL,
         "fail if the tests hit less than N percent of the rules" },
     { 'o', "output", "KIND", COMMAND_WORD, "table|json|junit|tap",
         "table, json, junit or tap (table)" },
+    MPREG_OPTION,
+    NAMESPACE_OPTION,
     END,
 };
 
@@ -113,7 +132,7 @@ const struct command ctl_policy_verbs[] = {
         .arguments = FILES,
         .run = ctl_policy_test },
     { .name = "explain",
-        .usage = "FILE export|import KEY=VALUE...",
+        .usage = "[OPTION]... FILE export|import KEY=VALUE...",
         .summary = "why a function would be accepted or rejected by a file",
         .text =
             "Shows each rule that was tried, the first condition that failed, the decision and the "
@@ -130,11 +149,12 @@ const struct command ctl_policy_verbs[] = {
             "spec_digest=HEX\tthe digest of its spec (none)\n"
             "at=TIME\ttime of the decision, such as 2026-12-01 or 2026-12-01T08:00:00Z (now)",
         .examples = "mpregctl policy explain us-eu.yaml export function=math.add tags=public",
+        .options = cluster_options,
         .arguments = { { "FILE", COMMAND_FILE, NULL },
             { "DIRECTION", COMMAND_WORD, "export|import" }, { "KEY=VALUE", COMMAND_TEXT, NULL } },
         .run = ctl_policy_explain },
     { .name = "prove",
-        .usage = "FILE...",
+        .usage = "[OPTION]... FILE...",
         .summary = "prove the asserts in files for every possible function",
         .text =
             "Proves the asserts in policy files for every possible function "
@@ -144,6 +164,7 @@ const struct command ctl_policy_verbs[] = {
             "is one line.\n"
             "Exit codes: 0 all hold, 1 one does not or cannot be decided, or a file has errors.",
         .examples = "mpregctl policy prove us-eu.yaml",
+        .options = cluster_options,
         .arguments = FILES,
         .run = ctl_policy_prove },
     { .name = "fmt",

@@ -173,11 +173,11 @@ static void
 refuse_role(struct node *node, struct conn_id conn, const struct envelope *envelope)
 {
     struct reply_failure failure = {
-        .code = REPLY_TIMED_OUT,
+        .error = DIALECT_ERROR_BAD_ROLE,
         .message = ARENA_JOIN(&node->arena, SPAN("Invalid RPC request role: "), envelope->role),
     };
     struct span u = envelope->u.size == 0 ? SPAN("unknown") : envelope->u;
-    reply_error(node, conn, u, &failure);
+    reply_error(node, conn, &(struct answer_to){ .u = u }, &failure);
 }
 
 void

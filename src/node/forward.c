@@ -33,6 +33,7 @@ struct forwarding {
     struct node *node;
     const struct member_incoming *incoming;
     struct fabric_headers headers;
+    struct function_identity served_as; /* in the spelling of the chosen provider */
 };
 
 static struct node_key
@@ -79,10 +80,11 @@ send_to(const struct forwarding *forwarding, const struct node_key *to, uint64_t
 {
     struct node *node = forwarding->node;
     const struct fabric_request *request = &forwarding->incoming->request;
+    const struct function_identity *served_as = &forwarding->served_as;
     const struct member_call call = {
         .ticket = ticket,
-        .function = request->command,
-        .function_id = request->function_id,
+        .function = served_as->name,
+        .function_id = request->function_id.size > 0 ? served_as->function_id : SPAN_NONE,
         .version_constraint = request->version_constraint,
         .resources = request->resources,
         .target_node = to->node_id,
@@ -159,7 +161,9 @@ forward_call(
     struct node *node, const struct member_incoming *incoming, uint64_t ticket, struct span *error)
 {
     const struct fabric_request *request = &incoming->request;
-    struct forwarding forwarding = { node, incoming, request->headers };
+    struct forwarding forwarding = {
+        .node = node, .incoming = incoming, .headers = request->headers
+    };
     forwarding.headers.source_cluster =
         member_source_cluster(node->member, incoming->from_url, request->headers.source_cluster);
     struct node_key to = { .node_id = SPAN_NONE };
@@ -168,6 +172,7 @@ forward_call(
     const struct catalog_entry *entry = incoming->federation.size > 0 ? NULL : choose(&forwarding);
     if (entry != NULL) {
         to = node_of(entry);
+        forwarding.served_as = identity_view(entry->identity);
         result = forward_to(&forwarding, &to, ticket);
     }
     node->stats.forwards[result]++;

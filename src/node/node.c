@@ -135,6 +135,8 @@ create_member(struct node *node)
         .extended = on_extended,
         .client_gone = on_client_gone,
         .reached = on_reached,
+        .respelled = services_respell,
+        .dialect_changed = services_follow_dialect,
         .dial_failed = on_dial_failed,
         .catalog = { .owner = node,
             .changed = on_function_changed,

@@ -83,6 +83,13 @@ served_begin(void *owner, const struct member_incoming *incoming, struct member_
     struct node *node = owner;
     const struct fabric_request *request = &incoming->request;
     const struct service *service = incoming->context;
+    struct service built_in;
+    if (service == NULL && incoming->query != NULL) {
+        /* A node serves both spellings of its commands, and advertises at most one. */
+        built_in = (struct service){ .command = commands_find(request->command) };
+        bool fits = built_in.command != NULL && commands_fits(built_in.command, incoming->query);
+        service = fits ? &built_in : NULL;
+    }
     if (service == NULL && incoming->query != NULL && node->life == NODE_DRAINING) {
         service = route_find_retired(node, incoming->query);
     }

@@ -95,8 +95,10 @@ offer_of(struct node *node, struct service *service, struct arena *scratch)
         .scope = function->scope,
         .context = service,
     };
+    struct spelling_room room;
+    const struct function_identity spelled = member_spell(node->member, &function->identity, &room);
     const struct function_subject subject = {
-        .identity = &function->identity,
+        .identity = &spelled,
         .resources = &function->resources,
         .tags = &function->tags,
         .scope = function->scope.size == 0 ? SPAN("zone") : function->scope,
@@ -114,10 +116,11 @@ offer_of(struct node *node, struct service *service, struct arena *scratch)
 static bool
 is_offered(const struct node *node, const struct member_offer *offer)
 {
+    struct spelling_room room;
     struct function_key key = {
         .cluster_id = node->config.member.cluster_id,
         .node_id = node->config.member.url,
-        .identity = offer->identity,
+        .identity = member_spell(node->member, &offer->identity, &room),
         .resources = offer->resources,
     };
     return catalog_find(member_catalog(node->member), &key) != NULL;
@@ -151,6 +154,10 @@ services_offer(struct node *node, struct service *service)
 void
 services_offer_or_report(struct node *node, struct service *service)
 {
+    /* Servers of 0.3 have these commands themselves, and would take `echo` for a provider of `health.echo`. */
+    if (service->command != NULL && dialect_habits(member_dialect(node->member))->qualifies_names) {
+        return;
+    }
     const char *reason = services_offer(node, service);
     if (reason != NULL) {
         struct span name = service->command != NULL ? commands_identity(service->command).name
@@ -178,6 +185,24 @@ services_offer_again(struct node *node, struct service *service)
         return false;
     }
     return true;
+}
+
+void
+services_respell(void *owner, void *context)
+{
+    struct service *service = context;
+    if (service->function != NULL) {
+        services_offer_again(owner, service);
+    }
+}
+
+void
+services_follow_dialect(void *owner)
+{
+    struct node *node = owner;
+    for (uint32_t i = 0; i < command_count() && node->life == NODE_SERVING; i++) {
+        services_offer_or_report(node, node->services[i]);
+    }
 }
 
 void

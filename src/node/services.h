@@ -25,6 +25,10 @@ void services_withdraw(struct node *node, const struct service *service);
 /* What one of them says has changed: tell the cluster. Not while the node stops. */
 bool services_offer_again(struct node *node, struct service *service);
 
+/* member_events.respelled and .dialect_changed. */
+void services_respell(void *owner, void *context);
+void services_follow_dialect(void *owner);
+
 /* By the configuration, or else by its worker. NULL: nobody says what it takes. */
 const struct function_spec *services_spec_of(
     const struct node *node, const struct node_function *function);

@@ -438,11 +438,11 @@ worker_said_keep(struct node *node, const struct node_function *function)
 }
 
 static bool
-is_released(const struct node *node, const struct function_key *key)
+is_released(const struct node *node, const struct function_key *key, struct span name)
 {
-    const struct node_function function = {
-        .identity = key->identity, .resources = key->resources, .worker = NODE_WORKERS_MAX
-    };
+    const struct node_function function = { .identity = spelling_rename(&key->identity, name),
+        .resources = key->resources,
+        .worker = NODE_WORKERS_MAX };
     return find_function(node, &function) != NULL;
 }
 
@@ -457,7 +457,7 @@ find_overlap(const struct node *node, const struct node_function *function)
         const struct function_key key = catalog_endpoint(entry).key;
         int order = version_compare(key.identity.version, function->identity.version);
         if (order == 0 || !span_equal(key.node_id, node->config.member.url) ||
-            is_released(node, &key)) {
+            is_released(node, &key, function->identity.name)) {
             continue;
         }
         if (order > 0) {

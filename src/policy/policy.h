@@ -14,6 +14,7 @@
 
 #include "base/arena.h"
 #include "base/instant.h"
+#include "core/wire/dialect.h"
 #include "policy/advertisement.h"
 #include "policy/policy_actions.h"
 
@@ -276,16 +277,15 @@ struct policy_period policy_period(const struct policy *policy, struct wall at);
 
 #define POLICY_NO_RULE UINT32_MAX
 
-/* The rule id in the verdict on a topic that no policy can let pass. Its rule is POLICY_NO_RULE. */
+/* The rule id in the verdict on a name that no policy can let pass. Its rule is POLICY_NO_RULE. */
 #define POLICY_RESERVED_ID "reserved"
 
-/* The servers' own topics, and those on which bridges receive replies. */
+/* The servers' own functions and topics, and the topics on which bridges receive replies. */
 static inline bool
 policy_is_reserved(enum policy_subject subject, struct span name)
 {
-    return subject == POLICY_TOPICS &&
-           (span_is(name, "mpreg") || span_starts_with(name, SPAN("mpreg.")) ||
-               span_starts_with(name, SPAN("reply.mpreg-bridge.")));
+    return (subject != POLICY_SERVICES && dialect_is_reserved(name)) ||
+           (subject == POLICY_TOPICS && span_starts_with(name, SPAN("reply.mpreg-bridge.")));
 }
 
 struct policy_verdict {
@@ -311,6 +311,7 @@ enum policy_evaluation {
 /*
  * Judge one advertisement. When the function is renamed and no set_function_id is given, the id
  * becomes the new name, so that name and id stay 1:1 in the receiving cluster (cluster-protocol.md 4.2).
+ * A function with a namespace has two spellings (policy_spelling.h). `mpreg` and `mpreg.**` are denied before and after a rename.
  * Tags under ADVERTISEMENT_TAG_RESERVED are dropped on export. `at` is the time that rules must be valid at.
  * A section evaluates only name, origin and path. A NULL policy denies.
  */
@@ -339,8 +340,8 @@ MUST_CHECK enum policy_evaluation policy_evaluate_name(const struct policy *sect
     struct policy_verdict *verdict);
 
 /* Whether the first rule that has this function's name looks at nothing else, so that all functions of that name get its verdict. */
-bool policy_goes_by_name(
-    const struct policy *policy, enum policy_direction direction, struct span name);
+bool policy_goes_by_name(const struct policy *policy, enum policy_direction direction,
+    const struct advertisement *named);
 
 enum policy_topic_side {
     POLICY_TOPICS_MATCHED = 0,

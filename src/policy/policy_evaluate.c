@@ -9,6 +9,7 @@
 #include "policy/policy_class_rule.h"
 #include "policy/policy_index.h"
 #include "policy/policy_rules.h"
+#include "policy/policy_spelling.h"
 
 #define REASON_DEFAULT   SPAN("no rule matches it")
 #define REASON_MALFORMED SPAN("its name or id is empty, too long or not plain text")
@@ -16,7 +17,7 @@
 #define REASON_LISTS     SPAN("the rule would leave too many tags or resources")
 #define REASON_MEMORY    SPAN("no memory to judge it")
 #define REASON_TOO_LONG  SPAN("the rule would make a name or id that is too long")
-#define REASON_RESERVED  SPAN("the topic is reserved for servers and bridges")
+#define REASON_RESERVED  SPAN("the name is reserved for servers and bridges")
 #define REASON_NAMESPACE SPAN("the service would lack a name or a namespace")
 
 static bool
@@ -53,12 +54,85 @@ rule_matches(const struct policy_rule *rule, enum policy_direction direction,
            (rule->more == NULL || more_matches(rule->more, advertisement, at));
 }
 
+/* ---- The rule that decides ---- */
+
+static bool
+explicit_matches(const struct policy_patterns *patterns, struct span namespace, struct span text)
+{
+    for (uint32_t i = 0; i < patterns->count; i++) {
+        if (policy_pattern_is_explicit(patterns->items[i].text, namespace) &&
+            pattern_match(&patterns->items[i], text, NULL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether a rule that matches the qualified spelling does so by an explicit pattern. */
+static bool
+is_explicit(
+    const struct policy_rule *rule, struct span namespace, const struct function_identity *identity)
+{
+    return rule->functions.count > 0
+               ? explicit_matches(&rule->functions, namespace, identity->name)
+               : span_equal(identity->function_id, identity->name) &&
+                     explicit_matches(&rule->function_ids, namespace, identity->function_id);
+}
+
+/* The rule that decides on a function with a namespace, of whose bare name `first` is the first match. */
+static uint32_t
+decide_qualified(const struct policy_rules *rules, const struct advertisement *bare, struct wall at,
+    uint32_t first, bool *is_qualified)
+{
+    struct spelling_room room;
+    struct policy_search search;
+    const struct advertisement qualified = policy_qualify(bare, &room);
+    const bool accepts_bare =
+        first != POLICY_NO_RULE && rules->items[first]->action == POLICY_ACCEPT;
+    policy_index_begin(&search, rules, &qualified);
+    for (uint32_t index; (index = policy_index_next(&search)) != POLICY_NO_RULE;) {
+        const struct policy_rule *rule = rules->items[index];
+        const bool rejects = rule->action == POLICY_REJECT;
+        if (index >= first && !accepts_bare) {
+            break;
+        }
+        if ((index < first || rejects) && rule_matches(rule, POLICY_EXPORT, &qualified, at) &&
+            ((index < first && rejects) ||
+                is_explicit(rule, bare->namespace, &qualified.identity))) {
+            *is_qualified = true;
+            return index;
+        }
+    }
+    return first;
+}
+
+/* `search` has begun. *is_qualified: the rule has matched the qualified spelling. */
+static uint32_t
+decide(struct policy_search *search, enum policy_direction direction,
+    const struct advertisement *advertisement, struct wall at, bool *is_qualified)
+{
+    const struct policy_rules *rules = search->rules;
+    uint32_t index;
+    do {
+        index = policy_index_next(search);
+    } while (index != POLICY_NO_RULE &&
+             !rule_matches(rules->items[index], direction, advertisement, at));
+    *is_qualified = false;
+    return advertisement->namespace.size == 0
+               ? index
+               : decide_qualified(rules, advertisement, at, index, is_qualified);
+}
+
+/* ---- Accepting ---- */
+
 /* The rewriting of one accepted advertisement. A step that cannot be done says why, and is the last. */
 struct judge {
     enum policy_subject subject;
     enum policy_direction direction;
     const struct policy_rule *rule;
     const struct advertisement *in;
+    bool passes_reserved;
+    bool is_qualified; /* the rule has matched the qualified spelling */
     struct arena *arena;
     enum policy_evaluation evaluation;
     struct span reason; /* empty: nothing speaks against it */
@@ -118,6 +192,37 @@ rewrite_identity(struct judge *judge, struct function_identity *identity)
     }
     return !identify ||
            expand(judge, &rule->rewrites->function_id, &captures, &identity->function_id);
+}
+
+static bool
+qualify_identity(struct judge *judge, struct function_identity *identity)
+{
+    const struct span name =
+        ARENA_JOIN(judge->arena, judge->in->namespace, SPAN("."), identity->name);
+    if (name.data == NULL) {
+        return refuse(judge, POLICY_OUT_OF_MEMORY, REASON_MEMORY);
+    }
+    *identity = spelling_rename(identity, name);
+    return true;
+}
+
+/* The name and id under which a function crosses. */
+static bool
+spell_identity(struct judge *judge, struct function_identity *identity)
+{
+    if ((judge->is_qualified && !qualify_identity(judge, identity)) ||
+        !rewrite_identity(judge, identity)) {
+        return false;
+    }
+    /* An application of 0.3 may have its own `echo`, which no cluster could import under that name. */
+    bool is_taken = judge->in->namespace.size > 0 &&
+                    judge->rule->rewrites->function.part_count == 0 &&
+                    dialect_find_command(identity->name) != BUILT_IN_NONE;
+    if (is_taken && !qualify_identity(judge, identity)) {
+        return false;
+    }
+    return judge->passes_reserved || !dialect_is_reserved(identity->name) ||
+           refuse(judge, POLICY_EVALUATED, REASON_RESERVED);
 }
 
 static bool
@@ -202,6 +307,7 @@ rewrite(struct judge *judge, struct advertisement *out)
 {
     const struct policy_rewrites *rewrites = judge->rule->rewrites;
     *out = *judge->in;
+    out->namespace = SPAN_NONE;
     out->cost = rewrites->has_cost ? rewrites->cost : out->cost;
     out->preference = rewrites->has_preference ? rewrites->preference : out->preference;
     out->ttl_ns = out->ttl_ns < rewrites->ttl_ns ? out->ttl_ns : rewrites->ttl_ns;
@@ -211,7 +317,7 @@ rewrite(struct judge *judge, struct advertisement *out)
     if (judge->direction == POLICY_EXPORT) {
         out->timeout_ms = long_timeout_ms(&judge->rule->actions->limits);
     }
-    return rewrite_identity(judge, &out->identity) && rewrite_list(judge, true, &out->tags) &&
+    return spell_identity(judge, &out->identity) && rewrite_list(judge, true, &out->tags) &&
            rewrite_list(judge, false, &out->resources);
 }
 
@@ -247,7 +353,7 @@ accept(struct judge *judge, struct policy_verdict *verdict)
         verdict->reason = judge->reason;
         return judge->evaluation;
     }
-    if (policy_is_reserved(judge->subject, out.identity.name)) {
+    if (!judge->passes_reserved && policy_is_reserved(judge->subject, out.identity.name)) {
         return deny_reserved(verdict);
     }
     verdict->action = POLICY_ACCEPT;
@@ -268,15 +374,12 @@ allows_cache(const struct policy_rules *rules, const struct judge *judge, struct
 {
     struct policy_search search;
     policy_index_begin(&search, rules, judge->in);
-    for (uint32_t index; (index = policy_index_next(&search)) != POLICY_NO_RULE;) {
-        const struct policy_rule *rule = rules->items[index];
-        if (rule_matches(rule, judge->direction, judge->in, at)) {
-            return rule->action == POLICY_ACCEPT && rule->actions->cache.terms.is_allowed &&
-                   rule->actions->cache.terms.for_ms >= terms->for_ms &&
-                   rule->actions->cache.terms.stale_ms >= terms->stale_ms;
-        }
-    }
-    return false;
+    bool is_qualified;
+    const uint32_t index = decide(&search, judge->direction, judge->in, at, &is_qualified);
+    const struct policy_rule *rule = index == POLICY_NO_RULE ? NULL : rules->items[index];
+    return rule != NULL && rule->action == POLICY_ACCEPT && rule->actions->cache.terms.is_allowed &&
+           rule->actions->cache.terms.for_ms >= terms->for_ms &&
+           rule->actions->cache.terms.stale_ms >= terms->stale_ms;
 }
 
 /*
@@ -311,7 +414,8 @@ policy_evaluate(const struct policy *policy, enum policy_direction direction,
     if (policy == NULL) {
         return POLICY_EVALUATED;
     }
-    if (policy_is_reserved(policy->subject, advertisement->identity.name)) {
+    if (!policy->passes_reserved &&
+        policy_is_reserved(policy->subject, advertisement->identity.name)) {
         return deny_reserved(verdict);
     }
     /* The rules it leads to come from memory while the texts are looked at. */
@@ -324,11 +428,8 @@ policy_evaluate(const struct policy *policy, enum policy_direction direction,
         verdict->reason = REASON_MALFORMED;
         return POLICY_EVALUATED;
     }
-    uint32_t index;
-    do {
-        index = policy_index_next(&search);
-    } while (index != POLICY_NO_RULE &&
-             !rule_matches(rules->items[index], direction, advertisement, at));
+    bool is_qualified;
+    const uint32_t index = decide(&search, direction, advertisement, at, &is_qualified);
     if (index == POLICY_NO_RULE) {
         return POLICY_EVALUATED;
     }
@@ -344,6 +445,8 @@ policy_evaluate(const struct policy *policy, enum policy_direction direction,
         .direction = direction,
         .rule = rule,
         .in = advertisement,
+        .passes_reserved = policy->passes_reserved,
+        .is_qualified = is_qualified,
         .arena = arena };
     enum policy_evaluation evaluation = accept(&judge, verdict);
     if (verdict->out.cache.is_allowed) {
@@ -380,16 +483,26 @@ policy_evaluate_name(const struct policy *section, enum policy_direction directi
 }
 
 bool
-policy_goes_by_name(const struct policy *policy, enum policy_direction direction, struct span name)
+policy_goes_by_name(
+    const struct policy *policy, enum policy_direction direction, const struct advertisement *named)
 {
+    struct spelling_room room;
+    const struct span name = named->identity.name;
+    const struct span other = spelling_other(named->namespace, name, &room);
     const struct policy_rules *rules = &policy->rules[direction];
     for (uint32_t i = 0; i < rules->count; i++) {
         const struct policy_rule *rule = rules->items[i];
-        if (name_matches(&rule->functions, name)) {
-            return rule->more == NULL && rule->function_ids.count == 0;
+        const bool matches = name_matches(&rule->functions, name);
+        const bool is_plain = rule->more == NULL && rule->function_ids.count == 0;
+        /* With two spellings, a later rule can decide too. */
+        if (!is_plain && (matches || (other.size > 0 && name_matches(&rule->functions, other)))) {
+            return false;
+        }
+        if (matches && other.size == 0) {
+            return true;
         }
     }
-    return false;
+    return other.size > 0;
 }
 
 /* Whether the rule rejects every name that has this origin and path, at all times. */
@@ -420,8 +533,8 @@ policy_rule_admits_path(const struct policy *section, enum policy_direction dire
     return admits;
 }
 
-struct wall
-policy_next_change(const struct policy *policy, enum policy_direction direction,
+static struct wall
+next_change_of(const struct policy *policy, enum policy_direction direction,
     const struct advertisement *advertisement, struct wall at)
 {
     struct wall next = POLICY_VALID_FOR_EVER;
@@ -439,6 +552,20 @@ policy_next_change(const struct policy *policy, enum policy_direction direction,
         }
     }
     return next;
+}
+
+struct wall
+policy_next_change(const struct policy *policy, enum policy_direction direction,
+    const struct advertisement *advertisement, struct wall at)
+{
+    const struct wall next = next_change_of(policy, direction, advertisement, at);
+    if (advertisement->namespace.size == 0) {
+        return next;
+    }
+    struct spelling_room room;
+    const struct advertisement qualified = policy_qualify(advertisement, &room);
+    const struct wall other = next_change_of(policy, direction, &qualified, at);
+    return other.ns < next.ns ? other : next;
 }
 
 /* Whether the rule matches but for its conditions on classes. *tests_classes: it has such. */
@@ -514,8 +641,8 @@ covers(const struct class_walk *whole, const struct class_walk *part)
            policy_terms_include(policy_rule_terms(whole->rule), policy_rule_terms(part->rule));
 }
 
-bool
-policy_narrows_classes(const struct policy *before, const struct policy *after,
+static bool
+narrows_classes(const struct policy *before, const struct policy *after,
     enum policy_direction direction, const struct advertisement *route, struct wall at)
 {
     if (before == NULL || after == NULL || before == after || !route->has_classes ||
@@ -535,4 +662,14 @@ policy_narrows_classes(const struct policy *before, const struct policy *after,
         }
     } while (new.tests_classes);
     return false;
+}
+
+bool
+policy_narrows_classes(const struct policy *before, const struct policy *after,
+    enum policy_direction direction, const struct advertisement *route, struct wall at)
+{
+    struct spelling_room room;
+    const struct advertisement qualified = policy_qualify(route, &room);
+    return narrows_classes(before, after, direction, route, at) ||
+           (route->namespace.size > 0 && narrows_classes(before, after, direction, &qualified, at));
 }

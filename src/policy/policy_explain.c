@@ -6,11 +6,13 @@
 
 #include "policy/pattern.h"
 #include "policy/policy_rules.h"
+#include "policy/policy_spelling.h"
 
 struct walk {
     enum policy_direction direction;
     struct wall at;
     const struct advertisement *advertisement;
+    struct span explicit_in; /* a namespace: only patterns that begin with it count; or empty */
     struct arena *arena;
     struct policy_step *step;
     bool out_of_memory;
@@ -30,6 +32,10 @@ patterns_hold(struct walk *walk, const struct text_list *patterns, enum policy_c
 {
     for (uint32_t i = 0; i < patterns->count; i++) {
         struct pattern pattern;
+        if (walk->explicit_in.size > 0 &&
+            !policy_pattern_is_explicit(patterns->items[i], walk->explicit_in)) {
+            continue;
+        }
         enum pattern_result result = pattern_compile(patterns->items[i], walk->arena, &pattern);
         if (result == PATTERN_NO_MEMORY) {
             walk->out_of_memory = true;
@@ -158,6 +164,58 @@ rule_holds(struct walk *walk, const struct policy_rule_source *rule)
     return holds;
 }
 
+/* Whether the rule holds for the qualified spelling; if `must_be_explicit`, by a pattern that begins with the namespace. */
+static bool
+holds_qualified(struct walk *walk, const struct policy_rule_source *rule, bool must_be_explicit)
+{
+    const struct span namespace = walk->advertisement->namespace;
+    if (namespace.size == 0) {
+        return false;
+    }
+    struct spelling_room room;
+    const struct advertisement qualified = policy_qualify(walk->advertisement, &room);
+    const struct span name = qualified.identity.name;
+    struct policy_step step = { .rule = walk->step->rule };
+    struct walk other = *walk;
+    other.advertisement = &qualified;
+    other.step = &step;
+    other.explicit_in = must_be_explicit ? namespace : SPAN_NONE;
+    bool has_name =
+        rule->functions.count > 0
+            ? patterns_hold(&other, &rule->functions, POLICY_CONDITION_FUNCTION, name)
+            : !must_be_explicit || (rule->function_ids.count > 0 &&
+                                       span_equal(qualified.identity.function_id, name) &&
+                                       patterns_hold(&other, &rule->function_ids,
+                                           POLICY_CONDITION_FUNCTION_ID, name));
+    other.explicit_in = SPAN_NONE;
+    bool holds = has_name && rule_holds(&other, rule);
+    walk->out_of_memory |= other.out_of_memory;
+    /* Show the spelling that got further. */
+    if (holds || (has_name && walk->step->failed_on == POLICY_CONDITION_FUNCTION)) {
+        *walk->step = step;
+    }
+    return holds;
+}
+
+/* The first rule after `accepting` that rejects by an explicit pattern, or POLICY_NO_RULE. */
+static uint32_t
+find_overruling(struct walk *walk, const struct policy_source *source, uint32_t accepting)
+{
+    const struct policy_rule_source *rules = source->rules[walk->direction];
+    struct policy_step ignored = {};
+    struct walk quiet = *walk;
+    quiet.step = &ignored;
+    uint32_t found = POLICY_NO_RULE;
+    for (uint32_t i = accepting + 1;
+         i < source->rule_count[walk->direction] && found == POLICY_NO_RULE; i++) {
+        found = rules[i].action == POLICY_REJECT && holds_qualified(&quiet, &rules[i], true)
+                    ? i
+                    : found;
+    }
+    walk->out_of_memory |= quiet.out_of_memory;
+    return found;
+}
+
 bool
 policy_explain(const struct policy_source *source, enum policy_direction direction,
     const struct advertisement *advertisement, struct wall at, struct arena *arena,
@@ -184,11 +242,19 @@ policy_explain(const struct policy_source *source, enum policy_direction directi
     for (uint32_t i = 0; !found && !walk.out_of_memory && i < count; i++) {
         walk.step = &steps[i];
         walk.step->rule = i;
-        found = rule_holds(&walk, &rules[i]);
+        bool accepts = rules[i].action == POLICY_ACCEPT;
+        bool holds_bare = rule_holds(&walk, &rules[i]);
+        found = holds_bare || holds_qualified(&walk, &rules[i], accepts);
         explanation->step_count++;
         if (found) {
             explanation->rule = i;
             explanation->action = rules[i].action;
+        }
+        uint32_t later = holds_bare && accepts ? find_overruling(&walk, source, i) : POLICY_NO_RULE;
+        if (later != POLICY_NO_RULE) {
+            steps[explanation->step_count++] = (struct policy_step){ .rule = later };
+            explanation->rule = later;
+            explanation->action = POLICY_REJECT;
         }
     }
     return !walk.out_of_memory;

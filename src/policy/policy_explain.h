@@ -23,7 +23,7 @@ struct policy_step {
 struct policy_explanation {
     enum policy_action action;       /* of the rule that matches: what it makes is not tried */
     uint32_t rule;                   /* POLICY_NO_RULE: none matches, the default denies */
-    const struct policy_step *steps; /* in order; the last is the one that matches, if any does */
+    const struct policy_step *steps; /* in order; the last is the one that decides, if any does */
     uint32_t
         step_count; /* 0 also when the name or the id is no name or reserved, which no rule is asked about */
 };

@@ -315,7 +315,8 @@ check_answer(struct wire *wire, struct wire *again, const struct answer *a)
     struct decoded other = { .fabric = { .kind = FABRIC_OTHER } };
     struct span r = a->r.size == 0 || a->failed ? SPAN("null") : a->r;
     if (a->failed) {
-        answer_encode_error(&wire->out, a->error_code, a->error_message, a->error_details, a->u);
+        answer_encode_error(&wire->out, a->error_code, a->error_message, a->error_details,
+            &(struct answer_to){ .u = a->u });
     } else {
         answer_encode(&wire->out, r, a->u);
     }

@@ -225,7 +225,6 @@ TEST(what_a_command_cannot_do_it_says)
             "ValueError: field has a wrong type or value: metadata" },
         { "namespace_policy_apply", "{\"rules\":[{\"namespace\":7}]}",
             "ValueError: field has a wrong type or value: namespace" },
-        { "catalog_query", "", "ValueError: Unsupported catalog entry_type: " },
         { "catalog_query", "{\"entry_type\":\"people\"}",
             "ValueError: Unsupported catalog entry_type: people" },
         { "rpc_list", "{\"scope\":\"galaxy\"}", "ValueError: Unsupported discovery scope: galaxy" },

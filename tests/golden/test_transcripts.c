@@ -254,8 +254,8 @@ compare_answer(size_t index, const json_t *message)
         return;
     }
     if (answer->failed) {
-        answer_encode_error(
-            &wire.out, answer->error_code, answer->error_message, answer->error_details, answer->u);
+        answer_encode_error(&wire.out, answer->error_code, answer->error_message,
+            answer->error_details, &(struct answer_to){ .u = answer->u });
     } else {
         answer_encode(&wire.out, answer->r, answer->u);
     }

@@ -208,8 +208,8 @@ say_answer(struct buf *out)
     const struct answer *answer = &conversation.said.decoded.answer;
     struct span u = conversation.asked.wire.envelope.u;
     if (answer->failed) {
-        answer_encode_error(
-            out, answer->error_code, answer->error_message, answer->error_details, u);
+        answer_encode_error(out, answer->error_code, answer->error_message, answer->error_details,
+            &(struct answer_to){ .u = u });
     } else {
         answer_encode(out, answer->r, u);
     }

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/wire/built_in.h"
+#include "core/wire/dialect.h"
 #include "policy/prove/policy_network.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/property.h"

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/wire/built_in.h"
+#include "core/wire/dialect.h"
 #include "policy/pattern.h"
 #include "policy/prove/policy_prove.h"
 #include "tests/support/check_failed.h"
@@ -106,7 +106,7 @@ is_asked_about(struct scene *scene, const struct asking *asking, const struct ad
     return evaluation == POLICY_EVALUATED && verdict.action == POLICY_ACCEPT &&
            (!own_only || in->path.count == 1) &&
            !some_match(scene, &asking->assert->query.except, in->identity.name) &&
-           !built_in_is(in->identity.name) &&
+           !dialect_is_built_in(in->identity.name) &&
            path_is_possible(asking->border, asking->assert->direction, &in->path);
 }
 

@@ -574,7 +574,7 @@ read_rpc(struct sim_server *server, struct conn_id conn, const struct envelope *
     struct rpc_request rpc;
     require(rpc_decode(envelope, &server->scratch, &rpc, &server->fault));
     const struct rpc_command *command = &rpc.commands[0];
-    if (span_is(command->function, SELF_QUERY_COMMAND)) {
+    if (span_is(command->function, "cluster_map_v2")) {
         sim_catalog_answer_self_query(server->config, rpc.u, &server->out);
         send_output(server, conn);
         return;

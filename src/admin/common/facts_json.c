@@ -23,6 +23,7 @@ facts_json_read(const json_t *facts, struct facts_lists *lists, struct advertise
         .identity = { .name = admin_get_span(facts, "function"),
             .function_id = admin_get_span(facts, "function_id"),
             .version_text = admin_get_span(facts, "version") },
+        .namespace = admin_get_span(facts, "namespace"),
         .tags = read_list(facts, "tags", lists->tags),
         .resources = read_list(facts, "resources", lists->resources),
         .path = read_list(facts, "path", lists->path),

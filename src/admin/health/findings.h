@@ -36,6 +36,9 @@ enum finding_kind {
     FINDING_CLUSTERS_MERGED = 0,
     FINDING_CLOCK_DIFFERS,
     FINDING_SEED_NOT_JOINED,
+    FINDING_DIALECT_UNKNOWN,
+    FINDING_SERVER_CLOSES,
+    FINDING_BARE_IMPORTS_HIDDEN,
     /* The kinds from here to FINDING_SERVER_NOT_DIALED are about one member. Code tests for that range. */
     FINDING_MEMBER_DISCONNECTED,
     FINDING_MEMBER_SILENT,
@@ -443,6 +446,7 @@ bool findings_has_rule_alert(const struct findings *findings, const struct findi
 
 /* The checks of a round, each in the file of its name. */
 void findings_check_cluster(struct admin_bridge *admin);
+void findings_check_dialects(struct admin_bridge *admin);
 void findings_check_unshared(struct admin_bridge *admin);
 
 /*

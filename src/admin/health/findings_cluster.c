@@ -618,6 +618,7 @@ findings_check_cluster(struct admin_bridge *admin)
                             !lacks_member && member_has_provider(member), is_covered) ||
                         has_failure;
     findings_check_entry(admin);
+    findings_check_dialects(admin);
     check_skipped(admin);
     check_conflicts(admin);
     /* A stop neither loses the cluster, nor brings a lost one back. */

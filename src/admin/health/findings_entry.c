@@ -46,7 +46,8 @@ findings_address_remedy(const struct member_node *node, const struct member_conf
     for (uint32_t i = 0; i < node->addresses->count; i++) {
         const struct address *address = &node->addresses->items[i];
         bool is_secure = node_url_is_secure(peer_text_span(&address->url));
-        withholds_id |= admin_contains(peer_text_span(&address->error), SPAN(SELF_QUERY_COMMAND));
+        withholds_id |=
+            admin_contains(peer_text_span(&address->error), dialect_label(BUILT_IN_CLUSTER_MAP_V2));
         has_tls_address |= is_secure;
         has_plain_address |= !is_secure && !address->is_shared;
     }

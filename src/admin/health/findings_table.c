@@ -10,6 +10,7 @@
 #define MEMORY      "memory-or-connections-run-out"
 #define SLOW        "calls-are-slow"
 #define DIRECT_PATH "clusters-are-joined-directly"
+#define VERSIONS    "the-servers-have-another-version"
 #define STRANGERS   "strangers-connect"
 #define CHECK_DISK                                                                                 \
     "check that the folder exists, its free space and its permissions; the bridge tries again by " \
@@ -30,6 +31,12 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY("enable NTP on both hosts: timedatectl set-ntp true") },
     [FINDING_SEED_NOT_JOINED] = { "seed-not-joined", "ports", FINDING_WARNING, NOT_READY, PARTY_CLUSTER, HARM_NONE,
         REMEDY("start that server or node, or correct cluster.seeds") },
+    [FINDING_DIALECT_UNKNOWN] = { "server-dialect-unknown", "ports", FINDING_WARNING, VERSIONS, PARTY_CLUSTER, HARM_NONE,
+        REMEDY("run a version of mpreg-bridge that knows this MPREG, or go back to MPREG 0.3") },
+    [FINDING_SERVER_CLOSES] = { "server-closes-connection", "ports", FINDING_WARNING, VERSIONS, PARTY_CLUSTER, HARM_NONE,
+        REMEDY("read the server's log; if it has no error, look at the proxies and firewalls between the two") },
+    [FINDING_BARE_IMPORTS_HIDDEN] = { "bare-imports-hidden", "ports", FINDING_WARNING, VERSIONS, PARTY_CLUSTER, HARM_NONE,
+        REMEDY("upgrade the remaining servers, or give these imports a prefix") },
     [FINDING_MEMBER_DISCONNECTED] = { "member-disconnected", "ports", FINDING_BRIDGE_FAILS, CLUSTER, PARTY_CLUSTER, HARM_CLUSTER,
         REMEDY("let both addresses through the firewalls between the two hosts"),
         OUTAGE, ALERT("cluster", "critical", 30), .shown_after_s = 3 },

@@ -19,9 +19,11 @@ struct still_shared {
 
 /* `item` is of admin_partners_list_unshared(), and may come from a sibling. */
 static bool
-prove_export(const struct policy_file *file, const json_t *item, struct wall now)
+prove_export(const struct policy_file *file, const json_t *item, struct policy_cluster cluster,
+    struct wall now)
 {
     struct policy_scope scope = { .since = now,
+        .cluster = cluster,
         .pattern = json_string_value(json_object_get(item, "pattern")),
         .origin = json_string_value(json_object_get(item, "origin")) };
     struct pattern pattern;
@@ -54,19 +56,23 @@ describe(const json_t *item)
 
 /* A proof can take milliseconds, so its result is kept while the rules and their period last. */
 static bool
-is_exported(struct findings *findings, const struct policy_file *file, const json_t *item)
+is_exported(struct admin_bridge *admin, const struct policy_file *file, const json_t *item)
 {
     struct proof_notes {
         bool is_known, exports;
         struct wall period;
+        enum policy_names names;
     };
+    struct findings *findings = &admin->alerts.findings;
+    const struct policy_cluster cluster = bridge_policy_cluster(admin->bridge);
     const struct reason text = describe(item);
     const struct span name = span_from_text(text.text);
     const struct wall period = policy_period(file->loaded->policy, findings->now.wall).from;
     struct proof_notes proof =
         *NOTED_LATELY(findings, proof_notes, name, .number = file->rules_hash);
-    if (!proof.is_known || proof.period.ns != period.ns) {
-        proof = (struct proof_notes){ true, prove_export(file, item, findings->now.wall), period };
+    if (!proof.is_known || proof.period.ns != period.ns || proof.names != cluster.names) {
+        proof = (struct proof_notes){ true, prove_export(file, item, cluster, findings->now.wall),
+            period, cluster.names };
     }
     *NOTE(findings, proof_notes, name, .number = file->rules_hash) = proof;
     return proof.exports;
@@ -105,7 +111,7 @@ check_pair(struct admin_bridge *admin, const struct pair *pair)
          i++) {
         const json_t *item = json_array_get(pair->unshared, i);
         if (count_equal(own, item) < count_equal(pair->unshared, item) &&
-            is_exported(&admin->alerts.findings, pair->policy, item)) {
+            is_exported(admin, pair->policy, item)) {
             reason_add(&names, "%s%s", count == 0 ? "" : ", ",
                 count == NAMED_MAX ? "and more"
                                    : reason_escape(span_from_text(describe(item).text)).text);

@@ -165,6 +165,38 @@ describe_caller(
     }
 }
 
+/* Set "after_upgrade", if the link's rules would treat a function of the cluster otherwise on a server of MPREG 0.3. */
+static void
+describe_upgrade(
+    const struct question *question, uint32_t link, const struct advertisement *facts, json_t *json)
+{
+    struct bridge *bridge = question->admin->bridge;
+    const struct advertisement upgraded =
+        policy_as_registered(facts, bridge_policy_cluster(bridge).namespace);
+    if (facts->namespace.size > 0 || upgraded.namespace.size == 0 ||
+        !member_has_dialect(bridge_member(bridge), DIALECT_0_1)) {
+        return;
+    }
+    const struct policy *policy = rib_policy(bridge_rib(bridge), link);
+    const struct wall at = question->stream.now.wall;
+    struct policy_verdict now;
+    struct policy_verdict then;
+    struct mem mem;
+    struct arena arena;
+    mem_init(&mem, SIZE_MAX);
+    arena_init(&arena, &mem);
+    /* A rejected function has an empty name. */
+    if (policy_evaluate(policy, POLICY_EXPORT, facts, at, &arena, &now) != POLICY_OUT_OF_MEMORY &&
+        policy_evaluate(policy, POLICY_EXPORT, &upgraded, at, &arena, &then) !=
+            POLICY_OUT_OF_MEMORY &&
+        !span_equal(now.out.identity.name, then.out.identity.name)) {
+        (void)json_object_set_new(json, "after_upgrade",
+            json_pack("{s:o,s:o}", "name", admin_text_or_null(then.out.identity.name), "rule",
+                admin_text(then.rule_id)));
+    }
+    arena_destroy(&arena);
+}
+
 static void
 list_exports(struct question *question, uint32_t link)
 {
@@ -186,6 +218,7 @@ list_exports(struct question *question, uint32_t link)
         struct advertisement source = out;
         (void)rib_export_facts(exported, &source, 1);
         describe_unenforced(question, link, POLICY_EXPORT, &source, json);
+        describe_upgrade(question, link, &source, json);
         (void)json_object_set_new(json, "source_scope", admin_text(source.scope));
         (void)json_object_set_new(
             json, "source_name", admin_text(rib_export_source_name(exported)));
@@ -215,6 +248,7 @@ list_denied(struct question *question, uint32_t link)
         json_t *json = describe_identity(question, link, SIDE_DENIED, &denied.facts.identity);
         (void)json_object_set_new(json, "tags", admin_texts(&denied.facts.tags));
         (void)json_object_set_new(json, "resources", admin_texts(&denied.facts.resources));
+        describe_upgrade(question, link, &denied.facts, json);
         describe_refusal(json, denied.reason, denied.rule_id, denied.rule_reason);
         describe_caller(question->admin->bridge, denied.facts.identity.name, NULL, json);
         admin_stream_add(&question->stream, json);

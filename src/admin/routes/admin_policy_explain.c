@@ -219,7 +219,8 @@ explain_exports(struct question *question)
     uint64_t cursor = 0;
     while (rib_each_service(rib, session_id_link(question->link), &cursor, &view)) {
         bool named =
-            span_equal(view.facts.identity.name, question->function) ||
+            span_equal(view.facts.identity.name,
+                spelling_bare(view.facts.namespace, question->function)) ||
             (view.exported != NULL &&
                 span_equal(identity_name(view.exported->out.identity), question->function));
         const struct subject subject = {
@@ -301,7 +302,8 @@ explain_imports(struct question *question)
     const struct rib_import *import;
     uint64_t cursor = 0;
     while ((import = rib_each_import(rib, question->link, &cursor)) != NULL) {
-        if (has_name(import, question->function)) {
+        if (has_name(import, question->function) ||
+            has_name(import, spelling_bare(rib_namespace(rib), question->function))) {
             explain_classes(question, import);
         }
     }
@@ -419,6 +421,9 @@ admin_policy_serve_explain(void *self, const struct admin_call *call)
         struct advertisement named = policy_test_advertisement(question.function);
         named.origin = question.path[0];
         named.path = (struct text_list){ question.path, question.path_count };
+        if (question.about == POLICY_FUNCTIONS && question.direction == POLICY_EXPORT) {
+            named = policy_as_registered(&named, rib_namespace(bridge_rib(admin->bridge)));
+        }
         explain(&question,
             &(struct subject){ .in = &named, .state = "absent", .state_reason = "absent" });
         if (bridge_blocks_path(admin->bridge, &named.path)) {

@@ -294,11 +294,12 @@ find_previous_file(struct restoring *restoring, size_t link)
 
 /* Versions up to 0.7.0 started with, and stored, a policy that breaks its asserts. */
 static bool
-is_unsafe(struct policy_file *file, struct wall now)
+is_unsafe(struct policy_file *file, struct policy_cluster cluster, struct wall now)
 {
     struct yaml_errors errors;
     yaml_errors_init(&errors);
-    bool found = file != NULL && policy_file_prove(file, now, &errors) == POLICY_FILE_UNSAFE;
+    bool found =
+        file != NULL && policy_file_prove(file, cluster, now, &errors) == POLICY_FILE_UNSAFE;
     yaml_errors_destroy(&errors);
     return found;
 }
@@ -314,7 +315,7 @@ needs_reload(const struct restoring *restoring, size_t link, enum policy_deferra
     bool is_guarded = used != NULL && (has_guard(used) || has_guard(file));
     return (deferral == POLICY_DEFER_ALL || is_guarded || refused != NULL) &&
            !policy_file_lacks_unshare(used, refused != NULL ? refused : file) &&
-           !is_unsafe(used, admin_now(admin).wall);
+           !is_unsafe(used, bridge_policy_cluster(admin->bridge), admin_now(admin).wall);
 }
 
 static void

@@ -60,6 +60,7 @@ write_facts(struct json_writer *json, const struct advertisement *facts)
     json_begin_object(json);
     json_put_optional(json, "function", facts->identity.name);
     json_put_optional(json, "function_id", facts->identity.function_id);
+    json_put_nonempty(json, "namespace", facts->namespace);
     json_put_optional(json, "version", facts->identity.version_text);
     write_list(json, "tags", &facts->tags);
     write_list(json, "resources", &facts->resources);

@@ -110,6 +110,9 @@ record_inbound(struct bridge *bridge, const struct caller *caller, uint32_t resu
     record.route_id = caller->route_id;
     record.export_rule = call->export_rule;
     record.function = function == NULL ? SPAN_NONE : identity_name(function);
+    if (call->out.hop == CALL_AT_NODE) {
+        record.function = spelling_bare(rib_namespace(bridge->rib), record.function);
+    }
     record.error = caller->is_gone ? NULL : error;
     if (error != NULL && error->distance == 0 && error->rule.size > 0) {
         record.fault = CALL_FAULT_OWN_RULE;
@@ -253,7 +256,8 @@ answer_error(struct bridge *bridge, const struct caller *caller, const struct ca
     switch (call->origin) {
     case CALL_FROM_CLUSTER: {
         buf_reset(&bridge->out);
-        call_error_encode(&bridge->out, error, call->function);
+        call_error_encode(&bridge->out, error, call->function,
+            member_caller_dialect(bridge->member, caller->back));
         struct span body = bridge_composed(bridge);
         member_answer(bridge->member, caller->back, false, body.size == 0 ? SPAN("{}") : body);
         note_trace(

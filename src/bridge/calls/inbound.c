@@ -31,13 +31,27 @@ was_offered_idempotent(const struct rib_offer *offer, struct span target)
            (target.size == 0 || span_equal(target, kept_attributes(&offer->made->in)->origin));
 }
 
+/* The name of the called function in the RIB. A node that names a target may have a client of 0.3, whatever its cluster has. */
+static struct span
+find_called_name(const struct bridge *bridge, const struct member_incoming *incoming)
+{
+    const struct fabric_request *asked = &incoming->request;
+    if (incoming->context != NULL) {
+        return identity_name(((const struct rib_offer *)incoming->context)->key.identity);
+    }
+    return rib_offer_name(bridge->rib,
+        asked->headers.target_federation.size > 0 ? member_config_of(bridge->member)->namespace
+                                                  : rib_namespace(bridge->rib),
+        asked->command);
+}
+
 void
 inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct member_back *back)
 {
     struct bridge *bridge = owner;
     const struct fabric_request *asked = &incoming->request;
     const struct rib_offer *offer = incoming->context;
-    if (offer == NULL && span_is(asked->command, "rpc_describe_local")) {
+    if (offer == NULL && dialect_find_command(asked->command) == BUILT_IN_RPC_DESCRIBE_LOCAL) {
         member_describe_offers(bridge->member, incoming, back);
         return;
     }
@@ -46,6 +60,7 @@ inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct
     bool from_sibling = (!list_empty(&bridge->siblings.table) || target.size > 0) &&
                         member_is_bridge(bridge->member, incoming->from_url);
     bool is_store_query = from_sibling && store_queries_unwrap(&target);
+    const struct span name = find_called_name(bridge, incoming);
     const struct call_request request = {
         .message = {
             .trace = asked->headers.traceparent,
@@ -56,7 +71,7 @@ inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct
             .args = asked->args,
             .kwargs = asked->kwargs,
         },
-        .function_id = asked->function_id,
+        .function_id = span_equal(asked->function_id, asked->command) ? name : asked->function_id,
         .version_constraint = asked->version_constraint,
         .resources = asked->resources,
         .request_id = asked->request_id,
@@ -65,10 +80,9 @@ inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct
     };
     bool for_us = offer != NULL || is_addressed_to_us(bridge, asked);
     struct call *call =
-        for_us ? call_table_add(&bridge->calls, CALL_FROM_CLUSTER, asked->command, bridge->now.mono)
-               : NULL;
+        for_us ? call_table_add(&bridge->calls, CALL_FROM_CLUSTER, name, bridge->now.mono) : NULL;
     if (call == NULL) {
-        struct call refused = { .function = asked->command, .first.back = back };
+        struct call refused = { .function = name, .first.back = back };
         struct call_error error =
             for_us ? bridge_call_error(bridge, CALL_OVERLOADED, "too many calls are under way")
                    : bridge_call_error(bridge, CALL_NOT_FOUND, "this bridge forwards no calls");
@@ -80,7 +94,7 @@ inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct
     }
     if ((asked->version_constraint.size > 0 || asked->resources.count > 0) && offer != NULL &&
         bridge->observer.required != NULL) {
-        bridge->observer.required(bridge->observer.owner, asked->command, asked->version_constraint,
+        bridge->observer.required(bridge->observer.owner, name, asked->version_constraint,
             &asked->resources, bridge->now);
     }
     call_take_request(call, &request);

@@ -56,6 +56,7 @@ log_change(struct bridge *bridge, const struct call *call, bool opened)
         key.node == 0 ? rib_find_import(bridge->rib, key.link, key.route_id) : NULL;
     const struct identity *served_as = import != NULL ? import->in.identity : call->out.served_as;
     struct span function = served_as == NULL ? call->function : identity_name(served_as);
+    function = key.node == 0 ? function : spelling_bare(rib_namespace(bridge->rib), function);
     struct span provider =
         key.node == 0 ? session->protocol.far.bridge : find_node_id(bridge, function, key.node);
     if (opened) {

@@ -332,6 +332,17 @@ bridge_is_stopping(const struct bridge *bridge)
     return bridge->stop.phase != STOP_NONE;
 }
 
+struct policy_cluster
+bridge_policy_cluster(const struct bridge *bridge)
+{
+    return (struct policy_cluster){
+        .names = rib_namespace(bridge->rib).size > 0   ? POLICY_NAMES_QUALIFIED
+                 : member_has_provider(bridge->member) ? POLICY_NAMES_BARE
+                                                       : POLICY_NAMES_UNKNOWN,
+        .namespace = member_config_of(bridge->member)->namespace,
+    };
+}
+
 bool
 bridge_cluster_provides(const struct bridge *bridge, struct span name)
 {

@@ -80,7 +80,7 @@ refuse(struct unclaimed *unclaimed, struct conn_id conn, const struct fabric_req
         .not_run = true,
     };
     buf_reset(&unclaimed->out);
-    call_error_encode(&unclaimed->out, &error, request->command);
+    call_error_encode(&unclaimed->out, &error, request->command, DIALECT_NEWEST);
     /* The headers name no sender, so the server does not take this connection for the bridge's. */
     const struct fabric_response response = {
         .headers = { .correlation_id = request->request_id,

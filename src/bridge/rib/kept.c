@@ -18,11 +18,11 @@ attributes_same(const void *item, const void *key)
            a->doubted == b->doubted && a->unreachable == b->unreachable &&
            a->uncompressed == b->uncompressed && a->ttl_ns == b->ttl_ns &&
            a->timeout_ms == b->timeout_ms && cache_terms_equal(&a->cache, &b->cache) &&
-           span_equal(a->scope, b->scope) && span_equal(a->origin, b->origin) &&
-           text_list_equal(&a->tags, &b->tags) && text_list_equal(&a->resources, &b->resources) &&
-           text_list_equal(&a->path, &b->path) && span_equal(a->spec_digest, b->spec_digest) &&
-           span_equal(a->spec, b->spec) && a->has_classes == b->has_classes &&
-           span_equal(a->other_classes, b->other_classes);
+           span_equal(a->namespace, b->namespace) && span_equal(a->scope, b->scope) &&
+           span_equal(a->origin, b->origin) && text_list_equal(&a->tags, &b->tags) &&
+           text_list_equal(&a->resources, &b->resources) && text_list_equal(&a->path, &b->path) &&
+           span_equal(a->spec_digest, b->spec_digest) && span_equal(a->spec, b->spec) &&
+           a->has_classes == b->has_classes && span_equal(a->other_classes, b->other_classes);
 }
 
 static uint64_t
@@ -63,8 +63,8 @@ static size_t
 attributes_text_size(const struct advertisement *of)
 {
     return text_list_size(&of->tags) + text_list_size(&of->resources) + text_list_size(&of->path) +
-           of->scope.size + of->origin.size + of->spec_digest.size + of->spec.size +
-           of->other_classes.size;
+           of->namespace.size + of->scope.size + of->origin.size + of->spec_digest.size +
+           of->spec.size + of->other_classes.size;
 }
 
 size_t
@@ -93,6 +93,7 @@ attributes_create(struct kept_table *table, const struct advertisement *from, ui
     of->tags = text_list_pack(&packer, tags, &from->tags);
     of->resources = text_list_pack(&packer, resources, &from->resources);
     of->path = text_list_pack(&packer, path, &from->path);
+    of->namespace = pack_text(&packer, from->namespace);
     of->scope = pack_text(&packer, from->scope);
     of->origin = pack_text(&packer, from->origin);
     of->spec_digest = pack_text(&packer, from->spec_digest);

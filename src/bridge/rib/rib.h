@@ -20,7 +20,7 @@
  * rib_transit.c keeps the path that was announced.
  *
  * Never exported: what carries an origin tag of ours, that is what this or another bridge of our
- * federation has imported; and the commands that every node answers by itself (core/wire/built_in.h).
+ * federation has imported; and the commands that every node answers by itself (core/wire/dialect.h).
  * Never imported: what has our own federation in its path, or no hop left, or would take the name of
  * such a command; and what would not fit in the cluster with the tag of its origin.
  *
@@ -455,6 +455,19 @@ void rib_reconsider(struct rib *rib, struct span name);
 
 /* A function of the cluster's own: not brought here by a bridge, and no command that every node has. */
 bool rib_is_own(const struct function_endpoint *endpoint);
+
+/*
+ * The namespace that the cluster gives bare names, or empty (spelling.h). The RIB knows its function `app.add` as `add`.
+ * No provider with such a name is in the RIB during the change. The text is borrowed for good.
+ */
+void rib_set_namespace(struct rib *rib, struct span namespace);
+struct span rib_namespace(const struct rib *rib);
+
+/* The name of the offers that the cluster sees as `name` in this namespace: the bare one, unless a link brings `app.add` itself. */
+struct span rib_offer_name(const struct rib *rib, struct span namespace, struct span name);
+
+/* The cluster has lost this offer, so rib_next_offer() returns it. */
+void rib_offer_again(struct rib *rib, struct rib_offer *offer);
 
 /* A node of the cluster started or ceased to provide a function. What is never exported is passed over. */
 void rib_add_provider(struct rib *rib, const struct function_endpoint *endpoint);

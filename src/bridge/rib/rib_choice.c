@@ -227,8 +227,7 @@ rib_next_fitting_offer(const struct rib *rib, const struct catalog_query *query,
          at != &known->offers; at = at->next) {
         const struct rib_offer *offer = CONTAINER_OF(at, const struct rib_offer, in_name);
         const struct advertisement key = kept_view(&offer->key);
-        if ((query->function_id.size == 0 ||
-                span_equal(query->function_id, key.identity.function_id)) &&
+        if (catalog_id_fits(query, &key.identity) &&
             version_satisfies(key.identity.version, &query->constraint) &&
             text_list_includes(&key.resources, &query->resources) &&
             (includes_hidden || offer->state == RIB_OFFER_MADE ||

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* rib_name.c - the names that both halves of the RIB share, and what finds and compares its entries. */
 #include "bridge/rib/rib_state.h"
-#include "core/wire/built_in.h"
+#include "core/wire/dialect.h"
 #include "core/wire/function_share.h"
 
 bool
@@ -23,6 +23,29 @@ struct rib_name *
 rib_name_find(const struct rib *rib, struct span name)
 {
     return map_find(&rib->names, rib_hash_name(rib, name), &name);
+}
+
+void
+rib_set_namespace(struct rib *rib, struct span namespace)
+{
+    rib->changes++;
+    rib->namespace = namespace;
+}
+
+struct span
+rib_namespace(const struct rib *rib)
+{
+    return rib->namespace;
+}
+
+struct span
+rib_offer_name(const struct rib *rib, struct span namespace, struct span name)
+{
+    if (!spelling_is_qualified(namespace, name)) {
+        return name;
+    }
+    const struct rib_name *literal = rib_name_find(rib, name);
+    return literal != NULL && !list_empty(&literal->offers) ? name : spelling_bare(namespace, name);
 }
 
 struct rib_name *
@@ -89,13 +112,14 @@ rib_advertisement_equal(const struct advertisement *a, const struct advertisemen
     return text_list_equal(&a->path, &b->path) &&
            function_identity_equal(&a->identity, &b->identity) &&
            text_list_same(&a->tags, &b->tags) && text_list_same(&a->resources, &b->resources) &&
-           span_equal(a->scope, b->scope) && span_equal(a->origin, b->origin) &&
-           a->hops_left == b->hops_left && a->cost == b->cost && a->preference == b->preference &&
-           a->doubted == b->doubted && a->unreachable == b->unreachable &&
-           a->uncompressed == b->uncompressed && a->ttl_ns == b->ttl_ns &&
-           a->timeout_ms == b->timeout_ms && span_equal(a->spec_digest, b->spec_digest) &&
-           (a->spec.size > 0) == (b->spec.size > 0) && cache_terms_equal(&a->cache, &b->cache) &&
-           a->has_classes == b->has_classes && span_equal(a->other_classes, b->other_classes);
+           span_equal(a->namespace, b->namespace) && span_equal(a->scope, b->scope) &&
+           span_equal(a->origin, b->origin) && a->hops_left == b->hops_left && a->cost == b->cost &&
+           a->preference == b->preference && a->doubted == b->doubted &&
+           a->unreachable == b->unreachable && a->uncompressed == b->uncompressed &&
+           a->ttl_ns == b->ttl_ns && a->timeout_ms == b->timeout_ms &&
+           span_equal(a->spec_digest, b->spec_digest) && (a->spec.size > 0) == (b->spec.size > 0) &&
+           cache_terms_equal(&a->cache, &b->cache) && a->has_classes == b->has_classes &&
+           span_equal(a->other_classes, b->other_classes);
 }
 
 bool
@@ -110,14 +134,17 @@ bool
 rib_is_own(const struct function_endpoint *endpoint)
 {
     return !text_list_has_prefix(&endpoint->tags, SPAN(ADVERTISEMENT_TAG_ORIGIN)) &&
-           !built_in_is(endpoint->key.identity.name);
+           !dialect_is_built_in(endpoint->key.identity.name);
 }
 
 struct advertisement
 rib_facts_of_provider(const struct rib *rib, const struct function_endpoint *endpoint)
 {
+    const struct function_identity *identity = &endpoint->key.identity;
+    const struct span name = spelling_bare(rib->namespace, identity->name);
     return (struct advertisement){
-        .identity = endpoint->key.identity,
+        .identity = spelling_rename(identity, name),
+        .namespace = name.size == identity->name.size ? SPAN_NONE : rib->namespace,
         .tags = endpoint->tags,
         .resources = endpoint->key.resources,
         .scope = endpoint->scope,

@@ -224,14 +224,35 @@ rib_offer_remove(struct rib *rib, struct rib_import *import)
     }
 }
 
-void
-rib_reconsider_name(struct rib *rib, struct rib_name *name)
+static void
+decide_name(struct rib *rib, struct rib_name *name)
 {
     name->pins++;
     LIST_EACH (struct rib_offer, offer, &name->offers, in_name) {
         rib_offer_decide(rib, offer);
     }
     name->pins--;
+}
+
+void
+rib_reconsider_name(struct rib *rib, struct rib_name *name)
+{
+    struct spelling_room room;
+    const struct span bare = identity_name(name->identity);
+    const struct span qualified = spelling_qualified(rib->namespace, bare, &room);
+    struct rib_name *literal = qualified.size == bare.size ? NULL : rib_name_find(rib, qualified);
+    decide_name(rib, name);
+    if (literal != NULL) {
+        decide_name(rib, literal);
+    }
+}
+
+void
+rib_offer_again(struct rib *rib, struct rib_offer *offer)
+{
+    rib->changes++;
+    offer->made = NULL;
+    list_move(&rib->offer_changes, &offer->change);
 }
 
 uint32_t

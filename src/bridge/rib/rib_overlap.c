@@ -7,11 +7,21 @@
  */
 #include "bridge/rib/rib_state.h"
 
+/* The name of the local functions that the cluster knows by the offer's name; or NULL. An import `app.add` meets the local `add`. */
+static const struct rib_name *
+local_name(const struct rib *rib, const struct rib_offer *offer)
+{
+    const struct span name = identity_name(offer->name->identity);
+    return spelling_is_qualified(rib->namespace, name)
+               ? rib_name_find(rib, spelling_bare(rib->namespace, name))
+               : offer->name;
+}
+
 /* Whether calls that a local provider of the name can serve must stay local. */
 static bool
 defers_to_local(const struct rib *rib, const struct rib_import *import, const struct rib_name *name)
 {
-    if (name->providers == 0) {
+    if (name == NULL || name->providers == 0) {
         return false;
     }
     switch (policy_settings(rib_link_of(rib, import->session)->policy)->overlap) {
@@ -32,7 +42,8 @@ defers_to_local(const struct rib *rib, const struct rib_import *import, const st
 static bool
 is_covered(const struct rib_import *import, const struct rib_name *name)
 {
-    const struct advertisement far = rib_import_out(import);
+    struct advertisement far = rib_import_out(import);
+    far.identity = spelling_rename(&far.identity, identity_name(name->identity));
     for (const struct rib_service *service = name->services; service != NULL;
          service = service->next_of_name) {
         const struct advertisement local = kept_view(&service->facts);
@@ -48,12 +59,12 @@ is_covered(const struct rib_import *import, const struct rib_name *name)
 bool
 rib_may_offer(const struct rib *rib, const struct rib_import *import)
 {
-    const struct rib_name *name = import->offer->name;
+    const struct rib_name *name = local_name(rib, import->offer);
     return !defers_to_local(rib, import, name) || !is_covered(import, name);
 }
 
 bool
 rib_offer_is_fallback(const struct rib *rib, const struct rib_offer *offer)
 {
-    return offer->chosen != NULL && defers_to_local(rib, offer->chosen, offer->name);
+    return offer->chosen != NULL && defers_to_local(rib, offer->chosen, local_name(rib, offer));
 }

@@ -5,7 +5,7 @@
  * and then the earliest rule.
  */
 #include "bridge/rib/rib_state.h"
-#include "core/wire/built_in.h"
+#include "core/wire/dialect.h"
 #include "policy/policy_class_rule.h"
 
 /* Verdicts. */
@@ -22,7 +22,7 @@ has_room_for_origin(const struct advertisement *out)
 static enum prune_reason
 judge_accepted(struct policy_verdict *verdict)
 {
-    if (built_in_is(verdict->out.identity.name)) {
+    if (dialect_is_built_in(verdict->out.identity.name)) {
         verdict->action = POLICY_REJECT;
         verdict->reason = SPAN("every node answers this command by itself");
         return PRUNE_FUNCTION_ID_CONFLICT;

@@ -28,7 +28,8 @@ void
 rib_reconsider(struct rib *rib, struct span name)
 {
     rib->changes++;
-    struct rib_name *known = rib_name_find(rib, name);
+    struct rib_name *known = rib_name_find(rib, spelling_bare(rib->namespace, name));
+    known = known != NULL ? known : rib_name_find(rib, name);
     if (known != NULL) {
         review_twins(rib, known);
         rib_reconsider_name(rib, known);

@@ -3,6 +3,7 @@
 #include "bridge/rib/rib_source.h"
 
 #include "bridge/rib/rib_state.h"
+#include "policy/policy_spelling.h"
 
 /* A partner decides how many of its functions are rejected, and how often it asks. */
 #define SEARCHED_MAX 4096u
@@ -30,11 +31,12 @@ static bool
 is_denial_undone(const struct rib *rib, uint32_t link, const struct rib_event *end)
 {
     const struct policy *policy = rib->links[link].policy;
-    if (policy == NULL || !policy_goes_by_name(policy, POLICY_EXPORT, end->function)) {
+    const struct advertisement written = { .identity = { .name = end->function,
+                                               .function_id = end->function } };
+    const struct advertisement named = policy_as_registered(&written, rib->namespace);
+    if (policy == NULL || !policy_goes_by_name(policy, POLICY_EXPORT, &named)) {
         return false;
     }
-    const struct advertisement named = { .identity = { .name = end->function,
-                                             .function_id = end->function } };
     struct policy_verdict verdict;
     struct arena scratch;
     arena_init(&scratch, rib->config.mem);

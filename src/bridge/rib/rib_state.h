@@ -27,6 +27,7 @@
 #include "base/fifo.h"
 #include "base/heap.h"
 #include "bridge/rib/rib.h"
+#include "core/wire/spelling.h"
 #include "policy/provider_class.h"
 
 /* A function name in our cluster: who serves it here, and what links offer under it. */
@@ -260,6 +261,7 @@ struct rib {
     struct arena scratch;           /* of one policy evaluation */
     struct arena candidate_scratch; /* likewise, of a candidate's */
     struct arena transit_scratch;   /* a path */
+    struct span namespace;          /* rib_set_namespace() */
     struct wall now;
     struct instant mono;
     struct heap flaps_due;

@@ -91,7 +91,7 @@ note_failure(struct bridge *bridge, struct ask *ask)
         LOG_WARN(bridge->log, "services.not_listed",
             LOG_SPAN("node", peer_text_span(&ask->node_id)),
             LOG_TEXT("advice",
-                "the server does not answer dns_list; its records cross with its next refresh"));
+                "the server does not list its records; they cross with its next refresh"));
     }
     end_ask(bridge, ask);
 }
@@ -108,9 +108,10 @@ send_question(struct bridge *bridge, struct ask *ask)
     json_put_nonempty(&writer, "page_token", peer_text_span(&ask->page_token));
     json_write_part(&writer, SPAN("}]"), true);
     ask->ticket = TICKET_BIT | ++bridge->services.asked;
+    const enum dialect dialect = member_dialect_of(bridge->member, peer_text_span(&ask->node_id));
     const struct member_call call = {
         .ticket = ask->ticket,
-        .function = SPAN("dns_list"),
+        .function = dialect_command(dialect, BUILT_IN_DNS_LIST),
         .target_node = peer_text_span(&ask->node_id),
         .args = bridge_composed(bridge),
         .kwargs = SPAN("{}"),

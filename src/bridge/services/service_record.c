@@ -58,7 +58,7 @@ service_entry_text(const struct service_entry *entry)
     case SERVICE_INTACT:
         break;
     case SERVICE_NOT_IN_DNS:
-        return "passed, but only dns_list finds it: DNS needs lower case, and no dot in the name";
+        return "passed, but only a listing finds it: DNS needs lower case, and no dot in the name";
     case SERVICE_TTL_RAISED:
         return "passed with a longer ttl_seconds: the least is 5 s, and 5 s more for each 128 "
                "short-lived records of the link";

@@ -48,11 +48,20 @@ route_works(void *owner, const struct rib_import *import)
            !rib_import_is_lost(bridge->rib, import);
 }
 
+/* The query for our offers of the function that a sibling offers. */
+static struct catalog_query
+query_for(const struct bridge *bridge, const struct catalog_entry *entry)
+{
+    return (
+        struct catalog_query){ .function = rib_offer_name(bridge->rib, rib_namespace(bridge->rib),
+                                   identity_name(entry->identity)) };
+}
+
 /* A sibling has withdrawn its stale offer. If our route works, it has left the calls to us. */
 static void
 note_withdrawal(struct bridge *bridge, const struct catalog_entry *entry)
 {
-    const struct catalog_query query = { .function = identity_name(entry->identity) };
+    const struct catalog_query query = query_for(bridge, entry);
     const struct rib_offer *offer = NULL;
     while ((offer = rib_next_fitting_offer(bridge->rib, &query, false, offer)) != NULL) {
         if (offer->chosen != NULL && route_works(bridge, offer->chosen)) {
@@ -67,7 +76,7 @@ note_withdrawal(struct bridge *bridge, const struct catalog_entry *entry)
 static void
 note_new_offer(struct bridge *bridge, const struct catalog_entry *entry)
 {
-    const struct catalog_query query = { .function = identity_name(entry->identity) };
+    const struct catalog_query query = query_for(bridge, entry);
     const struct rib_offer *offer = NULL;
     while ((offer = rib_next_fitting_offer(bridge->rib, &query, false, offer)) != NULL) {
         if (offer->chosen != NULL && offer->standing != RIB_WITHDRAWN) {
@@ -163,7 +172,8 @@ cover_of(struct bridge *bridge, const struct rib_offer *offer)
     while (bridge->siblings.offers > 0 && cover != COVER_FRESH &&
            (entry = catalog_next_named(member_catalog(bridge->member), own.identity.name, entry)) !=
                NULL) {
-        const struct function_key key = catalog_endpoint(entry).key;
+        struct function_key key = catalog_endpoint(entry).key;
+        key.identity = spelling_rename(&key.identity, own.identity.name);
         if (is_import(entry) && !span_equal(key.node_id, bridge->config.member.url) &&
             span_equal(key.cluster_id, bridge->config.member.cluster_id) &&
             function_identity_equal(&key.identity, &own.identity) &&

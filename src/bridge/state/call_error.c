@@ -30,15 +30,26 @@ call_code_from_wire(uint16_t code)
     return is_known ? (enum call_code)code : CALL_REMOTE_FAILED;
 }
 
+/* Links have the codes of MPREG 0.1, two of which mean something else in 0.3. */
+static uint16_t
+code_in_dialect(enum call_code code, enum dialect dialect)
+{
+    if (code == CALL_TIMED_OUT) {
+        return dialect_code(dialect, DIALECT_ERROR_TIMED_OUT);
+    }
+    return code == CALL_INVALID ? dialect_code(dialect, DIALECT_ERROR_INVALID) : (uint16_t)code;
+}
+
 void
-call_error_encode(struct buf *out, const struct call_error *error, struct span command)
+call_error_encode(
+    struct buf *out, const struct call_error *error, struct span command, enum dialect dialect)
 {
     struct json_writer writer = json_write_into(out);
     json_begin_object(&writer);
     json_put_string(&writer, "error", error->text);
     json_put_string(&writer, "command", command);
     json_put_text(&writer, "error_type", call_code_name(error->code));
-    json_put_u64(&writer, "code", (uint64_t)error->code);
+    json_put_u64(&writer, "code", code_in_dialect(error->code, dialect));
     json_put_object(&writer, "details");
     json_put_string(&writer, "hop", error->hop);
     json_put_text(&writer, "side", error->side == CALL_NEAR ? "near" : "far");

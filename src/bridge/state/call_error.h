@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "bridge/protocol/link_codec.h"
+#include "core/wire/dialect.h"
 #include "core/wire/fabric.h"
 
 enum call_code {
@@ -76,7 +77,8 @@ enum call_code call_code_from_wire(uint16_t code);
  * "side", "reason", "rule"}}, and "executed": false among the details if not_run, "expected": true if expects_way.
  * A real server hands it to its client as it is (cluster-protocol.md 5.1).
  */
-void call_error_encode(struct buf *out, const struct call_error *error, struct span command);
+void call_error_encode(
+    struct buf *out, const struct call_error *error, struct span command, enum dialect dialect);
 bool call_error_expects_way(struct span object, struct json_tape *tape);
 
 /* The text of such an object, borrowed from it. `otherwise` if it has none, or one with escapes. */

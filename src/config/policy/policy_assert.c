@@ -7,6 +7,7 @@
 #include "config/policy/policy_yaml.h"
 #include "config/value/value.h"
 #include "policy/policy_attribute.h"
+#include "policy/prove/prove_qualified.h"
 
 struct policy_border
 policy_assert_border(const struct policy_yaml *loaded, struct wall since)
@@ -18,13 +19,44 @@ policy_assert_border(const struct policy_yaml *loaded, struct wall since)
     };
 }
 
+/* false: no memory. */
+static bool
+prove_for(const struct policy *policy, const struct policy_assert *assert,
+    const struct policy_border *border, struct policy_cluster cluster, struct arena *arena,
+    struct policy_proof *proof)
+{
+    if (cluster.names == POLICY_NAMES_QUALIFIED) {
+        policy_prove_qualified(policy, assert, border, cluster.namespace, arena, proof);
+        return true;
+    }
+    policy_prove(policy, assert, border, arena, proof);
+    if (!policy_cluster_may_qualify(cluster) || !policy_assert_has_spellings(assert)) {
+        return true;
+    }
+    struct policy_proof *other = arena_take(arena, sizeof(*other));
+    if (other == NULL) {
+        return false;
+    }
+    policy_prove_qualified(policy, assert, border, cluster.namespace, arena, other);
+    if ((proof->result == PROVE_HOLDS) != (other->result == PROVE_HOLDS)) {
+        const enum dialect failed = proof->result == PROVE_HOLDS ? DIALECT_0_3 : DIALECT_0_1;
+        *other = failed == DIALECT_0_3 ? *other : *proof;
+        *proof = (struct policy_proof){ .failed = other, .failed_dialect = failed };
+    }
+    return true;
+}
+
 struct policy_proof *
-policy_assert_prove(const struct policy_yaml *loaded, struct wall since, struct arena *arena)
+policy_assert_prove(const struct policy_yaml *loaded, struct policy_cluster cluster,
+    struct wall since, struct arena *arena)
 {
     struct policy_border border = policy_assert_border(loaded, since);
     struct policy_proof *proofs = arena_take(arena, loaded->assert_count * sizeof(*proofs));
     for (uint32_t i = 0; proofs != NULL && i < loaded->assert_count; i++) {
-        policy_prove(loaded->policy, &loaded->asserts[i].assert, &border, arena, &proofs[i]);
+        if (!prove_for(
+                loaded->policy, &loaded->asserts[i].assert, &border, cluster, arena, &proofs[i])) {
+            return NULL;
+        }
     }
     return proofs;
 }

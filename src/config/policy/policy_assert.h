@@ -9,6 +9,7 @@
 
 #include "base/buf.h"
 #include "config/yaml/yaml_errors.h"
+#include "policy/policy_spelling.h"
 #include "policy/prove/policy_prove.h"
 
 struct policy_yaml;
@@ -24,8 +25,8 @@ struct policy_assertion {
 struct policy_border policy_assert_border(const struct policy_yaml *loaded, struct wall since);
 
 /* One proof for each assert of a file, in order; they live in `arena`. NULL: no memory. */
-MUST_CHECK struct policy_proof *policy_assert_prove(
-    const struct policy_yaml *loaded, struct wall since, struct arena *arena);
+MUST_CHECK struct policy_proof *policy_assert_prove(const struct policy_yaml *loaded,
+    struct policy_cluster cluster, struct wall since, struct arena *arena);
 
 /*
  * The example that breaks an assert in the words of `mpregctl policy explain FILE export`, with a space before each: " function=a.b

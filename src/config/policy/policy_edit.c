@@ -521,6 +521,7 @@ share(struct editing *editing)
     /* An unshare of 0.7.0 has deleted the accepting rules, so there may be none to return to. */
     bool widens = !keeps_reach && !(undoes && state.has_rules);
     editing->edit->requested = widens ? local_scope(editing) : editing->scope;
+    editing->edit->requested.cluster = editing->cluster;
     if (!check_prefix_in_use(editing)) {
         return false;
     }
@@ -630,7 +631,12 @@ bool
 policy_edit_share(
     struct policy_edit *edit, struct policy_scope scope, struct policy_edit_terms terms)
 {
-    return run(&(struct editing){ .edit = edit, .scope = scope, .terms = terms }, share);
+    /* The edit follows the names as they are written. Only its result is judged for the cluster. */
+    struct editing editing = {
+        .edit = edit, .scope = scope, .terms = terms, .cluster = scope.cluster
+    };
+    editing.scope.cluster = (struct policy_cluster){};
+    return run(&editing, share);
 }
 
 bool
@@ -642,5 +648,7 @@ policy_edit_explain(struct policy_edit *edit, struct policy_scope scope)
 bool
 policy_edit_unshare(struct policy_edit *edit, struct policy_scope scope)
 {
+    /* The rule must still hold when the servers change their version. */
+    scope.cluster.names = POLICY_NAMES_UNKNOWN;
     return run(&(struct editing){ .edit = edit, .scope = scope }, unshare);
 }

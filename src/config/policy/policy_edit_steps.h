@@ -12,6 +12,7 @@
 struct editing {
     struct policy_edit *edit;
     struct policy_scope scope;
+    struct policy_cluster cluster; /* of a share, whose `scope` has none */
     struct policy_edit_terms terms;
     struct arena arena;
     bool may_rename;     /* the rules in use have the wanted prefix already */

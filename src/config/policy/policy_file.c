@@ -272,14 +272,14 @@ report_test(const struct policy_test *test, const struct policy_test_outcome *ou
 }
 
 static void
-test_file(const struct policy_yaml *loaded, struct wall now, struct arena *arena,
-    struct yaml_errors *errors)
+test_file(const struct policy_yaml *loaded, struct policy_cluster cluster, struct wall now,
+    struct arena *arena, struct yaml_errors *errors)
 {
     for (uint32_t i = 0; i < loaded->test_count; i++) {
         const struct policy_test *test = &loaded->tests[i];
         struct policy_test_outcome outcome;
         bool is_outdated = policy_test_is_outdated(loaded->policy, test, now, arena);
-        if (!policy_test_run(loaded->policy, test, now, arena, &outcome)) {
+        if (!policy_test_run_for(loaded->policy, test, cluster, now, arena, &outcome)) {
             yaml_errors_add(errors, YAML_ERROR, test->place, "no memory for this test");
         } else if (outcome.mismatch_count > 0 && is_outdated) {
             yaml_errors_add(errors, YAML_WARNING, test->place,
@@ -288,23 +288,20 @@ test_file(const struct policy_yaml *loaded, struct wall now, struct arena *arena
             yaml_errors_hint(errors, "correct that period, or add at: to the test");
         } else if (outcome.mismatch_count > 0) {
             report_test(test, &outcome, errors);
+        } else {
+            policy_test_report_difference(test, &outcome, errors);
         }
         arena_reset(arena);
     }
 }
 
 static void
-report_proof(const struct policy_assertion *assertion, const struct policy_proof *proof,
-    struct wall now, struct yaml_errors *errors)
+hint_at_cause(const struct policy_proof *proof, struct wall now, struct yaml_errors *errors)
 {
     struct mem mem;
     struct buf example;
     mem_init(&mem, YAML_MEMORY_MAX);
     buf_init(&example, &mem, EXAMPLE_SIZE_MAX);
-    yaml_errors_add(errors, YAML_ERROR, assertion->place,
-        proof->result == PROVE_BROKEN ? "assert '%.*s' does not hold"
-                                      : "assert '%.*s' could not be decided",
-        SPAN_ARGS(assertion->name));
     if (proof->result == PROVE_UNDECIDED) {
         yaml_errors_hint(errors, "%s", prove_doubt_text(proof->doubt));
     } else {
@@ -314,17 +311,45 @@ report_proof(const struct policy_assertion *assertion, const struct policy_proof
     buf_destroy(&example);
 }
 
-enum policy_file_verdict
-policy_file_prove_asserts(const struct policy_yaml *loaded, struct wall now, struct arena *arena,
-    struct yaml_errors *errors)
+static const char *
+describe_failure(const struct policy_proof *proof)
 {
-    const struct policy_proof *proofs = policy_assert_prove(loaded, now, arena);
+    return proof->result == PROVE_BROKEN ? "does not hold" : "could not be decided";
+}
+
+static void
+report_proof(const struct policy_assertion *assertion, const struct policy_proof *proof,
+    struct wall now, struct yaml_errors *errors)
+{
+    yaml_errors_add(errors, YAML_ERROR, assertion->place, "assert '%.*s' %s",
+        SPAN_ARGS(assertion->name), describe_failure(proof));
+    hint_at_cause(proof, now, errors);
+}
+
+void
+policy_file_report_difference(const struct policy_assertion *assertion,
+    const struct policy_proof *proof, struct wall now, struct yaml_errors *errors)
+{
+    if (proof->failed != NULL) {
+        yaml_errors_add(errors, YAML_WARNING, assertion->place,
+            "assert '%.*s' %s with servers of MPREG %s", SPAN_ARGS(assertion->name),
+            describe_failure(proof->failed), dialect_name(proof->failed_dialect));
+        hint_at_cause(proof->failed, now, errors);
+    }
+}
+
+enum policy_file_verdict
+policy_file_prove_asserts(const struct policy_yaml *loaded, struct policy_cluster cluster,
+    struct wall now, struct arena *arena, struct yaml_errors *errors)
+{
+    const struct policy_proof *proofs = policy_assert_prove(loaded, cluster, now, arena);
     if (proofs == NULL) {
         YAML_FAIL(errors, yaml_doc_root(loaded->doc), "no memory to prove the asserts");
         return POLICY_FILE_UNSAFE;
     }
     enum policy_file_verdict verdict = POLICY_FILE_PASSES;
     for (uint32_t i = 0; i < loaded->assert_count; i++) {
+        policy_file_report_difference(&loaded->asserts[i], &proofs[i], now, errors);
         if (proofs[i].result != PROVE_HOLDS) {
             report_proof(&loaded->asserts[i], &proofs[i], now, errors);
             bool is_unsafe =
@@ -336,12 +361,14 @@ policy_file_prove_asserts(const struct policy_yaml *loaded, struct wall now, str
 }
 
 enum policy_file_verdict
-policy_file_prove(struct policy_file *file, struct wall now, struct yaml_errors *errors)
+policy_file_prove(struct policy_file *file, struct policy_cluster cluster, struct wall now,
+    struct yaml_errors *errors)
 {
     struct mem mem;
     size_t error_count = errors->error_count;
     if (file->loaded->test_count + file->loaded->assert_count == 0 ||
-        (file->proved.from.ns <= now.ns && now.ns < file->proved.until.ns)) {
+        (file->proved_for == cluster.names && file->proved.from.ns <= now.ns &&
+            now.ns < file->proved.until.ns)) {
         return POLICY_FILE_PASSES;
     }
     struct policy_yaml *whole = policy_file_open(file, &mem);
@@ -355,11 +382,13 @@ policy_file_prove(struct policy_file *file, struct wall now, struct yaml_errors 
     struct arena arena;
     mem_init(&scratch, YAML_MEMORY_MAX);
     arena_init(&arena, &scratch);
-    test_file(whole, now, &arena, errors);
-    enum policy_file_verdict verdict = policy_file_prove_asserts(whole, now, &arena, errors);
+    test_file(whole, cluster, now, &arena, errors);
+    enum policy_file_verdict verdict =
+        policy_file_prove_asserts(whole, cluster, now, &arena, errors);
     arena_destroy(&arena);
     if (errors->error_count == error_count) {
         file->proved = policy_period(whole->policy, now);
+        file->proved_for = cluster.names;
     } else if (verdict == POLICY_FILE_PASSES) {
         verdict = POLICY_FILE_FAILS;
     }

@@ -38,6 +38,7 @@ struct policy_file {
     uint64_t rules_hash;                  /* of define and all rules, also in the includes */
     struct yaml_errors warnings;          /* of its loading */
     struct policy_period proved;          /* in which its tests and asserts are known to hold */
+    enum policy_names proved_for;         /* with these names */
     struct policy_file_unshare *unshares; /* owned */
     uint32_t unshare_count;
     uint32_t holders;
@@ -78,10 +79,14 @@ bool policy_file_lacks_unshare(const struct policy_file *used, const struct poli
  * Run its tests and prove its asserts, unless they are known to hold. Failures are errors, but an
  * outdated test is a warning (policy_test_is_outdated()). This may take seconds.
  */
-enum policy_file_verdict policy_file_prove(
-    struct policy_file *file, struct wall now, struct yaml_errors *errors);
-/* The same for the asserts alone, of a file that is not compacted. */
+enum policy_file_verdict policy_file_prove(struct policy_file *file, struct policy_cluster cluster,
+    struct wall now, struct yaml_errors *errors);
+/* Warn of a proof that holds only with one version of MPREG. */
+void policy_file_report_difference(const struct policy_assertion *assertion,
+    const struct policy_proof *proof, struct wall now, struct yaml_errors *errors);
+/* policy_file_prove() for the asserts alone, of a file that is not compacted. */
 enum policy_file_verdict policy_file_prove_asserts(const struct policy_yaml *loaded,
-    struct wall now, struct arena *arena, struct yaml_errors *errors);
+    struct policy_cluster cluster, struct wall now, struct arena *arena,
+    struct yaml_errors *errors);
 
 #endif

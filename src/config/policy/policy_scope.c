@@ -13,6 +13,7 @@
 #include "base/hash.h"
 #include "config/policy/policy_yaml_keys.h"
 #include "policy/pattern_search.h"
+#include "policy/prove/prove_qualified.h"
 
 struct policy_scope_rules
 policy_scope_rules(const struct policy_scope *scope, const struct policy_yaml *loaded)
@@ -38,6 +39,7 @@ struct probe {
     struct policy_rule_source *rules;
     char (*ids)[sizeof("4294967295")];
     uint32_t count;
+    struct text_list except; /* patterns of names that do not count */
 };
 
 static bool
@@ -76,7 +78,7 @@ probe_prove(const struct probe *probe, const struct policy_rule_source *match, u
     const struct policy_assert never = { .claim = POLICY_NEVER,
         .subject = scope->subject,
         .direction = scope->direction,
-        .query.match = *match };
+        .query = { .match = *match, .except = probe->except } };
     struct policy_source section = { .name = SPAN("probe"), .subject = scope->subject };
     struct policy_source whole = { .name = section.name };
     struct policy_proof proof = { .result = PROVE_UNDECIDED };
@@ -105,6 +107,33 @@ match_of(const struct policy_scope *scope, struct span *text)
     return match;
 }
 
+/* Whether the scope may have functions with two spellings. */
+static bool
+has_qualified(const struct policy_scope *scope)
+{
+    return policy_cluster_may_qualify(scope->cluster) && scope->subject == POLICY_FUNCTIONS &&
+           scope->direction == POLICY_EXPORT && scope->pattern != NULL;
+}
+
+/* Add the rules that decide on the functions with two spellings. false: the prover cannot tell. */
+static bool
+add_qualified_deciders(struct probe *probe, const struct policy_rule_source *match, bool *decides)
+{
+    const struct policy_scope *scope = probe->scope;
+    const struct policy_scope_rules rules = policy_scope_rules(scope, probe->loaded);
+    const struct policy_border border = policy_assert_border(probe->loaded, scope->since);
+    bool *is_skipped = arena_take(probe->arena, rules.count * sizeof(*is_skipped));
+    for (uint32_t i = 0; is_skipped != NULL && i < rules.count; i++) {
+        is_skipped[i] = scope->skips_unshared && policy_rule_is_unshared(&rules.items[i]);
+    }
+    /* In transit, the same names have one spelling. */
+    if (scope->is_local && !policy_cluster_may_be_bare(scope->cluster)) {
+        probe->except = policy_two_spellings(scope->cluster.namespace, probe->arena);
+    }
+    return is_skipped != NULL && policy_find_qualified_deciders(probe->loaded->policy, match,
+                                     &border, scope->cluster.namespace, is_skipped, decides);
+}
+
 bool *
 policy_scope_find_deciders(
     const struct policy_scope *scope, const struct policy_yaml *loaded, struct arena *arena)
@@ -125,6 +154,9 @@ policy_scope_find_deciders(
             positions[probe.count] = i;
             probe_add(&probe, source)->action = POLICY_ACCEPT;
         }
+    }
+    if (has_qualified(scope) && !add_qualified_deciders(&probe, &match, decides)) {
+        return NULL;
     }
     uint32_t rule = 0;
     enum prove_result result;
@@ -224,8 +256,14 @@ prove_never(const struct policy_scope *scope, const struct policy_yaml *loaded,
         .subject = scope->subject,
         .direction = scope->direction,
         .query = *query };
-    struct policy_proof proof;
-    policy_prove(loaded->policy, &never, &border, arena, &proof);
+    struct policy_proof proof = { .result = PROVE_HOLDS };
+    if (!has_qualified(scope) || policy_cluster_may_be_bare(scope->cluster)) {
+        policy_prove(loaded->policy, &never, &border, arena, &proof);
+    }
+    if (has_qualified(scope) && proof.result == PROVE_HOLDS) {
+        policy_prove_qualified(
+            loaded->policy, &never, &border, scope->cluster.namespace, arena, &proof);
+    }
     return proof;
 }
 

@@ -14,6 +14,8 @@ struct policy_scope {
     bool is_local;       /* of an export: only what our own cluster serves */
     bool skips_unshared; /* decide as if the rules of `unshare` were absent */
     struct wall since;   /* earlier times do not count */
+    struct policy_cluster
+        cluster; /* for deciders and policy_scope_prove_closed(); zeroed: of MPREG 0.1 */
 };
 
 /* The rules of the scope's section and direction, the included ones first. */

@@ -221,6 +221,45 @@ policy_test_run(const struct policy *policy, const struct policy_test *test, str
     return !comparison.out_of_memory;
 }
 
+bool
+policy_test_run_for(const struct policy *policy, const struct policy_test *test,
+    struct policy_cluster cluster, struct wall now, struct arena *arena,
+    struct policy_test_outcome *outcome)
+{
+    struct policy_test qualified = *test;
+    if (policy_cluster_may_qualify(cluster) && test->subject == POLICY_FUNCTIONS &&
+        test->direction == POLICY_EXPORT) {
+        qualified.in = policy_as_registered(&test->in, cluster.namespace);
+    }
+    if (!policy_test_run(policy, &qualified, now, arena, outcome)) {
+        return false;
+    }
+    if (qualified.in.namespace.size == 0 || !policy_cluster_may_be_bare(cluster)) {
+        return true;
+    }
+    struct policy_test_outcome bare;
+    if (!policy_test_run(policy, test, now, arena, &bare)) {
+        return false;
+    }
+    const bool passes = outcome->mismatch_count == 0;
+    const bool differs = passes != (bare.mismatch_count == 0);
+    *outcome = differs && passes ? *outcome : bare;
+    outcome->fails_with = differs ? dialect_name(passes ? DIALECT_0_1 : DIALECT_0_3) : NULL;
+    return true;
+}
+
+void
+policy_test_report_difference(const struct policy_test *test,
+    const struct policy_test_outcome *outcome, struct yaml_errors *errors)
+{
+    if (outcome->fails_with != NULL) {
+        yaml_errors_add(errors, YAML_WARNING, test->place,
+            "test '%.*s' fails with servers of MPREG %s", SPAN_ARGS(test->name),
+            outcome->fails_with);
+        yaml_errors_hint(errors, "see mpregctl policy test --mpreg %s", outcome->fails_with);
+    }
+}
+
 /* The results of a test without `at` over the periods of its rules. */
 struct test_history {
     bool has_passed;

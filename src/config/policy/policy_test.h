@@ -10,6 +10,7 @@
 
 #include "config/yaml/yaml_errors.h"
 #include "policy/policy.h"
+#include "policy/policy_spelling.h"
 
 /* What must hold; the rest may be as it likes. Empty texts expect nothing. */
 struct policy_test_expectation {
@@ -63,6 +64,8 @@ struct policy_test_outcome {
     uint32_t rule; /* the one that decided; POLICY_NO_RULE: the default */
     struct policy_test_mismatch mismatches[POLICY_TEST_EXPECTATIONS_MAX];
     uint32_t mismatch_count; /* 0: passed */
+    const char *
+        fails_with; /* policy_test_run_for(): it passes, but not with this version of MPREG; or NULL */
 };
 
 /*
@@ -94,6 +97,15 @@ void policy_test_complete_transit(
  */
 MUST_CHECK bool policy_test_run(const struct policy *policy, const struct policy_test *test,
     struct wall now, struct arena *arena, struct policy_test_outcome *outcome);
+
+/* The same for the functions of this cluster. policy_test_run() is for one of MPREG 0.1. */
+MUST_CHECK bool policy_test_run_for(const struct policy *policy, const struct policy_test *test,
+    struct policy_cluster cluster, struct wall now, struct arena *arena,
+    struct policy_test_outcome *outcome);
+
+/* Warn of an outcome with `fails_with`. */
+void policy_test_report_difference(const struct policy_test *test,
+    const struct policy_test_outcome *outcome, struct yaml_errors *errors);
 
 /*
  * For a test that fails now: whether it has no `at`, and passed in an earlier period of the rules,

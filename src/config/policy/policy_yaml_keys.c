@@ -83,8 +83,8 @@ check_digest(const char *text)
 {
     return function_share_is_digest(span_from_text(text))
                ? NULL
-               : "is not the digest of a spec, which has 64 lower-case hex digits; rpc_list shows "
-                 "it";
+               : "is not the digest of a spec, which has 64 lower-case hex digits; a server's "
+                 "list of functions shows it";
 }
 
 static const char *

@@ -61,6 +61,8 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
     };
     member->config.hops_max = config->hops_max > 0 ? config->hops_max : MEMBER_HOPS_DEFAULT;
     member->config.region = member_runs_bridge(member) ? SPAN_NONE : config->region;
+    member->config.namespace =
+        config->namespace.size > 0 ? config->namespace : SPAN(SPELLING_NAMESPACE_DEFAULT);
     seen_init(seen, hash_key);
     skipped_init(&member->skipped, mem);
     roster_init(&member->roster, mem, hash_key);
@@ -190,6 +192,7 @@ statuses_due(struct member *member)
     feeds_sweep(member);
     member_watch_silence(member);
     member_sync_roster(member);
+    member_review_dialect(member);
     skipped_expire(&member->skipped, member->now->mono);
     watch_catalog_size(member);
 }

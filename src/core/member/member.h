@@ -37,6 +37,7 @@
 #include "core/wire/delta.h"
 #include "core/wire/fabric.h"
 #include "core/wire/rpc.h"
+#include "core/wire/spelling.h"
 
 #define MEMBER_STATUS_NS   (UINT64_C(5) * SEC_NS)
 #define MEMBER_DESCRIBE_NS (UINT64_C(10) * SEC_NS)
@@ -84,6 +85,11 @@
     "{\"error\":\"all connections to the server are busy; the call did not run\","                 \
     "\"error_type\":\"OverloadedError\"}"
 
+/* The body of MEMBER_FAILED for a call whose connection a running server has closed (dialect_habits.closes_on_exception). */
+#define MEMBER_ERROR_UNREPORTED                                                                    \
+    "{\"error\":\"the function has probably raised an exception: its server ended the call "       \
+    "without an answer; see that server's log\",\"error_type\":\"UnreportedException\"}"
+
 /* The body of the answer to a call that admission.h refuses. */
 #define MEMBER_TEXT_OVERLOADED                                                                     \
     "the function has more calls than it can answer in time; the call did not run"
@@ -105,6 +111,7 @@ struct member_config {
     struct span url;         /* our node id: ws://host:port, where we listen */
     struct span instance_id; /* drawn anew for each start */
     struct span region;      /* or empty */
+    struct span namespace;   /* that MPREG 0.3 gives bare names; empty: its default */
     struct text_list seeds;
     struct text_list resources;
     struct text_list tags;         /* of our node descriptor */
@@ -171,6 +178,12 @@ struct member_events {
     void (*workers_changed)(void *owner, struct span node_id);
     /* The catalog has taken a descriptor of another bridge of our cluster. May be left empty. */
     void (*bridge_described)(void *owner, struct span node_id);
+    /*
+     * member_dialect() has changed. First each offer with a bare name is withdrawn and passed to `respelled`,
+     * which offers it again, now or later. Then `dialect_changed` follows. Both may be left empty.
+     */
+    void (*respelled)(void *owner, void *context);
+    void (*dialect_changed)(void *owner);
     /* A dial was in vain: member_connecting() may say less now. May be left empty. */
     void (*dial_failed)(void *owner);
     /* Hears of changes of the catalog, own offers included; may be left empty. */
@@ -242,7 +255,26 @@ void member_withdraw_former(struct member *member);
 /* Retire and say goodbye unless a restart was announced; close all connections, dial no more. */
 void member_leave(struct member *member);
 
-/* Offer a function, or change the tags, scope or context of one already offered. */
+/* The dialect in which we advertise: 0.3 once the cluster has such a server (gossip/member_dialect.h). */
+enum dialect member_dialect(const struct member *member);
+
+/* Whether a server of this dialect is connected. */
+bool member_has_dialect(const struct member *member, enum dialect dialect);
+
+/* The bare names of up to `count_max` offers that member_spell() has qualified, each once. Returns their number. */
+uint32_t member_list_qualified(const struct member *member, struct span *names, uint32_t count_max);
+
+/* The dialect in which to ask this node for a built-in command. Of a node that we have not met, it is member_dialect(). */
+enum dialect member_dialect_of(const struct member *member, struct span node_id);
+
+/* The identity under which member_offer() advertises a function. Its name may be in `room`. */
+struct function_identity member_spell(const struct member *member,
+    const struct function_identity *identity, struct spelling_room *room);
+
+/*
+ * Offer a function, or change the tags, scope or context of one already offered. Here and in the withdrawals, the name is the
+ * engine's, before member_spell(). Of two offers that differ only in their spelling, the second gets CATALOG_ID_CONFLICT.
+ */
 MUST_CHECK enum catalog_result member_offer(
     struct member *member, const struct member_offer *offer);
 /* CATALOG_OK or CATALOG_UNKNOWN. */
@@ -388,13 +420,16 @@ void member_track(struct member_back *back, uint64_t ticket);
 /* Ask the caller to wait until `deadline`. false: it does not support that. */
 bool member_extend(struct member *member, const struct member_back *back, struct instant deadline);
 
-/* Answer rpc_describe_local with our offers, filtered by names, ids and digests. Uses up `back`. */
+/* Answer BUILT_IN_RPC_DESCRIBE_LOCAL with our offers, filtered by names, ids and digests. Uses up `back`. */
 void member_describe_offers(
     struct member *member, const struct member_incoming *incoming, struct member_back *back);
 
 /* Answer a call. `result` (JSON) when success, else `error` (a JSON object). Uses up `back`. Returns whether it was sent. */
 enum member_call_result member_answer(
     struct member *member, struct member_back *back, bool success, struct span body);
+
+/* The dialect of the error codes that this caller expects. */
+enum dialect member_caller_dialect(const struct member *member, const struct member_back *back);
 
 /* Whether much is queued on the connection that the answer would take. */
 bool member_is_caller_congested(const struct member *member, const struct member_back *back);
@@ -485,6 +520,10 @@ struct member_node {
     bool inbound_up;
     uint64_t connected_ns; /* the age of the older of these connections; 0: it has none */
     bool is_server;
+    enum dialect dialect;
+    bool is_dialect_unknown;
+    /* A server whose process stays, while our connections to it end again and again. */
+    bool keeps_closing;
     enum member_check_result check; /* on a bridge */
     const struct addresses *addresses;
     struct span dial_error; /* of our last dial, if that has failed */

@@ -156,7 +156,7 @@ heartbeat(struct member *member, struct peer *peer, const struct received *recei
 }
 
 static void
-refuse_request(struct member *member, const struct peer *peer, struct span u,
+refuse_request(struct member *member, const struct peer *peer, const struct answer_to *to,
     const struct message_fault *fault)
 {
     struct reason reason;
@@ -168,7 +168,8 @@ refuse_request(struct member *member, const struct peer *peer, struct span u,
     json_write_text(&writer, reason.text);
     struct span details = member_composed(member);
     buf_reset(&member->out);
-    answer_encode_error(&member->out, 1003, SPAN("RPC execution failed"), details, u);
+    answer_encode_error(&member->out, dialect_code(to->dialect, DIALECT_ERROR_FAILED),
+        SPAN("RPC execution failed"), details, to);
     member_send(member, peer->conn);
 }
 
@@ -183,8 +184,10 @@ ask(struct member *member, struct peer *peer, const struct received *received)
     struct message_scratch scratch = { .tape = &member->tape, .arena = member->actions->arena };
     struct message_fault fault;
     struct rpc_request request;
+    /* Clients of 0.3 also understand the errors of 0.1, by their text. */
+    const struct answer_to to = { .u = envelope->u };
     if (received->fault.result != MESSAGE_OK) {
-        refuse_request(member, peer, envelope->u, &received->fault);
+        refuse_request(member, peer, &to, &received->fault);
         return;
     }
     switch (rpc_decode(envelope, &scratch, &request, &fault)) {
@@ -193,7 +196,7 @@ ask(struct member *member, struct peer *peer, const struct received *received)
         break;
     case MESSAGE_TOO_LARGE:
     case MESSAGE_NO_MEMORY:
-        refuse_request(member, peer, envelope->u, &fault);
+        refuse_request(member, peer, &to, &fault);
         break;
     case MESSAGE_NOT_JSON:
     case MESSAGE_NOT_OBJECT:
@@ -214,9 +217,8 @@ note_answer(struct member *member, struct peer *peer, const struct envelope *env
     struct answer answer;
     if (answer_decode(envelope, &scratch, &answer, &fault) == MESSAGE_OK && answer.failed) {
         LOG_WARN(member->log, "peer.rejected_us", LOG_SPAN("peer", peer_text_span(&peer->address)),
-            LOG_U64("code", (uint64_t)answer.error_code),
-            LOG_SPAN("message", answer.error_message));
-        member_note_refusal(member, peer, answer.error_message);
+            LOG_U64("code", (uint64_t)answer.error_code), LOG_SPAN("message", answer.error_reason));
+        member_note_refusal(member, peer, answer.error_reason);
     }
 }
 

@@ -156,13 +156,13 @@ member_send_notice(struct member *member, struct conn_id conn, struct span topic
 }
 
 void
-member_send_request(struct member *member, struct conn_id conn, struct span command,
+member_send_request(struct member *member, struct conn_id conn, enum built_in command,
     struct span args, struct span request_id)
 {
     const struct fabric_request request = {
         .headers = { .correlation_id = request_id, .source_cluster = member->config.cluster_id },
         .request_id = request_id,
-        .command = command,
+        .command = dialect_command(member_peer(member, conn)->dialect, command),
         .reply_to = member->config.url,
     };
     struct fabric_request_split split;
@@ -185,6 +185,19 @@ member_forget_if_idle(struct member *member, struct roster_node *node)
         seeds_find(&member->seeds, peer_text_span(&node->url)) == NULL) {
         roster_forget_if_idle(&member->roster, node, member->now->mono);
     }
+}
+
+enum dialect
+member_dialect(const struct member *member)
+{
+    return member->cluster_dialect.dialect;
+}
+
+enum dialect
+member_dialect_of(const struct member *member, struct span node_id)
+{
+    const struct roster_node *node = roster_find(&member->roster, node_id);
+    return node != NULL && node->status.known ? node->status.dialect : member_dialect(member);
 }
 
 bool

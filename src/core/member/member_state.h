@@ -10,6 +10,7 @@
 #include "core/member/calls/overruns.h"
 #include "core/member/calls/server_pool.h"
 #include "core/member/gossip/foreign_clusters.h"
+#include "core/member/gossip/member_dialect.h"
 #include "core/member/gossip/member_offers.h"
 #include "core/member/gossip/seen.h"
 #include "core/member/gossip/skipped.h"
@@ -70,6 +71,7 @@ struct member {
     struct list seeds;            /* of struct seed */
     struct list identified_dials; /* of identified_dial.c */
     struct foreign_clusters foreign_clusters;
+    struct cluster_dialect cluster_dialect;
     struct pool backs; /* of struct member_back */
     struct calls calls;
     struct overruns overruns;
@@ -158,7 +160,7 @@ struct action *member_dial(struct member *member, struct span url, uint64_t time
 void member_close(struct member *member, struct peer *peer, uint16_t code, struct span reason);
 
 /* Call a built-in command, without a ticket or deadline. `args` is a JSON array, borrowed until the next step. */
-void member_send_request(struct member *member, struct conn_id conn, struct span command,
+void member_send_request(struct member *member, struct conn_id conn, enum built_in command,
     struct span args, struct span request_id);
 
 /* roster_forget_if_idle(). `node` may be freed. */
@@ -169,6 +171,14 @@ static inline bool
 member_runs_bridge(const struct member *member)
 {
     return text_list_has(&member->config.capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
+}
+
+/* For roster_status.unavailable. Both spellings of a name have one hash. */
+static inline uint32_t
+member_hash_function(const struct member *member, struct span name)
+{
+    return (uint32_t)hash_bytes(
+        &member->roster.hash_key, spelling_bare(member->config.namespace, name));
 }
 
 /* Whether our snapshots have the functions and items of this node. */
@@ -279,6 +289,8 @@ void member_note_leftover_item(
     struct member *member, const struct peer *peer, const struct catalog_item *item);
 /* Likewise, and it will not be offered again: send its removal. */
 void member_remove_leftover_item(struct member *member, const struct item_key *key);
+/* The catalog's namespace has changed: see member_events.respelled. */
+void member_respell_offers(struct member *member);
 void member_refresh_now(struct member *member, struct offer *offer);
 
 /* A peer has relayed a removal of an offer that exists: advertise it now, and once more soon. */
@@ -382,6 +394,8 @@ enum member_call_result member_transmit_response(
 void member_calls_due(struct member *member);
 void member_calls_lost(struct member *member, struct conn_id conn);
 void member_call_lost(struct member *member, struct waiting_call *call);
+/* The pooled connection of a call has closed, and that of its peer has not. */
+void member_pooled_call_lost(struct member *member, struct waiting_call *call);
 void member_end_congestion(struct member *member, struct peer *peer);
 /* The time left until `deadline`, as fabric_headers.timeout_ms. */
 uint32_t member_timeout_ms(struct instant deadline, struct now now);
@@ -458,6 +472,8 @@ bool member_check_receive(
 /* member_invitation.c */
 /* Send our descriptor to all members. */
 void member_send_descriptor(struct member *member, const struct node_descriptor *self);
+/* Put our node descriptor into the catalog, and send it (member_descriptor.c). */
+void member_flush_descriptor(struct member *member);
 /* A connection of `node` has come up or closed, or our descriptor is due. Does nothing unless we are a bridge and it is a server. */
 void member_update_invitation(struct member *member, const struct roster_node *node);
 /* The server has lost its connection to us, and is invited with our next descriptor. */

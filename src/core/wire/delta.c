@@ -506,7 +506,7 @@ bridge_query_decode_result(struct span result, struct wall received_at,
         { FIELD_ARRAY("items", &items, DELTA_COUNT_MAX), FIELD_REQUIRED },
     };
     const struct field fields[] = {
-        { FIELD_GROUP(BRIDGE_QUERY_COMMAND, listing), FIELD_REQUIRED },
+        { FIELD_GROUP(dialect_label_text(BUILT_IN_CATALOG_QUERY), listing), FIELD_REQUIRED },
     };
     *delta = (struct delta){ .sent_at = received_at };
     return json_scan(result, NULL, 0, scratch->tape, &doc, NULL) == JSON_OK &&

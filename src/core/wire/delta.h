@@ -6,6 +6,7 @@
 #ifndef CORE_WIRE_DELTA_H
 #define CORE_WIRE_DELTA_H
 
+#include "core/wire/dialect.h"
 #include "core/wire/gossip.h"
 #include "core/wire/item.h"
 
@@ -18,8 +19,7 @@
  * *bridge entry*: a subscription without patterns, which they only store and relay. Its id is this prefix and the bridge's URL,
  * and its tags are the capabilities. delta_decode() returns it as a descriptor.
  */
-#define BRIDGE_ENTRY_PREFIX  "mpreg-bridge:member:"
-#define BRIDGE_QUERY_COMMAND "catalog_query"
+#define BRIDGE_ENTRY_PREFIX "mpreg-bridge:member:"
 
 /* An entry that cannot be read. Its texts are empty where they cannot be read either, and cut at NAME_SIZE_MAX. */
 struct delta_skipped {
@@ -65,7 +65,7 @@ MUST_CHECK enum message_result delta_decode(const struct envelope *envelope,
     struct delta *delta, struct message_fault *fault);
 
 /* A client request for the bridge entries in a server's catalog. A new `nonce` bypasses the server's cache. */
-void bridge_query_encode(struct buf *out, struct span u, uint64_t nonce);
+void bridge_query_encode(struct buf *out, enum dialect dialect, struct span u, uint64_t nonce);
 
 /* The `r` of its answer, as a delta that has only nodes. false: it is no listing, or memory ran out. */
 MUST_CHECK bool bridge_query_decode_result(struct span result, struct wall received_at,

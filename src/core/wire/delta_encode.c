@@ -134,7 +134,7 @@ encode_bridge_entry(struct json_writer *writer, const struct node_descriptor *no
 }
 
 void
-bridge_query_encode(struct buf *out, struct span u, uint64_t nonce)
+bridge_query_encode(struct buf *out, enum dialect dialect, struct span u, uint64_t nonce)
 {
     /* function_name filters no topics, but is part of the key of a discovery resolver's query cache. */
     struct reason args;
@@ -143,7 +143,8 @@ bridge_query_encode(struct buf *out, struct span u, uint64_t nonce)
         "\"],\"function_name\":\"%" PRIu64 "\"}]",
         nonce);
     const struct rpc_command command = {
-        .function = SPAN(BRIDGE_QUERY_COMMAND),
+        .name = dialect_label(BUILT_IN_CATALOG_QUERY),
+        .function = dialect_command(dialect, BUILT_IN_CATALOG_QUERY),
         .args = span_from_text(args.text),
     };
     rpc_encode(out, &command, u, SPAN_NONE);

@@ -271,14 +271,37 @@ answer_decode(const struct envelope *envelope, struct message_scratch *scratch,
     if (result == MESSAGE_OK && !span_is(details, "null")) {
         answer->error_details = details;
     }
+    const struct json_doc *doc = &envelope->doc;
+    answer->dialect = dialect_of_message(json_member(doc, 0, SPAN("headers")) != 0);
+    answer->error_reason = answer->error_message;
+    if (result == MESSAGE_OK && answer->failed &&
+        dialect_habits(answer->dialect)->extends_responses) {
+        const struct span text =
+            message_find_text(&reader, json_member(doc, 0, SPAN("error")), "details");
+        answer->error_reason = text.size > 0 ? text : answer->error_message;
+    }
     return result;
+}
+
+void
+answer_write_request(struct json_writer *writer, const struct answer_to *to)
+{
+    json_put_string(writer, "u", to->u);
+    if (dialect_habits(to->dialect)->extends_responses) {
+        json_put_object(writer, "headers");
+        json_put_nonempty(writer, "traceparent", to->traceparent);
+        json_put_nonempty(writer, "tracestate", to->tracestate);
+        json_end_object(writer);
+        json_put_optional(writer, "traceparent", to->traceparent);
+        json_put_optional(writer, "tracestate", to->tracestate);
+    }
 }
 
 /* What stands behind `error` in every answer. */
 static void
-encode_answer_end(struct json_writer *writer, struct span u)
+encode_answer_end(struct json_writer *writer, const struct answer_to *to)
 {
-    json_put_string(writer, "u", u);
+    answer_write_request(writer, to);
     json_put_raw(writer, "intermediate_results", SPAN("[]"));
     json_put_raw(writer, "execution_summary", SPAN("null"));
     json_end_object(writer);
@@ -291,12 +314,12 @@ answer_encode(struct buf *out, struct span r, struct span u)
     json_begin_object(&writer);
     json_put_raw(&writer, "r", r);
     json_put_raw(&writer, "error", SPAN("null"));
-    encode_answer_end(&writer, u);
+    encode_answer_end(&writer, &(struct answer_to){ .u = u });
 }
 
 void
-answer_encode_error(
-    struct buf *out, int64_t code, struct span message, struct span details, struct span u)
+answer_encode_error(struct buf *out, int64_t code, struct span message, struct span details,
+    const struct answer_to *to)
 {
     struct json_writer writer = json_write_into(out);
     json_begin_object(&writer);
@@ -305,6 +328,9 @@ answer_encode_error(
     json_put_i64(&writer, "code", code);
     json_put_string(&writer, "message", message);
     json_put_raw(&writer, "details", details.size == 0 ? SPAN("null") : details);
+    if (dialect_habits(to->dialect)->extends_responses) {
+        json_put_bool(&writer, "retryable", dialect_is_retryable(to->dialect, code));
+    }
     json_end_object(&writer);
-    encode_answer_end(&writer, u);
+    encode_answer_end(&writer, to);
 }

@@ -7,6 +7,8 @@
 #ifndef CORE_WIRE_ENVELOPE_H
 #define CORE_WIRE_ENVELOPE_H
 
+#include "core/json/json_write.h"
+#include "core/wire/dialect.h"
 #include "core/wire/message.h"
 
 enum envelope_kind {
@@ -54,7 +56,9 @@ struct answer {
     int64_t error_code; /* 0 when absent */
     struct span error_message;
     struct span error_details; /* raw JSON, or empty */
+    struct span error_reason;  /* the text that says why: the message, or in 0.3 the details */
     struct span u;
+    enum dialect dialect;
 };
 
 MUST_CHECK enum message_result answer_decode(const struct envelope *envelope,
@@ -63,8 +67,19 @@ MUST_CHECK enum message_result answer_decode(const struct envelope *envelope,
 /* {"r":<r>,"error":null,"u":u,"intermediate_results":[],"execution_summary":null}; r is raw JSON. */
 void answer_encode(struct buf *out, struct span r, struct span u);
 
+/* What an answer repeats of its request. */
+struct answer_to {
+    struct span u;
+    enum dialect dialect;
+    struct span traceparent; /* or empty */
+    struct span tracestate;
+};
+
 /* The same with r null and an error object; `details` is raw JSON, or empty for null. */
-void answer_encode_error(
-    struct buf *out, int64_t code, struct span message, struct span details, struct span u);
+void answer_encode_error(struct buf *out, int64_t code, struct span message, struct span details,
+    const struct answer_to *to);
+
+/* The members behind `error` that name the request: `u`, and in 0.3 its trace. */
+void answer_write_request(struct json_writer *writer, const struct answer_to *to);
 
 #endif

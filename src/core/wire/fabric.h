@@ -153,6 +153,7 @@ void fabric_error_encode(
     struct buf *out, struct span error, struct span command, struct span error_type);
 
 /* Codes of a bridge that has no way to who serves the function, lost it, or shuts down; another bridge may have one. */
+#define FABRIC_CODE_NOT_FOUND 1001
 #define FABRIC_CODE_LINK_DOWN 2002
 #define FABRIC_CODE_DRAINING  2010
 

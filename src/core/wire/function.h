@@ -25,6 +25,9 @@
 #define FUNCTION_TAG_ORIGIN   "mpreg-bridge:origin="
 #define FUNCTION_TAG_FALLBACK "mpreg-bridge:fallback"
 
+/* The tag that a node gives a function whose bare name it has qualified (spelling.h). */
+#define FUNCTION_TAG_BARE "mpreg-bridge:bare"
+
 /* What the reference gives an entry of the catalog that names no ttl. */
 #define CATALOG_TTL_DEFAULT_NS (UINT64_C(30) * SEC_NS)
 

@@ -460,6 +460,10 @@ quick_rpc(struct span message, struct arena *arena, struct rpc_request *request)
             quick_move(&object, read_commands(object.at, end, arena, request));
         }
         quick_text(&object, QUICK_KEY("u"), &request->u);
+        if (quick_member(&object, QUICK_KEY("headers"))) {
+            request->dialect = dialect_of_message(true);
+            quick_move(&object, json_skip(object.at, end));
+        }
         quick_text(&object, QUICK_KEY("traceparent"), &request->traceparent);
         quick_text(&object, QUICK_KEY("tracestate"), &request->tracestate);
         quick_flag(&object, QUICK_KEY("return_intermediate_results"),

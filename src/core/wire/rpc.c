@@ -43,6 +43,7 @@ rpc_decode(const struct envelope *envelope, struct message_scratch *scratch,
     if (result != MESSAGE_OK) {
         return result;
     }
+    request->dialect = dialect_of_message(json_member(&envelope->doc, 0, SPAN("headers")) != 0);
     request->traceparent = traceparent_read(message_find_text(&reader, 0, "traceparent")).text;
     if (request->traceparent.size > 0) {
         request->tracestate = tracestate_read(message_find_text(&reader, 0, "tracestate"));
@@ -56,7 +57,7 @@ static void
 encode_command(struct json_writer *writer, const struct rpc_command *command)
 {
     json_begin_object(writer);
-    json_put_string(writer, "name", command->function);
+    json_put_string(writer, "name", command->name.size > 0 ? command->name : command->function);
     json_put_string(writer, "fun", command->function);
     json_put_raw(writer, "args", command->args.size == 0 ? SPAN("[]") : command->args);
     json_put_raw(writer, "kwargs", command->kwargs.size == 0 ? SPAN("{}") : command->kwargs);

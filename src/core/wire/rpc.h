@@ -21,9 +21,10 @@ struct rpc_command {
 struct rpc_request {
     struct span u;
     const struct rpc_command *commands;
-    uint32_t command_count;  /* may be 0: the engine answers 1003, as the reference */
-    struct span traceparent; /* traceparent.h; or empty. The reference ignores the key */
+    uint32_t command_count;  /* may be 0: the engine answers with an error, as the reference */
+    struct span traceparent; /* traceparent.h; or empty. MPREG 0.1 ignores the key */
     struct span tracestate;  /* likewise; only with a traceparent */
+    enum dialect dialect;    /* of the client */
     bool return_intermediate_results;
     bool include_execution_summary;
 };
@@ -32,7 +33,14 @@ struct rpc_request {
 MUST_CHECK enum message_result rpc_decode(const struct envelope *envelope,
     struct message_scratch *scratch, struct rpc_request *request, struct message_fault *fault);
 
-/* A request with one command whose label is the function, as MPREG clients send it (mpregctl call, probes, tests). */
+static inline struct answer_to
+rpc_answer_to(const struct rpc_request *request)
+{
+    return (struct answer_to){ request->u, request->dialect, request->traceparent,
+        request->tracestate };
+}
+
+/* A request with one command, as MPREG clients send it. Without a name, the command's label is the function. */
 void rpc_encode(
     struct buf *out, const struct rpc_command *command, struct span u, struct span traceparent);
 

@@ -6,13 +6,23 @@
 #include "core/wire/rpc.h"
 
 void
-self_query_encode(struct buf *out)
+self_query_encode(struct buf *out, enum dialect dialect)
 {
     const struct rpc_command command = {
-        .function = SPAN(SELF_QUERY_COMMAND),
+        .name = dialect_label(BUILT_IN_CLUSTER_MAP_V2),
+        .function = dialect_command(dialect, BUILT_IN_CLUSTER_MAP_V2),
         .args = SPAN("[{\"scope\":\"local\"}]"),
     };
     rpc_encode(out, &command, SPAN("bridge-self-query"), SPAN_NONE);
+}
+
+enum dialect
+self_query_dialect(struct span message, struct message_scratch *scratch)
+{
+    struct json_doc doc;
+    return dialect_of_message(json_scan(message, NULL, 0, scratch->tape, &doc, NULL) == JSON_OK &&
+                              json_kind_of(&doc, 0) == JSON_KIND_OBJECT &&
+                              json_member(&doc, 0, SPAN("headers")) != 0);
 }
 
 bool
@@ -26,7 +36,7 @@ self_query_decode(struct span message, struct message_scratch *scratch, struct n
         { FIELD_ARRAY("nodes", &nodes, 1), FIELD_REQUIRED },
     };
     const struct field result[] = {
-        { FIELD_GROUP(SELF_QUERY_COMMAND, map), FIELD_REQUIRED },
+        { FIELD_GROUP(dialect_label_text(BUILT_IN_CLUSTER_MAP_V2), map), FIELD_REQUIRED },
     };
     const struct field answer[] = {
         { FIELD_GROUP("r", result), FIELD_REQUIRED },

@@ -7,12 +7,14 @@
 #ifndef CORE_WIRE_SELF_QUERY_H
 #define CORE_WIRE_SELF_QUERY_H
 
+#include "core/wire/dialect.h"
 #include "core/wire/envelope.h"
 #include "core/wire/function.h"
 
-#define SELF_QUERY_COMMAND "cluster_map_v2"
+void self_query_encode(struct buf *out, enum dialect dialect);
 
-void self_query_encode(struct buf *out);
+/* The dialect of the server that has sent this answer. */
+enum dialect self_query_dialect(struct span message, struct message_scratch *scratch);
 
 /* The texts borrow from `message` and the scratch. false: it is an error, or does not name exactly one node. */
 MUST_CHECK bool self_query_decode(

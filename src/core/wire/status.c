@@ -69,6 +69,25 @@ read_metrics(const struct message_reader *reader, uint32_t metrics, struct statu
     return result;
 }
 
+/* status->functions may be cut short, and an application's names can sort before the built-in ones. */
+static void
+read_dialect(const struct envelope *envelope, struct arena *arena, struct status *status)
+{
+    const struct json_doc *doc = &envelope->doc;
+    const uint32_t names = json_member(doc, envelope->body, SPAN("funs"));
+    struct dialect_survey survey = {};
+    bool fits;
+    if (names != 0 && json_kind_of(doc, names) == JSON_KIND_ARRAY) {
+        JSON_EACH_ITEM (doc, names, item) {
+            if (json_kind_of(doc, item) == JSON_KIND_STRING) {
+                dialect_survey_add(&survey, json_read_text(doc, item, arena));
+            }
+        }
+    }
+    status->dialect = dialect_survey_result(&survey, &fits);
+    status->is_dialect_unknown = status->serial ? !fits : survey.has_names;
+}
+
 enum message_result
 status_decode(const struct envelope *envelope, struct message_scratch *scratch,
     struct status *status, struct message_fault *fault)
@@ -102,6 +121,9 @@ status_decode(const struct envelope *envelope, struct message_scratch *scratch,
     }
     if (result == MESSAGE_OK && metrics != 0) {
         result = read_metrics(&reader, metrics, status);
+    }
+    if (result == MESSAGE_OK && !status->extended) {
+        read_dialect(envelope, scratch->arena, status);
     }
     if (result == MESSAGE_OK && status->extended) {
         const struct field extension_fields[] = {

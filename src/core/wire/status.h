@@ -5,6 +5,7 @@
 #ifndef CORE_WIRE_STATUS_H
 #define CORE_WIRE_STATUS_H
 
+#include "core/wire/dialect.h"
 #include "core/wire/envelope.h"
 
 /* A list of unavailable functions that is this long stands for all functions of the node. */
@@ -25,8 +26,10 @@ struct status {
     int64_t rpc_responses_skipped;
     int64_t server_messages;
     int64_t other_messages;
-    bool serial;   /* a reference server, which alone sends metrics.route_metrics; never encoded */
-    bool extended; /* it supports the extensions of cluster-protocol.md 11 */
+    bool serial; /* a reference server, which alone sends metrics.route_metrics; never encoded */
+    enum dialect dialect;    /* by all of its funs; never encoded. Our programs understand each */
+    bool is_dialect_unknown; /* it is none of our programs, and fits no dialect */
+    bool extended;           /* it supports the extensions of cluster-protocol.md 11 */
     struct text_list unavailable; /* if so: names of functions whose worker is down */
     bool reads_long_versions;     /* if so: it accepts those for which version_is_long() */
     bool has_coverage;            /* if so: it is a bridge, from 0.5.0 on */

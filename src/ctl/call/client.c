@@ -26,9 +26,7 @@
 
 /* A server closes a connection after 60 s without a message; pings do not count. */
 #define KEEPALIVE_NS (20 * SEC_NS)
-#define KEEPALIVE                                                                                  \
-    "{\"role\":\"rpc\",\"u\":\"keepalive\",\"cmds\":[{\"name\":\"k\",\"fun\":\"dns_list\","        \
-    "\"args\":[{\"limit\":1}]}]}"
+#define KEEPALIVE_ID "keepalive"
 
 struct client {
     const struct client_question *question;
@@ -37,7 +35,9 @@ struct client {
     enum client_result result;
     bool done; /* the result stands */
     struct span unsent;
-    bool silent;  /* since the last keepalive */
+    bool silent;          /* since the last keepalive */
+    enum dialect dialect; /* of the next keepalive */
+    struct reason keepalive_text;
     bool closed;  /* or it is too late to wait for that */
     bool refused; /* by this address; `reason` says why */
     struct mem mem;
@@ -127,7 +127,13 @@ on_keepalive(lws_sorted_usec_list_t *timer)
         lws_cancel_service(client->context);
     } else if (!client->done) {
         client->silent = true;
-        client_send(client, client->unsent.size > 0 ? client->unsent : SPAN(KEEPALIVE));
+        reason_set(&client->keepalive_text,
+            "{\"role\":\"rpc\",\"u\":\"" KEEPALIVE_ID
+            "\",\"cmds\":[{\"name\":\"k\",\"fun\":\"%.*s\","
+            "\"args\":[{\"limit\":1}]}]}",
+            SPAN_ARGS(dialect_command(client->dialect, BUILT_IN_DNS_LIST)));
+        client_send(client,
+            client->unsent.size > 0 ? client->unsent : span_from_text(client->keepalive_text.text));
         lws_sul_schedule(client->context, 0, timer, on_keepalive, KEEPALIVE_NS / US_NS);
     }
 }
@@ -184,10 +190,17 @@ is_answer(struct client *client, struct span message)
     arena_init(&arena, &client->mem);
     struct message_scratch scratch = { .tape = &tape, .arena = &arena };
     const struct client_question *question = client->question;
-    bool ours = envelope_scan(message, &scratch, &envelope, &fault) == MESSAGE_OK &&
-                (question->hear != NULL ? question->hear(question->owner, client, &envelope)
-                                        : envelope.kind == ENVELOPE_RESPONSE &&
-                                              span_equal(envelope.u, question->u));
+    bool is_read = envelope_scan(message, &scratch, &envelope, &fault) == MESSAGE_OK;
+    struct answer answer;
+    /* An error keeps the connection alive too, but the server logs it. */
+    if (is_read && envelope.kind == ENVELOPE_RESPONSE && span_is(envelope.u, KEEPALIVE_ID) &&
+        answer_decode(&envelope, &scratch, &answer, &fault) == MESSAGE_OK) {
+        client->dialect = answer.dialect;
+    }
+    bool ours =
+        is_read && (question->hear != NULL ? question->hear(question->owner, client, &envelope)
+                                           : envelope.kind == ENVELOPE_RESPONSE &&
+                                                 span_equal(envelope.u, question->u));
     arena_destroy(&arena);
     json_tape_destroy(&tape);
     return ours;

@@ -124,6 +124,7 @@ judge_answer(struct ctl_ask *ask)
             message_result_name(result), fault.key);
         return CTL_ASK_NO_ANSWER;
     }
+    ask->dialect = answer.dialect;
     if (answer.failed) {
         ask->failure = (struct ctl_ask_failure){ .code = answer.error_code,
             .message = answer.error_message,
@@ -198,11 +199,12 @@ converse(struct ctl_ask *ask)
     return CTL_ASK_NO_ANSWER;
 }
 
-enum ctl_ask_result
-ctl_ask(struct ctl_ask *ask)
+static enum ctl_ask_result
+ask_as(struct ctl_ask *ask, struct span function)
 {
     struct rpc_command command = {
-        .function = span_from_text(ask->function),
+        .name = span_from_text(ask->function),
+        .function = function,
         .args = buf_span(&ask->args),
         .kwargs = buf_span(&ask->kwargs),
         .resources = { .items = ask->resources, .count = ask->resource_count },
@@ -219,12 +221,30 @@ ctl_ask(struct ctl_ask *ask)
         (void)snprintf(ask->trace_id, sizeof(ask->trace_id), "%.*s",
             SPAN_ARGS(traceparent_read(traceparent).id));
     }
+    buf_reset(&ask->message);
+    buf_reset(&ask->answer);
     rpc_encode(&ask->message, &command, span_from_text(ask->u), traceparent);
     if (ask->args.overflowed || ask->kwargs.overflowed || ask->message.overflowed) {
         reason_set(&ask->reason, "the call is larger than 20 MiB, which no node accepts");
         return CTL_ASK_NO_ANSWER;
     }
     return converse(ask);
+}
+
+enum ctl_ask_result
+ctl_ask(struct ctl_ask *ask)
+{
+    const struct span function = span_from_text(ask->function);
+    const enum built_in command = dialect_find_command(function);
+    if (command == BUILT_IN_NONE) {
+        return ask_as(ask, function);
+    }
+    /* The new name comes first: a server of 0.3 takes an old one for an application's function. */
+    const enum ctl_ask_result result = ask_as(ask, dialect_command(DIALECT_0_3, command));
+    bool is_unknown = result == CTL_ASK_FAILURE &&
+                      ask->failure.code == dialect_code(DIALECT_0_1, DIALECT_ERROR_NOT_FOUND) &&
+                      ask->dialect == DIALECT_0_1;
+    return is_unknown ? ask_as(ask, dialect_command(DIALECT_0_1, command)) : result;
 }
 
 /* ---- Which node is asked ---- */

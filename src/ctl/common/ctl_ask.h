@@ -13,6 +13,7 @@
 #include "core/json/json_scan.h"
 #include "core/json/json_write.h"
 #include "core/limits.h"
+#include "core/wire/dialect.h"
 #include "core/wire/traceparent.h"
 #include "ctl/call/client.h"
 #include "ctl/common/ctl.h"
@@ -42,6 +43,7 @@ struct ctl_ask {
     bool traced;         /* `mpregctl trace` tells its way afterwards, by: */
     char trace_id[TRACE_ID_SIZE + 1];
     /* The answer, until ctl_ask_destroy(). */
+    enum dialect dialect;
     struct span value;
     struct ctl_ask_failure failure;
     struct reason reason;
@@ -69,7 +71,7 @@ void ctl_ask_destroy(struct ctl_ask *ask);
 /* JSON goes as it is, anything else as a text. `args` writes into ask->args. */
 void ctl_ask_add_argument(struct ctl_ask *ask, struct json_writer *args, const char *text);
 
-/* Blocks until the answer is there, or the time is over. */
+/* Blocks until the answer is there, or the time is over. A built-in command may have its name of any dialect. */
 MUST_CHECK enum ctl_ask_result ctl_ask(struct ctl_ask *ask);
 
 /* client_ask() at ask->url, then at each spare URL while no connection opens. Sets ask->url to the last, and ask->reason. */

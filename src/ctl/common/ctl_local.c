@@ -378,3 +378,15 @@ ctl_local_link(const json_t *links, const char *name)
     }
     return NULL;
 }
+
+struct policy_cluster
+ctl_local_policy_cluster(const struct config_bridge *config, const json_t *status)
+{
+    struct policy_cluster cluster = config_policy_cluster(&config->cluster);
+    if (ctl_is(status, "cluster.names", "qualified")) {
+        cluster.names = POLICY_NAMES_QUALIFIED;
+    } else if (ctl_is(status, "cluster.names", "bare")) {
+        cluster.names = POLICY_NAMES_BARE;
+    }
+    return cluster;
+}

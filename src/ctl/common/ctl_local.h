@@ -76,4 +76,8 @@ struct passwd;
 /* The user of the packaged service, if there is one and `path` is in its folder; else NULL. */
 const struct passwd *ctl_local_service_user(const char *path);
 
+/* The cluster of this configuration for policies. `status` is that of its running bridge, or NULL. */
+struct policy_cluster ctl_local_policy_cluster(
+    const struct config_bridge *config, const json_t *status);
+
 #endif

@@ -106,6 +106,16 @@ void doctor_show_findings(struct doctor *doctor);
 /* The files have errors, but the bridge may run with their previous version. */
 void doctor_show_findings_without_files(struct doctor *doctor);
 void doctor_look_at_ports(struct doctor *doctor);
+
+/* The version of each server of the running bridge or node. */
+void doctor_look_at_dialects(struct doctor *doctor);
+
+/* Ask a server of MPREG 0.3 for its namespace, and compare it with the configured one. */
+void doctor_check_namespace(struct doctor *doctor, const struct value_url *server);
+
+/* The functions that an upgrade of the servers would expose, hide or rename. They are items of /v1/functions. */
+void doctor_look_at_upgrade(struct doctor *doctor, const char *link, const json_t *functions);
+
 void doctor_look_at_names(struct doctor *doctor);
 void doctor_look_at_clocks(struct doctor *doctor);
 void doctor_look_at_certificates(struct doctor *doctor);

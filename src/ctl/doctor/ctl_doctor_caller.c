@@ -19,7 +19,7 @@ check_providers(struct doctor *doctor, const json_t *functions)
             (void)json_object_set_new(reported, name, json_true());
             doctor_find(doctor, DOCTOR_FAULT,
                 ctl_is(function, "caller.state", "pending")
-                    ? "let that server answer rpc_describe_local"
+                    ? "let that server describe its functions to the bridge"
                     : "write `*, " CALLER_KEYWORD "` in its signature, and register it with the "
                       "tag " FUNCTION_TAG_CALLER,
                 "'%s' on %s %s", name, ctl_text(function, "caller.node"), error);

@@ -15,6 +15,7 @@ struct survey {
     const struct policy_yaml *policy;
     json_t *exported; /* arrays of /v1/functions */
     json_t *denied;
+    struct span namespace; /* that the cluster gives bare names now; or empty */
     struct arena arena;
 };
 
@@ -22,13 +23,19 @@ struct survey {
 struct condition {
     struct span text;
     const struct pattern *pattern; /* NULL: the text is compared as it is */
+    struct span namespace;         /* with which it may match a bare name too; or empty */
 };
 
 static bool
 matches(const struct condition *condition, struct span text)
 {
-    return condition->pattern != NULL ? pattern_match(condition->pattern, text, NULL)
-                                      : span_equal(condition->text, text);
+    struct spelling_room room;
+    if (condition->pattern == NULL) {
+        return span_equal(condition->text, text);
+    }
+    return pattern_match(condition->pattern, text, NULL) ||
+           pattern_match(
+               condition->pattern, spelling_qualified(condition->namespace, text, &room), NULL);
 }
 
 static bool
@@ -73,7 +80,8 @@ check_conditions(
     const char *source_key = is_name ? "source_name" : key;
     for (uint32_t i = 0; i < texts->count; i++) {
         struct pattern pattern;
-        const struct condition condition = { texts->items[i], is_pattern ? &pattern : NULL };
+        const struct condition condition = { texts->items[i], is_pattern ? &pattern : NULL,
+            survey->namespace };
         arena_reset(&survey->arena);
         if ((is_pattern &&
                 pattern_compile(condition.text, &survey->arena, &pattern) != PATTERN_OK) ||
@@ -119,7 +127,9 @@ check_wildcards(struct survey *survey, const struct policy_rule_source *rule)
     const struct yaml_place place = policy_yaml_rule_place(rule);
     for (uint32_t i = 0; i < rule->functions.count; i++) {
         struct pattern pattern;
-        const struct condition condition = { rule->functions.items[i], &pattern };
+        const struct span text = rule->functions.items[i];
+        const struct condition condition = { text, &pattern,
+            policy_pattern_is_explicit(text, survey->namespace) ? survey->namespace : SPAN_NONE };
         const struct reason wide = widen_wildcards(condition.text);
         arena_reset(&survey->arena);
         if (pattern_compile(condition.text, &survey->arena, &pattern) != PATTERN_OK ||
@@ -212,6 +222,9 @@ check_link(
     struct survey survey = { .doctor = doctor,
         .link = link,
         .policy = policy,
+        .namespace = ctl_is(doctor->status, "cluster.names", "qualified")
+                         ? span_from_text(ctl_text(doctor->status, "cluster.namespace"))
+                         : SPAN_NONE,
         .exported = json_array(),
         .denied = json_array() };
     mem_init(&mem, SIZE_MAX);
@@ -225,6 +238,7 @@ check_link(
             "the bridge does not list its exports to %s", link);
     }
     (void)json_array_extend(survey.exported, survey.denied);
+    doctor_look_at_upgrade(doctor, link, survey.exported);
     CTL_EACH (function, survey.exported) {
         if (ctl_at(function, "caller") != NULL) {
             (void)json_array_append_new(with_caller, json_deep_copy(function));

@@ -93,6 +93,23 @@ look_at_certificate_files(struct doctor *doctor)
     }
 }
 
+/* For the cluster of the running bridge. Without one, for either version of MPREG. */
+static void
+prove_policies(const struct doctor *doctor, struct yaml_errors *errors)
+{
+    const struct policy_set *set = &doctor->config->policy_set;
+    json_t *status = NULL;
+    for (size_t i = 0; i < set->file_count; i++) {
+        const struct policy_yaml *loaded = set->files[i]->loaded;
+        if (status == NULL && loaded->test_count + loaded->assert_count > 0) {
+            status = doctor_ask(doctor, "/v1/status");
+        }
+        policy_file_prove(set->files[i], ctl_local_policy_cluster(doctor->config, status),
+            log_sink_now().wall, errors);
+    }
+    json_decref(status);
+}
+
 bool
 doctor_look_at_files(struct doctor *doctor)
 {
@@ -101,8 +118,8 @@ doctor_look_at_files(struct doctor *doctor)
     yaml_errors_init(&errors);
     doctor->config =
         config_bridge_load(doctor->path, CONFIG_LOAD_ALL, &yaml_process_environment, &errors);
-    for (size_t i = 0; doctor->config != NULL && i < doctor->config->policy_set.file_count; i++) {
-        policy_file_prove(doctor->config->policy_set.files[i], log_sink_now().wall, &errors);
+    if (doctor->config != NULL) {
+        prove_policies(doctor, &errors);
     }
     doctor_find_errors(doctor, &errors);
     bool is_usable = errors.error_count == 0;

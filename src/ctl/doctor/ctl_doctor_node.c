@@ -105,6 +105,12 @@ check_running(struct doctor *doctor)
         return;
     }
     check_cluster(doctor);
+    doctor_look_at_dialects(doctor);
+    for (size_t i = 0;
+         ctl_is(doctor->status, "cluster.names", "qualified") && i < doctor->node->node.seed_count;
+         i++) {
+        doctor_check_namespace(doctor, &doctor->node->node.seeds[i]);
+    }
     doctor_begin(doctor, "workers");
     if (ctl_at(doctor->status, "workers") == NULL) {
         doctor_find(doctor, DOCTOR_SKIPPED, NULL, "a node before 0.8.0 does not list its workers");

@@ -88,7 +88,7 @@ static bool
 look_at_seed(struct doctor *doctor, const struct value_url *seed)
 {
     struct ctl_ask ask;
-    doctor_prepare_ask(doctor, &ask, seed, "cluster_map");
+    doctor_prepare_ask(doctor, &ask, seed, dialect_label_text(BUILT_IN_CLUSTER_MAP));
     ask.timeout_ns = SEED_TIMEOUT_NS;
     enum ctl_ask_result result = ctl_ask(&ask);
     json_t *map = result == CTL_ASK_VALUE ? admin_parse(ask.value) : NULL;
@@ -118,6 +118,9 @@ look_at_seed(struct doctor *doctor, const struct value_url *seed)
             seed->text, cluster_id);
     } else {
         doctor_find(doctor, DOCTOR_OK, NULL, "the node %s answers", seed->text);
+        if (dialect_habits(ask.dialect)->qualifies_names) {
+            doctor_check_namespace(doctor, seed);
+        }
     }
     json_decref(map);
     ctl_ask_destroy(&ask);
@@ -205,6 +208,7 @@ doctor_look_at_ports(struct doctor *doctor)
         }
     }
     look_at_seeds(doctor);
+    doctor_look_at_dialects(doctor);
     look_at_members(doctor);
 }
 

@@ -9,6 +9,7 @@
 
 #include "admin/common/policy_json.h"
 #include "base/reason.h"
+#include "config/config_common.h"
 #include "host/loop/log_sink.h"
 
 int
@@ -19,6 +20,7 @@ ctl_policy_with_files(struct ctl *ctl, int (*verb)(struct ctl *ctl, struct ctl_p
     arena_init(&files.arena, &files.mem);
     yaml_errors_init(&files.errors);
     files.count = files.tried_count = 0;
+    files.cluster = (struct policy_cluster){ .namespace = SPAN(SPELLING_NAMESPACE_DEFAULT) };
     files.loaded = arena_take(&files.arena, (size_t)ctl->line.argc * sizeof(struct policy_yaml *));
     CHECK(files.loaded != NULL);
     int code = verb(ctl, &files);
@@ -28,6 +30,28 @@ ctl_policy_with_files(struct ctl *ctl, int (*verb)(struct ctl *ctl, struct ctl_p
     arena_destroy(&files.arena);
     yaml_errors_destroy(&files.errors);
     return code;
+}
+
+int
+ctl_policy_take_cluster(struct ctl_policy_files *files, const struct options *line)
+{
+    if (options_is(line, "namespace")) {
+        const char *fault = config_check_namespace(line->value);
+        files->cluster.namespace = span_from_text(line->value);
+        return fault == NULL
+                   ? APP_OK
+                   : options_fault(line, "--namespace %s %s", value_quote(line->value).text, fault);
+    }
+    for (enum dialect dialect = 0; options_is(line, "mpreg") && dialect < DIALECT_COUNT;
+         dialect++) {
+        if (strcmp(line->value, dialect_name(dialect)) == 0) {
+            files->cluster.names = dialect_habits(dialect)->qualifies_names ? POLICY_NAMES_QUALIFIED
+                                                                            : POLICY_NAMES_BARE;
+            return APP_OK;
+        }
+    }
+    return options_fault(
+        line, "--mpreg %s is not a version (allowed: 0.1, 0.3)", value_quote(line->value).text);
 }
 
 struct policy_yaml *

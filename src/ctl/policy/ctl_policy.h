@@ -20,11 +20,15 @@ struct ctl_policy_files {
     struct policy_yaml **loaded; /* those without errors */
     size_t count;
     size_t tried_count;
+    struct policy_cluster cluster; /* by --mpreg and --namespace */
 };
 
 /* Call a verb with empty files, which have room for all its arguments, and free them afterwards. Returns its exit code. */
 int ctl_policy_with_files(
     struct ctl *ctl, int (*verb)(struct ctl *ctl, struct ctl_policy_files *files));
+
+/* Takes --mpreg or --namespace. APP_OK, or the exit code. */
+int ctl_policy_take_cluster(struct ctl_policy_files *files, const struct options *line);
 
 /* The result belongs to `files`. NULL: files->errors says why. */
 struct policy_yaml *ctl_policy_files_load(struct ctl_policy_files *files, const char *path);

@@ -221,6 +221,42 @@ struct explaining {
     struct question question;
 };
 
+/* Whether two explanations have the same decision, rule and resulting name. */
+static bool
+is_same_result(const json_t *a, const json_t *b)
+{
+    return ctl_is(a, "action", ctl_text(b, "action")) && ctl_is(a, "rule", ctl_text(b, "rule")) &&
+           ctl_is(a, "advertisement.function", ctl_text(b, "advertisement.function"));
+}
+
+/* The explanation for the cluster of the options. Without --mpreg it is that for 0.1, with a warning if 0.3 differs. NULL: no memory. */
+static json_t *
+explain_for_cluster(struct ctl_policy_files *files, const struct policy_json_question *question)
+{
+    const struct advertisement in = policy_as_registered(question->in, files->cluster.namespace);
+    struct policy_json_question qualified = *question;
+    qualified.in = &in;
+    if (question->subject != POLICY_FUNCTIONS || question->direction != POLICY_EXPORT ||
+        in.namespace.size == 0 || !policy_cluster_may_qualify(files->cluster)) {
+        return policy_json_explain(question, &files->arena);
+    }
+    json_t *newer = policy_json_explain(&qualified, &files->arena);
+    if (!policy_cluster_may_be_bare(files->cluster) || newer == NULL) {
+        return newer;
+    }
+    json_t *older = policy_json_explain(question, &files->arena);
+    if (older != NULL && !is_same_result(older, newer)) {
+        const char *name = ctl_text(newer, "advertisement.function");
+        (void)fprintf(stderr,
+            "warning: this is the result for servers of MPREG 0.1. With 0.3 it is: %s by rule "
+            "'%s'%s%s; see --mpreg 0.3\n",
+            ctl_text(newer, "action"), ctl_text(newer, "rule"), name[0] == '\0' ? "" : " as ",
+            name);
+    }
+    json_decref(newer);
+    return older;
+}
+
 static int
 explain(const struct ctl *ctl, struct explaining *explaining)
 {
@@ -239,7 +275,7 @@ explain(const struct ctl *ctl, struct explaining *explaining)
         policy_test_complete_transit(
             &explaining->question.in, question.loaded->federation, explaining->question.path_slots);
     }
-    json_t *explanation = policy_json_explain(&question, &explaining->files->arena);
+    json_t *explanation = explain_for_cluster(explaining->files, &question);
     if (explanation == NULL) {
         return ctl_fail(ctl, "no memory");
     }
@@ -256,6 +292,9 @@ static int
 take_argument(void *owner, const struct options *line)
 {
     struct explaining *explaining = owner;
+    if (line->name != NULL) {
+        return ctl_policy_take_cluster(explaining->files, line);
+    }
     if (explaining->path == NULL) {
         explaining->path = line->value;
         return APP_OK;

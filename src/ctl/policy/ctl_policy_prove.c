@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "admin/common/admin_json.h"
+#include "config/policy/policy_file.h"
 #include "config/policy/policy_files.h"
 #include "ctl/common/ctl.h"
 #include "ctl/common/ctl_local.h"
@@ -146,7 +147,8 @@ prove_all(struct proving *proving)
     }
     for (size_t i = 0; i < files->count; i++) {
         const struct policy_yaml *loaded = files->loaded[i];
-        struct policy_proof *proofs = policy_assert_prove(loaded, proving->now, &files->arena);
+        struct policy_proof *proofs =
+            policy_assert_prove(loaded, files->cluster, proving->now, &files->arena);
         if (proofs == NULL) {
             return false;
         }
@@ -158,6 +160,8 @@ prove_all(struct proving *proving)
                     &proving->together, loaded, &loaded->asserts[j], &files->arena, &proofs[j]);
             }
             proving->counts[proofs[j].result]++;
+            policy_file_report_difference(
+                &loaded->asserts[j], &proofs[j], proving->now, &files->errors);
         }
     }
     return true;
@@ -166,6 +170,9 @@ prove_all(struct proving *proving)
 static int
 load_file(void *files, const struct options *line)
 {
+    if (line->name != NULL) {
+        return ctl_policy_take_cluster(files, line);
+    }
     (void)ctl_policy_files_load(files, line->value);
     return APP_OK;
 }
@@ -183,10 +190,13 @@ prove(struct ctl *ctl, struct ctl_policy_files *files)
     if (files->errors.error_count > 0) {
         return ctl_policy_refuse(ctl, &files->errors);
     }
+    yaml_errors_destroy(&files->errors); /* their warnings are for `policy check` */
     if (!prove_all(&proving)) {
         return ctl_fail(ctl, "the asserts need too much memory");
     }
     tell_proofs(&proving);
+    (void)fflush(stdout);
+    yaml_errors_print(&files->errors, stderr);
     bool is_sound = proving.counts[PROVE_BROKEN] + proving.counts[PROVE_UNDECIDED] == 0;
     if (files->count > 1) {
         tell_left_out(&proving);

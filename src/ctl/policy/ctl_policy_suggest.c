@@ -88,7 +88,7 @@ check_policy(const struct ctl *ctl, const json_t *text, struct ctl_policy_calls 
     struct policy_file *file =
         policy_file_load(sent.name, &sent, &yaml_process_environment, &files, &errors);
     if (file != NULL) {
-        (void)policy_file_prove(file, calls->at, &errors);
+        (void)policy_file_prove(file, (struct policy_cluster){}, calls->at, &errors);
     }
     for (size_t i = 0; i < errors.count; i++) {
         const struct yaml_error *error = &errors.list[i];

@@ -44,9 +44,11 @@ run_tests(struct testing *testing, struct ctl_policy_tested *file)
     for (uint32_t i = 0; file->outcomes != NULL && i < loaded->test_count; i++) {
         const struct policy_test *test = &loaded->tests[i];
         struct policy_test_outcome *outcome = &file->outcomes[i];
-        if (!policy_test_run(loaded->policy, test, testing->now, &testing->files->arena, outcome)) {
+        if (!policy_test_run_for(loaded->policy, test, testing->files->cluster, testing->now,
+                &testing->files->arena, outcome)) {
             return false;
         }
+        policy_test_report_difference(test, outcome, &testing->files->errors);
         testing->report.passed_count += outcome->mismatch_count == 0;
         testing->report.failed_count += outcome->mismatch_count > 0;
         bool *hit = outcome->rule == POLICY_NO_RULE
@@ -73,13 +75,14 @@ finish(struct testing *testing)
         if (!run_tests(testing, &report->files[i])) {
             return ctl_fail(testing->ctl, "the tests need too much memory");
         }
-        policy_file_prove_asserts(
-            report->files[i].loaded, testing->now, &testing->files->arena, errors);
+        policy_file_prove_asserts(report->files[i].loaded, testing->files->cluster, testing->now,
+            &testing->files->arena, errors);
     }
     testing->write(report);
     /* The released exit code is about tests alone. */
-    (void)fputs(
-        errors->count > 0 ? "warning: a reload refuses these asserts; see policy prove:\n" : "",
+    (void)fputs(errors->error_count > 0
+                    ? "warning: a reload refuses these asserts; see policy prove:\n"
+                    : "",
         stderr);
     yaml_errors_print(errors, stderr);
     if (!ctl_policy_report_coverage_reached(report)) {
@@ -124,8 +127,9 @@ take_option(void *owner, const struct options *line)
         }
     } else if (options_is(line, "output")) {
         return take_output(testing, line);
-    } else if (options_is(line, "coverage-min") &&
-               (value_read_number(line->value, percent) != VALUE_OK || *percent > 100)) {
+    } else if (!options_is(line, "coverage-min")) {
+        return ctl_policy_take_cluster(testing->files, line);
+    } else if (value_read_number(line->value, percent) != VALUE_OK || *percent > 100) {
         return options_fault(
             line, "--coverage-min '%s' is not a percentage (allowed: 0 to 100)", line->value);
     }

@@ -40,6 +40,7 @@ struct sharing {
     bool has_absent_sibling;
     bool shares; /* false: the verb is unshare */
     const struct config_link *link;
+    struct policy_cluster cluster;
     struct ctl
         *bridge; /* asks the running bridge without reporting failures; NULL: it is not asked */
     struct list files;                /* all policy files of the configuration */

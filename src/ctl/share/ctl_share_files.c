@@ -112,14 +112,15 @@ note_links(const struct sharing *sharing, const struct policy_yaml *policy, stru
 }
 
 static void
-check_policy(const struct policy_yaml_sent *texts, struct yaml_errors *errors)
+check_policy(
+    const struct policy_yaml_sent *texts, struct policy_cluster cluster, struct yaml_errors *errors)
 {
     struct list files;
     list_init(&files);
     struct policy_file *file =
         policy_file_load(texts->name, texts, &yaml_process_environment, &files, errors);
     if (file != NULL) {
-        policy_file_prove(file, log_sink_now().wall, errors);
+        policy_file_prove(file, cluster, log_sink_now().wall, errors);
     }
     (void)policy_files_sweep(&files);
 }
@@ -147,7 +148,7 @@ share_files_check(struct sharing *sharing)
         if (name != NULL) {
             shared = others.text[0] == '\0' ? name : shared;
             note_links(sharing, file->loaded, &others);
-            check_policy(&texts, &errors);
+            check_policy(&texts, sharing->cluster, &errors);
         }
         /* Included rules come first, so the new one would overrule this policy's own. */
         if (name != NULL && file->loaded != sharing->before && sharing->edit.has_widened_include) {

@@ -4,6 +4,7 @@
 
 #include "base/shell_quote.h"
 #include "ctl/share/ctl_share.h"
+#include "ctl/show/ctl_view.h"
 #include "host/loop/log_sink.h"
 #include "policy/pattern.h"
 
@@ -61,11 +62,21 @@ share_covers(
     if (scope->origin != NULL) {
         return strcmp(origin, scope->origin) == 0;
     }
+    const struct span text = span_from_text(scope->pattern);
+    const struct span namespace = scope->cluster.namespace;
+    struct spelling_room room;
+    /* The bridge lists `add` for the servers' `app.add`. The pattern matches as its rule will (policy_spelling.h). */
+    bool has_two_spellings = scope->cluster.names == POLICY_NAMES_QUALIFIED &&
+                             scope->subject == POLICY_FUNCTIONS &&
+                             scope->direction == POLICY_EXPORT &&
+                             (!sharing->shares || policy_pattern_is_explicit(text, namespace));
     struct arena arena;
     arena_init(&arena, &sharing->mem);
-    bool matches =
-        pattern_compile(span_from_text(scope->pattern), &arena, &pattern) == PATTERN_OK &&
-        pattern_match(&pattern, span_from_text(name), NULL);
+    bool matches = pattern_compile(text, &arena, &pattern) == PATTERN_OK &&
+                   (pattern_match(&pattern, span_from_text(name), NULL) ||
+                       (has_two_spellings &&
+                           pattern_match(&pattern,
+                               spelling_qualified(namespace, span_from_text(name), &room), NULL)));
     arena_destroy(&arena);
     return matches;
 }
@@ -222,7 +233,10 @@ void
 share_items_read(struct sharing *sharing)
 {
     const struct peering *peer = sharing->peer;
-    struct policy_scope scope = { .since = log_sink_now().wall };
+    json_t *status = sharing->bridge == NULL ? NULL : ctl_get(sharing->bridge, "/v1/status", NULL);
+    sharing->cluster = ctl_local_policy_cluster(peer->config, status);
+    json_decref(status);
+    struct policy_scope scope = { .since = log_sink_now().wall, .cluster = sharing->cluster };
     sharing->items = arena_take(&sharing->arena,
         (size_t)peer->ctl->line.argc * POLICY_SUBJECT_COUNT * sizeof(*sharing->items));
     CHECK(sharing->items != NULL);

@@ -128,9 +128,10 @@ print_confinement(const json_t *confinement)
 static void
 print_nodes(const json_t *status)
 {
-    static const char *const heads[] = { "NODE", "CLUSTER", "STATE", "LAST STATUS", "LOST AT" };
-    static const uint8_t ranks[] = { 0, 3, 0, 1, 2 };
+    static const uint8_t ranks[] = { 0, 4, 0, 1, 3, 2 };
     bool is_terminal = ctl_screen_of(stdout).is_terminal;
+    const char *const heads[] = { "NODE", "CLUSTER", "STATE", "LAST STATUS",
+        is_terminal ? "MPREG" : "LOST AT", "MPREG" };
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads) - is_terminal);
     table.ranks = ranks;
@@ -138,16 +139,17 @@ print_nodes(const json_t *status)
     CTL_EACH (node, ctl_at(status, "cluster.nodes")) {
         const struct ctl_cell lost_at = time_in(node, "lost_at");
         bool shows_loss = is_terminal && lost_at.text[0] != '\0' && !ctl_is(node, "state", "up");
+        const char *dialect = ctl_text(node, "dialect");
         const struct ctl_cell state = ctl_cell("%s%s%s%s", ctl_text(node, "state"),
             ctl_flag(node, "silent") ? ", silent" : "", shows_loss ? ", since " : "",
             shows_loss ? lost_at.text : "");
         CTL_ROW(&table, ctl_text(node, "url"), ctl_text(node, "cluster_id"), state.text,
-            time_in(node, "status_at").text, lost_at.text);
+            time_in(node, "status_at").text, is_terminal ? dialect : lost_at.text, dialect);
     }
     CTL_EACH (node, ctl_at(status, "cluster.missing_seeds")) {
         char state[512];
         (void)snprintf(state, sizeof(state), "never reached: %s", ctl_text(node, "reason"));
-        CTL_ROW(&table, ctl_text(node, "url"), "", state, "", "");
+        CTL_ROW(&table, ctl_text(node, "url"), "", state, "", "", "");
     }
     ctl_table_show_below(&table);
 }

@@ -12,11 +12,11 @@
 #include "node/commands/commands_request.h"
 
 struct command_entry {
-    const char *name;
     struct command_result (*run)(const struct command_call *call);
     /* Instead of `run`, for a command that takes the common request: it gets the filter that the request means. */
     struct command_result (*query)(struct command_filter *filter);
-    const char *counts_as; /* the name under which a query is rate limited; NULL: it is not */
+    bool is_limited;
+    enum built_in counts_as; /* if so: the command whose rate limit the query uses */
 };
 
 /* One error text: some words, a key or a value, some words. */
@@ -79,20 +79,22 @@ run_echos(const struct command_call *call)
 {
     struct json_doc doc;
     if (json_scan(call->kwargs, NULL, 0, call->tape, &doc, NULL) != JSON_OK || doc.count > 1) {
-        return commands_failed("TypeError", "echos() takes no keyword arguments");
+        return (struct command_result){ .error_type = SPAN("TypeError"),
+            .error = ARENA_JOIN(call->arena, dialect_label(BUILT_IN_ECHOS),
+                SPAN("() takes no keyword arguments")) };
     }
     return (struct command_result){ .success = true, .value = call->args };
 }
 
 /* The topic of a watch: what is published there reaches subscribers of this node. */
 static struct command_result
-watch(struct command_filter *filter, const char *command, struct span topic, bool with_scope)
+watch(struct command_filter *filter, enum built_in command, struct span topic, bool with_scope)
 {
     const struct command_call *call = filter->call;
     const struct command_request *request = filter->request;
     if (filter->hidden) {
-        return commands_refused(403, SPAN("discovery_access_denied"),
-            ARENA_JOIN(call->arena, span_from_text(command), SPAN(" denied for namespace "),
+        return commands_refused(DIALECT_ERROR_ACCESS_DENIED, SPAN("discovery_access_denied"),
+            ARENA_JOIN(call->arena, dialect_label(command), SPAN(" denied for namespace "),
                 request->namespace_filter));
     }
     struct span parts[5] = { topic };
@@ -119,13 +121,13 @@ watch(struct command_filter *filter, const char *command, struct span topic, boo
 static struct command_result
 run_catalog_watch(struct command_filter *filter)
 {
-    return watch(filter, "catalog_watch", SPAN(WATCH_TOPIC), false);
+    return watch(filter, BUILT_IN_CATALOG_WATCH, SPAN(WATCH_TOPIC), false);
 }
 
 static struct command_result
 run_summary_watch(struct command_filter *filter)
 {
-    return watch(filter, "summary_watch", SPAN(SUMMARY_TOPIC), true);
+    return watch(filter, BUILT_IN_SUMMARY_WATCH, SPAN(SUMMARY_TOPIC), true);
 }
 
 /* {<before>,"generated_at":now,<behind>}: the shape of something that is not there. */
@@ -154,47 +156,57 @@ run_resolver_resync(const struct command_call *call)
         call, "\"enabled\":false,", ",\"resynced\":false,\"error\":\"resolver_mode_disabled\"");
 }
 
-/* By name: commands_find searches by halves. */
-static const struct command_entry commands[] = {
-    { "catalog_query", .query = commands_catalog_query, .counts_as = "catalog_query" },
-    { "catalog_watch", .query = run_catalog_watch, .counts_as = "catalog_watch" },
-    { "cluster_map", .run = commands_cluster_map },
-    { "cluster_map_v2", .query = commands_cluster_map_v2, .counts_as = "cluster_map_v2" },
-    { "discovery_access_audit", .run = commands_access_audit },
-    { "dns_describe", .run = commands_dns_list },
-    { "dns_list", .run = commands_dns_list },
-    { "dns_register", .run = commands_dns_register },
-    { "dns_unregister", .run = commands_dns_unregister },
-    { "echo", .run = run_echo },
-    { "echos", .run = run_echos },
-    { "list_peers", .query = commands_list_peers },
-    { "namespace_policy_apply", .run = commands_policy_apply },
-    { "namespace_policy_audit", .run = commands_policy_audit },
-    { "namespace_policy_export", .run = commands_policy_export },
-    { "namespace_policy_validate", .run = commands_policy_validate },
-    { "namespace_status", .query = commands_namespace_status, .counts_as = "namespace_status" },
-    { "resolver_cache_stats", .run = run_resolver_cache_stats },
-    { "resolver_resync", .run = run_resolver_resync },
-    { "rpc_describe", .query = commands_rpc_describe },
-    { "rpc_describe_local", .query = commands_rpc_describe_local,
-        .counts_as = "rpc_describe_local" },
-    { "rpc_list", .query = commands_rpc_list, .counts_as = "catalog_query" },
-    { "rpc_report", .query = commands_rpc_report, .counts_as = "catalog_query" },
-    { "summary_query", .query = commands_summary_query, .counts_as = "summary_query" },
-    { "summary_watch", .query = run_summary_watch, .counts_as = "summary_watch" },
+static const struct command_entry commands[BUILT_IN_COUNT] = {
+    [BUILT_IN_CATALOG_QUERY] = { .query = commands_catalog_query,
+        .is_limited = true,
+        .counts_as = BUILT_IN_CATALOG_QUERY },
+    [BUILT_IN_CATALOG_WATCH] = { .query = run_catalog_watch,
+        .is_limited = true,
+        .counts_as = BUILT_IN_CATALOG_WATCH },
+    [BUILT_IN_CLUSTER_MAP] = { .run = commands_cluster_map },
+    [BUILT_IN_CLUSTER_MAP_V2] = { .query = commands_cluster_map_v2,
+        .is_limited = true,
+        .counts_as = BUILT_IN_CLUSTER_MAP_V2 },
+    [BUILT_IN_ACCESS_AUDIT] = { .run = commands_access_audit },
+    [BUILT_IN_DNS_DESCRIBE] = { .run = commands_dns_list },
+    [BUILT_IN_DNS_LIST] = { .run = commands_dns_list },
+    [BUILT_IN_DNS_REGISTER] = { .run = commands_dns_register },
+    [BUILT_IN_DNS_UNREGISTER] = { .run = commands_dns_unregister },
+    [BUILT_IN_ECHO] = { .run = run_echo },
+    [BUILT_IN_ECHOS] = { .run = run_echos },
+    [BUILT_IN_LIST_PEERS] = { .query = commands_list_peers },
+    [BUILT_IN_POLICY_APPLY] = { .run = commands_policy_apply },
+    [BUILT_IN_POLICY_AUDIT] = { .run = commands_policy_audit },
+    [BUILT_IN_POLICY_EXPORT] = { .run = commands_policy_export },
+    [BUILT_IN_POLICY_VALIDATE] = { .run = commands_policy_validate },
+    [BUILT_IN_NAMESPACE_STATUS] = { .query = commands_namespace_status,
+        .is_limited = true,
+        .counts_as = BUILT_IN_NAMESPACE_STATUS },
+    [BUILT_IN_RESOLVER_STATS] = { .run = run_resolver_cache_stats },
+    [BUILT_IN_RESOLVER_RESYNC] = { .run = run_resolver_resync },
+    [BUILT_IN_RPC_DESCRIBE] = { .query = commands_rpc_describe },
+    [BUILT_IN_RPC_DESCRIBE_LOCAL] = { .query = commands_rpc_describe_local,
+        .is_limited = true,
+        .counts_as = BUILT_IN_RPC_DESCRIBE_LOCAL },
+    [BUILT_IN_RPC_LIST] = { .query = commands_rpc_list,
+        .is_limited = true,
+        .counts_as = BUILT_IN_CATALOG_QUERY },
+    [BUILT_IN_RPC_REPORT] = { .query = commands_rpc_report,
+        .is_limited = true,
+        .counts_as = BUILT_IN_CATALOG_QUERY },
+    [BUILT_IN_SUMMARY_QUERY] = { .query = commands_summary_query,
+        .is_limited = true,
+        .counts_as = BUILT_IN_SUMMARY_QUERY },
+    [BUILT_IN_SUMMARY_WATCH] = { .query = run_summary_watch,
+        .is_limited = true,
+        .counts_as = BUILT_IN_SUMMARY_WATCH },
 };
-
-static int
-compare_name(const void *entry, const void *name)
-{
-    return span_compare(
-        span_from_text(((const struct command_entry *)entry)->name), *(const struct span *)name);
-}
 
 const struct command_entry *
 commands_find(struct span name)
 {
-    return order_find(commands, COUNT_OF(commands), sizeof(*commands), &name, compare_name);
+    const enum built_in command = dialect_find_command(name);
+    return command == BUILT_IN_NONE ? NULL : &commands[command];
 }
 
 const struct command_entry *
@@ -206,7 +218,7 @@ commands_next(size_t *cursor)
 struct function_identity
 commands_identity(const struct command_entry *entry)
 {
-    struct span name = span_from_text(entry->name);
+    struct span name = dialect_command(DIALECT_0_1, (enum built_in)(entry - commands));
     return (struct function_identity){
         .name = name,
         .function_id = name,
@@ -216,14 +228,11 @@ commands_identity(const struct command_entry *entry)
 }
 
 bool
-commands_fits(const struct command_entry *entry, const struct rpc_command *command,
-    const struct version_constraint *constraint)
+commands_fits(const struct command_entry *entry, const struct catalog_query *query)
 {
-    struct function_identity identity = commands_identity(entry);
-    return command->resources.count == 0 &&
-           (command->function_id.size == 0 ||
-               span_equal(command->function_id, identity.function_id)) &&
-           version_satisfies(identity.version, constraint);
+    return query->resources.count == 0 &&
+           (query->function_id.size == 0 || commands_find(query->function_id) == entry) &&
+           version_satisfies(commands_identity(entry).version, &query->constraint);
 }
 
 bool
@@ -243,7 +252,7 @@ commands_run(const struct command_entry *entry, const struct command_call *call)
     struct command_result failure;
     if (!commands_read_request(call, &request, &failure) ||
         !commands_make_filter(call, &request, &filter, &failure) ||
-        (entry->counts_as != NULL && !commands_may_ask(&filter, entry->counts_as, &failure))) {
+        (entry->is_limited && !commands_may_ask(&filter, entry->counts_as, &failure))) {
         return failure;
     }
     return entry->query(&filter);

@@ -52,24 +52,23 @@ struct command_result {
     struct span value;      /* success: JSON, in the arena or part of the arguments */
     struct span error_type; /* otherwise, such as ValueError */
     struct span error;
-    uint32_t
-        code; /* not 0: the error's own, with error_type as its message and `error` as its details */
+    /* Any but DIALECT_ERROR_FAILED has error_type as its message, and `error` as its details. */
+    enum dialect_error refusal;
 };
 
 struct command_entry;
 
-/* The command of this name, or NULL. */
+/* The command of this name in any dialect, or NULL. */
 const struct command_entry *commands_find(struct span name);
 
 /* All of them: *cursor starts as 0; NULL at the end. */
 const struct command_entry *commands_next(size_t *cursor);
 
-/* Name and id are the same text, the version is COMMANDS_VERSION_TEXT. */
+/* As a cluster of 0.1 lists it: name and id are the same text, the version is COMMANDS_VERSION_TEXT. */
 struct function_identity commands_identity(const struct command_entry *entry);
 
 /* Whether what a caller demands besides the name holds for our command. */
-bool commands_fits(const struct command_entry *entry, const struct rpc_command *command,
-    const struct version_constraint *constraint);
+bool commands_fits(const struct command_entry *entry, const struct catalog_query *query);
 
 /* Whether it looks at command_call.fetch. */
 bool commands_fetches(const struct command_entry *entry);

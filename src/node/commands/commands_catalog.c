@@ -15,7 +15,7 @@ query_functions_or_nodes(struct command_filter *filter)
     const struct command_call *call = filter->call;
     const struct command_request *request = filter->request;
     struct span type = request->entry_type;
-    bool of_functions = span_is(type, "function") || span_is(type, "functions");
+    bool of_functions = type.size == 0 || span_is(type, "function") || span_is(type, "functions");
     if (!of_functions && !span_is(type, "node") && !span_is(type, "nodes")) {
         return commands_failed_with(call, "ValueError", "Unsupported catalog entry_type: ", type);
     }
@@ -223,7 +223,7 @@ commands_dns_list(const struct command_call *call)
     if (!commands_read_request(call, &request, &failure) ||
         !commands_read(call, read_service, &request, &failure) ||
         !commands_make_filter(call, &request, &filter, &failure) ||
-        !commands_may_ask(&filter, "catalog_query", &failure)) {
+        !commands_may_ask(&filter, BUILT_IN_CATALOG_QUERY, &failure)) {
         return failure;
     }
     return list_items(&filter, ITEM_SERVICE, NULL);
@@ -334,7 +334,7 @@ commands_rpc_describe(struct command_filter *filter)
     const struct command_call *call = filter->call;
     struct span mode = filter->request->mode;
     struct command_result failure;
-    if (!has_fetched(call) && !commands_may_ask(filter, "rpc_describe", &failure)) {
+    if (!has_fetched(call) && !commands_may_ask(filter, BUILT_IN_RPC_DESCRIBE, &failure)) {
         return failure;
     }
     if (span_is(mode, "local") || span_is(mode, "node")) {
@@ -343,7 +343,8 @@ commands_rpc_describe(struct command_filter *filter)
     bool known = mode.size == 0 || span_is(mode, "auto") || span_is(mode, "catalog") ||
                  span_is(mode, "scatter");
     if (!known) {
-        return commands_failed_with(call, "ValueError", "Unsupported rpc_describe mode: ", mode);
+        return commands_failed_with(call, "ValueError", "Unsupported ",
+            ARENA_JOIN(call->arena, dialect_label(BUILT_IN_RPC_DESCRIBE), SPAN(" mode: "), mode));
     }
     bool fetches = call->fetch != NULL && !has_fetched(call) && !span_is(mode, "catalog") &&
                    detail_of(filter->request) == DETAIL_FULL;

@@ -204,9 +204,9 @@ commands_shows(const struct command_filter *filter, struct span name)
 }
 
 struct command_result
-commands_refused(uint32_t code, struct span message, struct span details)
+commands_refused(enum dialect_error refusal, struct span message, struct span details)
 {
-    return (struct command_result){ .error_type = message, .error = details, .code = code };
+    return (struct command_result){ .error_type = message, .error = details, .refusal = refusal };
 }
 
 static struct command_result
@@ -214,7 +214,7 @@ asks_too_often(const struct command_filter *filter, const char *command)
 {
     const struct namespace_viewer *viewer = &filter->viewer;
     bool is_tenant = viewer->tenant_id.size > 0;
-    return commands_refused(429, SPAN("discovery_rate_limited"),
+    return commands_refused(DIALECT_ERROR_RATE_LIMITED, SPAN("discovery_rate_limited"),
         ARENA_JOIN(filter->call->arena, SPAN("Rate limit exceeded for "), span_from_text(command),
             is_tenant ? SPAN(" (viewer=tenant:") : SPAN(" (viewer=cluster:"),
             is_tenant ? viewer->tenant_id : viewer->cluster_id, SPAN(", namespace="),
@@ -222,8 +222,9 @@ asks_too_often(const struct command_filter *filter, const char *command)
 }
 
 bool
-commands_may_ask(struct command_filter *filter, const char *command, struct command_result *failure)
+commands_may_ask(struct command_filter *filter, enum built_in asked, struct command_result *failure)
 {
+    const char *command = dialect_label_text(asked);
     const struct command_call *call = filter->call;
     struct span name = filter->request->namespace_filter;
     if (!namespaces_ask(call->namespaces, command, name, &filter->viewer, call->now)) {

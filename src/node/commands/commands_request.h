@@ -96,7 +96,7 @@ MUST_CHECK bool commands_make_filter(const struct command_call *call,
  * nothing in them, and that is noted. false: it asks too often, as *failure says.
  */
 MUST_CHECK bool commands_may_ask(
-    struct command_filter *filter, const char *command, struct command_result *failure);
+    struct command_filter *filter, enum built_in command, struct command_result *failure);
 
 /* Whether what is called so may be seen. */
 bool commands_shows(const struct command_filter *filter, struct span name);
@@ -158,8 +158,9 @@ struct command_result commands_no_memory(void);
 struct command_result commands_failed_with(
     const struct command_call *call, const char *error_type, const char *text, struct span what);
 
-/* A failure with an error code of its own, which the client gets instead of 1003. */
-struct command_result commands_refused(uint32_t code, struct span message, struct span details);
+/* A failure with an error code of its own, which the client gets instead of the general one. */
+struct command_result commands_refused(
+    enum dialect_error refusal, struct span message, struct span details);
 
 /* The commands that have files of their own. */
 struct command_result commands_catalog_query(struct command_filter *filter);

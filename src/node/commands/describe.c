@@ -104,7 +104,8 @@ ask_node(struct node *node, struct fetch *fetch, const void *const *entries, siz
     list_push(&fetch->questions, &question->link);
     const struct member_call call = {
         .ticket = question->work.ticket.number,
-        .function = SPAN("rpc_describe_local"),
+        .function = dialect_command(
+            member_dialect_of(node->member, to.node_id), BUILT_IN_RPC_DESCRIBE_LOCAL),
         .target_node = to.node_id,
         .target_cluster = to.cluster_id,
         .args = SPAN("[]"),
@@ -199,7 +200,7 @@ describe_answered(
             member_catalog(node->member), question->to.node_id, *body, &scratch);
         break;
     case MEMBER_FAILED:
-        question->error = "rpc_describe_local failed";
+        question->error = "the node did not describe its functions";
         break;
     case MEMBER_TIMED_OUT:
         question->error = "timeout";

@@ -17,12 +17,13 @@ quote(struct node *node, struct span text)
 }
 
 void
-reply_error(
-    struct node *node, struct conn_id conn, struct span u, const struct reply_failure *failure)
+reply_error(struct node *node, struct conn_id conn, const struct answer_to *to,
+    const struct reply_failure *failure)
 {
     struct span details = failure->details.size == 0 ? SPAN_NONE : quote(node, failure->details);
+    const uint16_t code = dialect_code(to->dialect, failure->error);
     buf_reset(&node->out);
-    answer_encode_error(&node->out, failure->code, failure->message, details, u);
+    answer_encode_error(&node->out, code, failure->message, details, to);
     struct span text = node_composed(node);
     if (text.data == NULL) {
         node->actions.lost++;
@@ -30,13 +31,13 @@ reply_error(
         actions_send(&node->actions, conn, text);
     }
     node->stats.requests_failed++;
-    LOG_DEBUG(node->log, "request.failed", LOG_SPAN("request", u),
-        LOG_U64("code", (uint64_t)failure->code), LOG_SPAN("details", failure->details));
+    LOG_DEBUG(node->log, "request.failed", LOG_SPAN("request", to->u), LOG_U64("code", code),
+        LOG_SPAN("details", failure->details));
 }
 
 bool
-reply_results(struct node *node, struct conn_id conn, struct span u, const struct reply_item *items,
-    uint32_t item_count, const struct reply_extras *extras)
+reply_results(struct node *node, struct conn_id conn, const struct answer_to *to,
+    const struct reply_item *items, uint32_t item_count, const struct reply_extras *extras)
 {
     uint32_t part_count = 2 * item_count + 1;
     struct span *parts = arena_take_raw(&node->arena, part_count * sizeof(*parts));
@@ -53,8 +54,8 @@ reply_results(struct node *node, struct conn_id conn, struct span u, const struc
         /* The value will stand here. */
         writer.comma = true;
     }
-    json_write_part(&writer, SPAN("},\"error\":null,\"u\":"), false);
-    json_write_string(&writer, u);
+    json_write_part(&writer, SPAN("},\"error\":null"), true);
+    answer_write_request(&writer, to);
     json_write_part(&writer, SPAN(",\"intermediate_results\":"), false);
     json_write_raw(&writer,
         extras->intermediate_results.size == 0 ? SPAN("[]") : extras->intermediate_results);
@@ -112,7 +113,7 @@ static void
 write_level(struct json_writer *writer, const struct request *request, uint32_t level)
 {
     json_begin_object(writer);
-    json_put_string(writer, "request_id", request->u);
+    json_put_string(writer, "request_id", request->to.u);
     json_put_u64(writer, "level_index", level);
     json_write_key(writer, "level_results");
     write_results(writer, request, level, level);
@@ -132,7 +133,7 @@ write_summary(struct json_writer *writer, const struct request *request, struct 
     uint32_t slowest = 0;
     CHECK(request->level_count > 0);
     json_begin_object(writer);
-    json_put_string(writer, "request_id", request->u);
+    json_put_string(writer, "request_id", request->to.u);
     write_key_ms(writer, "total_execution_time_ms", instant_between(request->started_at, now));
     json_put_u64(writer, "total_levels", request->level_count);
     json_put_array(writer, "level_execution_times");

@@ -9,16 +9,8 @@
 
 #include "node/node_state.h"
 
-enum reply_code {
-    REPLY_ACCESS_DENIED = 403, /* these two: of discovery */
-    REPLY_RATE_LIMITED = 429,
-    REPLY_NOT_FOUND = 1001,
-    REPLY_FAILED = 1003,
-    REPLY_TIMED_OUT = 1004, /* and, as in the reference, an unknown role */
-};
-
 struct reply_failure {
-    enum reply_code code;
+    enum dialect_error error;
     struct span message;
     struct span details; /* text, or empty for null */
 };
@@ -27,7 +19,7 @@ struct reply_failure {
 static inline struct reply_failure
 reply_failed(struct span details)
 {
-    return (struct reply_failure){ REPLY_FAILED, SPAN("RPC execution failed"), details };
+    return (struct reply_failure){ DIALECT_ERROR_FAILED, SPAN("RPC execution failed"), details };
 }
 
 /* One member of `r`. */
@@ -48,11 +40,11 @@ struct request;
 MUST_CHECK bool reply_make_extras(
     struct node *node, const struct request *request, struct reply_extras *extras);
 
-void reply_error(
-    struct node *node, struct conn_id conn, struct span u, const struct reply_failure *failure);
+void reply_error(struct node *node, struct conn_id conn, const struct answer_to *to,
+    const struct reply_failure *failure);
 
 /* false: the whole is above what a client takes, or memory ran out; nothing was sent. */
-MUST_CHECK bool reply_results(struct node *node, struct conn_id conn, struct span u,
+MUST_CHECK bool reply_results(struct node *node, struct conn_id conn, const struct answer_to *to,
     const struct reply_item *items, uint32_t item_count, const struct reply_extras *extras);
 
 #endif

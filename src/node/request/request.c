@@ -19,7 +19,7 @@ time_out(struct node *node, struct request *request)
     json_write_seconds(&writer, (int64_t)instant_between(request->started_at, request->expires_at));
     buf_add_text(&text, " seconds");
     struct reply_failure failure = {
-        .code = REPLY_TIMED_OUT,
+        .error = DIALECT_ERROR_TIMED_OUT,
         .message = buf_span(&text),
         .details = SPAN("The RPC workflow took too long to complete"),
     };
@@ -43,7 +43,7 @@ answer(struct node *node, struct request *request)
         }
     }
     bool sent = items != NULL && reply_make_extras(node, request, &extras) &&
-                reply_results(node, request->conn, request->u, items, count, &extras);
+                reply_results(node, request->conn, &request->to, items, count, &extras);
     if (sent) {
         node->stats.requests_failed += request->has_remote_error;
         request_end(node, request);
@@ -99,10 +99,17 @@ advance(struct node *node, struct request *request)
 /* Asking. */
 
 static void
+refuse_with(struct node *node, struct conn_id conn, const struct rpc_request *asked,
+    struct reply_failure failure)
+{
+    const struct answer_to to = rpc_answer_to(asked);
+    reply_error(node, conn, &to, &failure);
+}
+
+static void
 refuse(struct node *node, struct conn_id conn, const struct rpc_request *asked, struct span details)
 {
-    struct reply_failure failure = reply_failed(details);
-    reply_error(node, conn, asked->u, &failure);
+    refuse_with(node, conn, asked, reply_failed(details));
 }
 
 /* "CycleError: ('nodes are in a cycle', ['a', 'b', 'a'])", the last line of the reference's. */
@@ -159,10 +166,10 @@ answer_at_once(struct node *node, struct conn_id conn, const struct rpc_request 
     node->stats.calls_local++;
     struct reply_item item = { .name = command->name, .result = result.value };
     struct reply_extras extras = { .intermediate_results = SPAN_NONE };
+    const struct answer_to to = rpc_answer_to(asked);
     if (!result.success) {
-        const struct reply_failure failure = request_explain(node, &result);
-        reply_error(node, conn, asked->u, &failure);
-    } else if (!reply_results(node, conn, asked->u, &item, 1, &extras)) {
+        refuse_with(node, conn, asked, request_explain(node, &result));
+    } else if (!reply_results(node, conn, &to, &item, 1, &extras)) {
         refuse(node, conn, asked, SPAN("the result is larger than an answer may be"));
     }
     return true;
@@ -205,11 +212,11 @@ request_ask(void *owner, struct conn_id conn, const struct rpc_request *asked)
     node->stats.requests++;
     if (node->life != NODE_SERVING && instant_reached(node->serve_until, node->now.mono)) {
         struct reply_failure failure = {
-            .code = REPLY_FAILED,
+            .error = DIALECT_ERROR_UNAVAILABLE,
             .message = SPAN("this node is shutting down"),
             .details = SPAN("ask another node of the cluster"),
         };
-        reply_error(node, conn, asked->u, &failure);
+        refuse_with(node, conn, asked, failure);
         return;
     }
     enum plan_result result = plan_make(asked->commands, asked->command_count, &scratch, &plan);
@@ -222,11 +229,11 @@ request_ask(void *owner, struct conn_id conn, const struct rpc_request *asked)
     }
     if (too_many(node, conn)) {
         struct reply_failure failure = {
-            .code = REPLY_FAILED,
+            .error = DIALECT_ERROR_UNAVAILABLE,
             .message = SPAN("too many open requests"),
             .details = SPAN("wait for answers before asking more, or ask another node"),
         };
-        reply_error(node, conn, asked->u, &failure);
+        refuse_with(node, conn, asked, failure);
         return;
     }
     struct request *request = request_create(node, conn, asked, &plan);
@@ -307,7 +314,7 @@ may_have_hidden_import(struct node *node, const struct command *command, struct 
     return route_is_foreign(node, &command->asked) &&
            ((first.size > 0 && !span_equal(first, command->node_id)) ||
                has_other_bridge(node, command)) &&
-           (fabric_error_code(error, &node->tape) == REPLY_NOT_FOUND ||
+           (fabric_error_code(error, &node->tape) == FABRIC_CODE_NOT_FOUND ||
                bridge_has_no_way(node, error));
 }
 
@@ -315,7 +322,7 @@ may_have_hidden_import(struct node *node, const struct command *command, struct 
 static bool
 asks_next_bridge(struct node *node, struct command *command, struct span *error, bool not_run)
 {
-    bool not_found = fabric_error_code(*error, &node->tape) == REPLY_NOT_FOUND;
+    bool not_found = fabric_error_code(*error, &node->tape) == FABRIC_CODE_NOT_FOUND;
     if ((not_run || not_found) && has_other_bridge(node, command)) {
         command->met_outage =
             command->met_outage || (!not_found && bridge_has_no_way(node, *error));

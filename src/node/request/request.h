@@ -86,9 +86,7 @@ struct request {
     struct client *client; /* NULL until it is known to stay open */
     struct conn_id conn;
     struct heap_node deadline;
-    struct span u;
-    struct span traceparent; /* or empty */
-    struct span tracestate;
+    struct answer_to to;
     bool return_intermediate_results;
     bool include_execution_summary;
     bool level_begun;

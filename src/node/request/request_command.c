@@ -86,8 +86,8 @@ execute_admitted(struct node *node, struct command *command, const struct node_f
 {
     const struct work_call call = {
         .arguments = { ready->args, ready->kwargs },
-        .traceparent = command->request->traceparent,
-        .tracestate = command->request->tracestate,
+        .traceparent = command->request->to.traceparent,
+        .tracestate = command->request->to.tracestate,
         .deadline = command->request->expires_at,
     };
     struct span fault;
@@ -157,10 +157,13 @@ send_call(struct node *node, struct command *command, const struct function_key 
         work_end(node, &command->work);
         return MEMBER_CALL_TOO_MANY;
     }
+    /* The provider's entry has the spelling that it knows. A bridge that is asked without one takes both. */
+    bool is_listed = to->identity.name.size > 0;
     struct member_call call = {
         .ticket = command->work.ticket.number,
-        .function = ready->function,
-        .function_id = ready->function_id,
+        .function = is_listed ? to->identity.name : ready->function,
+        .function_id = is_listed && ready->function_id.size > 0 ? to->identity.function_id
+                                                                : ready->function_id,
         .version_constraint = ready->version_constraint,
         .resources = ready->resources,
         .target_node = to->node_id,
@@ -168,8 +171,8 @@ send_call(struct node *node, struct command *command, const struct function_key 
         .args = ready->args,
         .kwargs = ready->kwargs,
         .deadline = command->request->expires_at,
-        .traceparent = command->request->traceparent,
-        .tracestate = command->request->tracestate,
+        .traceparent = command->request->to.traceparent,
+        .tracestate = command->request->to.tracestate,
         .target_federation =
             span_equal(ready->target_cluster, to->cluster_id) ? SPAN_NONE : ready->target_cluster,
         .again = again,
@@ -290,8 +293,12 @@ call_node(struct node *node, struct command *command, const struct catalog_entry
     }
     note_sent(node, command, &to.key);
     command->repeatable = make_repeatable(node, command, &to);
-    const struct list *providers = catalog_named(member_catalog(node->member), ready->function);
-    command->reroutable = (providers->next != providers->prev || route_is_foreign(node, ready)) &&
+    const struct catalog *catalog = member_catalog(node->member);
+    const struct span name = to.key.identity.name;
+    const struct list *providers = catalog_named(catalog, name);
+    bool has_others = providers->next != providers->prev ||
+                      catalog_named_otherwise(catalog, catalog_namespace(catalog), name) != NULL;
+    command->reroutable = (has_others || route_is_foreign(node, ready)) &&
                           command->reroute_count < REROUTES_MAX &&
                           request_keep_arguments(node, command);
 }
@@ -334,14 +341,14 @@ make_ready(struct node *node, const struct command *command, struct rpc_command 
 }
 
 static void
-refuse_not_found(struct node *node, struct request *request, struct span function)
+refuse_not_found(struct node *node, const struct command *command)
 {
     struct reply_failure failure = {
-        .code = REPLY_NOT_FOUND,
+        .error = route_explain_none(node, &command->asked),
         .message = SPAN("Command not found"),
-        .details = ARENA_JOIN(&node->arena, SPAN("Command not found: "), function),
+        .details = ARENA_JOIN(&node->arena, SPAN("Command not found: "), command->asked.function),
     };
-    request_fail(node, request, &failure);
+    request_fail(node, command->request, &failure);
 }
 
 /* No bridge is left to ask. When one that is expected has come, all are asked again. */
@@ -355,7 +362,7 @@ await_bridge(struct node *node, struct command *command)
     } else if (command->held_until.ns > 0) {
         fail_unsent(node, command, command->node_id, MEMBER_CALL_NOT_CONNECTED);
     } else {
-        refuse_not_found(node, command->request, command->asked.function);
+        refuse_not_found(node, command);
     }
 }
 
@@ -476,7 +483,7 @@ request_start_command(struct node *node, struct command *command)
             /* It was there when the client asked: a node that was lost and does not answer takes its functions along. */
             fail_unsent(node, command, command->node_id, MEMBER_CALL_NOT_CONNECTED);
         } else {
-            refuse_not_found(node, command->request, command->asked.function);
+            refuse_not_found(node, command);
         }
         break;
     case ROUTE_BAD_VERSION:

@@ -49,7 +49,7 @@ request_end(struct node *node, struct request *request)
 void
 request_fail(struct node *node, struct request *request, const struct reply_failure *failure)
 {
-    reply_error(node, request->conn, request->u, failure);
+    reply_error(node, request->conn, &request->to, failure);
     request_end(node, request);
 }
 
@@ -69,9 +69,8 @@ request_describe_error(struct node *node, struct span type, struct span text)
 struct reply_failure
 request_explain(struct node *node, const struct command_result *result)
 {
-    if (result->code != 0) {
-        return (struct reply_failure){ (enum reply_code)result->code, result->error_type,
-            result->error };
+    if (result->refusal != DIALECT_ERROR_FAILED) {
+        return (struct reply_failure){ result->refusal, result->error_type, result->error };
     }
     return reply_failed(request_describe_error(node, result->error_type, result->error));
 }

@@ -104,9 +104,10 @@ request_create(struct node *node, struct conn_id conn, const struct rpc_request 
     request->values = pack_room(&packer, plan->kept_count * sizeof(*request->values));
     request->levels = pack_room(&packer, plan->level_count * sizeof(*request->levels));
     pack_commands(&packer, request, asked, plan);
-    request->u = pack_text(&packer, asked->u);
-    request->traceparent = pack_text(&packer, asked->traceparent);
-    request->tracestate = pack_text(&packer, asked->tracestate);
+    request->to.u = pack_text(&packer, asked->u);
+    request->to.dialect = asked->dialect;
+    request->to.traceparent = pack_text(&packer, asked->traceparent);
+    request->to.tracestate = pack_text(&packer, asked->tracestate);
     pack_done(&packer);
     CHECK(request->count == plan->kept_count);
     list_init(&request->of_client);

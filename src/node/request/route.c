@@ -19,11 +19,10 @@ service_fits(const struct service *service, const struct catalog_query *query)
 {
     const struct node_function *function = service->function;
     if (function == NULL) {
-        return span_equal(commands_identity(service->command).name, query->function);
+        return commands_find(query->function) == service->command;
     }
     return span_equal(function->identity.name, query->function) &&
-           (query->function_id.size == 0 ||
-               span_equal(function->identity.function_id, query->function_id)) &&
+           catalog_id_fits(query, &function->identity) &&
            version_satisfies(function->identity.version, &query->constraint) &&
            text_list_includes(&function->resources, &query->resources) &&
            (!query->exact || text_list_includes(&query->resources, &function->resources));
@@ -50,14 +49,18 @@ better_service(
     return order > 0 || (order == 0 && a->resources.count < b->resources.count) ? service : best;
 }
 
-const struct service *
-route_find_retired(const struct node *node, const struct catalog_query *query)
+static void
+rename_query(struct catalog_query *query, struct span name)
+{
+    query->function_id =
+        span_equal(query->function_id, query->function) ? name : query->function_id;
+    query->function = name;
+}
+
+static const struct service *
+find_service(const struct node *node, const struct catalog_query *query)
 {
     const struct service *best = NULL;
-    if (query->target_cluster.size > 0 &&
-        !span_equal(query->target_cluster, query->local_cluster)) {
-        return NULL;
-    }
     for (uint32_t i = 0; i < node->service_count; i++) {
         best = better_service(best, node->services[i], query);
     }
@@ -65,6 +68,23 @@ route_find_retired(const struct node *node, const struct catalog_query *query)
         best = better_service(best, told, query);
     }
     return best;
+}
+
+const struct service *
+route_find_retired(const struct node *node, const struct catalog_query *query)
+{
+    if (query->target_cluster.size > 0 &&
+        !span_equal(query->target_cluster, query->local_cluster)) {
+        return NULL;
+    }
+    const struct service *found = find_service(node, query);
+    struct spelling_room room;
+    struct catalog_query respelled = *query;
+    rename_query(&respelled,
+        spelling_other(member_config_of(node->member)->namespace, query->function, &room));
+    return found != NULL || dialect_is_built_in(respelled.function)
+               ? found
+               : find_service(node, &respelled);
 }
 
 static bool
@@ -118,7 +138,7 @@ choose(const struct node *node, const struct catalog_query *query)
 }
 
 static struct route
-find_in_catalog(const struct node *node, const struct catalog_query *query)
+find_as_spelled(const struct node *node, const struct catalog_query *query)
 {
     struct route route = choose(node, query);
     if (route.kind == ROUTE_NONE && query->target_cluster.size > 0) {
@@ -145,6 +165,42 @@ find_in_catalog(const struct node *node, const struct catalog_query *query)
     const struct service *service = member_find_offer(node->member, query);
     CHECK(service != NULL);
     return route_of_service(service);
+}
+
+/*
+ * The name under which the catalog has a function that it lacks under `name`; or empty. Clients of
+ * both versions use a node, whichever spelling its cluster has.
+ */
+static struct span
+find_other_spelling(const struct node *node, struct span name)
+{
+    const struct catalog *catalog = member_catalog(node->member);
+    const enum built_in command = dialect_find_command(name);
+    if (command != BUILT_IN_NONE) {
+        return dialect_command(dialect_is_reserved(name) ? DIALECT_0_1 : DIALECT_0_3, command);
+    }
+    const struct list *entries =
+        catalog_named(catalog, name) != NULL
+            ? NULL
+            : catalog_named_otherwise(catalog, member_config_of(node->member)->namespace, name);
+    return entries == NULL
+               ? SPAN_NONE
+               : identity_name(
+                     CONTAINER_OF(entries->next, struct catalog_entry, in_name)->identity);
+}
+
+static struct route
+find_in_catalog(const struct node *node, const struct catalog_query *query)
+{
+    const struct route route = find_as_spelled(node, query);
+    const struct span other =
+        route.kind == ROUTE_NONE ? find_other_spelling(node, query->function) : SPAN_NONE;
+    if (other.size == 0) {
+        return route;
+    }
+    struct catalog_query respelled = *query;
+    rename_query(&respelled, other);
+    return find_as_spelled(node, &respelled);
 }
 
 /* false: the version constraint is none. */
@@ -179,10 +235,22 @@ route_find(const struct node *node, const struct rpc_command *command, struct sp
     }
     const struct command_entry *built_in = commands_find(command->function);
     if (built_in != NULL && !route_is_foreign(node, command)) {
-        bool fits = commands_fits(built_in, command, &query.constraint);
+        bool fits = commands_fits(built_in, &query);
         return (struct route){ .kind = fits ? ROUTE_COMMAND : ROUTE_NONE, .command = built_in };
     }
     return find_in_catalog(node, &query);
+}
+
+enum dialect_error
+route_explain_none(const struct node *node, const struct rpc_command *command)
+{
+    if (route_is_foreign(node, command)) {
+        return DIALECT_ERROR_NO_CLUSTER;
+    }
+    struct rpc_command any_version = *command;
+    any_version.version_constraint = SPAN_NONE;
+    return route_find(node, &any_version, SPAN_NONE).kind == ROUTE_NONE ? DIALECT_ERROR_NOT_FOUND
+                                                                        : DIALECT_ERROR_NO_VERSION;
 }
 
 struct route

@@ -51,4 +51,7 @@ struct route route_find_again(
 const struct service *route_find_retired(
     const struct node *node, const struct catalog_query *query);
 
+/* The error for a command whose route is ROUTE_NONE. */
+enum dialect_error route_explain_none(const struct node *node, const struct rpc_command *command);
+
 #endif

@@ -424,6 +424,7 @@ policy_find_late_rejects(const struct policy_late_search *search)
                 .steps = { { .policy = &checker->plain, .direction = search->direction } },
                 .step_count = 1 } };
         checker->plain.subject = POLICY_FUNCTIONS;
+        checker->plain.passes_reserved = search->subject != POLICY_FUNCTIONS;
         arena_init(&checker->prover.arena, search->mem);
         arena_init(&checker->prover.scratch, search->mem);
         unchecked = check_rules(checker);

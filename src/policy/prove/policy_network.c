@@ -292,6 +292,7 @@ add_steps(struct crossing *crossing, const struct policy_chain *chain)
         if (section != NULL) {
             plain[i] = *section;
             plain[i].subject = POLICY_FUNCTIONS;
+            plain[i].passes_reserved = section->subject != POLICY_FUNCTIONS;
         }
         crossing->prover.steps[crossing->step_count] = (struct prove_step){
             .policy = &plain[i],

@@ -17,6 +17,7 @@ struct proving {
     enum policy_claim claim;
     struct policy *question; /* the query's conditions, as the only rule of a policy */
     const struct policy_rule *asked;
+    const struct prove_bounds *bounds;
     struct policy_patterns except;
     struct policy_patterns as_functions;
     struct policy_patterns as_except;
@@ -135,6 +136,25 @@ breaks(void *host, const struct prove_case *proven, const struct prove_trail *tr
 
 /* ---- Where to search ---- */
 
+static enum prove_fit
+apply_bounds(struct proving *proving, struct prove_case *proven)
+{
+    struct prover *prover = &proving->prover;
+    const struct prove_bounds *bounds = proving->bounds;
+    const struct prove_demand length = { .kind = PROVE_COUNT,
+        .part = PROVE_PATH,
+        .count_min = bounds->path_min,
+        .count_max = bounds->path_max };
+    if (bounds->path_min > 0 && !prove_demand(prover, proven, &length)) {
+        return PROVE_DOUBTFUL;
+    }
+    if (bounds->also == NULL) {
+        return PROVE_MET;
+    }
+    const enum prove_fit fit = prove_match(prover, proven, 0, bounds->also, (uint32_t[]){ 0, 0 });
+    return fit == PROVE_MET ? prove_fulfil(prover, proven, 0, bounds->also) : fit;
+}
+
 /* The question by one of its patterns on names and one on ids. Not solved. */
 static enum prove_fit
 begin(struct proving *proving, const uint32_t places[2], struct prove_case *proven)
@@ -158,6 +178,7 @@ begin(struct proving *proving, const uint32_t places[2], struct prove_case *prov
             (is_own_only && !prove_demand(prover, proven, &own_only)))) {
         fit = PROVE_DOUBTFUL;
     }
+    fit = fit == PROVE_MET ? apply_bounds(proving, proven) : fit;
     return fit == PROVE_MET ? prove_fulfil(prover, proven, 0, proving->asked) : fit;
 }
 
@@ -427,8 +448,9 @@ search_all(struct proving *proving)
 
 /* A NULL policy stands for one that accepts all that the question asks about. */
 static void
-prove_query(const struct policy *policy, const struct policy_assert *assert,
-    const struct policy_border *border, struct arena *arena, struct policy_proof *proof)
+prove_within(const struct policy *policy, const struct policy_assert *assert,
+    const struct policy_border *border, const struct prove_bounds *bounds, struct arena *arena,
+    struct policy_proof *proof)
 {
     struct proving proving = {
         .prover = { .subject = assert->subject,
@@ -436,6 +458,7 @@ prove_query(const struct policy *policy, const struct policy_assert *assert,
             .steps = { { .direction = assert->direction } },
             .step_count = 1 },
         .claim = assert->claim,
+        .bounds = bounds,
         .out = arena,
         .proof = proof,
     };
@@ -460,6 +483,13 @@ prove_query(const struct policy *policy, const struct policy_assert *assert,
             .doubt = prover->doubt,
         };
     }
+}
+
+static void
+prove_query(const struct policy *policy, const struct policy_assert *assert,
+    const struct policy_border *border, struct arena *arena, struct policy_proof *proof)
+{
+    prove_within(policy, assert, border, &(struct prove_bounds){}, arena, proof);
 }
 
 /* Append `more` to a list. false: no memory. */
@@ -503,6 +533,7 @@ prove_section(const struct policy *section, const struct policy_assert *assert,
     struct policy_assert asked = *assert;
     struct policy_verdict verdict;
     plain.subject = POLICY_FUNCTIONS;
+    plain.passes_reserved = true;
     *proof = (struct policy_proof){ .result = PROVE_HOLDS };
     bool extended =
         extend(&asked.query.except, &barred, arena) &&
@@ -535,13 +566,35 @@ prove_section(const struct policy *section, const struct policy_assert *assert,
     }
 }
 
+/* No rule makes a reserved name, so a question about resulting names leaves those out. */
+void
+prove_functions(const struct policy *policy, const struct policy_assert *assert,
+    const struct policy_border *border, const struct prove_bounds *bounds, struct arena *arena,
+    struct policy_proof *proof)
+{
+    const struct text_list reserved = prove_reserved_functions();
+    struct policy_assert asked = *assert;
+    bool asks_reserved = false;
+    for (uint32_t i = 0; i < asked.query.as_functions.count; i++) {
+        asks_reserved |= dialect_is_reserved(asked.query.as_functions.items[i]);
+    }
+    if (asks_reserved && !extend(&asked.query.as_except, &reserved, arena)) {
+        *proof = (struct policy_proof){ .result = PROVE_UNDECIDED, .doubt = PROVE_NO_MEMORY };
+    } else {
+        prove_within(policy, &asked, border, bounds, arena, proof);
+    }
+}
+
 void
 policy_prove(const struct policy *policy, const struct policy_assert *assert,
     const struct policy_border *border, struct arena *arena, struct policy_proof *proof)
 {
+    if (assert->claim != POLICY_ONLY && assert->subject == POLICY_FUNCTIONS) {
+        prove_functions(policy, assert, border, &(struct prove_bounds){}, arena, proof);
+        return;
+    }
     if (assert->claim != POLICY_ONLY) {
-        (assert->subject == POLICY_FUNCTIONS ? prove_query : prove_section)(
-            policy_section(policy, assert->subject), assert, border, arena, proof);
+        prove_section(policy_section(policy, assert->subject), assert, border, arena, proof);
         return;
     }
     struct span reaches = SPAN_NONE;

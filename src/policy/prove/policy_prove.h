@@ -52,6 +52,14 @@ struct policy_assert {
     struct text_list federations;    /* POLICY_ONLY */
 };
 
+/* Whether the result may depend on how the cluster spells bare names (prove_qualified.h). */
+static inline bool
+policy_assert_has_spellings(const struct policy_assert *assert)
+{
+    return assert->claim != POLICY_ONLY && assert->subject == POLICY_FUNCTIONS &&
+           assert->direction == POLICY_EXPORT;
+}
+
 /* Where the policy stands. Of an export, paths end with `own`; of an import, with one of `far`, and without `own`. */
 struct policy_border {
     struct span own;      /* empty: it may be any */
@@ -93,6 +101,9 @@ struct policy_proof {
     struct span reaches; /* POLICY_ONLY: the federation that it must not reach */
     struct text_list
         through; /* likewise: those that pass it on to there; one policy alone knows of none */
+    /* PROVE_HOLDS for a cluster of unknown version: the proof that fails with `failed_dialect`; or NULL. */
+    const struct policy_proof *failed;
+    enum dialect failed_dialect;
 };
 
 /*

@@ -6,7 +6,7 @@
  * patterns that cannot meet. Only the others are searched for.
  */
 #include "core/limits.h"
-#include "core/wire/built_in.h"
+#include "core/wire/dialect.h"
 #include "policy/pattern_search.h"
 #include "policy/policy_made.h"
 #include "policy/prove/prove_parts.h"
@@ -240,15 +240,44 @@ solve_name_once(struct prover *prover, struct prove_case *proven)
     return solve(&hunt, proven->demands[PROVE_NAME], SPAN_NONE, &proven->in.identity.name);
 }
 
+/* Rule out the example's name, which belongs to every cluster. false: no memory. */
+static bool
+pass_over_built_in(struct prover *prover, struct prove_case *proven)
+{
+    const struct span name = proven->in.identity.name;
+    if (!dialect_is_reserved(name)) {
+        return prove_pass_over(prover, proven, name);
+    }
+    const struct text_list texts = prove_reserved_functions();
+    const struct prove_demand demand = {
+        .kind = PROVE_MATCHES_NOT,
+        .part = PROVE_NAME,
+        .patterns = { pattern_compile_all(texts.items, texts.count, &prover->arena), texts.count },
+        .before = proven->before,
+        .behind = proven->behind,
+    };
+    if (demand.patterns.items == NULL) {
+        (void)prove_doubt(prover, PROVE_NO_MEMORY);
+        return false;
+    }
+    return prove_demand(prover, proven, &demand);
+}
+
+struct text_list
+prove_reserved_functions(void)
+{
+    static const struct span texts[] = { { (const uint8_t *)"mpreg", 5 },
+        { (const uint8_t *)"mpreg.**", 8 } };
+    return (struct text_list){ texts, COUNT_OF(texts) };
+}
+
 enum prove_fit
 prove_solve_name(struct prover *prover, struct prove_case *proven)
 {
     enum prove_fit fit = solve_name_once(prover, proven);
     while (fit == PROVE_MET && prover->subject == POLICY_FUNCTIONS &&
-           built_in_is(proven->in.identity.name)) {
-        fit = prove_pass_over(prover, proven, proven->in.identity.name)
-                  ? solve_name_once(prover, proven)
-                  : PROVE_DOUBTFUL;
+           dialect_is_built_in(proven->in.identity.name)) {
+        fit = pass_over_built_in(prover, proven) ? solve_name_once(prover, proven) : PROVE_DOUBTFUL;
     }
     return fit;
 }

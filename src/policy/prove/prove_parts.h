@@ -165,6 +165,20 @@ bool prove_patterns_apart(const struct pattern *a, const struct pattern *b);
 /* Patterns of the names that a section refuses whatever its rules say. Functions have none. */
 struct text_list prove_barred_names(enum policy_subject subject);
 
+/* Narrows a question beyond what an assert can say. */
+struct prove_bounds {
+    uint32_t path_min; /* federations on the path; 0: any number */
+    uint32_t path_max;
+    const struct policy_rule *also; /* must match too, by its first patterns; or NULL */
+};
+/* policy_prove() for an assert about functions that is not POLICY_ONLY. */
+void prove_functions(const struct policy *policy, const struct policy_assert *assert,
+    const struct policy_border *border, const struct prove_bounds *bounds, struct arena *arena,
+    struct policy_proof *proof);
+
+/* Patterns of the names that dialect_is_reserved() takes. */
+struct text_list prove_reserved_functions(void);
+
 /* Copies in memory that stays. false: no memory. */
 MUST_CHECK bool prove_keep_text(struct arena *arena, struct span *text);
 MUST_CHECK bool prove_keep(struct arena *arena, struct advertisement *advertisement);

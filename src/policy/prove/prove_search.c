@@ -4,7 +4,7 @@
  */
 
 #include "core/limits.h"
-#include "core/wire/built_in.h"
+#include "core/wire/dialect.h"
 #include "policy/prove/prove_parts.h"
 
 /* ---- Judging ----
@@ -18,7 +18,8 @@ static bool
 is_refused(const struct prove_step *step, const struct policy_verdict *verdict)
 {
     return step->direction == POLICY_IMPORT && verdict->action == POLICY_ACCEPT &&
-           (built_in_is(verdict->out.identity.name) || verdict->out.tags.count >= LIST_COUNT_MAX);
+           (dialect_is_built_in(verdict->out.identity.name) ||
+               verdict->out.tags.count >= LIST_COUNT_MAX);
 }
 
 bool

@@ -185,7 +185,8 @@ static const char first_bridge[] =
 
 static const char other_bridge[] =
     "bridge: {name: us-2, federation: usa}\n"
-    "cluster: {cluster_id: usa, listen: 'wss://127.0.0.1:9101', seeds: 'ws://127.0.0.1:9102',\n"
+    "cluster: {cluster_id: usa, namespace: shop, listen: 'wss://127.0.0.1:9101', seeds: "
+    "'ws://127.0.0.1:9102',\n"
     "          advertise: 'wss://usa.example:9100', resources: cpu, tags: b, region: west,\n"
     "allowed_origins: 'https://b.example',\n"
     "          tls: {cert_file: b.pem, key_file: b.pem, ca_file: b.pem, require_client_cert: "
@@ -259,7 +260,8 @@ static const char first_node[] =
     "token_file: c.token}]}\n";
 
 static const char other_node[] =
-    "node: {cluster_id: usa, listen: 'wss://127.0.0.1:9101', seeds: 'ws://127.0.0.1:9102',\n"
+    "node: {cluster_id: usa, namespace: shop, listen: 'wss://127.0.0.1:9101', seeds: "
+    "'ws://127.0.0.1:9102',\n"
     "       advertise: 'wss://usa.example:9100', resources: cpu, tags: b, region: west,\n"
     "allowed_origins: 'https://b.example',\n"
     "       tls: {cert_file: b.pem, key_file: b.pem, ca_file: b.pem, require_client_cert: false}}\n"

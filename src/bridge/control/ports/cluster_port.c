@@ -183,6 +183,43 @@ dial_failed(void *owner)
     react(owner, (struct change){ .kind = CHANGE_MEMBER_DIAL_FAILED });
 }
 
+static void
+respelled(void *owner, void *context)
+{
+    rib_offer_again(((struct bridge *)owner)->rib, context);
+}
+
+/* The next function of another member whose name depends on the dialect; or NULL. */
+static const struct catalog_entry *
+next_qualified(const struct bridge *bridge, size_t *cursor)
+{
+    const struct member_config *own = member_config_of(bridge->member);
+    const struct catalog_entry *entry;
+    do {
+        entry = catalog_next(member_catalog(bridge->member), cursor);
+    } while (entry != NULL &&
+             (span_equal(catalog_key(entry).node_id, own->url) ||
+                 !spelling_is_qualified(own->namespace, identity_name(entry->identity))));
+    return entry;
+}
+
+/* `app.add` becomes another function for the policies. It is not lost, so it gets no stand-in. */
+static void
+dialect_changed(void *owner)
+{
+    struct bridge *bridge = owner;
+    const struct catalog_entry *entry;
+    for (size_t cursor = 0; (entry = next_qualified(bridge, &cursor)) != NULL;) {
+        const struct function_endpoint endpoint = catalog_endpoint(entry);
+        rib_remove_provider(bridge->rib, &endpoint);
+    }
+    rib_set_namespace(bridge->rib, catalog_namespace(member_catalog(bridge->member)));
+    for (size_t cursor = 0; (entry = next_qualified(bridge, &cursor)) != NULL;) {
+        const struct function_endpoint endpoint = catalog_endpoint(entry);
+        add_provider(bridge, &endpoint);
+    }
+}
+
 /* Siblings. */
 
 static void
@@ -269,10 +306,12 @@ add_spec(struct bridge *bridge, const struct rib_import *import, struct member_o
     struct arena *scratch)
 {
     const struct advertisement out = rib_import_out(import);
+    struct spelling_room room;
+    const struct function_identity spelled = member_spell(bridge->member, &made->identity, &room);
     const struct span spec = function_share_move_namespace(
         out.spec, identity_name(import->in.identity), made->identity.name, scratch);
     const struct function_subject subject = {
-        .identity = &made->identity,
+        .identity = &spelled,
         .resources = &made->resources,
         .tags = &made->tags,
         .scope = made->scope,
@@ -415,10 +454,11 @@ static void
 asked(void *owner, struct conn_id conn, const struct rpc_request *request)
 {
     struct bridge *bridge = owner;
+    const struct answer_to to = rpc_answer_to(request);
     buf_reset(&bridge->out);
-    answer_encode_error(&bridge->out, CALL_INVALID, SPAN("RPC execution failed"),
-        SPAN("\"this is a bridge and serves no clients; connect to a node of its cluster\""),
-        request->u);
+    answer_encode_error(&bridge->out, dialect_code(to.dialect, DIALECT_ERROR_FAILED),
+        SPAN("RPC execution failed"),
+        SPAN("\"this is a bridge and serves no clients; connect to a node of its cluster\""), &to);
     bridge_send_composed(bridge, conn);
 }
 
@@ -464,6 +504,8 @@ cluster_port_events(struct bridge *bridge)
         .reached = reached,
         .workers_changed = reconsider_functions,
         .bridge_described = bridge_described,
+        .respelled = respelled,
+        .dialect_changed = dialect_changed,
         .dial_failed = dial_failed,
         .catalog = { .owner = bridge, .changed = changed },
         .items = { .owner = bridge, .changed = item_changed },

@@ -107,7 +107,8 @@ ask_node(struct bridge *bridge, const struct catalog_node *node)
     ask->ticket = TICKET_BIT | ++specs->asked;
     const struct member_call call = {
         .ticket = ask->ticket,
-        .function = SPAN("rpc_describe_local"),
+        .function = dialect_command(
+            member_dialect_of(bridge->member, node_id), BUILT_IN_RPC_DESCRIBE_LOCAL),
         .target_node = ask->node_id,
         .args = bridge_composed(bridge),
         .kwargs = SPAN("{}"),

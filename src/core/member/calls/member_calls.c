@@ -18,6 +18,9 @@
 /* About what a message has besides its arguments. */
 #define ENVELOPE_BYTES ((size_t)1024)
 
+/* The id of the echo of member_pooled_call_lost(). The call's id follows. */
+#define SURVIVAL_ID_PREFIX MEMBER_CHECK_ID_PREFIX "survived-"
+
 struct congestion {
     size_t total;
     uint32_t by_share[RIB_LINKS_MAX + 1];
@@ -392,6 +395,22 @@ relay_response(
     member_transmit_response(member, conn, &next);
 }
 
+/* false: the response is not that to the echo of member_pooled_call_lost(). */
+static bool
+take_survival(struct member *member, const struct peer *peer, struct span request_id)
+{
+    const struct span prefix = SPAN(SURVIVAL_ID_PREFIX);
+    if (!span_starts_with(request_id, prefix)) {
+        return false;
+    }
+    struct waiting_call *call = calls_find(&member->calls, span_after(request_id, prefix.size));
+    const struct peer *asked = call == NULL ? NULL : member_peer(member, call->conn);
+    if (asked != NULL && peer_is_itself(peer, peer_text_span(&asked->url))) {
+        end_call(member, call, MEMBER_FAILED, SPAN(MEMBER_ERROR_UNREPORTED));
+    }
+    return true;
+}
+
 /* A response to no call of the engine. */
 static void
 take_unawaited_response(
@@ -399,7 +418,8 @@ take_unawaited_response(
 {
     enum echo_purpose purpose;
     if (!echo_receive(member, peer_text_span(&peer->url), response->request_id, &purpose)) {
-        if (!member_check_receive(member, peer, response)) {
+        if (!take_survival(member, peer, response->request_id) &&
+            !member_check_receive(member, peer, response)) {
             relay_response(member, peer, response);
         }
     } else if (purpose == ECHO_CHECK) {
@@ -473,6 +493,26 @@ member_call_lost(struct member *member, struct waiting_call *call)
                  "\"error_type\":\"ConnectionLost\",\"details\":{\"executed\":false}}"));
     } else {
         end_call(member, call, MEMBER_LOST, SPAN_NONE);
+    }
+}
+
+/*
+ * A server that ends closes this connection too, perhaps before the others. An echo tells the two
+ * apart: either it is answered, or the call is lost with the peer connection.
+ */
+void
+member_pooled_call_lost(struct member *member, struct waiting_call *call)
+{
+    const struct peer *peer = member_peer(member, call->conn);
+    uint8_t id[CALLS_ID_SIZE];
+    calls_write_id(&member->calls, call, id);
+    const struct span echo_id =
+        ARENA_JOIN(member->actions->arena, SPAN(SURVIVAL_ID_PREFIX), span_from(id, sizeof(id)));
+    if (peer_is_up(peer) && dialect_habits(peer->dialect)->closes_on_exception &&
+        echo_id.data != NULL) {
+        member_send_request(member, call->conn, BUILT_IN_ECHOS, SPAN("[]"), echo_id);
+    } else {
+        member_call_lost(member, call);
     }
 }
 

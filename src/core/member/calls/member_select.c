@@ -74,7 +74,7 @@ is_unavailable(const struct chooser *chooser, const struct roster_status *status
     if (status->unavailable_count == 0) {
         return false;
     }
-    uint32_t hash = (uint32_t)hash_bytes(&chooser->member->roster.hash_key, chooser->function);
+    uint32_t hash = member_hash_function(chooser->member, chooser->function);
     bool found = status->unavailable_count == STATUS_UNAVAILABLE_MAX;
     for (uint32_t i = 0; i < status->unavailable_count; i++) {
         found |= status->unavailable[i] == hash;
@@ -85,8 +85,13 @@ is_unavailable(const struct chooser *chooser, const struct roster_status *status
 static bool
 is_unavailable_here(const struct member *member, struct span function)
 {
-    return member->unavailable.count == STATUS_UNAVAILABLE_MAX ||
-           text_list_has(&member->unavailable, function);
+    const struct span namespace = member->config.namespace;
+    bool found = member->unavailable.count == STATUS_UNAVAILABLE_MAX;
+    for (uint32_t i = 0; i < member->unavailable.count; i++) {
+        found |= span_equal(spelling_bare(namespace, member->unavailable.items[i]),
+            spelling_bare(namespace, function));
+    }
+    return found;
 }
 
 /* A server that has stopped sending STATUS and everything else. It stays in service, since a long function may be blocking it. */

@@ -112,6 +112,14 @@ member_is_caller_congested(const struct member *member, const struct member_back
     return peer != NULL && peer->congested;
 }
 
+enum dialect
+member_caller_dialect(const struct member *member, const struct member_back *back)
+{
+    /* Our nodes pass the error on to clients, which have the cluster's dialect. */
+    const struct peer *peer = member_peer(member, way_back(member, back));
+    return peer != NULL && !peer->extended ? peer->dialect : member_dialect(member);
+}
+
 static enum member_call_result
 send_response(struct member *member, const struct member_back *back, bool success, struct span body)
 {

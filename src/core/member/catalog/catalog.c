@@ -11,6 +11,8 @@
  */
 #include "core/member/catalog/catalog.h"
 
+#include "core/member/catalog/catalog_descriptor.h"
+
 struct catalog_name {
     struct identity *identity; /* of one of them: all have this name and id */
     struct list entries;
@@ -18,6 +20,7 @@ struct catalog_name {
 
 struct catalog {
     struct catalog_config config;
+    struct span namespace;
     struct map by_key;
     struct map by_name; /* struct catalog_name by name */
     struct map by_id;   /* the same things by function_id */
@@ -132,6 +135,18 @@ catalog_create(const struct catalog_config *config)
     heap_init(&catalog->expiries, config->mem);
     heap_init(&catalog->node_expiries, config->mem);
     return catalog;
+}
+
+void
+catalog_set_namespace(struct catalog *catalog, struct span namespace)
+{
+    catalog->namespace = namespace;
+}
+
+struct span
+catalog_namespace(const struct catalog *catalog)
+{
+    return catalog->namespace;
 }
 
 static void
@@ -610,49 +625,6 @@ catalog_is_dead(const struct catalog *catalog, struct span node_id, struct wall 
 
 /* Node descriptors. */
 
-static size_t
-descriptor_size(const struct node_descriptor *node)
-{
-    return node->key.cluster_id.size + node->region.size + node->scope.size +
-           node->transport_endpoints.size + text_list_size(&node->endpoint_urls) +
-           text_list_size(&node->tags) + text_list_size(&node->resources) +
-           text_list_size(&node->capabilities);
-}
-
-static void
-pack_descriptor(struct catalog_node *node, const struct node_descriptor *from)
-{
-    struct packer packer = pack_into(node->text, node->text_size - 1);
-    struct span *tags = pack_spans(&packer, from->tags.count);
-    struct span *resources = pack_spans(&packer, from->resources.count);
-    struct span *capabilities = pack_spans(&packer, from->capabilities.count);
-    struct span *endpoint_urls = pack_spans(&packer, from->endpoint_urls.count);
-    struct span node_id = node->descriptor.key.node_id;
-
-    node->descriptor = *from;
-    struct node_descriptor *to = &node->descriptor;
-    to->key.node_id = node_id;
-    to->tags = text_list_pack(&packer, tags, &from->tags);
-    to->resources = text_list_pack(&packer, resources, &from->resources);
-    to->capabilities = text_list_pack(&packer, capabilities, &from->capabilities);
-    to->key.cluster_id = pack_text(&packer, from->key.cluster_id);
-    to->region = pack_text(&packer, from->region);
-    to->scope = pack_text(&packer, from->scope);
-    to->transport_endpoints = pack_text(&packer, from->transport_endpoints);
-    to->endpoint_urls = text_list_pack(&packer, endpoint_urls, &from->endpoint_urls);
-    pack_done(&packer);
-}
-
-static bool
-same_descriptor(const struct node_descriptor *a, const struct node_descriptor *b)
-{
-    return span_equal(a->key.cluster_id, b->key.cluster_id) && span_equal(a->region, b->region) &&
-           span_equal(a->scope, b->scope) && text_list_same(&a->tags, &b->tags) &&
-           span_equal(a->transport_endpoints, b->transport_endpoints) &&
-           text_list_same(&a->resources, &b->resources) &&
-           text_list_same(&a->capabilities, &b->capabilities);
-}
-
 static void
 tell_node(const struct catalog *catalog, const struct catalog_node *node, bool goes)
 {
@@ -666,7 +638,7 @@ static bool
 describe(struct catalog *catalog, struct catalog_node *node, const struct node_descriptor *from)
 {
     /* One more byte: a descriptor may be empty, a block may not. */
-    size_t size = descriptor_size(from) + 1;
+    size_t size = catalog_descriptor_size(from) + 1;
     uint8_t *text = mem_take(catalog->config.mem, size);
     if (text == NULL) {
         return false;
@@ -674,7 +646,7 @@ describe(struct catalog *catalog, struct catalog_node *node, const struct node_d
     mem_give(catalog->config.mem, node->text, node->text_size);
     node->text = text;
     node->text_size = size;
-    pack_descriptor(node, from);
+    catalog_descriptor_pack(node, from);
     catalog->described_count += !node->described;
     node->described = true;
     tell_node(catalog, node, false);
@@ -699,7 +671,7 @@ add_node(struct catalog *catalog, struct catalog_node *node, const struct node_d
     int64_t end)
 {
     bool was_described = node->described;
-    bool same = was_described && same_descriptor(&node->descriptor, from);
+    bool same = was_described && catalog_descriptor_same(&node->descriptor, from);
     if (!same && !describe(catalog, node, from)) {
         return CATALOG_FULL;
     }

@@ -116,6 +116,13 @@ struct catalog_config {
 MUST_CHECK struct catalog *catalog_create(const struct catalog_config *config);
 void catalog_free(struct catalog *catalog);
 
+/*
+ * With a namespace, both spellings of a bare name are one function (spelling.h) for catalog_next_named() and catalog_select().
+ * Entries keep the spelling in which they came. The text is borrowed for good; empty: none.
+ */
+void catalog_set_namespace(struct catalog *catalog, struct span namespace);
+struct span catalog_namespace(const struct catalog *catalog);
+
 /* Texts are copied. */
 MUST_CHECK enum catalog_result catalog_put(struct catalog *catalog,
     const struct function_endpoint *endpoint, const struct catalog_hearing *hearing);
@@ -216,8 +223,12 @@ const struct catalog_entry *catalog_next_of_node(
 const struct catalog_entry *catalog_next_named(
     const struct catalog *catalog, struct span name, const struct catalog_entry *entry);
 
-/* All that have this name, linked by `in_name`; NULL: none. */
+/* All that have exactly this name, linked by `in_name`; NULL: none. */
 const struct list *catalog_named(const struct catalog *catalog, struct span name);
+
+/* The same for the name's other spelling in this namespace. A built-in command is no spelling of a function. */
+const struct list *catalog_named_otherwise(
+    const struct catalog *catalog, struct span namespace, struct span name);
 
 uint32_t catalog_count(const struct catalog *catalog);
 uint32_t catalog_node_count(const struct catalog *catalog);
@@ -246,6 +257,15 @@ struct catalog_query {
     /* Optional: false means never this endpoint. */
     bool (*filter)(void *filter_owner, const struct catalog_entry *entry);
 };
+
+/* Whether a query's id fits a function of its name. The default id fits in either spelling. */
+static inline bool
+catalog_id_fits(const struct catalog_query *query, const struct function_identity *identity)
+{
+    return query->function_id.size == 0 || span_equal(query->function_id, identity->function_id) ||
+           (span_equal(query->function_id, query->function) &&
+               span_equal(identity->function_id, identity->name));
+}
 
 /* How loaded a node is; lower is better (cluster-protocol.md 6.2). */
 struct catalog_load {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* catalog_select.c - which of the endpoints that serve a name gets the call (cluster-protocol.md 6.2). */
 #include "core/member/catalog/catalog.h"
+#include "core/wire/dialect.h"
+#include "core/wire/spelling.h"
 
 static bool
 text_fits(struct span wanted, struct span given)
@@ -25,8 +27,7 @@ entry_fits(const struct catalog_entry *entry, const struct catalog_query *query,
 {
     const struct function_key key = catalog_key(entry);
     bool excepted = query->except_node.size > 0 && span_equal(query->except_node, key.node_id);
-    return !excepted && catalog_entry_alive(entry, now) &&
-           text_fits(query->function_id, key.identity.function_id) &&
+    return !excepted && catalog_entry_alive(entry, now) && catalog_id_fits(query, &key.identity) &&
            text_fits(query->target_cluster, key.cluster_id) &&
            text_fits(query->target_node, key.node_id) &&
            version_satisfies(key.identity.version, &query->constraint) &&
@@ -84,16 +85,15 @@ struct selection {
     struct candidate best;
 };
 
-/* The best of those before and of those that have this name. */
+/* The best of those before and of these, which may be NULL. `is_all`: the query has no other candidates. */
 static void
-select_named(struct selection *selection, struct span name)
+select_among(struct selection *selection, const struct list *entries, bool is_all)
 {
     const struct catalog_query *query = selection->query;
-    const struct list *entries = catalog_named(selection->catalog, name);
     if (entries == NULL) {
         return;
     }
-    bool is_only = entries->next == entries->prev && query->functions.count == 0;
+    bool is_only = entries->next == entries->prev && is_all;
     LIST_EACH (const struct catalog_entry, entry, entries, in_name) {
         if (!entry_fits(entry, query, selection->now) || is_excepted(entry, query)) {
             continue;
@@ -119,6 +119,29 @@ select_named(struct selection *selection, struct span name)
     }
 }
 
+const struct list *
+catalog_named_otherwise(const struct catalog *catalog, struct span namespace, struct span name)
+{
+    if (namespace.size == 0) {
+        return NULL;
+    }
+    struct spelling_room room;
+    const struct span other = spelling_other(namespace, name, &room);
+    const struct list *entries = other.size == 0 ? NULL : catalog_named(catalog, other);
+    return entries == NULL || dialect_is_built_in(other) ? NULL : entries;
+}
+
+static void
+select_named(struct selection *selection, struct span name)
+{
+    const struct catalog *catalog = selection->catalog;
+    const struct list *entries = catalog_named(catalog, name);
+    const struct list *others = catalog_named_otherwise(catalog, catalog_namespace(catalog), name);
+    bool is_all = selection->query->functions.count == 0 && (entries == NULL || others == NULL);
+    select_among(selection, entries, is_all);
+    select_among(selection, others, is_all);
+}
+
 const struct catalog_entry *
 catalog_select(const struct catalog *catalog, const struct catalog_query *query,
     const struct catalog_load *load, struct instant now)
@@ -135,6 +158,15 @@ const struct catalog_entry *
 catalog_next_named(
     const struct catalog *catalog, struct span name, const struct catalog_entry *entry)
 {
-    const struct list *entries = catalog_named(catalog, name);
+    const struct list *entries;
+    if (entry == NULL || identity_name(entry->identity).size == name.size) {
+        entries = catalog_named(catalog, name);
+        entry =
+            entries == NULL ? NULL : LIST_NEXT(const struct catalog_entry, entry, entries, in_name);
+        if (entry != NULL) {
+            return entry;
+        }
+    }
+    entries = catalog_named_otherwise(catalog, catalog_namespace(catalog), name);
     return entries == NULL ? NULL : LIST_NEXT(const struct catalog_entry, entry, entries, in_name);
 }

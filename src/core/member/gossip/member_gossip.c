@@ -223,6 +223,9 @@ apply_functions(struct member *member, const struct peer *peer, const struct del
         enum catalog_result result = catalog_put(member->catalog, endpoint, &hearing);
         bool taken = result == CATALOG_OK || result == CATALOG_REFRESHED;
         changed |= taken;
+        if (taken) {
+            member_note_spelling(member, endpoint);
+        }
         if (taken && news != NULL) {
             news->functions[news->function_count++] = *endpoint;
         }

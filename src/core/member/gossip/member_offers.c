@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "base/minmax.h"
-#include "core/json/json_put.h"
 #include "core/member/member_state.h"
 
 /*
@@ -208,12 +207,13 @@ create_function(struct member *member, const struct member_offer *from)
 
 static enum catalog_result
 add_function(struct member *member, const struct member_offer *from,
-    const struct function_endpoint *endpoint)
+    const struct function_endpoint *endpoint, bool is_qualified)
 {
     struct offer *offer = create_function(member, from);
     if (offer == NULL) {
         return CATALOG_FULL;
     }
+    as_function(offer)->is_qualified = is_qualified;
     struct function_endpoint sharing = *endpoint;
     const struct catalog_hearing hearing = member_own_hearing(*member->now);
     sharing.key.identity = identity_view(as_function(offer)->identity);
@@ -229,8 +229,9 @@ add_function(struct member *member, const struct member_offer *from,
     return CATALOG_OK;
 }
 
-enum catalog_result
-member_offer(struct member *member, const struct member_offer *from)
+/* `from` is as the cluster sees it. */
+static enum catalog_result
+put_function(struct member *member, const struct member_offer *from, bool is_qualified)
 {
     struct function_endpoint endpoint = {
         .key = offer_key(member, &from->identity, &from->resources),
@@ -245,55 +246,135 @@ member_offer(struct member *member, const struct member_offer *from)
     catalog_prefetch(member->catalog, &endpoint.key); /* from three places at once */
     const struct catalog_entry *known = catalog_find(member->catalog, &endpoint.key);
     if (known == NULL) {
-        return add_function(member, from, &endpoint);
+        return add_function(member, from, &endpoint, is_qualified);
     }
     struct offer *offer = known->context;
+    if (as_function(offer)->is_qualified != is_qualified && !offer->is_ending) {
+        return CATALOG_ID_CONFLICT;
+    }
     endpoint.ttl_ns = known->ttl_ns; /* its next refresh was scheduled for this */
     const struct catalog_hearing hearing = member_own_hearing(*member->now);
     enum catalog_result result = catalog_put(member->catalog, &endpoint, &hearing);
     if (result == CATALOG_OK || result == CATALOG_REFRESHED) {
         as_function(offer)->context = from->context;
+        as_function(offer)->is_qualified = is_qualified;
         offer->is_ending = false;
         queue_advertisement(member, offer);
     }
     return result;
 }
 
+struct function_identity
+member_spell(const struct member *member, const struct function_identity *identity,
+    struct spelling_room *room)
+{
+    return spelling_rename(
+        identity, spelling_qualified(catalog_namespace(member->catalog), identity->name, room));
+}
+
+enum catalog_result
+member_offer(struct member *member, const struct member_offer *from)
+{
+    struct spelling_room room;
+    struct member_offer spelled = *from;
+    spelled.identity = member_spell(member, &from->identity, &room);
+    if (spelled.identity.name.size == from->identity.name.size) {
+        return put_function(member, from, false);
+    }
+    struct arena scratch;
+    arena_init(&scratch, member->mem);
+    if (!member_runs_bridge(member)) {
+        spelled.tags = text_list_append(&scratch, &from->tags, SPAN(FUNCTION_TAG_BARE));
+    }
+    bool fits = spelled.identity.name.size <= NAME_SIZE_MAX &&
+                (spelled.tags.items != NULL || member_runs_bridge(member));
+    enum catalog_result result = fits ? put_function(member, &spelled, true) : CATALOG_FULL;
+    arena_destroy(&scratch);
+    return result;
+}
+
+/* The offer that the engine has made under this name, or NULL. */
+static struct function_offer *
+find_function(const struct member *member, const struct function_identity *identity,
+    const struct text_list *resources)
+{
+    struct spelling_room room;
+    const struct function_identity spelled = member_spell(member, identity, &room);
+    const struct function_key key = offer_key(member, &spelled, resources);
+    const struct catalog_entry *entry = catalog_find(member->catalog, &key);
+    struct function_offer *function = entry == NULL ? NULL : as_function(entry->context);
+    bool is_qualified = spelled.name.size != identity->name.size;
+    return function != NULL && function->is_qualified == is_qualified ? function : NULL;
+}
+
+static enum catalog_result
+withdraw_function(struct member *member, struct function_offer *function, enum prune_reason reason)
+{
+    const struct function_key key = key_of(member, function);
+    function->context = NULL;
+    member->echoes_until = instant_after(member->now->mono, MEMBER_FORMER_LIFE_NS);
+    queue_removal(member, &function->offer);
+    return catalog_remove(member->catalog, &key, reason);
+}
+
 enum catalog_result
 member_withdraw(struct member *member, const struct function_identity *identity,
     const struct text_list *resources, enum prune_reason reason)
 {
-    struct function_key key = offer_key(member, identity, resources);
-    const struct catalog_entry *entry = catalog_find(member->catalog, &key);
-    if (entry == NULL) {
-        return CATALOG_UNKNOWN;
-    }
-    as_function(entry->context)->context = NULL;
-    member->echoes_until = instant_after(member->now->mono, MEMBER_FORMER_LIFE_NS);
-    queue_removal(member, entry->context);
-    return catalog_remove(member->catalog, &key, reason);
+    struct function_offer *function = find_function(member, identity, resources);
+    return function == NULL ? CATALOG_UNKNOWN : withdraw_function(member, function, reason);
 }
 
 void
 member_withdraw_later(struct member *member, const struct function_identity *identity,
     const struct text_list *resources, struct instant at)
 {
-    const struct function_key key = offer_key(member, identity, resources);
-    const struct catalog_entry *entry = catalog_find(member->catalog, &key);
-    if (entry != NULL) {
-        struct offer *offer = entry->context;
-        as_function(offer)->context = NULL;
-        offer->is_ending = true;
-        heap_move(&member->offers[OFFER_FUNCTION].refreshes, &offer->refresh, heap_time(at));
+    struct function_offer *function = find_function(member, identity, resources);
+    if (function != NULL) {
+        function->context = NULL;
+        function->offer.is_ending = true;
+        heap_move(
+            &member->offers[OFFER_FUNCTION].refreshes, &function->offer.refresh, heap_time(at));
     }
 }
 
-static void
-withdraw_function(
-    struct member *member, const struct function_offer *function, enum prune_reason reason)
+uint32_t
+member_list_qualified(const struct member *member, struct span *names, uint32_t count_max)
 {
-    const struct function_identity identity = identity_view(function->identity);
-    member_withdraw(member, &identity, &function->resources, reason);
+    const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
+    const struct span namespace = catalog_namespace(member->catalog);
+    const struct catalog_entry *entry = NULL;
+    struct text_list found = { .items = names };
+    while (self != NULL && namespace.size > 0 && found.count < count_max &&
+           (entry = catalog_next_of_node(self, entry)) != NULL) {
+        const struct span name = spelling_bare(namespace, identity_name(entry->identity));
+        if (as_function(entry->context)->is_qualified && !text_list_has(&found, name)) {
+            names[found.count++] = name;
+        }
+    }
+    return found.count;
+}
+
+void
+member_respell_offers(struct member *member)
+{
+    struct catalog_walk walk = {};
+    const struct catalog_entry *entry;
+    /* The walk meets no entry that `respelled` adds. */
+    catalog_walk_begin(member->catalog, &walk);
+    while ((entry = catalog_walk_next(member->catalog, &walk)) != NULL) {
+        struct function_offer *function =
+            entry->context == NULL ? NULL : as_function(entry->context);
+        if (function == NULL ||
+            !(function->is_qualified || spelling_is_bare(identity_name(entry->identity)))) {
+            continue;
+        }
+        void *context = function->context;
+        withdraw_function(member, function, PRUNE_SUPERSEDED);
+        if (context != NULL && member->events.respelled != NULL) {
+            member->events.respelled(member->events.owner, context);
+        }
+    }
 }
 
 static void
@@ -593,58 +674,6 @@ anybody_up(const struct member *member)
     return false;
 }
 
-static struct node_descriptor
-own_descriptor(struct member *member, struct arena *arena)
-{
-    struct span url = member->config.url;
-    bool secure = span_starts_with(url, SPAN("wss://"));
-    struct span place = span_after(url, secure ? 6 : 5);
-    size_t colon = place.size;
-    while (colon > 0 && place.data[colon - 1] != ':') {
-        colon--;
-    }
-    struct buf text;
-    buf_init(&text, member->mem, 4 * NAME_SIZE_MAX);
-    struct json_writer writer = json_write_into(&text);
-    json_begin_array(&writer);
-    json_begin_object(&writer);
-    json_put_text(&writer, "connection_type", "internal");
-    json_put_text(&writer, "protocol", secure ? "wss" : "ws");
-    json_put_string(&writer, "host", span_part(place, 0, colon == 0 ? place.size : colon - 1));
-    json_put_raw(&writer, "port", colon == 0 ? SPAN("0") : span_after(place, colon));
-    json_put_string(&writer, "endpoint", url);
-    json_end_object(&writer);
-    json_end_array(&writer);
-    struct span endpoints = text.overflowed ? SPAN("[]") : arena_copy(arena, buf_span(&text));
-    buf_destroy(&text);
-    return (struct node_descriptor){
-        .key = { .cluster_id = member->config.cluster_id, .node_id = url },
-        .region = member->config.region,
-        .scope = SPAN("zone"),
-        .tags = member->config.tags,
-        .resources = member->config.resources,
-        .capabilities = member->config.capabilities,
-        .transport_endpoints = endpoints,
-        .advertised_at = member_advertising_time(member),
-        .ttl_ns = MEMBER_TTL_NS,
-    };
-}
-
-static void
-flush_descriptor(struct member *member)
-{
-    struct node_descriptor self = own_descriptor(member, member->actions->arena);
-    const struct catalog_hearing hearing = member_own_hearing(*member->now);
-    enum catalog_result result = catalog_put_node(member->catalog, &self, &hearing);
-    if (result != CATALOG_OK && result != CATALOG_REFRESHED) {
-        LOG_WARN(member->log, "member.not_described", LOG_SPAN("node", member->config.url),
-            LOG_TEXT("reason", catalog_result_name(result)));
-    }
-    member_send_descriptor(member, &self);
-    member->describe = false;
-    member->refreshes_descriptor = false;
-}
-
 /* The offers of one message. Items in it are of one kind, since that decides whether it is relayed. */
 struct batch {
     struct offer *offers[GOSSIP_BATCH_COUNT];
@@ -780,7 +809,7 @@ member_flush(struct member *member)
         return;
     }
     if (member->describe) {
-        flush_descriptor(member);
+        member_flush_descriptor(member);
     }
     flush_queue(member, &member->offers[OFFER_ITEM], MEMBER_FLUSH_BATCHES_MAX);
     flush_queue(member, &member->offers[OFFER_FUNCTION], MEMBER_FLUSH_BATCHES_MAX);

@@ -27,6 +27,7 @@ struct function_offer {
     struct identity *identity;
     struct text_list resources; /* behind the struct */
     void *context;
+    bool is_qualified; /* the engine's name is bare, and `identity` has the namespace */
 };
 
 struct item_offer {

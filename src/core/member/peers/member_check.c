@@ -144,7 +144,7 @@ first_offer(const struct member *member)
 }
 
 static void
-send_composed(struct member *member, struct conn_id conn, struct span command, struct span id)
+send_composed(struct member *member, struct conn_id conn, enum built_in command, struct span id)
 {
     struct span args = member_composed(member);
     if (args.size > 0) {
@@ -180,7 +180,7 @@ request_listing(struct member *member, struct roster_node *node, const struct pe
     json_put_i64(&writer, "limit", 1);
     json_write_part(&writer, SPAN("}]"), true);
     send_composed(member, peer->conn,
-        check->lists_subscription ? SPAN("catalog_query") : SPAN("rpc_list"), SPAN(LISTING_ID));
+        check->lists_subscription ? BUILT_IN_CATALOG_QUERY : BUILT_IN_RPC_LIST, SPAN(LISTING_ID));
 }
 
 /* A namespace policy can hide entries from listings, while calls and publications still reach them. */
@@ -194,7 +194,7 @@ request_visibility(struct member *member, const struct roster_node *node)
         offer == NULL ? SPAN("mpreg-bridge") : identity_name(offer->identity));
     json_write_part(&writer, SPAN("}]"), true);
     send_composed(
-        member, member_connection(member, node), SPAN("namespace_status"), SPAN(VISIBILITY_ID));
+        member, member_connection(member, node), BUILT_IN_NAMESPACE_STATUS, SPAN(VISIBILITY_ID));
 }
 
 void

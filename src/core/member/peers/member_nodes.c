@@ -95,6 +95,9 @@ dial_error(const struct member *member, const struct roster_node *node)
     return dialer->failures > 0 ? peer_text_span(&dialer->error) : SPAN_NONE;
 }
 
+/* A restart or a repair closes one or two connections. */
+constexpr uint32_t CLOSINGS_MAX = 3;
+
 static uint64_t
 connection_age_ns(const struct member *member, struct conn_id conn, struct instant now)
 {
@@ -122,6 +125,10 @@ member_next_node(
         .connected_ns = max_u64(connection_age_ns(member, node->dialed, now.mono),
             connection_age_ns(member, node->inbound, now.mono)),
         .is_server = status->is_server,
+        .dialect = status->dialect,
+        .is_dialect_unknown = status->is_dialect_unknown,
+        .keeps_closing = status->is_server && node->closings >= CLOSINGS_MAX &&
+                         instant_between(node->closed_at, now.mono) < MEMBER_SILENCE_NS,
         .check = member_check_result(member, node),
         .dial_error = dial_error(member, node),
         .feed_error = feeds_dial_error(member, peer_text_span(&node->url)),

@@ -210,8 +210,8 @@ member_refuse(struct member *member, struct peer *peer, enum isolation_reason re
     buf_init(&text, member->mem, REFUSAL_TEXT_MAX);
     isolation_message(&text, reason, member->config.cluster_id, claim->cluster_id);
     buf_reset(&member->out);
-    answer_encode_error(
-        &member->out, 1003, buf_span(&text), SPAN_NONE, u.size == 0 ? SPAN("unknown") : u);
+    answer_encode_error(&member->out, dialect_code(DIALECT_0_1, DIALECT_ERROR_REFUSED),
+        buf_span(&text), SPAN_NONE, &(struct answer_to){ .u = u.size == 0 ? SPAN("unknown") : u });
     buf_destroy(&text);
     member_send(member, peer->conn);
 
@@ -238,6 +238,8 @@ note_status(struct member *member, struct roster_node *node, const struct status
         .other_messages = status->other_messages,
         .is_server = status->serial,
         .extended = status->extended,
+        .dialect = status->dialect,
+        .is_dialect_unknown = status->is_dialect_unknown,
         .reads_long_versions = status->serial || status->reads_long_versions,
         .has_coverage = status->has_coverage,
         .coverage = status->coverage,
@@ -246,8 +248,7 @@ note_status(struct member *member, struct roster_node *node, const struct status
         .unavailable_count = status->unavailable.count,
     };
     for (uint32_t i = 0; i < status->unavailable.count; i++) {
-        node->status.unavailable[i] =
-            (uint32_t)hash_bytes(&member->roster.hash_key, status->unavailable.items[i]);
+        node->status.unavailable[i] = member_hash_function(member, status->unavailable.items[i]);
     }
     member_note_clock(member, node, status);
 }
@@ -365,6 +366,7 @@ note_instance(struct member *member, struct roster_node *node, const struct peer
     }
     uint64_t former = node->instance_digest;
     node->instance_digest = hash_bytes(&member->roster.hash_key, instance_id) | 1;
+    node->closings = former == node->instance_digest ? node->closings : 0;
     dead_subscriptions_remove(member, peer, former != 0 && former != node->instance_digest);
 }
 
@@ -402,6 +404,7 @@ member_met(struct member *member, struct peer *peer, const struct status *status
         member_note_advertised_urls(member, node, &status->advertised_urls);
         member_dial_note_inbound(member, node);
     }
+    member_review_dialect(member);
     member_end_remembering(member, node);
     member_tell_reached(member, node);
     /* Snapshots are not relayed. Members that join at the same moment find each other by this update, which is. */
@@ -491,8 +494,11 @@ lose_node(struct member *member, struct roster_node *node, const struct peer *pe
     const struct instant alive_at = roster_fails_check(node) ? peer->heard_at : member->now->mono;
     node->alive_at = alive_at.ns > node->alive_at.ns ? alive_at : node->alive_at;
     if (conn_equal(node->dialed, peer->conn)) {
+        const uint64_t lived_ns = instant_between(peer->up_at, member->now->mono);
         node->dialed = CONN_NONE;
-        member_dial_note_closed(member, node, instant_between(peer->up_at, member->now->mono));
+        node->closings = lived_ns >= MEMBER_SILENCE_NS ? 0 : node->closings + peer_is_up(peer);
+        node->closed_at = member->now->mono;
+        member_dial_note_closed(member, node, lived_ns);
     } else if (conn_equal(node->inbound, peer->conn)) {
         node->inbound = other_inbound(member, peer);
     } else {
@@ -527,7 +533,7 @@ member_closed(struct member *member, const struct event *event)
     if (peer == NULL) {
         struct waiting_call *lost = server_pool_closed(member, event->conn);
         if (lost != NULL) {
-            member_call_lost(member, lost);
+            member_pooled_call_lost(member, lost);
         }
         return;
     }

@@ -68,6 +68,7 @@ peer_note_handshake(struct peer *peer, const struct status *status, struct insta
     peer->up_at = now;
     peer->serial = status->serial;
     peer->extended = status->extended;
+    peer->dialect = status->dialect;
 }
 
 bool
@@ -88,6 +89,7 @@ peer_resume(struct peer *peer, const struct peer *dialed, enum peer_state state)
     CHECK(peer->state == PEER_FRESH && (state == PEER_UP || state == PEER_BORROWED));
     peer->state = state;
     peer->cluster_id = dialed->cluster_id;
+    peer->dialect = dialed->dialect;
     peer->serial = state == PEER_UP && dialed->serial;
 }
 

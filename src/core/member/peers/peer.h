@@ -109,6 +109,7 @@ struct peer {
     struct instant heard_at;      /* last message received */
     bool serial;                  /* as in its STATUS */
     bool extended;                /* likewise */
+    enum dialect dialect;         /* likewise */
     /* member_receive.c */
     bool has_sent; /* gossip, a call or an answer has come on it */
     /* sending.c */

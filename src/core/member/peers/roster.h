@@ -49,6 +49,8 @@ struct roster_status {
     int64_t other_messages;
     bool is_server;
     bool extended;
+    enum dialect dialect;
+    bool is_dialect_unknown;
     bool reads_long_versions;
     bool has_coverage;
     int64_t coverage;
@@ -86,6 +88,8 @@ struct roster_node {
     uint64_t instance_digest;           /* of the process that we met last; 0: none */
     struct peer_text replaced_instance; /* the last one that lost the URL to another */
     struct instant repair_after;        /* the earliest next repair of a stale dial of it */
+    uint32_t closings; /* short-lived connections of ours that this process has closed, in a row */
+    struct instant closed_at; /* the last of them */
     struct dialer dialer;
     struct addresses addresses;
 };

@@ -36,14 +36,14 @@ echo_ask(struct member *member, struct conn_id conn, enum echo_purpose purpose)
         node->echoes[purpose].asked_at = member->now->mono;
     }
     reason_set(&id, "%s%" PRIu64, id_prefixes[purpose], number);
-    member_send_request(member, conn, SPAN("echos"), SPAN("[]"), span_from_text(id.text));
+    member_send_request(member, conn, BUILT_IN_ECHOS, SPAN("[]"), span_from_text(id.text));
     return number;
 }
 
 bool
 echo_is_of_publications(struct span command, struct span request_id)
 {
-    return span_is(command, "echos") &&
+    return dialect_find_command(command) == BUILT_IN_ECHOS &&
            (span_starts_with(request_id, span_from_text(id_prefixes[ECHO_FENCE])) ||
                span_starts_with(request_id, span_from_text(id_prefixes[ECHO_BARRIER])));
 }

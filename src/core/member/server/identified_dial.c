@@ -15,6 +15,8 @@ struct identified_dial {
     struct instant asked_at; /* INSTANT_NEVER: the query is overdue, and `conn` is being closed */
     struct peer_text server_id; /* the wanted server; empty for a guarded dial */
     enum dial_purpose purpose;
+    enum dialect dialect; /* of the query */
+    bool is_asked_again;
     struct peer_text url;
     struct peer_text network_address;
     uint32_t try_count;
@@ -142,7 +144,8 @@ reject(struct member *member, struct identified_dial *dial, enum address_result 
     struct reason error;
     reason_set(&error, "%.*s: ", SPAN_ARGS(peer_text_span(&dial->url)));
     if (server == NULL) {
-        reason_add(&error, "the server does not answer " SELF_QUERY_COMMAND " with its id");
+        reason_add(&error, "the server does not answer %s with its id",
+            dialect_label_text(BUILT_IN_CLUSTER_MAP_V2));
     } else if (result == ADDRESS_REACHED_STRANGER) {
         reason_add(&error, "leads to the cluster %s", reason_escape(server->cluster_id).text);
     } else {
@@ -201,10 +204,26 @@ check_guarded(struct member *member, struct identified_dial *dial, const struct 
 }
 
 static void
+ask(struct member *member, struct identified_dial *dial, enum dialect dialect)
+{
+    dial->dialect = dialect;
+    buf_reset(&member->out);
+    self_query_encode(&member->out, dialect);
+    member_send(member, dial->conn);
+}
+
+static void
 receive_answer(struct member *member, struct identified_dial *dial, struct span message,
     struct dial_outcome *outcome)
 {
     struct message_scratch scratch = { .tape = &member->tape, .arena = member->actions->arena };
+    /* A server passes a command of the other dialect to a member that has it, which would name itself. */
+    const enum dialect dialect = self_query_dialect(message, &scratch);
+    if (dialect != dial->dialect && !dial->is_asked_again) {
+        dial->is_asked_again = true;
+        ask(member, dial, dialect);
+        return;
+    }
     struct node_key key;
     const struct node_key *server = self_query_decode(message, &scratch, &key) ? &key : NULL;
     if (dial->server_id.size > 0) {
@@ -245,9 +264,8 @@ identify(struct member *member, struct identified_dial *dial, const struct event
         succeed(member, dial, outcome);
         return;
     }
-    buf_reset(&member->out);
-    self_query_encode(&member->out);
-    member_send(member, dial->conn);
+    dial->is_asked_again = false;
+    ask(member, dial, member_dialect_of(member, peer_text_span(&dial->server_id)));
 }
 
 static struct identified_dial *

@@ -91,7 +91,8 @@ ask_for_bridges(struct member *member, struct peer *server)
 {
     server->stale_dial.is_asked_for_bridges = true;
     buf_reset(&member->out);
-    bridge_query_encode(&member->out, SPAN(QUERY_ID), (uint64_t)member->now->wall.ns);
+    bridge_query_encode(
+        &member->out, server->dialect, SPAN(QUERY_ID), (uint64_t)member->now->wall.ns);
     member_send(member, server->conn);
 }
 

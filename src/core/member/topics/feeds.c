@@ -20,7 +20,7 @@
  * The fence of a server. It runs this command itself, without a rate limit, and changes nothing. `echos` may run on another member,
  * and an unknown `pubsub-unsubscribe` would raise the error rate by which the server judges its health.
  */
-#define FENCE_COMMAND "resolver_cache_stats"
+#define FENCE_COMMAND BUILT_IN_RESOLVER_STATS
 #define FENCE_ID      MEMBER_CHECK_ID_PREFIX "fence"
 
 /* The echo of a node can be lost with one of its two connections, so it is asked for again. */
@@ -197,7 +197,8 @@ send_fence(struct member *member, struct feed *feed, struct conn_id conn)
         feed->echo = echo_ask(member, conn, ECHO_FENCE);
         return;
     }
-    const struct rpc_command command = { .function = SPAN(FENCE_COMMAND), .args = SPAN("[]") };
+    const struct rpc_command command = { .function =
+                                             dialect_command(feed->peer->dialect, FENCE_COMMAND) };
     buf_reset(&member->out);
     rpc_encode(&member->out, &command, SPAN(FENCE_ID), SPAN_NONE);
     member_send(member, conn);

@@ -103,7 +103,7 @@ TEST_LOOP(error_object_says_code_hop_side_reason_and_rule, 0, COUNT_OF(object_ca
     struct buf out;
     mem_init(&mem, 4096);
     buf_init(&out, &mem, 2048);
-    call_error_encode(&out, &c->error, span_from_text(c->command));
+    call_error_encode(&out, &c->error, span_from_text(c->command), DIALECT_0_1);
     struct span got = buf_span(&out);
     ck_assert_msg(!out.overflowed, "%s: too long", c->name);
     ck_assert_msg(

@@ -18,7 +18,8 @@ policy_assert_holds(const struct policy_yaml *loaded, struct wall since, struct 
 {
     struct arena arena;
     arena_init(&arena, mem);
-    const struct policy_proof *proofs = policy_assert_prove(loaded, since, &arena);
+    const struct policy_proof *proofs =
+        policy_assert_prove(loaded, (struct policy_cluster){}, since, &arena);
     bool holds = proofs != NULL;
     for (uint32_t i = 0; holds && i < loaded->assert_count; i++) {
         holds = proofs[i].result == PROVE_HOLDS;
@@ -67,7 +68,8 @@ judged(const struct policy_yaml *loaded)
 {
     static char text[TEXT_SIZE_MAX];
     struct buf example;
-    const struct policy_proof *proof = policy_assert_prove(loaded, AT, &arena);
+    const struct policy_proof *proof =
+        policy_assert_prove(loaded, (struct policy_cluster){}, AT, &arena);
     ck_assert_ptr_nonnull(proof);
     ck_assert(policy_assert_holds(loaded, AT, &mem) == (proof->result == PROVE_HOLDS));
     buf_init(&example, &mem, TEXT_SIZE_MAX);

@@ -222,7 +222,8 @@ TEST_LOOP(condition_on_the_route_limits_route_freedom, 0, POLICY_CONDITION_ROW_C
 TEST_LOOP(prover_can_satisfy_and_violate_the_condition, 0, POLICY_CONDITION_ROW_COUNT)
 {
     load_row(&policy_condition_rows[_i]);
-    const struct policy_proof *proofs = policy_assert_prove(loaded, AT, &arena);
+    const struct policy_proof *proofs =
+        policy_assert_prove(loaded, (struct policy_cluster){}, AT, &arena);
     ck_assert_ptr_nonnull(proofs);
     ck_assert_int_eq(proofs[ASSERT_MATCHING].result, PROVE_HOLDS);
     ck_assert_int_eq(proofs[ASSERT_ALL].result, PROVE_BROKEN);

@@ -202,7 +202,8 @@ TEST_LOOP(an_export_reaches_whom_others_pass_it_on_to, 0, COUNT_OF(only_cases))
     char us[TEXT_SIZE_MAX];
     (void)snprintf(us, sizeof(us), US "assert:\n  - %s\n", c->only);
     load((const char *const[FILES_MAX]){ us, EU(TRANSIT), c->ap });
-    struct policy_proof *proof = policy_assert_prove(loaded[0], AT, &arena);
+    struct policy_proof *proof =
+        policy_assert_prove(loaded[0], (struct policy_cluster){}, AT, &arena);
     ck_assert_ptr_nonnull(proof);
     tell("%.*s", span_from_text(prove_result_name(proof->result)));
     policy_files_prove_only(&files, loaded[0], &loaded[0]->asserts[0], &arena, proof);

@@ -398,7 +398,7 @@ static const struct fault_case {
         "export.rules[0].match.scope[1]: 'regional' is not a scope (allowed: local", false },
     { "a digest that is none", HEAD "    - {id: a, match: {spec_digest: [E013]}, action: reject}\n",
         "export.rules[0].match.spec_digest[0]: 'E013' is not the digest of a spec, which has 64 "
-        "lower-case hex digits; rpc_list shows it",
+        "lower-case hex digits; a server's list of functions shows it",
         false },
     { "nothing as a condition",
         HEAD "    - {id: a, match: {function: [], tags: {any: []}}, action: accept}\n",

@@ -103,7 +103,7 @@ reach(const char *address, const char *id)
 {
     struct conn_id conn = rig_open(&rig, address);
     ck_assert_uint_eq(rig_count(&rig, conn, ""), 1);
-    ck_assert_uint_eq(rig_count(&rig, conn, SELF_QUERY_COMMAND), 1);
+    ck_assert_uint_eq(rig_count(&rig, conn, "cluster_map_v2"), 1);
     rig_name_server(&rig, conn, id, RIG_CLUSTER);
     return conn;
 }
@@ -325,7 +325,7 @@ TEST_LOOP(a_connection_for_calls_asks_unless_the_peer_connection_was_dialed_at_t
         rig_refuse(&rig, id);
     }
     struct conn_id conn = rig_open(&rig, call_dials[_i].address);
-    ck_assert_uint_eq(rig_count(&rig, conn, SELF_QUERY_COMMAND), call_dials[_i].query_count);
+    ck_assert_uint_eq(rig_count(&rig, conn, "cluster_map_v2"), call_dials[_i].query_count);
 }
 
 TEST(after_a_stall_a_dial_begins_where_the_peer_connection_is_and_then_goes_on)

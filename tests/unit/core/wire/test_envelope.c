@@ -215,8 +215,8 @@ TEST(answer_comes_back_as_it_was_written)
 
 TEST(error_comes_back_as_it_was_written)
 {
-    answer_encode_error(
-        &wire.out, 1001, SPAN("Command not found"), SPAN("\"Command not found: x\""), SPAN("7"));
+    answer_encode_error(&wire.out, 1001, SPAN("Command not found"),
+        SPAN("\"Command not found: x\""), &(struct answer_to){ .u = SPAN("7") });
     ck_assert_span(buf_span(&wire.out),
         "{\"r\":null,\"error\":{\"code\":1001,\"message\":\"Command not found\","
         "\"details\":\"Command not found: x\"},\"u\":\"7\",\"intermediate_results\":[],"
@@ -231,7 +231,8 @@ TEST(error_comes_back_as_it_was_written)
 
 TEST(error_without_details_has_null)
 {
-    answer_encode_error(&wire.out, 1004, SPAN(""), SPAN_NONE, SPAN("7"));
+    answer_encode_error(
+        &wire.out, 1004, SPAN(""), SPAN_NONE, &(struct answer_to){ .u = SPAN("7") });
     struct answer answer = decode_answer(buf_span(&wire.out));
     ck_assert(answer.failed);
     ck_assert_uint_eq(answer.error_details.size, 0);
