@@ -2052,7 +2052,7 @@ components:
           description: the local cluster
           type: object
           required: [cluster_id, url, functions_known, calls_in_flight, connections, isolation_rejects, malformed_messages, has_servers,
-            skipped, missing_seeds, nodes]
+            namespace, names, skipped, missing_seeds, nodes]
           properties:
             cluster_id: {type: string, description: its id}
             url: {type: string, description: this program's URL in the cluster}
@@ -2065,6 +2065,11 @@ components:
             isolation_rejects: {type: object, additionalProperties: {type: integer}, description: "refusals of other clusters, by reason"}
             malformed_messages: {type: integer, description: messages that could not be parsed}
             has_servers: {type: boolean, description: whether an MPREG server is connected}
+            namespace: {type: string, description: "the configured [namespace](../tasks/mpreg-versions.md#if-your-servers-have-another-namespace)"}
+            names:
+              description: whether a name without a dot gets the namespace, as with MPREG 0.3; null without a server or node
+              type: [string, "null"]
+              enum: [qualified, bare, null]
             skipped: {type: array, items: {$ref: "#/components/schemas/Skipped"}, description: up to 256 advertisements that cannot be read}
             missing_seeds:
               description: seeds that have not answered since the start
@@ -2082,11 +2087,13 @@ components:
               items:
                 type: object
                 required: [url, is_bridge, is_server, cluster_id, state, silent, dialed, inbound, status_at, lost_at, clock_offset_seconds,
-                  resources]
+                  resources, dialect, keeps_closing]
                 properties:
                   url: {type: string, description: the member's URL}
                   is_bridge: {type: boolean, description: whether it is a bridge}
                   is_server: {type: boolean, description: whether it is known to be an MPREG server}
+                  dialect: {type: [string, "null"], enum: ["0.1", "0.3", unknown, null], description: a server's version of MPREG}
+                  keeps_closing: {type: boolean, description: "the condition of the finding `server-closes-connection`"}
                   cluster_id: {type: string, description: its cluster}
                   state: {type: string, enum: [up, down], description: whether it is connected}
                   silent:
@@ -3122,6 +3129,13 @@ components:
             properties:
               rule: {type: string, description: the rule's id}
               name: {type: string, description: the name that it gives them}
+        after_upgrade:
+          description: "exported, denied: if an [upgrade to MPREG 0.3](../tasks/mpreg-versions.md#upgrade-a-cluster-from-01-to-03) would change its verdict or name"
+          type: object
+          required: [name, rule]
+          properties:
+            name: {type: [string, "null"], description: the name under which it would cross; null if it would be rejected}
+            rule: {type: string, description: the rule that would decide}
         source_scope: {type: string, description: "exported: its scope in our cluster"}
         announced: {type: boolean, description: "exported: whether the partner was told"}
         link_closed: {$ref: "#/components/schemas/LinkClosed", description: "exported: why the link is closed"}
@@ -4305,6 +4319,7 @@ components:
                   properties:
                     function: {type: [string, "null"], description: the function's name}
                     function_id: {type: [string, "null"], description: its id}
+                    namespace: {type: string, description: "if its server has [qualified the name](policy.md#names-without-a-dot)"}
                     version: {type: [string, "null"], description: its version}
                     tags: {type: array, items: {type: string}, description: its tags}
                     resources: {type: array, items: {type: string}, description: its resources}
