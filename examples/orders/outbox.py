@@ -177,8 +177,9 @@ class Reader:
         return self.apply(after, batch)
 
     async def follow(self, client: Any, topic: str) -> None:
-        woken, self.size = asyncio.Event(), BATCH_MIN
-        await asyncio.wait_for(client.subscribe([topic], lambda _: woken.set(), get_backlog=False), CALL_SECONDS)
+        woken, loop, self.size = asyncio.Event(), asyncio.get_running_loop(), BATCH_MIN
+        # MPREG 0.3 runs the callback in a thread.
+        await asyncio.wait_for(client.subscribe([topic], lambda _: loop.call_soon_threadsafe(woken.set), get_backlog=False), CALL_SECONDS)
         while True:
             woken.clear()
             if await self.catch_up(client):
@@ -189,7 +190,7 @@ class Reader:
                 await asyncio.sleep(RETRY_SECONDS)
 
     async def run(self, make_client: Callable[[], Any], topic: str) -> None:
-        """Ends only with CursorLost. make_client() returns a new MPREGPubSubExtendedClient, since that does not reconnect."""
+        """Ends only with CursorLost. make_client() returns a new MPREGClient, since that does not reconnect."""
         async def session() -> None:
             client = await asyncio.wait_for(make_client().__aenter__(), CALL_SECONDS)
             try:

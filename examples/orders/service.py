@@ -6,7 +6,7 @@ import sys
 from typing import Any
 
 import outbox
-from mpreg.client.pubsub_client import MPREGPubSubExtendedClient
+from mpreg import MPREGClient
 
 name, url = sys.argv[1:]
 db = outbox.open_database(f"{name}.db")
@@ -20,7 +20,7 @@ def handle(order: dict[str, str]) -> None:
 
 
 def make_client() -> Any:
-    return MPREGPubSubExtendedClient(url, full_log=False)
+    return MPREGClient(url)
 
 
 async def rebuild(reader: outbox.Reader) -> None:

@@ -5,7 +5,7 @@ import sys
 from typing import Any
 
 import outbox
-from mpreg.client.pubsub_client import MPREGPubSubExtendedClient
+from mpreg import MPREGClient
 from mpreg.server import MPREGServer, MPREGSettings
 
 CUSTOMERS = {"acme": "acme", "hub/cog": "cog"}  # by the proven caller. Other sites behind the hub are no customers
@@ -66,7 +66,7 @@ async def events(after: int, size: int = outbox.BATCH_MIN, *, mpreg_caller: str)
 async def wake_readers() -> None:
     """The publication has no data, so its loss only delays a reader until its next poll."""
     async def publish(customer: str) -> None:
-        async with MPREGPubSubExtendedClient(f"ws://{host}:{port}", full_log=False) as client:
+        async with MPREGClient(f"ws://{host}:{port}") as client:
             while await asyncio.wait_for(client.publish(f"orders.changed.{customer}", None), 5):
                 customer = await asyncio.wait_for(changed.get(), 30)  # the server would close an idle connection after 60 s
 

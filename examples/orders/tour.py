@@ -10,8 +10,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import outbox
-from mpreg.client.client import Client
-from mpreg.client.client_api import MPREGClientAPI
+from mpreg import MPREGClient
 from mpreg.core.model import RPCCommand
 
 acme_url, cog_url = sys.argv[1:]
@@ -25,7 +24,7 @@ def show(what: str, seen: Any, expected: Any) -> None:
 
 async def await_imports(client: Any, count: int) -> None:
     """A server remembers "not found" for 30 s, so look before the first call."""
-    while len((await client.call("rpc_list", {"namespace": "orders"}))["items"]) < count:
+    while len((await client.rpc_list(namespace="orders")).items) < count:
         await asyncio.sleep(0.5)
 
 
@@ -42,16 +41,13 @@ async def show_calls(acme: Any, cog: Any) -> None:
         await order(client, key, "bolt")
     show("acme has sent the order A-1 twice, and has", await list_keys(acme), ["A-1"])
     show("cog, behind the hub, has", await list_keys(cog), ["C-1"])
-    show("cog claims to be acme, and gets the error", (await cog.call("orders.list", mpreg_caller="acme"))["code"], 1003)
+    show("cog claims to be acme, and gets the error", (await cog.call("orders.list", mpreg_caller="acme"))["code"], 1008)
     for name, client, share in ("acme", acme, 10), ("cog", cog, 0):
         quotes = [await client.call("orders.quote", "nut") for _ in range(50)]
         count = sum("currency" in quote for quote in quotes)
         show(f"about {share} of 50 quotes for {name} come from version 2", abs(count - share) <= share / 2, True)
-    chain = Client(url=acme_url, full_log=False)
-    await chain.connect()
-    answer = await chain.request([RPCCommand(name="quoted", fun="orders.quote", args=("unicorn",)),
-                                  RPCCommand(name="placed", fun="orders.place", args=("A-2", "quoted"))])
-    await chain.disconnect()
+    answer = await acme.request([RPCCommand(name="quoted", fun="orders.quote", args=("unicorn",)),
+                                 RPCCommand(name="placed", fun="orders.place", args=("A-2", "quoted"))])
     show("a chain whose quote fails ends with", answer["placed"]["error"], "the quote has failed: there is no unicorn")
 
 
@@ -95,7 +91,7 @@ async def show_events(cog: Any) -> None:
 
 
 async def main() -> None:
-    async with MPREGClientAPI(acme_url, full_log=False) as acme, MPREGClientAPI(cog_url, full_log=False) as cog:
+    async with MPREGClient(acme_url) as acme, MPREGClient(cog_url) as cog:
         await asyncio.gather(await_imports(acme, 5), await_imports(cog, 4))
         await show_calls(acme, cog)
         await show_events(cog)

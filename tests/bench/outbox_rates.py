@@ -30,7 +30,7 @@ class OrdersBridge(Bridge):
 
 
 def start_python(rig, *arguments, **options):
-    return rig.start(None, "env", f"PYTHONPATH={os.environ['REFERENCE']}", "LOGURU_LEVEL=ERROR",
+    return rig.start(None, "env", f"PYTHONPATH={os.environ['REFERENCE_0_3']}", "LOGURU_LEVEL=ERROR",
                      *shlex.split(os.environ.get("REFERENCE_PYTHON", "python3.14")), *arguments, **options)
 
 
@@ -52,7 +52,7 @@ def measure(rig):
         supplier, bridge = start_site(rig, "supplier", "supplier.py", "supplier.db", {"acme": None})
     with network.at(FAR):
         customer, _ = start_site(rig, "acme", "customer_server.py", "acme", {"supplier": bridge.link_port})
-        rig.wait_for("the import", lambda: server_functions.call(customer, "rpc_list", {"function_name": "orders.events"})["items"])
+        rig.wait_for("the import", lambda: server_functions.call(customer, "mpreg.rpc.list", {"function_name": "orders.events"})["items"])
         reader = start_python(rig, ROOT / "tests/bench/outbox_reader.py", customer, rig.options.backlog, LIVE_COUNT)
     rate = float(reader.stdout.readline())
     with network.at(NEAR):
@@ -65,8 +65,8 @@ def measure(rig):
 def show(rig):
     options, rounds = rig.options, []
     jetstream = next((start for name, start in keep.subjects(options).items() if name.startswith("JetStream")), None)
-    if not (os.environ.get("REFERENCE") and jetstream and os.geteuid() == 0):
-        sys.exit("bench: outbox needs REFERENCE, nats-server and root")
+    if not (os.environ.get("REFERENCE_0_3") and jetstream and os.geteuid() == 0):
+        sys.exit("bench: outbox needs REFERENCE_0_3, nats-server and root")
     for _ in range(options.rounds):
         with Rig(options) as own:
             rate, delay = measure(own)

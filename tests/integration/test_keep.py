@@ -16,6 +16,7 @@ import subprocess
 import time
 import unittest
 
+import dialects
 import pubsub
 from servers import REFERENCE
 from topic_world import StoringWorld, books, count, topics
@@ -836,6 +837,8 @@ class KeepTest(unittest.TestCase):
 
         self.begin(servers=True)
         code = (pathlib.Path(__file__).parents[2] / "docs/tasks/keep-publications.md").read_text().split("```python")[1].split("```")[0]
+        if dialects.VERSION == "0.1":  # as the page says
+            code = code.replace("mpreg import", "mpreg.client.pubsub_client import MPREGPubSubExtendedClient as").replace("async def receive", "def receive")
         output = pathlib.Path(self.world.path("processed"))
         first = start()
         pass_on(range(10))

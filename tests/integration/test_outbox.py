@@ -10,7 +10,8 @@ import sys
 import types
 import unittest
 
-from servers import REFERENCE, reference_script
+import dialects
+from servers import reference_script
 from world import ROOT, programs_folder
 
 sys.path.append(os.path.join(ROOT, "examples/orders"))
@@ -149,10 +150,10 @@ class OutboxTest(unittest.TestCase):
         self.assertEqual(self.handled(), [1, 2, 3, 4, 5, 6])
 
 
-@unittest.skipUnless(REFERENCE, "the example needs real servers")
+@unittest.skipUnless(dialects.checkout("0.3"), "the example needs real servers of 0.3, from REFERENCE_0_3")
 class ExampleTest(unittest.TestCase):
     def test_one_command_prints_what_the_manual_shows(self):
-        (python, *_), environment = reference_script("")
+        (python, *_), environment = reference_script("", "0.3")
         done = subprocess.run([os.path.join(ROOT, "examples/orders/run")], env={**environment, "PYTHON": python, "PROGRAMS": programs_folder()},
                               capture_output=True, text=True, timeout=400, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
