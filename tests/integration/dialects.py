@@ -7,7 +7,7 @@ import os
 
 CHECKOUT_VARIABLES = {"0.1": "REFERENCE", "0.3": "REFERENCE_0_3"}
 VERSIONS = tuple(CHECKOUT_VARIABLES)
-VERSION = os.environ.get("MPREG_VERSION") or "0.1"
+VERSION = os.environ.get("MPREG_VERSION") or "0.3"
 if VERSION not in VERSIONS:
     raise SystemExit(f"MPREG_VERSION is {VERSION}; set it to {' or '.join(VERSIONS)}")
 

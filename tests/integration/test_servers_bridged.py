@@ -27,11 +27,13 @@ FRONT_END = "wss://127.0.0.1:1"
 TRACE = f"00-{'a' * 32}-{'b' * 16}-01"
 
 
-class OneServer(ServerFederations):
+class VersionedWorld(ServerFederations):
     def __init__(self, version):
         self.version = version
         super().__init__()
 
+
+class OneServer(VersionedWorld):
     def _describe(self):
         functions = ["job.gate", "job.where", "job.fail", "job.take", "job.typed #described", "payroll.total", "shared", "add", LONG_VERSION]
         self.server = Server(self, "server", "us", functions, advertised_urls=[FRONT_END], version=self.version, namespace="shop")
@@ -205,13 +207,13 @@ class OldHabitsTest(HabitsTest):
     version = "0.1"
 
 
-class BridgedServers(ServerFederations):
+class BridgedServers(VersionedWorld):
     def _describe(self):
         self.make_authority()
         functions = [*(f"job.{job}" for job in JOBS), "report", "twin"]
-        self.us = Server(self, "us", "us", [*functions, "model data-us"])
-        self.eu = Server(self, "eu", "eu", [*functions, "model data-eu", "job.replicated", "job.failback", "payroll"])
-        self.replica = Server(self, "replica", "eu", ["job.replicated", "job.elsewhere"], [self.eu.url])
+        self.us = Server(self, "us", "us", [*functions, "model data-us"], version=self.version)
+        self.eu = Server(self, "eu", "eu", [*functions, "model data-eu", "job.replicated", "job.failback", "payroll"], version=self.version)
+        self.replica = Server(self, "replica", "eu", ["job.replicated", "job.elsewhere"], [self.eu.url], version=self.version)
         self.us_bridge, self.eu_bridge = self.bridge_pair(1, [self.us], [self.eu, self.replica], RULES)
 
     def await_whole(self):
@@ -221,7 +223,11 @@ class BridgedServers(ServerFederations):
 
 
 class BridgedServersTest(SharedTest):
-    make_world = BridgedServers
+    version = "0.3"
+
+    @classmethod
+    def make_world(cls):
+        return BridgedServers(cls.version)
 
     def test_trace_shows_the_bridges_although_a_server_drops_traceparent(self):
         shown = self.world.ctl_ok("--admin", self.world.us_bridge.admin_url, "trace", "--url", self.world.us.url, "eu.same", "7")
@@ -296,3 +302,7 @@ class BridgedServersTest(SharedTest):
 
     def test_replicas_share_the_calls(self):
         self.assertEqual(sorted(self.world.us.call("eu.replicated") for _ in range(20)), ["eu"] * 10 + ["replica"] * 10)
+
+
+class OldBridgedServersTest(BridgedServersTest):
+    version = "0.1"
