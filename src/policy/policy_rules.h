@@ -123,8 +123,8 @@ struct policy {
     struct arena arena; /* holds all of it but this struct */
     uint32_t holders;
     enum policy_subject subject;
-    bool
-        passes_reserved; /* in the prover's copy of a section, where the question has those names */
+    /* Only in the prover's own policies, whose questions deal with those names. */
+    bool passes_reserved;
     struct policy *sections[POLICY_SUBJECT_COUNT]; /* owned; NULL: none */
     struct span name;
     struct policy_rules rules[2]; /* by enum policy_direction */

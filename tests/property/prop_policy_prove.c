@@ -8,7 +8,9 @@
 
 #include "core/wire/dialect.h"
 #include "policy/pattern.h"
+#include "policy/policy_spelling.h"
 #include "policy/prove/policy_prove.h"
+#include "policy/prove/prove_qualified.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/policy_names.h"
 #include "tests/support/property.h"
@@ -24,7 +26,8 @@ struct scene {
     struct prove_world world;
     struct text_list paths[PATHS_MAX];
     uint32_t path_count;
-    uint32_t counts[3]; /* by enum prove_result */
+    struct span namespace; /* of a cluster of MPREG 0.3; then all promises are about exports */
+    uint32_t counts[3];    /* by enum prove_result */
 };
 
 /* Every path of up to three different federations. */
@@ -82,6 +85,20 @@ some_match(struct scene *scene, const struct text_list *texts, struct span name)
     return found;
 }
 
+/* `except` leaves out what an accepting rule with its patterns would match. */
+static bool
+is_excepted(struct scene *scene, const struct text_list *except, const struct advertisement *in)
+{
+    struct spelling_room room;
+    bool found = some_match(scene, except, in->identity.name);
+    for (uint32_t i = 0; i < except->count && in->namespace.size > 0; i++) {
+        found |= policy_pattern_is_explicit(except->items[i], in->namespace) &&
+                 some_match(scene, &(struct text_list){ &except->items[i], 1 },
+                     policy_qualify(in, &room).identity.name);
+    }
+    return found;
+}
+
 /* ---- What is asked ---- */
 
 struct asking {
@@ -105,7 +122,7 @@ is_asked_about(struct scene *scene, const struct asking *asking, const struct ad
                     !match->has_max_hops;
     return evaluation == POLICY_EVALUATED && verdict.action == POLICY_ACCEPT &&
            (!own_only || in->path.count == 1) &&
-           !some_match(scene, &asking->assert->query.except, in->identity.name) &&
+           !is_excepted(scene, &asking->assert->query.except, in) &&
            !dialect_is_built_in(in->identity.name) &&
            path_is_possible(asking->border, asking->assert->direction, &in->path);
 }
@@ -144,6 +161,7 @@ world_is_kept(
             struct advertisement in = prove_world_at(&scene->world, index, name);
             in.path = scene->paths[path];
             in.origin = in.path.items[0];
+            in = policy_as_registered(&in, scene->namespace);
             if (is_asked_about(scene, asking, &in) &&
                 (breaks(scene, asking, rules, &in, AT) ||
                     breaks(scene, asking, rules, &in, (struct wall){ .ns = AT.ns + 1 }))) {
@@ -259,7 +277,8 @@ promise_is_judged_rightly(struct scene *scene)
     struct policy_rule_source rules[PROVE_WORLD_RULES_MAX];
     struct policy_source drawn = { .name = SPAN("drawn") };
     enum policy_direction direction =
-        prng_chance(&scene->world.prng, 500) ? POLICY_EXPORT : POLICY_IMPORT;
+        scene->namespace.size > 0 || prng_chance(&scene->world.prng, 500) ? POLICY_EXPORT
+                                                                          : POLICY_IMPORT;
     struct policy_assert assert = draw_assert(scene, direction);
     struct policy_border border = { .since = AT };
     if (prng_chance(&scene->world.prng, 600)) {
@@ -281,7 +300,12 @@ promise_is_judged_rightly(struct scene *scene)
         .policy = policy, .question = question, .assert = &assert, .border = &border
     };
     struct policy_proof proof;
-    policy_prove(policy, &assert, &border, &scene->world.arena, &proof);
+    if (scene->namespace.size > 0) {
+        policy_prove_qualified(
+            policy, &assert, &border, scene->namespace, &scene->world.arena, &proof);
+    } else {
+        policy_prove(policy, &assert, &border, &scene->world.arena, &proof);
+    }
     bool right = proof_is_right(scene, &asking, rules, &proof);
     if (!right) {
         print_asking(&asking, rules);
@@ -293,11 +317,11 @@ promise_is_judged_rightly(struct scene *scene)
 }
 
 static bool
-proofs_are_those_of_a_small_world(uint64_t seed)
+proofs_fit_the_world(uint64_t seed, struct span namespace)
 {
     static struct scene scene;
     bool right = true;
-    scene = (struct scene){ .path_count = 0 };
+    scene = (struct scene){ .namespace = namespace };
     prove_world_init(&scene.world, seed);
     make_paths(&scene);
     for (uint32_t i = 0; right && i < PROMISES; i++) {
@@ -311,7 +335,20 @@ proofs_are_those_of_a_small_world(uint64_t seed)
     return right;
 }
 
+static bool
+proofs_are_those_of_a_small_world(uint64_t seed)
+{
+    return proofs_fit_the_world(seed, SPAN_NONE);
+}
+
+static bool
+proofs_hold_for_names_with_two_spellings(uint64_t seed)
+{
+    return proofs_fit_the_world(seed, SPAN("a"));
+}
+
 static const struct property properties[] = {
+    { "proofs_hold_for_names_with_two_spellings", proofs_hold_for_names_with_two_spellings },
     { "proofs_are_those_of_a_small_world", proofs_are_those_of_a_small_world },
 };
 

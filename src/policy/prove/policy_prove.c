@@ -37,12 +37,11 @@ compile_patterns(
     return patterns->items != NULL;
 }
 
-/* false: no memory. */
-static bool
-compile_question(struct proving *proving, const struct policy_query *query)
+struct policy *
+prove_create_question(
+    const struct policy_query *query, enum policy_direction direction, struct mem *mem)
 {
     struct policy_rule_source rule = query->match;
-    enum policy_direction direction = proving->prover.steps[0].direction;
     struct policy_source source = { .name = SPAN("question") };
     struct policy_fault fault;
     /* Only its conditions; transit, so that it has none of its own. */
@@ -53,9 +52,22 @@ compile_question(struct proving *proving, const struct policy_query *query)
     rule.set_function_id = SPAN_NONE;
     source.rules[direction] = &rule;
     source.rule_count[direction] = 1;
-    proving->question = policy_create(&source, proving->out->mem, &fault);
-    if (proving->question == NULL) {
+    struct policy *question = policy_create(&source, mem, &fault);
+    if (question == NULL) {
         CHECK(fault.result == POLICY_NO_MEMORY);
+        return NULL;
+    }
+    question->passes_reserved = true;
+    return question;
+}
+
+/* false: no memory. */
+static bool
+compile_question(struct proving *proving, const struct policy_query *query)
+{
+    enum policy_direction direction = proving->prover.steps[0].direction;
+    proving->question = prove_create_question(query, direction, proving->out->mem);
+    if (proving->question == NULL) {
         return false;
     }
     proving->asked = proving->question->rules[direction].items[0];

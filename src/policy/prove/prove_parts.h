@@ -165,6 +165,10 @@ bool prove_patterns_apart(const struct pattern *a, const struct pattern *b);
 /* Patterns of the names that a section refuses whatever its rules say. Functions have none. */
 struct text_list prove_barred_names(enum policy_subject subject);
 
+/* A policy whose only rule accepts what the query's conditions match. NULL: no memory. */
+struct policy *prove_create_question(
+    const struct policy_query *query, enum policy_direction direction, struct mem *mem);
+
 /* Narrows a question beyond what an assert can say. */
 struct prove_bounds {
     uint32_t path_min; /* federations on the path; 0: any number */

@@ -221,6 +221,19 @@ add_result(struct parts *parts, const struct policy_proof *proof)
     }
 }
 
+static bool
+is_asked_about(const struct parts *parts, const struct policy_proof *proof)
+{
+    struct arena *arena = parts->derivation.arena;
+    struct policy *question = prove_create_question(&parts->real->query, POLICY_EXPORT, arena->mem);
+    struct policy_verdict verdict;
+    bool accepts = policy_evaluate(question, POLICY_EXPORT, &proof->in, proof->at, arena,
+                       &verdict) == POLICY_EVALUATED &&
+                   verdict.action == POLICY_ACCEPT;
+    policy_unref(question);
+    return accepts;
+}
+
 /* Turn the example `app.x` into the function x, and let the real policy decide on it. */
 static void
 confirm(const struct parts *parts, struct policy_proof *proof)
@@ -230,7 +243,8 @@ confirm(const struct parts *parts, struct policy_proof *proof)
     proof->in = policy_as_registered(&proof->in, derivation->namespace);
     bool is_judged = policy_evaluate(derivation->real, POLICY_EXPORT, &proof->in, proof->at,
                          derivation->arena, &verdict) != POLICY_OUT_OF_MEMORY;
-    if (!is_judged || (verdict.action == POLICY_ACCEPT) != (parts->real->claim == POLICY_NEVER)) {
+    if (!is_judged || !is_asked_about(parts, proof) ||
+        (verdict.action == POLICY_ACCEPT) != (parts->real->claim == POLICY_NEVER)) {
         *proof = (struct policy_proof){ .result = PROVE_UNDECIDED, .doubt = PROVE_HARD_PATTERNS };
         return;
     }
