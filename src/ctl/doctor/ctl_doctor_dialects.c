@@ -5,8 +5,6 @@
 
 #include <string.h>
 
-#include "admin/common/admin_json.h"
-
 constexpr uint64_t ASK_TIMEOUT_NS = 3 * SEC_NS;
 
 /* No application has this function. Asking for it leaves one line in the server's log. */
@@ -22,7 +20,9 @@ doctor_check_namespace(struct doctor *doctor, const struct value_url *server)
     ask.timeout_ns = ASK_TIMEOUT_NS;
     /* A server advertises no namespace, but its error ends with the qualified name. */
     bool has_error = ctl_ask(&ask) == CTL_ASK_FAILURE && ask.failure.details.size > 0;
-    json_t *details = has_error ? admin_parse(ask.failure.details) : NULL;
+    json_t *details = has_error ? json_loadb((const char *)ask.failure.details.data,
+                                      ask.failure.details.size, JSON_DECODE_ANY, NULL)
+                                : NULL;
     const char *word = json_is_string(details) ? strrchr(json_string_value(details), ' ') : NULL;
     const struct span name = word == NULL ? SPAN_NONE : span_from_text(word + 1);
     const struct span namespace = function_namespace(name);
