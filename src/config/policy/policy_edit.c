@@ -323,7 +323,9 @@ static bool
 explain_rest(struct editing *editing, struct policy_scope scope)
 {
     struct reason *remark = &editing->edit->remark;
-    const bool *local = find_deciders(editing, local_scope(editing));
+    struct policy_scope own = local_scope(editing);
+    own.cluster = scope.cluster;
+    const bool *local = find_deciders(editing, own);
     const bool *decides = local == NULL ? NULL : find_deciders(editing, scope);
     if (decides == NULL) {
         return false;
