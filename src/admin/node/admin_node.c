@@ -202,6 +202,7 @@ list_function(void *state)
     const struct function_endpoint endpoint = catalog_endpoint(entry);
     bool is_local = span_equal(endpoint.key.node_id, member_config_of(member)->url);
     if (question->sides[is_local] && catalog_entry_alive(entry, question->stream.now.mono) &&
+        !dialect_is_reserved(endpoint.key.identity.name) &&
         admin_contains(endpoint.key.identity.name, question->search) &&
         question->total++ < question->limit) {
         admin_stream_add(&question->stream, describe_function(&endpoint, is_local));
