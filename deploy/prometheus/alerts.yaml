@@ -143,13 +143,12 @@ groups:
           action: mpregctl doctor names the error and whose fault it is, or says that it has stopped; the alert ends about 5 minutes later
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregCallsNotDelivered
-        # A breaker's alert stands for its function, or for the whole link if an older bridge names no function.
+        # A breaker's alert stands for its function.
         expr: >-
           label_replace(max without (subject) (mpreg_findings{id="calls-refused", explained_by=""} > 0
           unless on (job, instance, id, subject) (mpreg_findings * on (job, instance, id, subject) group_left (function) mpreg_finding_info
           and on (job, instance, link, function) (ALERTS{alertname="MpregBreakersOpen", alertstate="firing"}
-          * on (job, instance, id, subject) group_left (function) mpreg_finding_info))
-          unless on (job, instance, link) (ALERTS{alertname="MpregBreakersOpen", alertstate="firing"} unless on (job, instance) mpreg_finding_info)),
+          * on (job, instance, id, subject) group_left (function) mpreg_finding_info))),
           "port", "$1", "link", "(.*)")
           unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregProbeFails", alertstate="firing"}
         for: 5m
@@ -164,7 +163,6 @@ groups:
           unless on (job, instance, id, subject) (mpreg_findings * on (job, instance, id, subject) group_left (function) mpreg_finding_info
           and on (job, instance, link, function) (ALERTS{alertname="MpregBreakersOpen", alertstate="firing"}
           * on (job, instance, id, subject) group_left (function) mpreg_finding_info))
-          unless on (job, instance, link) (ALERTS{alertname="MpregBreakersOpen", alertstate="firing"} unless on (job, instance) mpreg_finding_info)
           unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregProbeFails", alertstate="firing"}
         for: 5m
         labels: {severity: warning}
@@ -413,14 +411,6 @@ groups:
           summary: "{{ $labels.instance }} is not ready"
           action: /readyz names the reasons
           runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
-      - alert: MpregBridgeTooOld
-        expr: mpreg_build_info{program="mpreg-bridge"} unless on (job, instance) mpreg_findings
-        for: 15m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} is older than 0.5.0, so most of these rules do not watch it"
-          action: upgrade the bridge, or load the rules of its version
-          runbook: docs/runbook/alerts.md#alerts-of-prometheus
       - alert: MpregLinkUnavailable
         # Time down, not a share: after a restart a few seconds are a large share of the little that is known.
         # It does not begin during an outage, or a silence of that outage would raise it in place of MpregLinkDown.
@@ -435,16 +425,8 @@ groups:
           action: mpregctl events --link {{ $labels.link }} shows when and why
           runbook: docs/runbook/symptoms.md#a-link-is-down
       - alert: MpregFunctionSlows
-        # A bridge of 0.6.0 names the function only in the subject, where the name of a rule may follow it.
-        # A bridge before 0.6.0 lacks the finding, so each of its functions is compared here with its own last day.
         expr: >-
           (mpreg_findings{id="function-slow", explained_by=""} > 0) * on (job, instance, id, subject) group_left (function) mpreg_finding_info
-          or on (job, instance, id, subject)
-          label_replace(mpreg_findings{id="function-slow", explained_by=""} > 0, "function", "$1", "subject", "[^:]*:[^:]*:([^:]*).*")
-          or histogram_quantile(0.95, rate(mpreg_function_call_seconds_bucket[5m])) > 1
-          and histogram_quantile(0.95, rate(mpreg_function_call_seconds_bucket[5m]))
-          > 4 * histogram_quantile(0.95, rate(mpreg_function_call_seconds_bucket[1d] offset 30m))
-          unless on (job, instance) mpreg_findings{id="function-slow"}
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -59,7 +59,6 @@ tests:
           - {labels: '{alertname="MpregPublicationsLost"}', value: 1}
           - {labels: '{alertname="MpregBacklogAtRisk"}', value: 1}
           - {labels: '{alertname="MpregFunctionsDropped"}', value: 1}
-          - {labels: '{alertname="MpregBridgeTooOld"}', value: 1}
           - {labels: '{alertname="MpregLinkDown"}', value: 1}
           - {labels: '{alertname="MpregLinkRedundancyLost"}', value: 1}
           - {labels: '{alertname="MpregLinkFlaps"}', value: 1}
@@ -124,26 +123,10 @@ tests:
         eval_time: 15m
         exp_samples: []
 
-  - name: one function becomes slow, and another one has always been slow
+  - name: the bridge decides which function is slow
     interval: 1m
     input_series:
-      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="quick", le="0.1"}', values: "0+10x60 600x20"}
-      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="quick", le="5"}', values: "0+10x81"}
-      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="quick", le="+Inf"}', values: "0+10x81"}
-      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="report", le="0.1"}', values: "0x81"}
-      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="report", le="5"}', values: "0+10x81"}
-      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="report", le="+Inf"}', values: "0+10x81"}
-    promql_expr_test:
-      - expr: count by (function) (ALERTS{alertname="MpregFunctionSlows", alertstate="firing"})
-        eval_time: 80m
-        exp_samples: [{labels: '{function="quick"}', value: 1}]
-
-  - name: a bridge with a ledger decides itself which function is slow
-    interval: 1m
-    input_series:
-      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="quick", le="0.1"}', values: "0+10x60 600x20"}
-      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="quick", le="5"}', values: "0+10x81"}
-      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="quick", le="+Inf"}', values: "0+10x81"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="function-slow", subject="eu:import:eu.report", function="eu.report"}', values: "1x81"}
       - {series: 'mpreg_findings{instance="us-1", id="function-slow", link="eu", subject="eu:import:eu.report"}', values: "1x81"}
     promql_expr_test:
       - expr: count by (function) (ALERTS{alertname="MpregFunctionSlows", alertstate="firing"})
@@ -208,9 +191,12 @@ tests:
   - name: a broken provider raises one alert, with the label port
     interval: 1m
     input_series:
-      - {series: 'mpreg_findings{instance="us-1", id="breakers-open", link="eu", subject="eu"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="breakers-open", link="eu", subject="eu:import:f"}', values: "1x20"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="breakers-open", subject="eu:import:f", function="f"}', values: "1x20"}
       - {series: 'mpreg_findings{instance="us-1", id="calls-refused", link="eu", subject="eu:import:f"}', values: "1x20"}
-      - {series: 'mpreg_findings{instance="us-1", id="function-failing", link="eu", subject="eu:import:g"}', values: "1x20"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="calls-refused", subject="eu:import:f", function="f"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="function-failing", link="eu", subject="eu:import:f"}', values: "1x20"}
+      - {series: 'mpreg_finding_info{instance="us-1", id="function-failing", subject="eu:import:f", function="f"}', values: "1x20"}
     promql_expr_test:
       - expr: count by (alertname, port) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
         eval_time: 15m
@@ -372,13 +358,11 @@ tests:
     input_series:
       - {series: 'mpreg_findings{instance="us-1", id="function-slow", subject="eu:import:shop:get:speed"}', values: "1x20"}
       - {series: 'mpreg_finding_info{instance="us-1", id="function-slow", subject="eu:import:shop:get:speed", function="shop:get"}', values: "1x20"}
-      - {series: 'mpreg_findings{instance="us-old", id="function-slow", subject="eu:import:price.get:speed"}', values: "1x20"}
     promql_expr_test:
       - expr: count by (function) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
         eval_time: 15m
         exp_samples:
           - {labels: '{function="shop:get"}', value: 1}
-          - {labels: '{function="price.get"}', value: 1}
 
   - name: a closed link is down while the bridge that carried it is dead
     interval: 1m
