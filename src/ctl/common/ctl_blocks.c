@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * ctl_blocks.c - see ctl_blocks.h. Siblings would learn of a block by themselves. Each gets the verb all the same, so that it
- * confirms storing it and audits the operator. A bridge of 0.4.0 knows no blocks, and gets the verb for each of its links.
+ * confirms storing it and audits the operator.
  */
 #include "ctl/common/ctl_blocks.h"
 
@@ -9,7 +9,6 @@
 
 #include <strings.h>
 
-#include "admin/common/block_gap.h"
 #include "base/shell_quote.h"
 #include "ctl/common/ctl_siblings.h"
 #include "host/link/link_remedy.h"
@@ -155,50 +154,19 @@ check_name(const struct ctl *ctl, const struct name_search *search)
     return !search->is_own && search->similar.text[0] == '\0';
 }
 
-/* POST the verb to /v1/NOUN/NAME/VERB of one bridge, and note the outcome in `bridge`. */
+/* POST the verb for the partner to one bridge, and note the outcome in `bridge`. */
 static void
-post_verb(const struct ctl *ctl, const struct ctl_block *block, json_t *bridge, const char *noun,
-    const char *name)
+change_bridge(const struct ctl *ctl, const struct ctl_block *block, json_t *bridge)
 {
     struct reason path;
-    reason_set(&path, "/v1/%s/%s/%s", noun, name, block->verb);
+    reason_set(&path, "/v1/partners/%s/%s", block->federation.text, block->verb);
     json_t *answer = ctl_siblings_post(ctl, bridge, path.text, describe_author());
     const json_t *serves = ctl_at(answer, "serves");
     (void)json_object_set(bridge, "stored", ctl_at(answer, "stored"));
     (void)json_object_set(bridge, "not_stored", ctl_at(answer, "not_stored"));
-    (void)json_object_set(bridge, "older_hubs", ctl_at(answer, "older_hubs"));
-    (void)json_object_set(bridge, "non_hubs", ctl_at(answer, "non_hubs"));
     (void)json_object_set_new(partner_on(bridge, block), "blocked",
         json_boolean(serves == NULL ? disables(block) : json_is_false(serves)));
     json_decref(answer);
-}
-
-/* A bridge of 0.4.0 does not report this of its siblings. */
-static bool
-shares_blocks(const struct ctl *ctl, json_t *bridge)
-{
-    if (ctl_at(bridge, "shares_blocks") == NULL && ctl_at(bridge, "address") != NULL &&
-        !has_error(bridge)) {
-        json_t *answer = ctl_siblings_get(ctl, bridge, "/v1/partners", NULL);
-        (void)json_object_set(bridge, "shares_blocks", ctl_at(answer, "shares_blocks"));
-        json_decref(answer);
-    }
-    return ctl_flag(bridge, "shares_blocks");
-}
-
-static void
-change_bridge(const struct ctl *ctl, const struct ctl_block *block, json_t *bridge)
-{
-    const char *link = NULL;
-    const json_t *value = NULL;
-    if (shares_blocks(ctl, bridge)) {
-        post_verb(ctl, block, bridge, "partners", block->federation.text);
-        return;
-    }
-    json_object_foreach(ctl_at(partner_on(bridge, block), "links"), link, value)
-    {
-        post_verb(ctl, block, bridge, "links", link);
-    }
 }
 
 /* The federation stays empty if only an unreachable sibling may have the link: a typo must not become a block. false: reported. */
@@ -263,7 +231,7 @@ bool
 ctl_block_apply(const struct ctl *ctl, struct ctl_block *block)
 {
     struct ctl asking = *ctl;
-    asking.quiet = !ctl->all; /* older bridges lack the route */
+    asking.quiet = !ctl->all; /* without --all, the list only adds a hint */
     bool begins_here = ctl->all && disables(block) && is_resolved(block);
     json_t *here = begins_here ? block_here(ctl, block) : NULL;
     bool is_blocked_here = here != NULL;
@@ -303,20 +271,11 @@ print_failure(const struct ctl *ctl, const struct ctl_block *block, const json_t
     if (!ctl->all || !is_resolved(block)) {
         return;
     }
-    if (ctl_is(bridge, "error", SIBLING_TOO_OLD)) {
-        ctl_print_line("    Run mpregctl link %s on that bridge, with its name for the link and "
-                       "without --all.",
-            block->verb);
-    } else if (conn_cause_is_distrust(conn_cause_of_text(ctl_text(bridge, "error")))) {
+    if (conn_cause_is_distrust(conn_cause_of_text(ctl_text(bridge, "error")))) {
         ctl_print_line("    Siblings that cannot verify each other exchange no blocks. Run this "
                        "command on that bridge too.");
-    } else if (ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")) {
-        ctl_print_line(
-            "    It learns of this from its siblings once it can ask them, unless its "
-            "version is 0.4.0 or older. In that case, %s the link on it when it is back.",
-            block->verb);
     } else {
-        ctl_print_line("    Repeat this command as soon as it answers.");
+        ctl_print_line("    It learns of this from its siblings once it can ask them.");
     }
 }
 
@@ -326,28 +285,19 @@ print_change(const struct ctl_block *block, const json_t *bridge)
     const char *name = ctl_text(bridge, "bridge");
     const char *federation = block->federation.text;
     bool is_served = ctl_flag(bridge, "serves");
-    bool is_shared = ctl_flag(bridge, "shares_blocks");
-    if (partner_on(bridge, block) == NULL && !is_shared) {
-        ctl_print_line("sibling %s has no link to %s", name, federation);
-    } else if (partner_on(bridge, block) == NULL && !disables(block)) {
+    if (partner_on(bridge, block) == NULL && !disables(block)) {
         ctl_print_line("sibling %s does not block %s any more", name, federation);
     } else if (!is_served && !disables(block)) {
         ctl_print_line("sibling %s still blocks %s: its link has enabled: false", name, federation);
     } else {
         ctl_print_line("sibling %s %s %s%s", name, is_served ? "allows" : "blocks", federation,
-            ctl_at(bridge, "not_stored") != NULL            ? ", but has not stored the change:"
-            : is_served || ctl_at(bridge, "stored") != NULL ? ""
-            : is_shared ? "; it has no state_dir, so after a restart it depends on its siblings"
-                        : " until it restarts: it has no state_dir");
+            ctl_at(bridge, "not_stored") != NULL ? ", but has not stored the change:"
+            : is_served || ctl_at(bridge, "stored") != NULL
+                ? ""
+                : "; it has no state_dir, so after a restart it depends on its siblings");
     }
     if (ctl_at(bridge, "not_stored") != NULL) {
         ctl_print_line("    %s", ctl_text(bridge, "not_stored"));
-    }
-    if (!is_shared && disables(block)) {
-        ctl_print_line(
-            "    Its version is 0.4.0: it will not block a link to %s that it gets later, "
-            "and passes the block to no sibling.",
-            federation);
     }
 }
 
@@ -384,29 +334,6 @@ print_sibling(const struct ctl *ctl, const struct ctl_block *block, const json_t
     }
 }
 
-/* A bridge of 0.4.0 only disables its links. The block belongs to the federation once a newer bridge has it. */
-static void
-warn_if_old_bridge(const struct ctl *ctl, const struct ctl_block *block)
-{
-    if (ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")) {
-        return;
-    }
-    ctl_warn(ctl,
-        "this bridge has version 0.4.0: it blocks only its present links to %s, and link enable "
-        "without --all opens them",
-        block->federation.text);
-    bool is_shared = false;
-    CTL_EACH (bridge, block->bridges) {
-        is_shared = is_shared || (ctl_flag(bridge, "shares_blocks") && !has_error(bridge));
-    }
-    if (!is_shared) {
-        ctl_warn(ctl,
-            "no newer bridge has confirmed the block, so a bridge that is added later may serve "
-            "%s; repeat this command after you have upgraded this bridge",
-            block->federation.text);
-    }
-}
-
 static void
 warn_if_not_stored(const struct ctl *ctl, const struct ctl_block *block)
 {
@@ -421,31 +348,14 @@ warn_if_not_stored(const struct ctl *ctl, const struct ctl_block *block)
         block->federation.text);
 }
 
-/* Warn of each bridge whose block has a gap in transit, and return their names. */
-static json_t *
-report_gaps(const struct ctl *ctl, const struct ctl_block *block)
-{
-    const json_t *non_hubs = ctl_at(json_array_get(block->bridges, 0), "non_hubs");
-    json_t *names = json_array();
-    CTL_EACH (bridge, block->bridges) {
-        struct block_gap gap;
-        if (!has_error(bridge) && block_gap_find(bridge, non_hubs, block->federation.text, &gap)) {
-            ctl_warn(ctl, "%s; %s", gap.cause.text, gap.remedy);
-            (void)json_array_append(names, ctl_at(bridge, "bridge"));
-        }
-    }
-    return names;
-}
-
 int
 ctl_block_report(const struct ctl *ctl, struct ctl_block *block, json_t *output)
 {
     json_t *siblings = json_array();
     bool is_complete = true;
     if (ctl->all && disables(block) && is_resolved(block)) {
-        warn_if_old_bridge(ctl, block);
         warn_if_not_stored(ctl, block);
-        (void)json_object_set_new(output, "open_in_transit", report_gaps(ctl, block));
+        (void)json_object_set_new(output, "open_in_transit", json_array()); /* always empty */
     }
     for (size_t i = 0; i < json_array_size(block->bridges); i++) {
         json_t *bridge = json_array_get(block->bridges, i);
@@ -460,13 +370,11 @@ ctl_block_report(const struct ctl *ctl, struct ctl_block *block, json_t *output)
                       (partner == NULL || is_served != disables(block));
         if (i > 0) {
             ctl_siblings_trim(bridge);
-            (void)json_object_del(bridge, "non_hubs");
             (void)json_array_append(siblings, bridge);
         }
     }
     if (ctl->all) {
-        (void)json_object_set_new(output, "shares_blocks",
-            json_boolean(ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")));
+        (void)json_object_set_new(output, "shares_blocks", json_true());
     }
     if (json_array_size(siblings) > 0) {
         (void)json_object_set(output, "siblings", siblings);

@@ -152,8 +152,8 @@ print_caching(const json_t *caching)
     if (ctl_is(caching, "lacks", "here")) {
         (void)puts("off: the function's owner consents, but this rule has no cache");
     } else if (ctl_is(caching, "lacks", "partner")) {
-        (void)puts("off: the export rule of the function's owner has no cache, or a rule or an "
-                   "older bridge on the way drops it");
+        (void)puts("off: the export rule of the function's owner has no cache, or a rule on the "
+                   "way drops it");
     } else if (ctl_at(caching, "for_seconds") == NULL) {
         (void)puts("offered; the partner's import rule needs cache too");
     } else {

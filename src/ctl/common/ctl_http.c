@@ -344,9 +344,7 @@ advise(const struct ask *ask, const json_t *answer)
                 ? "; the file has a token now, so the program runs with an earlier one: restart it"
                 : "; add it, restart the program, and give the token with --token-file FILE");
     } else if (ctl_at(answer, "pages") != NULL) {
-        reason_set(&advice, strstr(ask->url, "/v1/siblings") == NULL
-                                ? "; only a bridge has this page, or this one is too old for it"
-                                : "; --all needs a bridge of 0.4.0 or later");
+        reason_set(&advice, "; only a bridge has this page");
     }
     return advice;
 }
@@ -369,9 +367,7 @@ read_answer(struct ask *ask)
             ask->status);
         return NULL;
     }
-    /* Version 0.2.0 does not say "retry". */
-    ask->is_busy = ask->may_retry && ask->status == HTTP_CONFLICT &&
-                   (ctl_flag(json, "retry") || strstr(ask->url, "/v1/reload") != NULL);
+    ask->is_busy = ask->may_retry && ask->status == HTTP_CONFLICT && ctl_flag(json, "retry");
     if (ask->is_busy) {
         json_decref(json);
         return NULL;

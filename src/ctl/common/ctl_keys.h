@@ -2,7 +2,7 @@
 /*
  * ctl_keys.h - a log of the keys that mpregctl looks up in an answer and does not find.
  *
- * A missing key reads as 0 or "", since older bridges lack some. That would hide a wrong key, so the tests set MPREG_MISSING_KEYS to a
+ * A missing key reads as 0 or "", since some are optional. That would hide a wrong key, so the tests set MPREG_MISSING_KEYS to a
  * file, which gets lines such as "/v1/links .links[].stat". Without that variable these functions do nothing.
  */
 #ifndef CTL_COMMON_CTL_KEYS_H

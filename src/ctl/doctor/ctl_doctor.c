@@ -99,7 +99,6 @@ examine(struct doctor *doctor)
         doctor_look_at_clocks(doctor);
         doctor_look_at_certificates(doctor);
         doctor_look_at_policies(doctor);
-        doctor_look_at_classes(doctor);
         doctor_look_at_exports(doctor);
         doctor_look_at_keys(doctor);
         doctor_look_at_topics(doctor);

@@ -124,11 +124,8 @@ void doctor_look_at_policies(struct doctor *doctor);
 /* Functions that the running bridge exports although its operator hardly meant it to; once for each policy file. */
 void doctor_look_at_exports(struct doctor *doctor);
 
-/* Providers and older bridges that make mpreg_caller unreliable. `functions` has the items of /v1/functions with a "caller". */
+/* Providers that make mpreg_caller unreliable. `functions` has the items of /v1/functions with a "caller". */
 void doctor_look_at_caller(struct doctor *doctor, const json_t *functions);
-
-/* Rules on tags, scopes or digests that an older bridge keeps from their effect. */
-void doctor_look_at_classes(struct doctor *doctor);
 
 /* Keys of the policies that cannot have their effect in this installation. */
 void doctor_look_at_keys(struct doctor *doctor);
@@ -144,9 +141,5 @@ void doctor_call(struct doctor *doctor, const struct value_url *urls, size_t url
 /* All checks of a node. */
 bool doctor_is_node_file(const char *path);
 void doctor_check_node(struct doctor *doctor);
-
-/* For programs before 0.5.0. `sibling` is an item of /v1/siblings. */
-void doctor_look_at_older_bridge(struct doctor *doctor);
-void doctor_look_at_older_sibling(struct doctor *doctor, const json_t *sibling);
 
 #endif

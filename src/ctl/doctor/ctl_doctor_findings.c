@@ -96,7 +96,8 @@ doctor_show_findings(struct doctor *doctor)
     doctor->has_findings = answer != NULL;
     doctor_begin(doctor, "findings");
     if (answer == NULL) {
-        doctor_look_at_older_bridge(doctor);
+        doctor_find(doctor, DOCTOR_FAULT, "see the bridge's log, and run doctor again",
+            "the bridge reports no findings, so several checks are missing");
     }
     CTL_EACH (finding, ctl_at(answer, "findings")) {
         show_finding(doctor, ctl_at(answer, "findings"), finding);

@@ -52,9 +52,6 @@ doctor_look_at_siblings(struct doctor *doctor)
                 ctl_text(bridge, "bridge"), ctl_text(bridge, "error"));
         } else if (bridge_at > 0 && ctl_at(bridge, "error") == NULL) {
             doctor_find(doctor, DOCTOR_OK, NULL, "%s answers", ctl_text(bridge, "bridge"));
-            if (ctl_at(bridge, "findings") == NULL) {
-                doctor_look_at_older_sibling(doctor, bridge);
-            }
         }
     }
 }

@@ -126,16 +126,6 @@ peering_card_has_wss(const json_t *card)
     return false;
 }
 
-/* An older mpregctl refuses a wss:// address, but cannot say what to do. So the file says it. */
-static void
-add_requirement(json_t *card)
-{
-    if (peering_card_has_wss(card)) {
-        (void)json_object_set_new(
-            card, "requires", json_string("version 0.7.0 or later, for its wss:// address"));
-    }
-}
-
 bool
 peering_card_reuse(struct peering *peer, json_t *earlier)
 {
@@ -313,7 +303,6 @@ peering_card_make(struct peering *peer, const char *far)
         "addresses", peer->addresses, "identity", name.text, "authority",
         (const char *)peer->text.data, peer->text.size);
     add_next_authority(peer, card);
-    add_requirement(card);
     if (peer->far != NULL) {
         (void)json_object_set_new(card, "reply_to", json_string(peering_card_code(peer->far).text));
     }
@@ -366,7 +355,6 @@ peering_card_make_update(struct peering *peer, const char *far, json_t *earlier)
         (void)json_object_set(card, "authority", ctl_at(earlier, "authority"));
         (void)json_object_set(card, "keep_authorities", ctl_at(earlier, "keep_authorities"));
     }
-    add_requirement(card);
     return check(peer, card, "the file for the partner");
 }
 

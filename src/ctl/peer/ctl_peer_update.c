@@ -141,18 +141,6 @@ has_new_authority(const struct peering *peer)
     return is_news(peer, "authority") || is_news(peer, "keep_authorities");
 }
 
-/* Whether the update's authority, whose highest certificate is `root`, trusts a connected bridge. A bridge of 0.7.0 lists no chain. */
-static bool
-stays_trusted(const struct peering *peer, const struct tls_item *root, const json_t *bridge)
-{
-    const char *chain = ctl_text(bridge, "chain");
-    return chain[0] == '\0'
-               ? ctl_is(bridge, "serial", root->serial) &&
-                     ctl_is(bridge, "authority", root->subject)
-               : tls_export_trusts_peer(
-                     span_from_text(ctl_text(peer->far, "authority")), span_from_text(chain));
-}
-
 /* Whether the partner's bridges that are connected here or to a sibling all use the authority that is to be its only one. */
 static bool
 check_connected(struct peering *peer, const char *name)
@@ -172,7 +160,8 @@ check_connected(struct peering *peer, const char *name)
                 "use (see mpregctl cert show --all); --force accepts without that check",
                 reason_escape(span_from_text(ctl_text(bridge, "bridge"))).text);
         } else if (done && ctl_is(bridge, "link", name) &&
-                   !stays_trusted(peer, &authority, bridge)) {
+                   !tls_export_trusts_peer(span_from_text(ctl_text(peer->far, "authority")),
+                       span_from_text(ctl_text(bridge, "chain")))) {
             done = peering_fail(peer,
                 "nothing was changed: bridge %s still uses another authority (see mpregctl cert "
                 "show --all); --force cuts it off",

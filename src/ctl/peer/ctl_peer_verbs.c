@@ -80,9 +80,9 @@ peering_print_addresses(const json_t *card)
             json_string_value(address));
     }
     if (peering_card_has_wss(card)) {
-        (void)printf("The front end of %s must route WebSockets to the link port, and %s needs "
-                     "version 0.7.0 or later (docs/tasks/network.md).\n",
-            ctl_text(card, "from"), ctl_text(card, "to"));
+        (void)printf("The front end of %s must route WebSockets to the link port "
+                     "(docs/tasks/network.md).\n",
+            ctl_text(card, "from"));
     }
 }
 

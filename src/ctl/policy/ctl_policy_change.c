@@ -131,11 +131,11 @@ report_faults(const struct ctl *ctl, const json_t *faults)
 
 /* ---- Waiting ---- */
 
-/* Whether the answer of /v1/policy is about a later change than `number`. Bridges of 0.3.0 give no numbers. */
+/* Whether the answer of /v1/policy is about a later change than `number`. */
 static bool
 is_overtaken(const json_t *policy, json_int_t number)
 {
-    return number > 0 && ctl_integer(policy, "reload.number") != number;
+    return ctl_integer(policy, "reload.number") != number;
 }
 
 /* Make the answer describe our change. false: reported; it was neither applied nor reverted, or that is unknown. */

@@ -11,7 +11,7 @@
 /* One link, summed over its bridges. */
 struct link_imports {
     const char *name;
-    const json_t *counted; /* "table.counted"; NULL: bridges before 0.4.0 do not report it */
+    const json_t *counted; /* "table.counted" */
     double updates;
     bool is_up;
     json_t *exceeded;
@@ -64,8 +64,7 @@ check_table(
         return;
     }
     report_unjudged(link, key,
-        link->counted == NULL ? "cannot be judged: the bridge is too old to report its count"
-        : !link->is_up
+        !link->is_up
             ? "cannot be judged: the link is not up"
             : "holds now, but cannot be judged for the past: earlier imports are not recorded");
 }

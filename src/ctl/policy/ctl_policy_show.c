@@ -88,8 +88,7 @@ static bool
 add_rules(const struct ctl *ctl, json_t *answer)
 {
     json_t *list = json_array();
-    if (json_object_set_new(answer, "links", list) != 0 ||
-        !ctl_require_version(ctl, "0.7.0", "showing the rules")) {
+    if (json_object_set_new(answer, "links", list) != 0) {
         return false;
     }
     if (ctl->argument != NULL) {

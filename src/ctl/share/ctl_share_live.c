@@ -585,43 +585,19 @@ share_live_find_use(struct sharing *sharing)
 /* ---- Silences ---- */
 
 static void
-warn_of_older_bridges(const struct sharing *sharing)
-{
-    const struct ctl *ctl = sharing->bridge;
-    json_t *bridges = ctl_siblings_list(ctl);
-    CTL_EACH (bridge, bridges) {
-        json_t *status =
-            ctl_siblings_get(ctl, json_array_get(bridges, bridge_at), "/v1/status", NULL);
-        if (status != NULL && strverscmp(ctl_text(status, "version"), "0.7") < 0) {
-            share_warn(sharing,
-                "%s may raise an alert: before 0.7.0, a bridge cannot silence a topic, or a "
-                "function on one link",
-                ctl_text(bridge, "bridge"));
-        }
-        json_decref(status);
-    }
-    json_decref(bridges);
-}
-
-static void
 add_silences(const struct sharing *sharing)
 {
     const char *name = NULL;
     json_t *body = NULL;
     size_t refused = 0;
-    bool needs_newer = false;
     json_object_foreach(sharing->silences, name, body)
     {
-        needs_newer = needs_newer || ctl_at(body, "topic") != NULL || strchr(name, ':') != NULL;
         refused += !ctl_send(sharing->bridge, "/v1/silences/add", json_incref(body));
     }
     if (refused > 0) {
         share_warn(sharing,
             "the bridge has refused %zu of %zu silences; see mpregctl silence and mpregctl alerts",
             refused, json_object_size(sharing->silences));
-    }
-    if (needs_newer) {
-        warn_of_older_bridges(sharing);
     }
 }
 

@@ -310,9 +310,6 @@ drop_copies(json_t *events)
 static int
 show(struct ctl *ctl, void *limit)
 {
-    if (has_period(ctl) && !ctl_require_version(ctl, "0.8.0", "a period of events")) {
-        return APP_FAILED;
-    }
     json_t *answer = ask(ctl, 0, *(const uint64_t *)limit);
     if (ctl->all) {
         drop_copies(ctl_at(answer, "events"));

@@ -69,12 +69,7 @@ const char *
 ctl_link_state(const json_t *link)
 {
     const char *state = ctl_text(link, "state");
-    /* Up to 0.4.0, a link has a row for each of its max_bridges, also while it is disabled. */
-    bool never_had_bridge =
-        strchr(ctl_text(link, "name"), '~') != NULL && ctl_at(link, "blocked_by") == NULL &&
-        json_is_integer(ctl_at(link, "session.count")) && ctl_integer(link, "session.count") == 0;
-    return never_had_bridge || (ctl_flag(link, "spare") && strcmp(state, "down") == 0) ? "unused"
-                                                                                       : state;
+    return ctl_flag(link, "spare") && strcmp(state, "down") == 0 ? "unused" : state;
 }
 
 struct reason

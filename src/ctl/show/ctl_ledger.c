@@ -88,10 +88,6 @@ print_ledger(const json_t *answer)
         if (ctl_at(bridge, "error") != NULL) {
             ctl_print_line("incomplete: %s cannot be asked: %s", ctl_text(bridge, "bridge"),
                 ctl_text(bridge, "error"));
-        } else if (!ctl_flag(bridge, "has_ledger")) {
-            ctl_print_line("incomplete: %s is older than 0.6.0; its calls count, but it tells no "
-                           "errors by type",
-                ctl_text(bridge, "bridge"));
         }
     }
 }

@@ -80,8 +80,7 @@ report_link(const struct ctl *ctl, struct ctl_block *block)
             ctl_is(link, "blocked_by", "files") ? " by enabled: false in its file" : "", imported);
     } else if (answer != NULL && !ctl->json) {
         ctl_print_line("this bridge has no link %s", block->link);
-        if (ctl->all && block->federation.text[0] != '\0' &&
-            ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")) {
+        if (ctl->all && block->federation.text[0] != '\0') {
             ctl_print_line("federation %s is %s", block->federation.text,
                 strcmp(block->verb, "disable") == 0 ? "blocked, also behind hubs" : "not blocked");
         }
@@ -109,7 +108,7 @@ static void
 warn_if_kept(const struct ctl *ctl, const struct ctl_block *block)
 {
     struct ctl asking = *ctl;
-    asking.quiet = true; /* older bridges lack the route */
+    asking.quiet = true;
     json_t *topics = ctl_get(&asking, "/v1/topics", NULL);
     bool keeps = false;
     CTL_EACH (link, ctl_at(topics, "links")) {

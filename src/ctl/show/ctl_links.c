@@ -83,16 +83,6 @@ lists_bridges(const json_t *link)
                !ctl_is(json_array_get(bridges, 0), "state", ctl_text(link, "state")));
 }
 
-/* "blocked", "disabled" or "drained"; empty for an open link. A bridge of 0.4.0 reports only the state. */
-static const char *
-closed_as(const json_t *link)
-{
-    return ctl_text(link, "link_closed")[0] != '\0' ? ctl_text(link, "link_closed")
-           : ctl_is(link, "state", "disabled") || ctl_is(link, "state", "drained")
-               ? ctl_text(link, "state")
-               : "";
-}
-
 /* `parent` is the link of a session's row, or NULL. */
 static void
 add_full_row(struct ctl_table *table, const json_t *link, const json_t *parent)
@@ -112,7 +102,7 @@ add_full_row(struct ctl_table *table, const json_t *link, const json_t *parent)
         availability_in(health).text, ctl_seconds(health, "rtt_smoothed_seconds").text,
         offset_in(health).text, ctl_count(session, "flaps").text,
         ctl_seconds(link, "damping.seconds_left").text,
-        closed_as(link)[0] != '\0' ? "0" : ctl_count(functions, "exported").text,
+        ctl_text(link, "link_closed")[0] != '\0' ? "0" : ctl_count(functions, "exported").text,
         ctl_count(functions, "denied").text, ctl_count(functions, "imported").text,
         with_time_left(ctl_count(routes, "stale").text, routes, "stale_seconds_left").text,
         ctl_count(functions, "rejected").text,
@@ -137,7 +127,7 @@ add_short_row(struct ctl_table *table, const json_t *link, const json_t *parent)
         state_of(link).text, ctl_seconds(link, "session.uptime_seconds").text,
         ctl_cell("%.0f", fmin(fabs(calls.failed), 1e18)).text,
         ctl_cell("%.0f", fmin(fabs(calls.refused), 1e18)).text,
-        closed_as(link)[0] != '\0' ? "0" : ctl_count(link, "functions.exported").text,
+        ctl_text(link, "link_closed")[0] != '\0' ? "0" : ctl_count(link, "functions.exported").text,
         ctl_count(link, "functions.imported").text,
         ctl_is(link, "state", "up") ? ctl_seconds(link, "health.rtt_smoothed_seconds").text : "-",
         ctl_cell("%.4g%%", ctl_up_percent(ctl_at(link, "health"), "24h")).text,
@@ -151,9 +141,9 @@ print_note(const json_t *link, bool is_short)
     const char *bridge = ctl_text(link, "bridge");
     struct reason name;
     reason_set(&name, "%s%s%s", ctl_text(link, "name"), bridge[0] == '\0' ? "" : " on ", bridge);
-    if (closed_as(link)[0] != '\0') {
-        ctl_print_wrapped(
-            2, "%s: nothing is exported, because the link is %s", name.text, closed_as(link));
+    if (ctl_text(link, "link_closed")[0] != '\0') {
+        ctl_print_wrapped(2, "%s: nothing is exported, because the link is %s", name.text,
+            ctl_text(link, "link_closed"));
         return;
     }
     if (is_short && has_reason_to_show(link)) {
@@ -366,9 +356,7 @@ show_stability(const struct ctl *ctl, json_t *links)
     struct ctl asking = *ctl;
     asking.quiet = !is_report;
     asking.bridges = NULL;
-    json_t *report = !is_report || ctl_require_version(&asking, "0.8.0", "a report of outages")
-                         ? ctl_stability_get(&asking, arguments, COUNT_OF(arguments))
-                         : NULL;
+    json_t *report = ctl_stability_get(&asking, arguments, COUNT_OF(arguments));
     warn_of_unrecorded(ctl, report);
     if (is_report && (report == NULL || ctl->lines)) {
         json_decref(links);

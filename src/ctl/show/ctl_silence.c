@@ -55,14 +55,10 @@ pass_on(const struct ctl *ctl, const json_t *silence, bool is_end)
         if (ctl_at(bridge, "error") != NULL) {
             ctl_warn(ctl, "sibling %s cannot be asked, and learns of this when it can be again: %s",
                 ctl_text(bridge, "bridge"), ctl_text(bridge, "error"));
-        } else if (ctl_at(bridge, "silences") == NULL) {
-            ctl_warn(ctl, "sibling %s is older than 0.6.0, and ignores silences",
-                ctl_text(bridge, "bridge"));
         } else if (!has_change(bridge, id, is_end)) {
             ctl_warn(ctl,
-                "sibling %s has not taken this: %sit has too many silences, or its clock differs",
-                ctl_text(bridge, "bridge"),
-                ctl_is(silence, "kind", "topic") ? "it is older than 0.7.0, " : "");
+                "sibling %s has not taken this: it has too many silences, or its clock differs",
+                ctl_text(bridge, "bridge"));
         } else {
             continue;
         }

@@ -106,7 +106,7 @@ print_state(const json_t *state)
     }
 }
 
-/* NULL: a node, or a bridge before 0.7.0. */
+/* NULL: a node. */
 static void
 print_confinement(const json_t *confinement)
 {
@@ -185,15 +185,11 @@ print_status(const json_t *status)
             ctl_count(status, "restart_needed_keys").text);
     }
     print_cluster(status);
-    const json_t *gaps = ctl_at(status, "block_gaps");
     CTL_EACH (block, ctl_at(status, "blocked_partners")) {
         const char *author = ctl_text(block, "author");
-        ctl_print_line("blocked    %s, %s; decided on %s%s%s", ctl_text(block, "federation"),
-            json_array_size(gaps) > 0 ? "but with gaps in transit" : "on all bridges",
-            ctl_text(block, "bridge"), author[0] == '\0' ? "" : " by ", author);
-    }
-    CTL_EACH (gap, gaps) {
-        ctl_print_line("gap        %s; %s", ctl_text(gap, "cause"), ctl_text(gap, "remedy"));
+        ctl_print_line("blocked    %s, on all bridges; decided on %s%s%s",
+            ctl_text(block, "federation"), ctl_text(block, "bridge"),
+            author[0] == '\0' ? "" : " by ", author);
     }
     if (ctl_text(status, "blocks_unconfirmed_by")[0] != '\0') {
         ctl_print_line("blocks     may be incomplete: no answer since the start from %s",

@@ -184,7 +184,7 @@ print_busy(const struct ctl *ctl, const struct top *before, const struct top *no
     const json_t **list = ctl_sorted(functions, compare_calls);
     struct ctl quiet = *ctl;
     struct ctl_table table;
-    quiet.quiet = true; /* older bridges lack the route */
+    quiet.quiet = true;
     json_t *ledger = ctl_screen_of(stdout).is_terminal
                          ? ctl_get(&quiet, "/v1/ledger", ctl->all ? "siblings=1" : "siblings=0")
                          : NULL;
@@ -227,7 +227,7 @@ print_slowest(const struct ctl *ctl, size_t room)
     static const uint8_t ranks[] = { 0, 0, 0, 1, 0, 0, 0 };
     struct ctl quiet = *ctl;
     struct ctl_table table;
-    quiet.quiet = true; /* older bridges lack the route */
+    quiet.quiet = true;
     json_t *answer =
         room == 0 ? NULL : ctl_gather(&quiet, "/v1/usage/recent", "details=0&view=partners");
     CTL_TABLE(&table, "BRIDGE", "SLOWEST 5m", "LINK", "DIRECTION", CTL_LATENCY_HEADS);

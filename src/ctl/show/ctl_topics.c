@@ -267,7 +267,7 @@ print_sides(const json_t *links, const char *list, const struct ctl_column *colu
                 i % 2 == 0 ? ctl_at(link, "partner.wants") : NULL, "carrier",
                 i % 2 == 1 ? ctl_at(link, "carrier") : NULL);
             (void)json_object_update(row, json_array_get(items, item_at));
-            /* The row stands for the whole link. An older bridge has only the session's counts. */
+            /* The row stands for the whole link. */
             if (list == NULL) {
                 (void)json_object_update(row, ctl_at(side, "link_total"));
             }
@@ -305,13 +305,10 @@ add_stream_rows(json_t *rows, const json_t *link, const char *list, bool is_form
     }
 }
 
-/* A bridge before 0.7.0 has only the newest. */
 static void
 print_gaps(const json_t *link)
 {
-    const json_t *gap = ctl_at(link, "streams.gap");
-    for (size_t i = 1; json_is_object(gap);
-         gap = json_array_get(ctl_at(link, "streams.gaps"), i++)) {
+    CTL_EACH (gap, ctl_at(link, "streams.gaps")) {
         ctl_print_line("%s: %s; publications between %s and %s may be missing",
             ctl_text(link, "name"), ctl_text(gap, "reason"), ctl_text(gap, "from"),
             ctl_text(gap, "until"));

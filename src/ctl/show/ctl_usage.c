@@ -127,10 +127,6 @@ static int
 show(struct ctl *ctl, void *owner)
 {
     const struct ctl_records_query *query = owner;
-    /* An older bridge would ignore the argument, and count too much. */
-    if (query->until != NULL && !ctl_require_version(ctl, "0.7.0", "--until")) {
-        return APP_FAILED;
-    }
     json_t *answer = ctl_records_get(ctl, "/v1/usage", query);
     if (answer != NULL && query->link != NULL &&
         json_array_size(ctl_at(answer, "functions")) == 0) {

@@ -7,7 +7,7 @@
 
 /*
  * Print the member `verdict` of an answer in the colour of its state, and return the number of lines. A pipe gets nothing, since
- * scripts may parse it. Nodes and bridges before 0.6.0 have no verdict.
+ * scripts may parse it. Nodes have no verdict.
  */
 size_t ctl_verdict_print(const json_t *answer);
 

@@ -47,29 +47,6 @@ ctl_present(
     return APP_OK;
 }
 
-/* Takes `status`. */
-static bool
-has_version(const struct ctl *ctl, json_t *status, const char *version, const char *feature)
-{
-    bool is_recent = strverscmp(ctl_text(status, "version"), version) >= 0 ||
-                     ctl_refuse(ctl, "%s needs a bridge of %s or later, and %s has %s", feature,
-                         version, ctl_text(status, "bridge"), ctl_text(status, "version"));
-    json_decref(status);
-    return is_recent;
-}
-
-bool
-ctl_require_version(const struct ctl *ctl, const char *version, const char *feature)
-{
-    json_t *status = ctl_get(ctl, "/v1/status", NULL);
-    bool is_recent = status != NULL && has_version(ctl, status, version, feature);
-    for (size_t i = 1; is_recent && i < json_array_size(ctl->bridges); i++) {
-        status = ctl_siblings_get(ctl, json_array_get(ctl->bridges, i), "/v1/status", NULL);
-        is_recent = status == NULL || has_version(ctl, status, version, feature);
-    }
-    return is_recent;
-}
-
 struct ctl_cell
 ctl_cell(const char *format, ...)
 {

@@ -15,10 +15,6 @@ MUST_CHECK json_t *ctl_get_query(const struct ctl *ctl, const char *path,
 int ctl_present(
     const struct ctl *ctl, json_t *answer, const char *list, void (*print)(const json_t *answer));
 
-/* Whether the bridge, and with --all each sibling that answers, has at least this version, which `feature` needs. false: reported. */
-MUST_CHECK bool ctl_require_version(
-    const struct ctl *ctl, const char *version, const char *feature);
-
 struct ctl_cell {
     char text[96];
 };
