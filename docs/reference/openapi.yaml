@@ -2161,15 +2161,9 @@ components:
               bridge: {type: string, description: the bridge on which the block was made}
               author: {type: [string, "null"], description: who made it}
         block_gaps:
-          description: "[gaps of the blocks in transit](../tasks/upgrade.md#blocks-beside-older-bridges)"
+          description: always empty
           type: array
-          items:
-            type: object
-            required: [bridge, cause, remedy]
-            properties:
-              bridge: {type: string, description: the bridge that has the gap}
-              cause: {type: string, description: why}
-              remedy: {type: string, description: what to do}
+          items: {type: string}
         blocks_unconfirmed_by:
           description: the siblings that have not answered since a start that could not wait longer
           type: [string, "null"]
@@ -2766,7 +2760,7 @@ components:
             obstacle: {anyOf: [{$ref: "#/components/schemas/Obstacle"}, {type: "null"}], description: why no record passes}
             export: {$ref: "#/components/schemas/ResultCounts", description: our records}
             import: {$ref: "#/components/schemas/ResultCounts", description: the partner's}
-            withheld: {type: integer, description: records in transit that the partner's bridge is too old for}
+            withheld: {type: integer, description: always 0}
             has_rules:
               description: the service rules of the policy
               type: object
@@ -2900,16 +2894,16 @@ components:
           anyOf: [{$ref: "#/components/schemas/LinkState"}, {type: "null"}]
         serves: {type: boolean, description: whether this bridge now has an open link to the partner}
         older_hubs:
-          description: "links to connected hubs that [cannot be told of a block](../tasks/partners.md#block-a-partner)"
+          description: always empty
           type: array
           items: {type: string}
         non_hubs:
-          description: its keys are the partners that are blocked, or connected and announce only their own routes
+          description: always empty
           type: object
           additionalProperties: {type: boolean}
 
     Bridge:
-      description: What a bridge reports to its siblings. One that is older or cannot be asked lacks some fields.
+      description: What a bridge reports to its siblings. One that cannot be asked lacks some fields.
       type: object
       required: [bridge]
       properties:
@@ -2945,9 +2939,9 @@ components:
                     section: {type: string, enum: [functions, topics, services], description: the part of the policy}
                     pattern: {type: string, description: the names}
                     origin: {type: string, description: "in place of `pattern`, the federation whose transit has ended"}
-        shares_blocks: {type: boolean, description: "whether it [exchanges blocks](../internals/failover.md#blocks)"}
+        shares_blocks: {type: boolean, description: always true}
         has_provider: {type: boolean, x-siblings-only: true, description: whether a server or node of the cluster is connected}
-        older_hubs: {type: array, items: {type: string}, description: links to connected hubs that cannot be told of a block}
+        older_hubs: {type: array, items: {type: string}, description: always empty}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}, description: its own findings}
         carries:
           description: its keys are the federations whose publications it imports
@@ -3111,7 +3105,6 @@ components:
         caveat:
           description: "exported, imported: why it is not offered, or [what it loses](../tasks/seeds.md#what-a-bridge-skips)"
           type: [string, "null"]
-        unenforced_rule: {type: string, description: "exported, imported: a rule that [an older bridge](../tasks/upgrade.md#providers-that-differ) keeps from its effect, if any"}
         caller:
           description: "exported, denied: if a provider has the tag or the parameter of the [proven caller](../tasks/applications.md#know-who-calls)"
           type: object
@@ -3161,7 +3154,7 @@ components:
         name:
           description: its kind
           type: string
-          enum: [no_rules, link_down, partner_too_old, partner_has_no_rules, no_carrier, not_carrier, no_interest, no_common_topic,
+          enum: [no_rules, link_down, partner_has_no_rules, no_carrier, not_carrier, no_interest, no_common_topic,
             slow_subscriber, silent_member]
         reason: {type: string, description: a text for the operator}
         remedy: {type: [string, "null"], description: what to do; null unless `doctor` warns}
@@ -3239,8 +3232,8 @@ components:
           type: object
           required: [supports, confirms, exports, imports, carrying, wants]
           properties:
-            supports: {type: boolean, description: whether its version has topics}
-            confirms: {type: boolean, description: "whether it confirms publications, as bridges do from 0.6.0"}
+            supports: {type: boolean, description: whether a session is established}
+            confirms: {type: boolean, description: "the same as `supports`"}
             exports: {type: boolean, description: whether it exports topics}
             imports: {type: boolean, description: whether it imports topics}
             carrying: {type: boolean, description: whether it takes our publications over this link}
@@ -3583,7 +3576,7 @@ components:
       enum: [cluster, bridge, path, partner_bridge, partner_cluster]
 
     Finding:
-      description: "A [finding](findings.md#findings). That of an older sibling may lack the optional fields."
+      description: "A [finding](findings.md#findings)."
       type: object
       required: [id, bridge, subject, link, severity, cause, remedy, runbook, alert, group]
       properties:
@@ -4086,7 +4079,7 @@ components:
             type: object
             required: [id, text]
             properties:
-              id: {type: string, enum: [one_origin, own_function, many_classes, older_bridge, transit_version, transit_weight, blocked_path], description: which limit}
+              id: {type: string, enum: [one_origin, own_function, many_classes, transit_version, transit_weight, blocked_path], description: which limit}
               text: {type: string, description: the limit in words}
 
     File:
@@ -4438,7 +4431,7 @@ components:
             required: [bridge]
             properties:
               bridge: {type: string, description: the bridge's name}
-              has_ledger: {type: boolean, description: false for one that is too old to report errors}
+              has_ledger: {type: boolean, description: true if it has answered}
               error: {type: string, description: why it cannot be asked}
         has_messages: {type: boolean, description: whether this client gets the messages of errors}
         more: {type: boolean, description: "whether a bridge has left out rows, so that the last sums may be too low"}

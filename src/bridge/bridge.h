@@ -162,11 +162,9 @@ struct bridge_link_stats {
     struct span last_far_bridge; /* it stays when the connection ends */
     uint64_t far_cluster_digest; /* link_hello.cluster; 0 until greeted */
     enum link_state state;
-    bool has_topics;          /* the session can carry topics and services */
-    bool has_streams;         /* the remote bridge confirms publications, and has ours confirmed */
-    bool ignores_path_limits; /* a connected bridge lacks LINK_FEATURE_PATH_LIMITS */
-    bool dials;               /* we dial; else the far side does */
-    bool is_vacant; /* a session without a bridge, whose absence is no outage of the link */
+    bool is_established; /* the session is greeted or suspended */
+    bool dials;          /* we dial; else the far side does */
+    bool is_vacant;      /* a session without a bridge, whose absence is no outage of the link */
     uint32_t max_bridges;
     uint32_t bridges_up;
     uint32_t bridges_connected; /* without those that count as up while they reconnect */

@@ -60,7 +60,6 @@ describe_link(const struct config_bridge *config, size_t index, uint64_t boot,
                 .stable_ns = config->retry.stable_ns },
             .resume_window_ns = config->resume_window_ns,
             .resume_buffer_size = (size_t)resume_size,
-            .fragment_size = LINK_FRAGMENT_SIZE,
             .compressor = from->compression == CONFIG_COMPRESSION_AUTO ? &link_zstd : NULL,
             .boot = boot },
     };

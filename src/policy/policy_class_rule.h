@@ -6,11 +6,11 @@
 #include "policy/policy.h"
 
 /*
- * The id of the first rule that could match only some providers of a route which does not list its
- * classes (provider_class.h). Empty: there is none, or the route lists them. `policy` may be NULL.
+ * The first rule that could match only some providers of a route which does not list its classes (provider_class.h), and so cannot
+ * be enforced. POLICY_NO_RULE: there is none, or the route lists them. `policy` may be NULL.
  */
-struct span policy_find_unenforced_rule(const struct policy *policy,
-    enum policy_direction direction, const struct advertisement *route, struct wall at);
+uint32_t policy_find_unenforced_rule(const struct policy *policy, enum policy_direction direction,
+    const struct advertisement *route, struct wall at);
 
 /*
  * Whether `after` may reject a class of the route that `before` accepts, also one that the route

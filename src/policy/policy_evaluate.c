@@ -614,16 +614,16 @@ next_class_rule(struct class_walk *walk, enum policy_direction direction,
     walk->tests_classes = false;
 }
 
-struct span
+uint32_t
 policy_find_unenforced_rule(const struct policy *policy, enum policy_direction direction,
     const struct advertisement *route, struct wall at)
 {
     if (policy == NULL || route->has_classes || !policy->settings.tests_classes[direction]) {
-        return SPAN_NONE;
+        return POLICY_NO_RULE;
     }
     struct class_walk walk = { .policy = policy };
     next_class_rule(&walk, direction, route, at);
-    return walk.tests_classes ? walk.rule->id : SPAN_NONE;
+    return walk.tests_classes ? walk.next - 1 : POLICY_NO_RULE;
 }
 
 static bool

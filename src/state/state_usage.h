@@ -15,7 +15,7 @@ struct sqlite3;
 /* Define the SQL functions latency_add(BLOB, BLOB) and the aggregate latency_json(BLOB). */
 int state_usage_define(struct sqlite3 *handle);
 
-/* Add the tables to a database of version 0.3.0, which can still use it afterwards. */
+/* Add the tables to a database of version 0.3.0. */
 int state_usage_migrate(struct sqlite3 *handle);
 
 /* false: no writer from 0.6.0 on has migrated the database yet. */

@@ -123,7 +123,7 @@ take_answer(struct span message)
 static void
 deliver(const struct rig_delivery *delivery)
 {
-    CHECK(delivery->event.kind == EVENT_MESSAGE);
+    CHECK(delivery->event.kind == EVENT_MESSAGE || delivery->event.kind == EVENT_DRAINED);
     if (delivery->bridge != RIG_SCRIPT) {
         step(delivery->bridge, &delivery->event);
     } else if (delivery->conn == us_node->conn) {
@@ -194,6 +194,7 @@ join_idle(uint32_t bridge, uint32_t link)
         .hello = {
             .version_min = LINK_VERSION,
             .version_max = LINK_VERSION,
+            .features = LINK_FEATURES_REQUIRED,
             .federation = name,
             .bridge = name,
             .session = 5,

@@ -152,6 +152,7 @@ on_opened(void *owner, struct link_conn *conn, const struct link_peer *peer)
     const struct link_hello hello = {
         .version_min = LINK_VERSION,
         .version_max = LINK_VERSION,
+        .features = LINK_FEATURES_REQUIRED,
         .federation = span_from_text(flood->federation),
         .bridge = span_from_text(flood->bridge),
         .session = uv_hrtime(),

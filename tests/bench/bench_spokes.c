@@ -27,9 +27,7 @@
 #define CHANGE_PAUSE_NS (250 * MS_NS)
 
 /* Those of today's bridges, without compression. */
-#define FEATURES                                                                                   \
-    (LINK_FEATURE_SEGMENTS | LINK_FEATURE_TOPICS | LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP |      \
-        LINK_FEATURE_TRANSIT | LINK_FEATURE_RECORDS)
+#define FEATURES LINK_FEATURES_REQUIRED
 
 struct spoke {
     struct link_table table;
@@ -37,7 +35,6 @@ struct spoke {
     uint64_t route_id; /* of the function that it calls */
     uint64_t calls;
     uint64_t greeted_ns;
-    bool sends_changes; /* the hub has LINK_FEATURE_RECORDS */
     uint32_t record_count;
     struct buf message; /* the segments so far */
 };
@@ -91,26 +88,25 @@ expected_records(uint32_t index)
 static void
 send_records(struct end *end, uint32_t weight)
 {
-    const bool sends_changes = spokes[end->index].sends_changes;
     struct buf *json = &sharing.json;
     char text[256];
     buf_reset(json);
-    buf_add_text(json, sends_changes ? "{\"records\":[" : "[");
-    for (uint32_t i = 0; i < (sends_changes && weight > 0 ? 1 : EXPORT_COUNT); i++) {
+    buf_add_text(json, "{\"records\":[");
+    for (uint32_t i = 0; i < (weight > 0 ? 1 : EXPORT_COUNT); i++) {
         buf_add_text(json, i > 0 ? "," : "");
         snprintf(text, sizeof(text),
             "{\"id\":%u,\"provider\":%u,\"path\":[\"f%u\"],\"hops_left\":5,\"record\":", i, i,
             end->index);
-        buf_add_text(json, sends_changes ? text : "");
+        buf_add_text(json, text);
         snprintf(text, sizeof(text),
             "{\"name\":\"f%u-s%u\",\"namespace\":\"g%u\",\"protocol\":\"tcp\",\"port\":5432,"
             "\"targets\":[\"192.0.2.7\"],\"scope\":\"zone\",\"tags\":[],\"capabilities\":[],"
             "\"metadata\":{},\"priority\":0,\"weight\":%u}",
             end->index, i, end->index / sharing.group_size, i == 0 ? weight : 0);
         buf_add_text(json, text);
-        buf_add_text(json, sends_changes ? "}" : "");
+        buf_add_text(json, "}");
     }
-    buf_add_text(json, sends_changes ? "],\"complete\":\"all\"}" : "]");
+    buf_add_text(json, "],\"complete\":\"all\"}");
     link_encode_services(&end->out, buf_span(json));
 }
 
@@ -139,7 +135,6 @@ begin_sharing(struct end *end, const struct link_hello *hello)
 {
     struct spoke *spoke = &spokes[end->index];
     spoke->greeted_ns = ends.now_ns;
-    spoke->sends_changes = (hello->features & LINK_FEATURE_RECORDS) != 0;
     buf_init(&spoke->message, &ends.mem, SIZE_MAX);
     send_records(end, 0);
     send_interest(end);

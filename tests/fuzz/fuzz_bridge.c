@@ -132,7 +132,7 @@ static uint64_t own_term;
 static uint64_t own_token;
 static struct span own_reply_topic;
 
-static bool has_topics; /* the links have agreed on their frames */
+static bool has_topics; /* the policy has rules for topics and services */
 
 static const char *const federations[LINKS] = { "eu", "ap" };
 
@@ -544,8 +544,7 @@ join_far(void)
     far[link] = rig_far_connect(&rig, 0, federations[link], choose(3) == 0 ? "other" : "far");
     sequence[link] = 1;
     if (greets) {
-        rig_far_greet(&rig, far[link], federations[link], "far",
-            (struct link_hello){ .features = has_topics ? RIG_TOPIC_FEATURES : 0 });
+        rig_far_greet(&rig, far[link], federations[link], "far", (struct link_hello){});
     }
 }
 
@@ -716,7 +715,9 @@ far_services(void)
     struct span parts[] = { SPAN("["), SPAN_NONE, SPAN(","), SPAN_NONE, SPAN("]") };
     parts[1] = draw_text(records, COUNT_OF(records));
     parts[3] = draw_text(records, COUNT_OF(records));
-    rig_far_services(&rig, far[link], rig_join(&rig, parts, COUNT_OF(parts)));
+    rig_far_services(&rig, far[link],
+        rig_service_changes(
+            &rig, federations[link], SPAN("[]"), rig_join(&rig, parts, COUNT_OF(parts))));
 }
 
 /* Enough for an election or for the tables of services, and too short for a link to fall silent. */
@@ -803,7 +804,6 @@ open_world(void)
     uint8_t choice = cursor_u8(&input);
     rig.memory_max = memory_max[choice % COUNT_OF(memory_max)];
     has_topics = choice >= 128;
-    rig.fragment_size = has_topics ? LINK_FRAGMENT_SIZE : 0;
     own_term = own_token = 0;
     own_reply_topic = SPAN("reply.2");
     const struct rig_link links[LINKS] = {
@@ -820,7 +820,7 @@ open_world(void)
     peers[1] = rig_peer_join(&rig, 0, "ws://n2:1");
     client = rig_client_connect(&rig, 0);
     for (uint32_t i = 0; i < LINKS; i++) {
-        far[i] = (has_topics ? rig_far_join_topics : rig_far_join)(&rig, 0, federations[i], "far");
+        far[i] = rig_far_join(&rig, 0, federations[i], "far");
         sequence[i] = 2;
     }
 }

@@ -115,10 +115,7 @@ send_table(void)
     }
     partner_send(
         liar, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = liar->sent + 1 });
-    if ((liar->own_hello.features & ~(HUB_FEATURES | LINK_FEATURE_CACHE)) == PARTNER_FEATURES) {
-        partner_send(
-            liar, &(struct link_frame){ .type = LINK_FRAME_INTEREST, .interest = interest });
-    }
+    partner_send(liar, &(struct link_frame){ .type = LINK_FRAME_INTEREST, .interest = interest });
 }
 
 /* Connect with a true HELLO, if the last connection has ended. */
@@ -134,14 +131,16 @@ ensure_session(void)
     }
 }
 
-/* The same for a session in which the liar may act as a hub. */
+/* link_hello.boot of a session in which the liar has sent WAYS. */
+constexpr uint64_t HUB_BOOT = 2;
+
+/* The same for a session in which the liar acts as a hub. */
 static void
 ensure_hub_session(void)
 {
-    bool is_hub = (liar->own_hello.features & HUB_FEATURES) == HUB_FEATURES;
-    if (!(partner_is_connected(liar) && is_hub) && may_connect()) {
+    if (!(partner_is_connected(liar) && liar->own_hello.boot == HUB_BOOT) && may_connect()) {
         struct link_hello hello = partner_connect(liar, false);
-        hello.features |= HUB_FEATURES;
+        hello.boot = HUB_BOOT;
         if (partner_greet(liar, &hello)) {
             send_table();
             world_send_ways(liar, "yy");
@@ -158,7 +157,7 @@ reconnect(void)
         return;
     }
     struct link_hello hello = partner_connect(liar, !one_in(2));
-    hello.features = one_in(4) ? choose(128) : hello.features;
+    hello.features ^= one_in(4) ? choose(16) : 0;
     hello.session = distort(hello.session, 16);
     hello.boot = distort(hello.boot, 8);
     hello.clock = draw_clock();
@@ -167,10 +166,6 @@ reconnect(void)
     hello.received = distort(hello.received, 8);
     hello.stale = distort(0, 4);
     hello.frame_size_max = one_in(4) ? LINK_FRAME_SIZE_MIN : 0;
-    hello.features |= hello.keepalive_ns % 2 == 0 ? LINK_FEATURE_STREAMS : 0;
-    hello.features |= hello.keepalive_ns % 4 == 0 ? LINK_FEATURE_KEEP : 0;
-    hello.features |= hello.keepalive_ns % 8 == 0 ? LINK_FEATURE_CACHE : 0;
-    hello.features |= hello.keepalive_ns % 16 == 0 ? HUB_FEATURES : 0;
     hello.federation = one_in(32) ? SPAN("eu") : hello.federation;
     if (partner_greet(liar, &hello) && !one_in(4)) {
         send_table();
@@ -356,11 +351,9 @@ cancel_or_recall(void)
         { .type = LINK_FRAME_RECALL, .recall = call_id },
     };
     partner_send(liar, &PICK(frames));
-    if ((liar->own_hello.features & LINK_FEATURE_CACHE) != 0) {
-        const uint64_t route_ids[] = { call_id % 4, call_id };
-        partner_send(liar,
-            &(struct link_frame){ .type = LINK_FRAME_PURGE, .purge = { route_ids, 2, false } });
-    }
+    const uint64_t route_ids[] = { call_id % 4, call_id };
+    partner_send(
+        liar, &(struct link_frame){ .type = LINK_FRAME_PURGE, .purge = { route_ids, 2, false } });
 }
 
 static void
@@ -422,7 +415,7 @@ send_checkpoint(uint64_t term)
     checkpoint->is_of_exports = one_in(4);
     checkpoint->epoch = distort(++script.epoch, 8);
     checkpoint->term = term == 0 ? 1 : term;
-    checkpoint->state = (enum link_term_state)choose(LINK_TERM_UNTRACKED + 1);
+    checkpoint->state = (enum link_term_state)choose(3);
     checkpoint->break_term = distort(1, 4);
     checkpoint->unclosed_term = distort(1, 4);
     checkpoint->break_age_ms = (uint32_t)distort(0, 4);
@@ -439,12 +432,10 @@ interest(void)
     frame.interest.term = distort(1, 2);
     frame.interest.exports = !one_in(4);
     frame.interest.patterns = PICK(pattern_sets);
-    if ((liar->own_hello.features & LINK_FEATURE_STREAMS) != 0) {
-        frame.interest.knows_subscribers = !one_in(4);
-        send_checkpoint(frame.interest.term);
-    }
+    frame.interest.knows_subscribers = !one_in(4);
+    send_checkpoint(frame.interest.term);
     struct link_consent consent = { T("#"), 3600 * SEC_NS, MS_NS };
-    if ((liar->own_hello.features & LINK_FEATURE_KEEP) != 0 && !one_in(8)) {
+    if (!one_in(8)) {
         consent.age_max_ns = distort(consent.age_max_ns, 4);
         consent.interval_ns = distort(consent.interval_ns, 4);
         frame.interest.consents = &consent;
@@ -471,7 +462,7 @@ publish(void)
     message->timestamp = draw_clock();
     message->headers = PICK(headers);
     message->payload = draw_liar_array();
-    message->age_ms = (liar->own_hello.features & LINK_FEATURE_KEEP) != 0 ? distort(0, 4) : 0;
+    message->age_ms = distort(0, 4);
     for (uint32_t count = draw_burst(); count > 0; count--) {
         message->position =
             (struct link_position){ count, message->token, 0, (uint64_t)message->timestamp.ns };
@@ -495,8 +486,9 @@ services(void)
     };
     struct span parts[] = { T("["), PICK(records), T(","), T(""), T("]") };
     parts[3] = PICK(records);
-    struct span array = rig_join(&rig, parts, COUNT_OF(parts));
-    send_message(&(struct link_frame){ .type = LINK_FRAME_SERVICES, .services = array }, 0);
+    struct span changes = rig_service_changes(
+        &rig, liar->federation, SPAN("[]"), rig_join(&rig, parts, COUNT_OF(parts)));
+    send_message(&(struct link_frame){ .type = LINK_FRAME_SERVICES, .services = changes }, 0);
 }
 
 static void

@@ -272,8 +272,7 @@ step(struct world *world, const struct event *event)
     begin(world);
     bool is_piece = world->greeted && conn_equal(event->conn, world->session.conn) &&
                     event->bytes.size > LINK_FRAME_HEADER_SIZE &&
-                    (link_frame_type_of(event->bytes.data) == LINK_FRAME_FRAGMENT ||
-                        link_frame_type_of(event->bytes.data) == LINK_FRAME_SEGMENT);
+                    link_frame_type_of(event->bytes.data) == LINK_FRAME_SEGMENT;
     link_session_step(&world->session, event, world->now, &world->actions, &world->delivery);
     /* A piece before the last has a number, and delivers nothing. */
     world->delivered += is_piece && world->delivery.kind == LINK_DELIVERS_NOTHING;
@@ -382,7 +381,7 @@ draw_hello(struct world *world)
             .federation = SPAN("eu"),
             .bridge = world->session.far.bridge.size > 0 ? world->session.far.bridge : SPAN("x"),
             .session = 1u + pick % 2,
-.features = pick / 4u,
+            .features = LINK_FEATURES_REQUIRED ^ (pick == UINT8_MAX ? 2u : pick / 4u & 12u),
             .keepalive_ns = (uint64_t)pick * SEC_NS,
         },
     };
@@ -465,9 +464,7 @@ draw_mark(struct world *world)
 {
     uint8_t pick = next_byte(world);
     struct link_mark mark = {
-        .features = pick / 16 | (pick % 5 == 0 ? 0 : LINK_FEATURE_TOPICS | LINK_FEATURE_RECALL),
-        .is_echo = pick % 2 == 0,
-        .calls_done = pick % 3 == 0
+        .features = pick / 16, .is_echo = pick % 2 == 0, .calls_done = pick % 3 == 0
     };
     mark.received = pick % 8 < 4 ? world->session.stats.sequence_sent
                                  : world->session.stats.sequence_acked + pick % 2;
@@ -487,6 +484,9 @@ type_of_pick(uint8_t pick)
     }
     if (pick == 250 || pick == 251) {
         return pick == 250 ? LINK_FRAME_WAYS : LINK_FRAME_SAMPLE;
+    }
+    if (pick < 252 && pick % LINK_FRAME_INTEREST == LINK_FRAME_REPORT + 1) {
+        return LINK_FRAME_SEGMENT; /* in place of the reserved type */
     }
     return (enum link_frame_type)(pick >= 252 ? LINK_FRAME_INTEREST + (pick == 255 ? 3 : pick % 3)
                                               : pick % LINK_FRAME_INTEREST);
@@ -570,9 +570,6 @@ draw_frame(struct world *world)
         return draw_pong(world, pick);
     case LINK_FRAME_REFRESH:
         frame.refresh = 1u + next_byte(world);
-        break;
-    case LINK_FRAME_FRAGMENT:
-        frame.fragment = halves[next_byte(world) % 2];
         break;
     case LINK_FRAME_SEGMENT:
         return draw_segment(world);
@@ -840,7 +837,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .resume_buffer_size = pick % 7 < 3 ? 512 : 0,
         .bandwidth = pick % 11 == 0 ? 10000 : 0,
         .compressor = pick % 13 < 9 ? &link_zstd : NULL,
-        .fragment_size = pick % 5 == 0 ? 0 : LINK_FRAGMENT_SIZE,
     };
     link_session_init(&world.session, &config, &world.mem, &log, &world.prng);
     for (uint32_t i = 0; i < STEPS_MAX && world.input.size > 0; i++) {

@@ -14,6 +14,7 @@ import tls_peer
 
 READY = bytes(8)
 HELLO, END_OF_SYNC, ERROR = 1, 4, 11
+FEATURES = 0x3ff2  # LINK_FEATURES_REQUIRED
 KEEPALIVE_NS = 60 * 10**9  # so that silence is no fault while the test lasts
 
 
@@ -37,7 +38,7 @@ def fields_of(payload):
 def greeting(federation, bridge):
     def number(tag, size, value):
         return field(tag, value.to_bytes(size, "big"))
-    hello = (number(1, 4, 1) + number(2, 4, 1) + field(4, federation.encode()) + field(5, bridge.encode())
+    hello = (number(1, 4, 1) + number(2, 4, 1) + number(3, 8, FEATURES) + field(4, federation.encode()) + field(5, bridge.encode())
              + number(6, 8, random.getrandbits(64)) + number(7, 8, random.getrandbits(64)) + number(9, 8, KEEPALIVE_NS))
     return frame(HELLO, hello) + frame(END_OF_SYNC, number(1, 8, 1))
 

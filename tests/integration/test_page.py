@@ -361,14 +361,6 @@ class PageTest(SharedTest):
         self.addCleanup(self.world.ctl_ok, "--config", bridge.config_file, "link", "enable", "zz", "--all")
         self.show()
         self.browser.await_text("Blocked on all bridges, also in transit: zz.")
-        # A real gap needs a released bridge (released_blocks.py), so this one is added to the status that the page polls.
-        self.browser.run("""const [gap] = arguments, ask = window.fetch;
-            window.fetch = async (path, options) => {
-              const response = await ask(path, options);
-              return path.endsWith("/v1/status") ? Response.json({ ...await response.json(), block_gaps: [gap] }) : response;
-            }""", {"bridge": "us-2", "cause": f"{NASTY} has version 0.4.0", "remedy": "upgrade it"})
-        self.browser.await_text(f"Blocked, but with gaps in transit: zz. {NASTY} has version 0.4.0; upgrade it.")
-        self.assertNotIn("Blocked on all bridges", self.browser.text())
 
     def test_with_many_links_those_with_trouble_come_first(self):
         links = ["{name: fine, federation: fine, accept: true}",

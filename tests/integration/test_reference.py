@@ -142,9 +142,6 @@ class MetricsAndAlertsTest(SharedTest):
         introduction = task_pages.sections("runbook/alerts.md")["Alerts about the cluster"].partition("|")[0]
         self.assertEqual(set(NAME.findall(introduction)), outages)
 
-    def test_the_address_of_a_merged_page_leads_to_its_chapter(self):
-        self.assertIn("## Block a partner", self.world.us_bridge.get("/page/docs/reference/blocks.md"))
-
     def test_each_prometheus_rule_points_to_the_runbook(self):
         """tools/check_paths.py checks that the headings exist."""
         groups = yaml.safe_load(Path(ROOT, "deploy/prometheus/alerts.yaml").read_text(encoding="utf-8"))["groups"]

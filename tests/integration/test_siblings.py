@@ -736,16 +736,3 @@ class TrustTest(TrustCase):
         with socket.create_connection(target, timeout=ws.WAIT_SECONDS) as again, contextlib.suppress(ConnectionResetError):
             again.sendall(sent)
             self.assertNotIn(b"HTTP/1.1", again.makefile("rb").read())  # the read ends because us-2 closes
-
-    def test_a_bridge_without_the_capability_is_named_and_not_dialed(self):
-        with ws_member(self.world, capabilities=["mpreg-bridge"]) as (url, _):
-            self.assertEqual(await_that("it is listed", lambda: self.world.errors(self.world.one).get(url)), "its version is older than 0.4.0")
-
-
-class OlderSiblingTest(SiblingsCase):
-    def test_a_block_says_what_to_do_on_a_bridge_without_the_capability(self):
-        with ws_member(self.world, capabilities=["mpreg-bridge"]) as (url, _):
-            await_that("it is listed", lambda: self.world.errors(self.world.one).get(url) == "its version is older than 0.4.0")
-            said = self.ctl(2, "link", "disable", "eu", "--all")
-        self.assertIn("Run mpregctl link disable on that bridge, with its name for the link and without --all", said)
-        self.assertNotIn("It learns of this", said)

@@ -361,7 +361,7 @@ draw_checkpoint(struct world *world, struct link_checkpoint *checkpoint)
     checkpoint->epoch = 1 + draw_number(world) % LINK_EPOCH_MAX;
     checkpoint->term = draw_number(world) | 1;
     checkpoint->revision = draw_number(world);
-    checkpoint->state = (enum link_term_state)prng_below(&world->prng, LINK_TERM_UNTRACKED + 1);
+    checkpoint->state = (enum link_term_state)prng_below(&world->prng, LINK_TERM_CLOSED + 1);
     checkpoint->break_term = draw_number(world);
     checkpoint->unclosed_term = draw_number(world);
     checkpoint->break_age_ms = (uint32_t)draw_number(world);
@@ -449,7 +449,8 @@ draw_inquiry(struct world *world, struct link_inquiry *inquiry)
 static enum link_frame_type
 draw_type(struct world *world)
 {
-    uint64_t type = prng_below(&world->prng, LINK_FRAME_INQUIRY + 1);
+    uint64_t type = prng_below(&world->prng, LINK_FRAME_INQUIRY);
+    type += type > LINK_FRAME_REPORT; /* the next number is reserved */
     return (enum link_frame_type)type;
 }
 
@@ -501,9 +502,6 @@ draw_frame(struct world *world)
     case LINK_FRAME_ACK:
     case LINK_FRAME_REFRESH: /* the same field of the union */
         frame.refresh = 1 + draw_number(world) / 2;
-        break;
-    case LINK_FRAME_FRAGMENT:
-        frame.fragment = span_after(SPAN("any bytes\0\xff"), prng_below(&world->prng, 11));
         break;
     case LINK_FRAME_SEGMENT:
         draw_segment(world, &frame.segment);
@@ -718,8 +716,7 @@ static bool
 has_fields(enum link_frame_type type)
 {
     return type != LINK_FRAME_READY && type != LINK_FRAME_CALL && type != LINK_FRAME_REPLY &&
-           type != LINK_FRAME_FRAGMENT && type != LINK_FRAME_SEGMENT && type != LINK_FRAME_MARK &&
-           type != LINK_FRAME_PUBLISH;
+           type != LINK_FRAME_SEGMENT && type != LINK_FRAME_MARK && type != LINK_FRAME_PUBLISH;
 }
 
 static bool

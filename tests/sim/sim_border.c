@@ -127,6 +127,9 @@ static void
 on_partner_message(void *owner, struct span bytes)
 {
     struct border *border = owner;
+    if (!sim_partner_join(&border->partner, &bytes)) {
+        return;
+    }
     const struct link_frame frame = sim_partner_decode(&border->partner, bytes);
     const struct sim_request *answered = sim_scenario_result_in(border->scenario, bytes);
     border->partner_results += answered != NULL;
@@ -203,10 +206,9 @@ run_turns(const struct border *border, uint64_t count)
 /* Episodes. */
 
 static void
-connect_partner(struct border *border, uint64_t features)
+connect_partner(struct border *border)
 {
     struct link_hello hello = sim_partner_hello(&border->partner);
-    hello.features = features;
     sim_partner_connect(&border->partner, &hello);
     run_turns(border, 3);
 }
@@ -245,7 +247,7 @@ use_foreign_ids(struct border *border)
 {
     struct sim_partner *partner = &border->partner;
     sim_scenario_phase(border->scenario, "ids of the other link");
-    connect_partner(border, LINK_FEATURE_SEGMENTS); /* for CANCEL */
+    connect_partner(border);
     for (uint32_t i = 0; i < 40 && !border->world->failed; i++) {
         const struct link_reply forged = { .call_id = border->from_hub.call_id,
             .body = SPAN("\"forged\"") };
@@ -260,7 +262,7 @@ use_foreign_ids(struct border *border)
         }
         run_turns(border, 1);
         if (partner->stream == NULL) {
-            connect_partner(border, LINK_FEATURE_SEGMENTS);
+            connect_partner(border);
         }
     }
 }
@@ -422,7 +424,7 @@ static void
 check_partner_is_served(struct border *border)
 {
     const uint32_t count = 4 * PUBLIC_NAMES;
-    connect_partner(border, 0);
+    connect_partner(border);
     for (uint32_t i = 0; i < count; i++) {
         sim_partner_call(&border->partner,
             (struct sim_request){ .function = exported_names[i % PUBLIC_NAMES] },
@@ -450,7 +452,7 @@ sim_border_run(struct sim_scenario *scenario)
     check_partner_is_served(&border);
     for (uint32_t i = 0; i < EPISODES && !border.world->failed; i++) {
         episodes[prng_below(&border.world->prng, COUNT_OF(episodes))](&border);
-        connect_partner(&border, 0);
+        connect_partner(&border);
     }
     if (has_flood && !border.world->failed) {
         sim_scenario_wait(scenario, 15 * SEC_NS); /* for the partner's breakers */

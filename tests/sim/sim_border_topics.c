@@ -4,8 +4,11 @@
 
 #include "tests/support/link_frames.h"
 
-#define TURNS    150u
-#define FEATURES (LINK_FEATURE_SEGMENTS | LINK_FEATURE_TOPICS)
+#define TURNS 150u
+
+/* The beginning of a record of the partner. */
+#define RECORD(id)                                                                                 \
+    "{\"id\":" #id ",\"provider\":" #id ",\"path\":[\"us\"],\"hops_left\":5,\"record\":"
 
 /* Connections that calls have left idle are closed by then. */
 #define IDLE_NS (60 * SEC_NS)
@@ -58,7 +61,10 @@ static void
 on_message(void *owner, struct span bytes)
 {
     struct episode *episode = owner;
-    struct link_frame frame = sim_partner_decode(episode->partner, bytes);
+    if (!sim_partner_join(episode->partner, &bytes)) {
+        return;
+    }
+    const struct link_frame frame = sim_partner_decode(episode->partner, bytes);
     for (size_t i = 0; i < COUNT_OF(kept_in); i++) {
         forbid(episode, bytes, kept_in[i], "the partner");
     }
@@ -68,12 +74,6 @@ on_message(void *owner, struct span bytes)
     } else if (frame.type == LINK_FRAME_PUBLISH) {
         episode->exported++;
         episode->token = frame.publish.token;
-    } else if (frame.type == LINK_FRAME_MARK && !frame.mark.is_echo) {
-        frame.mark.received = episode->partner->received;
-        frame.mark.echoed_ns = frame.mark.clock_ns;
-        frame.mark.features = FEATURES;
-        frame.mark.is_echo = true;
-        send_frame(episode, &frame);
     }
 }
 
@@ -163,17 +163,19 @@ begin(struct episode *episode)
                  "\"args\":[{"
                  "\"name\":\"vault\",\"namespace\":\"shop\",\"protocol\":\"tcp\",\"port\":1,"
                  "\"targets\":[\"a\"]}]}]}");
-    hello.features = FEATURES;
     sim_partner_connect(episode->partner, &hello);
+    send_frame(episode, &(struct link_frame){ .type = LINK_FRAME_CHECKPOINT,
+                            .checkpoint = { .epoch = 1, .term = 1 } });
     send_frame(
         episode, &(struct link_frame){ .type = LINK_FRAME_INTEREST,
                      .interest = { .term = 1, .exports = true, .patterns = { &everything, 1 } } });
     send_frame(episode,
         &(struct link_frame){ .type = LINK_FRAME_SERVICES,
             .services = SPAN(
-                "[{\"name\":\"chosen\",\"namespace\":\"shop\"},{\"name\":\"db.partner\",\"tags\":"
-                "[\"mpreg-bridge:origin=forged\"]},{\"name\":\"forged.partner\",\"port\":-1},"
-                "5]") });
+                "{\"records\":[" RECORD(1) "{\"name\":\"chosen\",\"namespace\":\"shop\"}}," RECORD(
+                    2) "{\"name\":\"db.partner\",\"tags\":[\"mpreg-bridge:origin=forged\"]}}"
+                       "," RECORD(3) "{\"name\":\"forged.partner\",\"port\":-1}},"
+                                     "5],\"complete\":\"all\"}") });
     sim_scenario_wait(episode->scenario, 2 * SEC_NS);
 }
 

@@ -13,9 +13,6 @@
 /* Above that of the checkpoint which the hub has written for the last episode. */
 #define EPOCH 1000u
 
-#define FEATURES                                                                                   \
-    (LINK_FEATURE_SEGMENTS | LINK_FEATURE_TOPICS | LINK_FEATURE_STREAMS | LINK_FEATURE_TRANSIT)
-
 /* The payloads of the partner's publications, by how far they may get. */
 #define TO_ALL    "\"lie-to-all\""
 #define TO_HUB    "\"lie-to-hub\""
@@ -81,7 +78,10 @@ static void
 on_message(void *owner, struct span bytes)
 {
     struct episode *episode = owner;
-    struct link_frame frame = sim_partner_decode(episode->partner, bytes);
+    if (!sim_partner_join(episode->partner, &bytes)) {
+        return;
+    }
+    const struct link_frame frame = sim_partner_decode(episode->partner, bytes);
     if (has(bytes, "lie-to-")) {
         sim_scenario_fail(episode->scenario, NULL, "a publication returns to the partner");
     }
@@ -89,12 +89,6 @@ on_message(void *owner, struct span bytes)
     episode->passed_to_partner += frame.type == LINK_FRAME_PUBLISH;
     if (frame.type == LINK_FRAME_INTEREST) {
         episode->term = frame.interest.term;
-    } else if (frame.type == LINK_FRAME_MARK && !frame.mark.is_echo) {
-        frame.mark.received = episode->partner->received;
-        frame.mark.echoed_ns = frame.mark.clock_ns;
-        frame.mark.features = (uint8_t)FEATURES;
-        frame.mark.is_echo = true;
-        send_frame(episode, &frame);
     }
 }
 
@@ -249,7 +243,6 @@ greet(struct episode *episode)
         .knows_subscribers = true,
         .passes_on = true,
         .patterns = { &everything, 1 } };
-    hello.features = FEATURES;
     sim_partner_connect(episode->partner, &hello);
     send_checkpoint(episode, false);
     send_frame(episode, &frame);

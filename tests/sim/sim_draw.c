@@ -214,16 +214,6 @@ draw_rules(struct sim_world *world, const struct sim_host *host, uint32_t far)
     return sim_rules_draw(&world->prng, host->federation, far, &world->taste);
 }
 
-/* 0: the bridge knows only the frames of the first release. */
-static size_t
-fragment_size_of(const struct sim_world *world, const struct sim_host *host)
-{
-    if (world->seed % 4 == 1 && host->index % 2 == 0) {
-        return 0;
-    }
-    return world->seed % 4 == 0 ? LINK_FRAGMENT_SIZE_MIN : LINK_FRAGMENT_SIZE;
-}
-
 uint32_t
 sim_world_add_link(struct sim_world *world, struct sim_host *host, const struct sim_host *target)
 {
@@ -248,7 +238,7 @@ sim_world_add_link(struct sim_world *world, struct sim_host *host, const struct 
             .greeting_timeout_ns = 5 * SEC_NS,
             .retry = { .base_ns = 200 * MS_NS, .cap_ns = 5 * SEC_NS, .stable_ns = 30 * SEC_NS },
             .resume_window_ns = world->resume_window_ns,
-            .fragment_size = fragment_size_of(world, host),
+            .segment_size = world->seed % 4 == 0 ? 16 : 0, /* tiny ones split every message */
             .compressor = world->seed % 3 == 0 ? NULL : &link_zstd,
             .resume_buffer_size = world->resume_buffer_size,
         },

@@ -6,6 +6,8 @@
 
 #include "tests/support/link_numbered.h"
 
+constexpr uint64_t FEATURES = LINK_FEATURES_REQUIRED | LINK_FEATURE_LARGE_BATCHES;
+
 void
 sim_partner_init(struct sim_partner *partner, struct sim_scenario *scenario,
     const struct sim_host *self, struct sim_host *bridge)
@@ -14,6 +16,8 @@ sim_partner_init(struct sim_partner *partner, struct sim_scenario *scenario,
     buf_init(&partner->out, &scenario->world.mem, SIZE_MAX);
     buf_init(&partner->args, &scenario->world.mem, SIZE_MAX);
     arena_init(&partner->arena, &scenario->world.mem);
+    arena_init(&partner->joined, &scenario->world.mem);
+    link_assembly_init(&partner->assembly, &scenario->world.mem);
 }
 
 void
@@ -22,6 +26,8 @@ sim_partner_destroy(struct sim_partner *partner)
     buf_destroy(&partner->out);
     buf_destroy(&partner->args);
     arena_destroy(&partner->arena);
+    arena_destroy(&partner->joined);
+    link_assembly_clear(&partner->assembly);
 }
 
 void
@@ -48,6 +54,7 @@ sim_partner_hello(struct sim_partner *partner)
     return (struct link_hello){
         .version_min = LINK_VERSION,
         .version_max = LINK_VERSION,
+        .features = FEATURES,
         .federation = partner->self->bridge_config.federation,
         .bridge = partner->self->bridge_config.name,
         .session = prng_next(&world->prng) | 1,
@@ -71,8 +78,9 @@ sim_partner_connect(struct sim_partner *partner, const struct link_hello *hello)
         sim_world_connect_link(world, SIM_OTHER_CLIENT, partner->self, partner->bridge);
     partner->acknowledges = true;
     partner->sent = 0;
-    partner->received = 0;
+    partner->received = partner->acknowledged = 0;
     partner->route_count = 0;
+    link_assembly_clear(&partner->assembly);
     link_encode_hello(&partner->out, hello);
     sim_partner_send(partner);
     link_encode_end_of_sync(&partner->out, &(struct link_end_of_sync){ .sequence = 1 });
@@ -84,9 +92,40 @@ sim_partner_decode(struct sim_partner *partner, struct span bytes)
 {
     struct link_frame frame;
     arena_reset(&partner->arena);
-    enum link_result result = link_decode(bytes, &partner->arena, &frame);
+    enum link_result result = link_decode_joined(bytes, &partner->arena, &frame);
     CHECK(result == LINK_OK);
     return frame;
+}
+
+bool
+sim_partner_join(struct sim_partner *partner, struct span *bytes)
+{
+    const struct link_assembly_limits limits = { .payload_max = LINK_FRAME_SIZE_MAX,
+        .pool = { .capacity = UINT32_MAX } };
+    const struct link_frame frame = sim_partner_decode(partner, *bytes);
+    if (frame.type != LINK_FRAME_SEGMENT) {
+        return true;
+    }
+    arena_destroy(&partner->joined);
+    enum link_result result =
+        link_assembly_add(&partner->assembly, &frame.segment, &limits, &partner->joined, bytes);
+    CHECK(result == LINK_OK);
+    if (bytes->size == 0) {
+        sim_partner_receive(partner, &frame);
+    }
+    return bytes->size > 0;
+}
+
+static void
+send_mark(struct sim_partner *partner, struct link_mark mark)
+{
+    uint8_t bytes[LINK_MARK_SIZE];
+    mark.received = partner->acknowledged;
+    mark.clock_ns = partner->scenario->world.now_ns;
+    mark.features = (uint8_t)FEATURES;
+    link_encode_mark(bytes, &mark);
+    buf_add(&partner->out, span_from(bytes, sizeof(bytes)));
+    sim_partner_send(partner);
 }
 
 void
@@ -108,8 +147,16 @@ sim_partner_receive(struct sim_partner *partner, const struct link_frame *frame)
     }
     if (partner->acknowledges &&
         (frame->type == LINK_FRAME_PING || (numbered && partner->received % 8 == 0))) {
+        partner->acknowledged = partner->received;
         link_encode_ack(&partner->out, partner->received);
         sim_partner_send(partner);
+    }
+    if (partner->acknowledges && frame->type == LINK_FRAME_MARK && !frame->mark.is_echo) {
+        partner->acknowledged = partner->received;
+        send_mark(partner, (struct link_mark){ .is_echo = true,
+                               .echoed_ns = frame->mark.clock_ns,
+                               .in_flight = frame->mark.in_flight,
+                               .flight_us = frame->mark.flight_us });
     }
 }
 
@@ -138,6 +185,7 @@ sim_partner_call(struct sim_partner *partner, struct sim_request request, struct
     call.hops_left = ADVERTISEMENT_HOPS_DEFAULT;
     call.args = buf_span(&partner->args);
     call.kwargs = SPAN("{}");
+    send_mark(partner, (struct link_mark){}); /* it tells the age of the call */
     link_encode_call_head(&partner->out, &call);
     buf_add(&partner->out, call.args);
     buf_add(&partner->out, call.kwargs);
@@ -170,6 +218,7 @@ sim_partner_announce(struct sim_partner *partner, uint64_t route_id, const char 
         .path = own_path(partner),
         .hops_left = ADVERTISEMENT_HOPS_DEFAULT,
         .ttl_ns = 120 * SEC_NS,
+        .has_classes = true,
     };
     const struct link_route route = { .route_id = route_id, .advertisement = advertisement };
     link_encode_announce(&partner->out,

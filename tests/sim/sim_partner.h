@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sim_partner.h - a scripted far bridge. It keeps a session alive with the frames of the first release, and sends any
+ * sim_partner.h - a scripted far bridge. It keeps a session alive, and sends any
  * well-formed frame that its scenario asks for.
  */
 #ifndef TESTS_SIM_SIM_PARTNER_H
@@ -18,6 +18,7 @@ struct sim_partner {
     bool acknowledges;
     uint64_t sent; /* numbered frames */
     uint64_t received;
+    uint64_t acknowledged;
     struct {
         uint64_t id;
         char name[SIM_TEXT_MAX];
@@ -26,6 +27,8 @@ struct sim_partner {
     struct buf out;
     struct buf args;
     struct arena arena;
+    struct link_assembly assembly;
+    struct arena joined; /* the last message of segments */
 };
 
 void sim_partner_init(struct sim_partner *partner, struct sim_scenario *scenario,
@@ -40,6 +43,8 @@ void sim_partner_connect(struct sim_partner *partner, const struct link_hello *h
 /* Send the frame in partner->out. */
 void sim_partner_send(struct sim_partner *partner);
 
+/* Replace a SEGMENT by the message that it completes, which lives until the next call. false: it is incomplete, and has been counted. */
+bool sim_partner_join(struct sim_partner *partner, struct span *bytes);
 /* Decode a frame of any link. It lives until the next one is decoded. */
 struct link_frame sim_partner_decode(struct sim_partner *partner, struct span bytes);
 /* Do what the session needs for a frame from the bridge. */

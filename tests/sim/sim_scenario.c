@@ -346,7 +346,7 @@ sim_scenario_link(struct sim_scenario *scenario, struct sim_host *bridge,
     bridge->bridge_config.live.memory_max = 1024 * MIB;
     session->retry.base_ns = 250 * MS_NS;
     session->retry.cap_ns = 10 * SEC_NS;
-    session->fragment_size = LINK_FRAGMENT_SIZE;
+    session->segment_size = LINK_SEGMENT_SIZE;
     return session;
 }
 

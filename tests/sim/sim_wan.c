@@ -41,7 +41,6 @@ struct wan {
     struct sim_world *world;
     struct sim_host *nodes[2];
     struct sim_host *bridges[2];
-    bool whole_frames;       /* one bridge offers no segments, like a released one */
     bool interrupted;        /* the episode has cut or moved the connection on purpose */
     bool had_surge[2];       /* by the sending side: its last overload was short */
     uint64_t connections[2]; /* before the episode */
@@ -182,9 +181,7 @@ transfer_large(struct wan *wan)
         request.within_ns = wire_time(wan, total) * 3 / 2 + 4 * prompt_ns(wan);
         sim_scenario_call(wan->scenario, &request);
     }
-    if (!wan->whole_frames) {
-        call_small(wan, wire_time(wan, total));
-    }
+    call_small(wan, wire_time(wan, total));
 }
 
 static void
@@ -381,10 +378,6 @@ set_up(struct wan *wan)
     for (uint32_t side = 0; side < 2; side++) {
         sim_scenario_link(scenario, wan->bridges[side], wan->bridges[1 - side], rules);
     }
-    wan->whole_frames = wan->world->seed % 8 == 7;
-    if (wan->whole_frames) {
-        wan->bridges[prng_below(&wan->world->prng, 2)]->links[0].session.fragment_size = 0;
-    }
     scenario->events = (struct sim_scenario_events){ .owner = wan, .executes = check_deadline };
     sim_scenario_start(scenario, NULL);
 }
@@ -397,7 +390,7 @@ sim_wan_run(struct sim_scenario *scenario)
     static void (*const further[])(struct wan *) = { batch, call_alone, vary_results, fill_uplink };
     struct wan wan = { .scenario = scenario, .world = &scenario->world };
     set_up(&wan);
-    for (uint32_t i = 0; i < EPISODES + !wan.whole_frames && !wan.world->failed; i++) {
+    for (uint32_t i = 0; i <= EPISODES && !wan.world->failed; i++) {
         wan.interrupted = false;
         for (uint32_t side = 0; side < 2; side++) {
             wan.connections[side] = session_of(&wan, side)->flaps + session_of(&wan, side)->resumes;
@@ -405,7 +398,7 @@ sim_wan_run(struct sim_scenario *scenario)
         if (i == EPISODES) {
             further[prng_below(&wan.world->prng, COUNT_OF(further))](&wan);
         } else {
-            episodes[wan.whole_frames ? 0 : prng_below(&wan.world->prng, COUNT_OF(episodes))](&wan);
+            episodes[prng_below(&wan.world->prng, COUNT_OF(episodes))](&wan);
         }
         sim_scenario_settle(scenario);
         pass(&wan, sim_scenario_draw(scenario, 1, 16) * SEC_NS);

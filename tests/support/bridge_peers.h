@@ -59,8 +59,7 @@ rig_peer_status(struct rig *rig, const struct rig_peer *peer)
         .timestamp = rig->now.wall,
         .status = SPAN("ok"),
         .advertised_urls = { .items = &peer->url, .count = 1 },
-        .extended = rig->peers_read_long_versions,
-        .reads_long_versions = rig->peers_read_long_versions,
+        .extended = !rig->peers_are_plain,
     };
     buf_reset(&rig->wire.out);
     status_encode(&rig->wire.out, &status, NULL, 0, SPAN("u1"));

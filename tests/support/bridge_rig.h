@@ -15,6 +15,7 @@
 #include "bridge/bridge.h"
 #include "bridge/topics/keep/keep.h"
 #include "tests/support/link_frames.h"
+#include "tests/support/link_numbered.h"
 #include "tests/support/rib_rig.h"
 #include "tests/support/topics_inside.h"
 #include "tests/support/wire_codec.h"
@@ -35,6 +36,9 @@
 #define RIG_EPOCH_NS     (INT64_C(1795335555) * INT64_C(1000000000))
 #define RIG_KEEPALIVE_NS (10 * SEC_NS)
 
+/* What far bridges made of frames offer. They neither compress nor limit updates. */
+#define RIG_FEATURES (LINK_FEATURES_REQUIRED | LINK_FEATURE_LARGE_BATCHES)
+
 /* A conn that no bridge holds at its second end leads to a script. */
 #define RIG_SCRIPT UINT32_MAX
 
@@ -42,12 +46,18 @@ struct rig_conn {
     enum port_kind port;
     uint32_t bridges[2]; /* by end; the first is never RIG_SCRIPT */
     bool closing;
-    bool tell_drained; /* a bridge has asked for it; tests do it */
+    bool tell_drained; /* a bridge has asked for it, and the test is to report it */
     bool closed[2];    /* by end: it was told */
     uint32_t pauses;   /* how often the bridge wanted to hear nothing of it */
     uint64_t pause_ns; /* the last of them; what is said meanwhile comes nevertheless */
     struct span inbox[RIG_INBOX_MAX]; /* of a script */
     uint32_t inbox_count;
+    /* Of a far bridge made of frames; see rig_far_receive(). */
+    bool keeps_flow; /* it has greeted, and rig.links_wait was false */
+    bool has_heard_drain;
+    bool is_mute;      /* it answers no MARK, and so acknowledges nothing */
+    uint64_t received; /* numbered frames of the session */
+    struct link_assembly assembly;
 };
 
 /* Something on its way to one end of a conn, or the outcome of a dial. */
@@ -113,9 +123,11 @@ struct rig {
     uint32_t peer_count;
     bool
         dials_wait; /* nodes of the cluster are dialed until a test says what comes of it, else in vain */
-    bool has_stores;               /* for rules with `keep`; set it before rig_add_bridge() */
-    bool store_hangs;              /* a task ends only by rig_finish_store_task() */
-    bool peers_read_long_versions; /* as their next STATUS says */
+    bool has_stores;      /* for rules with `keep`; set it before rig_add_bridge() */
+    bool store_hangs;     /* a task ends only by rig_finish_store_task() */
+    bool peers_are_plain; /* their next STATUS offers no extensions, like a server's */
+    bool
+        links_wait; /* on links, the test answers MARKs, joins segments and reports drained sockets */
     struct rig_dial dials[RIG_DIALS_MAX];
     uint32_t dial_count;
     uint64_t numbers; /* ids drawn so far */
@@ -132,7 +144,7 @@ struct rig {
     struct damping_config link_damping; /* off unless a test says so, as is: */
     struct damping_config function_damping;
     struct breakers_config breaker;
-    size_t fragment_size;
+    size_t segment_size; /* 0: the default */
     uint64_t hold_down_ns;
     uint64_t advertisement_interval_ns;
     uint32_t function_count_max; /* of each catalog */
@@ -168,6 +180,9 @@ rig_close(struct rig *rig)
 {
     for (uint32_t i = 0; i < rig->bridge_count; i++) {
         bridge_free(rig->bridges[i].bridge);
+    }
+    for (uint32_t i = 0; i < rig->conn_count; i++) {
+        link_assembly_clear(&rig->conns[i].assembly);
     }
     for (uint32_t i = 0; i < rig->peer_count; i++) {
         catalog_free(rig->peers[i].view);
@@ -231,6 +246,7 @@ rig_connect(struct rig *rig, enum port_kind port, uint32_t first, uint32_t secon
     rig->conns[conn].port = port;
     rig->conns[conn].bridges[0] = first;
     rig->conns[conn].bridges[1] = second;
+    link_assembly_init(&rig->conns[conn].assembly, &rig->wire.mem);
     return conn;
 }
 
@@ -320,10 +336,14 @@ rig_act(struct rig *rig, uint32_t from, const struct action *action)
         break;
     case ACTION_SEND:
         if (known && action->part_count > 0) {
-            rig->conns[conn].tell_drained |= action->tell_drained;
             struct span bytes = rig_join(rig, action->parts, action->part_count);
             rig_push_event(
                 rig, conn, 1 - end, (struct event){ .kind = EVENT_MESSAGE, .bytes = bytes });
+            if (action->tell_drained && rig->conns[conn].port == PORT_LINK && !rig->links_wait) {
+                rig_push_event(rig, conn, end, (struct event){ .kind = EVENT_DRAINED });
+            } else {
+                rig->conns[conn].tell_drained |= action->tell_drained;
+            }
         }
         break;
     case ACTION_CLOSE:
@@ -379,6 +399,54 @@ rig_step(struct rig *rig, uint32_t bridge, const struct event *event)
     }
 }
 
+/* Queue a MARK of a far bridge made of frames. It acknowledges all that has come. */
+static inline void
+rig_far_mark(struct rig *rig, uint32_t conn, struct link_mark mark)
+{
+    uint8_t bytes[LINK_MARK_SIZE];
+    mark.received = rig->conns[conn].received;
+    mark.clock_ns = rig->now.mono.ns;
+    mark.features = (uint8_t)RIG_FEATURES;
+    link_encode_mark(bytes, &mark);
+    if (!rig->conns[conn].closing && !rig->conns[conn].is_mute) {
+        rig_push_event(rig, conn, 0,
+            (struct event){
+                .kind = EVENT_MESSAGE, .bytes = rig_keep(rig, span_from(bytes, sizeof(bytes))) });
+    }
+}
+
+/* A far bridge made of frames echoes MARKs and joins segments. Returns the message for its inbox; empty: there is none. */
+static inline struct span
+rig_far_receive(struct rig *rig, uint32_t conn, struct span bytes)
+{
+    const struct link_assembly_limits limits = { .payload_max = LINK_FRAME_SIZE_MAX,
+        .pool = { .capacity = UINT32_MAX } };
+    struct rig_conn *far = &rig->conns[conn];
+    struct link_frame frame;
+    enum link_result result = link_decode(bytes, &rig->wire.arena, &frame);
+    far->received += link_frame_is_numbered(link_frame_type_of(bytes.data));
+    CHECK(result == LINK_OK);
+    if (frame.type == LINK_FRAME_SEGMENT) {
+        result =
+            link_assembly_add(&far->assembly, &frame.segment, &limits, &rig->wire.arena, &bytes);
+        CHECK(result == LINK_OK);
+    } else if (frame.type == LINK_FRAME_MARK) {
+        if (!frame.mark.is_echo) {
+            rig_far_mark(rig, conn,
+                (struct link_mark){ .is_echo = true,
+                    .echoed_ns = frame.mark.clock_ns,
+                    .in_flight = frame.mark.in_flight,
+                    .flight_us = frame.mark.flight_us,
+                    .calls_done = far->has_heard_drain });
+        }
+        return SPAN_NONE;
+    } else if (frame.type == LINK_FRAME_DRAIN) {
+        far->has_heard_drain = true;
+        rig_far_mark(rig, conn, (struct link_mark){ .calls_done = true });
+    }
+    return bytes;
+}
+
 static inline void
 rig_deliver(struct rig *rig, const struct rig_delivery *delivery)
 {
@@ -393,8 +461,12 @@ rig_deliver(struct rig *rig, const struct rig_delivery *delivery)
     if (delivery->bridge != RIG_SCRIPT) {
         rig_step(rig, delivery->bridge, event);
     } else if (event->kind == EVENT_MESSAGE) {
-        CHECK(conn->inbox_count < RIG_INBOX_MAX);
-        conn->inbox[conn->inbox_count++] = event->bytes;
+        struct span message =
+            conn->keeps_flow ? rig_far_receive(rig, delivery->conn, event->bytes) : event->bytes;
+        if (message.size > 0) {
+            CHECK(conn->inbox_count < RIG_INBOX_MAX);
+            conn->inbox[conn->inbox_count++] = message;
+        }
     }
 }
 
@@ -521,7 +593,7 @@ rig_add_bridge(
         if (rig->far_bridges != NULL) {
             it->links[i].session.bridge = span_from_text(rig->far_bridges[i]);
         }
-        it->links[i].session.fragment_size = rig->fragment_size;
+        it->links[i].session.segment_size = rig->segment_size;
         it->links[i].session.resume_window_ns = rig->resume_window_ns;
         it->links[i].session.resume_buffer_size = (size_t)64 * 1024;
     }
@@ -587,6 +659,10 @@ rig_far_connect(struct rig *rig, uint32_t bridge, const char *federation, const 
 static inline void
 rig_far_send(struct rig *rig, uint32_t conn, const struct link_frame *frame)
 {
+    /* The MARK before a call tells its age. */
+    if (frame->type == LINK_FRAME_CALL && rig->conns[conn].keeps_flow) {
+        rig_far_mark(rig, conn, (struct link_mark){});
+    }
     buf_reset(&rig->wire.out);
     link_frames_encode(&rig->wire.out, frame);
     CHECK(!rig->wire.out.overflowed);
@@ -603,10 +679,13 @@ rig_far_greet(struct rig *rig, uint32_t conn, const char *federation, const char
     hello.hello.version_max = LINK_VERSION;
     hello.hello.federation = span_from_text(federation);
     hello.hello.bridge = span_from_text(name);
+    hello.hello.features = RIG_FEATURES;
     hello.hello.session = 5;
     hello.hello.boot = more.boot == 0 ? 6 : more.boot;
     hello.hello.frame_size_max = rig->far_frame_size_max;
     hello.hello.keepalive_ns = more.keepalive_ns == 0 ? RIG_KEEPALIVE_NS : more.keepalive_ns;
+    rig->conns[conn].keeps_flow = !rig->links_wait;
+    rig->conns[conn].received = more.received;
     rig_far_send(rig, conn, &hello);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * bridge_topics.h - what nodes and far bridges of the rig say about topics and services. The rig needs a fragment_size.
+ * bridge_topics.h - what nodes and far bridges of the rig say about topics and services.
  * Failures are CHECKs, so that fuzz targets can use it.
  */
 #ifndef TESTS_SUPPORT_BRIDGE_TOPICS_H
@@ -9,26 +9,6 @@
 #include "core/member/topics/subscribers.h"
 #include "tests/support/bridge_peers.h"
 
-#define RIG_TOPIC_FEATURES (LINK_FEATURE_FRAGMENTS | LINK_FEATURE_SEGMENTS | LINK_FEATURE_TOPICS)
-
-/* As rig_far_join(), with these features agreed. */
-static inline uint32_t
-rig_far_join_with(
-    struct rig *rig, uint32_t bridge, const char *federation, const char *name, uint64_t features)
-{
-    uint32_t conn = rig_far_connect(rig, bridge, federation, name);
-    rig_far_greet(rig, conn, federation, name, (struct link_hello){ .features = features });
-    rig_far_send(rig, conn, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
-    return conn;
-}
-
-/* The far bridge has topics, but no streams. */
-static inline uint32_t
-rig_far_join_topics(struct rig *rig, uint32_t bridge, const char *federation, const char *name)
-{
-    return rig_far_join_with(rig, bridge, federation, name, RIG_TOPIC_FEATURES);
-}
-
 static inline void
 rig_far_interest(struct rig *rig, uint32_t conn, struct link_interest interest)
 {
@@ -36,14 +16,63 @@ rig_far_interest(struct rig *rig, uint32_t conn, struct link_interest interest)
         rig, conn, &(struct link_frame){ .type = LINK_FRAME_INTEREST, .interest = interest });
 }
 
-/* Empty headers, payload and message_id get defaults. */
+/* Empty headers, payload and message_id get defaults. So does the position, except in a reply. */
 static inline void
 rig_far_publish(struct rig *rig, uint32_t conn, struct link_publish publish)
 {
+    if (publish.answers == 0 && publish.position.source == 0) {
+        publish.position = (struct link_position){ .source = 1,
+            .stamp = (uint64_t)rig->now.wall.ns + ++rig->numbers };
+    }
     publish.headers = publish.headers.data == NULL ? SPAN("{}") : publish.headers;
     publish.payload = publish.payload.data == NULL ? SPAN("1") : publish.payload;
     publish.message_id = publish.message_id.data == NULL ? SPAN("m") : publish.message_id;
     rig_far_send(rig, conn, &(struct link_frame){ .type = LINK_FRAME_PUBLISH, .publish = publish });
+}
+
+/* Write the ids of the records in a JSON array; with a federation, each as a change that has its record. false: it is no array. */
+static inline bool
+rig_write_records(struct rig *rig, struct span records, const char *federation)
+{
+    struct buf *out = &rig->wire.out;
+    struct json_doc doc;
+    const char *separator = "";
+    if (json_scan(records, NULL, 0, &rig->wire.tape, &doc, NULL) != JSON_OK ||
+        json_kind_of(&doc, 0) != JSON_KIND_ARRAY) {
+        return false;
+    }
+    JSON_EACH_ITEM (&doc, 0, item) {
+        const struct span record = json_raw(&doc, item);
+        unsigned long id = hash_bytes(&(struct hash_key){}, record) >> 11;
+        char head[160];
+        if (federation == NULL) {
+            snprintf(head, sizeof(head), "%s%lu", separator, id);
+            buf_add_text(out, head);
+        } else {
+            snprintf(head, sizeof(head),
+                "%s{\"id\":%lu,\"provider\":%lu,\"path\":[\"%s\"],\"hops_left\":5,\"record\":",
+                separator, id, id, federation);
+            buf_add_text(out, head);
+            buf_add(out, record);
+            buf_add_text(out, "}");
+        }
+        separator = ",";
+    }
+    return true;
+}
+
+/* The SERVICES by which a federation replaces its own records, from one JSON array to another. If `records` is no array, it is returned. */
+static inline struct span
+rig_service_changes(
+    struct rig *rig, const char *federation, struct span former, struct span records)
+{
+    buf_reset(&rig->wire.out);
+    buf_add_text(&rig->wire.out, "{\"gone\":[");
+    (void)rig_write_records(rig, former, NULL);
+    buf_add_text(&rig->wire.out, "],\"records\":[");
+    bool is_array = rig_write_records(rig, records, federation);
+    buf_add_text(&rig->wire.out, "],\"complete\":\"all\"}");
+    return is_array ? rig_keep(rig, buf_span(&rig->wire.out)) : records;
 }
 
 static inline void

@@ -35,7 +35,6 @@ static inline void
 open_caching(const struct policy_rule_source *imports)
 {
     rig.stale_time_ns = STALE_NS;
-    rig.peers_read_long_versions = true;
     far = open_with_policy(rig_policy(&rig, all, 1, imports, 1));
     announce((struct rib_route){ .route_id = 2, .name = "g", .cache = TERMS });
     announce((struct rib_route){ .route_id = 3, .name = "h", .cache = TERMS });
@@ -140,15 +139,13 @@ static inline void
 open_owner(const struct policy_rule_source *exports)
 {
     const struct rig_link link = { "eu", NULL, rig_policy(&rig, exports, 1, all, 1) };
-    rig.peers_read_long_versions = true;
-    rig.fragment_size = 16384;
+    rig.links_wait = true;
     rig_add_bridge(&rig, "us", &link, 1);
     rig_start(&rig);
     node = rig_peer_join(&rig, US, "ws://us-node:1");
     rig_peer_offer(&rig, node, (struct rib_facts){ .name = "e" });
     far = rig_far_connect(&rig, US, "eu", "eu-1");
-    rig_far_greet(&rig, far, "eu", "eu-1",
-        (struct link_hello){ .features = LINK_FEATURE_SEGMENTS | LINK_FEATURE_CACHE });
+    rig_far_greet(&rig, far, "eu", "eu-1", (struct link_hello){});
     rig_far_send(&rig, far, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
     pass_linked(1);
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_ANNOUNCE, &frame), 1);

@@ -157,7 +157,6 @@ world_open(bool has_sibling)
 {
     const uint32_t probe_count = rig.probe_count;
     world = (struct class_world){ .site_count = has_sibling ? SITE_COUNT : EU_SIBLING };
-    rig.fragment_size = LINK_FRAGMENT_SIZE;
     for (uint32_t site = 0; site < world.site_count; site++) {
         rig.max_bridges = site == HUB ? 2 : 0;
         rig.probe_count = site == SHOP ? probe_count : 0;

@@ -93,11 +93,11 @@ subscribe_to(const char *pattern)
         rig_peer_subscribe(&rig, nodes[US], "s", (struct text_list){ &text, 1 }, NO_TEXTS);
 }
 
-/* us subscribes to the topics of ap. Its link to spare is disabled. `old` is that of open_hubs(). */
+/* us subscribes to the topics of ap. Its link to spare is disabled. */
 static inline void
-open_flows(uint32_t old)
+open_flows(void)
 {
-    open_hubs(old);
+    open_hubs();
     command(US, TO_SPARE, LINK_VERB_DISABLE);
     start_admin();
     subscribe_to("a.#");

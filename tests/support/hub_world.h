@@ -73,9 +73,9 @@ publish_at_ap(void)
         &rig, nodes[AP], (struct fabric_publication){ .published.topic = SPAN("a.x") });
 }
 
-/* All pass `a.*`. The bridge `old` agrees on no feature; SITE_COUNT: there is none. */
+/* All pass `a.*`. */
 static inline void
-start_hubs(uint32_t old)
+start_hubs(void)
 {
     static const char *const names[] = { "us", "hub", "spare", "ap" };
     struct policy *in = load_policy(PASSES("import", "a.*", ""));
@@ -87,7 +87,6 @@ start_hubs(uint32_t old)
         { { "hub", "hub", out }, { "spare", "spare", out } },
     };
     for (uint32_t site = 0; site < SITE_COUNT; site++) {
-        rig.fragment_size = site == old ? 0 : LINK_FRAGMENT_SIZE;
         rig_add_bridge(&rig, names[site], links[site], 2);
     }
     rig_start(&rig);
@@ -98,9 +97,9 @@ start_hubs(uint32_t old)
 
 /* Likewise, and the bridges have had time to check their nodes. */
 static inline void
-open_hubs(uint32_t old)
+open_hubs(void)
 {
-    start_hubs(old);
+    start_hubs();
     wait_seconds(3);
 }
 

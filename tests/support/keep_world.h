@@ -20,7 +20,6 @@ open_keep(const char *policy)
     told = (struct link_checkpoint){
         .epoch = 1, .term = 1, .state = LINK_TERM_OPEN, .positions = &told_position
     };
-    far_features |= LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP;
     rig.has_stores = true;
     open_world(policy);
     pass(2 * SEC_NS);

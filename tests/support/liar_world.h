@@ -27,10 +27,6 @@
 #define HONEST_CALLS_MAX 256u
 #define CALL_TIME_NS     (3 * SEC_NS)
 
-#define HUB_FEATURES                                                                               \
-    (LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP | LINK_FEATURE_TRANSIT | LINK_FEATURE_RECORDS |      \
-        LINK_FEATURE_CAUSES)
-
 /* Of the publications of ap. The liar knows it. */
 #define AP_SOURCE UINT64_C(7)
 
@@ -251,7 +247,6 @@ static inline void
 check_transit(const struct partner *partner, struct text_list path, const struct text_list *avoid)
 {
     struct span receiver = span_from_text(partner->federation);
-    CHECK((partner->own_hello.features & LINK_FEATURE_TRANSIT) != 0);
     CHECK(!text_list_has(&path, receiver) && !text_list_has(avoid, receiver));
     CHECK(!text_list_has(&path, SPAN("us")) && !text_list_has(&path, SPAN("ap")));
     CHECK(path.count > 0);
@@ -476,7 +471,6 @@ honest_connect(struct partner *partner, bool resumes)
     }
     world.has_reconnected = true;
     struct link_hello hello = partner_connect(partner, resumes);
-    hello.features |= link == AP ? HUB_FEATURES : 0;
     if (!partner_greet(partner, &hello)) {
         return;
     }
@@ -494,9 +488,9 @@ honest_connect(struct partner *partner, bool resumes)
         &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = partner->sent + 1 });
     partner_send(
         partner, &(struct link_frame){ .type = LINK_FRAME_INTEREST, .interest = interest });
-    partner_send(
-        partner, &(struct link_frame){ .type = LINK_FRAME_SERVICES,
-                     .services = T("[{\"name\":\"eu\",\"namespace\":\"db\",\"port\":1}]") });
+    partner_send(partner, &(struct link_frame){ .type = LINK_FRAME_SERVICES,
+                              .services = rig_service_changes(&rig, partner->federation, SPAN("[]"),
+                                  SPAN("[{\"name\":\"eu\",\"namespace\":\"db\",\"port\":1}]")) });
     if (link == AP) {
         world_send_ways(partner, "");
     }
@@ -683,7 +677,7 @@ world_open(void (*liar_receive)(struct partner *, const struct link_frame *))
     }
     rig.dials_wait = true;
     rig.has_stores = true;
-    rig.fragment_size = LINK_FRAGMENT_SIZE;
+    rig.links_wait = true;
     rig.call_timeout_ns = CALL_TIME_NS;
     rig.resume_window_ns = 5 * SEC_NS;
     rig.stale_time_ns = 10 * SEC_NS;

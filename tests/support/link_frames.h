@@ -14,14 +14,10 @@ link_frames_encode_fixed(struct buf *out, const struct link_frame *frame)
     if (frame->type == LINK_FRAME_MARK) {
         link_encode_mark(head, &frame->mark);
         buf_add(out, span_from(head, LINK_MARK_SIZE));
-    } else if (frame->type == LINK_FRAME_SEGMENT) {
+    } else {
         link_encode_segment_head(head, &frame->segment);
         buf_add(out, span_from(head, LINK_SEGMENT_HEAD_SIZE));
         buf_add(out, frame->segment.data);
-    } else {
-        link_encode_fragment_head(head, frame->fragment.size);
-        buf_add(out, span_from(head, LINK_FRAME_HEADER_SIZE));
-        buf_add(out, frame->fragment);
     }
 }
 
@@ -134,7 +130,6 @@ link_frames_encode(struct buf *out, const struct link_frame *frame)
         break;
     case LINK_FRAME_SEGMENT:
     case LINK_FRAME_MARK:
-    case LINK_FRAME_FRAGMENT:
         link_frames_encode_fixed(out, frame);
         break;
     }
@@ -346,8 +341,6 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
         return a->refresh == b->refresh;
     case LINK_FRAME_REPORT:
         return link_frames_same_report(&a->report, &b->report);
-    case LINK_FRAME_FRAGMENT:
-        return span_equal(a->fragment, b->fragment);
     case LINK_FRAME_SEGMENT:
         return a->segment.call_id == b->segment.call_id &&
                a->segment.message_size == b->segment.message_size &&

@@ -15,7 +15,6 @@ link_frame_is_numbered(enum link_frame_type type)
     case LINK_FRAME_END_OF_SYNC:
     case LINK_FRAME_CALL:
     case LINK_FRAME_REPLY:
-    case LINK_FRAME_FRAGMENT:
     case LINK_FRAME_SEGMENT:
     case LINK_FRAME_CANCEL:
     case LINK_FRAME_INTEREST:

@@ -289,7 +289,6 @@ pair_open(uint64_t round_trip_ms, uint64_t mbit)
             .greeting_timeout_ns = 5 * SEC_NS,
             .retry = { .base_ns = SEC_NS, .cap_ns = 60 * SEC_NS },
             .resume_window_ns = 30 * SEC_NS,
-            .fragment_size = LINK_FRAGMENT_SIZE,
             .compressor = &link_zstd,
         };
         mem_init(&end->mem, 256 * MB);

@@ -9,8 +9,6 @@
 #include "tests/support/bridge_topics.h"
 #include "tests/support/link_numbered.h"
 
-#define PARTNER_FEATURES (RIG_TOPIC_FEATURES | LINK_FEATURE_RECALL)
-
 #define PARTNER_ROUTES_MAX 16u
 
 struct partner_route {
@@ -134,12 +132,10 @@ partner_stamp(struct partner *partner)
         .clock_ns = instant_between(partner->began_at, partner->rig->now.mono),
         .features = (uint8_t)partner->own_hello.features,
     };
-    if ((partner->own_hello.features & LINK_FEATURE_SEGMENTS) != 0) {
-        partner_send(partner, &(struct link_frame){ .type = LINK_FRAME_MARK, .mark = mark });
-    }
+    partner_send(partner, &(struct link_frame){ .type = LINK_FRAME_MARK, .mark = mark });
 }
 
-/* Replace a SEGMENT or FRAGMENT by the message that it completes. false: the message is incomplete. */
+/* Replace a SEGMENT by the message that it completes. false: the message is incomplete. */
 static inline bool
 partner_join(struct partner *partner, struct link_frame *frame)
 {
@@ -150,12 +146,8 @@ partner_join(struct partner *partner, struct link_frame *frame)
     struct arena *arena = &partner->rig->wire.arena;
     struct link_segment segment = frame->segment;
     struct span message;
-    enum link_result result = LINK_OK;
-    if (frame->type == LINK_FRAME_FRAGMENT) {
-        result = link_assembly_read_fragment(&partner->assembly, frame->fragment, &segment);
-    }
-    CHECK(result == LINK_OK);
-    result = link_assembly_add(&partner->assembly, &segment, &limits, arena, &message);
+    enum link_result result =
+        link_assembly_add(&partner->assembly, &segment, &limits, arena, &message);
     CHECK(result == LINK_OK);
     result = message.size == 0 ? LINK_OK : link_decode_joined(message, arena, frame);
     CHECK(result == LINK_OK);
@@ -167,8 +159,7 @@ partner_handle(struct partner *partner, struct link_frame *frame)
 {
     bool answers = !partner->stops_acknowledging;
     partner->received += link_frame_is_numbered(frame->type);
-    if ((frame->type == LINK_FRAME_SEGMENT || frame->type == LINK_FRAME_FRAGMENT) &&
-        !partner_join(partner, frame)) {
+    if (frame->type == LINK_FRAME_SEGMENT && !partner_join(partner, frame)) {
         return;
     }
     partner_log(partner, "partner.receives", frame);
@@ -258,7 +249,7 @@ partner_connect(struct partner *partner, bool resumes)
     return (struct link_hello){
         .version_min = LINK_VERSION,
         .version_max = LINK_VERSION,
-        .features = PARTNER_FEATURES,
+        .features = RIG_FEATURES,
         .federation = span_from_text(partner->federation),
         .bridge = SPAN("far"),
         .session = resumes ? partner->own_hello.session : ++rig->numbers,

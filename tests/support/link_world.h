@@ -234,6 +234,7 @@ sample_hello(void)
         .hello = {
             .version_min = 1,
             .version_max = 1,
+            .features = LINK_FEATURES_REQUIRED | LINK_FEATURE_LARGE_BATCHES,
             .federation = SPAN("eu"),
             .bridge = SPAN("eu-1"),
             .session = 5,

@@ -228,6 +228,7 @@ rib_rig_route(const struct rib_rig *rig, uint32_t link, struct rib_route route)
             .tags = route.tags,
             .resources = route.resources,
             .scope = SPAN("zone"),
+            .has_classes = true,
             .origin = route.origin.size == 0 ? rig->federations[session_id_link(link)] : route.origin,
             .path = has_path ? route.path : own_path,
             .hops_left = route.hops_left == 0 ? ADVERTISEMENT_HOPS_DEFAULT : route.hops_left,

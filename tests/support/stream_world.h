@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* stream_world.h - topic_world.h with a partner that has streams. */
+/* stream_world.h - topic_world.h with a partner whose checkpoints the test writes. */
 #ifndef TESTS_SUPPORT_STREAM_WORLD_H
 #define TESTS_SUPPORT_STREAM_WORLD_H
 
@@ -19,7 +19,6 @@ open_streams(const char *policy)
 {
     told = (struct link_checkpoint){ .positions = &told_position };
     answered = 0;
-    far_features = LINK_FEATURE_STREAMS;
     open_world(policy);
     pass(2 * SEC_NS);
 }
@@ -60,7 +59,6 @@ static inline struct rig_peer *
 join_bridge(void)
 {
     static const struct span bridge = T(MEMBER_CAPABILITY_BRIDGE);
-    rig.peers_read_long_versions = true;
     struct rig_peer *sibling = rig_peer_join(&rig, US, SIBLING);
     pass(SEC_NS);
     const struct node_descriptor descriptor = {

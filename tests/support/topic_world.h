@@ -26,7 +26,6 @@ enum { TO_EU, TO_AP, LINK_COUNT };
 #define NO_TEXTS ((struct text_list){ .count = 0 })
 
 static struct rig_peer server; /* not among rig.peers, to which pass() gives the STATUS of a node */
-static uint64_t far_features;  /* besides RIG_TOPIC_FEATURES; set it before open_world() */
 static uint32_t far[LINK_COUNT];       /* conns */
 static uint32_t echoed[RIG_CONNS_MAX]; /* frames of each inbox that were looked at */
 
@@ -34,7 +33,7 @@ static inline void
 set_up(void)
 {
     rig_open(&rig);
-    far_features = 0;
+    rig.links_wait = true;
     memset(echoed, 0, sizeof(echoed));
 }
 
@@ -72,7 +71,7 @@ load_policy(const char *sections)
 static inline void
 echo(uint32_t conn)
 {
-    struct link_mark mark = { .features = RIG_TOPIC_FEATURES };
+    struct link_mark mark = { .features = (uint8_t)RIG_FEATURES };
     for (uint32_t i = 0; i < rig.conns[conn].inbox_count; i++) {
         struct link_frame heard;
         ck_assert_int_eq(link_decode(rig.conns[conn].inbox[i], &rig.wire.arena, &heard), LINK_OK);
@@ -115,12 +114,11 @@ open_world(const char *sections)
 {
     struct policy *policy = load_policy(sections);
     const struct rig_link links[] = { { "eu", NULL, policy }, { "ap", NULL, policy } };
-    rig.fragment_size = LINK_FRAGMENT_SIZE;
     rig_add_bridge(&rig, "us", links, COUNT_OF(links));
     rig_start(&rig);
     node = rig_peer_join(&rig, US, "ws://us-node:1");
-    far[TO_EU] = rig_far_join_with(&rig, US, "eu", "eu-1", RIG_TOPIC_FEATURES | far_features);
-    far[TO_AP] = rig_far_join_with(&rig, US, "ap", "ap-1", RIG_TOPIC_FEATURES | far_features);
+    far[TO_EU] = rig_far_join(&rig, US, "eu", "eu-1");
+    far[TO_AP] = rig_far_join(&rig, US, "ap", "ap-1");
     pass(SEC_NS);
 }
 
@@ -132,6 +130,27 @@ reload(const char *sections)
     const struct reload_request request = { .policies = policies, .apply = true, .force = true };
     ck_assert(bridge_reload_begin(us(), &request));
     rig_run(&rig);
+}
+
+/* A far bridge sends its INTEREST. As a carrier it first sends a checkpoint of that term, without positions. */
+static inline void
+carry(uint32_t conn, struct link_interest interest)
+{
+    const struct link_checkpoint checkpoint = { .epoch = ++rig.numbers, .term = interest.term };
+    if (interest.term != 0) {
+        rig_far_send(&rig, conn,
+            &(struct link_frame){ .type = LINK_FRAME_CHECKPOINT, .checkpoint = checkpoint });
+    }
+    interest.knows_subscribers = true;
+    rig_far_interest(&rig, conn, interest);
+}
+
+/* The term of the bridge's last INTEREST, which is left in `frame`. */
+static inline uint64_t
+term_at(uint32_t link)
+{
+    ck_assert_uint_gt(rig_far_heard(&rig, far[link], LINK_FRAME_INTEREST, &frame), 0);
+    return frame.interest.term;
 }
 
 /* A reference server, which the bridge has dialed. Its further dials wait for the test. */

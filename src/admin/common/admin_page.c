@@ -35,22 +35,6 @@ static const struct {
     { ".yaml", "application/yaml" },
 };
 
-/* Pages that earlier releases served, and the chapters that now hold their text. */
-static const struct {
-    const char *path;
-    const char *name;
-} moved[] = {
-    { "/page/docs/concepts/mpreg-servers.md", "docs/tasks/seeds.md" },
-    { "/page/docs/reference/backup.md", "docs/tasks/backup.md" },
-    { "/page/docs/reference/blocks.md", "docs/tasks/partners.md" },
-    { "/page/docs/reference/certificates.md", "docs/tasks/certificates.md" },
-    { "/page/docs/reference/disclosure.md", "docs/concepts/security.md" },
-    { "/page/docs/reference/kubernetes.md", "docs/tasks/kubernetes.md" },
-    { "/page/docs/reference/results.md", "docs/concepts/topics.md" },
-    { "/page/docs/reference/servers.md", "docs/tasks/seeds.md" },
-    { "/page/docs/reference/versions.md", "docs/tasks/upgrade.md" },
-};
-
 static const char *
 type_of(const char *name)
 {
@@ -68,11 +52,6 @@ name_of(struct span path)
 {
     if (span_is(path, ADMIN_OPENAPI_PATH)) {
         return SPAN("docs/reference/openapi.yaml");
-    }
-    for (size_t i = 0; i < COUNT_OF(moved); i++) {
-        if (span_is(path, moved[i].path)) {
-            return span_from_text(moved[i].name);
-        }
     }
     return span_is(path, "/") ? SPAN("index.html") : span_after(path, PAGE_FOLDER.size);
 }

@@ -13,9 +13,6 @@
  */
 #define SIBLINGS_FOLDER "siblings"
 
-/* The error of a listed sibling that has no sibling channel. Bridges of 0.4.0 send the same text, and mpregctl compares it. */
-#define SIBLING_TOO_OLD "its version is older than 0.4.0"
-
 /* The names in that folder, as the keys of an object; for json_decref(). They include the bridge's own name. */
 MUST_CHECK json_t *expected_siblings_read(const char *config_file);
 

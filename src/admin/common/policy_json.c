@@ -119,7 +119,7 @@ describe_keep(const struct decided *by)
                      rate.count == 0 ? json_null() : json_string(value_write_rate(&rate).text));
 }
 
-/* One topic is a string, as in 0.6.0. */
+/* One topic is a string. */
 static json_t *
 describe_purge_topics(const struct text_list *topics)
 {

@@ -43,17 +43,6 @@ void admin_blocks_on_sibling(void *self, json_t *other, const char *via);
 /* [{federation, bridge, author}] of the blocked partners. */
 json_t *admin_blocks_describe(const struct admin_blocks *blocks);
 
-/* ---- Gaps (admin_block_gaps.c), by the decision of admin/common/block_gap.h ---- */
-
-/* The links to connected hubs that cannot be told to avoid a federation. */
-json_t *admin_blocks_list_older_hubs(const struct admin_bridge *admin);
-/* The set of partners that carry no transit: those that are blocked, or connected and announce only their own routes. */
-json_t *admin_blocks_list_non_hubs(const struct admin_bridge *admin);
-/* [{bridge, cause, remedy}] for this bridge and the siblings that answer. Empty while nothing is blocked. */
-json_t *admin_blocks_list_gaps(const struct admin_bridge *admin);
-/* A caution for each closed link of an older sibling that would be a gap if it were open. Keys: "PARTNER" and "SIBLING LINK". */
-json_t *admin_blocks_list_cautions(const struct admin_bridge *admin);
-
 /* POST /v1/partners/FEDERATION/disable and /enable; `self` is a struct admin_bridge. */
 void admin_blocks_change(void *self, const struct admin_call *call);
 

@@ -113,10 +113,11 @@ describe_carried(const struct admin_bridge *admin)
 json_t *
 admin_partners_describe(const struct admin_bridge *admin)
 {
-    return json_pack("{s:o,s:s?,s:o,s:b,s:O*,s:o,s:o,s:O*,s:b}", "bridge", admin_text(admin->name),
+    /* A sibling of 0.8.0 reports a gap in each block unless it gets "shares_blocks" and "older_hubs". */
+    return json_pack("{s:o,s:s?,s:o,s:b,s:O*,s:o,s:[],s:O*,s:b}", "bridge", admin_text(admin->name),
         "url", admin->siblings.channel.url, "partners", describe_partners(admin), "shares_blocks",
         true, "blocks", admin->blocks.set, "carries", describe_carried(admin), "older_hubs",
-        admin_blocks_list_older_hubs(admin), "silences", admin->alerts.silences.set, "has_provider",
+        "silences", admin->alerts.silences.set, "has_provider",
         member_has_provider(bridge_member(admin->bridge)));
 }
 

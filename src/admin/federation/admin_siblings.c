@@ -286,10 +286,6 @@ find_obstacle(const struct admin_bridge *admin, const json_t *entry)
         member_catalog(bridge_member(admin->bridge)), admin_get_span(entry, "url"));
     /* The catalog keeps a node without its descriptor for a while after it has gone. */
     node = node != NULL && node->described ? node : NULL;
-    if (node != NULL &&
-        !text_list_has(&node->descriptor.capabilities, SPAN(CONFIG_CAPABILITY_SIBLINGS))) {
-        return SIBLING_TOO_OLD;
-    }
     return node == NULL && !is_proven(entry) ? "it has left the cluster"
            : admin->tls == NULL              ? "this bridge has no certificate"
                                              : NULL;
@@ -356,7 +352,7 @@ begin_round(struct admin_bridge *admin, struct instant now)
     siblings->channel.has_news = false;
 }
 
-/* For a member that the answer of an older version lacks. */
+/* Copy a member of the answer, or remove it if the answer lacks it. */
 static void
 copy_optional(json_t *entry, const json_t *answer, const char *key)
 {
@@ -397,8 +393,7 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
         (void)json_object_set(sibling->entry, "partners", json_object_get(answer, "partners"));
         json_decref(sibling->last_partners);
         sibling->last_partners = json_incref(json_object_get(answer, "partners"));
-        (void)json_object_set_new(sibling->entry, "shares_blocks",
-            json_boolean(json_is_object(json_object_get(answer, "blocks"))));
+        (void)json_object_set_new(sibling->entry, "shares_blocks", json_true());
         (void)json_object_del(sibling->entry, "error");
         copy_optional(sibling->entry, answer, "findings");
         set_unlisted(sibling, answer);

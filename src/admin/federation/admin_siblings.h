@@ -150,7 +150,7 @@ bool admin_partners_agree(const struct admin_bridge *admin, struct span federati
 
 /*
  * A sibling that can carry the link's traffic: its cluster uses it, and it has a working link to that federation with the same
- * policy. The name lives until the next step. NULL: there is none, or only one before 0.6.0, which does not tell.
+ * policy. The name lives until the next step. NULL: there is none.
  */
 const char *admin_partners_find_cover(
     const struct admin_bridge *admin, const struct bridge_link_stats *link);

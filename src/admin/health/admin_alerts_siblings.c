@@ -62,7 +62,7 @@ list_items(const struct alert *alert)
     return hashes;
 }
 
-/* Whether a sibling's alert has had each topic or rule that ours has now. An older sibling lists none, and counts as having all. */
+/* Whether a sibling's alert has had each topic or rule that ours has now. An alert without a list counts as having all. */
 static bool
 has_our_items(const json_t *hashes, const struct alert *alert)
 {

@@ -96,7 +96,6 @@ enum finding_kind {
     FINDING_CERTIFICATE_EXPIRING,
     FINDING_CERTIFICATE_ENDING,
     FINDING_RENEWAL_OVERDUE,
-    FINDING_BLOCK_INCOMPLETE,
     FINDING_STILL_SHARED,
     FINDING_SIBLINGS_DIFFER,
     FINDING_POLICY_DIFFERS,
@@ -134,7 +133,7 @@ enum finding_party {
 };
 
 const char *finding_party_name(enum finding_party party);
-/* The party of an item of /v1/findings. An older sibling names none, so the row's applies. */
+/* The party of an item of /v1/findings. If it names none, the row's applies. */
 enum finding_party finding_party_of(const json_t *item);
 
 /* The traffic that a finding affects, as the verdict names it. */
@@ -487,7 +486,6 @@ void findings_check_backlogs(struct admin_bridge *admin, const struct admin_link
 /* Whether a backlog that is nearly full waits for a subscriber, here or on the sibling that sends. */
 bool findings_is_backlog_unread(const struct admin_link *link, const struct backlog_view *stream);
 void findings_check_backlog_files(struct admin_bridge *admin, struct now now);
-void findings_check_transit(struct admin_bridge *admin, const struct admin_link *link);
 void findings_check_origins(struct admin_bridge *admin);
 void findings_check_records(struct admin_bridge *admin, struct now now);
 void ledger_findings_evaluate(struct admin_state *state, struct now now);

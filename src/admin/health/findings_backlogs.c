@@ -67,8 +67,7 @@ findings_is_backlog_unread(const struct admin_link *link, const struct backlog_v
         return stream->state == KEEP_NO_SUBSCRIBER;
     }
     /* A partner that has lost its cluster takes nothing, and knows of no subscriber. */
-    if (link->stats.has_streams &&
-        !admin_session_topics(link, POLICY_EXPORT).heard->knows_subscribers) {
+    if (!admin_session_topics(link, POLICY_EXPORT).heard->knows_subscribers) {
         return true;
     }
     const struct admin_siblings *siblings = &link->admin->siblings;
@@ -153,8 +152,7 @@ check_stream(
         report(admin, link, (struct finding){ FINDING_BACKLOG_UNSHARED, .cause = cause.text },
             stream->rule_id);
     }
-    if (stream->state == KEEP_NO_CONSENT && link->is_up &&
-        (heard->imports || !link->stats.has_streams)) {
+    if (stream->state == KEEP_NO_CONSENT && link->is_up && heard->imports) {
         reason_set(&cause, "delivery is %s", admin_backlog_describe_state(link, stream));
         report(admin, link, (struct finding){ FINDING_KEEP_UNUSED, .cause = cause.text },
             stream->rule_id);

@@ -119,7 +119,7 @@ findings_is_covered_outside_cluster(const struct admin_bridge *admin)
     if (cluster_verdict_rounds(member)->had_member || member_has_provider(member)) {
         return false;
     }
-    /* Bridges that have only each other count as working too. An older sibling does not say what it has. */
+    /* Bridges that have only each other count as working too. */
     SIBLINGS_EACH (i, &admin->siblings) {
         const json_t *entry = admin->siblings.slots[i].entry;
         if (json_object_get(entry, "partners") != NULL &&
@@ -531,21 +531,6 @@ check_sibling(struct admin_bridge *admin, const struct admin_sibling *sibling)
             .remedy = remedy.text, .party_link = is_ours ? admin->name : SPAN_NONE });
 }
 
-static void
-check_block_gaps(struct admin_bridge *admin)
-{
-    json_t *gaps = admin_blocks_list_gaps(admin);
-    for (size_t i = 0; i < json_array_size(gaps); i++) {
-        const json_t *gap = json_array_get(gaps, i);
-        struct reason cause;
-        reason_set(&cause, "A block is incomplete: %s", admin_get_text(gap, "cause"));
-        findings_report(
-            admin, &(struct finding){ FINDING_BLOCK_INCOMPLETE, admin_get_span(gap, "bridge"),
-                       .cause = cause.text, .remedy = admin_get_text(gap, "remedy") });
-    }
-    json_decref(gaps);
-}
-
 /* Whether this bridge has ever been in its cluster. A remembered member shows that an earlier process was. */
 static bool
 has_ever_joined(const struct member *member)
@@ -632,6 +617,5 @@ findings_check_cluster(struct admin_bridge *admin)
     for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
         check_sibling(admin, &admin->siblings.slots[i]);
     }
-    check_block_gaps(admin);
     findings_check_unshared(admin);
 }

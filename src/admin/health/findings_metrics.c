@@ -46,7 +46,7 @@ findings_count_series(
     struct findings *findings, const struct finding *finding, const char *explained_by)
 {
     add_series(findings, finding, finding->subject, explained_by);
-    /* These findings also get a series for their whole link, which queries for 0.5.0 select. */
+    /* These findings also get a series for their whole link. */
     if (finding->kind == FINDING_BREAKERS_OPEN ||
         (finding->kind == FINDING_FUNCTION_LOST && finding->function.count > 0)) {
         add_series(findings, finding, finding->link, explained_by);

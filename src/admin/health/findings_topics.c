@@ -588,7 +588,6 @@ check_services(struct admin_bridge *admin, uint32_t index, struct now now)
     const struct service_side exports =
         bridge_link_services(admin->bridge, link.stats.session_id, POLICY_EXPORT);
     uint64_t held = imports.counts[SERVICE_LOCAL_NAME] + imports.counts[SERVICE_OTHER_PARTNER];
-    json_t *found = admin_link_obstacle(&link);
     struct reason cause;
     struct finding finding = { FINDING_SERVICES_BLOCKED, link.stats.name, .cause = cause.text,
         .link = link.stats.name };
@@ -597,26 +596,12 @@ check_services(struct admin_bridge *admin, uint32_t index, struct now now)
             SPAN_ARGS(link.stats.name), held);
         findings_report(admin, &finding);
     }
-    finding.remedy = admin_get_text(found, "remedy");
-    if (finding.remedy[0] != '\0') {
-        reason_set(&cause, "link %.*s: no service record passes: %s", SPAN_ARGS(link.stats.name),
-            admin_get_text(found, "reason"));
-        findings_report(admin, &finding);
-    } else if (exports.withheld > 0) {
-        finding.remedy = "ask the partner to upgrade its bridge";
-        reason_set(&cause,
-            "link %.*s: service records in transit are not sent, since the partner's bridge is "
-            "older than 0.6.0: %" PRIu64,
-            SPAN_ARGS(link.stats.name), exports.withheld);
-        findings_report(admin, &finding);
-    }
     if (exports.counts[SERVICE_NO_ROOM] > 0) {
         finding.remedy = "narrow the export rules: a link carries at most 4,096 records and 1 MiB";
         reason_set(&cause, "link %.*s: service records that the link has no room for: %" PRIu64,
             SPAN_ARGS(link.stats.name), exports.counts[SERVICE_NO_ROOM]);
         findings_report(admin, &finding);
     }
-    json_decref(found);
 }
 
 static void
@@ -629,7 +614,6 @@ note_link(struct admin_bridge *admin, const struct admin_link *link)
     note_closing(&admin->alerts.findings, link);
     check_partner(admin, link);
     check_gap(admin, link);
-    findings_check_transit(admin, link);
     findings_check_backlogs(admin, link);
     EACH_DIRECTION (direction) {
         bool has_stopped = check_obstacle(admin, link, direction);

@@ -27,20 +27,3 @@ findings_check_origins(struct admin_bridge *admin)
         check_missing(admin, &origin);
     }
 }
-
-void
-findings_check_transit(struct admin_bridge *admin, const struct admin_link *link)
-{
-    const struct session_topics_view session = admin_session_topics(link, POLICY_EXPORT);
-    struct reason cause;
-    if (link->is_up && link->stats.has_topics && !session.has_transit &&
-        admin_topics_of(link).sides[POLICY_EXPORT].passes_through) {
-        reason_set(&cause,
-            "link %.*s: no topic passes in transit: the partner's bridge is older than 0.6.0",
-            SPAN_ARGS(link->stats.name));
-        findings_report(
-            admin, &(struct finding){ FINDING_TOPICS_BLOCKED, link->stats.name, .cause = cause.text,
-                       .remedy = "ask the partner to upgrade; it can be an origin meanwhile",
-                       .link = link->stats.name });
-    }
-}

@@ -440,7 +440,7 @@ add_cause(struct reason *message, struct finding *finding, struct admin_bridge *
     }
 }
 
-/* A hub of 0.6.0 or earlier answers no inquiry. It marks the routes behind a broken link as unreachable, and later withdraws them. */
+/* Note an origin as cut off. A hub marks the routes behind a broken link as unreachable, and later withdraws them. */
 static void
 note_broken_path(struct flow_round *round, const struct used_function *used)
 {
@@ -451,21 +451,6 @@ note_broken_path(struct flow_round *round, const struct used_function *used)
                              !may_lack_provider(bridge_rib(round->admin->bridge), import)) {
         flow_conditions_note(round, FLOW_CUT_OFF, used->flow.origin);
     }
-}
-
-static struct flow_fault
-find_fault(struct flow_round *round, const struct used_function *used)
-{
-    struct flow_fault fault = flow_find_fault(round->admin, &used->flow);
-    if ((fault.cause == LINK_CAUSE_UNKNOWN || fault.cause == LINK_CAUSE_BEYOND) &&
-        used->is_withdrawn && flow_conditions_has(round, FLOW_CUT_OFF, used->flow.origin)) {
-        fault = (struct flow_fault){ .party = PARTY_PATH,
-            .remedy = "ask the partner to run mpregctl doctor" };
-        reason_set(&fault.federation, "%.*s", SPAN_ARGS(used->flow.origin));
-        reason_set(&fault.text, "a link on the way to federation %s went down before",
-            fault.federation.text);
-    }
-    return fault;
 }
 
 /* ---- Findings ---- */
@@ -521,7 +506,7 @@ report(struct flow_round *round, const struct used_function *used)
         return;
     }
     if (flow->direction == POLICY_IMPORT) {
-        fault = find_fault(round, used);
+        fault = flow_find_fault(round->admin, &used->flow);
         round->links[flow->link].blames_cluster |=
             flow->origin.size == 0 && fault.cause == LINK_CAUSE_CLUSTER;
         round->links[flow->link].lacks_cluster |=

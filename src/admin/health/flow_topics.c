@@ -153,7 +153,7 @@ knows_ways(const struct admin_link *link)
     return knows;
 }
 
-/* Find a fault that this bridge sees itself. That is all the evidence beside a partner of 0.6.0 or earlier. */
+/* Find a fault that this bridge sees itself. */
 static void
 find_local_fault(const struct flow_round *round, const struct flow *flow, struct flow_fault *fault)
 {

@@ -10,7 +10,7 @@
 #include "admin/common/admin_json.h"
 
 /*
- * `findings` is the list of /v1/findings; those of an older sibling lack some members. `messages` has the last error message for
+ * `findings` is the list of /v1/findings. `messages` has the last error message for
  * the subject of a function's finding, and is NULL for a reader without a token. NULL: no memory.
  */
 json_t *verdict_describe(const json_t *findings, const json_t *messages, struct wall now);

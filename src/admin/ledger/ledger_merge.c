@@ -86,20 +86,6 @@ ledger_merge_add_buckets(json_t *buckets, const struct latency *latency)
     }
 }
 
-/* An older bridge sends only percentiles. Each of its calls is taken to last as long as the next percentile above it. */
-static void
-append_percentiles(json_t *list, const json_t *part)
-{
-    static const char *const keys[] = { "p50_seconds", "p95_seconds", "p99_seconds" };
-    static const uint64_t percents[] = { 50, 95, 100 };
-    uint64_t placed = 0;
-    for (size_t i = 0; i < COUNT_OF(keys); i++) {
-        uint64_t rank = (get_count(part, "calls") * percents[i] + 99) / 100;
-        append_bucket(list, latency_bucket(get_microseconds(part, keys[i])), rank - placed);
-        placed = rank;
-    }
-}
-
 static void
 add_latency(json_t *to, const json_t *row)
 {
@@ -107,11 +93,7 @@ add_latency(json_t *to, const json_t *row)
     const json_t *buckets = json_object_get(row, "buckets");
     for (size_t part = 0; part < LATENCY_PART_COUNT; part++) {
         json_t *list = json_object_get(json_object_get(to, "buckets"), part_names[part]);
-        if (buckets == NULL) {
-            append_percentiles(list, json_object_get(latency, part_names[part]));
-        } else {
-            (void)json_array_extend(list, json_object_get(buckets, part_names[part]));
-        }
+        (void)json_array_extend(list, json_object_get(buckets, part_names[part]));
     }
     (void)json_object_set_new(to, "max_seconds",
         json_real(fmax(get_real(to, "max_seconds"), get_real(latency, "max_seconds"))));

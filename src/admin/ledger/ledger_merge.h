@@ -3,7 +3,7 @@
  * ledger_merge.h - adds up the ledgers of a federation's bridges, as JSON (docs/reference/usage.md).
  *
  * A bridge's part has "seconds", "functions" and "links". Its rows have the members of /v1/usage/recent, and "buckets" with their
- * latency histograms. A bridge before 0.6.0 sends /v1/usage/recent itself, so all other members are optional.
+ * latency histograms.
  */
 #ifndef ADMIN_LEDGER_LEDGER_MERGE_H
 #define ADMIN_LEDGER_LEDGER_MERGE_H

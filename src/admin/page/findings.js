@@ -31,7 +31,7 @@ function sentence(text, finding) {
   return `${isName ? text : text.charAt(0).toUpperCase() + text.slice(1)}${/[.?]$/.test(text) ? "" : "."}`;
 }
 
-/** The findings of an older sibling have no start and no party. @param {Finding} finding */
+/** @param {Finding} finding */
 function item(finding) {
   const { id, bridge, severity, since, runbook } = finding;
   const party = isSomewhereBehind(finding) ? `at or behind ${finding.link}` : partyOf(finding);

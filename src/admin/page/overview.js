@@ -8,13 +8,13 @@ import { sign } from "./icons.js";
 import { functionTable, loadSparks, markUnreachable } from "./ledger.js";
 import { linkTable } from "./links.js";
 import { loadPaths } from "./origins.js";
-import { choices, needsAttention, RANGES, remarks } from "./parts.js";
+import { choices, RANGES } from "./parts.js";
 import { FEW_LINKS, sharedPast } from "./past.js";
 import { picture } from "./picture.js";
 import { loadLinks } from "./stability.js";
 import { loadTopicLinks, sampleTopics, topicTable } from "./topics.js";
 import { loadMarks, publicationCharts, slotsOf, trafficCharts } from "./traffic.js";
-import { isFailing, usesOf } from "./usage.js";
+import { usesOf } from "./usage.js";
 import { headline } from "./verdict.js";
 
 const SILENCES_SHOWN = 3;
@@ -41,24 +41,17 @@ export async function load(_names, status) {
   const [sparks, paths, report] = await Promise.all([loadSparks(bridges, ledger.functions), loadPaths(bridges, topicLinks), loadLinks(past.range)]);
   return { links, past, report, marks, ledger, status, silences, sparks, paths, topics: sampleTopics(topicLinks, findings),
     bridges: [...bridges].map((one, index) => ({ ...one, transitCalls: usage[index].answer?.transit_calls })),
-    findings: [...findings, ...findingsOfOlderSiblings(links, bridges)] };
+    findings };
 }
-
-/** A sibling of 0.4.0 reports no findings, so its links speak for it. @param {any[]} links @param {any[]} bridges */
-const findingsOfOlderSiblings = (links, bridges) => links
-  .filter((link) => link.sibling && !bridges[link.from].findings && (needsAttention(link) || link.recent.isFailing))
-  .map((link) => ({ bridge: link.sibling, subject: link.name, severity: "warning", remedy: "run mpregctl doctor there",
-    cause: [`link ${link.name} is ${link.state}`, ...remarks(link), ...(link.recent.isFailing ? ["calls fail"] : [])].join("; ") }));
 
 /** Give each link `recent`: its calls and errors of the last minutes. @param {any[]} links @param {any[]} bridges */
 function addRecentCalls(links, bridges) {
-  const byKey = new Map(links.map((link) => [`${link.sibling} ${link.name}`, link.recent = { calls: 0, errors: 0, isFailing: false }]));
+  const byKey = new Map(links.map((link) => [`${link.sibling} ${link.name}`, link.recent = { calls: 0, errors: 0 }]));
   for (const use of usesOf(itemsOf(bridges, "functions"))) {
     const recent = byKey.get(`${use.sibling} ${use.link}`);
     if (recent !== undefined) {
       recent.calls += use.calls;
       recent.errors += use.failed + use.refused;
-      recent.isFailing ||= isFailing(use);
     }
   }
 }
@@ -87,9 +80,7 @@ const plannedWork = (silences) => silences.length > 0 && h("p", { class: "hint" 
 /** A blocked federation behind a hub has no link, so the table would not show it. @param {any} status */
 function blockedFederations(status) {
   const names = (status.blocked_partners ?? []).map((/** @type {any} */ block) => block.federation);
-  const gaps = (status.block_gaps ?? []).map((/** @type {any} */ gap) => ` ${gap.cause}; ${gap.remedy}.`);
-  const extent = gaps.length > 0 ? "Blocked, but with gaps in transit" : "Blocked on all bridges, also in transit";
-  return names.length > 0 && h("p", { class: "hint" }, `${extent}: ${names.join(", ")}.${gaps.join("")}`);
+  return names.length > 0 && h("p", { class: "hint" }, `Blocked on all bridges, also in transit: ${names.join(", ")}.`);
 }
 
 /** @param {any} data @param {import("./main.js").Page} page */

@@ -8,7 +8,7 @@ import { addressOfFunction, choices, linkTo } from "./parts.js";
 
 const ROWS_MAX = 200;
 
-/** Stored usage, whole links and bridges before 0.6.0 have no verdict of the ledger. They are marked above this share of failures, unless there were only a few. */
+/** Stored usage and whole links have no verdict of the ledger. They are marked above this share of failures, unless there were only a few. */
 const FAILING_SHARE = 0.05;
 const FAILING_COUNT = 5;
 

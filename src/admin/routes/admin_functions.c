@@ -14,7 +14,6 @@
 #include "bridge/rib/rib_decide.h"
 #include "core/member/catalog/facts.h"
 #include "core/wire/function_share.h"
-#include "policy/policy_class_rule.h"
 
 enum side {
     SIDE_EXPORTED = 0, /* announced to the link, or about to be */
@@ -123,19 +122,6 @@ describe_caveat(json_t *json, const char *text)
     (void)json_object_set_new(json, "caveat", text == NULL ? json_null() : json_string(text));
 }
 
-/* Set "unenforced_rule", if an older bridge on the route keeps a rule from its effect. */
-static void
-describe_unenforced(const struct question *question, uint32_t link, enum policy_direction direction,
-    const struct advertisement *route, json_t *json)
-{
-    const struct policy *policy = rib_policy(bridge_rib(question->admin->bridge), link);
-    const struct span rule =
-        policy_find_unenforced_rule(policy, direction, route, question->stream.now.wall);
-    if (rule.size > 0) {
-        (void)json_object_set_new(json, "unenforced_rule", admin_text(rule));
-    }
-}
-
 /* Set "caller" to the worst provider's use of that parameter. `exported` is NULL for a denied function. */
 static void
 describe_caller(
@@ -217,7 +203,6 @@ list_exports(struct question *question, uint32_t link)
         (void)json_object_set_new(json, "doubted", json_boolean(out.doubted));
         struct advertisement source = out;
         (void)rib_export_facts(exported, &source, 1);
-        describe_unenforced(question, link, POLICY_EXPORT, &source, json);
         describe_upgrade(question, link, &source, json);
         (void)json_object_set_new(json, "source_scope", admin_text(source.scope));
         (void)json_object_set_new(
@@ -226,11 +211,7 @@ list_exports(struct question *question, uint32_t link)
         (void)json_object_set_new(
             json, "announced", json_boolean(rib_export_announced(rib, announcer, exported)));
         (void)json_object_set_new(json, "link_closed", admin_bridge_describe_closed(&session));
-        describe_caveat(
-            json, rib_export_is_omitted(rib, announcer, exported)
-                      ? "not announced: a part of its version has over 9 digits, so the partner's "
-                        "bridge needs 0.5.0"
-                      : function_share_loss(out.spec, out.identity.name, out.identity.name));
+        describe_caveat(json, function_share_loss(out.spec, out.identity.name, out.identity.name));
         describe_caller(question->admin->bridge, rib_export_source_name(exported), exported, json);
         admin_stream_add(&question->stream, json);
     }
@@ -265,7 +246,6 @@ offer_state(const struct rib_import *import)
     }
     switch (offer->state) {
     case RIB_OFFER_NONE:
-    case RIB_OFFER_UNREADABLE:
         return "pending";
     case RIB_OFFER_MADE:
         return offer->made == import ? "offered" : "pending";
@@ -344,10 +324,6 @@ static const char *
 import_caveat(const struct bridge *bridge, const struct rib_import *import)
 {
     const struct advertisement out = rib_import_out(import);
-    if (import->offer != NULL && import->offer->state == RIB_OFFER_UNREADABLE) {
-        return "not offered: a part of its version has over 9 digits, so all nodes and bridges of "
-               "this cluster need 0.5.0";
-    }
     if (import->offer != NULL && import->offer->chosen == import &&
         import->offer->standing == RIB_WITHDRAWN) {
         return bridge_is_stopping(bridge) ? "not offered: this bridge is stopping"
@@ -408,8 +384,6 @@ list_import(struct question *question, const struct rib_import *import)
         (void)json_object_set_new(
             json, "source_name", admin_text(identity_name(import->in.identity)));
         (void)json_object_set_new(json, "rule", admin_text(rib_import_rule_id(rib, import)));
-        const struct advertisement in = rib_import_in(import);
-        describe_unenforced(question, rib_import_link(import), POLICY_IMPORT, &in, json);
         describe_parts(rib, import, json);
         admin_bridge_describe_choice(question->admin, import, json);
         if (import->offer != NULL && lists_share(rib, shown.identity.name)) {

@@ -194,7 +194,7 @@ admin_link_change(void *self, const struct admin_call *call)
             block == LINK_BLOCK_FILES
                 ? "the link has enabled: false in its file; remove that line, and reload"
                 : "the partner is blocked on all bridges; to end that: mpregctl link enable NAME "
-                  "--all, on a bridge of 0.5.0 or later");
+                  "--all");
     } else if (admin_link_check_taken(
                    call, session_id_number(link) == 0
                              ? bridge_link_command(admin->bridge, link, verb)

@@ -8,7 +8,6 @@
 #include "bridge/topics/origins/way_views.h"
 #include "core/limits.h"
 #include "policy/pattern.h"
-#include "policy/policy_class_rule.h"
 
 struct question {
     const struct admin_bridge *admin;
@@ -75,23 +74,6 @@ add_note(struct question *question, const char *id, const struct reason *text)
         }
     }
     (void)json_array_append_new(question->notes, note);
-}
-
-static void
-note_older_bridge(struct question *question, const struct advertisement *route)
-{
-    const struct policy *policy =
-        rib_policy(bridge_rib(question->admin->bridge), session_id_link(question->link));
-    const struct span rule =
-        policy_find_unenforced_rule(policy, question->direction, route, question->now.wall);
-    if (rule.size > 0) {
-        struct reason text;
-        reason_set(&text,
-            "Rule '%.*s' sees only one provider in %.*s, and calls can reach all of them: a bridge "
-            "on the path is older than 0.8.0.",
-            SPAN_ARGS(rule), SPAN_ARGS(route->origin));
-        add_note(question, "older_bridge", &text);
-    }
 }
 
 static void
@@ -231,7 +213,6 @@ explain_exports(struct question *question)
         };
         if (named) {
             explain(question, &subject);
-            note_older_bridge(question, &view.facts);
             note_hidden_imports(question, view.facts.identity.name);
         }
         if (named && view.exported != NULL) {
@@ -276,12 +257,12 @@ explain_classes(struct question *question, const struct rib_import *import)
             .in = &classes.one,
             .state = part != NULL ? "imported" : "rejected",
             .state_reason = part != NULL ? NULL : prune_reason_name(reason),
+            .state_text = is_accepted || in.has_classes ? SPAN_NONE : import->rule_reason,
             .import = part,
             .class_index = classes.index,
         };
         explain(question, &subject);
     } while (provider_classes_next(&classes));
-    note_older_bridge(question, &in);
     note_full_list(question, &in);
     if (!is_accepted && reason == PRUNE_POLICY_REJECTED && in.path.count > 1 &&
         tells_origins_apart(

@@ -15,7 +15,6 @@
 struct asked_sibling {
     json_t *status; /* its item in "bridges" */
     json_t *url;    /* NULL: its request has ended, or it is not asked */
-    bool is_older;  /* it has no ledger, and is asked for its recent usage */
     struct sibling_request request;
 };
 
@@ -50,13 +49,11 @@ ask(struct gathering *gathering, struct asked_sibling *sibling)
     struct reason query;
     reason_set(&query, "limit=%zu&federation=%s", gathering->request.limit,
         gathering->request.federation.text);
-    const struct http_request http = { .query = sibling->is_older ? SPAN("details=0&view=partners")
-                                                                  : span_from_text(query.text) };
+    const struct http_request http = { .query = span_from_text(query.text) };
     const struct admin_call call = { .request = &http,
         .token = gathering->request.shows_messages ? &gathering->token : NULL };
     sibling_request_begin(&sibling->request, &gathering->admin->siblings.channel,
-        json_string_value(sibling->url),
-        sibling->is_older ? SPAN("/v1/usage/recent") : SPAN("/v1/ledger"), &call);
+        json_string_value(sibling->url), SPAN("/v1/ledger"), &call);
     sibling->request.deadline = instant_after(admin_now(gathering->admin).mono, SIBLING_TIMEOUT_NS);
 }
 
@@ -75,41 +72,21 @@ add_sibling(struct gathering *gathering, const json_t *entry)
     }
 }
 
-/* An older sibling sends the rows of all federations. */
-static void
-keep_wanted(json_t *rows, const char *federation)
-{
-    for (size_t i = json_array_size(rows); federation[0] != '\0' && i-- > 0;) {
-        if (!span_is(admin_get_span(json_array_get(rows, i), "federation"), federation)) {
-            (void)json_array_remove(rows, i);
-        }
-    }
-}
-
 static void
 take_answer(struct gathering *gathering, struct asked_sibling *sibling)
 {
     const struct reason fault = sibling->request.fault;
     json_t *part = fault.text[0] != '\0' ? NULL : admin_parse(buf_span(&sibling->request.message));
-    /* The answer to an unknown route lists the known ones. */
-    bool lacks_route = !sibling->is_older && json_object_get(part, "pages") != NULL;
     sibling_request_end(&sibling->request);
-    if (lacks_route) {
-        sibling->is_older = true;
-        ask(gathering, sibling);
-    } else if (json_is_array(json_object_get(part, "functions"))) {
-        keep_wanted(json_object_get(part, "functions"), gathering->request.federation.text);
-        keep_wanted(json_object_get(part, "links"), gathering->request.federation.text);
+    if (json_is_array(json_object_get(part, "functions"))) {
         ledger_merge_add(gathering->sum, part);
-        (void)json_object_set_new(sibling->status, "has_ledger", json_boolean(!sibling->is_older));
+        (void)json_object_set_new(sibling->status, "has_ledger", json_true());
     } else {
         (void)json_object_set_new(sibling->status, "error",
             admin_string(fault.text[0] != '\0' ? fault.text : "it does not tell its usage"));
     }
-    if (!lacks_route) {
-        json_decref(sibling->url);
-        sibling->url = NULL;
-    }
+    json_decref(sibling->url);
+    sibling->url = NULL;
     json_decref(part);
 }
 

@@ -232,7 +232,7 @@ note_removal(struct recorder *recorder, const struct rib_event *event)
                   event->loss.cause, !is_by_our_policy && has_remote_provider(record, subject))
             : gone_for(event->reason == PRUNE_TTL_EXPIRED ? PRUNE_STALE_TIMEOUT : event->reason,
                   is_of_link ? RECORD_PARTY_NONE : RECORD_PARTY_BRIDGE);
-    /* The partner's other bridge may be down, or too old to send the cause. */
+    /* The partner's other bridge may be down, and so send no cause. */
     bool says_less = key.kind == RECORD_IMPORT && (is_of_link || loss.reason == PRUNE_WITHDRAWN) &&
                      subject->loss.party == RECORD_PARTY_PARTNER_CLUSTER &&
                      subject->loss_session != event->session;

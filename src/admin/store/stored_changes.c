@@ -105,7 +105,7 @@ list_disabled(struct admin_state *state)
 
 /*
  * The setting "partner_blocks": {"set": block_set.h, "links": those that only a block disables}. The setting "disabled_links" lists
- * these links too, since backups and version 0.4.0 read nothing else. NULL: no memory.
+ * these links too, since backups read nothing else. NULL: no memory.
  */
 static json_t *
 list_blocks(const struct admin_state *state)

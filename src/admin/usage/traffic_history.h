@@ -6,7 +6,7 @@
 #include "base/instant.h"
 #include "core/limits.h"
 
-/* The name under which its slots are stored. No link can have it, so older versions ignore them. */
+/* The name under which its slots are stored. No link can have it. */
 #define TRAFFIC_HISTORY_NAME "(traffic)"
 
 struct admin_state;

@@ -31,10 +31,9 @@ admin_backlog_describe_state(const struct admin_link *link, const struct backlog
     case KEEP_NO_CONSENT:
         return stream->has_consent
                    ? "live only: the sibling that sends does not keep, or cannot be reached"
-               : !link->is_up || (link->stats.has_streams && !stream->has_answer)
+               : !link->is_up || !stream->has_answer
                    ? "live only, until the partner has consented"
-               : link->stats.has_streams ? "live only: the partner's import rule has no keep"
-                                         : "live only: the partner's bridge is older than 0.6.0";
+                   : "live only: the partner's import rule has no keep";
     case KEEP_NO_CARRIER:
         return link->is_up ? "waits: the partner does not carry over this link"
                : link->stats.block != LINK_BLOCK_NONE

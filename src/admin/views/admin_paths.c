@@ -40,25 +40,6 @@ admin_bridge_list_paths(
     return count;
 }
 
-json_t *
-admin_bridge_list_hubs(const struct admin_bridge *admin)
-{
-    json_t *hubs = json_object();
-    const struct rib *rib = bridge_rib(admin->bridge);
-    const struct advertisement *attributes;
-    size_t cursor = 0;
-    for (uint32_t seen = 0;
-         seen < ATTRIBUTES_SEEN_MAX && (attributes = rib_each_attributes(rib, &cursor)) != NULL;
-         seen++) {
-        const struct text_list *path = &attributes->path;
-        if (path->count > 1) {
-            const struct span last = path->items[path->count - 1];
-            (void)json_object_setn_new(hubs, (const char *)last.data, last.size, json_true());
-        }
-    }
-    return hubs;
-}
-
 void
 admin_bridge_serve_paths(void *self, const struct admin_call *call)
 {

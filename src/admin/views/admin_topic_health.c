@@ -73,11 +73,7 @@ obstacle(const char *name, const char *reason, const char *remedy)
 json_t *
 admin_link_obstacle(const struct admin_link *link)
 {
-    return !link->is_up             ? obstacle("link_down", "the link is not up", NULL)
-           : link->stats.has_topics ? json_null()
-                                    : obstacle("partner_too_old",
-                                          "the partner's bridge is too old for topics and services",
-                                          "ask the partner to upgrade to 0.4.0");
+    return link->is_up ? json_null() : obstacle("link_down", "the link is not up", NULL);
 }
 
 /* The link carries. */
@@ -142,7 +138,7 @@ admin_topics_obstacle(const struct admin_link *link, enum policy_direction direc
     if (!topics.sides[direction].accepts) {
         return obstacle("no_rules", "no rule accepts topics", NULL);
     }
-    if (!link->is_up || !link->stats.has_topics) {
+    if (!link->is_up) {
         return admin_link_obstacle(link);
     }
     if (!is_export && has_carrier && !admin_topics_is_carrying(link)) {

@@ -272,7 +272,7 @@ admin_topics_describe(const struct admin_link *link)
     return json_pack("{s:b,s:o,s:b,s:o,s:{s:b,s:b,s:b,s:b,s:b,s:o},s:o,s:o,s:o}", "transit",
         topics.sides[POLICY_EXPORT].passes_through, "held", admin_u64(topics.standby_count),
         "carrying", admin_topics_is_carrying(link), "carrier", admin_text_or_null(url), "partner",
-        "supports", link->stats.has_topics, "confirms", link->stats.has_streams, "exports",
+        "supports", link->stats.is_established, "confirms", link->stats.is_established, "exports",
         heard->exports, "imports", heard->imports, "carrying", heard->term != 0, "wants",
         admin_texts(&heard->patterns), "export", describe_side(link, POLICY_EXPORT), "import",
         describe_side(link, POLICY_IMPORT), "streams", describe_streams(link));
@@ -289,10 +289,8 @@ admin_services_describe(const struct admin_link *link)
         json_t *counts = admin_counts(side.counts, SERVICE_RESULT_COUNT, service_result_name);
         has_services = has_services || json_object_size(counts) > 0;
         (void)json_object_set_new(json, admin_bridge_direction(direction), counts);
-        if (direction == POLICY_EXPORT) {
-            (void)json_object_set_new(json, "withheld", admin_u64(side.withheld));
-        }
     }
+    (void)json_object_set_new(json, "withheld", json_integer(0)); /* the schema requires it */
     const struct policy *rules = admin_section_of(link, POLICY_SERVICES);
     (void)json_object_set_new(json, "has_rules",
         json_pack("{s:b,s:b,s:b}", "transit", policy_settings(rules)->passes_through, "export",

@@ -126,7 +126,7 @@ purges_note_withdrawal(struct bridge *bridge, struct session *session, uint64_t 
 void
 purges_note_announcement(struct bridge *bridge, struct session *session, struct link_route *route)
 {
-    if (!route->advertisement.cache.is_allowed || !link_session_has_cache(&session->protocol) ||
+    if (!route->advertisement.cache.is_allowed ||
         !remember_route(bridge, session, route->route_id)) {
         route->advertisement.cache = (struct cache_terms){ .is_allowed = false };
         purges_note_withdrawal(bridge, session, route->route_id);
@@ -147,7 +147,7 @@ mark_due(struct bridge *bridge, struct session *session, struct consented_route 
 
 /*
  * Purge the link's functions at the partners that this bridge passes them on to. A soft purge omits those that are marked
- * as unreachable: their recovery has the same effect, and 0.6.0 would drop its stale answers.
+ * as unreachable: their recovery has the same effect.
  */
 static void
 pass_on_link(struct bridge *bridge, uint32_t link, enum purge_kind kind)
@@ -235,8 +235,7 @@ send_due(struct bridge *bridge, struct session *session, enum purge_kind kind)
         }
         buf_reset(&bridge->out);
         link_encode_purge(&bridge->out, &purge);
-        /* An older bridge may have taken the place of the one that got the consent. */
-        if (link_session_has_cache(&session->protocol) && !bridge_send_table(bridge, session)) {
+        if (!bridge_send_table(bridge, session)) {
             return;
         }
         for (uint32_t i = 0; i < purge.route_count; i++) {

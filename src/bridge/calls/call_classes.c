@@ -90,25 +90,6 @@ call_classes_choose(const struct bridge *bridge, const struct call *call,
     }
 }
 
-bool
-call_classes_need_other_bridge(const struct bridge *bridge, const struct call *call,
-    const struct rib_export *exported, const struct rib_import *import)
-{
-    LINK_EACH_SESSION (bridge_link(bridge, rib_import_link(import)), session) {
-        const struct rib_import *twin =
-            session->id == import->session
-                ? NULL
-                : rib_find_import(bridge->rib, session->id, import->route_id);
-        if (twin != NULL && twin->state == RIB_IMPORT_CANDIDATE &&
-            kept_attributes(&twin->in)->other_classes.size > 0 && session_carries(session) &&
-            !rib_import_is_lost(bridge->rib, twin) &&
-            call_classes_apply(bridge, call, exported, twin)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 uint64_t
 call_classes_reached(const struct rib_import *import, bool is_call_idempotent)
 {

@@ -38,10 +38,6 @@ void call_classes_choose(const struct bridge *bridge, const struct call *call,
     const struct rib_export *exported, const struct rib_import *import, bool may_have_run,
     struct call_classes *chosen);
 
-/* For an import without classes: whether another bridge of its link lists some for the call. */
-bool call_classes_need_other_bridge(const struct bridge *bridge, const struct call *call,
-    const struct rib_export *exported, const struct rib_import *import);
-
 /* The mask of the import's classes that calls of the cluster reach. */
 uint64_t call_classes_reached(const struct rib_import *import, bool is_call_idempotent);
 

@@ -15,16 +15,9 @@ find_route(const struct bridge *bridge, const struct call *call)
 }
 
 uint8_t
-call_faults_distance(
-    const struct bridge *bridge, const struct call *call, const struct link_reply *reply)
+call_faults_distance(const struct link_reply *reply)
 {
-    if (link_session_has_causes(&bridge_session(bridge, call->out.session)->protocol)) {
-        return (uint8_t)min_u64(reply->distance + 1u, LINK_ERROR_DISTANCE_UNKNOWN);
-    }
-    const struct rib_import *route = find_route(bridge, call);
-    return route != NULL && kept_attributes(&route->in)->path.count == 1
-               ? 1
-               : LINK_ERROR_DISTANCE_UNKNOWN;
+    return (uint8_t)min_u64(reply->distance + 1u, LINK_ERROR_DISTANCE_UNKNOWN);
 }
 
 /* The rule's deadline travels with the call, so a later bridge may report it a moment before this one would. */

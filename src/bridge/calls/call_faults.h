@@ -7,8 +7,7 @@
 #include "bridge/state/bridge_state.h"
 
 /* call_error.distance of the error with which the call's link has answered. */
-uint8_t call_faults_distance(
-    const struct bridge *bridge, const struct call *call, const struct link_reply *reply);
+uint8_t call_faults_distance(const struct link_reply *reply);
 
 /* Set `fault` and `fault_at` in the record of a call that has not succeeded. `error` may be NULL. */
 void call_faults_assign(const struct bridge *bridge, const struct call *call,

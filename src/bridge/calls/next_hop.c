@@ -172,9 +172,7 @@ rank_import(void *owner, const struct rib_import *import)
     const struct breaker_key provider = call_link_breaker(call, import->session, import->route_id);
     bool is_failing = session->protocol.state == LINK_SYNCING ||
                       breakers_is_open(bridge->breakers, provider, bridge->now.mono);
-    bool evades_rules = !kept_attributes(&import->in)->has_classes &&
-                        call_classes_need_other_bridge(bridge, call, search->exported, import);
-    return is_failing || evades_rules ? HOP_FAILING : HOP_HEALTHY;
+    return is_failing ? HOP_FAILING : HOP_HEALTHY;
 }
 
 /* Calls that arrive together go to the same bridge of a partner, which then wakes once for all of them. */
@@ -363,10 +361,6 @@ find_sibling(struct search *search)
     bool asks_each = call->request->message.target.size > 0 && !search->may_have_run;
     if (call->origin != CALL_FROM_CLUSTER ||
         !instant_reached(call->round.begins_at, bridge->now.mono)) {
-        return NULL;
-    }
-    /* A node of 0.3.0 sends such calls to a stopping bridge until it is gone, which would cut those that still run. */
-    if (asks_each && bridge->stopping && call->state == CALL_IDLE && call->out.hop == CALL_IDLE) {
         return NULL;
     }
     if (!asks_each) {

@@ -123,7 +123,7 @@ take_error(struct bridge *bridge, struct call *call, const struct link_reply *re
     struct call_error error = {
         .code = call_code_from_wire(reply->code),
         .side = CALL_FAR,
-        .distance = call_faults_distance(bridge, call, reply),
+        .distance = call_faults_distance(reply),
         .text = span_part(reply->body, 0, min_u64(reply->body.size, FAR_TEXT_MAX)),
         .hop = bridge_session(bridge, call->out.session)->protocol.far.bridge,
         .rule = reply->rule,

@@ -3,7 +3,7 @@
  * store_queries.h - during an outage, a call asks each sibling in turn for a stored answer.
  *
  * A query is a call whose target federation is STORE_QUERY_PREFIX and the function's origin. The sibling answers from its store or
- * refuses. Up to 0.6.0 it refuses, since no federation has such a name. So a query runs nothing and is no attempt, and a call that is
+ * refuses. So a query runs nothing and is no attempt, and a call that is
  * on a link stays there meanwhile. Any other call waits as CALL_ASKING.
  */
 #ifndef BRIDGE_CALLS_STORE_QUERIES_H

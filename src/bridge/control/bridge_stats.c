@@ -117,13 +117,6 @@ set_counts(struct bridge_link_stats *stats, const struct rib_link_counts *counts
     stats->table_bytes = counts->table[POLICY_LIMIT_BYTES];
 }
 
-static bool
-ignores_path_limits(const struct link_session *protocol)
-{
-    return link_session_is_greeted(protocol) &&
-           (protocol->far.features & LINK_FEATURE_PATH_LIMITS) == 0;
-}
-
 /* All but the counts of imports and the counters. */
 static struct bridge_link_stats
 describe_state(const struct bridge *bridge, const struct session *session)
@@ -143,9 +136,7 @@ describe_state(const struct bridge *bridge, const struct session *session)
         .far_cluster_digest = protocol->far.cluster,
         .last_far_bridge = protocol->last_bridge,
         .state = link_session_shown_state(protocol),
-        .has_topics = link_session_has_topics(protocol),
-        .has_streams = link_session_has_streams(protocol),
-        .ignores_path_limits = ignores_path_limits(protocol),
+        .is_established = session_is_established(session),
         .dials = protocol->config.address_count > 0,
         .max_bridges = (uint32_t)max_u64(link->config.max_bridges, 1),
         .bridges_up = link_session_shown_state(protocol) == LINK_UP,
@@ -214,7 +205,6 @@ bridge_link_stats(const struct bridge *bridge, uint32_t index)
             stats.stale_for_ns =
                 max_u64(stats.stale_for_ns, until(bridge, session->receiver.stale_until));
         }
-        stats.ignores_path_limits |= ignores_path_limits(&session->protocol);
         stats.bridges_up += link_session_shown_state(&session->protocol) == LINK_UP;
         stats.bridges_connected += session->protocol.state == LINK_UP;
     }

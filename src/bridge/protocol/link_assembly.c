@@ -2,7 +2,6 @@
 /* link_assembly.c - see link_assembly.h. */
 #include "bridge/protocol/link_assembly.h"
 
-#include "base/cursor.h"
 #include "base/minmax.h"
 
 void
@@ -35,31 +34,6 @@ link_assembly_clear(struct link_assembly *assembly)
     for (size_t i = 0; i < LINK_LANES; i++) {
         end_message(assembly, &assembly->lanes[i]);
     }
-}
-
-enum link_result
-link_assembly_read_fragment(
-    const struct link_assembly *assembly, struct span bytes, struct link_segment *segment)
-{
-    const struct link_partial *partial = &assembly->lanes[0];
-    *segment = (struct link_segment){
-        .call_id = partial->call_id,
-        .message_size = (uint32_t)partial->size,
-        .message_type = LINK_FRAME_REPLY,
-        .data = bytes,
-    };
-    if (partial->size > 0) {
-        return LINK_OK;
-    }
-    struct cursor cursor = cursor_over(bytes);
-    uint64_t payload_size = cursor_u32(&cursor);
-    uint32_t type_and_zeros = cursor_u32(&cursor);
-    segment->call_id = cursor_u64(&cursor);
-    segment->message_size = (uint32_t)min_u64(LINK_FRAME_HEADER_SIZE + payload_size, UINT32_MAX);
-    if (cursor.failed) {
-        return LINK_TRUNCATED;
-    }
-    return type_and_zeros == (uint32_t)LINK_FRAME_REPLY << 24 ? LINK_OK : LINK_BAD_FIELD;
 }
 
 static enum link_result

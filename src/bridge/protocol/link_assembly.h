@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * link_assembly.h - joins SEGMENT and FRAGMENT frames into messages, and decompresses them.
+ * link_assembly.h - joins SEGMENT frames into messages, and decompresses them.
  *
  * The pieces are numbered frames, so a message that is half received belongs to the session and outlives its connection.
  */
@@ -36,10 +36,6 @@ struct link_assembly_limits {
 
 void link_assembly_init(struct link_assembly *assembly, struct mem *mem);
 void link_assembly_clear(struct link_assembly *assembly);
-
-/* The segment that a FRAGMENT with these bytes stands for. */
-MUST_CHECK enum link_result link_assembly_read_fragment(
-    const struct link_assembly *assembly, struct span bytes, struct link_segment *segment);
 
 /*
  * LINK_OK: *message is empty, or the completed frame, which lives in `step`. LINK_NO_MEMORY: the message has ended and is

@@ -134,8 +134,6 @@ link_frame_type_name(enum link_frame_type type)
         return "refresh";
     case LINK_FRAME_REPORT:
         return "report";
-    case LINK_FRAME_FRAGMENT:
-        return "fragment";
     case LINK_FRAME_SEGMENT:
         return "segment";
     case LINK_FRAME_MARK:

@@ -72,8 +72,7 @@ enum link_frame_type {
     LINK_FRAME_ERROR,
     LINK_FRAME_REFRESH,
     LINK_FRAME_REPORT,
-    LINK_FRAME_FRAGMENT,
-    LINK_FRAME_SEGMENT,
+    LINK_FRAME_SEGMENT = 15, /* 14 is reserved */
     LINK_FRAME_MARK,
     LINK_FRAME_CANCEL,
     LINK_FRAME_INTEREST,
@@ -87,27 +86,12 @@ enum link_frame_type {
     LINK_FRAME_INQUIRY,
 };
 
-/* What the sender of a HELLO or MARK accepts. */
-#define LINK_FEATURE_FRAGMENTS     UINT64_C(1)   /* FRAGMENT */
-#define LINK_FEATURE_SEGMENTS      UINT64_C(2)   /* SEGMENT, MARK and CANCEL */
-#define LINK_FEATURE_ZSTD          UINT64_C(4)   /* compressed segments */
-#define LINK_FEATURE_LARGE_BATCHES UINT64_C(8)   /* LINK_LARGE_BATCH_MAX */
-#define LINK_FEATURE_TOPICS        UINT64_C(16)  /* INTEREST, PUBLISH, SERVICES and the last lane */
-#define LINK_FEATURE_LONG_VERSIONS UINT64_C(32)  /* routes for which version_is_long() */
-#define LINK_FEATURE_RECALL        UINT64_C(64)  /* RECALL */
-#define LINK_FEATURE_PATH_LIMITS   UINT64_C(128) /* link_call.via and .avoid are obeyed */
-#define LINK_FEATURE_STREAMS       UINT64_C(256) /* CHECKPOINT, and link_publish.position */
-#define LINK_FEATURE_KEEP          UINT64_C(512) /* link_interest.consents, and link_publish.age_ms */
-#define LINK_FEATURE_CACHE         UINT64_C(1024) /* advertisement.cache, and PURGE */
+/* What the sender of a HELLO or MARK accepts. These two follow its settings. */
+#define LINK_FEATURE_ZSTD          UINT64_C(4) /* compressed segments */
+#define LINK_FEATURE_LARGE_BATCHES UINT64_C(8) /* LINK_LARGE_BATCH_MAX */
 
-/* WAYS, SAMPLE, link_publish.path and link_checkpoint.origins. */
-#define LINK_FEATURE_TRANSIT UINT64_C(2048)
-
-/* SERVICES may carry changes, with paths. */
-#define LINK_FEATURE_RECORDS UINT64_C(4096)
-
-/* INQUIRY, and link_reply.distance. */
-#define LINK_FEATURE_CAUSES UINT64_C(8192)
+/* Bits 1 and 4 to 13, which every supported bridge offers. A HELLO that lacks one is refused. */
+constexpr uint64_t LINK_FEATURES_REQUIRED = 0x3ff2;
 
 /* The bits that a MARK can change. The others stay as HELLO has set them. */
 #define LINK_FEATURES_OF_MARK UINT64_C(255)
@@ -284,7 +268,7 @@ struct link_hop {
     struct span rule; /* that let it pass; or empty */
 };
 
-/* In link_reply.distance: a hub without LINK_FEATURE_CAUSES has made the error or passed it on. */
+/* In link_reply.distance: the error was made too many links away to count them. */
 #define LINK_ERROR_DISTANCE_UNKNOWN UINT8_MAX
 
 struct link_reply {
@@ -307,7 +291,7 @@ struct link_error {
     uint16_t code;           /* enum link_error_code of link_session.h */
     struct span text;        /* for people */
     uint64_t retry_after_ns; /* how long a dialer is to wait at least; 0: the sender does not say */
-    uint64_t cause;          /* conn_cause_to_wire(); 0 from a bridge up to 0.7.0 */
+    uint64_t cause;          /* conn_cause_to_wire(); 0: not said */
 };
 
 /* So many routes were kept out for one reason. */
@@ -437,9 +421,8 @@ link_position_sorts_before(const struct link_position *a, const struct link_posi
 }
 
 enum link_term_state {
-    LINK_TERM_OPEN = 0,  /* the carrier may have fed more than the positions say */
-    LINK_TERM_CLOSED,    /* it has fed nothing beyond them */
-    LINK_TERM_UNTRACKED, /* a bridge without LINK_FEATURE_STREAMS takes part */
+    LINK_TERM_OPEN = 0, /* the carrier may have fed more than the positions say */
+    LINK_TERM_CLOSED,   /* it has fed nothing beyond them */
 };
 
 /* How far the importing cluster has taken one partner's publications. Of two, the higher epoch, term and revision is newer. */
@@ -545,7 +528,6 @@ struct link_frame {
             restart_ns; /* DRAIN: the sender expects to be back within this time; 0: it does not */
         struct link_report report;
         struct link_error error;
-        struct span fragment; /* not empty */
         struct link_segment segment;
         struct link_mark mark;
         uint64_t cancel; /* the call_id */
@@ -611,7 +593,6 @@ void link_encode_reply_head(struct buf *out, const struct link_reply *reply);
 /* The frame is head, headers, payload. */
 void link_encode_publish_head(struct buf *out, const struct link_publish *publish);
 
-void link_encode_fragment_head(uint8_t head[LINK_FRAME_HEADER_SIZE], size_t payload_size);
 void link_encode_segment_head(
     uint8_t head[LINK_SEGMENT_HEAD_SIZE], const struct link_segment *segment);
 void link_encode_mark(uint8_t frame[LINK_MARK_SIZE], const struct link_mark *mark);

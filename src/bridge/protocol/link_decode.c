@@ -631,9 +631,6 @@ decode_payload(
         return decode_nonzero(payload, LINK_TAG_REFRESH_NUMBER, &frame->refresh);
     case LINK_FRAME_REPORT:
         return decode_report(payload, arena, &frame->report);
-    case LINK_FRAME_FRAGMENT:
-        frame->fragment = payload;
-        return payload.size > 0 ? LINK_OK : LINK_TRUNCATED;
     case LINK_FRAME_SEGMENT:
         return decode_segment(payload, &frame->segment);
     case LINK_FRAME_MARK:

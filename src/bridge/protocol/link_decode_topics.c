@@ -183,11 +183,12 @@ link_decode_checkpoint(struct span payload, struct arena *arena, struct link_che
     checkpoint->unclosed_term = optional_u64(&fields, LINK_TAG_CHECKPOINT_UNCLOSED_TERM);
     checkpoint->break_age_ms = take_u32(&fields, LINK_TAG_CHECKPOINT_BREAK_AGE);
     uint64_t state = take_number(&fields, LINK_TAG_CHECKPOINT_STATE, 1);
-    if (state > LINK_TERM_UNTRACKED || checkpoint->term == 0 || checkpoint->epoch == 0 ||
+    /* A bridge of 0.8.0 may still hold a checkpoint in state 2. It has no positions, and counts as open. */
+    if (state > 2 || checkpoint->term == 0 || checkpoint->epoch == 0 ||
         checkpoint->epoch > LINK_EPOCH_MAX) {
         fault(&fields, LINK_BAD_FIELD);
     } else {
-        checkpoint->state = (enum link_term_state)state;
+        checkpoint->state = state == LINK_TERM_CLOSED ? LINK_TERM_CLOSED : LINK_TERM_OPEN;
     }
     take_positions(&fields, arena, checkpoint);
     return fields.result;

@@ -656,12 +656,6 @@ put_header(uint8_t *at, enum link_frame_type type, size_t payload_size)
 }
 
 void
-link_encode_fragment_head(uint8_t head[LINK_FRAME_HEADER_SIZE], size_t payload_size)
-{
-    put_header(head, LINK_FRAME_FRAGMENT, payload_size);
-}
-
-void
 link_encode_segment_head(uint8_t head[LINK_SEGMENT_HEAD_SIZE], const struct link_segment *segment)
 {
     uint8_t *at = put_header(head, LINK_FRAME_SEGMENT,

@@ -21,10 +21,6 @@
 /* Timers are late, so pacing allows a burst of this duration. */
 #define PACING_BURST_NS (10 * MS_NS)
 
-/* The window for a far side without MARK. It acknowledges only every LINK_ACK_EVERY_SIZE bytes. */
-#define UNMEASURED_WINDOW_MIN (2 * LINK_ACK_EVERY_SIZE)
-#define UNMEASURED_WINDOW     (2 * LINK_FRAME_SIZE_MAX)
-
 static uint64_t
 clock_ns(const struct link_session *session, struct instant now)
 {
@@ -34,14 +30,7 @@ clock_ns(const struct link_session *session, struct instant now)
 uint64_t
 link_flow_offer_features(struct link_session *session)
 {
-    uint64_t features = LINK_FEATURE_FRAGMENTS | LINK_FEATURE_SEGMENTS | LINK_FEATURE_TOPICS |
-                        LINK_FEATURE_LONG_VERSIONS | LINK_FEATURE_RECALL |
-                        LINK_FEATURE_PATH_LIMITS | LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP |
-                        LINK_FEATURE_CACHE | LINK_FEATURE_TRANSIT;
-    features |= LINK_FEATURE_RECORDS | LINK_FEATURE_CAUSES;
-    if (session->config.fragment_size == 0) {
-        return 0;
-    }
+    uint64_t features = LINK_FEATURES_REQUIRED;
     if (session->config.compressor != NULL) {
         /* It stays when a reload turns compression off: compressed frames may be in transit. */
         session->assembly.compressor = session->config.compressor;
@@ -74,11 +63,6 @@ window_size(const struct link_session *session, bool urgent)
 {
     const struct link_path *path = &session->sender.path;
     size_t limit = session->config.resume_buffer_size;
-    if (!link_flow_has_segments(session)) {
-        return limit == 0 || session->config.resume_window_ns == 0
-                   ? UNMEASURED_WINDOW
-                   : max_u64(limit, UNMEASURED_WINDOW_MIN);
-    }
     size_t window = urgent          ? path->window + max_u64(path->window / 2, LINK_WINDOW_MIN)
                     : path->probing ? path->probe_window
                                     : path->window;
@@ -90,9 +74,6 @@ static size_t
 burst_size(const struct link_session *session)
 {
     const struct link_path *path = &session->sender.path;
-    if (!link_flow_has_segments(session)) {
-        return session->config.fragment_size;
-    }
     return link_path_is_short(path)
                ? BURST_SIZE_MAX / 2
                : min_u64(max_u64(path->window / (2 * MARKS_PER_WINDOW), PIECE_SIZE_MIN),
@@ -157,9 +138,6 @@ void
 link_flow_mark(struct link_session *session, struct instant now, struct actions *actions)
 {
     struct link_sender *sender = &session->sender;
-    if (!link_flow_has_segments(session)) {
-        return;
-    }
     struct link_mark mark = { .in_flight = (uint32_t)sender->outbox.in_flight };
     if (mark.in_flight > 0) {
         mark.flight_us = (uint32_t)min_u64(
@@ -184,8 +162,7 @@ count_sent(struct link_session *session, size_t size, struct instant now, struct
     /* Acknowledged bytes need neither a MARK nor the socket's confirmation. */
     flow->unmarked = min_u64(flow->unmarked + size, sender->outbox.in_flight);
     flow->unwritten = min_u64(flow->unwritten + size, flow->awaited + sender->outbox.in_flight);
-    if (flow->awaited == 0 && flow->unwritten >= burst_size(session) &&
-        session->config.fragment_size > 0) {
+    if (flow->awaited == 0 && flow->unwritten >= burst_size(session)) {
         actions->list[actions->count - 1].tell_drained = true;
         flow->awaited = flow->unwritten;
     }
@@ -203,9 +180,7 @@ count_sent(struct link_session *session, size_t size, struct instant now, struct
 void
 link_session_watch(struct link_session *session, struct instant now)
 {
-    if (link_flow_has_segments(session)) {
-        session->sender.flow.watch_until = instant_after(now, WATCH_NS);
-    }
+    session->sender.flow.watch_until = instant_after(now, WATCH_NS);
 }
 
 void
@@ -249,8 +224,7 @@ static struct instant
 watch_at(const struct link_session *session)
 {
     const struct link_flow *flow = &session->sender.flow;
-    return flow->marked_at.ns < flow->watch_until.ns && link_session_is_greeted(session) &&
-                   link_flow_has_segments(session)
+    return flow->marked_at.ns < flow->watch_until.ns && link_session_is_greeted(session)
                ? instant_after(flow->marked_at, WATCH_INTERVAL_NS)
                : INSTANT_NEVER;
 }
@@ -293,8 +267,7 @@ link_flow_receive_mark(struct link_session *session, const struct link_mark *mar
     struct instant now, struct actions *actions)
 {
     struct link_sender *sender = &session->sender;
-    sender->features =
-        (sender->features & ~LINK_FEATURES_OF_MARK) | mark->features | LINK_FEATURE_SEGMENTS;
+    sender->features = (sender->features & ~LINK_FEATURES_OF_MARK) | mark->features;
     sender->flow.far_clock_ns = mark->clock_ns;
     sender->flow.far_calls_done = mark->calls_done;
     sender->flow.unechoed_at = mark->is_echo ? INSTANT_NEVER : sender->flow.unechoed_at;

@@ -11,18 +11,6 @@
 
 #include "bridge/protocol/link_session.h"
 
-static inline bool
-link_flow_has_segments(const struct link_session *session)
-{
-    return (session->sender.features & LINK_FEATURE_SEGMENTS) != 0;
-}
-
-static inline bool
-link_flow_has_recall(const struct link_session *session)
-{
-    return link_flow_has_segments(session) && (session->sender.features & LINK_FEATURE_RECALL) != 0;
-}
-
 /* The LINK_FEATURE_ bits to send. From then on the session accepts them. */
 uint64_t link_flow_offer_features(struct link_session *session);
 
@@ -35,7 +23,7 @@ size_t link_flow_room(struct link_session *session, bool urgent, struct instant 
 /* Send the first unsent frame of the outbox. */
 void link_flow_transmit(struct link_session *session, struct instant now, struct actions *actions);
 
-/* Send a MARK, if the far side knows them. */
+/* Send a MARK. */
 void link_flow_mark(struct link_session *session, struct instant now, struct actions *actions);
 
 /* After a run of frames: send a MARK if one is due. */

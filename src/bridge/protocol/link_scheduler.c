@@ -82,8 +82,7 @@ link_scheduler_compresses(const struct link_session *session, struct instant now
 {
     const struct link_sender *sender = &session->sender;
     uint64_t bandwidth = session->config.bandwidth;
-    if (session->config.compressor == NULL || (sender->features & LINK_FEATURE_ZSTD) == 0 ||
-        !link_flow_has_segments(session)) {
+    if (session->config.compressor == NULL || (sender->features & LINK_FEATURE_ZSTD) == 0) {
         return false;
     }
     if (link_path_is_short(&sender->path)) {
@@ -95,16 +94,17 @@ link_scheduler_compresses(const struct link_session *session, struct instant now
            sender->outbox.in_flight > sender->path.window * 7 / 8;
 }
 
+static size_t
+segment_size(const struct link_session *session)
+{
+    return session->config.segment_size == 0 ? LINK_SEGMENT_SIZE : session->config.segment_size;
+}
+
 /* Whether a message of this size can go as one frame when link_flow_room() is `room`. */
 static bool
 fits_whole(const struct link_session *session, enum link_frame_type type, size_t size, size_t room)
 {
-    bool above_two_pieces = size > 2 * session->config.fragment_size;
-    if (!link_flow_has_segments(session)) {
-        return !above_two_pieces || type != LINK_FRAME_REPLY ||
-               (session->sender.features & LINK_FEATURE_FRAGMENTS) == 0;
-    }
-    return !link_frame_is_divisible(type) || (size <= room && !above_two_pieces);
+    return !link_frame_is_divisible(type) || (size <= room && size <= 2 * segment_size(session));
 }
 
 static bool
@@ -205,7 +205,7 @@ add_own_head(struct link_session *session, struct link_message *message, struct 
 {
     if (message->shared_key == 0 || message->offset > 0 ||
         message->size - message->head_size < COMPRESS_SIZE_MIN / 2 ||
-        message->head_size > session->config.fragment_size) {
+        message->head_size > segment_size(session)) {
         return true;
     }
     bool added = add_segment(session, message, LINK_SEGMENT_PLAIN, message->head_size);
@@ -232,20 +232,16 @@ add_next(
     bool in_block = message->block_end > message->offset;
     size_t rest = (in_block ? message->block_end : message->size) - message->offset;
     /* A short tail is not worth a frame of its own. */
-    size_t size = min_u64(rest <= room + room / 4 ? rest : room, session->config.fragment_size);
+    size_t size = min_u64(rest <= room + room / 4 ? rest : room, segment_size(session));
     bool added;
     if (overtakes || (message->offset == 0 && !message->needs_segments &&
                          fits_whole(session, message->type, rest, room))) {
         size = rest;
         added = add_piece(session, message, SPAN_NONE, size);
-    } else if (link_flow_has_segments(session)) {
+    } else {
         enum link_segment_kind kind =
             size < rest ? LINK_SEGMENT_BLOCK_PART : LINK_SEGMENT_BLOCK_END;
         added = add_segment(session, message, in_block ? kind : LINK_SEGMENT_PLAIN, size);
-    } else {
-        uint8_t head[LINK_FRAME_HEADER_SIZE];
-        link_encode_fragment_head(head, size);
-        added = add_piece(session, message, span_from(head, sizeof(head)), size);
     }
     if (added) {
         note_piece(session, message, size, now);
@@ -262,9 +258,6 @@ choose_lane(
     if (type != LINK_FRAME_CALL && type != LINK_FRAME_REPLY && type != LINK_FRAME_CANCEL &&
         type != LINK_FRAME_RECALL) {
         return type == LINK_FRAME_PUBLISH ? LINK_LANE_TOPICS : LINK_LANE_TABLE;
-    }
-    if (!link_flow_has_segments(session) && !fits_whole(session, type, outgoing->size, 0)) {
-        return LINK_LANE_LARGE; /* FRAGMENTs of two replies cannot interleave */
     }
     return link_queue_choose_lane(
         &sender->queue, outgoing->size, link_admission_rate(&sender->admission, now), now);
@@ -309,12 +302,11 @@ link_scheduler_queue_error(struct link_session *session, uint64_t call_id, uint1
     }
 }
 
-/* Tell the far side to discard what it has of the message. false: the message must be sent to its end. */
+/* Tell the far side to discard what it has of the message. false: no memory, so it must be sent to its end. */
 static bool
 abort_message(struct link_session *session, const struct link_message *message)
 {
-    return !message->started || (link_flow_has_segments(session) &&
-                                    add_segment(session, message, LINK_SEGMENT_ABORT, 0));
+    return !message->started || add_segment(session, message, LINK_SEGMENT_ABORT, 0);
 }
 
 bool
@@ -347,15 +339,14 @@ expire(struct link_session *session, struct link_message *message, struct instan
     return true;
 }
 
-/* The far side may be heard while nothing reaches it. Without segments, a frame may take any time. */
+/* The far side may be heard while nothing reaches it. */
 static bool
 is_stalled(const struct link_session *session, struct instant now)
 {
     const struct link_sender *sender = &session->sender;
     return link_session_is_silent(session, now) ||
-           (link_flow_has_segments(session) && sender->outbox.in_flight > 0 &&
-               instant_between(sender->outbox.oldest->sent_at, now) >
-                   SEC_NS + 4 * sender->path.round_trip_ns);
+           (sender->outbox.in_flight > 0 && instant_between(sender->outbox.oldest->sent_at, now) >
+                                                SEC_NS + 4 * sender->path.round_trip_ns);
 }
 
 static void
@@ -369,7 +360,7 @@ sample_queue(struct link_session *session, struct instant now)
     }
     /* While a growing window or pace holds messages back, their rate says nothing about the path. */
     bool is_paced = session->config.bandwidth == 0 && !instant_reached(sender->paid_until, now);
-    bool is_growing = link_flow_has_segments(session) && link_path_is_growing(&sender->path) &&
+    bool is_growing = link_path_is_growing(&sender->path) &&
                       (is_paced || sender->outbox.in_flight >= sender->path.window);
     if (link_session_is_greeted(session) && !is_stalled(session, now) && !is_growing) {
         link_admission_sample(

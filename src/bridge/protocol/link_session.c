@@ -143,7 +143,6 @@ keep_alive(struct link_session *session, const struct link_turn *turn)
             link_queue_clear(&session->sender.queue);
         }
         link_flow_mark(session, turn->now.mono, turn->actions);
-        link_session_send_ack(session, turn->actions);
         link_session_send_ping(session, turn);
         session->ping_at = instant_after(turn->now.mono, session->config.keepalive_ns);
     }

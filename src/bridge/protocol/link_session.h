@@ -14,7 +14,7 @@
  *
  * Sequence: ANNOUNCE, WITHDRAW, END_OF_SYNC and the frames of calls are numbered together from 1 in each session; a gap or
  * repetition is a fault that ends the session (the next one syncs anew). The receiver acknowledges
- * with ACK at least every LINK_ACK_EVERY of them and on each keepalive; until then the sender keeps them.
+ * with ACK at least every LINK_ACK_EVERY of them, and with each MARK; until then the sender keeps them.
  *
  * A session is more than its connection. When that one breaks, the session is suspended for resume_window_ns: both
  * ends keep their place in the sequence and what is not acknowledged, and the next connection of the same two
@@ -47,9 +47,7 @@
 #define LINK_ACK_EVERY_SIZE ((size_t)256 * 1024)
 
 /* The largest piece of a message. With its head, two TLS records. */
-#define LINK_FRAGMENT_SIZE ((size_t)32 * 1024 - LINK_SEGMENT_HEAD_SIZE)
-/* The first FRAGMENT has at least the header of the REPLY and its call_id. */
-#define LINK_FRAGMENT_SIZE_MIN ((size_t)LINK_FRAME_HEADER_SIZE + 8)
+#define LINK_SEGMENT_SIZE ((size_t)32 * 1024 - LINK_SEGMENT_HEAD_SIZE)
 
 /* Whoever is refused because the operator has taken the link away comes back after so long. */
 #define LINK_DISABLED_PAUSE_NS (10 * SEC_NS)
@@ -57,8 +55,6 @@
 /* A far side that has announced a restart is waited for so long at most, and dialed at this interval. */
 #define LINK_RESTART_MAX_NS   (60 * SEC_NS)
 #define LINK_RESTART_PAUSE_NS (100 * MS_NS)
-/* A released bridge that shuts down is probably being upgraded, and is waited for so long. */
-#define LINK_RESTART_ASSUMED_NS (5 * SEC_NS)
 
 /* One that has drained is probably being upgraded. For so long, dials are at most this far apart. */
 #define LINK_UPGRADE_NS       (120 * SEC_NS)
@@ -127,10 +123,9 @@ struct link_session_config {
     struct link_retry_config retry;
     uint64_t resume_window_ns; /* 0: a session ends with its connection */
     size_t resume_buffer_size; /* the most unacknowledged bytes; 0: what the path needs */
-    size_t
-        fragment_size;  /* 0: no LINK_FEATURE_ is offered or used, and the socket is not awaited */
-    uint64_t boot;      /* drawn by the host for this process */
-    uint64_t bandwidth; /* bytes a second that we send at most; 0: no limit */
+    size_t segment_size;       /* 0: LINK_SEGMENT_SIZE; the simulator also tries tiny ones */
+    uint64_t boot;             /* drawn by the host for this process */
+    uint64_t bandwidth;        /* bytes a second that we send at most; 0: no limit */
     const struct compressor *compressor; /* NULL: no compression in either direction */
     bool admits_all_calls; /* no admission control; the simulator compares it with having none */
 };
@@ -479,22 +474,6 @@ void link_session_send_call(struct link_session *session, const struct link_call
 void link_session_send_reply(struct link_session *session, const struct link_reply *reply,
     struct now now, struct actions *actions);
 
-/* Whether the far side accepts INTEREST, PUBLISH and SERVICES in this session. */
-bool link_session_has_topics(const struct link_session *session);
-
-/* Whether it also accepts CHECKPOINT, and positions in PUBLISH. */
-bool link_session_has_streams(const struct link_session *session);
-/* Whether it also carries consents, and publications of streams with `keep`. */
-bool link_session_has_keep(const struct link_session *session);
-bool link_session_has_transit(const struct link_session *session);
-/* Whether routes may carry the consent to caching, and PURGE may be sent. */
-bool link_session_has_cache(const struct link_session *session);
-/* Whether SERVICES may carry changes of records, and records in transit. */
-bool link_session_has_record_changes(const struct link_session *session);
-
-/* Both sides have LINK_FEATURE_CAUSES. */
-bool link_session_has_causes(const struct link_session *session);
-
 /*
  * Whether another publication may wait outside the session, where `queued` bytes of its direction wait already. The `opposite` bytes
  * of the other direction count only as memory in use.
@@ -538,7 +517,7 @@ uint32_t link_session_batch_max(const struct link_session *session, struct insta
 bool link_session_cancel(
     struct link_session *session, uint64_t call_id, struct now now, struct actions *actions);
 
-/* Ask a hub to return a sent call if it holds it. false: the far bridge lacks the feature, or there is no memory. */
+/* Ask a hub to return a sent call if it holds it. false: the session has ended, or there is no memory. */
 bool link_session_recall(
     struct link_session *session, uint64_t call_id, struct now now, struct actions *actions);
 
@@ -586,6 +565,13 @@ link_session_is_greeted(const struct link_session *session)
 /* It has no connection, but may go on over another one. */
 bool link_session_is_suspended(const struct link_session *session);
 bool link_session_is_suspended_with(const struct link_session *session, struct span bridge);
+
+/* Greeted or suspended, so that messages may be queued. */
+static inline bool
+link_session_is_established(const struct link_session *session)
+{
+    return link_session_is_greeted(session) || link_session_is_suspended(session);
+}
 
 /* The session is suspended, and its next connection is expected at once: the last one was replaced, or closed while it worked. */
 bool link_session_is_reconnecting(const struct link_session *session);
@@ -638,8 +624,8 @@ void link_session_stop(struct link_session *session, enum link_error_code error,
 void link_session_fail(struct link_session *session, enum link_error_code error, struct span reason,
     struct now now, struct actions *actions, struct link_delivery *delivery);
 
-/* The cause of an error. `far_text` is that of an ERROR frame without a cause, or else empty. */
-enum conn_cause conn_cause_of_error(enum link_error_code error, struct span far_text);
+/* The cause of an error that names none. */
+enum conn_cause conn_cause_of_error(enum link_error_code error);
 
 const char *link_state_name(enum link_state state);
 const char *link_error_code_name(enum link_error_code code);

@@ -45,7 +45,7 @@ link_session_note_end(
 {
     session->stats.last_error = error;
     session->stats.ended_far = false;
-    session->stats.last_cause = conn_cause_of_error(error, SPAN_NONE);
+    session->stats.last_cause = conn_cause_of_error(error);
     session->stats.has_dial_failed = false;
     link_session_compose(session->stats.last_reason, what, detail);
 }
@@ -239,15 +239,6 @@ log_end(const struct link_session *session, bool greeted, uint64_t lasted_ns)
         LOG_U64("suspended", link_session_is_suspended(session)));
 }
 
-/* A far side that offers no segments, unlike us, is older than 0.3.0, and cannot announce a restart. */
-static bool
-stopped_unannounced(const struct link_session *session)
-{
-    return session->far_drains && session->far_restart_ns == 0 &&
-           session->stats.last_error == LINK_ERROR_SHUTDOWN && session->config.fragment_size > 0 &&
-           (session->far.features & LINK_FEATURE_SEGMENTS) == 0;
-}
-
 /* The connection is gone or told to close, and link_session_note_end() has said why. */
 void
 link_session_fall(struct link_session *session, const struct link_turn *turn)
@@ -260,9 +251,6 @@ link_session_fall(struct link_session *session, const struct link_turn *turn)
         bool stalled = link_session_count_stall(session, turn->now.mono);
         bool suspended = link_session_suspend(session, turn);
         bool moving = link_session_is_moving(session);
-        if (stopped_unannounced(session)) {
-            session->far_restart_ns = LINK_RESTART_ASSUMED_NS;
-        }
         bool restarts = session->far_restart_ns > 0;
         session->restart_until.ns = restarts ? turn->now.mono.ns + session->far_restart_ns : 0;
         session->upgrade_until.ns = session->far_drains ? turn->now.mono.ns + LINK_UPGRADE_NS : 0;

@@ -6,6 +6,7 @@
  */
 #include "base/cursor.h"
 #include "base/minmax.h"
+#include "base/reason.h"
 #include "bridge/protocol/link_flow.h"
 #include "bridge/protocol/link_scheduler.h"
 #include "bridge/protocol/link_session_parts.h"
@@ -72,9 +73,8 @@ receive_error(
     if (text.size == 0) {
         text = span_from_text(link_error_code_name(code));
     }
-    const struct span older_text = error->cause == 0 ? text : SPAN_NONE;
-    enum conn_cause cause = conn_cause_from_wire(
-        error->cause, known ? conn_cause_of_error(code, older_text) : CONN_CAUSE_OTHER);
+    enum conn_cause cause =
+        conn_cause_from_wire(error->cause, known ? conn_cause_of_error(code) : CONN_CAUSE_OTHER);
     if (cause == CONN_CAUSE_REPLACED && link_session_is_greeted(session) && session->dialed &&
         session->dial_ticket == 0) {
         note_displaced(session, turn->now.mono);
@@ -147,7 +147,7 @@ begin_session(
     stats->flaps += link_session_is_moving(session);
     link_session_forget_suspended(session, turn->actions->arena);
     stats->began_at = session->sender.began_at = turn->now.mono;
-    session->sender.features = session->config.fragment_size > 0 ? frame->hello.features : 0;
+    session->sender.features = frame->hello.features;
     session->has_table = false;
     stats->far_site = (struct link_site){ .bridge_count = 0 };
     enter_greeted(session, turn, &frame->hello);
@@ -210,6 +210,17 @@ resume_session(
     link_flow_mark(session, turn->now.mono, turn->actions);
 }
 
+/* Both operators read this text: ours as the link's reason, the partner's in the ERROR. */
+static void
+refuse_old_bridge(struct link_session *session, const struct link_turn *turn)
+{
+    struct reason remedy;
+    reason_set(&remedy, "upgrade bridge %.*s of federation %.*s", SPAN_ARGS(session->far.bridge),
+        SPAN_ARGS(session->config.federation));
+    link_session_refuse_frame(session, turn, LINK_ERROR_VERSION,
+        SPAN("version 0.8.0 or later is needed"), span_from_text(remedy.text));
+}
+
 static void
 receive_hello(
     struct link_session *session, const struct link_turn *turn, const struct link_frame *frame)
@@ -226,6 +237,8 @@ receive_hello(
     } else if (!span_equal(hello->bridge, session->far.bridge)) {
         link_session_refuse_frame(session, turn, LINK_ERROR_IDENTITY,
             SPAN("HELLO names another bridge than the certificate"), hello->bridge);
+    } else if ((hello->features & LINK_FEATURES_REQUIRED) != LINK_FEATURES_REQUIRED) {
+        refuse_old_bridge(session, turn);
     } else if (link_session_both_resume(session, hello)) {
         resume_session(session, turn, hello);
     } else {
@@ -375,6 +388,7 @@ deliver_message(const struct link_turn *turn, const struct link_frame *frame)
         [LINK_FRAME_INTEREST] = LINK_DELIVERS_INTEREST,
         [LINK_FRAME_PUBLISH] = LINK_DELIVERS_PUBLISH,
         [LINK_FRAME_SERVICES] = LINK_DELIVERS_SERVICES,
+        [LINK_FRAME_RECALL] = LINK_DELIVERS_RECALL,
         [LINK_FRAME_CHECKPOINT] = LINK_DELIVERS_CHECKPOINT,
         [LINK_FRAME_PURGE] = LINK_DELIVERS_PURGE,
         [LINK_FRAME_WAYS] = LINK_DELIVERS_WAYS,
@@ -403,7 +417,7 @@ receive_unreadable(struct link_session *session, const struct link_turn *turn,
         frame.reply.body = no_memory ? SPAN("the call was executed, but the bridge that received "
                                             "its result had no memory for it")
                                      : SPAN("the reply of the partner's bridge cannot be decoded");
-    } else if (type == LINK_FRAME_PUBLISH && link_session_has_topics(session)) {
+    } else if (type == LINK_FRAME_PUBLISH) {
         frame = (struct link_frame){ .type = type, .publish = { .term = 0 } };
     } else if (no_memory) {
         link_session_refuse_frame(
@@ -423,10 +437,9 @@ receive_unreadable(struct link_session *session, const struct link_turn *turn,
     }
 }
 
-/* SEGMENT or FRAGMENT. */
 static void
-receive_piece(
-    struct link_session *session, const struct link_turn *turn, const struct link_frame *piece)
+receive_segment(
+    struct link_session *session, const struct link_turn *turn, const struct link_segment *segment)
 {
     const struct link_assembly_limits limits = {
         .payload_max =
@@ -434,34 +447,25 @@ receive_piece(
         .pool = link_scheduler_pool(session),
         .held = link_scheduler_memory(session),
     };
-    struct link_segment segment;
     struct span message = SPAN_NONE;
-    enum link_result result = LINK_OK;
-    if (piece->type == LINK_FRAME_SEGMENT) {
-        segment = piece->segment;
-    } else {
-        result = link_assembly_read_fragment(&session->assembly, piece->fragment, &segment);
-    }
-    if (result == LINK_OK) {
-        result = link_assembly_add(
-            &session->assembly, &segment, &limits, turn->actions->arena, &message);
-    }
+    enum link_result result =
+        link_assembly_add(&session->assembly, segment, &limits, turn->actions->arena, &message);
     if (result != LINK_OK && result != LINK_NO_MEMORY) {
-        link_session_refuse_frame(session, turn, LINK_ERROR_PROTOCOL, SPAN("invalid fragments"),
+        link_session_refuse_frame(session, turn, LINK_ERROR_PROTOCOL, SPAN("invalid segments"),
             span_from_text(link_result_name(result)));
         return;
     }
-    struct link_frame frame = { .type = piece->type };
+    struct link_frame frame = { .type = LINK_FRAME_SEGMENT };
     if (message.size > 0) {
         result = link_decode_joined(message, turn->actions->arena, &frame);
     }
     if (result != LINK_OK) {
-        receive_unreadable(session, turn, segment.message_type, segment.call_id, result);
+        receive_unreadable(session, turn, segment->message_type, segment->call_id, result);
         return;
     }
     count_numbered(session, turn);
     if (frame.type == LINK_FRAME_CALL) {
-        deliver_call(session, turn, &frame, segment.timeout_ms);
+        deliver_call(session, turn, &frame, segment->timeout_ms);
     } else if (message.size > 0) {
         deliver_message(turn, &frame);
     }
@@ -480,40 +484,18 @@ receive_cancel(
     deliver(turn, LINK_DELIVERS_CANCEL, frame);
 }
 
-/* The frames that need a feature of HELLO. */
 static void
-receive_negotiated(
-    struct link_session *session, const struct link_turn *turn, const struct link_frame *frame)
+receive_mark(
+    struct link_session *session, const struct link_turn *turn, const struct link_mark *mark)
 {
-    enum link_frame_type type =
-        frame->type == LINK_FRAME_SEGMENT ? frame->segment.message_type : frame->type;
-    bool agreed = type == LINK_FRAME_FRAGMENT     ? session->config.fragment_size > 0
-                  : type == LINK_FRAME_RECALL     ? link_flow_has_recall(session)
-                  : type == LINK_FRAME_CHECKPOINT ? link_session_has_streams(session)
-                  : type == LINK_FRAME_PURGE      ? link_session_has_cache(session)
-                  : type == LINK_FRAME_INQUIRY    ? link_session_has_causes(session)
-                  : type >= LINK_FRAME_WAYS       ? link_session_has_transit(session)
-                  : type >= LINK_FRAME_INTEREST   ? link_session_has_topics(session)
-                                                  : link_flow_has_segments(session);
-    if (!agreed) {
-        refuse_type(session, turn, frame);
-    } else if (frame->type == LINK_FRAME_RECALL) {
-        count_numbered(session, turn);
-        deliver(turn, LINK_DELIVERS_RECALL, frame);
-    } else if (frame->type >= LINK_FRAME_INTEREST) {
-        count_numbered(session, turn);
-        deliver_message(turn, frame);
-    } else if (frame->type == LINK_FRAME_CANCEL) {
-        receive_cancel(session, turn, frame);
-    } else if (frame->type != LINK_FRAME_MARK) {
-        receive_piece(session, turn, frame);
-    } else if (!acknowledge(session, turn, frame->mark.received)) {
+    if (!acknowledge(session, turn, mark->received)) {
         return;
-    } else if (!link_flow_receive_mark(session, &frame->mark, turn->now.mono, turn->actions)) {
+    }
+    if (!link_flow_receive_mark(session, mark, turn->now.mono, turn->actions)) {
         link_session_refuse_frame(
             session, turn, LINK_ERROR_PROTOCOL, SPAN("an echo without its MARK"), SPAN_NONE);
-    } else if (frame->mark.is_echo) {
-        link_session_note_echo(session, frame->mark.echoed_ns);
+    } else if (mark->is_echo) {
+        link_session_note_echo(session, mark->echoed_ns);
     }
 }
 
@@ -540,7 +522,6 @@ receive_greeting_frame(
     case LINK_FRAME_DRAIN:
     case LINK_FRAME_REFRESH:
     case LINK_FRAME_REPORT:
-    case LINK_FRAME_FRAGMENT:
     case LINK_FRAME_SEGMENT:
     case LINK_FRAME_MARK:
     case LINK_FRAME_CANCEL:
@@ -603,14 +584,16 @@ receive_greeted_frame(
         count_numbered(session, turn);
         deliver_call(session, turn, frame, frame->call.timeout_ms);
         break;
-    case LINK_FRAME_REPLY:
-        count_numbered(session, turn);
-        deliver(turn, LINK_DELIVERS_REPLY, frame);
-        break;
-    case LINK_FRAME_FRAGMENT:
     case LINK_FRAME_SEGMENT:
+        receive_segment(session, turn, &frame->segment);
+        break;
     case LINK_FRAME_MARK:
+        receive_mark(session, turn, &frame->mark);
+        break;
     case LINK_FRAME_CANCEL:
+        receive_cancel(session, turn, frame);
+        break;
+    case LINK_FRAME_REPLY:
     case LINK_FRAME_INTEREST:
     case LINK_FRAME_PUBLISH:
     case LINK_FRAME_SERVICES:
@@ -620,7 +603,8 @@ receive_greeted_frame(
     case LINK_FRAME_WAYS:
     case LINK_FRAME_SAMPLE:
     case LINK_FRAME_INQUIRY:
-        receive_negotiated(session, turn, frame);
+        count_numbered(session, turn);
+        deliver_message(turn, frame);
         break;
     case LINK_FRAME_REFRESH:
         deliver(turn, LINK_DELIVERS_REFRESH, frame);

@@ -9,9 +9,6 @@
 /* The same for all sessions together, since a hub has updates for all of them at once. Each gets an equal part. */
 #define TABLE_BACKLOGS_MAX ((size_t)4 * 1024 * 1024)
 
-/* So much reaches the far side while the connection closes. */
-#define CLOSING_SIZE_MAX ((size_t)32 * 1024)
-
 /* The best compression that a lone message is given the chance to reach. */
 #define HOPED_RATIO 4u
 
@@ -40,7 +37,7 @@ static bool
 submit(struct link_session *session, struct link_outgoing *outgoing, struct now now,
     struct actions *actions)
 {
-    CHECK(link_session_is_greeted(session) || link_session_is_suspended(session));
+    CHECK(link_session_is_established(session));
     outgoing->parts[0] = buf_span(&session->scratch);
     outgoing->size = outgoing->parts[0].size + outgoing->parts[1].size + outgoing->parts[2].size;
     return !session->scratch.overflowed &&
@@ -127,25 +124,6 @@ link_session_send_table(struct link_session *session, struct span frame, uint32_
 }
 
 bool
-link_session_has_cache(const struct link_session *session)
-{
-    return link_flow_has_segments(session) && (session->sender.features & LINK_FEATURE_CACHE) != 0;
-}
-
-bool
-link_session_has_record_changes(const struct link_session *session)
-{
-    const uint64_t needed = LINK_FEATURE_TOPICS | LINK_FEATURE_RECORDS;
-    return link_flow_has_segments(session) && (session->sender.features & needed) == needed;
-}
-
-bool
-link_session_has_causes(const struct link_session *session)
-{
-    return link_flow_has_segments(session) && (session->sender.features & LINK_FEATURE_CAUSES) != 0;
-}
-
-bool
 link_session_wants_table(const struct link_session *session)
 {
     size_t backlog = session->sender.queue.lanes[LINK_LANE_TABLE].backlog;
@@ -175,16 +153,16 @@ link_session_cancel(
         link_scheduler_run(session, now.mono, actions);
         return true;
     }
-    if (link_flow_has_segments(session)) {
-        struct link_outgoing outgoing = {
-            .type = LINK_FRAME_CANCEL,
-            .call_id = call_id,
-            .deadline = INSTANT_NEVER,
-        };
-        buf_reset(&session->scratch);
-        link_encode_cancel(&session->scratch, call_id);
-        (void)submit(
-            session, &outgoing, now, actions); /* without memory, the call runs to its end */
+    struct link_outgoing outgoing = {
+        .type = LINK_FRAME_CANCEL,
+        .call_id = call_id,
+        .deadline = INSTANT_NEVER,
+    };
+    buf_reset(&session->scratch);
+    link_encode_cancel(&session->scratch, call_id);
+    if (link_session_is_established(session)) {
+        /* Without memory, the call runs to its end. */
+        (void)submit(session, &outgoing, now, actions);
     }
     return false;
 }
@@ -193,7 +171,7 @@ bool
 link_session_recall(
     struct link_session *session, uint64_t call_id, struct now now, struct actions *actions)
 {
-    if (!link_flow_has_recall(session)) {
+    if (!link_session_is_established(session)) {
         return false;
     }
     struct link_outgoing outgoing = {
@@ -261,9 +239,6 @@ link_session_has_transfers(const struct link_session *session)
         session->assembly.memory > (publication->frame != NULL ? publication->size : 0)) {
         return true;
     }
-    if (!link_flow_has_segments(session)) {
-        return sender->outbox.unsent != NULL || sender->outbox.size > CLOSING_SIZE_MAX;
-    }
     return sender->outbox.acked < sender->last_essential ||
            (session->drains && !sender->flow.far_calls_done);
 }
@@ -272,7 +247,7 @@ bool
 link_session_is_flushed(const struct link_session *session)
 {
     const struct link_sender *sender = &session->sender;
-    bool has_publications = link_session_is_greeted(session) && link_flow_has_segments(session) &&
-                            (sender->queue.memory > 0 || sender->outbox.size > 0);
+    bool has_publications =
+        link_session_is_greeted(session) && (sender->queue.memory > 0 || sender->outbox.size > 0);
     return !has_publications && !link_session_has_transfers(session);
 }

@@ -176,7 +176,6 @@ redial_doublings(const struct link_session *session)
     return min_u64(stalls - min_u64(stalls, STALLS_BEFORE_BACKOFF), REDIAL_DOUBLINGS_MAX);
 }
 
-/* A far side without segments answers only after a whole frame, however long that takes. */
 void
 link_session_redial_if_silent(struct link_session *session, const struct link_turn *turn)
 {
@@ -190,10 +189,9 @@ link_session_redial_if_silent(struct link_session *session, const struct link_tu
     const struct instant since = {
         .ns = max_u64(unheard ? flow->unechoed_at.ns : flow->asked_at.ns, session->redialed_at.ns),
     };
-    bool silent = link_flow_has_segments(session) &&
-                  instant_between(since, turn->now.mono) >=
-                      max_u64(REDIAL_MIN_NS, REDIAL_ROUND_TRIPS * round_trip_ns)
-                          << redial_doublings(session);
+    bool silent = instant_between(since, turn->now.mono) >=
+                  max_u64(REDIAL_MIN_NS, REDIAL_ROUND_TRIPS * round_trip_ns)
+                      << redial_doublings(session);
     if (can_dial_again(session) && (silent ? can_replace_connection(session)
                                            : session->mtu.needs_check && can_move(session))) {
         session->mtu.needs_check = false;

@@ -36,13 +36,6 @@ smaller_size(uint32_t a, uint32_t b)
     return a == 0 || (b != 0 && b < a) ? b : a;
 }
 
-/* A far side without segments is silent during each large frame. */
-static bool
-is_unanswered(const struct link_session *session, struct instant now)
-{
-    return link_flow_has_segments(session) && link_flow_is_overdue(session, now);
-}
-
 /* The greeted connection ends or is to be replaced, as the last of `stalls` in a row. */
 static void
 update_guess(struct link_session *session, uint64_t stalls, struct instant now)
@@ -69,7 +62,8 @@ link_session_choose_mss(struct link_session *session, struct instant now)
 {
     struct link_mtu *mtu = &session->mtu;
     if (link_session_is_greeted(session)) {
-        update_guess(session, is_unanswered(session, now) ? session->stats.stalls + 1 : 0, now);
+        update_guess(
+            session, link_flow_is_overdue(session, now) ? session->stats.stalls + 1 : 0, now);
     }
     mtu->dialed = smaller_size(session->config.mss, smaller_size(mtu->guess, mtu->trial));
     return mtu->dialed;
@@ -79,7 +73,7 @@ void
 link_session_note_stalled_dial(struct link_session *session, struct instant now)
 {
     struct link_mtu *mtu = &session->mtu;
-    if (!link_session_is_greeted(session) || is_unanswered(session, now)) {
+    if (!link_session_is_greeted(session) || link_flow_is_overdue(session, now)) {
         mtu->trial = next_size(mtu->dialed) == 0 ? 0 : LINK_MSS_LEAST;
     } else if (smaller_size(session->stats.mss, mtu->dialed) != mtu->dialed) {
         /* The far bridge answers on a connection with smaller segments. */
@@ -102,9 +96,7 @@ link_session_note_greeting(struct link_session *session)
     if (session->stats.mss == mtu->guess && usual != session->config.mss) {
         report_black_hole(session);
     }
-    if (!link_flow_has_segments(session)) {
-        link_session_clear_stalls(session);
-    } else if (mtu->follows_silence) {
+    if (mtu->follows_silence) {
         session->sender.flow.watch_until = session->silent_at;
     }
 }
@@ -129,8 +121,7 @@ bool
 link_session_count_stall(struct link_session *session, struct instant now)
 {
     bool silent =
-        is_unanswered(session, now) ||
-        (link_flow_has_segments(session) && session->stats.last_error == LINK_ERROR_SILENT);
+        link_flow_is_overdue(session, now) || session->stats.last_error == LINK_ERROR_SILENT;
     bool stalled = silent && session->mtu.follows_silence;
     session->mtu.follows_silence = session->mtu.follows_silence || silent;
     if (stalled) {

@@ -1,37 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* link_session_publications.c - the publications that the bridge gives a session, and how many may wait in each direction. */
-#include "bridge/protocol/link_flow.h"
 #include "bridge/protocol/link_scheduler.h"
 #include "core/limits.h"
 
 /* A burst may wait, but in each direction with no more than this part of the link's share of memory. */
 #define SHARE_DIVISOR 4u
-
-bool
-link_session_has_topics(const struct link_session *session)
-{
-    return link_flow_has_segments(session) && (session->sender.features & LINK_FEATURE_TOPICS) != 0;
-}
-
-bool
-link_session_has_streams(const struct link_session *session)
-{
-    return link_session_has_topics(session) &&
-           (session->sender.features & LINK_FEATURE_STREAMS) != 0;
-}
-
-bool
-link_session_has_keep(const struct link_session *session)
-{
-    return link_session_has_streams(session) && (session->sender.features & LINK_FEATURE_KEEP) != 0;
-}
-
-bool
-link_session_has_transit(const struct link_session *session)
-{
-    return link_session_has_streams(session) &&
-           (session->sender.features & LINK_FEATURE_TRANSIT) != 0;
-}
 
 bool
 link_session_has_topic_capacity(
@@ -47,7 +20,7 @@ bool
 link_session_offer_publication(struct link_session *session, const struct link_publish *publish,
     struct link_topic_class topic_class, struct instant now, struct actions *actions)
 {
-    CHECK(link_session_is_greeted(session) || link_session_is_suspended(session));
+    CHECK(link_session_is_established(session));
     buf_reset(&session->scratch);
     link_encode_publish_head(&session->scratch, publish);
     const struct link_outgoing outgoing = {

@@ -37,22 +37,6 @@ link_session_send_error(struct link_session *session, struct conn_id conn,
     actions_close(actions, conn, 0, error.text);
 }
 
-/*
- * A far side without segments counts only whole frames as signs of life. If it gave up during a large one, it would do so again
- * after each resume. Its hold time follows the interval that we announce.
- */
-static uint64_t
-keepalive_to_announce(const struct link_session *session)
-{
-    const uint64_t patient_ns = 20 * SEC_NS;
-    bool gave_up = session->offers && session->greeted_end.error == LINK_ERROR_SILENT &&
-                   session->greeted_end.far;
-    bool extend = gave_up && !link_flow_has_segments(session) &&
-                  session->sender.outbox.size > LINK_MEDIUM_SIZE_MAX &&
-                  session->config.keepalive_ns < patient_ns;
-    return extend ? patient_ns : session->config.keepalive_ns;
-}
-
 void
 link_session_send_hello(struct link_session *session, const struct link_turn *turn)
 {
@@ -68,7 +52,7 @@ link_session_send_hello(struct link_session *session, const struct link_turn *tu
         .session = session->number,
         .boot = config->boot,
         .clock = turn->now.wall,
-        .keepalive_ns = keepalive_to_announce(session),
+        .keepalive_ns = config->keepalive_ns,
         .frame_size_max = config->frame_size_max,
         .resume = session->offers ? session->suspension.far_number : 0,
         .received = session->offers ? session->stats.sequence_received : 0,
@@ -111,9 +95,7 @@ link_session_send_ping(struct link_session *session, const struct link_turn *tur
         session->ping_sent_at = turn->now.mono;
     }
     struct link_sender *sender = &session->sender;
-    if (session->config.fragment_size > 0) {
-        sender->flow.asked_at = instant_earlier(sender->flow.asked_at, turn->now.mono);
-    }
+    sender->flow.asked_at = instant_earlier(sender->flow.asked_at, turn->now.mono);
     /* The digest would overtake the updates that it counts. */
     bool table_is_sent =
         sender->queue.lanes[LINK_LANE_TABLE].backlog == 0 && sender->outbox.unsent == NULL;

@@ -60,7 +60,7 @@ struct rib;
 /* The reason of a service that policy accepts, but that has a rejected twin on each of its nodes (rib_twins.c). */
 #define RIB_TEXT_WITHHELD                                                                          \
     "withheld: its node could run a denied function of the same name instead; give that one "      \
-    "another name or node, or use mpreg-node 0.3.0 or later"
+    "another name or node, or use mpreg-node"
 
 /* An export rule of a link. */
 struct rib_rule {
@@ -84,7 +84,6 @@ struct rib_announcement {
     struct list change;     /* in rib_announcing.changes or .withdrawals */
     uint32_t epoch;         /* in which it was sent last */
     uint16_t session;
-    bool is_omitted; /* in `epoch` it was left out instead of sent: rib_export_omit() */
 };
 
 /* One advertisement that goes out over one link. Open for reading. */
@@ -161,8 +160,7 @@ enum rib_offer_state {
     RIB_OFFER_NONE = 0, /* not in the cluster */
     RIB_OFFER_MADE,     /* the cluster sees it, also while `made` is gone already */
     RIB_OFFER_CONFLICT, /* the cluster has this name under another id, or the id under another name */
-    RIB_OFFER_NO_ROOM,    /* the catalog is full */
-    RIB_OFFER_UNREADABLE, /* a member before 0.5.0 could not read its version */
+    RIB_OFFER_NO_ROOM, /* the catalog is full */
 };
 
 /* Whether the offer could not be made when it was tried last. */
@@ -592,10 +590,6 @@ struct rib_export *rib_next_export(struct rib *rib, uint32_t session);
 void rib_export_take(struct rib *rib, uint32_t session, struct rib_export *exported);
 void rib_export_done(
     struct rib *rib, uint32_t session, struct rib_export *exported, uint64_t digest);
-/* In place of take and done, for an export that the remote bridge cannot read. It is not part of the session's table. */
-void rib_export_omit(struct rib *rib, uint32_t session, struct rib_export *exported);
-bool rib_export_is_omitted(
-    const struct rib *rib, uint32_t session, const struct rib_export *exported);
 /* A change was lost for lack of memory, so the session must end. */
 bool rib_announcing_has_failed(const struct rib *rib, uint32_t session);
 void rib_fail_announcing(struct rib *rib, uint32_t session);
@@ -668,8 +662,6 @@ void rib_pass_on(struct rib *rib);
 
 /* Offers in CONFLICT or without room may have it now: queue them again. */
 void rib_retry_offers(struct rib *rib);
-/* Queue the offers again for which version_is_long(). */
-void rib_requeue_long_versions(struct rib *rib);
 
 /* The export that a far bridge calls, or NULL: withdrawn or never announced. */
 const struct rib_export *rib_find_export(

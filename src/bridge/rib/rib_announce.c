@@ -71,15 +71,7 @@ dequeue(struct rib *rib, struct rib_announcement *record)
 static bool
 was_sent(const struct rib *rib, const struct rib_announcement *record)
 {
-    return !record->is_omitted && record->epoch >= announcing_of(rib, record->session)->session;
-}
-
-bool
-rib_export_is_omitted(const struct rib *rib, uint32_t session, const struct rib_export *exported)
-{
-    const struct rib_announcement *record = find_record(exported, session);
-    return record != NULL && record->is_omitted &&
-           record->epoch >= announcing_of(rib, session)->session;
+    return record->epoch >= announcing_of(rib, record->session)->session;
 }
 
 bool
@@ -249,15 +241,6 @@ rib_export_take(struct rib *rib, uint32_t session, struct rib_export *exported)
         link_table_remove(&announcing->table, record->digest);
     }
     record->epoch = announcing->epoch;
-    record->is_omitted = false;
-}
-
-void
-rib_export_omit(struct rib *rib, uint32_t session, struct rib_export *exported)
-{
-    rib_export_take(rib, session, exported);
-    find_record(exported, session)->is_omitted = true;
-    rib->changes++;
 }
 
 void

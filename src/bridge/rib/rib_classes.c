@@ -57,7 +57,7 @@ rib_import_classes(struct rib *rib, const struct rib_import *import,
     const struct advertisement accepted =
         exported == NULL ? *kept_attributes(&import->out)
                          : rib_transit_attributes(rib, import, &rib->transit_scratch);
-    /* The caller was told that its classes are honoured, and an older bridge would ignore them. */
+    /* The caller was told that its classes are honoured, and a route without classes would ignore them. */
     bool drops_classes = exported != NULL && call->classes.size > 0 && !accepted.has_classes &&
                          kept_attributes(&exported->out)->has_classes;
     if (accepted.path.items == NULL || drops_classes ||

@@ -340,18 +340,6 @@ rib_retry_offers(struct rib *rib)
 }
 
 void
-rib_requeue_long_versions(struct rib *rib)
-{
-    rib->changes++;
-    size_t cursor = 0;
-    for (struct rib_offer *offer; (offer = map_next(&rib->offers, &cursor)) != NULL;) {
-        if (offer->chosen != NULL && version_is_long(rib_offer_identity(offer).version)) {
-            list_move(&rib->offer_changes, &offer->change);
-        }
-    }
-}
-
-void
 rib_free_offers(struct rib *rib)
 {
     size_t cursor = 0;

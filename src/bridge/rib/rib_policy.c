@@ -5,6 +5,7 @@
  */
 #include "bridge/rib/rib_path.h"
 #include "bridge/rib/rib_state.h"
+#include "policy/policy_class_rule.h"
 
 /* ---- The policy in use ---- */
 
@@ -247,6 +248,14 @@ evaluate(struct wall at, const struct policy *policy, enum policy_direction dire
 {
     *verdict = (struct policy_verdict){ .rule = POLICY_NO_RULE };
     if (policy == NULL) {
+        return PRUNE_POLICY_REJECTED;
+    }
+    /* A rule that tests classes rejects a route without them, since its calls could reach any provider. */
+    verdict->rule = policy_find_unenforced_rule(policy, direction, facts, at);
+    if (verdict->rule != POLICY_NO_RULE) {
+        verdict->rule_id = policy_rule_id(policy, direction, verdict->rule);
+        verdict->reason = SPAN("the rule tests providers, but the route does not list them; "
+                               "upgrade each bridge on its path to 0.8.0");
         return PRUNE_POLICY_REJECTED;
     }
     switch (policy_evaluate(policy, direction, facts, at, arena, verdict)) {

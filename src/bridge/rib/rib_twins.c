@@ -2,7 +2,7 @@
 /*
  * rib_twins.c - entries that a node may run in place of the one that a call names.
  *
- * A call names a function by name, id, version and resources. Only mpreg-node from 0.3.0 on promises an exact match. Other nodes may run any of their
+ * A call names a function by name, id, version and resources. Only mpreg-node promises an exact match. Other nodes may run any of their
  * entries that has at least those resources. Such an entry is a twin. If a link must not call the twin, the link's calls avoid
  * that node; and if that leaves no provider, the export is withheld.
  */

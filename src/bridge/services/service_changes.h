@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* service_changes.h - the JSON object that a SERVICES has with LINK_FEATURE_RECORDS (docs/internals/link-protocol.md 4.19). */
+/* service_changes.h - the JSON object of a SERVICES (docs/internals/link-protocol.md 4.19). */
 #ifndef BRIDGE_SERVICES_SERVICE_CHANGES_H
 #define BRIDGE_SERVICES_SERVICE_CHANGES_H
 

@@ -1,37 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* service_entries.c - the counts and entries for operators; see services.h. Entries are not stored, so each is judged as it is listed. */
-#include "base/minmax.h"
 #include "bridge/services/service_parts.h"
-
-/* A partner without LINK_FEATURE_RECORDS gets nothing in transit. */
-static bool
-gets_transit(const struct session *session)
-{
-    return session->services.sender.takes_changes;
-}
 
 static struct service_side
 count_exports(const struct bridge *bridge, const struct session *session)
 {
     const struct link_services *link = &session->link->services;
     const uint32_t *own = link->placements[SERVICE_TIER_OWN];
-    uint64_t omitted_count = min_u64(session->services.sender.omitted_count, own[SERVICE_PLACED]);
-    struct service_side side = { .withheld = 0 };
+    struct service_side side = {};
     if (!session_is_in_use(session) || link->rules.section == NULL) {
         return side;
     }
-    for (size_t tier = 0; tier < (gets_transit(session) ? SERVICE_TIER_COUNT : 1); tier++) {
+    for (size_t tier = 0; tier < SERVICE_TIER_COUNT; tier++) {
         side.counts[SERVICE_PASSED] += link->placements[tier][SERVICE_PLACED];
         side.counts[SERVICE_NO_ROOM] += link->placements[tier][SERVICE_PLACED_NO_ROOM];
         side.counts[SERVICE_INVALID] += link->placements[tier][SERVICE_PLACED_INVALID];
     }
-    side.counts[SERVICE_PASSED] -= omitted_count;
-    side.counts[SERVICE_NO_ROOM] += omitted_count;
     side.counts[SERVICE_DENIED] = bridge->services.routes.own_count - own[SERVICE_PLACED] -
                                   own[SERVICE_PLACED_NO_ROOM] - own[SERVICE_PLACED_INVALID];
-    side.withheld = gets_transit(session)
-                        ? 0
-                        : service_count_placements(link, SERVICE_TIER_SHARE, SERVICE_PLACED);
     return side;
 }
 
@@ -39,7 +25,7 @@ struct service_side
 bridge_link_services(const struct bridge *bridge, uint32_t session, enum policy_direction direction)
 {
     const struct service_table *table = &bridge_session(bridge, session)->services.table;
-    struct service_side side = { .withheld = 0 };
+    struct service_side side = {};
     if (direction == POLICY_EXPORT) {
         return count_exports(bridge, bridge_session(bridge, session));
     }
@@ -109,7 +95,7 @@ is_listed(const struct session *session, const struct service_walk *walk,
         return rib_path_may_enter(&facts->path, facts->hops_left, link_federation(link)) &&
                !text_list_has(&facts->avoid, link_federation(link));
     }
-    return gets_transit(session) && service_placement_of(route, link->index) != SERVICE_UNPLACED;
+    return service_placement_of(route, link->index) != SERVICE_UNPLACED;
 }
 
 static bool

@@ -161,7 +161,7 @@ is_same_provider(const struct service_facts *a, const struct service_facts *b)
 static size_t
 size_on_link(const struct service_facts *facts)
 {
-    /* A whole table of our own records has no paths. */
+    /* Only the path of a record in transit counts against the limit of a link. */
     size_t way_size = facts->path.count == 1
                           ? 0
                           : text_list_text_size(&facts->path) + text_list_text_size(&facts->avoid);

@@ -18,7 +18,7 @@ void
 service_sender_init(struct bridge *bridge, struct session *session)
 {
     struct service_sender *sender = &session->services.sender;
-    *sender = (struct service_sender){ .due = INSTANT_NEVER, .takes_changes = true };
+    *sender = (struct service_sender){ .due = INSTANT_NEVER };
     for (size_t i = 0; i < COUNT_OF(sender->withdrawals); i++) {
         buf_init(&sender->withdrawals[i], &bridge->mem, LINK_SERVICES_SIZE_MAX);
     }
@@ -98,22 +98,14 @@ mark_withdrawn(struct service_sender *sender, const struct service_route *route)
     marks->sent &= ~bit;
 }
 
-static bool
-is_concerned(const struct service_sender *sender, const struct service_route *route)
-{
-    return sender->is_open && (sender->takes_changes || !route->is_in_transit);
-}
-
 void
 service_sender_announce(struct bridge *bridge, struct link *link, const struct service_route *route)
 {
     LINK_EACH_SESSION (link, session) {
         struct service_sender *sender = &session->services.sender;
-        if (is_concerned(sender, route)) {
+        if (sender->is_open) {
             service_sender_wake(bridge, session);
-            if (sender->takes_changes) {
-                mark_unsent(bridge, sender, route->slot);
-            }
+            mark_unsent(bridge, sender, route->slot);
         }
     }
 }
@@ -122,7 +114,7 @@ void
 service_sender_withdraw(struct bridge *bridge, struct link *link, const struct service_route *route)
 {
     LINK_EACH_SESSION (link, session) {
-        if (is_concerned(&session->services.sender, route)) {
+        if (session->services.sender.is_open) {
             service_sender_wake(bridge, session);
             mark_withdrawn(&session->services.sender, route);
         }
@@ -154,13 +146,10 @@ service_sender_reset(struct bridge *bridge, struct session *session)
         return;
     }
     sender->is_open = true;
-    sender->takes_changes = link_session_has_record_changes(&session->protocol);
     if (session->link->services.rules.section != NULL) {
         service_sender_wake(bridge, session);
     }
-    if (sender->takes_changes) {
-        mark_all_placed(bridge, session);
-    }
+    mark_all_placed(bridge, session);
 }
 
 /* ---- Frames ---- */
@@ -185,49 +174,6 @@ send_frame(struct bridge *bridge, struct session *session, const struct buf *rec
     buf_reset(&bridge->out);
     link_encode_services(&bridge->out, buf_span(records));
     return bridge_send_table(bridge, session);
-}
-
-/* Returns the number of placed records that the frame has no room for. Only renames can make a table that large. */
-static uint32_t
-write_table(struct bridge *bridge, const struct link *link, struct buf *table, struct arena *arena)
-{
-    struct json_writer writer = json_write_into(table);
-    uint32_t omitted_count = 0;
-    json_begin_array(&writer);
-    LIST_EACH (const struct service_route, route, &bridge->services.routes.tiers[SERVICE_TIER_OWN],
-        in_tier) {
-        if (service_placement_of(route, link->index) != SERVICE_PLACED) {
-            continue;
-        }
-        const struct service_verdict verdict = judge_again(link, route, arena);
-        if (table->size + route->facts->json.size + 2 * NAME_SIZE_MAX > LINK_SERVICES_SIZE_MAX) {
-            omitted_count++;
-        } else if (verdict.result == SERVICE_PASSED) {
-            service_write_export(&writer, route->facts, &verdict);
-        }
-    }
-    json_end_array(&writer);
-    return omitted_count;
-}
-
-/* A table that lacks records takes them from the partner, so it waits until all are known and have found memory. */
-static void
-send_table(struct bridge *bridge, struct session *session, struct buf *table, struct arena *arena)
-{
-    struct service_sender *sender = &session->services.sender;
-    uint64_t denied = bridge->mem.denied;
-    sender->is_waiting = !bridge->services.is_settled;
-    if (sender->is_waiting) {
-        return;
-    }
-    sender->omitted_count = write_table(bridge, session->link, table, arena);
-    uint64_t digest = hash_bytes(&bridge->hash_key, buf_span(table)) | 1;
-    if (bridge->mem.denied == denied &&
-        (digest == sender->digest || send_frame(bridge, session, table))) {
-        sender->digest = digest;
-    } else {
-        sender->due = instant_after(bridge->now.mono, SERVICE_RETRY_NS);
-    }
 }
 
 /*
@@ -365,21 +311,15 @@ services_flush_session(struct bridge *bridge, struct session *session)
     }
     sender->due = INSTANT_NEVER;
     /* A link without rules sends no frame, unless it has records to take back. */
-    if (sender->has_failed || !link_session_has_topics(&session->protocol) ||
-        (session->link->services.rules.section == NULL && sender->digest == 0 &&
-            sender->role == SERVICE_ROLE_UNKNOWN)) {
+    if (sender->has_failed || (session->link->services.rules.section == NULL &&
+                                  sender->digest == 0 && sender->role == SERVICE_ROLE_UNKNOWN)) {
         return !sender->has_failed;
     }
     struct buf out;
     struct arena arena;
-    bool whole = true;
     buf_init(&out, &bridge->mem, LINK_SERVICES_SIZE_MAX);
     arena_init(&arena, &bridge->mem);
-    if (sender->takes_changes) {
-        whole = send_changes(bridge, session, &out, &arena);
-    } else {
-        send_table(bridge, session, &out, &arena);
-    }
+    bool whole = send_changes(bridge, session, &out, &arena);
     arena_destroy(&arena);
     buf_destroy(&out);
     return whole;

@@ -2,10 +2,9 @@
 /*
  * service_sender.h - the SERVICES frames of one session.
  *
- * With LINK_FEATURE_RECORDS, a frame has the changes since the last one, and is composed only when the connection takes it. Changes
- * leave from the greeting on. Only the statement that the table is complete waits until our cluster and our other links are known.
+ * A frame has the changes since the last one, and is composed only when the connection takes it.
+ * Changes leave from the greeting on. Only the statement that the table is complete waits until our cluster and our other links are known.
  * Only a partner that says that it is a hub learns the names of blocked federations, so what depends on them waits for its first frame.
- * An older bridge gets our own records as a whole table, and nothing in transit.
  */
 #ifndef BRIDGE_SERVICES_SERVICE_SENDER_H
 #define BRIDGE_SERVICES_SERVICE_SENDER_H

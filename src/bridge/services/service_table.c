@@ -101,14 +101,6 @@ free_waiting(struct bridge *bridge, struct service_table *table, struct service_
 }
 
 static void
-clear_waiting_array(struct bridge *bridge, struct service_table *table)
-{
-    buf_destroy(&table->waiting_array);
-    buf_init(&table->waiting_array, &bridge->mem, LINK_SERVICES_SIZE_MAX);
-    table->has_waiting_array = false;
-}
-
-static void
 clear_waiting(struct bridge *bridge, struct service_table *table)
 {
     LIST_EACH (struct service_copy, copy, &table->waiting.in_order, in_table) {
@@ -116,7 +108,6 @@ clear_waiting(struct bridge *bridge, struct service_table *table)
     }
     map_destroy(&table->waiting.by_id);
     init_copies(bridge, &table->waiting);
-    clear_waiting_array(bridge, table);
     table->waiting_extent = SERVICE_EXTENT_NONE;
 }
 
@@ -249,7 +240,6 @@ service_table_init(struct bridge *bridge, struct session *session)
     *table = (struct service_table){ .silent_at = INSTANT_NEVER, .heard_until = INSTANT_NEVER };
     init_copies(bridge, &table->copies);
     init_copies(bridge, &table->waiting);
-    buf_init(&table->waiting_array, &bridge->mem, LINK_SERVICES_SIZE_MAX);
 }
 
 void
@@ -259,7 +249,6 @@ service_table_destroy(struct bridge *bridge, struct session *session)
     end_all(bridge, table);
     map_destroy(&table->copies.by_id);
     map_destroy(&table->waiting.by_id);
-    buf_destroy(&table->waiting_array);
     bridge->services.covered_count -= table->standing.is_covered;
     bridge->services.needs_claims |= table->can_cover;
 }
@@ -279,8 +268,7 @@ service_table_begin(struct bridge *bridge, struct session *session)
 static bool
 has_waiting(const struct service_table *table)
 {
-    return table->has_waiting_array || !list_empty(&table->waiting.in_order) ||
-           table->waiting_extent != SERVICE_EXTENT_NONE ||
+    return !list_empty(&table->waiting.in_order) || table->waiting_extent != SERVICE_EXTENT_NONE ||
            table->blocks.count > table->waiting_blocks.count;
 }
 
@@ -447,17 +435,10 @@ service_table_receive(struct bridge *bridge, struct session *session, struct spa
     struct service_table *table = table_of(session);
     uint64_t denied = bridge->mem.denied;
     table->role = table->role == SERVICE_ROLE_UNKNOWN ? SERVICE_ROLE_SPOKE : table->role;
-    if (link_session_has_record_changes(&session->protocol) &&
-        span_starts_with(records, SPAN("{"))) {
-        struct arena arena;
-        arena_init(&arena, &bridge->mem);
-        receive_changes(bridge, table, records, &arena);
-        arena_destroy(&arena);
-    } else {
-        clear_waiting(bridge, table);
-        buf_add(&table->waiting_array, records);
-        table->has_waiting_array = !table->waiting_array.overflowed;
-    }
+    struct arena arena;
+    arena_init(&arena, &bridge->mem);
+    receive_changes(bridge, table, records, &arena);
+    arena_destroy(&arena);
     return bridge->mem.denied == denied;
 }
 
@@ -468,75 +449,6 @@ raise_extent(struct service_table *table, enum service_extent extent)
 {
     table->extent = extent > table->extent ? extent : table->extent;
     table->best_extent = extent > table->best_extent ? extent : table->best_extent;
-}
-
-/* A whole table has no ids, so a record's text stands for its provider. false: no memory. */
-static bool
-apply_array_item(struct bridge *bridge, struct session *session, const struct json_doc *doc,
-    uint32_t item, struct arena *arena)
-{
-    struct service_table *table = table_of(session);
-    const struct span partner = link_federation(session->link);
-    struct service_facts facts = {
-        .provider = service_fold_id(0, json_raw(doc, item)),
-        .path = { &partner, 1 },
-        .hops_left = ADVERTISEMENT_HOPS_DEFAULT,
-    };
-    struct service_copy *copy = find_copy(bridge, &table->copies, facts.provider);
-    if (copy != NULL && span_equal(copy->facts->json, json_raw(doc, item))) {
-        confirm(bridge, copy);
-        return true;
-    }
-    const struct service_record *record = service_read(doc, item, arena);
-    struct service_facts *kept = record != NULL && service_facts_describe(&facts, record, arena)
-                                     ? service_facts_keep(&bridge->mem, &facts)
-                                     : NULL;
-    if (kept != NULL && copy == NULL) {
-        copy = add_copy(bridge, &table->copies, facts.provider);
-    }
-    if (kept == NULL || copy == NULL) {
-        service_facts_free(&bridge->mem, kept);
-        return false;
-    }
-    copy->session = session;
-    replace_facts(bridge, copy, kept, refresh_weight_of(record), arena);
-    return true;
-}
-
-/* false: no memory. It still waits, and no copy has ended. */
-static bool
-apply_array(struct bridge *bridge, struct session *session, struct arena *arena)
-{
-    struct service_table *table = table_of(session);
-    struct json_doc doc;
-    enum json_result scanned =
-        json_scan(buf_span(&table->waiting_array), NULL, 0, &bridge->tape, &doc, NULL);
-    bool is_array = scanned == JSON_OK && json_kind_of(&doc, 0) == JSON_KIND_ARRAY;
-    bool whole = scanned != JSON_NO_MEMORY;
-    uint32_t count = 0;
-    struct list unlisted;
-    list_init(&unlisted);
-    list_move_all(&unlisted, &table->copies.in_order);
-    if (is_array) {
-        JSON_EACH_ITEM (&doc, 0, item) {
-            arena_reset(arena);
-            whole = whole && (++count > SERVICES_MAX ||
-                                 apply_array_item(bridge, session, &doc, item, arena));
-        }
-    }
-    if (!whole) {
-        list_move_all(&unlisted, &table->copies.in_order);
-        list_move_all(&table->copies.in_order, &unlisted);
-        return false;
-    }
-    LIST_EACH (struct service_copy, copy, &unlisted, in_table) {
-        end_copy(bridge, copy, copy->facts->path.count == 1);
-    }
-    table->unread_count = !is_array;
-    table->dropped_count = count - min_u64(count, SERVICES_MAX);
-    raise_extent(table, SERVICE_EXTENT_ALL);
-    clear_waiting_array(bridge, table);
-    return true;
 }
 
 /* A copy that is not confirmed yields to one that is. Those are first in the list. false: there is no room. */
@@ -622,8 +534,7 @@ static bool
 apply_waiting(struct bridge *bridge, struct session *session, struct arena *arena)
 {
     struct service_table *table = table_of(session);
-    if ((table->has_waiting_array && !apply_array(bridge, session, arena)) ||
-        !apply_changes(bridge, session, arena) ||
+    if (!apply_changes(bridge, session, arena) ||
         !set_blocks(bridge, table, &table->waiting_blocks)) {
         return false;
     }

@@ -141,7 +141,7 @@ services_hear(struct bridge *bridge, struct session *session, struct span record
         LOG_U64("bytes", records.size));
     enum service_role role = table->role;
     bool whole = service_table_receive(bridge, session, records);
-    if (table->role != role && session->services.sender.takes_changes) {
+    if (table->role != role) {
         service_sender_wake(bridge, session);
     }
     return whole;

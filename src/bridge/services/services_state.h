@@ -43,8 +43,6 @@ struct service_standing {
 struct service_table {
     struct service_copies copies;  /* in effect */
     struct service_copies waiting; /* changes, until the pace allows them */
-    struct buf waiting_array;      /* a whole table, which comes before those */
-    bool has_waiting_array;
     bool needs_judging;
     bool can_cover; /* for the claim of service_siblings.h */
     bool has_heard; /* this process has received a SERVICES on the session */
@@ -62,7 +60,7 @@ struct service_table {
     struct instant silent_at;   /* without a frame by then, the partner has no records for us */
     struct instant heard_until; /* after the end of their session; else INSTANT_NEVER */
     uint32_t counts[SERVICE_RESULT_COUNT];
-    uint64_t unread_count;  /* values that are no record, since the last greeting or whole table */
+    uint64_t unread_count;  /* values that are no record, since the last greeting */
     uint64_t dropped_count; /* records beyond the limits, likewise */
 };
 
@@ -72,14 +70,12 @@ struct service_marks;
 struct service_sender {
     struct instant due;
     bool is_open;           /* the session is established */
-    bool takes_changes;     /* LINK_FEATURE_RECORDS; else each frame is a whole table */
     bool is_waiting;        /* for bridge_services.readiness to change */
     bool has_failed;        /* a change was lost for lack of memory, so the session must end */
     bool has_withheld;      /* a record was sent without its `avoid`, and for one hop only */
     enum service_role role; /* ours, as it was sent last */
     enum service_extent extent;
-    uint64_t digest;        /* of the last whole table, or of the last blocks; 0: none was sent */
-    uint32_t omitted_count; /* records that the last whole table had no room for */
+    uint64_t digest; /* of the last blocks; 0: none was sent */
     uint32_t unsent_count;
     uint32_t first_unsent; /* no earlier item of `marks` has an unsent route */
     uint32_t mark_count;

@@ -43,7 +43,6 @@ struct service_entry {
 /* One direction of one session, now. Records in transit that an export rule denies are neither counted nor listed. */
 struct service_side {
     uint64_t counts[SERVICE_RESULT_COUNT];
-    uint64_t withheld; /* export: accepted records in transit that the partner is too old for */
 };
 
 /* A walk over the entries of one side. Tables may change between its pieces. */

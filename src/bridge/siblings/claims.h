@@ -23,9 +23,9 @@ enum claim_kind {
 
 enum claim_flag {
     CLAIM_ABLE = 1u << 0,
-    CLAIM_DEGRADED = 1u << 1, /* in place of CLAIM_ABLE, so that a sibling of 0.4.0 does not wait */
+    CLAIM_DEGRADED = 1u << 1, /* in place of CLAIM_ABLE */
     CLAIM_CARRIES = 1u << 2,
-    CLAIM_STREAMS = 1u << 3,  /* beside CLAIM_CARRIES: the bridge writes checkpoints */
+    CLAIM_STREAMS = 1u << 3,  /* with CLAIM_CARRIES; a sibling of 0.8.0 needs it */
     CLAIM_INDIRECT = 1u << 4, /* the bridge has a way through a hub */
     CLAIM_PINS = 1u << 5,     /* its way has `keep`, so no other one may be taken */
 };

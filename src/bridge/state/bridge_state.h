@@ -133,7 +133,6 @@ struct bridge {
     bool has_disabled_link; /* some link has bridge_link_config.is_disabled */
     bool names_freed;       /* offers that conflicted may have room now */
     struct cluster_health health;
-    bool withholds_long_versions; /* a member before 0.5.0 could not read them */
     bool stopping;
     bool left;
     struct bridge_stop stop;

@@ -93,8 +93,7 @@ session_has_current_table(const struct session *session, struct instant now)
 static inline bool
 session_is_established(const struct session *session)
 {
-    return link_session_is_greeted(&session->protocol) ||
-           link_session_is_suspended(&session->protocol);
+    return link_session_is_established(&session->protocol);
 }
 
 /* A number that changes with each new greeting, but not with a resume. */

@@ -255,14 +255,13 @@ judge_frame(struct bridge *bridge, const struct link_publish *publish, struct cr
     const struct link_way way = way_of(crossing->session, publish, &names);
     crossing->way = provenance_store(bridge, &way);
     crossing->verdict.rule = POLICY_NO_RULE;
-    if (way.path.count >= PATH_COUNT_MAX ||
-        !link_session_has_transit(&crossing->session->protocol)) {
+    if (way.path.count >= PATH_COUNT_MAX) {
         return TOPIC_DENIED;
     }
     return crossing->way.size == 0 ? TOPIC_NO_MEMORY : topic_judge(bridge, crossing);
 }
 
-/* An exporter before 0.6.0 says nothing of it. Its publications are then born here, and each publisher is a source. */
+/* The frame's birth, with defaults for its optional fields, since a birth in transit has no zeros. */
 static struct link_birth
 birth_of(const struct bridge *bridge, const struct link_publish *publish)
 {

@@ -38,8 +38,7 @@ topic_route(struct bridge *bridge, struct stream_arrival *arrival, bool is_quiet
     bool is_taken = false;
     for (uint32_t i = 0; i < bridge->topics.exporting_count; i++) {
         struct link *link = bridge_link(bridge, bridge->topics.exporting[i]);
-        if (crossing.way.size == 0 ||
-            (link->topics.sides[POLICY_EXPORT].passes_through && transit_reaches_link(link))) {
+        if (crossing.way.size == 0 || link->topics.sides[POLICY_EXPORT].passes_through) {
             is_taken = route_to_link(bridge, arrival, link, &crossing, is_quiet) || is_taken;
         }
     }
@@ -79,7 +78,7 @@ send_reply(struct bridge *bridge, const struct crossing *reply, const struct lin
 {
     struct session *session = reply->session;
     struct link_session *protocol = &session->protocol;
-    if (!session_is_established(session) || !link_session_has_topics(protocol)) {
+    if (!session_is_established(session)) {
         return TOPIC_LINK_DOWN;
     }
     if (streams_is_too_large(session, reply->size)) {

@@ -419,19 +419,12 @@ topics_needed_until(const struct bridge *bridge, const struct session *session)
                : topics_sibling_ready_at(bridge);
 }
 
-static bool
-has_tracked_term(const struct session *session)
-{
-    const struct carrier *carrier = carrier_on(session);
-    return carrier != NULL && carrier->receiver.is_tracked;
-}
-
 bool
 topics_close_session(struct bridge *bridge, struct session *session)
 {
     const struct link_session *protocol = &session->protocol;
     const struct stream_reader *reader = &session->topics.reader;
-    if (!link_session_is_greeted(protocol) || !link_session_has_topics(protocol)) {
+    if (!link_session_is_greeted(protocol)) {
         return link_session_is_flushed(protocol);
     }
     if (!reader->is_closing &&
@@ -439,12 +432,11 @@ topics_close_session(struct bridge *bridge, struct session *session)
         return false;
     }
     if (!reader->is_closing && protocol->drains) {
-        bool is_last = bridge->stopping && link_session_has_streams(protocol);
         stream_sender_close(bridge, session,
-            instant_after(bridge->now.mono, is_last ? LAST_CLOSING_NS : CLOSING_NS));
+            instant_after(bridge->now.mono, bridge->stopping ? LAST_CLOSING_NS : CLOSING_NS));
         topics_wake(bridge);
     }
-    if (has_tracked_term(session)) {
+    if (carrier_on(session) != NULL) {
         return false;
     }
     return (stream_sender_is_flushed(session) && keep_is_flushed(session) &&
@@ -499,7 +491,7 @@ topics_close_sessions(struct bridge *bridge, bool has_sibling)
         /* A term without a connection closes too: a sibling or the next process brings its checkpoint. */
         may_end = (topics_close_session(bridge, session) ||
                       !link_session_is_greeted(&session->protocol)) &&
-                  !has_tracked_term(session) && may_end;
+                  carrier_on(session) == NULL && may_end;
     }
     const struct instant confirmed_by = instant_after(topics->exit_at, LAST_CLOSING_NS);
     if (!has_sibling && !bridge->stop.at_once && !instant_reached(confirmed_by, bridge->now.mono) &&

@@ -102,7 +102,6 @@ enum kept_intake {
 
 /* The term of a carrier. Only stream_receiver.c writes it, but for the queue. */
 struct stream_receiver {
-    bool is_tracked;            /* the exporter sends positions */
     uint32_t generation;        /* session_generation() at its beginning */
     struct span origins;        /* owned: for its next checkpoint */
     struct link_checkpoint own; /* as it was last written, at: */
@@ -287,8 +286,6 @@ struct session_topics {
     struct link_interest heard;        /* the last; it stays when the session ends */
     enum interest_age heard_age;
     struct arena heard_memory;
-    bool was_greeted; /* some session has begun */
-    bool has_transit; /* the last one had LINK_FEATURE_TRANSIT */
     struct session_ways ways;
     bool lacks_consents;             /* there was no memory for those of `heard` */
     uint64_t told_digest;            /* of our last INTEREST in this session; 0: none */

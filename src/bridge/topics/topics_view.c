@@ -136,7 +136,6 @@ bridge_view_session_topics(const struct bridge *bridge, uint32_t session)
             topics->feed.queued_size == 0
                 ? 0
                 : topics->feed.queued_size - feeds_parked_size(bridge->member, &topics->feed),
-        .has_transit = topics->has_transit,
     };
 }
 

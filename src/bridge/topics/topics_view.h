@@ -166,7 +166,6 @@ struct session_topics_view {
     const struct link_interest
         *heard;       /* the partner's last INTEREST; it stays when the session ends */
     size_t feed_size; /* bytes that wait for connected members of our cluster */
-    bool has_transit; /* the remote bridge takes publications in transit */
 };
 struct session_topics_view bridge_view_session_topics(
     const struct bridge *bridge, uint32_t session);

@@ -100,7 +100,7 @@
 /* The start of the request ids with which a bridge checks its members. */
 #define MEMBER_CHECK_ID_PREFIX "bridge-check-"
 
-/* The calling federation of a call from a bridge that is too old to name it. */
+/* The calling federation of a call from a bridge that has not named it. */
 #define MEMBER_FEDERATION_UNKNOWN "?"
 
 struct member;
@@ -604,9 +604,6 @@ struct member_stats {
     uint64_t too_large; /* those of PRUNE_LIMIT_EXCEEDED that more memory would not admit */
 };
 struct member_stats member_stats(const struct member *member);
-
-/* false: a node or bridge before 0.5.0 is connected or being redialed. It cannot read a function for which version_is_long(). */
-bool member_all_read_long_versions(const struct member *member);
 
 /* At least one peer is up, or there is no seed to wait for. */
 bool member_ready(const struct member *member);

@@ -32,7 +32,7 @@ member_contact_of(const struct member *member, struct span node_id)
     }
     contact.is_connected = true;
     contact.ignores_calls = member_ignores_calls(member, node);
-    /* Any message counts, since a bridge before 0.5.0 sends STATUS only if it can dial us. */
+    /* Any message is a sign of life, not only a STATUS. */
     contact.heard_at.ns = member->now->mono.ns - member_silence_ns(member, node_id);
     contact.overdue_at =
         instant_after(contact.heard_at, MISSED_STATUS_MAX * status_interval_ns(member, node));

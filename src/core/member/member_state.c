@@ -231,25 +231,3 @@ member_is_silent(const struct member *member, const struct roster_node *node, st
     return member_ignores_calls(member, node) ||
            (node->status.extended && roster_status_is_old(node, now));
 }
-
-bool
-member_reads_long_versions(const struct member *member, struct conn_id conn)
-{
-    const struct peer *peer = member_peer(member, conn);
-    const struct roster_node *node =
-        peer != NULL ? roster_find(&member->roster, peer_text_span(&peer->url)) : NULL;
-    return node != NULL && node->status.reads_long_versions;
-}
-
-bool
-member_all_read_long_versions(const struct member *member)
-{
-    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
-        bool is_member =
-            node->presence.state == PRESENCE_LOST || member_connection(member, node).v != 0;
-        if (is_member && !node->status.reads_long_versions) {
-            return false;
-        }
-    }
-    return true;
-}

@@ -188,8 +188,6 @@ member_may_relay(const struct member *member, struct span node_id)
     return span_equal(node_id, member->config.url) || !member_runs_bridge(member);
 }
 
-/* false: the peer is a node or bridge before 0.5.0, or has not sent its STATUS. */
-bool member_reads_long_versions(const struct member *member, struct conn_id conn);
 /* Calls events.reached. */
 void member_tell_reached(struct member *member, const struct roster_node *node);
 
@@ -512,9 +510,9 @@ void member_tell(struct member *member, struct conn_id conn, const struct delta 
 /* Send a small delta as it is to one connection. It keeps a `sent_at` that it has. */
 void member_send_verbatim(struct member *member, struct conn_id conn, struct delta delta);
 void member_broadcast(struct member *member, struct span message, bool can_wait);
-/* Send a copy to each peer that is not known to have the message, and can read it. */
+/* Send a copy to each peer that is not known to have the message. */
 void member_pass_on(struct member *member, const struct peer *from, const struct envelope *envelope,
-    const struct gossip *gossip, bool has_long_version);
+    const struct gossip *gossip);
 
 /* member_way.c */
 

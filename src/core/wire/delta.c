@@ -513,22 +513,3 @@ bridge_query_decode_result(struct span result, struct wall received_at,
            message_read(&reader, 0, "r", fields, COUNT_OF(fields)) == MESSAGE_OK &&
            read_bridge_entries(&reader, items, source, delta) == MESSAGE_OK;
 }
-
-static bool
-is_long(const struct function_key *key)
-{
-    return version_is_long(key->identity.version);
-}
-
-bool
-delta_has_long_version(const struct delta *delta)
-{
-    bool found = false;
-    for (uint32_t i = 0; i < delta->function_count; i++) {
-        found |= is_long(&delta->functions[i].key);
-    }
-    for (uint32_t i = 0; i < delta->function_removal_count; i++) {
-        found |= is_long(&delta->function_removals[i]);
-    }
-    return found;
-}

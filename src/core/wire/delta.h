@@ -71,9 +71,6 @@ void bridge_query_encode(struct buf *out, enum dialect dialect, struct span u, u
 MUST_CHECK bool bridge_query_decode_result(struct span result, struct wall received_at,
     struct message_scratch *scratch, struct delta *delta);
 
-/* Whether version_is_long() for one of its functions or removals. */
-bool delta_has_long_version(const struct delta *delta);
-
 /* The payload object of a catalog_update. Items are written as their `json`. */
 void delta_encode(struct buf *out, const struct delta *delta);
 

@@ -82,7 +82,9 @@ identity_copy(struct mem *mem, const struct function_identity *from)
         return NULL;
     }
     identity->mem = mem;
-    identity->version_is_long = version_is_long(from->version);
+    identity->version_is_long = from->version.major > UINT32_MAX ||
+                                from->version.minor > UINT32_MAX ||
+                                from->version.patch > UINT32_MAX;
     identity->version[0] = (uint32_t)from->version.major;
     identity->version[1] = (uint32_t)from->version.minor;
     identity->version[2] = (uint32_t)from->version.patch;

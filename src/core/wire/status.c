@@ -129,7 +129,6 @@ status_decode(const struct envelope *envelope, struct message_scratch *scratch,
         const struct field extension_fields[] = {
             { FIELD_TEXTS("unavailable", &status->unavailable, STATUS_UNAVAILABLE_MAX),
                 FIELD_AS_FITS },
-            { FIELD_FLAG("long_versions", &status->reads_long_versions) },
             { FIELD_INTEGER("usable_members", &status->coverage),
                 FIELD_SEEN(&status->has_coverage) },
             { FIELD_INTEGER("answering_members", &status->answering_members) },
@@ -203,9 +202,8 @@ status_encode(struct buf *out, const struct status *status, const struct functio
     if (status->extended) {
         json_put_object(&writer, "mpreg_bridge");
         message_write_list(&writer, "unavailable", &status->unavailable);
-        if (status->reads_long_versions) {
-            json_put_bool(&writer, "long_versions", true);
-        }
+        /* Without this flag, a member of 0.8.0 withholds versions that have over 9 digits. */
+        json_put_bool(&writer, "long_versions", true);
         if (status->has_coverage) {
             json_put_i64(&writer, "usable_members", status->coverage);
             json_put_i64(&writer, "answering_members", status->answering_members);

@@ -31,11 +31,10 @@ struct status {
     bool is_dialect_unknown; /* it is none of our programs, and fits no dialect */
     bool extended;           /* it supports the extensions of cluster-protocol.md 11 */
     struct text_list unavailable; /* if so: names of functions whose worker is down */
-    bool reads_long_versions;     /* if so: it accepts those for which version_is_long() */
-    bool has_coverage;            /* if so: it is a bridge, from 0.5.0 on */
+    bool has_coverage;            /* if so: it is a bridge */
     int64_t coverage;             /* how many servers and nodes that bridge can use */
     int64_t answering_members;    /* how many answer it */
-    int64_t slow_members;         /* how many of those have just answered late; from 0.6.0 on */
+    int64_t slow_members;         /* how many of those have just answered late */
 };
 
 MUST_CHECK enum message_result status_decode(const struct envelope *envelope,

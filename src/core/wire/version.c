@@ -11,8 +11,6 @@
 /* The number of digits in VERSION_PART_MAX. */
 #define PART_DIGITS_MAX 19u
 
-#define SHORT_PART_MAX 999999999u
-
 static bool
 is_parenthesis(int byte)
 {
@@ -61,13 +59,6 @@ version_parse(struct span text, struct version *version)
         rest = span_after(rest, 1);
     }
     return false;
-}
-
-bool
-version_is_long(struct version version)
-{
-    return version.major > SHORT_PART_MAX || version.minor > SHORT_PART_MAX ||
-           version.patch > SHORT_PART_MAX;
 }
 
 int

@@ -43,9 +43,6 @@ struct version_constraint {
 /* false: not a version; *version is untouched. Parts above VERSION_PART_MAX are none. */
 MUST_CHECK bool version_parse(struct span text, struct version *version);
 
-/* Whether a part has over 9 digits. Nodes and bridges before 0.5.0 close the connection that brings such a version. */
-bool version_is_long(struct version version);
-
 /* <0, 0, >0 */
 int version_compare(struct version a, struct version b);
 

@@ -263,7 +263,7 @@ on_timer(uv_timer_t *timer)
     }
 }
 
-/* A bridge that restarts, or one of 0.4.0 that finds its dial unneeded, closes in the middle of the handshake. It is no stranger. */
+/* A bridge that restarts closes in the middle of the handshake. It is no stranger. */
 static enum link_handshake
 counted_outcome(const struct link_conn *conn)
 {

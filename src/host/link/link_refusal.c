@@ -8,7 +8,6 @@
 #include "base/buf.h"
 #include "base/cursor.h"
 #include "core/conn_cause_wire.h"
-#include "host/link/link_remedy.h"
 
 #define TAG_RETRY_AFTER 1
 #define TAG_CAUSE       2
@@ -73,7 +72,5 @@ link_refusal_read(struct span payload)
 enum conn_cause
 link_refusal_cause(const struct link_refusal *refusal)
 {
-    return refusal->cause == 0 && refusal->text.size > 0
-               ? conn_cause_of_text(reason_escape(refusal->text).text)
-               : conn_cause_from_wire(refusal->cause, CONN_CAUSE_OTHER);
+    return conn_cause_from_wire(refusal->cause, CONN_CAUSE_OTHER);
 }

@@ -21,7 +21,7 @@
 struct link_refusal {
     struct span text;        /* for people */
     uint64_t retry_after_ns; /* 0: it does not say */
-    uint64_t cause;          /* conn_cause_to_wire(); 0 from a bridge up to 0.7.0 */
+    uint64_t cause;          /* conn_cause_to_wire(); 0: not said */
 };
 
 /* The size of what was written to `place`. The text has no zero byte; it is cut where it is too long. */
@@ -30,7 +30,7 @@ size_t link_refusal_write(uint8_t place[LINK_REFUSAL_MAX], const struct link_ref
 /* Of any bytes; fields that cannot be are as if they were not there. The text borrows from `payload`. */
 struct link_refusal link_refusal_read(struct span payload);
 
-/* The cause that the refusal names. That of an older bridge follows from its text. */
+/* The cause that the refusal names. */
 enum conn_cause link_refusal_cause(const struct link_refusal *refusal);
 
 #endif

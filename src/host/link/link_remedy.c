@@ -125,7 +125,7 @@ static const struct {
     [CONN_CAUSE_SHUTDOWN] = { "shutdown", UNRELATED,
         "wait for the partner's bridge, or start it" },
     [CONN_CAUSE_VERSION] = { "version", UNRELATED,
-        "upgrade the older bridge" },
+        "upgrade the bridge that the error names, or else the older one" },
     [CONN_CAUSE_IMPORT_LIMIT] = { "import_limit", UNRELATED,
         "raise import.limits on the importing side, or export fewer functions; if the link then"
         " stays held, run mpregctl link enable on the importing side" },

@@ -18,7 +18,7 @@ bool conn_cause_is_distrust(enum conn_cause cause);
 /* Whether that is because a certificate has expired, is not valid yet, or is revoked. */
 bool conn_cause_is_invalid_certificate(enum conn_cause cause);
 
-/* Only for errors that come without a code: REFUSED up to 0.7.0, and those of seeds. */
+/* Only for errors that come without a code, such as those of seeds. */
 enum conn_cause conn_cause_of_text(const char *text);
 
 /* The advice for a seed's error; empty without one. A seed of another cluster names its id. */

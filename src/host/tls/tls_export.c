@@ -12,7 +12,7 @@
 #include "host/tls/tls_identity.h"
 #include "host/tls/tls_state.h"
 
-/* Issuers of a partner's trust anchor are sent only up to this chain length, which bridges of 0.5.0 can verify. */
+/* Issuers of a partner's trust anchor are sent only up to this chain length, which tls_export_far() accepts. */
 #define AUTHORITIES_MAX 4
 
 static bool

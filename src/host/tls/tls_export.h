@@ -3,7 +3,6 @@
  * tls_export.h - what partners tell each other of their certificates.
  *
  * An exported authority is PEM text: one authority, followed by its issuers if a partner needs that one to reach the root.
- * Releases before 0.5.0 read only the first certificate, which is enough to verify the present leaf.
  */
 #ifndef HOST_TLS_TLS_EXPORT_H
 #define HOST_TLS_TLS_EXPORT_H

@@ -181,7 +181,7 @@ find_link_to(const struct tls_context *context, const struct tls_identity *ident
     return NULL;
 }
 
-/* Who the peer is to this link. false: its certificate lacks the name that the link looks for. */
+/* Who the peer is to this link. false: its certificate lacks the name that the link looks for, or nothing names its bridge. */
 static bool
 name_peer(const struct session *session, const struct tls_link *link, const struct names *names,
     struct tls_identity *identity)
@@ -197,16 +197,7 @@ name_peer(const struct session *session, const struct tls_link *link, const stru
         return identity->federation[0] != '\0';
     }
     *identity = session->claim;
-    if (identity->federation[0] == '\0') {
-        /* Bridges before 0.3 make no claim; their name is the last part of their URI. */
-        const char *slash = strrchr(settings->identity, '/');
-        const char *bridge = slash == NULL ? settings->identity : &slash[1];
-        (void)snprintf(
-            identity->federation, sizeof(identity->federation), "%s", settings->federation);
-        (void)snprintf(identity->bridge, sizeof(identity->bridge), "%s",
-            settings->bridge != NULL ? settings->bridge : bridge);
-    }
-    return true;
+    return identity->federation[0] != '\0';
 }
 
 /* The engine finds the link of an accepted connection by *identity, so that must lead to the link that verified it. */

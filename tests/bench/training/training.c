@@ -236,7 +236,6 @@ main(void)
     rig_open(&rig);
     rig.log.level = LOG_LEVEL_INFO;
     rig.resume_window_ns = 30 * SEC_NS;
-    rig.fragment_size = LINK_FRAGMENT_SIZE;
     rig.breaker = (struct breakers_config){ .failures = 5, .open_ns = 10 * SEC_NS };
     rig_add_bridge(&rig, "us", &(struct rig_link){ "eu", "eu", make_policy() }, 1);
     rig_add_bridge(&rig, "eu", &(struct rig_link){ "us", NULL, make_policy() }, 1);

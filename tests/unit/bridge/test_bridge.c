@@ -448,6 +448,7 @@ TEST(far_bridge_is_shown_by_the_name_of_its_newest_certificate)
 
 TEST(stop_takes_back_what_is_offered_and_ends)
 {
+    rig.peers_are_plain = true;
     open_two_bridges();
     rig_peer_offer(&rig, us_node, (struct rib_facts){ .name = "f", .tags = public });
     ck_assert_ptr_nonnull(eu_sees("us.f"));

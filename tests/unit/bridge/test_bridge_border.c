@@ -60,6 +60,7 @@ count_withheld(void)
 
 TEST_LOOP(export_is_withheld_while_its_only_node_has_a_denied_twin, 0, 2)
 {
+    rig.peers_are_plain = true;
     open_border();
     rig_peer_offer(&rig, node, _i == 0 ? query : twin);
     rig_peer_offer(&rig, node, _i == 0 ? twin : query);
@@ -72,6 +73,7 @@ TEST_LOOP(export_is_withheld_while_its_only_node_has_a_denied_twin, 0, 2)
 
 TEST(denied_entry_of_another_version_is_no_twin)
 {
+    rig.peers_are_plain = true;
     struct rib_facts newer = twin;
     newer.version = "2.0.0";
     uint32_t far = open_border();
@@ -83,6 +85,7 @@ TEST(denied_entry_of_another_version_is_no_twin)
 
 TEST(calls_avoid_the_node_with_a_denied_twin)
 {
+    rig.peers_are_plain = true;
     uint32_t far = open_border();
     struct rig_peer *other = rig_peer_join(&rig, US, "ws://us-node:2");
     rig_peer_offer(&rig, node, query);
@@ -169,6 +172,7 @@ TEST(link_with_all_its_call_slots_taken_leaves_some_for_another)
 
 TEST(cancelled_call_holds_its_limit_while_its_node_runs_it)
 {
+    rig.peers_are_plain = true;
     const struct policy_rule_source one[] = {
         { .id = T("one"), .limits = { .in_flight = 1 }, .action = POLICY_ACCEPT }
     };

@@ -371,9 +371,9 @@ TEST_LOOP(a_member_that_connects_purges_for_the_publications_that_may_be_missed,
         uint32_t in_all;
     } rows[] = { { purging, true, 1, 2 }, { purging, false, 1, 1 }, { caching, true, 0, 0 } };
     open_owner(rows[_i].rules);
-    rig.peers_read_long_versions = !rows[_i].is_server;
+    rig.peers_are_plain = rows[_i].is_server;
     (void)rig_peer_join(&rig, US, "ws://us-other:1");
-    rig.peers_read_long_versions = true;
+    rig.peers_are_plain = false;
     pass_linked(30);
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_PURGE, &frame), rows[_i].at_once);
     pass_linked(6);
@@ -387,9 +387,9 @@ TEST_LOOP(only_a_new_topic_is_purged_later_for_the_routes_of_a_server, 0, 2)
         .cache = { .terms = TERMS, .purge_on = LIST(T("other")) },
         .action = POLICY_ACCEPT } };
     open_owner(purging);
-    rig.peers_read_long_versions = false;
+    rig.peers_are_plain = true;
     (void)rig_peer_join(&rig, US, "ws://us-other:1");
-    rig.peers_read_long_versions = true;
+    rig.peers_are_plain = false;
     pass_linked(20);
     struct policy *const policies[] = { rig_policy(&rig, _i == 0 ? purging : other, 1, all, 1) };
     const struct reload_request request = { .policies = policies, .apply = true };
@@ -430,8 +430,7 @@ static uint32_t
 join_spoke(void)
 {
     uint32_t conn = rig_far_connect(&rig, US, "ap", "ap-1");
-    rig_far_greet(&rig, conn, "ap", "ap-1",
-        (struct link_hello){ .features = LINK_FEATURE_SEGMENTS | LINK_FEATURE_CACHE });
+    rig_far_greet(&rig, conn, "ap", "ap-1", (struct link_hello){});
     rig_far_send(&rig, conn, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
     return conn;
 }
@@ -448,9 +447,8 @@ open_hub(void)
     const struct rig_link links[] = { { "eu", NULL, policy }, { "eu", NULL, policy },
         { "ap", NULL, policy } };
     rig.stale_time_ns = STALE_NS;
-    rig.peers_read_long_versions = true;
     rig.far_bridges = names;
-    rig.fragment_size = 16384;
+    rig.links_wait = true;
     rig_add_bridge(&rig, "us", links, COUNT_OF(links));
     rig_start(&rig);
     node = rig_peer_join(&rig, US, "ws://us-node:1");

@@ -134,7 +134,6 @@ TEST_LOOP(a_stale_answer_covers_a_lost_provider_that_a_link_still_announces, 0, 
 {
     const struct rig_link links[] = { { "eu", NULL, rig_policy(&rig, all, 1, caching, 1) },
         { "ap", NULL, rig_policy(&rig, all, 1, caching, 1) } };
-    rig.peers_read_long_versions = true;
     rig_add_bridge(&rig, "us", links, COUNT_OF(links));
     rig_start(&rig);
     node = rig_peer_join(&rig, US, "ws://us-node:1");

@@ -290,6 +290,7 @@ TEST(call_in_has_no_more_time_than_the_export_rule_gives)
 
 TEST(time_that_the_rule_did_not_cut_is_not_its_fault)
 {
+    rig.peers_are_plain = true;
     uint32_t far = open_with_limits((struct policy_call_limits){ .timeout_ns = 60 * SEC_NS });
     struct span id = rig_peer_call(&rig, node, "f", "[]");
     ck_assert_uint_eq(far_called(far)->timeout_ms, 20000);
@@ -486,6 +487,7 @@ enum { LATE_ANSWER, SERVER_LOST, NO_ANSWER, BRIDGE_FREED, OVERRUN_END_COUNT };
 
 TEST_LOOP(call_without_a_caller_keeps_its_slot_while_its_server_runs_it, 0, 2 * OVERRUN_END_COUNT)
 {
+    rig.peers_are_plain = true;
     uint32_t far = open_with_limits(one_at_once);
     far_calls(far, &plain_call);
     const struct fabric_request call = *rig_peer_called(&rig, node);

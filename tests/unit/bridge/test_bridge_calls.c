@@ -250,7 +250,7 @@ TEST_LOOP(call_near_memory_max_is_sent_or_refused_at_once, 0, 2)
     static char args[200000];
     const size_t size = _i == 0 ? sizeof(args) : sizeof(args) / 4;
     (void)snprintf(args, size, "[%*s]", (int)size - 3, "");
-    rig.fragment_size = (size_t)16 * 1024;
+    rig.links_wait = true;
     const struct rig_link us[] = { { "eu", "eu", rig_policy(&rig, all, 1, retrying, 1) } };
     const struct rig_link eu[] = { { "us", NULL, rig_policy(&rig, all, 1, all, 1) } };
     rig_add_bridge(&rig, "us", us, 1);
@@ -332,6 +332,7 @@ TEST(function_that_is_not_offered_is_not_found)
 
 TEST(stop_finishes_calls_under_way_and_refuses_new_ones)
 {
+    rig.peers_are_plain = true;
     uint32_t far = open_with_far_eu();
     struct span old = rig_peer_call(&rig, node, "f", "[]");
     uint64_t old_id = far_called(far)->call_id;

@@ -261,7 +261,6 @@ TEST_LOOP(a_kept_topic_that_only_a_silent_member_reads_stays_wanted, 0, 4)
 {
     bool returns = _i % 2 == 0;
     answered = 0;
-    far_features = LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP;
     open_world(_i < 2 ? "topics: {import: {rules: [" KEPT_RULE("r", "a.*") "]}}\n"
                       : "topics: {import: {rules: [" KEPT_RULE("x", "a.x") ", " KEPT_RULE(
                             "y", "a.y") "]}}\n");
@@ -601,7 +600,6 @@ TEST_LOOP(a_rule_with_keep_asks_for_the_topics_of_its_subscribers_without_naming
     const struct span pattern = span_from_text(askings[_i].subscribed);
     (void)snprintf(policy, sizeof(policy),
         "topics: {import: {rules: [{id: r, %s, action: accept}]}}\n", askings[_i].rule);
-    far_features = LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP;
     open_world(policy);
     pass(2 * SEC_NS);
     rig_peer_subscribe(&rig, node, "s", (struct text_list){ &pattern, 1 }, NO_TEXTS);
@@ -616,7 +614,6 @@ TEST_LOOP(a_rule_with_keep_asks_for_the_topics_of_its_subscribers_without_naming
 /* Row 0: the exporter is of 0.6.0, and would send the same publications in each new term. */
 TEST_LOOP(a_topic_that_fails_the_filter_is_left_with_an_exporter_that_follows_it, 0, 2)
 {
-    far_features = LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP;
     open_world("topics: {import: {rules: [{id: r, keep: {for: 1h}, match: {topic: 'a.*'}, action: "
                "accept}]}}\n");
     rig_peer_subscribe(&rig, node, "y", (struct text_list)LIST(T("a.y")), NO_TEXTS);

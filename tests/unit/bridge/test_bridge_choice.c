@@ -73,29 +73,3 @@ TEST_LOOP(weights_split_calls_between_equal_links, 0, COUNT_OF(weights))
     int sent = (int)rig_far_heard(&rig, eu, LINK_FRAME_CALL, &frame);
     ck_assert_int_le(abs(sent - (int)weights[_i]), weights[_i] == 0 ? 0 : 2);
 }
-
-TEST_LOOP(a_rule_on_tags_prefers_the_bridge_of_a_partner_that_lists_classes, 0, 2)
-{
-    const struct policy_rule_source rules[] = { { .id = T("no"), .tags.any = LIST(T("t")) },
-        all[0] };
-    bool has_rule = _i == 1;
-    rig.max_bridges = 2;
-    uint32_t older = open_with_policy(rig_policy(&rig, all, 1, &rules[!has_rule], 1u + has_rule));
-    uint32_t newer = rig_far_join(&rig, US, "eu", "eu-2");
-    const struct rib_rig names = { .federations = { SPAN("eu") } };
-    struct link_route route =
-        rib_rig_route(&names, 0, (struct rib_route){ .route_id = 1, .name = "f" });
-    route.advertisement.has_classes = true;
-    route.advertisement.other_classes = SPAN("\0\4zone\0\0\1\0\1t");
-    rig_far_send(&rig, newer,
-        &(struct link_frame){ .type = LINK_FRAME_ANNOUNCE,
-            .announce = { .sequence = 2, .routes = &route, .route_count = 1 } });
-    for (uint32_t i = 0; i < 10; i++) {
-        rig_pass(&rig, MS_NS);
-        rig_peer_call(&rig, node, "f", "[]");
-    }
-    ck_assert_uint_eq(rig_far_heard(&rig, newer, LINK_FRAME_CALL, &frame), has_rule ? 10 : 5);
-    rig_far_withdraw(&rig, newer, 3, 1);
-    rig_peer_call(&rig, node, "f", "[]");
-    ck_assert_uint_eq(rig_far_heard(&rig, older, LINK_FRAME_CALL, &frame), has_rule ? 1 : 6);
-}

@@ -150,6 +150,7 @@ TEST(a_class_that_is_not_announced_yet_gets_no_call)
 
 TEST(a_server_that_could_run_a_rejected_class_instead_gets_no_call)
 {
+    rig.peers_are_plain = true;
     struct provider twin = staging;
     twin.facts.resources = (struct text_list)LIST(T("gpu"));
     open_with_staging(SHOP_IMPORT, REJECT(STAGING));

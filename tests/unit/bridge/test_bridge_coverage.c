@@ -43,7 +43,6 @@ publish(const struct rig_peer *member)
 static void
 open_exporter(void)
 {
-    far_features = LINK_FEATURE_STREAMS;
     open_world(EXPORTS("'a.*'"));
     pass(4 * SEC_NS);
     begin_term(1, true);
@@ -54,7 +53,6 @@ static void
 add_sibling(void)
 {
     static const struct span bridge = T(MEMBER_CAPABILITY_BRIDGE);
-    rig.peers_read_long_versions = true;
     sibling = rig_peer_join(&rig, US, "ws://us-0:1");
     pass(SEC_NS);
     const struct node_descriptor descriptor = { .key = { .cluster_id = SPAN("us"),
@@ -353,7 +351,6 @@ static const struct {
 
 TEST_LOOP(a_new_server_has_a_gap_unless_the_installation_is_new, 0, COUNT_OF(newcomers))
 {
-    far_features = LINK_FEATURE_STREAMS;
     rig.has_stores = true;
     open_world(newcomers[_i].policy);
     pass(10 * SEC_NS);
@@ -549,7 +546,7 @@ TEST_LOOP(a_disabled_link_counts_a_loss_only_if_no_sibling_sends_in_time, 0, 3)
     } else {
         ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_ENABLE), LINK_VERB_TAKEN);
         rig_pass(&rig, SEC_NS);
-        far[TO_EU] = rig_far_join_with(&rig, US, "eu", "eu-1", RIG_TOPIC_FEATURES | far_features);
+        far[TO_EU] = rig_far_join(&rig, US, "eu", "eu-1");
         for (uint64_t revision = 1; revision <= 34; revision++) {
             rig_far_send(&rig, far[TO_EU],
                 &(struct link_frame){ .type = LINK_FRAME_CHECKPOINT,
@@ -618,7 +615,6 @@ TEST_LOOP(a_drain_waits_until_the_servers_send_to_a_new_sibling, 0, 2)
 /* Row 0: the node has a subscriber. */
 TEST_LOOP(a_carrier_reports_subscribers_that_were_cut_off, 0, 2)
 {
-    far_features = LINK_FEATURE_STREAMS;
     open_world("topics: {import: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n");
     rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
     if (_i == 0) {
@@ -636,7 +632,6 @@ TEST_LOOP(a_carrier_reports_subscribers_that_were_cut_off, 0, 2)
 TEST_LOOP(a_bridge_that_was_cut_off_waits_for_the_sibling_that_has_replaced_it, 0, 3)
 {
     static const uint64_t waits_s[] = { 15, 8, 1 };
-    far_features = LINK_FEATURE_STREAMS;
     open_world("topics: {import: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n");
     add_sibling();
     for (uint32_t i = 0; i < 20; i++) {

@@ -10,9 +10,9 @@ TEST_FIXTURE(set_up, tear_down)
 static const struct rib_facts function = { .name = "a.x" };
 
 static void
-open_flows(uint32_t old)
+open_flows(void)
 {
-    open_hubs(old);
+    open_hubs();
     cut(US, SPARE);
     subscribe_at(US);
     rig_peer_offer(&rig, nodes[AP], function);
@@ -52,7 +52,7 @@ expect_both(const char *name, const char *answer)
 
 TEST(an_open_path_is_confirmed_by_the_origin)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     expect_both("a.x", "none ap");
     ck_assert_str_eq(ask(true, "ap", "a.#"), "none ap");
     ck_assert_str_eq(ask(true, "ap", ""), "none ap");
@@ -71,7 +71,7 @@ TEST_LOOP(a_policy_is_named_with_its_federation, 0, 4)
         { HUB, UPSTREAM, PASSES("import", "a.y", ""), "policy hub" },
         { AP, TO_HUB, PASSES("export", "a.y", ""), "policy ap" },
     };
-    open_flows(SITE_COUNT);
+    open_flows();
     set_policy(rows[_i].site, rows[_i].link, rows[_i].policy);
     expect_both("a.x", rows[_i].answer);
     ck_assert_str_eq(ask(true, "ap", "a.y"), "none ap");
@@ -79,7 +79,7 @@ TEST_LOOP(a_policy_is_named_with_its_federation, 0, 4)
 
 TEST(the_first_link_that_is_down_is_named)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     cut(AP, HUB);
     expect_both("a.x", "down hub ap");
     ck_assert_str_eq(ask(false, "ap", "a.forgotten"), "down hub ap");
@@ -89,14 +89,14 @@ TEST(the_first_link_that_is_down_is_named)
 
 TEST_LOOP(a_link_is_disabled_from_either_end, 0, 2)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     command(_i == 0 ? HUB : AP, _i == 0 ? (uint32_t)UPSTREAM : (uint32_t)TO_HUB, LINK_VERB_DISABLE);
     expect_both("a.x", "disabled hub ap");
 }
 
 TEST(a_lost_provider_differs_from_a_lost_cluster)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     rig_peer_retract(&rig, nodes[AP], function);
     ck_assert_str_eq(ask(false, "ap", "a.x"), "no_provider ap");
     rig_disconnect(&rig, nodes[AP]->conn, SPAN("killed"));
@@ -105,7 +105,7 @@ TEST(a_lost_provider_differs_from_a_lost_cluster)
 
 TEST(a_bridge_that_no_member_has_answered_does_not_confirm_the_path)
 {
-    start_hubs(SITE_COUNT);
+    start_hubs();
     rig_disconnect(&rig, nodes[AP]->conn, SPAN("frozen"));
     cut(US, SPARE);
     wait_seconds(25);
@@ -114,7 +114,7 @@ TEST(a_bridge_that_no_member_has_answered_does_not_confirm_the_path)
 
 TEST(a_new_session_gets_the_same_answer)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     set_policy(AP, TO_HUB, PASSES("export", "a.y", ""));
     expect_both("a.x", "policy ap");
     command(US, TO_HUB, LINK_VERB_DISABLE);
@@ -125,7 +125,7 @@ TEST(a_new_session_gets_the_same_answer)
 
 TEST(a_question_follows_the_renames_of_a_hub)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     set_policy(HUB, DOWNSTREAM,
         "export: {rules: [{id: r, match: {function: a.x}, set: {function: a.z}, transit: true, "
         "action: accept}]}\n"
@@ -137,7 +137,7 @@ TEST(a_question_follows_the_renames_of_a_hub)
 
 TEST(an_answer_does_not_show_that_a_denied_function_has_returned)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     rig_peer_retract(&rig, nodes[AP], function);
     ck_assert_str_eq(ask(false, "ap", "a.x"), "no_provider ap");
     set_policy(AP, TO_HUB, PASSES("export", "a.y", ""));
@@ -147,7 +147,7 @@ TEST(an_answer_does_not_show_that_a_denied_function_has_returned)
 
 TEST(a_denial_that_is_undone_is_not_named)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     set_policy(AP, TO_HUB, PASSES("export", "a.y", ""));
     rig_peer_retract(&rig, nodes[AP], function);
     ck_assert_str_eq(ask(false, "ap", "a.x"), "policy ap");
@@ -161,7 +161,7 @@ TEST(a_denial_that_is_undone_is_not_named)
 
 TEST(a_denial_with_conditions_is_named_with_or_without_a_provider)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     set_policy(AP, TO_HUB, REJECTS_VERSIONS("one"));
     rig_peer_retract(&rig, nodes[AP], function);
     set_policy(AP, TO_HUB, REJECTS_VERSIONS("renamed"));
@@ -170,7 +170,7 @@ TEST(a_denial_with_conditions_is_named_with_or_without_a_provider)
 
 TEST(an_answer_does_not_show_whether_a_denied_name_exists)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     set_policy(HUB, DOWNSTREAM, PASSES("export", "a.x", TRANSIT));
     rig_peer_offer(&rig, nodes[AP], (struct rib_facts){ .name = "a.secret" });
     rig_peer_offer(&rig, nodes[HUB], (struct rib_facts){ .name = "a.private" });
@@ -182,18 +182,9 @@ TEST(an_answer_does_not_show_whether_a_denied_name_exists)
     ck_assert_str_eq(ask(true, "absent", "a.secret"), "policy hub");
 }
 
-TEST_LOOP(an_older_bridge_gives_no_evidence, 0, 2)
-{
-    open_flows(_i == 0 ? HUB : AP);
-    rig_peer_retract(&rig, nodes[AP], function);
-    ck_assert_str_eq(ask(false, "ap", "a.x"), _i == 0 ? "unknown" : "beyond hub ap");
-    ck_assert_uint_eq(rig_link_stats(&rig, HUB, DOWNSTREAM).session->sessions, 1);
-    ck_assert_uint_eq(rig_link_stats(&rig, HUB, UPSTREAM).session->sessions, 1);
-}
-
 TEST(questions_beyond_the_limit_wait_until_others_are_given_up)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     for (uint32_t i = 0; i <= QUESTIONS_OF_ASKER_MAX; i++) {
         struct reason name;
         reason_set(&name, "a.%u", i);
@@ -225,24 +216,20 @@ note_call(void *owner, const struct call_record *call, struct now now)
     direction ": {rules: [{id: r, match: {function: a.x}, limits: {" limit                         \
               "}, action: accept" more "}]}\n"
 
-TEST_LOOP(a_failed_call_names_its_party, 0, 7)
+TEST_LOOP(a_failed_call_names_its_party, 0, 4)
 {
     static const struct {
-        uint32_t old;
         uint32_t site;
         const char *policy; /* of its first link; NULL: the function raises */
         enum call_fault fault;
         const char *at;
     } rows[] = {
-        { SITE_COUNT, AP, NULL, CALL_FAULT_ORIGIN_CLUSTER, "ap" },
-        { HUB, AP, NULL, CALL_FAULT_ORIGIN_CLUSTER, "ap" },
-        { SITE_COUNT, US, LIMITED("import", "timeout: 1s", ""), CALL_FAULT_OWN_RULE, "us" },
-        { SITE_COUNT, HUB, LIMITED("export", "timeout: 1s", TRANSIT), CALL_FAULT_HUB, "hub" },
-        { SITE_COUNT, AP, LIMITED("export", "timeout: 1s", ""), CALL_FAULT_ORIGIN_BRIDGE, "ap" },
-        { AP, AP, LIMITED("export", "timeout: 1s", ""), CALL_FAULT_ORIGIN_BRIDGE, "ap" },
-        { HUB, AP, LIMITED("export", "timeout: 1s", ""), CALL_FAULT_UNKNOWN, "" },
+        { AP, NULL, CALL_FAULT_ORIGIN_CLUSTER, "ap" },
+        { US, LIMITED("import", "timeout: 1s", ""), CALL_FAULT_OWN_RULE, "us" },
+        { HUB, LIMITED("export", "timeout: 1s", TRANSIT), CALL_FAULT_HUB, "hub" },
+        { AP, LIMITED("export", "timeout: 1s", ""), CALL_FAULT_ORIGIN_BRIDGE, "ap" },
     };
-    open_flows(rows[_i].old);
+    open_flows();
     last_fault = CALL_FAULT_NONE;
     bridge_observe_calls(us(), (struct call_observer){ .ended = note_call });
     if (rows[_i].policy != NULL) {

@@ -477,7 +477,6 @@ tell_use(enum link_origin_use use)
 
 TEST(a_standby_drops_no_kept_publication_by_the_rate)
 {
-    far_features = LINK_FEATURE_TRANSIT;
     open_with_backlog(
         "topics: {export: " RULES_OF("all", "a.*", "keep: {for: 1h}, limits: {rate: 1/s}, ") "}\n",
         "");
@@ -640,7 +639,7 @@ TEST(a_backlog_does_not_wait_for_a_suspended_session_beside_a_new_carrier)
     tell_interest("a.#");
     const struct session *former = backlog()->reader.session;
     rig_disconnect(&rig, far[TO_EU], SPAN("silent"));
-    far[TO_EU] = rig_far_join_with(&rig, US, "eu", "eu-2", RIG_TOPIC_FEATURES | far_features);
+    far[TO_EU] = rig_far_join(&rig, US, "eu", "eu-2");
     publish("y");
     told.epoch = told.term = told.break_term = 2;
     tell_checkpoint();
@@ -722,7 +721,7 @@ TEST_LOOP(a_term_gets_no_publication_twice_when_the_reader_returns_to_it, 0, 2)
     tell_interest("a.#");
     struct session *first = backlog()->reader.session;
     const uint32_t first_conn = far[TO_EU];
-    far[TO_EU] = rig_far_join_with(&rig, US, "eu", "eu-2", RIG_TOPIC_FEATURES | far_features);
+    far[TO_EU] = rig_far_join(&rig, US, "eu", "eu-2");
     told.epoch = told.term = 2;
     tell_checkpoint();
     tell_interest("a.#");

@@ -212,11 +212,3 @@ TEST(held_call_ends_when_its_caller_behind_a_hub_is_blocked)
     ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
     ck_assert_uint_eq(frame.reply.code, CALL_POLICY_REJECTED);
 }
-
-TEST_LOOP(bridge_without_the_feature_is_reported, 0, 2)
-{
-    open_links(all, all);
-    struct link_session *protocol = &bridge_session(rig.bridges[US].bridge, EU_1)->protocol;
-    protocol->far.features = _i == 0 ? LINK_FEATURE_RECALL : LINK_FEATURE_PATH_LIMITS;
-    ck_assert_int_eq(rig_link_stats(&rig, US, EU_1).ignores_path_limits, _i == 0);
-}

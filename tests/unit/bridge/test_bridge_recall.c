@@ -17,42 +17,23 @@ static const struct policy_rule_source one_retry[] = {
     { .id = T("once"), .retries = 1, .action = POLICY_ACCEPT },
 };
 
-#define RECALL_FEATURES (LINK_FEATURE_SEGMENTS | LINK_FEATURE_RECALL)
-#define SEGMENT_SIZE    ((size_t)32 * 1024)
-
-/* Replace the link's session by one whose far bridge has these features. */
-static void
-rejoin(uint32_t link, uint64_t features)
-{
-    cut(link);
-    far[link] = rig_far_connect(&rig, US, federations[link], bridges[link]);
-    rig_far_greet(&rig, far[link], federations[link], bridges[link],
-        (struct link_hello){ .features = features });
-    rig_far_send(
-        &rig, far[link], &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
-}
-
-/* _i: whether the hub knows RECALL. */
-TEST_LOOP(call_at_a_broken_hub_is_recalled_when_another_route_appears, 0, 2)
+TEST(call_at_a_broken_hub_is_recalled_when_another_route_appears)
 {
     struct rib_route lost = behind;
     lost.unreachable = true;
-    rig.fragment_size = SEGMENT_SIZE;
     open_links(through, all);
-    rejoin(EU_1, _i == 1 ? RECALL_FEATURES : LINK_FEATURE_SEGMENTS);
     announce(EU_1, 2, lost);
     rig_pass(&rig, SEC_NS);
     rig_peer_call(&rig, node, "f", "[1]");
     uint64_t call_id = far_called(far[EU_1])->call_id;
     ck_assert(!frame.call.has_other_way);
-    rig_far_send(&rig, far[EU_1], &(struct link_frame){ .type = LINK_FRAME_ACK, .sequence = 1 });
     rig_pass(&rig, 600 * MS_NS);
     ck_assert_uint_eq(heard(EU_1, LINK_FRAME_RECALL), 0);
 
     announce(EU_2, 2, behind);
     rig_pass(&rig, SEC_NS);
-    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_RECALL), (uint32_t)_i);
-    ck_assert(_i == 0 || frame.recall == call_id);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_RECALL), 1);
+    ck_assert_uint_eq(frame.recall, call_id);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 0);
     refuse_unexecuted(EU_1, CALL_LINK_DOWN);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
@@ -64,9 +45,7 @@ recall_from_second_hub(const struct policy_rule_source *first)
 {
     struct rib_route lost = behind;
     lost.unreachable = true;
-    rig.fragment_size = SEGMENT_SIZE;
     open_links(through, first);
-    rejoin(EU_2, RECALL_FEATURES);
     announce(EU_2, 2, lost);
     rig_peer_call(&rig, node, "f", "[1]");
     announce(EU_1, 2, behind);
@@ -110,9 +89,7 @@ hold_recalled_call(void)
     };
     struct rib_route lost = behind;
     lost.unreachable = true;
-    rig.fragment_size = SEGMENT_SIZE;
     open_links(through, tiny);
-    rejoin(EU_2, RECALL_FEATURES);
     announce(EU_2, 2, lost);
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
     announce(AP, 2, over_ap);
@@ -148,9 +125,7 @@ TEST(repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded)
     working.tags = idempotent.tags;
     struct rib_route lost = working;
     lost.unreachable = true;
-    rig.fragment_size = SEGMENT_SIZE;
     open_links(through, all);
-    rejoin(EU_2, RECALL_FEATURES);
     announce(EU_2, 2, lost);
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
     const struct link_reply result = { .call_id = far_called(far[EU_2])->call_id,
@@ -301,16 +276,15 @@ TEST(call_that_lost_its_caller_remembers_an_overloaded_route)
     working.tags = idempotent.tags;
     struct rib_route lost = working;
     lost.unreachable = true;
-    rig.fragment_size = SEGMENT_SIZE;
     open_links(through, all);
-    rejoin(EU_2, RECALL_FEATURES);
     announce(EU_2, 2, lost);
     call_in_transit(AP, call);
     announce(EU_1, 2, working);
     rig_pass(&rig, 600 * MS_NS);
     ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
 
-    rejoin(AP, 0);
+    cut(AP);
+    far[AP] = rig_far_join(&rig, US, federations[AP], bridges[AP]);
     refuse_unexecuted(EU_1, CALL_OVERLOADED);
     call_in_transit(AP, call);
     ck_assert_uint_eq(rig.bridges[US].bridge->counters.calls_recognised, 1);
@@ -331,9 +305,7 @@ recall_in_transit(uint32_t link, uint64_t call_id)
 
 TEST(hub_returns_a_recalled_call_only_if_it_holds_it)
 {
-    rig.fragment_size = SEGMENT_SIZE;
     open_links(through, all);
-    rejoin(AP, RECALL_FEATURES);
     announce(EU_1, 2, plain);
     call_in_transit(AP, (struct link_call){ .call_id = 7 });
     cut(EU_1);
@@ -350,10 +322,7 @@ TEST(hub_passes_a_recall_on_to_the_next_hub)
 {
     struct rib_route lost = behind;
     lost.unreachable = true;
-    rig.fragment_size = SEGMENT_SIZE;
     open_links(through, all);
-    rejoin(EU_1, RECALL_FEATURES);
-    rejoin(AP, RECALL_FEATURES);
     announce(EU_1, 2, lost);
     call_in_transit(AP, (struct link_call){ .call_id = 7 });
     recall_in_transit(AP, 7);

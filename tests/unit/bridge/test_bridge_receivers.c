@@ -40,7 +40,7 @@ static void
 open_stream(uint32_t sites)
 {
     subscribing = sites;
-    open_hubs(SITE_COUNT);
+    open_hubs();
     run_for(3, false);
     run_for(1, true);
     run_for(3, false);

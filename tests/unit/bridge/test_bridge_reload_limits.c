@@ -41,7 +41,7 @@ request_policy(const char *policy, bool applies)
 static void
 import_all(void)
 {
-    open_hubs(SITE_COUNT);
+    open_hubs();
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         rig_peer_offer(&rig, nodes[AP], (struct rib_facts){ .name = names[i] });
     }

@@ -34,7 +34,6 @@ static uint32_t read_count[RIG_CONNS_MAX]; /* frames of each inbox that sent_to(
 static void
 open_with(const char *sections)
 {
-    far_features = LINK_FEATURE_RECORDS;
     memset(read_count, 0, sizeof(read_count));
     open_world(sections);
 }
@@ -47,12 +46,11 @@ hear(uint32_t link, const char *changes)
 }
 
 static void
-come_back(uint32_t link, uint64_t features)
+come_back(uint32_t link)
 {
     const char *const names[][2] = { [TO_EU] = { "eu", "eu-1" }, [TO_AP] = { "ap", "ap-1" } };
     rig_disconnect(&rig, far[link], SPAN("reset"));
-    far[link] =
-        rig_far_join_with(&rig, US, names[link][0], names[link][1], RIG_TOPIC_FEATURES | features);
+    far[link] = rig_far_join(&rig, US, names[link][0], names[link][1]);
     pass(300 * MS_NS);
 }
 
@@ -149,7 +147,7 @@ static const struct {
     { "block without a name", "{\"blocks\":[\"\"]}", SERVICE_INVALID },
     { "role that is no flag", "{\"passes_on\":[]}", SERVICE_INVALID },
     { "no JSON", "{", SERVICE_INVALID },
-    { "a whole table", "[" RECORD("db", "a") "]", SERVICE_PASSED },
+    { "an array", "[" RECORD("db", "a") "]", SERVICE_INVALID },
 };
 
 TEST_LOOP(change_has_its_result, 0, COUNT_OF(imports))
@@ -162,13 +160,6 @@ TEST_LOOP(change_has_its_result, 0, COUNT_OF(imports))
     ck_assert(has(sent_to(TO_AP), "\"db\"") == passes);
     ck_assert(!has(sent_to(TO_EU), "\"db\""));
     ck_assert(!rig.conns[far[TO_EU]].closing);
-}
-
-TEST(changes_need_the_feature)
-{
-    open_world(HUB);
-    hear(TO_EU, ONE(SA_EU, HOPS));
-    ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_INVALID), 1);
 }
 
 TEST(hub_adds_itself_to_the_path_and_the_tag_names_the_origin)
@@ -300,7 +291,7 @@ TEST(copies_of_an_earlier_session_stay_until_their_extent_is_complete)
     open_with(SPOKE);
     hear(TO_EU, RECORDS(CHANGE(1, EU, "own", "a") "," CHANGE(2, SA_EU, "far", "a") "," CHANGE(
                     3, SA_EU, "kept", "a") "," CHANGE(4, EU, "early", "a")));
-    come_back(TO_EU, LINK_FEATURE_RECORDS);
+    come_back(TO_EU);
     hear(TO_EU, "{\"gone\":[4],\"records\":[" CHANGE(3, SA_EU, "kept", "a") "]}");
     pass(20 * SEC_NS);
     ck_assert(advertised("shop") == 3 && advertised("early") == 0);
@@ -316,7 +307,7 @@ TEST_LOOP(started_hub_is_complete_when_its_other_links_are, 0, 2)
     open_with(HUB);
     us()->config.live.restart_grace_ns = 20 * SEC_NS;
     hear(TO_EU, "{}");
-    come_back(TO_AP, LINK_FEATURE_RECORDS);
+    come_back(TO_AP);
     const char *sent = sent_to(TO_AP);
     ck_assert_msg(has(sent, "\"complete\":\"own\"") && !has(sent, "\"all\""), "%s", sent);
     if (_i == 0) {
@@ -414,7 +405,7 @@ TEST_LOOP(record_under_a_block_waits_for_the_role_in_each_session, 0, 2)
     if (_i == 0) {
         block_sa();
     }
-    come_back(TO_AP, LINK_FEATURE_RECORDS);
+    come_back(TO_AP);
     const char *sent = sent_to(TO_AP);
     ck_assert_msg(has(sent, "passes_on") && !has(sent, "db") && !has(sent, "complete"), "%s", sent);
     ck_assert(!has(sent, "\"sa\"") && !has(sent, "*"));
@@ -448,20 +439,6 @@ TEST(partners_block_follows_its_records)
     ck_assert(has(sent_to(TO_AP), "\"db\""));
 }
 
-TEST(older_bridge_is_an_origin_and_gets_only_our_own_records)
-{
-    open_with(HUB);
-    come_back(TO_AP, 0);
-    (void)rig_peer_advertise(&rig, node, ITEM_SERVICE, SPAN(RECORD("own", "a")));
-    hear(TO_EU, ONE(EU, HOPS));
-    hear(TO_AP, "[" RECORD("web", "a") "]");
-    const char *sent = sent_to(TO_AP);
-    ck_assert(has(sent, "[{\"name\":\"own\"") && !has(sent, "db") && !has(sent, "path"));
-    ck_assert(has(sent_to(TO_EU), "\"path\":[\"ap\",\"us\"]"));
-    ck_assert_uint_eq(bridge_link_services(us(), TO_AP, POLICY_EXPORT).withheld, 1);
-    ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_PASSED), 1);
-}
-
 TEST(full_link_prefers_own_records_and_fills_room_that_becomes_free)
 {
     open_with(HUB);
@@ -486,14 +463,11 @@ open_with_third_link(void)
     struct policy *policy = load_policy(HUB);
     const struct rig_link links[] = { { "eu", NULL, policy }, { "ap", NULL, policy },
         { "af", NULL, policy } };
-    rig.fragment_size = LINK_FRAGMENT_SIZE;
     rig_add_bridge(&rig, "us", links, COUNT_OF(links));
     rig_start(&rig);
     node = rig_peer_join(&rig, US, "ws://us-node:1");
-    far[TO_EU] =
-        rig_far_join_with(&rig, US, "eu", "eu-1", RIG_TOPIC_FEATURES | LINK_FEATURE_RECORDS);
-    far[TO_AP] =
-        rig_far_join_with(&rig, US, "ap", "ap-1", RIG_TOPIC_FEATURES | LINK_FEATURE_RECORDS);
+    far[TO_EU] = rig_far_join(&rig, US, "eu", "eu-1");
+    far[TO_AP] = rig_far_join(&rig, US, "ap", "ap-1");
     pass(SEC_NS);
     return COUNT_OF(links) - 1;
 }
@@ -577,7 +551,7 @@ TEST(confirmed_record_displaces_one_of_an_earlier_session)
     rig.resume_window_ns = WINDOW_NS;
     open_with(SPOKE);
     hear_many(0, SERVICES_MAX);
-    come_back(TO_EU, LINK_FEATURE_RECORDS);
+    come_back(TO_EU);
     hear_many(SERVICES_MAX, 1);
     ck_assert_uint_eq(advertised("s4096"), 1);
     ck_assert_uint_eq(advertised("shop"), SERVICES_MAX);

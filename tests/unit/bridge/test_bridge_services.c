@@ -6,8 +6,17 @@
 #include "tests/support/test.h"
 #include "tests/support/topic_world.h"
 
+static struct span sent_tables[RIG_CONNS_MAX]; /* the last array of hear(), by conn */
+
+static void
+set_up_tables(void)
+{
+    set_up();
+    memset(sent_tables, 0, sizeof(sent_tables));
+}
+
 TEST_TIMEOUT(120)
-TEST_FIXTURE(set_up, tear_down)
+TEST_FIXTURE(set_up_tables, tear_down)
 
 #define SIDE(merge)                                                                                \
     "    rules:\n"                                                                                 \
@@ -25,10 +34,14 @@ count_of(uint32_t link, enum policy_direction direction, enum service_result res
     return bridge_link_services(us(), link, direction).counts[result];
 }
 
+/* The far bridge replaces its records by those of this JSON array. */
 static void
 hear(uint32_t link, struct span records)
 {
-    rig_far_services(&rig, far[link], records);
+    struct span *former = &sent_tables[far[link]];
+    rig_far_services(
+        &rig, far[link], rig_service_changes(&rig, link == TO_EU ? "eu" : "ap", *former, records));
+    *former = records;
     pass(300 * MS_NS);
 }
 
@@ -59,11 +72,18 @@ advertised(const char *text)
     return count;
 }
 
+/* Whether any SERVICES to eu has had the text. */
 static bool
 is_exported(const char *text)
 {
-    return rig_far_heard(&rig, far[TO_EU], LINK_FRAME_SERVICES, &frame) > 0 &&
-           contains(frame.services, text);
+    const struct rig_conn *conn = &rig.conns[far[TO_EU]];
+    bool found = false;
+    for (uint32_t i = 0; i < conn->inbox_count; i++) {
+        const struct span bytes = conn->inbox[i];
+        found = found ||
+                (link_frame_type_of(bytes.data) == LINK_FRAME_SERVICES && contains(bytes, text));
+    }
+    return found;
 }
 
 /* `count` numbers, each between `before` and `after`, and all between `open` and `close`. */
@@ -94,7 +114,7 @@ static const struct {
     { "name divided elsewhere", "[{\"name\":\"db.shop\",\"port\":1}]", SERVICE_PASSED },
     { "rejected", "[" PLAIN("vault", "a") "]", SERVICE_DENIED },
     { "no rule", "[{\"name\":\"db\",\"namespace\":\"other\"}]", SERVICE_DENIED },
-    { "no object", "[5]", SERVICE_DENIED },
+    { "no object", "[5]", SERVICE_INVALID },
     { "local short name", "[" PLAIN("local", "a") "]", SERVICE_LOCAL_NAME },
     { "local short name, divided elsewhere", "[{\"name\":\"local.shop\"}]", SERVICE_LOCAL_NAME },
     { "port out of range", "[" RECORD("db", "\"port\":65536") "]", SERVICE_INVALID },
@@ -105,7 +125,7 @@ static const struct {
     { "label of 64 bytes", "[" PLAIN("db", LONGEST_LABEL "x.example") "]", SERVICE_INVALID },
     { "empty target", "[" PLAIN("db", "") "]", SERVICE_INVALID },
     { "targets that are no list", "[" RECORD("db", "\"targets\":5") "]", SERVICE_INVALID },
-    { "no array", "{}", SERVICE_INVALID },
+    { "no changes", "5", SERVICE_INVALID },
     { "no JSON", "[", SERVICE_INVALID },
 };
 
@@ -142,7 +162,7 @@ TEST(export_has_neither_denied_nor_invalid_nor_imported_records)
     ck_assert_uint_eq(count_of(TO_EU, POLICY_EXPORT, SERVICE_INVALID), 1);
     rig_peer_unadvertise(&rig, node, key);
     pass(300 * MS_NS);
-    ck_assert(is_exported("[]"));
+    ck_assert(is_exported("\"gone\":["));
 }
 
 TEST(services_mix_only_if_the_rule_merges)
@@ -159,7 +179,7 @@ TEST(services_mix_only_if_the_rule_merges)
     ck_assert_uint_eq(advertised("local"), 1);
     reload("");
     ck_assert_uint_eq(advertised("shop"), 0);
-    ck_assert(is_exported("[]"));
+    ck_assert(is_exported("\"withdrawn\":["));
 }
 
 static void
@@ -249,7 +269,7 @@ static const struct {
     const char *advertised;
     const char *text;
 } lifetimes[] = {
-    { "none, as before 0.5.0", ".shop\"}", 1, "\"ttl_seconds\":120.", "passed" },
+    { "none", ".shop\"}", 1, "\"ttl_seconds\":120.", "passed" },
     { "short", ".shop\",\"ttl_seconds\":20}", 1, "\"ttl_seconds\":20.", "passed" },
     { "too short", ".shop\",\"ttl_seconds\":1}", 1, "\"ttl_seconds\":5.", "passed with a longer" },
     { "too many short ones", ".shop\",\"ttl_seconds\":6}", 300, "\"ttl_seconds\":15.",
@@ -391,7 +411,7 @@ TEST(table_of_a_lost_bridge_yields_to_that_of_a_working_one)
     open_world(RULES(""));
     const uint32_t first = far[TO_EU];
     hear(TO_EU, SPAN("[" PLAIN("db", "a") "," PLAIN("web", "a") "]"));
-    far[TO_EU] = rig_far_join_topics(&rig, US, "eu", "eu-2");
+    far[TO_EU] = rig_far_join(&rig, US, "eu", "eu-2");
     rig_disconnect(&rig, first, SPAN("reset"));
     pass(2 * SEC_NS);
     ck_assert_msg(advertised("db") == 1, "eu-2 has sent no table yet");
@@ -410,7 +430,6 @@ static struct rig_peer *
 add_sibling(void)
 {
     struct span capability = SPAN(MEMBER_CAPABILITY_BRIDGE);
-    rig.peers_read_long_versions = true;
     struct rig_peer *sibling = rig_peer_join(&rig, US, SIBLING);
     pass(SEC_NS);
     const struct node_descriptor descriptor = {
@@ -544,7 +563,7 @@ TEST(record_that_only_one_bridge_has_goes_with_that_bridge)
     open_world(RULES(""));
     const uint32_t first = far[TO_EU];
     hear(TO_EU, SPAN("[" PLAIN("db", "a") "]"));
-    far[TO_EU] = rig_far_join_topics(&rig, US, "eu", "eu-2");
+    far[TO_EU] = rig_far_join(&rig, US, "eu", "eu-2");
     hear(TO_EU, SPAN("[]"));
     ck_assert_uint_eq(advertised("db"), 1);
     rig_disconnect(&rig, first, SPAN("reset"));

@@ -168,7 +168,7 @@ TEST_LOOP(stopping_bridge_offers_again_only_while_no_sibling_answers, 0, LEAVE_C
     }
 }
 
-/* Row 0: the sibling marks its offer as we do. Row 1: it withdraws at once, as 0.5.0 does. */
+/* Row 0: the sibling marks its offer as we do. Row 1: it withdraws at once. */
 TEST_LOOP(offer_stays_when_the_sibling_stops_at_the_same_moment, 0, 2)
 {
     add_sibling(open_lasting());
@@ -319,11 +319,10 @@ TEST(kept_fallback_offer_keeps_its_load_penalty)
 static uint32_t
 open_unacknowledged(void)
 {
-    rig.fragment_size = (size_t)32 * 1024;
+    rig.links_wait = true;
     cut(open_lasting());
     uint32_t far = rig_far_connect(&rig, US, "eu", "eu-1");
-    rig_far_greet(
-        &rig, far, "eu", "eu-1", (struct link_hello){ .features = LINK_FEATURE_SEGMENTS });
+    rig_far_greet(&rig, far, "eu", "eu-1", (struct link_hello){});
     rig_far_send(&rig, far, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
     rig_far_announce(
         &rig, add_sibling(far), 2, "eu", (struct rib_route){ .route_id = 1, .name = "f" });

@@ -545,7 +545,7 @@ TEST_LOOP(after_a_common_outage_a_first_term_waits_a_moment_for_the_siblings_lin
     }
     send_note(sibling, WAIT_UNLINKED, us()->topics.joined_at.ns, 0);
     if (_i == 0) {
-        far[TO_EU] = rig_far_join_with(&rig, US, "eu", "eu-1", RIG_TOPIC_FEATURES | far_features);
+        far[TO_EU] = rig_far_join(&rig, US, "eu", "eu-1");
     }
     begin_term(3, true);
     for (int i = 0; i < 5; i++) {

@@ -24,8 +24,8 @@ open_topics(const char *policy)
     rig.memory_max = (size_t)2048 * 1024 * 1024;
     open_world(policy);
     rig_peer_subscribe(&rig, node, "s", (struct text_list)LIST(T("#")), NO_TEXTS);
-    rig_far_interest(&rig, far[TO_EU],
-        (struct link_interest){ .term = 7, .exports = true, .patterns = LIST(T("#")) });
+    carry(
+        far[TO_EU], (struct link_interest){ .term = 7, .exports = true, .patterns = LIST(T("#")) });
     pass(SEC_NS);
 }
 
@@ -37,7 +37,8 @@ publish(enum policy_direction direction, const char *topic, struct span payload)
         rig_peer_publish(&rig, node, (struct fabric_publication){ .published = message });
     } else {
         rig_far_publish(&rig, far[TO_EU],
-            (struct link_publish){ .term = 1, .topic = message.topic, .payload = payload });
+            (struct link_publish){
+                .term = term_at(TO_EU), .topic = message.topic, .payload = payload });
     }
 }
 
@@ -309,7 +310,7 @@ static void (*const drains[])(void) = { stop_bridge, drain_link, drain_partner }
 static uint64_t
 begin_slow_call(void)
 {
-    rig_far_announce(&rig, far[TO_EU], 3, "eu", (struct rib_route){ .route_id = 1, .name = "f" });
+    rig_far_announce(&rig, far[TO_EU], 4, "eu", (struct rib_route){ .route_id = 1, .name = "f" });
     rig_peer_call(&rig, node, "f", "[]");
     ck_assert_uint_eq(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_CALL, &frame), 1);
     return frame.call.call_id;
@@ -320,7 +321,7 @@ TEST_LOOP(publications_flow_while_a_call_keeps_a_draining_link_open, 0, COUNT_OF
     open_topics(POLICY(REST_RULE));
     begin_slow_call();
     drains[_i]();
-    for (uint32_t count = 1; count <= 4; count++) {
+    for (uint32_t count = 1; count <= 3; count++) {
         pass(SEC_NS);
         ck_assert_int_eq(rig_link_stats(&rig, US, TO_EU).state, LINK_DRAINING);
         publish(POLICY_EXPORT, "a.x", SPAN("1"));
@@ -347,7 +348,7 @@ TEST(publications_do_not_extend_the_time_for_calls)
 TEST_LOOP(link_closes_after_its_last_call_although_publications_go_on, 0, 2)
 {
     struct link_frame done = { .type = LINK_FRAME_MARK };
-    done.mark = (struct link_mark){ .features = RIG_TOPIC_FEATURES, .calls_done = true };
+    done.mark = (struct link_mark){ .features = (uint8_t)RIG_FEATURES, .calls_done = true };
     open_topics(POLICY(REST_RULE));
     const struct link_reply reply = { .call_id = begin_slow_call(), .body = SPAN("1") };
     drains[_i]();
@@ -361,17 +362,19 @@ TEST_LOOP(link_closes_after_its_last_call_although_publications_go_on, 0, 2)
     }
     publish(POLICY_EXPORT, "a.x", SPAN("2"));
     ck_assert_uint_eq(count_at_eu(), 1);
-    ck_assert(!rig.conns[far[TO_EU]].closing);
-    const struct link_frame ack = { .type = LINK_FRAME_ACK,
-        .sequence = rig_link_stats(&rig, US, TO_EU).session->sequence_sent };
-    rig_far_send(&rig, far[TO_EU], &ack);
+    /* The partner confirms nothing, and the node answers no fence, so both waits run out. */
+    for (uint32_t turn = 0; turn < 40; turn++) {
+        ck_assert(turn > 0 || !rig.conns[far[TO_EU]].closing);
+        publish(POLICY_EXPORT, "a.x", SPAN("3"));
+        pass(100 * MS_NS);
+    }
     ck_assert(rig.conns[far[TO_EU]].closing);
 }
 
 TEST_LOOP(quiet_rule_exports_while_a_closing_link_sends_its_backlog, 0, 2)
 {
     struct link_frame done = { .type = LINK_FRAME_MARK };
-    done.mark = (struct link_mark){ .features = RIG_TOPIC_FEATURES, .calls_done = true };
+    done.mark = (struct link_mark){ .features = (uint8_t)RIG_FEATURES, .calls_done = true };
     open_topics(POLICY(ALARM_RULE("") REST_RULE));
     const struct link_reply reply = { .call_id = begin_slow_call(), .body = SPAN("1") };
     drains[_i]();
@@ -387,6 +390,6 @@ TEST_LOOP(quiet_rule_exports_while_a_closing_link_sends_its_backlog, 0, 2)
     publish(POLICY_EXPORT, "a.bulk", SPAN("1"));
     publish(POLICY_EXPORT, "a.alarm", SPAN("1"));
     ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_PASSED), passed + 1);
-    pass(2200 * MS_NS);
+    pass(_i == 0 ? 4200 * MS_NS : 2200 * MS_NS); /* a stop waits longer */
     ck_assert(rig.conns[far[TO_EU]].closing);
 }

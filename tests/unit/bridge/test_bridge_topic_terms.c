@@ -10,9 +10,15 @@ TEST_FIXTURE(set_up, tear_down)
 #define SIBLING "ws://us-0:1"
 #define EXPORTS "topics: {export: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n"
 
+/* The partner's carrier begins a term after a break. */
 static void
 begin_term(uint64_t number)
 {
+    const struct link_checkpoint checkpoint = {
+        .epoch = number, .term = number, .break_term = number
+    };
+    rig_far_send(&rig, far[TO_EU],
+        &(struct link_frame){ .type = LINK_FRAME_CHECKPOINT, .checkpoint = checkpoint });
     rig_far_interest(&rig, far[TO_EU],
         (struct link_interest){ .term = number, .exports = true, .patterns = LIST(T("a.#")) });
 }
@@ -51,8 +57,7 @@ answer_echo(uint32_t index)
 TEST(a_new_term_skips_what_a_sibling_may_have_exported)
 {
     open_world(EXPORTS);
-    rig_far_interest(
-        &rig, far[TO_EU + 1], (struct link_interest){ .term = 1, .patterns = LIST(T("a.#")) });
+    carry(far[TO_EU + 1], (struct link_interest){ .term = 1, .patterns = LIST(T("a.#")) });
     begin_term(8);
     expect_export(TOPIC_PASSED);
     meet_sibling();

@@ -23,6 +23,7 @@ TEST_FIXTURE(set_up, tear_down)
 
 static struct fabric_publication got; /* the newest that count_got() has found */
 static struct item_key subscription;
+static uint64_t first_term; /* of the link to eu */
 
 /* The node subscribes to a.#, and both far bridges export and want it. */
 static void
@@ -31,10 +32,12 @@ open_topics(void)
     open_world(RULES("true"));
     subscription = rig_peer_subscribe(&rig, node, "s", (struct text_list)LIST(T("a.#")), NO_TEXTS);
     for (uint32_t link = 0; link < LINK_COUNT; link++) {
-        rig_far_interest(&rig, far[link],
+        carry(far[link],
             (struct link_interest){ .term = 7, .exports = true, .patterns = LIST(T("a.#")) });
     }
     pass(SEC_NS);
+    first_term = term_at(TO_EU);
+    ck_assert_uint_ne(first_term, 0);
 }
 
 static uint64_t
@@ -57,8 +60,7 @@ count_got(uint32_t conn)
 static uint64_t
 term(void)
 {
-    ck_assert_uint_gt(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_INTEREST, &frame), 0);
-    return frame.interest.term;
+    return term_at(TO_EU);
 }
 
 static void
@@ -191,11 +193,11 @@ TEST(interest_of_a_departed_bridge_ends_when_another_one_carries)
 {
     rig.max_bridges = 2;
     open_topics();
-    uint32_t second = rig_far_join_topics(&rig, US, "eu", "eu-2");
+    uint32_t second = rig_far_join(&rig, US, "eu", "eu-2");
     rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
     send_out((struct pubsub_publish){ .payload = SPAN("1") });
     ck_assert_uint_eq(bridge_link_topics(us(), TO_EU)->streams.books.waiting, 1);
-    rig_far_interest(&rig, second, (struct link_interest){ .term = 1 });
+    carry(second, (struct link_interest){ .term = 1 });
     send_out((struct pubsub_publish){ .payload = SPAN("2") });
     ck_assert_uint_eq(bridge_link_topics(us(), TO_EU)->streams.books.results[TOPIC_NO_INTEREST], 1);
     ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_NO_INTEREST), 1);
@@ -249,7 +251,7 @@ TEST_LOOP(queues_are_bounded_and_spare_the_other_link, 0, 2)
     open_topics();
     struct span payload = padded("\"", size, "\"");
     congest(node->conn, true);
-    rig_far_interest(&rig, far[TO_AP], (struct link_interest){ .exports = true });
+    carry(far[TO_AP], (struct link_interest){ .exports = true });
     for (size_t sent = 0; sent < PUBLICATIONS_QUEUE_MAX + 4 * size; sent += size) {
         if (direction == POLICY_IMPORT) {
             send_in((struct link_publish){ .payload = payload });
@@ -260,7 +262,8 @@ TEST_LOOP(queues_are_bounded_and_spare_the_other_link, 0, 2)
     ck_assert_uint_gt(count_of(direction, TOPIC_QUEUE_FULL), 0);
     ck_assert_uint_le(bridge_topics_queued(us(), TO_EU, direction), PUBLICATIONS_QUEUE_MAX);
     ck_assert_uint_gt(bridge_topics_queued(us(), TO_EU, direction), PUBLICATIONS_QUEUE_MAX / 2);
-    rig_far_publish(&rig, far[TO_AP], (struct link_publish){ .term = 1, .topic = SPAN("a.x") });
+    rig_far_publish(
+        &rig, far[TO_AP], (struct link_publish){ .term = term_at(TO_AP), .topic = SPAN("a.x") });
     ck_assert_uint_eq(
         bridge_session_topics(us(), TO_AP)->counters[POLICY_IMPORT].results[TOPIC_PASSED], 1);
 }
@@ -288,7 +291,8 @@ TEST(server_gets_each_link_on_a_connection_of_its_own)
     ck_assert_uint_eq(count_got(of_eu), 1);
     ck_assert_uint_eq(got.headers.routing_path.count, 0);
     ck_assert_int_eq(got.headers.hop_budget, -1);
-    rig_far_publish(&rig, far[TO_AP], (struct link_publish){ .term = 1, .topic = SPAN("b.x") });
+    rig_far_publish(
+        &rig, far[TO_AP], (struct link_publish){ .term = term_at(TO_AP), .topic = SPAN("b.x") });
     ck_assert_uint_eq(count_got(accept_dial()), 1);
     ck_assert_uint_eq(count_got(server.conn), 0);
     /* A server closes a connection after 60 s without a message. */
@@ -350,7 +354,7 @@ TEST(link_that_is_removed_frees_what_waits_for_it)
     congest(node->conn, false);
     ck_assert_uint_eq(bridge_topics_queued(us(), TO_EU, POLICY_IMPORT), 0);
     ck_assert_uint_eq(us()->topics.replies.count, 0);
-    uint32_t next = rig_far_join_topics(&rig, US, "sa", "sa-1");
+    uint32_t next = rig_far_join(&rig, US, "sa", "sa-1");
     send_out((struct pubsub_publish){ .payload = SPAN("1") });
     ck_assert_uint_eq(rig_far_heard(&rig, next, LINK_FRAME_PUBLISH, &frame), 0);
 }
@@ -518,13 +522,13 @@ TEST(claim_of_an_earlier_process_does_not_count)
     struct rig_peer *sibling = add_sibling();
     claim(sibling, "earlier", true);
     pass(SEC_NS);
-    ck_assert_uint_eq(term(), 1);
+    ck_assert_uint_eq(term(), first_term);
     claim(sibling, SIBLING, true);
     ck_assert_uint_eq(term(), 0);
-    send_in((struct link_publish){ .term = 1 });
+    send_in((struct link_publish){ .term = first_term });
     ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_NOT_CARRIER), 1);
     claim(sibling, "earlier", true);
-    ck_assert_uint_eq(term(), 2);
+    ck_assert(term() != 0 && term() != first_term);
 }
 
 TEST(carrier_stays_beside_an_able_sibling)
@@ -532,7 +536,7 @@ TEST(carrier_stays_beside_an_able_sibling)
     open_topics();
     claim(add_sibling(), SIBLING, false);
     pass(3 * SEC_NS);
-    ck_assert_uint_eq(term(), 1);
+    ck_assert_uint_eq(term(), first_term);
 }
 
 TEST_LOOP(stalled_carrier_delivers_nothing_that_has_waited, 0, 2)
@@ -544,10 +548,10 @@ TEST_LOOP(stalled_carrier_delivers_nothing_that_has_waited, 0, 2)
     /* The process was stopped, and reads before any timer runs. */
     rig.now.mono = instant_after(rig.now.mono, 5 * SEC_NS);
     rig.now.wall = wall_after(rig.now.wall, 5 * SEC_NS);
-    send_in((struct link_publish){ .term = 1 });
+    send_in((struct link_publish){ .term = first_term });
     ck_assert_uint_eq(count_got(node->conn), _i == 0);
     ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_NOT_CARRIER), _i == 1);
-    ck_assert_uint_eq(term(), _i == 0);
+    ck_assert_uint_eq(term(), _i == 0 ? first_term : 0);
 }
 
 /* Row 1: the sibling's link stays down. */
@@ -565,7 +569,7 @@ TEST_LOOP(bridge_that_wakes_with_a_lower_sibling_waits_for_its_claim, 0, 2)
         claim(sibling, SIBLING, true);
     }
     pass(SEC_NS);
-    ck_assert_uint_eq(term(), _i == 0 ? 0 : 2);
+    ck_assert(term() != first_term && (term() == 0) == (_i == 0));
 }
 
 TEST(interrupted_link_of_a_bridge_with_siblings_needs_few_steps)
@@ -585,12 +589,11 @@ TEST(each_of_two_links_to_a_federation_is_watched)
     struct policy *policy = load_policy(RULES("true"));
     const struct rig_link links[] = { { "eu", NULL, policy }, { "eu", NULL, policy } };
     uint32_t marks[LINK_COUNT];
-    rig.fragment_size = LINK_FRAGMENT_SIZE;
     rig.far_bridges = names;
     rig_add_bridge(&rig, "us", links, LINK_COUNT);
     rig_start(&rig);
     for (uint32_t link = 0; link < LINK_COUNT; link++) {
-        far[link] = rig_far_join_topics(&rig, US, "eu", names[link]);
+        far[link] = rig_far_join(&rig, US, "eu", names[link]);
     }
     pass(5 * SEC_NS);
     for (uint32_t link = 0; link < LINK_COUNT; link++) {
@@ -607,15 +610,14 @@ TEST(changes_of_carrier_open_no_further_connections)
     static const char *const names[] = { "eu-1", "eu-2" };
     struct policy *policy = load_policy(RULES("true"));
     const struct rig_link links[] = { { "eu", NULL, policy }, { "eu", NULL, policy } };
-    rig.fragment_size = LINK_FRAGMENT_SIZE;
     rig.far_bridges = names;
     rig_add_bridge(&rig, "us", links, LINK_COUNT);
     rig_start(&rig);
     node = rig_peer_join(&rig, US, "ws://us-node:1");
     for (uint32_t link = 0; link < LINK_COUNT; link++) {
-        far[link] = rig_far_join_topics(&rig, US, "eu", names[link]);
+        far[link] = rig_far_join(&rig, US, "eu", names[link]);
     }
-    rig_far_interest(&rig, far[0], (struct link_interest){ .exports = true });
+    carry(far[0], (struct link_interest){ .exports = true });
     pass(SEC_NS);
     add_server("ws://us-server:1");
     rig_peer_subscribe(&rig, &server, "t", (struct text_list)LIST(T("a.#")), NO_TEXTS);
@@ -625,7 +627,7 @@ TEST(changes_of_carrier_open_no_further_connections)
         uint32_t link = turn % LINK_COUNT;
         uint32_t round = 1 + turn / LINK_COUNT;
         rig_far_publish(
-            &rig, far[link], (struct link_publish){ .term = round, .topic = SPAN("a.x") });
+            &rig, far[link], (struct link_publish){ .term = term_at(link), .topic = SPAN("a.x") });
         if (round == 1) {
             feeds[link] = accept_dial();
         }
@@ -633,8 +635,10 @@ TEST(changes_of_carrier_open_no_further_connections)
             bridge_session_topics(us(), link)->counters[POLICY_IMPORT].results[TOPIC_PASSED],
             round);
         ck_assert_uint_eq(count_got(feeds[link]), round);
-        rig_far_interest(&rig, far[1 - link], (struct link_interest){ .exports = true });
-        rig_far_interest(&rig, far[link], (struct link_interest){ .exports = false });
+        carry(far[1 - link], (struct link_interest){ .exports = true });
+        carry(far[link], (struct link_interest){ .exports = false });
+        rig_say(&rig, feeds[link], SPAN("{\"r\":{},\"u\":\"f\"}")); /* the term's last fence */
+        pass(100 * MS_NS);
     }
 }
 
@@ -643,11 +647,11 @@ TEST(changes_of_carrier_open_no_further_connections)
 TEST(interest_has_the_patterns_of_rules_with_subscribers)
 {
     open_topics();
-    ck_assert_uint_eq(term(), 1);
+    ck_assert_uint_eq(term(), first_term);
     ck_assert(text_list_has(&frame.interest.patterns, SPAN("b.*")));
     ck_assert(!text_list_has(&frame.interest.patterns, SPAN("a.#")));
     rig_peer_unadvertise(&rig, node, subscription);
-    ck_assert_uint_eq(term(), 1);
+    ck_assert_uint_eq(term(), first_term);
     ck_assert_uint_eq(frame.interest.patterns.count, 0);
 }
 
@@ -655,8 +659,8 @@ TEST(first_rules_find_the_subscriptions_that_are_there)
 {
     open_world("");
     rig_peer_subscribe(&rig, node, "s", (struct text_list)LIST(T("a.#")), NO_TEXTS);
-    rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
-    ck_assert_uint_eq(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_INTEREST, &frame), 0);
+    carry(far[TO_EU], (struct link_interest){ .exports = true });
+    ck_assert_uint_eq(term(), 0);
     reload(RULES("true"));
     pass(SEC_NS);
     send_in((struct link_publish){ .payload = SPAN("1") });
@@ -673,7 +677,7 @@ TEST(too_many_patterns_become_one_and_the_rules_still_judge)
     }
     open_topics();
     reload(text);
-    ck_assert_uint_eq(term(), 1);
+    ck_assert_uint_eq(term(), first_term);
     ck_assert_uint_eq(frame.interest.patterns.count, 1);
     ck_assert(span_is(frame.interest.patterns.items[0], "#"));
     send_in((struct link_publish){ .topic = SPAN("a.x") });
@@ -754,7 +758,7 @@ TEST(only_the_most_recent_topics_are_kept)
     open_topics();
     for (uint32_t i = 0; i <= TOPICS_RECENT_MAX; i++) {
         snprintf(topic, sizeof(topic), "secret.%u", i);
-        send_in((struct link_publish){ .term = 1, .topic = span_from_text(topic) });
+        send_in((struct link_publish){ .term = first_term, .topic = span_from_text(topic) });
     }
     struct recent_topics recent;
     bridge_view_recent_topics(us(), TO_EU, POLICY_IMPORT, &recent);
@@ -769,14 +773,14 @@ use_everything(void)
 {
     struct span payload = padded("\"", 20000, "\"");
     rig_peer_subscribe(&rig, node, "more", (struct text_list)LIST(T("b.*"), T("*.y")), NO_TEXTS);
-    rig_far_interest(&rig, far[TO_EU],
-        (struct link_interest){ .term = 8, .exports = true, .patterns = LIST(T("#")) });
+    carry(
+        far[TO_EU], (struct link_interest){ .term = 8, .exports = true, .patterns = LIST(T("#")) });
     send_out((struct pubsub_publish){ .topic = SPAN("secret.x") });
     send_out((struct pubsub_publish){ .headers = SPAN(ASKING), .payload = payload });
-    send_in((struct link_publish){ .term = 1, .topic = SPAN("secret.x") });
-    send_in((struct link_publish){ .term = 1, .token = 9, .headers = SPAN(ASKING) });
+    send_in((struct link_publish){ .term = first_term, .topic = SPAN("secret.x") });
+    send_in((struct link_publish){ .term = first_term, .token = 9, .headers = SPAN(ASKING) });
     congest(node->conn, true);
-    send_in((struct link_publish){ .term = 1, .payload = payload });
+    send_in((struct link_publish){ .term = first_term, .payload = payload });
     congest(node->conn, false);
 }
 
@@ -809,7 +813,7 @@ expect_recovery(void)
 {
     for (uint32_t link = 0; link < LINK_COUNT; link++) {
         if (rig.conns[far[link]].closing) {
-            far[link] = rig_far_join_topics(&rig, US, link == TO_EU ? "eu" : "ap", "again");
+            far[link] = rig_far_join(&rig, US, link == TO_EU ? "eu" : "ap", "again");
         }
     }
     if (rig.conns[node->conn].closing) {
@@ -817,7 +821,7 @@ expect_recovery(void)
         rig_peer_status(&rig, node);
     }
     rig_peer_subscribe(&rig, node, "s", (struct text_list)LIST(T("a.#")), NO_TEXTS);
-    rig_far_interest(&rig, far[TO_EU],
+    carry(far[TO_EU],
         (struct link_interest){ .term = 9, .exports = true, .patterns = LIST(T("a.#")) });
     pass(2 * SEC_NS);
     uint64_t passed = count_of(POLICY_EXPORT, TOPIC_PASSED);

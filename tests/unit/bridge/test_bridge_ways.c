@@ -44,7 +44,6 @@ open_ways(const char *policy)
 {
     answered = 0;
     revision = 0;
-    far_features = LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP | LINK_FEATURE_TRANSIT;
     open_world(policy);
     pass(2 * SEC_NS);
 }

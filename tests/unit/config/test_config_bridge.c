@@ -175,7 +175,6 @@ TEST(every_key_reaches_the_engine)
     ck_assert_uint_eq(engine.live.link_damping.reuse, 500);
     ck_assert_uint_eq(engine.live.function_damping.half_life_ns, 60 * SEC_NS);
     ck_assert_uint_eq(engine.live.function_damping.suppress, 3000);
-    ck_assert_uint_eq(engine.links[0].session.fragment_size, LINK_FRAGMENT_SIZE);
     ck_assert_uint_eq(engine.live.breaker.failures, 9);
     ck_assert_uint_eq(engine.live.breaker.open_ns, 3 * SEC_NS);
     ck_assert_uint_eq(engine.live.hold_down_ns, 7 * SEC_NS);

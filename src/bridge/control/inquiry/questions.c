@@ -107,7 +107,7 @@ questions_ask(
     struct bridge *bridge, struct session *session, const struct question_request *request)
 {
     struct question *question = NULL;
-    if (request->hops_left > 0 && link_session_has_causes(&session->protocol)) {
+    if (request->hops_left > 0 && session_is_established(session)) {
         question = find_question(session, &request->question);
         question = question != NULL ? question : add_question(bridge, session, request);
     }

@@ -153,17 +153,6 @@ reconsider_functions(void *owner, struct span node_id)
     }
 }
 
-/* Servers put our offers into their snapshots, so an offer with a long version would keep an older member out. */
-static void
-review_long_versions(struct bridge *bridge)
-{
-    bool withholds = !member_all_read_long_versions(bridge->member);
-    if (withholds != bridge->withholds_long_versions) {
-        bridge->withholds_long_versions = withholds;
-        rib_requeue_long_versions(bridge->rib);
-    }
-}
-
 static void
 reached(void *owner, struct span node_id)
 {
@@ -173,13 +162,11 @@ reached(void *owner, struct span node_id)
         bridge); /* calls that the member has lost choose again in this step */
     reconsider_functions(bridge, node_id);
     react(bridge, (struct change){ .kind = CHANGE_MEMBER_CONTACT, .node_id = node_id });
-    review_long_versions(bridge);
 }
 
 static void
 dial_failed(void *owner)
 {
-    review_long_versions(owner);
     react(owner, (struct change){ .kind = CHANGE_MEMBER_DIAL_FAILED });
 }
 
@@ -340,9 +327,6 @@ make_offer(struct bridge *bridge, struct rib_offer *offer)
     if (made.tags.count == 0) {
         /* Without its origin tag another bridge would take it for a function of this cluster. */
         return RIB_OFFER_NO_ROOM;
-    }
-    if (version_is_long(made.identity.version) && bridge->withholds_long_versions) {
-        return RIB_OFFER_UNREADABLE;
     }
     struct arena scratch;
     arena_init(&scratch, &bridge->mem);

@@ -94,7 +94,6 @@ flush_announcements(struct bridge *bridge, struct session *session, struct annou
     uint32_t count = 0;
     struct rib_export *exported;
     size_t size = 0;
-    bool accepts_long_versions = (session->protocol.far.features & LINK_FEATURE_LONG_VERSIONS) != 0;
     while (count < batch->count_max && size < ANNOUNCE_SIZE_MAX &&
            (exported = rib_next_export(bridge->rib, session->id)) != NULL &&
            !rib_export_withdrawn(exported)) {
@@ -107,11 +106,6 @@ flush_announcements(struct bridge *bridge, struct session *session, struct annou
             rib_export_import(exported) == NULL) {
             batch->routes[count].advertisement.doubted = true;
             batch->routes[count].advertisement.unreachable |= bridge->health.is_unreachable;
-        }
-        if (!accepts_long_versions &&
-            version_is_long(batch->routes[count].advertisement.identity.version)) {
-            rib_export_omit(bridge->rib, session->id, exported);
-            continue;
         }
         purges_note_announcement(bridge, session, &batch->routes[count]);
         size += advertisement_size(&batch->routes[count].advertisement);

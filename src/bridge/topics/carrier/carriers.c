@@ -182,8 +182,8 @@ static bool
 awaits_backlog(const struct bridge *bridge, const struct carrier *carrier)
 {
     const struct link_session *protocol = &carrier->session->protocol;
-    return carrier->receiver.is_tracked && link_session_is_greeted(protocol) &&
-           protocol->far_drains && !protocol->drains && bridge->stop.phase <= STOP_MARKING &&
+    return link_session_is_greeted(protocol) && protocol->far_drains && !protocol->drains &&
+           bridge->stop.phase <= STOP_MARKING &&
            !link_session_is_silent(protocol, bridge->now.mono);
 }
 
@@ -296,10 +296,9 @@ is_over(const struct bridge *bridge, const struct carrier *carrier)
     const struct session *session = carrier->session;
     const struct stream_receiver *receiver = &carrier->receiver;
     /* A new process of the partner does not know what its predecessor has sent. */
-    bool is_renewed = session_generation(session) != receiver->generation &&
-                      (receiver->is_tracked || link_session_has_streams(&session->protocol));
-    bool is_leaving = receiver->is_tracked && (session->topics.reader.is_closing ||
-                                                  bridge->topics.exit_at.ns != INSTANT_NEVER.ns);
+    bool is_renewed = session_generation(session) != receiver->generation;
+    bool is_leaving =
+        session->topics.reader.is_closing || bridge->topics.exit_at.ns != INSTANT_NEVER.ns;
     bool is_spent = receiver->intake != KEPT_TAKEN && receiver->queue.lane_count == 0;
     return !session_is_established(session) || is_renewed || is_leaving || is_spent ||
            carrier->must_end || was_replaced(bridge, carrier);
@@ -383,11 +382,8 @@ starts_at(const struct bridge *bridge, const struct carrier *carrier)
     bool has_returned = instant_between(carrier->unfit_at, carrier->able_since) < LIVENESS_STALL_NS;
     uint64_t wait_ns =
         has_returned && may_sibling_follow(bridge, carrier) ? CLAIM_LAG_NS : START_DELAY_NS;
-    /* A partner without streams has no log that would cover the wait. */
     const struct instant expected_until =
-        link_session_has_streams(&carrier->candidate->protocol)
-            ? silent_subscribers_expected_until(bridge, carrier->able_since)
-            : carrier->able_since;
+        silent_subscribers_expected_until(bridge, carrier->able_since);
     return (struct instant){ max_u64(max_u64(carrier->able_since.ns + wait_ns, expected_until.ns),
         is_open ? carrier->vacant_since.ns + START_DELAY_NS : 0) };
 }
@@ -414,9 +410,6 @@ elect(struct bridge *bridge, struct carrier *carrier, bool has_joined)
     carrier->was_isolated &= survey.carrier.size == 0;
     bool is_vacant = carrier->session == NULL && survey.carrier.size == 0;
     carrier->vacant_since = is_vacant ? instant_earlier(carrier->vacant_since, now) : INSTANT_NEVER;
-    if (survey.carrier.size > 0 && first_claimant(bridge, carrier, CLAIM_STREAMS).size == 0) {
-        checkpoint_note_untracked(bridge, carrier->checkpoint);
-    }
     if (!able || !is_vacant || !is_first_choice(bridge, carrier, &survey) ||
         was_replaced(bridge, carrier)) {
         return due;
@@ -482,8 +475,7 @@ carriers_take(const struct bridge *bridge, const struct session *session, uint64
 {
     const struct carrier *carrier = session->link->topics.carrier;
     /* The term ends with the next review. At a hub, what it took until then could no longer leave. */
-    bool is_too_late = bridge->topics.exit_at.ns != INSTANT_NEVER.ns && carrier != NULL &&
-                       carrier->receiver.is_tracked;
+    bool is_too_late = bridge->topics.exit_at.ns != INSTANT_NEVER.ns;
     return carrier != NULL && carrier->session == session && session->topics.term == term &&
            !is_too_late && !stream_receiver_is_closing(&carrier->receiver) &&
            !was_stalled(bridge, carrier);

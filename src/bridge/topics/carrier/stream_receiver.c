@@ -97,17 +97,12 @@ stream_receiver_begin(
     buf_reset(&receiver->fed_kept);
     *receiver = (struct stream_receiver){
         .fed_kept = receiver->fed_kept,
-        .is_tracked = link_session_has_streams(&session->protocol),
         .generation = session_generation(session),
         .own = { .term = checkpoints_draw_term(bridge), .state = LINK_TERM_OPEN },
         .taken = receiver->taken,
         .fenced = receiver->fenced,
         .repeat_count = receiver->repeat_count + (receiver->intake == KEPT_REPEATED),
     };
-    if (!receiver->is_tracked) {
-        session->topics.term++;
-        return true;
-    }
     bool is_exact = last->is.state == LINK_TERM_CLOSED;
     receiver->own.break_term = is_exact ? last->is.break_term : receiver->own.term;
     receiver->own.unclosed_term = is_exact ? last->is.unclosed_term : last->is.term;
@@ -169,7 +164,7 @@ void
 stream_receiver_note_fed(struct stream_receiver *receiver, uint64_t stream, struct span topic)
 {
     size_t size = sizeof(uint64_t) + sizeof(uint32_t) + topic.size;
-    uint8_t *entry = receiver->is_tracked ? buf_reserve(&receiver->fed_kept, size) : NULL;
+    uint8_t *entry = buf_reserve(&receiver->fed_kept, size);
     if (entry != NULL) {
         memcpy(buf_store(buf_store(entry, stream, sizeof(uint64_t)), topic.size, sizeof(uint32_t)),
             topic.data, topic.size);
@@ -225,7 +220,7 @@ stream_receiver_take(
     struct bridge *bridge, struct carrier *carrier, const struct link_publish *publish)
 {
     struct stream_receiver *receiver = &carrier->receiver;
-    if (!receiver->is_tracked || publish->position.source == 0) {
+    if (publish->position.source == 0) {
         return true;
     }
     receiver->last_stamp = publish->position.stamp;
@@ -347,10 +342,6 @@ stream_receiver_review(struct bridge *bridge, struct carrier *carrier)
 {
     struct stream_receiver *receiver = &carrier->receiver;
     struct checkpoint *checkpoint = checkpoint_of(carrier->session);
-    if (!receiver->is_tracked) {
-        checkpoint_note_untracked(bridge, checkpoint);
-        return;
-    }
     if (stream_receiver_is_closing(receiver)) {
         return;
     }
@@ -371,8 +362,7 @@ void
 stream_receiver_rewrite(struct bridge *bridge, struct carrier *carrier)
 {
     /* The checkpoint of another carrier is overwritten by the next review. */
-    if (carrier->receiver.is_tracked &&
-        checkpoint_of(carrier->session)->is.term == carrier->receiver.own.term) {
+    if (checkpoint_of(carrier->session)->is.term == carrier->receiver.own.term) {
         write_again(bridge, carrier);
     }
 }
@@ -388,15 +378,13 @@ stream_receiver_close(struct bridge *bridge, struct carrier *carrier, struct ins
     receiver->closes_by = deadline;
     receiver->confirms_at.ns = 0;
     import_queue_clear(&receiver->queue, &bridge->mem);
-    if (receiver->is_tracked) {
-        feeds_fence(bridge->member, &carrier->session->topics.feed);
-    }
+    feeds_fence(bridge->member, &carrier->session->topics.feed);
 }
 
 bool
 stream_receiver_may_end(const struct bridge *bridge, const struct carrier *carrier)
 {
-    return !carrier->receiver.is_tracked || feeds_are_fenced(&carrier->session->topics.feed) ||
+    return feeds_are_fenced(&carrier->session->topics.feed) ||
            instant_reached(carrier->receiver.closes_by, bridge->now.mono);
 }
 
@@ -411,14 +399,14 @@ stream_receiver_end(struct bridge *bridge, struct carrier *carrier, enum term_su
     }
     if (successor == SUCCESSOR_NONE) {
         feeds_end_waiting(bridge->member, &session->topics.feed);
-    } else if (successor == SUCCESSOR_SAME && receiver->is_tracked &&
+    } else if (successor == SUCCESSOR_SAME &&
                checkpoint_of(session)->is.term == receiver->own.term) {
         feeds_restart(bridge->member, &session->topics.feed);
     } else {
-        feeds_drop(bridge->member, &session->topics.feed, receiver->is_tracked);
+        feeds_drop(bridge->member, &session->topics.feed, true);
     }
     /* A carrier that has been replaced must not overwrite its successor. Without memory the term stays open, which doubles nothing. */
-    if (receiver->is_tracked && checkpoint_of(session)->is.term == receiver->own.term) {
+    if (checkpoint_of(session)->is.term == receiver->own.term) {
         if (receiver->intake == KEPT_REPEATED) {
             forget_unconfirmed_kept(
                 &receiver->taken, &checkpoint_of(session)->positions, LINK_ALL_STREAMS);

@@ -5,8 +5,6 @@
  *     begin ---> taking: every so often a fence, and after its answer a checkpoint with the positions before it
  *                  |
  *                close ---> closing: takes nothing, and waits for a last fence ---> end: a closed checkpoint
- *
- * A term with an exporter before 0.6.0 has no positions, and ends without waiting.
  */
 #ifndef BRIDGE_TOPICS_CARRIER_STREAM_RECEIVER_H
 #define BRIDGE_TOPICS_CARRIER_STREAM_RECEIVER_H

@@ -61,7 +61,7 @@ struct source {
     /* lapses.c */
     struct instant decided_by; /* .ns 0: the siblings are not asked yet */
     enum lapse_answer {
-        ANSWER_NONE = 0, /* no sibling can be reached, or it is of 0.6.0 or older */
+        ANSWER_NONE = 0, /* no sibling can be reached */
         ANSWER_LACKS_IT_TOO,
         ANSWER_HAS_IT,
         ANSWER_WAS_QUIET, /* the member has published nothing in that time */

@@ -105,10 +105,8 @@ measure_live_term(const struct bridge *bridge, struct kept_stream *stream)
         stream->live_term = 0;
         return 0;
     }
-    /* Each untracked checkpoint has a term of its own. */
-    uint64_t term = checkpoint->is.state == LINK_TERM_UNTRACKED ? UINT64_MAX : checkpoint->is.term;
-    if (stream->live_term != term) {
-        stream->live_term = term;
+    if (stream->live_term != checkpoint->is.term) {
+        stream->live_term = checkpoint->is.term;
         stream->live_term_since = bridge->now.mono;
     }
     return instant_between(stream->live_term_since, checkpoint->changed_at) + 1;

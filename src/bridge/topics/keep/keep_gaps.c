@@ -558,7 +558,7 @@ hear_of_stream(struct bridge *bridge, struct kept_stream *stream, struct cursor 
 
 /*
  * The note's subject is the partner's federation. For each stream it has nine u64: the id, the oldest stamp, the last gap, the consent,
- * whether it is sent from here, and the gaps that it skips. Since 0.7.0, a last u8 is keep_sibling.is_unlinked.
+ * whether it is sent from here, and the gaps that it skips. A last u8 is keep_sibling.is_unlinked.
  */
 void
 keep_receive_note(struct bridge *bridge, const struct sibling_note *note)

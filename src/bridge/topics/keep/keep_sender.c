@@ -47,8 +47,8 @@ static uint64_t
 term_of(const struct session *session)
 {
     const struct session_topics *topics = &session->topics;
-    return session_is_established(session) && link_session_has_keep(&session->protocol) &&
-                   topics->reader.term == topics->heard.term && !topics->lacks_consents
+    return session_is_established(session) && topics->reader.term == topics->heard.term &&
+                   !topics->lacks_consents
                ? topics->reader.term
                : 0;
 }

@@ -5,7 +5,7 @@
 #include "base/cursor.h"
 #include "bridge/topics/keep/keep_books.h"
 
-/* A gap's last byte is `is_reported`, or this for a loss. 0.6.0 takes it for a reported gap. */
+/* A gap's last byte is `is_reported`, or this for a loss. */
 #define GAP_OF_LOSS 2u
 
 void

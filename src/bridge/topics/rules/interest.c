@@ -300,8 +300,7 @@ static struct span
 compose_filter(const struct bridge *bridge, const struct session *session,
     const struct text_list *patterns, struct topic_filter *memory)
 {
-    if (patterns->count == 0 || !session->link->topics.sides[POLICY_IMPORT].keeps ||
-        !link_session_has_keep(&session->protocol)) {
+    if (patterns->count == 0 || !session->link->topics.sides[POLICY_IMPORT].keeps) {
         return SPAN_NONE;
     }
     struct pattern_set set = { .size = 0 };
@@ -346,13 +345,12 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined,
     struct session_topics *topics = &session->topics;
     const struct topic_side *imports = &session->link->topics.sides[POLICY_IMPORT];
     const struct carrier *carrier = session->link->topics.carrier;
-    bool has_streams = link_session_has_streams(&session->protocol);
     bool takes = carrier != NULL && carrier->session == session &&
                  !stream_receiver_is_closing(&carrier->receiver);
     struct link_interest interest = {
         .term = takes ? topics->term : 0,
-        .knows_subscribers = has_streams && (!imports->accepts ||
-                                                (has_joined && knows_subscribers(bridge, carrier))),
+        .knows_subscribers =
+            !imports->accepts || (has_joined && knows_subscribers(bridge, carrier)),
         .exports = session->link->topics.sides[POLICY_EXPORT].accepts && has_joined,
         .imports = imports->accepts,
         .degraded = bridge->health.defers || session->link->topics.yields ||
@@ -362,19 +360,16 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined,
         .receivers = extras->receivers,
         .rerouted = extras->rerouted,
         .export_fails = session->link->topics.export_fails,
-        .passes_on = imports->accepts && transit_is_used(&bridge->topics.transit) &&
-                     link_session_has_transit(&session->protocol),
+        .passes_on = imports->accepts && transit_is_used(&bridge->topics.transit),
     };
     if (!link_session_is_greeted(&session->protocol) ||
-        !link_session_has_topics(&session->protocol) ||
         (!interest.exports && !interest.imports && topics->told_digest == 0 &&
-            !(has_streams && topics->heard.exports))) {
+            !topics->heard.exports)) {
         return true;
     }
     /* Rules that are missing for lack of memory would read as a withdrawn consent, which discards the partner's backlog. */
-    if (link_session_has_keep(&session->protocol) &&
-        session->link->topics.policy_number !=
-            rib_policy_number(bridge->rib, session->link->index)) {
+    if (session->link->topics.policy_number !=
+        rib_policy_number(bridge->rib, session->link->index)) {
         return false;
     }
     struct pattern_set set = { .size = 0 };
@@ -386,8 +381,7 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined,
     interest.filter = compose_filter(bridge, session, &set.list, &filter);
     struct link_consent consents[LINK_INTEREST_COUNT_MAX];
     interest.consents = consents;
-    interest.consent_count =
-        link_session_has_keep(&session->protocol) ? collect_consents(imports, consents) : 0;
+    interest.consent_count = collect_consents(imports, consents);
     buf_reset(&bridge->out);
     link_encode_interest(&bridge->out, &interest);
     uint64_t digest = hash_bytes(&bridge->hash_key, buf_span(&bridge->out)) | 1;
@@ -455,8 +449,6 @@ interest_hear(struct bridge *bridge, struct session *session, const struct link_
     const struct text_list former = topics->heard.patterns;
     if (interest == NULL) {
         topics->told_digest = 0;
-        topics->was_greeted = true;
-        topics->has_transit = link_session_has_transit(&session->protocol);
         memset(topics->checkpoint_versions, 0, sizeof(topics->checkpoint_versions));
     }
     if (interest == NULL || fresh->exports != topics->heard.exports ||
@@ -473,8 +465,7 @@ interest_hear(struct bridge *bridge, struct session *session, const struct link_
     topics->heard.consent_count = 0;
     session->link->topics.has_new_interest = true;
     /* A partner that has just started does not know its subscribers yet. What it wanted before is logged meanwhile. */
-    if (link_session_has_streams(&session->protocol) && fresh->term == 0 &&
-        !fresh->knows_subscribers) {
+    if (fresh->term == 0 && !fresh->knows_subscribers) {
         topics->heard.patterns = former;
         topics->heard_age =
             topics->heard_age == INTEREST_UNKNOWN ? INTEREST_UNKNOWN : INTEREST_FORMER;
@@ -516,7 +507,7 @@ enum interest
 interest_of_link(const struct bridge *bridge, const struct link *link, struct span topic)
 {
     bool has_current = false;
-    bool is_complete = false; /* a bridge before 0.6.0 has patterns only while it carries */
+    bool is_complete = false; /* some bridge of the partner knows its subscribers */
     bool has_former = false;
     bool was_wanted = false;
     LINK_EACH_SESSION (link, session) {

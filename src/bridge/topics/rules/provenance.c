@@ -105,8 +105,7 @@ struct link_way
 provenance_for_session(const struct bridge *bridge, const struct session *session,
     struct span stored, struct link_way_names *names)
 {
-    if ((stored.size == 0 && bridge->blocked.count == 0) ||
-        !link_session_has_transit(&session->protocol)) {
+    if (stored.size == 0 && bridge->blocked.count == 0) {
         return (struct link_way){ .hops_left = 0 };
     }
     struct link_way way = provenance_read(bridge, session->link, POLICY_EXPORT, stored, names);
@@ -140,9 +139,7 @@ provenance_write(const struct bridge *bridge, const struct session *session,
     frame->path = way.path;
     frame->avoid = way.avoid;
     frame->hops_left = way.hops_left;
-    if (link_session_has_transit(&session->protocol)) {
-        frame->birth = provenance_birth(publication);
-    }
+    frame->birth = provenance_birth(publication);
     if (frame->birth.stamp != 0) {
         frame->age_ms = publication->age_ms + waited_ns / MS_NS;
     }

@@ -134,22 +134,6 @@ checkpoint_write(struct bridge *bridge, struct checkpoint *checkpoint,
     return true;
 }
 
-void
-checkpoint_note_untracked(struct bridge *bridge, struct checkpoint *checkpoint)
-{
-    if (checkpoint->is.state == LINK_TERM_UNTRACKED &&
-        instant_between(checkpoint->changed_at, bridge->now.mono) < CHECKPOINT_REFRESH_NS) {
-        return;
-    }
-    const struct link_checkpoint untracked = {
-        .epoch = checkpoint_next_epoch(checkpoint),
-        .term = checkpoints_draw_term(bridge),
-        .state = LINK_TERM_UNTRACKED,
-    };
-    bool written = checkpoint_write(bridge, checkpoint, &untracked, bridge->now.mono);
-    CHECK(written); /* it has no positions */
-}
-
 static bool
 is_newer(const struct link_checkpoint *a, const struct link_checkpoint *b)
 {
@@ -246,8 +230,7 @@ checkpoints_receive(
 bool
 checkpoints_send(struct bridge *bridge, struct session *session)
 {
-    if (!link_session_is_greeted(&session->protocol) ||
-        !link_session_has_streams(&session->protocol)) {
+    if (!link_session_is_greeted(&session->protocol)) {
         return true;
     }
     for (enum policy_direction direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {

@@ -30,9 +30,6 @@ uint64_t checkpoint_next_epoch(const struct checkpoint *checkpoint);
 MUST_CHECK bool checkpoint_write(struct bridge *bridge, struct checkpoint *checkpoint,
     const struct link_checkpoint *fresh, struct instant break_at);
 
-/* Publications flow through a bridge before 0.6.0, which keeps no positions. Call it once a second while they do. */
-void checkpoint_note_untracked(struct bridge *bridge, struct checkpoint *checkpoint);
-
 /* A CHECKPOINT of the partner. It counts only if it is newer. */
 void checkpoints_receive(
     struct bridge *bridge, struct session *session, const struct link_checkpoint *heard);

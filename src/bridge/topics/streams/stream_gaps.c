@@ -89,9 +89,6 @@ is_confirmed(const struct link *link)
 {
     const struct link_streams *streams = &link->topics.streams;
     const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
-    if (checkpoint != NULL && checkpoint->is.state == LINK_TERM_UNTRACKED) {
-        return true;
-    }
     if (streams->served_term != 0) {
         return streams->resumed_stamp == 0 || streams->resumed_stamp >= streams->lacks_until;
     }

@@ -128,15 +128,13 @@ offer_entry(struct bridge *bridge, const struct crossing *crossing,
         .timestamp = publication->timestamp,
         .headers = publication->headers,
         .payload = publication->payload,
-    };
-    if (link_session_has_streams(&session->protocol)) {
-        frame.position = (struct link_position){
+        .position = {
             .source = publication->source,
             .stream = is_first ? LINK_ALL_STREAMS : entry->stream->id,
             .digest = entry->digest,
             .stamp = publication->stamp,
-        };
-    }
+        },
+    };
     struct link_way_names names;
     provenance_write(bridge, session, publication,
         instant_between(publication->arrived_at, bridge->now.mono), &names, &frame);
@@ -216,24 +214,6 @@ send_entry(
     }
 }
 
-/* A partner before 0.6.0 confirms nothing, so an entry counts as delivered when it has left the lane. */
-static void
-confirm_unqueued(struct bridge *bridge, struct session *session)
-{
-    uint64_t busy = busy_queues(session);
-    LIST_EACH (struct stream, stream, &log_of(session)->busy, in_busy) {
-        const struct stream_entry *cursor = stream->cursors[reader_of(session)];
-        const struct list *before = cursor == NULL ? stream->entries.prev : cursor->in_stream.prev;
-        if ((busy >> stream->queue & 1) != 0 || before == &stream->entries) {
-            continue;
-        }
-        struct stream_entry *last = CONTAINER_OF(before, struct stream_entry, in_stream);
-        if (last->is_sent && !last->is_settled) {
-            streams_confirm(bridge, session->link, last, 0);
-        }
-    }
-}
-
 /* true: something was handed to the session. */
 static bool
 fill_lane(struct bridge *bridge, struct session *session)
@@ -248,9 +228,6 @@ fill_lane(struct bridge *bridge, struct session *session)
     }
     streams_follow_policy(bridge, link);
     for (;;) {
-        if (!link_session_has_streams(&session->protocol)) {
-            confirm_unqueued(bridge, session);
-        }
         bool is_first = false;
         struct stream_entry *entry = choose_entry(bridge, session, &is_first);
         if (entry == NULL) {

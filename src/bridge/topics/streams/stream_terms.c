@@ -144,8 +144,7 @@ streams_follow_checkpoint(struct bridge *bridge, struct link *link, bool is_urge
     streams->checkpoint_version = checkpoint->version;
     streams->positions_term = checkpoint->is.term;
     streams->log.start_stamp = wall_between((struct wall){ 0 }, bridge->topics.joined_at);
-    if (checkpoint->is.state != LINK_TERM_UNTRACKED &&
-        checkpoint->is.break_term != streams->break_term) {
+    if (checkpoint->is.break_term != streams->break_term) {
         streams->break_term = checkpoint->is.break_term;
         note_break(bridge, link, checkpoint);
         visited += streams->books.waiting;
@@ -158,29 +157,6 @@ streams_follow_checkpoint(struct bridge *bridge, struct link *link, bool is_urge
     standby_take_back(bridge, link);
     pause_searching(bridge, streams, visited + moved);
     return true;
-}
-
-/* A carrier before 0.6.0 does not say what its predecessor has fed. */
-static void
-begin_untracked_term(struct bridge *bridge, struct link *link)
-{
-    if (streams_is_only_exporter(bridge, link)) {
-        skip_entries(link, (struct instant){ 0 }, TOPIC_UNCERTAIN);
-        return;
-    }
-    skip_entries(link, INSTANT_NEVER,
-        link->topics.streams.served_term == 0 ? TOPIC_NOT_CARRIER : TOPIC_UNCERTAIN);
-    set_barrier(bridge, link, TOPIC_NOT_CARRIER);
-}
-
-static void
-note_untracked(struct bridge *bridge, struct link *link)
-{
-    struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
-    if (checkpoint != NULL) {
-        checkpoint_note_untracked(bridge, checkpoint);
-        link->topics.streams.served_term = checkpoint->is.term;
-    }
 }
 
 /* Drop the entries that have this age. */
@@ -210,16 +186,6 @@ streams_begin_term(struct bridge *bridge, struct session *session)
     struct link *link = session->link;
     struct link_streams *streams = &link->topics.streams;
     const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
-    if (!link_session_has_streams(&session->protocol)) {
-        if (!instant_reached(streams->search_at, bridge->now.mono)) {
-            topics_review_by(bridge, streams->search_at);
-            return false;
-        }
-        pause_searching(bridge, streams, streams->books.waiting);
-        begin_untracked_term(bridge, link);
-        note_untracked(bridge, link);
-        return true;
-    }
     /* The carrier sends its checkpoint before its INTEREST. If another term's has replaced it, the carrier writes it again. */
     if (checkpoint == NULL || checkpoint->is.term != session->topics.heard.term ||
         !streams_follow_checkpoint(bridge, link, false) ||
@@ -246,12 +212,6 @@ void
 streams_review(struct bridge *bridge, struct link *link)
 {
     uint32_t readers = streams_active_readers(link);
-    LINK_EACH_SESSION (link, session) {
-        if ((readers >> session_id_number(session->id) & 1) != 0 &&
-            !link_session_has_streams(&session->protocol)) {
-            note_untracked(bridge, link);
-        }
-    }
     (void)streams_follow_checkpoint(bridge, link, false);
     standby_expire(bridge, link, bridge->now.mono);
     /* A sibling may send an entry in its last moment, and the news of that takes a while. */

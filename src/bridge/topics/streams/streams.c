@@ -422,21 +422,6 @@ admit(struct bridge *bridge, struct stream_arrival *arrival, const struct crossi
     return result == TOPIC_PASSED ? append(bridge, arrival, crossing, stream, false) : result;
 }
 
-/* Not TOPIC_PASSED: why the link keeps no log of this topic. */
-static enum topic_result
-check_demand(const struct bridge *bridge, const struct link *link, enum interest interest)
-{
-    const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
-    if (interest == INTEREST_UNWANTED) {
-        return TOPIC_NO_INTEREST;
-    }
-    /* No checkpoint would confirm it. */
-    return checkpoint != NULL && checkpoint->is.state == LINK_TERM_UNTRACKED &&
-                   streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS)
-               ? TOPIC_NOT_CARRIER
-               : TOPIC_PASSED;
-}
-
 /* Whether a backlog would have taken the publication but for a block. It needs no subscriber. */
 static bool
 is_blocked_from_backlog(const struct bridge *bridge, const struct crossing *crossing)
@@ -457,7 +442,7 @@ streams_accept(
         is_blocked_from_backlog(bridge, crossing)
             ? INTEREST_WANTED
             : interest_of_link(bridge, link, crossing->verdict.out.identity.name);
-    enum topic_result result = check_demand(bridge, link, interest);
+    enum topic_result result = interest == INTEREST_UNWANTED ? TOPIC_NO_INTEREST : TOPIC_PASSED;
     struct stream *stream =
         result == TOPIC_PASSED ? ensure_stream(link, crossing->verdict.rule) : NULL;
     if (stream != NULL) {
@@ -499,9 +484,8 @@ streams_check_session(const struct bridge *bridge, const struct crossing *crossi
 {
     const struct session *session = crossing->session;
     if (crossing->way.size > 0 &&
-        (!link_session_has_transit(&session->protocol) ||
-            !provenance_allows_stored(bridge, session->link, POLICY_EXPORT, crossing->way))) {
-        return link_session_has_transit(&session->protocol) ? TOPIC_DENIED : TOPIC_LINK_DOWN;
+        !provenance_allows_stored(bridge, session->link, POLICY_EXPORT, crossing->way)) {
+        return TOPIC_DENIED;
     }
     /* The names of the way take a little more space in the frame, and our blocks follow them. */
     size_t names_size = 3 * crossing->way.size + bridge->blocked.count * (NAME_SIZE_MAX + 8);

@@ -219,7 +219,7 @@ static void
 drop(struct bridge *bridge, struct link *link, struct standby_entry *entry, enum topic_result cause)
 {
     enum choice choice = choice_of(bridge, link, entry->publication);
-    if (choice <= CHOICE_OPEN && transit_reaches_link(link)) {
+    if (choice <= CHOICE_OPEN) {
         hand_over(bridge, link, entry, cause);
         return;
     }
@@ -358,7 +358,7 @@ send_sample(struct bridge *bridge, struct link *link, const struct publication *
     struct session *session = streams_counting_session(link);
     struct topic_seen *seen =
         topic_find_seen(bridge, &link->topics.sides[POLICY_EXPORT], held->topic);
-    if (streams_active_readers(link) == 0 || !link_session_has_transit(&session->protocol) ||
+    if (streams_active_readers(link) == 0 || !session_is_established(session) ||
         (seen != NULL && !instant_reached(seen->sample_at, bridge->now.mono)) ||
         !origin_samples_take_turn(bridge, &link->topics.sample_paces[POLICY_EXPORT])) {
         return;

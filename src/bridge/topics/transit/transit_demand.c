@@ -20,19 +20,6 @@ struct survey {
     uint64_t item_count;
 };
 
-bool
-transit_reaches_link(const struct link *link)
-{
-    bool is_known = false;
-    LINK_EACH_SESSION (link, session) {
-        if (session->topics.has_transit) {
-            return true;
-        }
-        is_known = is_known || session->topics.was_greeted;
-    }
-    return !is_known;
-}
-
 /* ---- One link ---- */
 
 /* Whether the session's last patterns still say what the partner wants. */
@@ -199,7 +186,7 @@ transit_demand_review(struct bridge *bridge)
         origin->receiver_count = 0;
     }
     BRIDGE_EACH_LINK (bridge, link) {
-        if (link->topics.sides[POLICY_EXPORT].passes_through && transit_reaches_link(link) &&
+        if (link->topics.sides[POLICY_EXPORT].passes_through &&
             (!streams_is_disabled(link) || link_block_find(bridge, link) == LINK_BLOCK_NONE)) {
             add_link(bridge, &survey, link);
         }

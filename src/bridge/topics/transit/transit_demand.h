@@ -9,9 +9,6 @@
 /* Set bridge_transit.demand, and the distances of all origins. */
 void transit_demand_review(struct bridge *bridge);
 
-/* Whether the partner understands publications in transit, or has not said yet. */
-bool transit_reaches_link(const struct link *link);
-
 /* Whether the link's partner may supply an origin that is wanted beyond the hub. */
 bool transit_demands_partner(const struct bridge *bridge, const struct link *link);
 

@@ -195,8 +195,7 @@ ways_tell(struct bridge *bridge, struct session *session)
 {
     struct session_ways *ways = &session->topics.ways;
     if (ways->told_version == bridge->topics.transit.ways_version ||
-        !link_session_is_greeted(&session->protocol) ||
-        !link_session_has_transit(&session->protocol)) {
+        !link_session_is_greeted(&session->protocol)) {
         return true;
     }
     if (!link_session_wants_table(&session->protocol)) {

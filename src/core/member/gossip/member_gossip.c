@@ -432,7 +432,7 @@ member_drop_gossip(
 
 static bool
 apply_update(struct member *member, const struct peer *peer, const struct envelope *envelope,
-    const struct gossip *gossip, bool *has_long_version)
+    const struct gossip *gossip)
 {
     struct message_scratch scratch = { .tape = &member->tape, .arena = member->actions->arena };
     struct message_fault fault;
@@ -444,7 +444,6 @@ apply_update(struct member *member, const struct peer *peer, const struct envelo
         member_drop_gossip(member, peer, &fault);
         return false;
     }
-    *has_long_version = delta_has_long_version(&delta);
     note_skipped(member, peer, &delta);
     return apply_delta(member, peer, gossip, &delta);
 }
@@ -454,13 +453,12 @@ member_gossip(struct member *member, struct peer *peer, const struct envelope *e
     const struct gossip *gossip)
 {
     bool worth = !member_runs_bridge(member);
-    bool has_long_version = false;
     if (gossip->type == GOSSIP_CATALOG_UPDATE) {
-        worth = apply_update(member, peer, envelope, gossip, &has_long_version);
+        worth = apply_update(member, peer, envelope, gossip);
     }
     struct wall clock = member_clock_of(member, peer_text_span(&peer->url));
     if (worth && gossip_may_travel(gossip, member->config.url, clock) &&
         seen_add(member->seen, gossip->message_id)) {
-        member_pass_on(member, peer, envelope, gossip, has_long_version);
+        member_pass_on(member, peer, envelope, gossip);
     }
 }

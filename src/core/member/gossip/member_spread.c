@@ -56,7 +56,7 @@ compose(struct member *member, const struct envelope *envelope, const struct gos
 
 void
 member_pass_on(struct member *member, const struct peer *from, const struct envelope *envelope,
-    const struct gossip *gossip, bool has_long_version)
+    const struct gossip *gossip)
 {
     const struct span sender = peer_text_span(&from->url);
     struct span message = SPAN_NONE;
@@ -68,7 +68,7 @@ member_pass_on(struct member *member, const struct peer *from, const struct enve
     LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
         struct conn_id conn = node->has_message ? CONN_NONE : member_connection(member, node);
         node->has_message = false;
-        if (conn.v == 0 || (has_long_version && !node->status.reads_long_versions)) {
+        if (conn.v == 0) {
             continue;
         }
         if (!composed) {
@@ -261,8 +261,8 @@ may_travel(const struct member *member, const struct delta *whole, struct audien
 }
 
 /* In as many messages as it takes for every connection to take them. */
-static void
-send_in_parts(struct member *member, struct conn_id conn, const struct delta *whole)
+void
+member_tell(struct member *member, struct conn_id conn, const struct delta *whole)
 {
     uint32_t count = delta_count(whole);
     uint32_t part_count = 0;
@@ -283,46 +283,6 @@ send_in_parts(struct member *member, struct conn_id conn, const struct delta *wh
             report_too_large(member);
         }
     }
-}
-
-/* A function or removal with a long version goes only to peers that can read it, and they do not relay it. */
-static void
-send_long_version(struct member *member, struct conn_id conn, const struct delta *entry)
-{
-    if (conn.v != 0) {
-        if (member_reads_long_versions(member, conn)) {
-            send_in_parts(member, conn, entry);
-        }
-        return;
-    }
-    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
-        struct conn_id to = member_connection(member, node);
-        if (to.v != 0 && node->status.reads_long_versions) {
-            send_in_parts(member, to, entry);
-        }
-    }
-}
-
-void
-member_tell(struct member *member, struct conn_id conn, const struct delta *whole)
-{
-    if (!delta_has_long_version(whole) || member_all_read_long_versions(member)) {
-        send_in_parts(member, conn, whole);
-        return;
-    }
-    uint32_t count = delta_count(whole);
-    uint32_t short_from = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        const struct delta entry = delta_part(whole, i, 1);
-        if (delta_has_long_version(&entry)) {
-            const struct delta before = delta_part(whole, short_from, i - short_from);
-            send_in_parts(member, conn, &before);
-            send_long_version(member, conn, &entry);
-            short_from = i + 1;
-        }
-    }
-    const struct delta rest = delta_part(whole, short_from, count - short_from);
-    send_in_parts(member, conn, &rest);
 }
 
 void

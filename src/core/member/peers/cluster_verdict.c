@@ -141,8 +141,7 @@ check_members(struct member *member, bool sends)
         rounds->lost_count += node->presence.state == PRESENCE_LOST;
         usable_count += result >= MEMBER_CHECK_NOT_DIALED;
         passed_count += result == MEMBER_CHECK_PASSED;
-        /* A bridge before 0.5.0 looks like a node until its descriptor has come. */
-        rounds->had_member |= result >= MEMBER_CHECK_SILENT && node->listing != ROSTER_UNLISTED;
+        rounds->had_member |= result >= MEMBER_CHECK_SILENT;
     }
     rounds->silent_count = connected_count - rounds->answering_count;
     if (usable_count > 0 || connected_count == 0) {

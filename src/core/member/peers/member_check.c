@@ -152,14 +152,13 @@ send_composed(struct member *member, struct conn_id conn, enum built_in command,
     }
 }
 
-/* Offers and the subscription take turns, but a miss is repeated. Nodes before 0.5.0 may not list subscriptions. */
+/* Offers and the subscription take turns, but a miss is repeated. */
 static void
 request_listing(struct member *member, struct roster_node *node, const struct peer *peer)
 {
     struct member_check *check = &node->check;
     const struct catalog_entry *offer = first_offer(member);
-    bool has_subscription = member->rounds.has_subscription &&
-                            (node->status.is_server || node->status.reads_long_versions);
+    bool has_subscription = member->rounds.has_subscription;
     bool wants_subscription =
         check->listing_misses > 0 ? check->lists_subscription : !check->lists_subscription;
     check->lists_subscription = has_subscription && (wants_subscription || offer == NULL);

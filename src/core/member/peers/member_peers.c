@@ -101,12 +101,10 @@ member_dial_opened(struct member *member, const struct event *event)
 /* Handshakes. */
 
 static uint32_t
-own_functions(struct member *member, struct conn_id conn, struct span **names,
-    struct function_identity **identities)
+own_functions(struct member *member, struct span **names, struct function_identity **identities)
 {
     const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
     struct arena *arena = member->actions->arena;
-    bool reads_long_versions = member_reads_long_versions(member, conn);
     *names = arena_take(arena, STATUS_FUNCTIONS_MAX * sizeof(**names));
     *identities = arena_take(arena, STATUS_FUNCTIONS_MAX * sizeof(**identities));
     if (self == NULL || *names == NULL || *identities == NULL) {
@@ -117,7 +115,7 @@ own_functions(struct member *member, struct conn_id conn, struct span **names,
     while (count < STATUS_FUNCTIONS_MAX && (entry = catalog_next_of_node(self, entry)) != NULL) {
         (*identities)[count] = catalog_endpoint(entry).key.identity;
         (*names)[count] = identity_name(entry->identity);
-        count += reads_long_versions || !version_is_long((*identities)[count].version);
+        count++;
     }
     return count;
 }
@@ -134,9 +132,8 @@ member_send_status_as(struct member *member, struct conn_id conn, struct span u)
     struct span *names = NULL;
     struct function_identity *identities = NULL;
     /* What we offer is nothing for whom we dialed and who has not said yet who it is. */
-    uint32_t count = peer_is_up(member_peer(member, conn))
-                         ? own_functions(member, conn, &names, &identities)
-                         : 0;
+    uint32_t count =
+        peer_is_up(member_peer(member, conn)) ? own_functions(member, &names, &identities) : 0;
     struct status status = {
         .server_url = member->config.url,
         .cluster_id = member->config.cluster_id,
@@ -150,7 +147,6 @@ member_send_status_as(struct member *member, struct conn_id conn, struct span u)
         .resources = member->config.resources,
         .advertised_urls = { .items = &member->config.url, .count = 1 },
         .extended = true,
-        .reads_long_versions = true,
         .has_coverage = member_runs_bridge(member),
         .coverage = member->rounds.coverage,
         .answering_members = member->rounds.answering_count,
@@ -240,7 +236,6 @@ note_status(struct member *member, struct roster_node *node, const struct status
         .extended = status->extended,
         .dialect = status->dialect,
         .is_dialect_unknown = status->is_dialect_unknown,
-        .reads_long_versions = status->serial || status->reads_long_versions,
         .has_coverage = status->has_coverage,
         .coverage = status->coverage,
         .answering_members = status->answering_members,

@@ -51,7 +51,6 @@ struct roster_status {
     bool extended;
     enum dialect dialect;
     bool is_dialect_unknown;
-    bool reads_long_versions;
     bool has_coverage;
     int64_t coverage;
     int64_t answering_members;

@@ -95,7 +95,7 @@ has_dialed_us(const struct member *member, const struct peer *server)
 
 /*
  * Each refresh repeats an open invitation, since the servers still gossip the removal of an earlier process with our URL, which
- * deletes it. It repeats the withdrawal too, since a node or bridge before 0.5.0 gives servers our descriptor in its snapshot.
+ * deletes it. Without an open invitation, each refresh repeats the withdrawal.
  */
 void
 member_update_invitation(struct member *member, const struct roster_node *node)
@@ -118,19 +118,12 @@ member_update_invitation(struct member *member, const struct roster_node *node)
     }
 }
 
-/* Beside servers, the broadcast has a bridge entry. Nodes and bridges before 0.5.0 cannot read that, so they get the descriptor too. */
+/* In a cluster with servers, the broadcast has a bridge entry in place of a bridge's descriptor, and the servers get invitations. */
 void
 member_send_descriptor(struct member *member, const struct node_descriptor *self)
 {
-    const struct delta delta = { .nodes = self, .node_count = 1 };
-    if (member_runs_bridge(member) && member_has_servers(member)) {
-        LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
-            const struct peer *peer = member_peer(member, member_connection(member, node));
-            if (peer != NULL && !peer->serial) {
-                member_tell(member, peer->conn, &delta);
-            }
-            member_update_invitation(member, node);
-        }
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
+        member_update_invitation(member, node);
     }
-    member_tell(member, CONN_NONE, &delta);
+    member_tell(member, CONN_NONE, &(struct delta){ .nodes = self, .node_count = 1 });
 }

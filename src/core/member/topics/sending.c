@@ -44,10 +44,9 @@ static void
 end(struct member *member, struct roster_node *node)
 {
     const struct span url = peer_text_span(&node->url);
-    /* A stopping server takes publications after its GOODBYE. A bridge before 0.5.0 looks like a node until its descriptor has come. */
+    /* A stopping server takes publications after its GOODBYE. */
     bool is_orderly = node->stop.state != STOP_RUNNING ||
-                      (node->presence.departed_until.ns != 0 && !node->status.is_server) ||
-                      member_is_bridge(member, url);
+                      (node->presence.departed_until.ns != 0 && !node->status.is_server);
     tell(member, node, is_orderly ? SENDING_ENDS : SENDING_BREAKS);
     node->sending.conn = CONN_NONE;
     node->sending.since.ns = node->sending.proved_at.ns = 0;

@@ -70,7 +70,7 @@ TEST(an_expected_sibling_that_has_sent_its_blocks_is_not_awaited)
 {
     start_in_a_cluster();
     ck_assert_int_eq(json_object_set_new(admin_us.siblings.expected, "us-2", json_true()), 0);
-    admin_blocks_on_sibling(&admin_us, NULL, "us-2"); /* a request of 0.4.0 */
+    admin_blocks_on_sibling(&admin_us, NULL, "us-2"); /* a request without blocks */
     ck_assert(waits_after(0));
     json_t *none = json_object();
     admin_blocks_on_sibling(&admin_us, none, "us-2");

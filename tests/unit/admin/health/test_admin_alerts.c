@@ -81,7 +81,7 @@ static const struct {
     { "another policy", "{\"eu\":{\"working\":{\"00000000000000ff\":true}}}", false },
     { "down there too", "{\"eu\":{\"working\":{}}}", false },
     { "another partner", "{\"ap\":{\"working\":{\"0000000000000000\":true}}}", false },
-    { "an older sibling", "{\"eu\":{}}", false },
+    { "no list of policies", "{\"eu\":{}}", false },
 };
 
 static void

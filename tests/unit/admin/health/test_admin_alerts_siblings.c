@@ -92,7 +92,7 @@ ignore_request(void *admin, const struct http_request *request, struct http_resp
     (void)admin, (void)request, (void)response;
 }
 
-/* Row 0: the request of an older sibling, or one without news. */
+/* Row 0: a request without news. */
 TEST_LOOP(a_sibling_with_news_is_asked_at_once, 0, 2)
 {
     const struct sibling_channel channel = { .admin = &admin_us.admin,

@@ -8,7 +8,7 @@ static void
 open_quiet(void)
 {
     set_up();
-    open_flows(SITE_COUNT);
+    open_flows();
 }
 
 TEST_FIXTURE(open_quiet, close_flows)

@@ -158,7 +158,6 @@ TEST(missing_export_rules_are_a_fault_of_the_partners_bridge)
 static void
 begin_exporting(void)
 {
-    far_features = LINK_FEATURE_STREAMS;
     open_world(EXPORTS);
     admin = (struct admin_bridge){ .bridge = us(), .name = SPAN("us-1"), .federation = SPAN("us") };
     admin.alerts.config = &no_alerts;
@@ -375,7 +374,7 @@ TEST_LOOP(an_exporter_has_stopped_a_topic_only_if_the_partner_still_wants_it, 0,
     const struct span other = SPAN("b.x");
     open_world(EXPORTS);
     admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &no_alerts };
-    rig_far_interest(&rig, far[TO_EU], interest);
+    carry(far[TO_EU], interest);
     rig_peer_publish(&rig, node, (struct fabric_publication){ .published.topic = SPAN("a.x") });
     (void)party_after(SEC_NS);
     if (_i == 0) {
@@ -387,7 +386,7 @@ TEST_LOOP(an_exporter_has_stopped_a_topic_only_if_the_partner_still_wants_it, 0,
     } else {
         interest.imports = _i == 1;
         interest.patterns = (struct text_list){ &other, interest.imports };
-        rig_far_interest(&rig, far[TO_EU], interest);
+        carry(far[TO_EU], interest);
     }
     (void)party_after(5 * SEC_NS);
     const json_t *finding = json_array_get(findings_list(&admin.alerts.findings), 0);
@@ -400,7 +399,7 @@ TEST(the_removal_of_the_last_export_rule_stops_a_topic_too)
 {
     open_world(EXPORTS);
     admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &no_alerts };
-    rig_far_interest(&rig, far[TO_EU],
+    carry(far[TO_EU],
         (struct link_interest){ .term = 1, .imports = true, .patterns = LIST(T("a.x")) });
     rig_peer_publish(&rig, node, (struct fabric_publication){ .published.topic = SPAN("a.x") });
     (void)party_after(SEC_NS);
@@ -413,7 +412,7 @@ TEST(the_removal_of_the_last_export_rule_stops_nothing_on_a_disabled_link)
 {
     open_world(EXPORTS);
     admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &no_alerts };
-    rig_far_interest(&rig, far[TO_EU],
+    carry(far[TO_EU],
         (struct link_interest){ .term = 1, .imports = true, .patterns = LIST(T("a.x")) });
     rig_peer_publish(&rig, node, (struct fabric_publication){ .published.topic = SPAN("a.x") });
     (void)party_after(SEC_NS);
@@ -447,7 +446,7 @@ TEST(a_silenced_export_is_no_stopped_topic_once_it_is_out_of_use)
 {
     open_world(EXPORTS);
     admin = (struct admin_bridge){ .bridge = us(), .alerts.config = &no_alerts };
-    rig_far_interest(&rig, far[TO_EU],
+    carry(far[TO_EU],
         (struct link_interest){ .term = 1, .imports = true, .patterns = LIST(T("a.x")) });
     rig_peer_publish(&rig, node, (struct fabric_publication){ .published.topic = SPAN("a.x") });
     (void)party_after(SEC_NS);

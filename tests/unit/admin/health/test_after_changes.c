@@ -11,7 +11,7 @@ TEST_FIXTURE(set_up, close_flows)
 static void
 lose_subscriber_of_kept_topic(void)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     set_policy(US, TO_HUB,
         "topics: {import: {rules: [{id: k, match: {topic: 'a.*'}, keep: {for: 1h}, action: "
         "accept}]}}\n");
@@ -59,7 +59,7 @@ TEST(a_new_process_waits_for_the_subscribers_of_a_long_unread_topic)
 /* The previous process has stopped 80 s after the gap in row 0, and 100 s after it in row 1. */
 TEST_LOOP(a_new_process_alerts_only_for_a_gap_that_the_previous_one_could_not_judge, 0, 2)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_topic();
     gap_list_report(admin.bridge, bridge_link(admin.bridge, TO_HUB),
         (struct stream_gap){
@@ -103,7 +103,7 @@ TEST_LOOP(the_refusals_of_an_outage_have_stopped_once_the_link_is_back, 0, 3)
     static const struct config_alerts alerts = { .enabled = true, .rules = &rule, .rule_count = 1 };
     rig.resume_window_ns = 5 * SEC_NS;
     rig.stale_time_ns = 120 * SEC_NS;
-    open_flows(SITE_COUNT);
+    open_flows();
     admin_alerts_follow(&admin.alerts, &alerts);
     admin.alerts.judge_state = judge_flows;
     admin.admin.source.stats = count_nothing;
@@ -137,7 +137,7 @@ TEST(refusals_are_not_explained_by_the_error_of_a_later_outage)
 {
     rig.resume_window_ns = 5 * SEC_NS;
     rig.stale_time_ns = 120 * SEC_NS;
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     cut(US, HUB);
     watch(10);
@@ -162,7 +162,7 @@ TEST(refusals_are_not_explained_by_the_error_of_a_later_outage)
 TEST(a_short_outage_does_not_stop_the_errors_of_a_provider)
 {
     const struct call_error error = { .code = CALL_LINK_DOWN };
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     call_for(20, "a.f", 10, "{\"error\":\"no\",\"error_type\":\"ValueError\"}");
     const struct function_use *use =
@@ -184,7 +184,7 @@ TEST(a_short_outage_does_not_stop_the_errors_of_a_provider)
 /* The first finding comes before the answer to its inquiry. */
 TEST(a_withdrawal_blames_no_cluster_before_the_partner_has_named_its_cause)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(HUB);
     use_function("a.f");
     (void)plant(ORIGIN_RULE);

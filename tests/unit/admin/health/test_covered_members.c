@@ -60,7 +60,7 @@ expect_outage_since(struct wall start)
 TEST(an_outage_begins_when_the_cover_ends)
 {
     sibling = NULL;
-    open_flows(SITE_COUNT);
+    open_flows();
     miss_member(100, true);
     miss_member(1, false);
     const struct wall start = rig.now.wall;
@@ -71,7 +71,7 @@ TEST(an_outage_begins_when_the_cover_ends)
 TEST(a_sibling_that_has_just_started_ends_no_outage)
 {
     sibling = NULL;
-    open_flows(SITE_COUNT);
+    open_flows();
     miss_member(40, false);
     const struct alert *alert = alert_next(&admin.alerts.book.now, NULL);
     ck_assert_int_eq(alert->state, ALERT_FIRING);
@@ -85,7 +85,7 @@ TEST(a_sibling_that_has_just_started_ends_no_outage)
 /* In row 1 the bridge has had no memory for a connection, so it cannot tell whether a member has dialed. */
 TEST_LOOP(a_lost_cluster_is_our_fault_if_its_connections_find_no_memory, 0, 2)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     rig_disconnect(&rig, nodes[US]->conn, SPAN("killed"));
     watch(120);
     struct member *member = bridge_member(admin.bridge);

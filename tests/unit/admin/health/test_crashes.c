@@ -25,7 +25,7 @@ finds_crashes(const struct crashes *own)
 TEST(a_copy_of_a_sibling_has_not_crashed)
 {
     const struct crashes none = { 0 };
-    open_flows(SITE_COUNT);
+    open_flows();
     admin.siblings.slots[0].entry = crashing_sibling("us-2");
     ck_assert(finds_crashes(&none));
     admin.siblings.slots[1].entry = json_pack("{s:s,s:[]}", "bridge", "us-2", "findings");
@@ -35,7 +35,7 @@ TEST(a_copy_of_a_sibling_has_not_crashed)
 TEST(neither_a_bridge_nor_its_copy_has_crashed)
 {
     const struct crashes own = { .count = 3, .period_ns = 60 * SEC_NS };
-    open_flows(SITE_COUNT);
+    open_flows();
     admin.admin.started = rig.now;
     admin.blocks.is_waiting = true;
     ck_assert(!finds_crashes(&own));

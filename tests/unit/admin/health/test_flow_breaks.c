@@ -23,7 +23,7 @@ judge_for(uint32_t seconds)
 /* In row 1 the other hub brings the topic while the link is down. */
 TEST_LOOP(the_alert_of_a_stopped_topic_outlasts_a_break_unless_it_takes_another_way, 0, 2)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_topic();
     (void)plant(HUB_RULE);
     judge_for(80);
@@ -48,7 +48,7 @@ TEST_LOOP(the_alert_of_a_stopped_topic_outlasts_a_break_unless_it_takes_another_
 
 TEST(the_alert_of_a_stopped_topic_outlasts_a_silence_of_the_link)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_topic();
     (void)plant(HUB_RULE);
     judge_for(80);
@@ -72,7 +72,7 @@ TEST(the_alert_of_a_stopped_topic_outlasts_a_silence_of_the_link)
 TEST(the_alert_of_an_unreachable_function_outlasts_the_return_of_its_link)
 {
     rig.stale_time_ns = 600 * SEC_NS;
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     (void)plant(FAR_LINK);
     judge_for(20);
@@ -101,7 +101,7 @@ break_briefly(uint32_t site, uint32_t hub)
 /* No round sees the link down, and the partner reports its rejection only later. */
 TEST(a_break_between_two_rounds_ends_no_loss)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(HUB);
     use_function("a.f");
     set_policy(US, TO_HUB, PASSES("import", "a.y", ""));
@@ -125,7 +125,7 @@ TEST_LOOP(a_rule_that_is_undone_is_not_blamed_for_a_provider_that_has_gone, 0, 2
 {
     uint32_t site = _i == 0 ? HUB : AP;
     uint32_t link = _i == 0 ? (uint32_t)UPSTREAM : (uint32_t)TO_HUB;
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(site);
     use_function("a.f");
     set_policy(site, link, _i == 0 ? PASSES("import", "a.y", "") : PASSES("export", "a.y", ""));
@@ -139,7 +139,7 @@ TEST_LOOP(a_rule_that_is_undone_is_not_blamed_for_a_provider_that_has_gone, 0, 2
 
 TEST(a_function_that_went_with_a_drain_is_not_called_withdrawn)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(HUB);
     use_function("a.f");
     command(HUB, UPSTREAM, LINK_VERB_DRAIN);
@@ -156,7 +156,7 @@ TEST(a_function_that_went_with_a_drain_is_not_called_withdrawn)
 
 TEST(a_drain_is_not_blamed_for_an_earlier_loss)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     rig_peer_retract(&rig, nodes[AP], (struct rib_facts){ .name = "a.f" });
     judge_for(70);
@@ -180,7 +180,7 @@ TEST_LOOP(a_closed_link_has_the_fault_only_for_later_refusals, 0, 8)
 {
     const struct call_error error = { .code = CALL_NOT_FOUND };
     const int way = _i / 2;
-    open_flows(SITE_COUNT);
+    open_flows();
     if (way == 1 || way == 2) {
         set_policy(US, TO_HUB,
             "import: {rules: [{id: calls, match: {function: 'a.*'}, action: accept}]}\n");
@@ -219,7 +219,7 @@ TEST_LOOP(a_closed_link_has_the_fault_only_for_later_refusals, 0, 8)
 /* In row 0 the bridge restarts. In row 1 it has only a sibling's list. */
 TEST_LOOP(an_export_that_our_rules_have_stopped_is_known_to_a_successor, 0, 2)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(AP);
     use_topic();
     set_policy(AP, TO_HUB, PASSES("export", "b.y", ""));
@@ -260,7 +260,7 @@ TEST(a_partners_report_that_ends_without_a_repair_alerts_until_the_topic_does)
 {
     const struct alert_fault report = { SPAN("partner-topics-failing"), SPAN("hub"),
         finding_row(FINDING_PARTNER_TOPICS_FAILING)->condition, "warning", .message = "" };
-    open_flows(SITE_COUNT);
+    open_flows();
     use_topic();
     (void)plant(HUB_RULE);
     watch(20);
@@ -276,7 +276,7 @@ TEST(a_partners_report_that_ends_without_a_repair_alerts_until_the_topic_does)
 TEST(the_refusals_of_an_outage_keep_its_party_and_start_after_the_repair)
 {
     const struct call_error error = { .code = CALL_LINK_DOWN };
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     const struct function_use *use =
         LIST_FIRST(struct function_use, &admin.state->uses.all, in_all);
@@ -325,7 +325,7 @@ TEST(the_refusals_of_an_outage_keep_its_party_and_start_after_the_repair)
 /* The hub's rule stops a.x, so its alert is the link's. Only the break interrupts a.y, which is slow to return. */
 TEST(a_topic_that_returns_late_after_a_break_ends_no_acknowledgement)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     for (int i = 0; i < 90; i++) {
         if (i == 6) {
             (void)plant(HUB_RULE);
@@ -361,7 +361,7 @@ TEST(a_topic_that_returns_late_after_a_break_ends_no_acknowledgement)
 
 TEST(a_stopped_topic_alerts_until_the_partners_report_does)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_topic();
     (void)plant(HUB_RULE);
     watch(80);

@@ -16,7 +16,7 @@ TEST_FIXTURE(set_up, close_flows)
 
 TEST_LOOP(a_stopped_topic_is_named_with_its_party_also_after_a_restart, 0, FAULT_COUNT)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_topic();
     const char *party = plant(_i);
     watch(80);
@@ -30,7 +30,7 @@ TEST_LOOP(a_stopped_topic_is_named_with_its_party_also_after_a_restart, 0, FAULT
 
 TEST_LOOP(a_lost_function_is_named_with_its_party_and_hides_no_topic, 0, FAULT_COUNT)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     use_topic();
     const char *party = plant(_i);
@@ -44,7 +44,7 @@ TEST_LOOP(a_lost_function_is_named_with_its_party_and_hides_no_topic, 0, FAULT_C
 /* The first round comes before the recorder has evaluated the removal. */
 TEST(a_loss_is_first_reported_with_its_own_cause)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     set_policy(US, TO_HUB,
         "import: {rules: [{id: r, match: {function: a.f}, set: {function: b.f}, action: "
@@ -57,18 +57,9 @@ TEST(a_loss_is_first_reported_with_its_own_cause)
     ck_assert_msg(strstr(cause, "renamed to b.f") != NULL, "%s", cause);
 }
 
-TEST(without_evidence_the_fault_is_behind_the_hub)
-{
-    open_flows(HUB);
-    use_function("a.f");
-    (void)plant(ORIGIN_RULE);
-    watch(15);
-    expect_verdict("the fault is at or behind hub");
-}
-
 TEST(an_idle_topic_with_an_open_path_is_no_finding)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_topic();
     watch(80);
     expect_verdict("no problem");
@@ -76,7 +67,7 @@ TEST(an_idle_topic_with_an_open_path_is_no_finding)
 
 TEST(a_frequent_topic_is_missed_until_it_has_returned)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_topic();
     (void)plant(ORIGIN_RULE);
     watch(60);
@@ -89,7 +80,7 @@ TEST(a_frequent_topic_is_missed_until_it_has_returned)
 
 TEST_LOOP(a_topic_that_ends_after_its_subscriber_has_left_raises_no_alert, 0, 3)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_topic();
     rig_peer_unadvertise(&rig, nodes[US], subscription);
     set_policy((uint32_t[]){ US, HUB, AP }[_i], 0, "");
@@ -100,7 +91,7 @@ TEST_LOOP(a_topic_that_ends_after_its_subscriber_has_left_raises_no_alert, 0, 3)
 /* In row 1 the origin has ended the topic. */
 TEST_LOOP(a_kept_topic_without_a_subscriber_warns_within_five_minutes, 0, 2)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     set_policy(US, TO_HUB, KEEPS);
     use_topic();
     rig_peer_unadvertise(&rig, nodes[US], subscription);
@@ -121,7 +112,7 @@ TEST_LOOP(a_kept_topic_without_a_subscriber_warns_within_five_minutes, 0, 2)
 TEST(a_subscriber_that_takes_no_backlog_does_not_end_the_warning)
 {
     const struct span pattern = SPAN("a.#");
-    open_flows(SITE_COUNT);
+    open_flows();
     set_policy(US, TO_HUB, KEEPS);
     use_topic();
     rig_peer_unadvertise(&rig, nodes[US], subscription);
@@ -135,7 +126,7 @@ TEST(a_subscriber_that_takes_no_backlog_does_not_end_the_warning)
 
 TEST(a_retired_function_hides_no_broken_one_which_alerts_within_90_s)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.old");
     use_function("a.y");
     (void)plant(ORIGIN_RULE);
@@ -150,7 +141,7 @@ TEST(a_retired_function_hides_no_broken_one_which_alerts_within_90_s)
 /* The first failure falls into the second of the last success. */
 TEST(a_function_with_little_history_is_named_by_its_third_failure_with_its_origin)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     call("a.f", 0, NULL);
     for (int i = 0; i < 3; i++) {
@@ -164,7 +155,7 @@ TEST(a_function_with_little_history_is_named_by_its_third_failure_with_its_origi
 /* The function has always taken 300 ms. In row 1 the timeout is ample, and the function hangs. */
 TEST_LOOP(our_timeout_has_the_fault_only_if_it_is_too_short, 0, 2)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     set_policy(US, TO_HUB,
         _i == 0 ? "import: {rules: [{id: r, limits: {timeout: 100ms}, action: accept}]}\n"
@@ -177,7 +168,7 @@ TEST_LOOP(our_timeout_has_the_fault_only_if_it_is_too_short, 0, 2)
 /* In row 1 spare lacks the function, and in row 2 the topic. */
 TEST_LOOP(a_failed_link_is_lost_redundancy_only_if_all_its_flows_have_another_way, 0, 3)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     use_topic();
     if (_i > 0) {
@@ -195,7 +186,7 @@ TEST_LOOP(a_failed_link_is_lost_redundancy_only_if_all_its_flows_have_another_wa
 /* This bridge's own list stands for that of a sibling, which then stops answering. */
 TEST(the_flows_of_a_sibling_are_watched_once_it_is_gone)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     use_topic();
     (void)plant(ORIGIN_RULE);
@@ -215,7 +206,7 @@ TEST(the_flows_of_a_sibling_are_watched_once_it_is_gone)
 
 TEST(the_stored_conditions_of_release_0_7_open_whole)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     json_t *stored = admin_parse(SPAN(
         "{\"conditions\":{\"condition cut off ap\":1,\"condition was covered hub\":2,"
         "\"condition flapping 1 ap a.x\":3,\"condition blames its cluster hub\":4,"
@@ -231,7 +222,7 @@ TEST(the_stored_conditions_of_release_0_7_open_whole)
 
 TEST(a_damaged_table_loses_only_its_damaged_items)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     json_t *stored = admin_parse(
         SPAN("{\"at\":-1,\"origins\":{\"hub\":7},\"conditions\":[7],\"list\":[7,{\"topic\":7,"
              "\"pace\":[0,9999]},"
@@ -247,7 +238,7 @@ TEST(a_damaged_table_loses_only_its_damaged_items)
 
 TEST(a_stop_takes_no_blame_for_a_link_that_was_down_before)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     cut(US, HUB);
     watch(2);
     us()->stopping = true;
@@ -258,7 +249,7 @@ TEST(a_stop_takes_no_blame_for_a_link_that_was_down_before)
 
 TEST(a_silent_member_is_missed_until_its_subscriber_returns_elsewhere)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     rig_peer_unadvertise(&rig, nodes[US], subscription);
     struct rig_peer *other = rig_peer_join(&rig, US, "ws://other:1");
     (void)rig_peer_subscribe(&rig, other, "t", (struct text_list)LIST(T("a.x")), NO_TEXTS);
@@ -278,7 +269,7 @@ TEST(a_silent_member_is_missed_until_its_subscriber_returns_elsewhere)
 
 TEST(a_function_without_another_way_is_still_needed_after_hours)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     set_policy(US, TO_SPARE, PASSES("import", "a.x", ""));
     command(US, TO_SPARE, LINK_VERB_ENABLE);
@@ -290,7 +281,7 @@ TEST(a_function_without_another_way_is_still_needed_after_hours)
 
 TEST_LOOP(an_unread_topic_is_named_for_a_day, 0, 2)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     set_policy(US, TO_HUB, KEEPS);
     use_topic();
     rig_peer_unadvertise(&rig, nodes[US], subscription);
@@ -300,7 +291,7 @@ TEST_LOOP(an_unread_topic_is_named_for_a_day, 0, 2)
 
 TEST(an_idle_topic_is_not_missed_after_our_link_was_disabled)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_topic();
     command(US, TO_HUB, LINK_VERB_DISABLE);
     watch(60);
@@ -323,7 +314,7 @@ fail_over(uint32_t site)
 /* In row 1 spare gets only the topic. */
 TEST_LOOP(an_origin_needs_another_way_for_its_functions_too_even_after_hours, 0, 2)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(AP);
     if (_i == 1) {
         set_policy(AP, TO_SPARE, PASSES("export", "a.x", ""));
@@ -338,7 +329,7 @@ TEST_LOOP(an_origin_needs_another_way_for_its_functions_too_even_after_hours, 0,
 
 TEST(an_origin_that_starts_while_a_hub_is_down_still_knows_the_other_way)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(AP);
     use_topic();
     fail_over(AP);
@@ -358,7 +349,7 @@ TEST(an_origin_that_starts_while_a_hub_is_down_still_knows_the_other_way)
 TEST_LOOP(an_origin_that_dies_behind_the_last_hub_has_the_fault, 0, 2)
 {
     rig.resume_window_ns = rig.stale_time_ns = 60 * SEC_NS;
-    open_flows(SITE_COUNT);
+    open_flows();
     if (_i == 0) {
         use_function("a.f");
     }
@@ -371,25 +362,9 @@ TEST_LOOP(an_origin_that_dies_behind_the_last_hub_has_the_fault, 0, 2)
     ck_assert(json_is_false(json_object_get(find_finding("link-down"), "covered")));
 }
 
-TEST(behind_an_older_hub_a_broken_link_stays_the_cause_until_the_origin_returns)
-{
-    rig.resume_window_ns = rig.stale_time_ns = 30 * SEC_NS;
-    open_flows(SITE_COUNT);
-    bridge_session(us(), TO_HUB)->protocol.sender.features &= ~(uint64_t)LINK_FEATURE_CAUSES;
-    use_function("a.f");
-    rig_peer_offer(&rig, nodes[AP], (struct rib_facts){ .name = "a.y" });
-    cut(AP, HUB);
-    watch(200);
-    expect_verdict("withdrawn by the partner; a link on the way to federation ap went down");
-    (void)plant(ORIGIN_RULE);
-    rig.bridges[HUB].unreachable = false;
-    watch(70);
-    expect_verdict("at or behind hub");
-}
-
 TEST_LOOP(a_hub_raises_no_alert_for_the_exports_of_a_lost_import, FAR_LINK, FAULT_COUNT)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(HUB);
     use_function("a.f");
     (void)plant(_i);
@@ -408,7 +383,7 @@ TEST_LOOP(a_hub_raises_no_alert_for_the_exports_of_a_lost_import, FAR_LINK, FAUL
 
 TEST(a_hub_that_has_disabled_the_link_to_an_origin_blames_itself)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(HUB);
     use_function("a.f");
     command(HUB, UPSTREAM, LINK_VERB_DISABLE);
@@ -419,7 +394,7 @@ TEST(a_hub_that_has_disabled_the_link_to_an_origin_blames_itself)
 
 TEST(a_hub_raises_no_alert_when_the_origin_ends_a_topic)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(HUB);
     use_topic();
     ck_assert_uint_eq(admin.state->flows.by_key.count, 1);
@@ -431,7 +406,7 @@ TEST(a_hub_raises_no_alert_when_the_origin_ends_a_topic)
 /* In row 1 only us has subscribed. */
 TEST_LOOP(a_hub_warns_only_of_its_own_subscribers_of_a_kept_topic, 0, 2)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(HUB);
     set_policy(HUB, UPSTREAM, KEEPS);
     if (_i == 0) {
@@ -448,7 +423,7 @@ TEST_LOOP(a_hub_warns_only_of_its_own_subscribers_of_a_kept_topic, 0, 2)
 TEST_LOOP(a_harm_keeps_its_start_and_severity_through_a_restart, 0, 3)
 {
     const char *id = (const char *[]){ "function-lost", "topics-stopped", "topic-unread" }[_i];
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     publish_at_ap();
     watch(1);
@@ -487,7 +462,7 @@ use_numbered_topics(uint32_t count)
 
 TEST(a_topic_that_stops_later_is_named_beside_five_others)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_numbered_topics(8);
     set_policy(AP, TO_HUB, PASSES("export", "a.x", ""));
     watch(80);
@@ -500,7 +475,7 @@ TEST(a_topic_that_stops_later_is_named_beside_five_others)
 
 TEST(topics_that_come_once_displace_no_steady_one)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_topic();
     use_numbered_topics(2 * FLOWS_OF_PARTNER_MAX);
     (void)plant(OUR_RULE);
@@ -525,7 +500,7 @@ count_failures(struct call_record record)
 
 TEST(the_refusals_of_a_further_hub_are_not_put_on_our_partner)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     count_failures((struct call_record){ .direction = POLICY_IMPORT,
         .result = call_result_index(CALL_RATE_LIMITED),
@@ -537,7 +512,7 @@ TEST(the_refusals_of_a_further_hub_are_not_put_on_our_partner)
 
 TEST(an_exporter_puts_calls_that_are_cancelled_early_on_the_partner)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(AP);
     use_function("a.f");
     count_failures((struct call_record){
@@ -552,7 +527,7 @@ TEST(refusals_end_with_their_obstacle_without_a_further_call)
     const struct call_record refusal = { .direction = POLICY_IMPORT,
         .result = call_result_index(CALL_LINK_DOWN),
         .error = &(struct call_error){ .code = CALL_LINK_DOWN, .side = CALL_FAR } };
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     command(AP, TO_HUB, LINK_VERB_DISABLE);
     count_failures(refusal);
@@ -568,7 +543,7 @@ TEST(calls_that_a_long_outage_left_without_a_function_are_not_put_on_the_origin)
     const struct call_record refusal = { .direction = POLICY_IMPORT,
         .result = call_result_index(CALL_NOT_FOUND),
         .error = &(struct call_error){ .code = CALL_NOT_FOUND } };
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     cut(US, HUB);
     watch(130);
@@ -586,7 +561,7 @@ TEST(calls_that_a_long_outage_left_without_a_function_are_not_put_on_the_origin)
 /* The bridge no longer knows the import, as in a new process. So these calls have no link, but their alert names the former one. */
 TEST(refusals_without_a_link_belong_to_the_outage_and_end_with_it)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     cut(US, HUB);
     watch(400);
@@ -617,7 +592,7 @@ TEST_LOOP(overload_without_a_link_is_our_fault_and_ends_while_the_import_is_serv
         .function = SPAN("a.f"),
         .result = call_result_index(error.code),
         .error = &error };
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     for (int i = 0; i < (_i == 0 ? 30 : 5); i++) {
         refused.started_at = rig.now.mono;
@@ -632,7 +607,7 @@ TEST_LOOP(overload_without_a_link_is_our_fault_and_ends_while_the_import_is_serv
 
 TEST(the_alert_of_refusals_without_a_link_keeps_no_old_figures)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     cut(US, HUB);
     watch(400);
@@ -654,7 +629,7 @@ TEST(the_alert_of_refusals_without_a_link_keeps_no_old_figures)
 
 TEST_LOOP(a_start_does_not_hide_that_the_link_was_lost_before_it, 0, 2)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     if (_i == 1) {
         cut(US, HUB);
@@ -678,7 +653,7 @@ TEST(the_outage_behind_a_hub_explains_the_sum_of_its_refusals)
         .severity = "warning" };
     static const struct config_alerts alerts = { .enabled = true, .rules = &rule, .rule_count = 1 };
     rig.resume_window_ns = rig.stale_time_ns = 30 * SEC_NS;
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(HUB);
     admin_alerts_follow(&admin.alerts, &alerts);
     admin.alerts.judge_state = judge_flows;
@@ -715,7 +690,7 @@ TEST_LOOP(the_sum_of_usual_refusals_names_the_bridge_that_makes_them, 0, 2)
         .window_value = LINK_WINDOW_5_MINUTES,
         .severity = "warning" };
     static const struct config_alerts alerts = { .enabled = true, .rules = &rule, .rule_count = 1 };
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(_i == 0 ? AP : US);
     set_policy(AP, TO_HUB,
         "export: {rules: [{id: r, match: {function: 'a.*'}, action: accept, "
@@ -743,7 +718,7 @@ TEST_LOOP(the_sum_of_usual_refusals_names_the_bridge_that_makes_them, 0, 2)
 
 TEST(a_partner_that_blames_its_cluster_is_not_called_silent)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(HUB);
     use_function("a.f");
     for (int i = 0; i < 25; i++) {
@@ -755,9 +730,9 @@ TEST(a_partner_that_blames_its_cluster_is_not_called_silent)
 }
 
 /* The engine passes for one that does not carry this link. A sibling does, and takes nothing of ap. */
-TEST(behind_an_older_hub_a_bridge_that_does_not_carry_misses_an_origin_too)
+TEST(behind_a_hub_a_bridge_that_does_not_carry_misses_an_origin_too)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_topic();
     wait_seconds(15);
     admin.siblings.slots[0] = (struct admin_sibling){ .flows = json_object(),
@@ -801,7 +776,7 @@ TEST_LOOP(a_hub_without_servers_does_not_lose_its_cluster_with_its_sibling, 0, 2
 /* The origin is away for 14 s at a time: once in row 0, and six times in row 1. */
 TEST_LOOP(a_path_that_breaks_again_and_again_alerts, 0, 2)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_topic();
     for (int i = 0; i <= 5 * _i; i++) {
         command(AP, TO_HUB, LINK_VERB_DISABLE);
@@ -817,7 +792,7 @@ TEST_LOOP(a_path_that_breaks_again_and_again_alerts, 0, 2)
 
 TEST(a_silent_hub_is_not_taken_for_a_broken_link_behind_it)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     rib_mark_unreachable(us()->rib, TO_HUB, true);
     run_round();
@@ -827,7 +802,7 @@ TEST(a_silent_hub_is_not_taken_for_a_broken_link_behind_it)
 /* A bridge that is frozen looks the same from here. */
 TEST(a_silent_link_is_a_fault_of_the_path_also_after_its_return)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(HUB);
     use_function("a.f");
     for (int is_silent = 1; is_silent >= 0; is_silent--) {
@@ -844,7 +819,7 @@ TEST(a_silent_link_is_a_fault_of_the_path_also_after_its_return)
 TEST(the_alert_of_an_unreachable_function_lasts_through_its_withdrawal)
 {
     rig.resume_window_ns = rig.stale_time_ns = 30 * SEC_NS;
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     cut(AP, HUB);
     watch(20);
@@ -862,7 +837,7 @@ TEST(a_hub_does_not_blame_the_caller_for_the_outage_of_its_other_link)
 {
     rig.resume_window_ns = 10 * SEC_NS;
     rig.stale_time_ns = 300 * SEC_NS;
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(HUB);
     command(US, TO_HUB, LINK_VERB_DISABLE);
     watch(2);

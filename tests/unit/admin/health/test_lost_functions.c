@@ -45,7 +45,7 @@ lose(int row)
 static void
 begin_loss(int row)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use(row);
     lose(row);
     ck_assert(fires("function-lost"));
@@ -200,7 +200,7 @@ TEST_LOOP(only_a_silence_of_the_function_for_over_an_hour_retires_it, 0, COUNT_O
 
 TEST(a_function_whose_callers_have_left_goes_without_an_alert)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use(0);
     skip_hours(2);
     lose(0);
@@ -232,7 +232,7 @@ TEST(an_acknowledgement_does_not_end_the_recorded_downtime)
 /* Row 0 is a batch worker, and row 1 a service with slow deployments. In row 2 our rule ends the worker's function. */
 TEST_LOOP(a_function_that_usually_comes_and_goes_raises_no_alert, 0, 3)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     for (int run = 0; run < 2; run++) {
         use(0);
         watch(_i == 1 ? 90 : 0);
@@ -251,7 +251,7 @@ TEST_LOOP(a_function_that_usually_comes_and_goes_raises_no_alert, 0, 3)
 
 TEST(a_lost_export_does_not_name_a_member_that_left_later)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(AP);
     use(0);
     lose(0);
@@ -281,7 +281,7 @@ TEST(our_limit_has_the_fault_if_it_keeps_a_function_from_returning)
 TEST_LOOP(a_local_function_that_displaces_an_import_in_use_is_named, 0, 2)
 {
     const struct rib_facts local = { .name = "a.f", .version = "1.0.0" };
-    open_flows(SITE_COUNT);
+    open_flows();
     if (_i == 1) {
         rig_peer_offer(&rig, nodes[US], local);
         provide("1.0.0");
@@ -298,7 +298,7 @@ TEST_LOOP(a_local_function_that_displaces_an_import_in_use_is_named, 0, 2)
 
 TEST(a_function_stays_in_use_through_a_long_outage_of_its_link)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use(0);
     cut(US, HUB);
     lose(0);
@@ -338,7 +338,7 @@ TEST(a_version_that_callers_miss_is_in_use_for_the_report)
 
 TEST(a_lost_version_outlasts_the_sibling_that_carried_the_calls)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     (void)requirements_count(
         &admin.state->requirements, SPAN("a.f"), SPAN(">=1.0.0"), &NO_TEXTS, rig.now.mono);
     use(1);
@@ -375,7 +375,7 @@ TEST_LOOP(a_sibling_inherits_a_loss_unless_that_is_acknowledged, 0, 2)
 
 TEST(a_deferral_does_not_end_the_loss_of_an_export)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(AP);
     use(0);
     lose(0);
@@ -390,7 +390,7 @@ TEST(a_deferral_does_not_end_the_loss_of_an_export)
 /* Row 0: the sibling misses another member. Row 1: the same one. Row 2: the same one, but it defers to a third bridge too. */
 TEST_LOOP(a_deferral_covers_no_member_that_the_working_sibling_misses_too, 0, 3)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     admin.siblings.slots[0].entry = json_pack("{s:s,s:[{s:s,s:s},{s:s,s:s}]}", "bridge", "us-2",
         "findings", "id", "member-silent", "subject", _i == 0 ? "ws://other:1" : "ws://gone:1",
         "id", _i == 2 ? "deferred" : "link-flaps", "subject", "us-2");
@@ -410,7 +410,7 @@ TEST_LOOP(a_deferral_covers_no_member_that_the_working_sibling_misses_too, 0, 3)
 
 TEST(our_limit_has_the_fault_if_it_closes_the_link)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     set_policy(US, TO_HUB,
         "import: {limits: {functions: {max: 1, action: disable}}, rules: [{id: all, action: "
@@ -432,7 +432,7 @@ TEST(our_limit_has_the_fault_if_it_closes_the_link)
 /* Row 0 is an import, and row 1 an export. */
 TEST_LOOP(the_prune_by_our_policy_names_the_rule_that_rejects, 0, 2)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(_i == 0 ? US : AP);
     use(0);
     set_policy(admin_site, TO_HUB,
@@ -446,7 +446,7 @@ TEST_LOOP(the_prune_by_our_policy_names_the_rule_that_rejects, 0, 2)
 /* The cluster works on with another member, and the roster forgets this one together with its export. */
 TEST(a_silent_member_keeps_its_alert_until_its_export_returns)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(AP);
     struct rig_peer *other = rig_peer_join(&rig, AP, "ws://other:1");
     rig_peer_offer(&rig, other, (struct rib_facts){ .name = "a.f" });
@@ -467,7 +467,7 @@ TEST(a_silent_member_keeps_its_alert_until_its_export_returns)
 
 TEST(an_export_names_a_killed_member_that_the_roster_has_forgotten)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(AP);
     struct rig_peer *other = rig_peer_join(&rig, AP, "ws://other:1");
     rig_peer_offer(&rig, other, (struct rib_facts){ .name = "a.f" });
@@ -484,7 +484,7 @@ TEST(an_export_names_a_killed_member_that_the_roster_has_forgotten)
 
 TEST(a_bystander_that_has_left_does_not_keep_a_loss_from_being_acknowledged)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(AP);
     struct rig_peer *idle = rig_peer_join(&rig, AP, "ws://idle:1");
     struct rig_peer *other = rig_peer_join(&rig, AP, "ws://other:1");
@@ -510,7 +510,7 @@ TEST(a_bystander_that_has_left_does_not_keep_a_loss_from_being_acknowledged)
 
 TEST(an_export_names_each_member_that_was_lost_with_it)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(AP);
     struct rig_peer *idle = rig_peer_join(&rig, AP, "ws://idle:1");
     struct rig_peer *other = rig_peer_join(&rig, AP, "ws://other:1");
@@ -533,7 +533,7 @@ TEST(an_export_names_each_member_that_was_lost_with_it)
 /* The other member runs, as its descriptors show, but has never had a connection with the bridge. */
 TEST(a_member_that_has_long_been_disconnected_is_not_blamed_for_a_loss)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(AP);
     use(0);
     for (int i = 0; i < 30; i++) {
@@ -552,7 +552,7 @@ TEST(a_member_that_has_long_been_disconnected_is_not_blamed_for_a_loss)
 TEST(an_import_whose_id_the_cluster_has_under_another_name_is_reported)
 {
     const struct rib_facts local = { .name = "other", .id = "a.f" };
-    open_flows(SITE_COUNT);
+    open_flows();
     rig_peer_offer(&rig, nodes[US], local);
     watch(2);
     provide("1.0.0");
@@ -571,7 +571,7 @@ TEST(an_import_whose_id_the_cluster_has_under_another_name_is_reported)
 
 TEST(an_import_that_went_with_its_link_is_not_called_withdrawn)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(HUB);
     use_function("a.f");
     cut(AP, HUB);
@@ -592,7 +592,7 @@ TEST(an_import_that_went_with_its_link_is_not_called_withdrawn)
 
 TEST(a_drain_is_not_blamed_while_the_link_of_the_sibling_is_down)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     use_function("a.f");
     ck_assert_int_eq(bridge_link_command(us(), TO_HUB, LINK_VERB_DRAIN), LINK_VERB_TAKEN);
     watch(20);
@@ -613,7 +613,7 @@ TEST(a_drain_is_not_blamed_while_the_link_of_the_sibling_is_down)
 
 TEST(the_alert_of_a_silent_cluster_outlasts_a_break_of_the_link)
 {
-    open_flows(SITE_COUNT);
+    open_flows();
     move_admin(HUB);
     use_function("a.f");
     for (int second = 0; second < 220; second++) {
@@ -663,7 +663,7 @@ TEST(the_calls_after_a_loss_are_not_counted_as_those_before_it)
 TEST(acknowledged_losses_share_their_alert_again_after_a_restart)
 {
     static const char *const names[] = { "a.f", "a.g" };
-    open_flows(SITE_COUNT);
+    open_flows();
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         use_function(names[i]);
     }

@@ -168,7 +168,7 @@ static const struct {
         "path", "Bridge us-1 needs attention, since 2026-03-01 (4 days). The fault is on the path to eu, or at its end: why" },
     { "a sibling's clock is ahead", "[" FINDING("partner-topics-failing", "failed", ",'since':'2026-03-05T10:00:00Z'") "]", "failed", 1,
         "partner_bridge", "Publications over link eu are lost or stopped, since 10:00 UTC (0 s). The fault is at the bridge of eu, or on the path to it: why" },
-    { "an older sibling", "[" FINDING("function-failing", "failed", ",'since':null") "]", "failed", 1, "partner_cluster",
+    { "no start and no party", "[" FINDING("function-failing", "failed", ",'since':null") "]", "failed", 1, "partner_cluster",
         "Functions of eu are failing. The link is fine; the fault is in the cluster of eu: why" },
     { "the refusals behind a link's sum", "[" REFUSED("'direction':'export','party':'bridge','stopped':true") ","
         FINDING("failures", "warning", ",'stopped':true,'since':'2026-03-05T09:44:00Z'") "]", "warning", 1, "bridge",

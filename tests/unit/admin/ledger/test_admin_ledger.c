@@ -768,14 +768,8 @@ TEST(types_and_messages_are_bounded_and_need_a_token)
     }
 }
 
-TEST(the_parts_of_siblings_add_up_also_with_an_older_one)
+TEST(the_parts_of_siblings_add_up)
 {
-    json_t *older = json_loads(
-        "{\"seconds\":200,\"functions\":[{\"link\":\"europe\",\"federation\":\"eu\",\"direction\":"
-        "\"import\",\"function\":\"eu.render\",\"calls\":14,\"failed\":0,\"refused\":4,\"latency\":"
-        "{\"total\":{\"calls\":10,\"p50_seconds\":2,\"p95_seconds\":2,\"p99_seconds\":2},"
-        "\"path\":null,\"far\":null,\"max_seconds\":2}}],\"links\":[]}",
-        0, NULL);
     json_t *sum = json_object();
     call_each(60, 10, NULL);
     call_each(60, 3, DATABASE_DOWN);
@@ -784,20 +778,18 @@ TEST(the_parts_of_siblings_add_up_also_with_an_older_one)
         ledger_merge_add(sum, part);
         json_decref(part);
     }
-    ledger_merge_add(sum, older);
     json_t *all = ledger_merge_finish(sum, 10);
     const json_t *row = at(all, "functions.0");
     ck_assert_uint_eq(json_array_size(at(all, "functions")), 1);
-    ck_assert_int_eq(number_at(row, "calls"), 40);
-    ck_assert_double_eq_tol(json_number_value(at(row, "success_ratio")), 0.75, 1e-9);
+    ck_assert_int_eq(number_at(row, "calls"), 26);
+    ck_assert_double_eq_tol(json_number_value(at(row, "success_ratio")), 20.0 / 26, 1e-9);
     ck_assert_double_eq_tol(json_number_value(at(row, "latency.total.p50_seconds")), 0.05, 0.007);
-    ck_assert_double_eq_tol(json_number_value(at(row, "latency.total.p95_seconds")), 2, 0.25);
+    ck_assert_double_eq_tol(json_number_value(at(row, "latency.total.p95_seconds")), 0.05, 0.007);
     ck_assert_double_eq_tol(json_number_value(at(row, "path_share")), 0.8, 0.03);
     ck_assert_str_eq(text_at(row, "state"), "failing");
     ck_assert_int_eq(number_at(row, "errors.0.count"), 6);
     ck_assert_str_eq(text_at(row, "errors.0.message"), "database is down");
     json_decref(all);
-    json_decref(older);
 }
 
 TEST(an_unused_function_keeps_its_baseline_for_some_days)

@@ -39,7 +39,7 @@ open_record(void)
 {
     clock_error_s = 0;
     set_up();
-    open_hubs(SITE_COUNT);
+    open_hubs();
     record = record_create(SPAN("us-1"), 1 << 20, (struct hash_key){ 1, 2 });
     recorder_start(&recorder, record, bridge_at(US), rig.now);
     rig_peer_offer(&rig, nodes[AP], one);

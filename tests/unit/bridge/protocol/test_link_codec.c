@@ -114,7 +114,7 @@ static const struct header_case {
     { "a byte behind the frame", BYTES("\0\0\0\0\x0a\0\0\0x"), LINK_TRAILING_BYTES },
     { "the payload has not come", BYTES("\0\0\0\x0d\x08\0\0\0"), LINK_TRUNCATED },
     { "a payload over the limit", BYTES("\x01\0\0\x01\x08\0\0\0"), LINK_TOO_LARGE },
-    { "an empty fragment", BYTES("\0\0\0\0\x0e\0\0\0"), LINK_TRUNCATED },
+    { "the reserved type", BYTES("\0\0\0\0\x0e\0\0\0"), LINK_UNKNOWN_TYPE },
     { "inquiry without an origin", BYTES("\0\0\0\0\x1a\0\0\0"), LINK_MISSING_FIELD },
     { "inquiry with a cause but no place",
         BYTES("\0\0\0\x0f\x1a\0\0\0\1\0\0\0\1z\5\0\0\0\4\0\0\0\2"), LINK_MISSING_FIELD },

@@ -293,31 +293,3 @@ TEST(an_unreadable_publication_is_dropped_alone)
     ck_assert_uint_eq(pair_session(FAR)->stats.sequence_received, 1);
     ck_assert(link_session_is_greeted(pair_session(FAR)));
 }
-
-TEST_LOOP(the_frames_are_refused_unless_agreed, 0, 7)
-{
-    const struct link_frame frames[] = {
-        { .type = LINK_FRAME_INTEREST },
-        { .type = LINK_FRAME_PUBLISH, .publish = { .topic = SPAN("t") } },
-        { .type = LINK_FRAME_PUBLISH },
-        { .type = LINK_FRAME_SERVICES, .services = SPAN("[]") },
-        { .type = LINK_FRAME_SEGMENT,
-            .segment = { .message_type = LINK_FRAME_PUBLISH,
-                .message_size = 99,
-                .data = SPAN("x") } },
-        { .type = LINK_FRAME_RECALL, .recall = 1 },
-        { .type = LINK_FRAME_CHECKPOINT, .checkpoint = { .epoch = 1, .term = 1 } },
-    };
-    pair_open(80, 100);
-    pair_session(FAR)->sender.features &=
-        ~(frames[_i].type == LINK_FRAME_RECALL         ? LINK_FEATURE_RECALL
-            : frames[_i].type == LINK_FRAME_CHECKPOINT ? LINK_FEATURE_STREAMS
-                                                       : LINK_FEATURE_TOPICS);
-    struct buf wire;
-    buf_init(&wire, &pair.ends[NEAR].mem, MB);
-    link_frames_encode(&wire, &frames[_i]);
-    inject(buf_span(&wire));
-    buf_destroy(&wire);
-    ck_assert_int_eq(pair_session(FAR)->state, LINK_DOWN);
-    ck_assert_int_eq(pair_session(FAR)->stats.last_error, LINK_ERROR_PROTOCOL);
-}

@@ -212,19 +212,6 @@ TEST(two_sessions_can_share_one_bandwidth)
     }
 }
 
-TEST(small_calls_to_a_released_bridge_wait_for_the_socket)
-{
-    pair_open(80, 100);
-    pair_session(NEAR)->sender.features = LINK_FEATURE_FRAGMENTS;
-    pair_session(FAR)->sender.features = LINK_FEATURE_FRAGMENTS;
-    for (int i = 0; i < 1000; i++) {
-        transfer(NEAR, KB, 0);
-    }
-    ck_assert_uint_gt(pair_session(NEAR)->sender.queue.backlog, 900 * KB);
-    pair_pass(1000);
-    expect_done(&pair.calls[999], 1000);
-}
-
 TEST(full_resume_buffer_holds_messages_back)
 {
     pair_open(80, 100);

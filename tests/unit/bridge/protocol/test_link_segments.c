@@ -105,16 +105,11 @@ TEST_LOOP(segment_must_continue_its_message, 0, 4)
     expect_protocol_error();
 }
 
-TEST_LOOP(frames_that_were_not_agreed_are_refused, 0, 3)
+TEST(compressed_segments_are_refused_unless_offered)
 {
     pair_open(80, 100);
-    if (_i == 0) {
-        pair_session(FAR)->assembly.compressor = NULL;
-        inject_segment(LINK_SEGMENT_BLOCK_PART, 100, SPAN("x"));
-    } else {
-        pair_session(FAR)->sender.features = LINK_FEATURE_FRAGMENTS;
-        inject((struct link_frame){ .type = _i == 1 ? LINK_FRAME_MARK : LINK_FRAME_CANCEL });
-    }
+    pair_session(FAR)->assembly.compressor = NULL;
+    inject_segment(LINK_SEGMENT_BLOCK_PART, 100, SPAN("x"));
     expect_protocol_error();
 }
 

@@ -10,6 +10,26 @@
 
 TEST_FIXTURE(setup, teardown)
 
+/* _i: the bit that the HELLO lacks. */
+TEST_LOOP(a_hello_without_a_required_feature_is_refused_with_the_bridge_to_upgrade, 0, 15)
+{
+    static const char text[] =
+        "version 0.8.0 or later is needed: upgrade bridge eu-1 of federation eu";
+    struct link_frame hello = sample_hello();
+    hello.hello.features = 0x7fff & ~(UINT64_C(1) << _i);
+    const struct conn_id conn = accept();
+    hear(&hello);
+    if (_i == 0 || _i == 2 || _i == 3 || _i == 14) {
+        expect_state("an optional bit", LINK_SYNCING);
+        return;
+    }
+    expect_state("a required bit", LINK_DOWN);
+    expect_told("a required bit", conn, LINK_ERROR_VERSION);
+    ck_assert(span_is(sent(LINK_FRAME_ERROR, conn)->error.text, text));
+    ck_assert_str_eq(session.stats.last_reason, text);
+    ck_assert_int_eq(session.stats.last_cause, CONN_CAUSE_VERSION);
+}
+
 static const struct span sample_path[] = { { (const uint8_t *)"eu", 2 } };
 
 static const struct link_route sample_route = {
@@ -559,10 +579,8 @@ TEST(the_rest_is_acknowledged_at_the_keepalive)
     bring_up();
     hear_sequence(LINK_FRAME_WITHDRAW, 2);
     pass_to_deadline();
-    ck_assert_uint_eq(sent(LINK_FRAME_ACK, session.conn)->sequence, 2);
+    ck_assert_uint_eq(sent(LINK_FRAME_MARK, session.conn)->mark.received, 2);
     ck_assert_ptr_nonnull(sent(LINK_FRAME_PING, session.conn));
-    pass_to_deadline();
-    ck_assert_ptr_null(sent(LINK_FRAME_ACK, session.conn));
 }
 
 TEST(end_of_sync_is_acknowledged_at_once)

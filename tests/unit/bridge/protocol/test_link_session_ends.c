@@ -97,6 +97,7 @@ TEST_LOOP(crossing_dials_leave_one_connection, 0, COUNT_OF(crossing_cases))
         }
         if (i == 0 && c->greeted) {
             hear_hello();
+            hear_ping(LINK_FRAME_PING, 1); /* the connection works */
             pass(c->age_ns);
         }
     }
@@ -156,12 +157,12 @@ static const struct {
     uint64_t number;
     enum conn_cause cause;
 } told_causes[] = {
-    { "an older bridge", 0, CONN_CAUSE_FULL },
+    { "no code", 0, CONN_CAUSE_NO_LINK },
     { "a code", 7, CONN_CAUSE_WRONG_BRIDGE },
     { "a later code", UINT64_MAX, CONN_CAUSE_NO_LINK },
 };
 
-TEST_LOOP(the_text_of_an_error_gives_the_cause_only_without_a_code, 0, COUNT_OF(told_causes))
+TEST_LOOP(the_text_of_an_error_does_not_give_its_cause, 0, COUNT_OF(told_causes))
 {
     bring_up();
     hear(&(struct link_frame){ .type = LINK_FRAME_ERROR,

@@ -431,6 +431,7 @@ TEST(who_has_lost_its_addresses_moves_like_one_that_was_dialed)
 static void
 cut_a_working_connection(void)
 {
+    hear_ping(LINK_FRAME_PING, 1);
     pass(LINK_RECONNECT_NS);
     close_conn(session.conn);
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_CUT);

@@ -5,7 +5,7 @@
 
 TEST_FIXTURE(setup, teardown)
 
-#define FEATURES (LINK_FEATURE_SEGMENTS | LINK_FEATURE_LARGE_BATCHES)
+#define FEATURES (LINK_FEATURES_REQUIRED | LINK_FEATURE_LARGE_BATCHES)
 
 static uint64_t far_features;
 static uint64_t far_received;
@@ -15,7 +15,6 @@ config_with(uint32_t mss)
 {
     struct link_session_config config = sample_config();
     config.resume_window_ns = 30 * SEC_NS;
-    config.fragment_size = LINK_FRAGMENT_SIZE;
     config.keepalive_ns = 2 * SEC_NS;
     config.mss = mss;
     return config;
@@ -155,15 +154,15 @@ TEST(outages_with_progress_between_them_are_no_stalls)
     ck_assert(!was_logged("link.stalled"));
 }
 
-TEST_LOOP(a_far_side_that_reads_slowly_or_has_no_segments_does_not_stall, 0, 2)
+TEST(a_far_side_that_reads_slowly_does_not_stall)
 {
     begin_with(0);
-    far_features = _i == 0 ? LINK_FEATURE_SEGMENTS : LINK_FEATURE_FRAGMENTS;
+    far_features = LINK_FEATURES_REQUIRED;
     for (int i = 0; i < 5; i++) {
         ck_assert_uint_eq(await_dial(), 0);
         greet();
         ck_assert_uint_eq(session.stats.stalls, 0);
-        far_received = _i == 0 ? send_numbered() : 0;
+        far_received = send_numbered();
     }
 }
 

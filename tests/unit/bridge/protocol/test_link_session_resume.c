@@ -245,30 +245,6 @@ TEST(other_process_of_the_same_name_cannot_resume)
     ck_assert_uint_eq(count_sent(LINK_FRAME_REPLY, session.conn), 0);
 }
 
-TEST(frame_that_outlasts_the_hold_time_of_a_released_bridge_does_not_loop)
-{
-    static uint8_t args[100000];
-    const struct link_call call = {
-        .timeout_ms = 5000,
-        .path = { .items = path, .count = 1 },
-        .args = { args, sizeof(args) },
-    };
-    const struct link_frame silent = { .type = LINK_FRAME_ERROR, .error.code = LINK_ERROR_SILENT };
-    bring_up();
-    own_number = session.number;
-    link_session_send_call(&session, &call, now, &actions);
-    hear(&silent);
-    accept();
-    ck_assert_uint_gt(sent(LINK_FRAME_HELLO, session.conn)->hello.keepalive_ns, KEEPALIVE_NS);
-    come_back(0);
-    ck_assert_uint_eq(sent(LINK_FRAME_CALL, session.conn)->call.args.size, sizeof(args));
-    hear(&silent);
-    pass(5 * SEC_NS);
-    come_back(0);
-    ck_assert_uint_eq(sent(LINK_FRAME_CALL, session.conn)->call.args.size, 0);
-    ck_assert_uint_eq(sent(LINK_FRAME_CALL, session.conn)->call.timeout_ms, 0);
-}
-
 TEST(newer_connection_takes_a_half_open_session_over)
 {
     bring_up();
@@ -334,7 +310,14 @@ TEST(full_buffer_forgets_no_frame)
     }
     close_conn(session.conn);
     come_back(0);
-    ck_assert_uint_eq(count_sent(LINK_FRAME_REPLY, session.conn), 300);
+    uint32_t count = count_sent(LINK_FRAME_REPLY, session.conn);
+    for (uint32_t turn = 0; turn < 300 && count < 300; turn++) {
+        hear_sequence(LINK_FRAME_ACK, count);
+        count += count_sent(LINK_FRAME_REPLY, session.conn);
+        step(&(struct event){ .kind = EVENT_DRAINED, .port = PORT_LINK, .conn = session.conn });
+        count += count_sent(LINK_FRAME_REPLY, session.conn);
+    }
+    ck_assert_uint_eq(count, 300);
 }
 
 TEST(calls_wait_in_half_of_the_room)

@@ -53,7 +53,6 @@ route_with(struct span classes)
 {
     struct link_route route =
         rib_rig_route(&rig, 0, (struct rib_route){ .route_id = 1, .name = "f" });
-    route.advertisement.has_classes = true;
     route.advertisement.other_classes = classes;
     return route;
 }
@@ -142,17 +141,46 @@ TEST(the_id_of_a_class_is_that_of_the_link_protocol)
     ck_assert_uint_eq(provider_class_id(&same), provider_class_id(&one));
 }
 
-TEST(a_rule_is_unenforced_if_it_could_decide_on_a_route_without_a_list)
+static const struct {
+    const char *name;
+    const char *version;
+    bool has_classes;
+    bool is_rejected;
+} unlisted[] = {
+    { "f", "1.0.0", true, false }, { "f", "1.0.0", false, true },
+    { "f", "2.0.0", false, false }, /* the rule on tags is for another version */
+    { "g", "1.0.0", false, false }, /* an earlier rule decides */
+};
+
+TEST_LOOP(a_rule_that_tests_classes_rejects_a_route_without_them, 0, COUNT_OF(unlisted))
 {
-    struct advertisement route = route_with(SPAN_NONE).advertisement;
-    ck_assert_uint_eq(policy_find_unenforced_rule(rig.owned[0], POLICY_IMPORT, &route, AT).size, 0);
-    route.has_classes = false;
-    ck_assert(
-        span_is(policy_find_unenforced_rule(rig.owned[0], POLICY_IMPORT, &route, AT), "trial"));
-    route.identity = rib_rig_identity("f", NULL, "2.0.0");
-    ck_assert_uint_eq(policy_find_unenforced_rule(rig.owned[0], POLICY_IMPORT, &route, AT).size, 0);
-    route.identity = rib_rig_identity("g", NULL, NULL);
-    ck_assert_uint_eq(policy_find_unenforced_rule(rig.owned[0], POLICY_IMPORT, &route, AT).size, 0);
+    struct link_route route = route_with(SPAN_NONE);
+    route.advertisement.identity = rib_rig_identity(unlisted[_i].name, NULL, unlisted[_i].version);
+    route.advertisement.has_classes = unlisted[_i].has_classes;
+    const struct rib_import *import = rib_learn(rig.rib, 0, &route);
+    ck_assert_int_eq(import->state != RIB_IMPORT_CANDIDATE, unlisted[_i].is_rejected);
+    if (unlisted[_i].is_rejected) {
+        ck_assert_int_eq(import->reason, PRUNE_POLICY_REJECTED);
+        ck_assert(span_is(policy_rule_id(rig.owned[0], POLICY_IMPORT, import->rule), "trial"));
+        ck_assert(span_starts_with(import->rule_reason, SPAN("the rule tests providers")));
+    }
+}
+
+TEST_LOOP(an_export_rule_that_tests_classes_passes_on_no_route_without_them, 0, 2)
+{
+    const struct policy_rule_source exports[] = {
+        { .id = T("no"), .transit = true, .tags.any = LIST(T("t")) }, rules[2]
+    };
+    struct policy *policy = rib_rig_policy(&rig.mem, exports, 2, NULL, 0);
+    ck_assert(rib_replace_policy(rig.rib, 1, policy));
+    policy_unref(policy);
+    rib_rig_work(&rig);
+    struct link_route route = route_with(SPAN_NONE);
+    route.advertisement.identity = rib_rig_identity("g", NULL, NULL);
+    route.advertisement.has_classes = _i == 1;
+    ck_assert_int_eq(rib_learn(rig.rib, 0, &route)->state, RIB_IMPORT_CANDIDATE);
+    rib_pass_on(rig.rib);
+    ck_assert_uint_eq(rib_link_counts(rig.rib, 1)->exports, (uint64_t)_i);
 }
 
 TEST_LOOP(the_partner_of_the_best_route_gets_another_only_if_its_rules_reject_the_best, 0, 2)
@@ -171,9 +199,10 @@ TEST_LOOP(the_partner_of_the_best_route_gets_another_only_if_its_rules_reject_th
     ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->exports, (uint64_t)_i);
 }
 
-TEST(a_hub_that_announces_classes_keeps_calls_that_name_some_from_an_older_bridge)
+TEST(a_hub_that_announces_classes_keeps_calls_that_name_some_from_a_route_without_them)
 {
     struct link_route route = route_with(SPAN_NONE);
+    route.advertisement.identity = rib_rig_identity("g", NULL, NULL);
     struct rib_class found[PROVIDER_CLASSES_MAX];
     uint8_t id[PROVIDER_CLASS_ID_SIZE];
     provider_class_write_id(id, provider_class_id(&route.advertisement));
@@ -181,13 +210,13 @@ TEST(a_hub_that_announces_classes_keeps_calls_that_name_some_from_an_older_bridg
     ck_assert_ptr_nonnull(rib_learn(rig.rib, 0, &route));
     route.route_id = 2;
     route.advertisement.has_classes = false;
-    const struct rib_import *older = rib_learn(rig.rib, 0, &route);
+    const struct rib_import *unlisting = rib_learn(rig.rib, 0, &route);
     for (uint32_t is_alone = 0; is_alone < 2; is_alone++) {
         uint64_t cursor = 0;
         rib_pass_on(rig.rib);
         const struct rib_export *exported = rib_each_export(rig.rib, 1, &cursor);
         ck_assert_uint_eq(rib_export_out(exported).has_classes, !is_alone);
-        ck_assert_uint_eq(rib_import_classes(rig.rib, older, exported, &call, found), is_alone);
+        ck_assert_uint_eq(rib_import_classes(rig.rib, unlisting, exported, &call, found), is_alone);
         (void)rib_unlearn(rig.rib, 0, 1, PRUNE_WITHDRAWN);
     }
 }

@@ -274,13 +274,13 @@ TEST_LOOP(an_address_that_another_cluster_has_taken_is_not_dialed_again, 0, 2)
     ck_assert_uint_ge(refuse_other_for(40 * SEC_NS), 40 * SEC_NS);
 }
 
-TEST(nodes_get_the_descriptor_beside_servers)
+TEST(nodes_get_the_bridge_entry_and_no_removal_beside_servers)
 {
     start(true);
     struct conn_id node = rig_peer_in(&rig, "ws://node:1");
     rig_forget(&rig);
     rig_run(&rig, 15 * SEC_NS);
-    ck_assert_uint_gt(rig_count(&rig, node, DESCRIPTOR), 0);
+    ck_assert_uint_gt(rig_count(&rig, node, BRIDGE_ENTRY_PREFIX), 0);
     ck_assert_uint_eq(rig_count(&rig, node, REMOVAL), 0);
 }
 

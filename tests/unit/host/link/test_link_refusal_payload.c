@@ -78,13 +78,12 @@ static const struct {
     struct span payload;
     enum conn_cause cause;
 } cause_cases[] = {
-    { "an older bridge", BYTES("it has expired"), CONN_CAUSE_EXPIRED },
-    { "an older bridge without a text", BYTES(""), CONN_CAUSE_OTHER },
+    { "no code", BYTES("it has expired"), CONN_CAUSE_OTHER },
     { "a code", BYTES("it has expired\0\2\0\0\0\x08\0\0\0\0\0\0\0\6"), CONN_CAUSE_NO_ACCEPT },
     { "a later code", BYTES("it has expired\0\2\0\0\0\x08\1\0\0\0\0\0\0\6"), CONN_CAUSE_OTHER },
 };
 
-TEST_LOOP(the_text_gives_the_cause_only_without_a_code, 0, COUNT_OF(cause_cases))
+TEST_LOOP(only_the_code_gives_the_cause, 0, COUNT_OF(cause_cases))
 {
     uint8_t place[LINK_REFUSAL_MAX];
     const struct link_refusal read = link_refusal_read(cause_cases[_i].payload);

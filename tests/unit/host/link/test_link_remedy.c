@@ -18,36 +18,24 @@ expect_advice(enum conn_cause cause, const char *advice)
 
 static const struct {
     enum link_error_code code;
-    const char *text;
     const char *advice;
 } errors[] = {
-    { LINK_ERROR_NOT_WANTED, "the link is full: all places of max_bridges are taken",
-        "raise max_bridges" },
-    { LINK_ERROR_REPLACED, "enabled while it drained", "tries again" },
-    { LINK_ERROR_REPLACED, "link already held by bridge: us-1", "raise max_bridges" },
-    { LINK_ERROR_REPLACED, "replaced by a newer connection of bridge: us-1", "two processes" },
-    { LINK_ERROR_REPLACED, "the link tries to resume with bridge: proxy-1", "tries again" },
-    { LINK_ERROR_NOT_WANTED, "no link is configured for your federation", "add a link" },
-    { LINK_ERROR_NOT_WANTED, "the link to this federation is for another bridge", "`bridge`" },
-    { LINK_ERROR_IDENTITY, "the certificate names another bridge than the link does: eu-2",
-        "`bridge`" },
-    { LINK_ERROR_IDENTITY, "the certificate names another federation: ap", "`federation`" },
-    { LINK_ERROR_VERSION, "no common version; this side speaks version 1 only", "upgrade" },
-    { LINK_ERROR_LIMIT, "more functions than import.limits allows", "import.limits" },
-    { LINK_ERROR_DISABLED, "disabled by the operator", "link enable" },
-    { LINK_ERROR_DISABLED, "removed by its operator", "add a link" },
-    { LINK_ERROR_SHUTDOWN, "the bridge is shutting down", "wait" },
-    { LINK_ERROR_OVERLOADED, "no room to keep what the partner has not received", "memory_max" },
-    { LINK_ERROR_SILENT, "nothing heard within the hold time", "loss" },
-    { LINK_ERROR_SILENT, "nothing heard for three keepalive intervals", "firewalls" },
-    { LINK_ERROR_PROTOCOL, "an invalid frame: truncated", "report it" },
-    { LINK_ERROR_NONE, "", "log of the other side" },
+    { LINK_ERROR_REPLACED, "tries again" },
+    { LINK_ERROR_NOT_WANTED, "add a link" },
+    { LINK_ERROR_IDENTITY, "`federation`" },
+    { LINK_ERROR_VERSION, "upgrade" },
+    { LINK_ERROR_LIMIT, "import.limits" },
+    { LINK_ERROR_DISABLED, "link enable" },
+    { LINK_ERROR_SHUTDOWN, "wait" },
+    { LINK_ERROR_OVERLOADED, "memory_max" },
+    { LINK_ERROR_SILENT, "firewalls" },
+    { LINK_ERROR_PROTOCOL, "report it" },
+    { LINK_ERROR_NONE, "log of the other side" },
 };
 
 TEST_LOOP(advice_fits_an_error_of_the_protocol, 0, COUNT_OF(errors))
 {
-    expect_advice(
-        conn_cause_of_error(errors[_i].code, span_from_text(errors[_i].text)), errors[_i].advice);
+    expect_advice(conn_cause_of_error(errors[_i].code), errors[_i].advice);
 }
 
 static const struct {
