@@ -121,6 +121,8 @@ static const struct refusal_case {
         PRUNE_INVALID },
     { "a command that every node answers by itself", 0, { .name = "list_peers" },
         PRUNE_FUNCTION_ID_CONFLICT },
+    { "a command of the partner's servers", 0, { .name = "mpreg.queue.send" },
+        PRUNE_POLICY_REJECTED },
     { "an origin without its hop", 0, { .name = "f", .origin = T("ap"), .path = LIST(T("eu")) },
         PRUNE_INVALID },
 };
