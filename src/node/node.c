@@ -108,6 +108,7 @@ on_function_changed(void *owner, const struct catalog_change *change)
     if (change->kind == CATALOG_ADDED && !list_empty(&node->held)) {
         node->look_again = true;
     }
+    node->may_have_free_id |= change->kind == CATALOG_REMOVED;
     watch_note_function(node, change);
 }
 
@@ -385,6 +386,7 @@ handle(struct node *node, const struct event *event)
     case EVENT_MESSAGE:
     case EVENT_CLOSED:
         member_step(node->member, event);
+        services_offer_awaiting(node);
         break;
     case EVENT_RESULT:
         take_result(node, event);

@@ -51,6 +51,7 @@ struct work {
 struct service {
     const struct command_entry *command;  /* a built-in command, or NULL */
     const struct node_function *function; /* a function of a worker, or NULL */
+    bool awaits_id;                       /* it is not offered, since another name has its id */
     bool stays;                           /* while another configuration comes */
 };
 
@@ -72,6 +73,8 @@ struct node {
 
     struct service **services; /* of the configuration; commands first */
     uint32_t service_count;
+    bool has_awaiting_services;
+    bool may_have_free_id;      /* the catalog has lost an entry since they were last tried */
     struct list told_functions; /* that workers registered */
     uint32_t told_function_count;
     struct map told_specs; /* that workers described, by worker and name */

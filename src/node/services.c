@@ -167,17 +167,49 @@ services_offer_or_report(struct node *node, struct service *service)
     }
 }
 
-bool
-services_offer_again(struct node *node, struct service *service)
+static enum catalog_result
+try_offer(struct node *node, struct service *service)
 {
     struct arena scratch;
-    if (node->life != NODE_SERVING) {
-        return false;
-    }
     arena_init(&scratch, &node->mem);
     const struct member_offer offer = offer_of(node, service, &scratch);
     enum catalog_result result = member_offer(node->member, &offer);
     arena_destroy(&scratch);
+    service->awaits_id = result == CATALOG_ID_CONFLICT;
+    node->has_awaiting_services |= service->awaits_id;
+    return result;
+}
+
+void
+services_offer_awaiting(struct node *node)
+{
+    const bool is_due =
+        node->has_awaiting_services && node->may_have_free_id && node->life == NODE_SERVING;
+    node->may_have_free_id = false;
+    if (!is_due) {
+        return;
+    }
+    node->has_awaiting_services = false;
+    for (uint32_t i = 0; i < node->service_count; i++) {
+        if (node->services[i]->awaits_id) {
+            (void)try_offer(node, node->services[i]);
+        }
+    }
+    LIST_EACH (struct told_function, told, &node->told_functions, link) {
+        if (told->service.awaits_id) {
+            (void)try_offer(node, &told->service);
+        }
+    }
+    member_flush(node->member);
+}
+
+bool
+services_offer_again(struct node *node, struct service *service)
+{
+    if (node->life != NODE_SERVING) {
+        return false;
+    }
+    const enum catalog_result result = try_offer(node, service);
     if (result != CATALOG_OK && result != CATALOG_REFRESHED) {
         LOG_ERROR(node->log, "function.not_offered",
             LOG_SPAN("function", service->function->identity.name),

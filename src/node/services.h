@@ -25,6 +25,9 @@ void services_withdraw(struct node *node, const struct service *service);
 /* What one of them says has changed: tell the cluster. Not while the node stops. */
 bool services_offer_again(struct node *node, struct service *service);
 
+/* Try again those whose id was taken. After a change of dialect, a replica holds it under the old spelling for a moment. */
+void services_offer_awaiting(struct node *node);
+
 /* member_events.respelled and .dialect_changed. */
 void services_respell(void *owner, void *context);
 void services_follow_dialect(void *owner);

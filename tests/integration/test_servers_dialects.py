@@ -320,6 +320,26 @@ class NodeTest(OwnWorldTest):
         server.await_that("its function", lambda: "app.greet" in server.names_of(node))
         self.assertEqual(bare(server.names_of(node)), set())
 
+    def test_replicas_keep_a_function_with_its_own_id_when_a_new_server_joins(self):
+        server = Server(self.world, "server", "shop", [], version="0.3")
+        functions = json.dumps([{"name": "greet", "function_id": "shop.greet", "exec": [sys.executable, "-c", WORKER]}])
+        nodes = []
+        for name in ("a", "b"):
+            nodes.append(self.world.node(name, "shop", free_port(), [one.url for one in (server, *nodes)], more=f"functions: {functions}\n").start())
+
+        def await_providers(name):
+            for node in nodes:
+                await_that(f"{node.name} offers {name}", lambda node=node: [name] == [
+                    one["name"] for one in node.get_json("/v1/functions?side=local&search=greet")["functions"]])
+        for node in nodes:
+            node.await_fact("node.ready")
+            await_that("it knows its replica", lambda node=node: node.get_json("/v1/functions?side=remote&search=greet")["functions"])
+        await_providers("greet")
+        start(server)
+        await_providers("app.greet")
+        for node in nodes:
+            server.await_offers(node, "greet")
+
     def test_beside_an_old_server_it_keeps_bare_names(self):
         server = start(Server(self.world, "server", "shop", [], version="0.1"))
         node = self.start_node(server)
