@@ -28,11 +28,27 @@ note_new_server(struct member *member, struct span node_id)
     change_dialect(member, DIALECT_0_3);
 }
 
-/* Our nodes advertise no command under its new name, so only a server has this entry. */
 static struct span
 sign_of_new_server(void)
 {
     return dialect_command(DIALECT_0_3, BUILT_IN_ECHOS);
+}
+
+/* Our nodes advertise no command under its new name. A bridge of 0.8.0 can import one. */
+static bool
+is_of_server(const struct text_list *tags)
+{
+    return !text_list_has_prefix(tags, SPAN(FUNCTION_TAG_ORIGIN));
+}
+
+static bool
+lists_new_server(const struct member *member)
+{
+    const struct catalog_entry *entry = NULL;
+    do {
+        entry = catalog_next_named(member->catalog, sign_of_new_server(), entry);
+    } while (entry != NULL && !is_of_server(&entry->facts->tags));
+    return entry != NULL;
 }
 
 /*
@@ -49,7 +65,8 @@ must_follow(const struct member *member, const struct text_list *tags)
 void
 member_note_spelling(struct member *member, const struct function_endpoint *endpoint)
 {
-    if (span_equal(endpoint->key.identity.name, sign_of_new_server())) {
+    if (span_equal(endpoint->key.identity.name, sign_of_new_server()) &&
+        is_of_server(&endpoint->tags)) {
         note_new_server(member, endpoint->key.node_id);
     } else if (must_follow(member, &endpoint->tags)) {
         change_dialect(member, DIALECT_0_3);
@@ -102,8 +119,7 @@ member_review_dialect(struct member *member)
         }
     }
     if (member_dialect(member) != DIALECT_0_1 && member_has_dialect(member, DIALECT_0_1) &&
-        catalog_named(member->catalog, sign_of_new_server()) == NULL &&
-        !awaits_new_server(member) && !follows_node(member)) {
+        !lists_new_server(member) && !awaits_new_server(member) && !follows_node(member)) {
         change_dialect(member, DIALECT_0_1);
     }
 }

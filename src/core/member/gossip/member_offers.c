@@ -283,11 +283,12 @@ member_offer(struct member *member, const struct member_offer *from)
     }
     struct arena scratch;
     arena_init(&scratch, member->mem);
-    if (!member_runs_bridge(member)) {
+    const bool is_tagged = !member_runs_bridge(member) && from->tags.count < CLUSTER_LIST_COUNT_MAX;
+    if (is_tagged) {
         spelled.tags = text_list_append(&scratch, &from->tags, SPAN(FUNCTION_TAG_BARE));
     }
-    bool fits = spelled.identity.name.size <= NAME_SIZE_MAX &&
-                (spelled.tags.items != NULL || member_runs_bridge(member));
+    bool fits =
+        spelled.identity.name.size <= NAME_SIZE_MAX && (spelled.tags.items != NULL || !is_tagged);
     enum catalog_result result = fits ? put_function(member, &spelled, true) : CATALOG_FULL;
     arena_destroy(&scratch);
     return result;

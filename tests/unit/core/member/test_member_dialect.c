@@ -78,6 +78,20 @@ TEST(each_server_is_asked_in_its_own_dialect)
     ck_assert_int_eq(member_dialect_of(rig.member, SPAN(NEW)), DIALECT_0_3);
 }
 
+TEST(a_listed_command_of_a_new_server_counts_unless_it_is_an_import)
+{
+    const struct conn_id conn = meet(OLD, DIALECT_0_1);
+    const char *entry = rig_function(&rig, "mpreg.system.echos", "ws://sibling:1", RIG_CLUSTER, 0);
+    rig_gossip(&rig, conn, OLD,
+        rig_text(&rig, "\"functions\":[{\"tags\":[\"" FUNCTION_TAG_ORIGIN "eu\"],%s]", entry + 1));
+    ck_assert_ptr_nonnull(rig_entry(&rig, "mpreg.system.echos", "ws://sibling:1"));
+    ck_assert_int_eq(member_dialect(rig.member), DIALECT_0_1);
+    rig_gossip(&rig, conn, OLD,
+        rig_text(&rig, "\"functions\":[%s]",
+            rig_function(&rig, "mpreg.system.echos", NEW, RIG_CLUSTER, 0)));
+    ck_assert_int_eq(member_dialect(rig.member), DIALECT_0_3);
+}
+
 TEST(the_dialect_stays_while_no_server_is_there)
 {
     rig_end(&rig, meet(NEW, DIALECT_0_3));
