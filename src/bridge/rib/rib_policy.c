@@ -242,8 +242,8 @@ rib_deadline(const struct rib *rib)
 
 /* ---- Judging ---- */
 
-static enum prune_reason
-evaluate(struct wall at, const struct policy *policy, enum policy_direction direction,
+enum prune_reason
+rib_evaluate(struct wall at, const struct policy *policy, enum policy_direction direction,
     const struct advertisement *facts, struct arena *arena, struct policy_verdict *verdict)
 {
     *verdict = (struct policy_verdict){ .rule = POLICY_NO_RULE };
@@ -273,7 +273,7 @@ evaluate_now(struct rib *rib, struct policy *policy, enum policy_direction direc
     const struct advertisement *facts, struct policy_verdict *verdict)
 {
     arena_reset(&rib->scratch);
-    return evaluate(rib->now, policy, direction, facts, &rib->scratch, verdict);
+    return rib_evaluate(rib->now, policy, direction, facts, &rib->scratch, verdict);
 }
 
 static struct rib_rule_use *
@@ -338,7 +338,7 @@ rib_find_difference(const struct rib_comparer *comparer, const struct advertisem
     struct policy_verdict after;
     for (struct wall at = comparer->now;;) {
         enum rib_difference_kind kind = RIB_ALTERED;
-        (void)evaluate(at, comparer->wanted, direction, facts, comparer->scratch, &after);
+        (void)rib_evaluate(at, comparer->wanted, direction, facts, comparer->scratch, &after);
         bool differs = differ(&before, &after, &kind) &&
                        (today->action == POLICY_ACCEPT || kind == RIB_APPEARS);
         bool is_loss = differs && (kind == RIB_VANISHES || kind == RIB_RENAMED);
@@ -361,7 +361,7 @@ rib_find_difference(const struct rib_comparer *comparer, const struct advertisem
         if (is_loss || at.ns == POLICY_VALID_FOR_EVER.ns) {
             return found;
         }
-        (void)evaluate(at, comparer->in_use, direction, facts, comparer->scratch, &before);
+        (void)rib_evaluate(at, comparer->in_use, direction, facts, comparer->scratch, &before);
     }
 }
 
@@ -421,8 +421,8 @@ remains_exported(const struct rib *rib, const struct rib_comparer *comparer,
             !text_list_equal(&other.resources, &facts->resources)) {
             continue;
         }
-        (void)evaluate(loss->at.ns == 0 ? comparer->now : loss->at, comparer->wanted, POLICY_EXPORT,
-            &other, comparer->scratch, &then);
+        (void)rib_evaluate(loss->at.ns == 0 ? comparer->now : loss->at, comparer->wanted,
+            POLICY_EXPORT, &other, comparer->scratch, &then);
         if (then.action == POLICY_ACCEPT && span_equal(then.out.identity.name, loss->before)) {
             return true;
         }
@@ -557,7 +557,7 @@ rib_evaluate_further(struct rib *rib, uint32_t link, enum policy_direction direc
 {
     uint64_t denied = rib->config.mem->denied;
     enum prune_reason reason =
-        evaluate(rib->now, rib->links[link].policy, direction, facts, &rib->scratch, verdict);
+        rib_evaluate(rib->now, rib->links[link].policy, direction, facts, &rib->scratch, verdict);
     if (reason == PRUNE_LIMIT_EXCEEDED && rib->config.mem->denied != denied) {
         rib_note_dropped(rib, link, facts->identity.name);
     }
@@ -696,7 +696,7 @@ compare_route(struct rib *rib, struct rib_link *link, const struct advertisement
             policy_for_class(link->candidate.policy, &classes), POLICY_IMPORT, rib->now,
             &rib->candidate_scratch };
         struct policy_verdict today;
-        (void)evaluate(
+        (void)rib_evaluate(
             rib->now, comparer.in_use, POLICY_IMPORT, &classes.one, comparer.scratch, &today);
         struct rib_difference found = rib_find_difference(&comparer, &classes.one, &today);
         found.rule_after = comparer.wanted == link->candidate.policy ? found.rule_after : BY_LIMITS;
@@ -731,7 +731,7 @@ count_class_hits(struct rib *rib, struct rib_link *link, const struct advertisem
     provider_classes_begin(&classes, in);
     do {
         struct policy_verdict verdict;
-        (void)evaluate(
+        (void)rib_evaluate(
             rib->now, link->policy, POLICY_IMPORT, &classes.one, &rib->scratch, &verdict);
         bool is_new = true;
         for (uint32_t i = 0; i < classes.index; i++) {

@@ -206,12 +206,12 @@ rib_view_service(const struct rib *rib, uint32_t link, const struct rib_service 
         struct policy_verdict verdict;
         struct arena scratch;
         arena_init(&scratch, rib->config.mem);
-        enum policy_evaluation result = policy_evaluate(policy, POLICY_EXPORT, &view.facts,
-            is_old ? port->earlier_at : port->period_at, &scratch, &verdict);
+        enum prune_reason reason = rib_evaluate(is_old ? port->earlier_at : port->period_at, policy,
+            POLICY_EXPORT, &view.facts, &scratch, &verdict);
         arena_destroy(&scratch);
         view.rule_id = verdict.rule_id;
         view.rule_reason = verdict.reason;
-        if (result != POLICY_EVALUATED || verdict.action == POLICY_ACCEPT) {
+        if (reason == PRUNE_LIMIT_EXCEEDED || verdict.action == POLICY_ACCEPT) {
             view.reason = PRUNE_LIMIT_EXCEEDED; /* a name was too long, or memory ran out */
         }
     }

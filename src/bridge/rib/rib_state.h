@@ -347,6 +347,10 @@ bool rib_advertisement_equal(const struct advertisement *a, const struct adverti
 bool rib_policies_init(struct rib *rib);
 void rib_policies_init_link(struct rib *rib, uint32_t link);
 void rib_policies_destroy(struct rib *rib);
+/* The verdict of any policy, which may be NULL. Returns why, of a reject. */
+enum prune_reason rib_evaluate(struct wall at, const struct policy *policy,
+    enum policy_direction direction, const struct advertisement *facts, struct arena *arena,
+    struct policy_verdict *verdict);
 /* Judge `facts` by the policy in use. The verdict lives until the next one. Returns why, of a reject. */
 enum prune_reason rib_judge(struct rib *rib, uint32_t link, enum policy_direction direction,
     const struct advertisement *facts, struct policy_verdict *verdict);

@@ -181,6 +181,12 @@ TEST_LOOP(an_export_rule_that_tests_classes_passes_on_no_route_without_them, 0, 
     ck_assert_int_eq(rib_learn(rig.rib, 0, &route)->state, RIB_IMPORT_CANDIDATE);
     rib_pass_on(rig.rib);
     ck_assert_uint_eq(rib_link_counts(rig.rib, 1)->exports, (uint64_t)_i);
+    if (_i == 0) {
+        struct rib_service_view view;
+        ck_assert(rib_each_denied(rig.rib, 1, &(uint64_t){ 0 }, &view));
+        ck_assert_int_eq(view.reason, PRUNE_POLICY_REJECTED);
+        ck_assert(span_is(view.rule_id, "no"));
+    }
 }
 
 TEST_LOOP(the_partner_of_the_best_route_gets_another_only_if_its_rules_reject_the_best, 0, 2)
