@@ -177,6 +177,7 @@ class ExceptionTest(OwnWorldTest):
                 world.open_gate("gate")
         for error in errors:
             self.assertRegex(error["error"], "none left|exception|raise")
+            self.assertEqual((error["command"], error["error_type"]), ("stock.take", "UnreportedException"))
         self.assertEqual((running.result(), world.executed(world.sup).count("stock.take")), ("sup", 6))
         self.assertEqual({world.shop.call("stock.where") for _ in range(10)}, {"sup", "sup_2"})
 

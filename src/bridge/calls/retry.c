@@ -436,7 +436,7 @@ retry_take_answer(
     struct bridge *bridge, uint64_t ticket, enum member_outcome outcome, struct span body)
 {
     struct call *call = call_table_find(&bridge->calls, ticket);
-    const struct link_reply result = {
+    struct link_reply result = {
         .status = outcome == MEMBER_ANSWERED ? LINK_REPLY_OK : LINK_REPLY_FAILED,
         .body = body,
     };
@@ -451,6 +451,10 @@ retry_take_answer(
         if (outcome == MEMBER_FAILED && member_error_did_not_run(bridge->member, body)) {
             take_refusal(bridge, call, body);
         } else {
+            if (outcome == MEMBER_FAILED && call->out.served_as != NULL) {
+                result.body =
+                    member_complete_error(bridge->member, body, identity_name(call->out.served_as));
+            }
             providers_note_result(bridge, call, &result);
             finish_with_result(bridge, call, &result);
         }

@@ -470,6 +470,9 @@ bool member_is_usable(const struct member *member, const struct catalog_entry *e
 /* false: that other node has reported that the worker of this function is down. */
 bool member_has_worker(const struct member *member, struct span node_id, struct span function);
 
+/* MEMBER_ERROR_UNREPORTED with the key `command`, which callers look for. Any other body is returned as it is. */
+struct span member_complete_error(struct member *member, struct span error, struct span command);
+
 /* Whether the body of MEMBER_FAILED says that the call did not run. */
 bool member_error_did_not_run(struct member *member, struct span error);
 

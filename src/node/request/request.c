@@ -269,7 +269,7 @@ static struct span
 error_value(struct node *node, const struct command *command, struct span body)
 {
     if (body.size > 0) {
-        return body;
+        return member_complete_error(node->member, body, command->asked.function);
     }
     struct json_writer writer = json_write_anew(&node->out);
     json_begin_object(&writer);

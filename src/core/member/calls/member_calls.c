@@ -4,6 +4,7 @@
  *
  * Arguments and results are never copied or parsed here: a message is composed around them, as parts.
  */
+#include "core/json/json_put.h"
 #include "core/member/member_state.h"
 #include "core/member/topics/barrier.h"
 #include "core/member/topics/feeds.h"
@@ -527,6 +528,22 @@ member_calls_lost(struct member *member, struct conn_id conn)
         struct waiting_call *call = CONTAINER_OF(gathered.next, struct waiting_call, gathered);
         member_call_lost(member, call);
     }
+}
+
+struct span
+member_complete_error(struct member *member, struct span error, struct span command)
+{
+    if (!span_equal(error, SPAN(MEMBER_ERROR_UNREPORTED))) {
+        return error;
+    }
+    struct json_writer writer = json_write_anew(&member->out);
+    json_write_part(&writer, span_part(error, 0, error.size - 1), true);
+    json_put_string(&writer, "command", command);
+    json_write_part(&writer, SPAN("}"), false);
+    const struct span whole = member->out.overflowed
+                                  ? SPAN_NONE
+                                  : arena_copy(member->actions->arena, buf_span(&member->out));
+    return whole.data == NULL ? error : whole;
 }
 
 bool
