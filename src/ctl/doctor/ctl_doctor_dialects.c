@@ -10,11 +10,32 @@ constexpr uint64_t ASK_TIMEOUT_NS = 3 * SEC_NS;
 /* No application has this function. Asking for it leaves one line in the server's log. */
 #define ABSENT_NAME "mpregctl_doctor_asks_for_the_namespace"
 
+/* With the file's, and with that of the running program, which keeps its own until a restart. */
+static void
+compare_namespace(struct doctor *doctor, const struct value_url *server, struct span namespace)
+{
+    const char *configured =
+        (doctor->node == NULL ? &doctor->config->cluster : &doctor->node->node)->namespace;
+    const char *in_use = ctl_text(doctor->status, "cluster.namespace");
+    const bool is_file_right = span_is(namespace, configured);
+    struct reason help = { "restart it" };
+    if (is_file_right && (in_use[0] == '\0' || span_is(namespace, in_use))) {
+        return;
+    }
+    if (!is_file_right) {
+        reason_set(&help, "set %s.namespace to %s, and restart",
+            doctor->node == NULL ? "cluster" : "node", reason_escape(namespace).text);
+    }
+    doctor_find(doctor, DOCTOR_FAULT, help.text,
+        "the server %s has the namespace '%s', and %s has '%s': names without a dot are "
+        "not recognised, also by rules that reject them",
+        server->text, reason_escape(namespace).text,
+        is_file_right ? "the running program" : "this file", is_file_right ? in_use : configured);
+}
+
 void
 doctor_check_namespace(struct doctor *doctor, const struct value_url *server)
 {
-    const struct config_cluster *cluster =
-        doctor->node == NULL ? &doctor->config->cluster : &doctor->node->node;
     struct ctl_ask ask;
     doctor_prepare_ask(doctor, &ask, server, ABSENT_NAME);
     ask.timeout_ns = ASK_TIMEOUT_NS;
@@ -26,15 +47,8 @@ doctor_check_namespace(struct doctor *doctor, const struct value_url *server)
     const char *word = json_is_string(details) ? strrchr(json_string_value(details), ' ') : NULL;
     const struct span name = word == NULL ? SPAN_NONE : span_from_text(word + 1);
     const struct span namespace = function_namespace(name);
-    if (namespace.size > 0 && span_is(span_after(name, namespace.size + 1), ABSENT_NAME) &&
-        !span_is(namespace, cluster->namespace)) {
-        struct reason help;
-        reason_set(&help, "set %s.namespace to %s, and restart",
-            doctor->node == NULL ? "cluster" : "node", reason_escape(namespace).text);
-        doctor_find(doctor, DOCTOR_FAULT, help.text,
-            "the server %s has the namespace '%s', and this file has '%s': names without a dot are "
-            "not recognised, also by rules that reject them",
-            server->text, reason_escape(namespace).text, cluster->namespace);
+    if (namespace.size > 0 && span_is(span_after(name, namespace.size + 1), ABSENT_NAME)) {
+        compare_namespace(doctor, server, namespace);
     }
     json_decref(details);
     ctl_ask_destroy(&ask);
