@@ -331,7 +331,14 @@ explain_rest(struct editing *editing, struct policy_scope scope)
         return false;
     }
     bool accepts = name_rejecting_rules(editing, decides, local);
-    if (local[find_default(editing)]) {
+    const struct span name = scope.pattern == NULL ? SPAN_NONE : span_from_text(scope.pattern);
+    if (!accepts && remark->text[0] == '\0' && policy_cluster_may_qualify(scope.cluster) &&
+        scope.subject == POLICY_FUNCTIONS && spelling_is_bare(name) && dialect_is_built_in(name)) {
+        reason_set(remark,
+            "MPREG reserves that name; an application's own function of MPREG 0.3 crosses as "
+            "%.*s.%s",
+            SPAN_ARGS(scope.cluster.namespace), scope.pattern);
+    } else if (local[find_default(editing)]) {
         reason_add(remark,
             "%s%s; another share, with only these names, would add a rule for all of it",
             remark->text[0] == '\0' ? "" : "; ",

@@ -204,6 +204,25 @@ add_known_names(struct sharing *sharing, const struct share_item *item, struct b
     }
 }
 
+/* Whether the change has a function whose name on the link is outside `pattern`, since it has two spellings. */
+static bool
+crosses_respelled(struct sharing *sharing, const struct share_item *item, const char *pattern)
+{
+    const struct policy_scope result = { .pattern = pattern };
+    CTL_EACH (change, item->scope.cluster.names == POLICY_NAMES_QUALIFIED &&
+                              item->scope.subject == POLICY_FUNCTIONS
+                          ? sharing->changes
+                          : NULL) {
+        if (ctl_is(change, "link", sharing->link->name) && ctl_is(change, "direction", "export") &&
+            ctl_is(change, "kind", policy_subject_noun(POLICY_FUNCTIONS)) &&
+            share_covers(sharing, &item->scope, ctl_text(change, "name"), "") &&
+            !share_covers(sharing, &result, ctl_text(change, "as"), "")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Append the partner's option for an item, if it needs one. Returns whether the partner should give these new names a prefix. */
 static bool
 add_mirrored(struct sharing *sharing, const struct share_item *item, struct buf *options)
@@ -219,7 +238,7 @@ add_mirrored(struct sharing *sharing, const struct share_item *item, struct buf 
         mirrored.pattern = resulting.text;
         /* Without a prefix of its own, no pattern names an origin's exports, and the partner must not stop all others. */
         bool is_unknown =
-            resulting.text[0] == '\0' ||
+            resulting.text[0] == '\0' || crosses_respelled(sharing, item, resulting.text) ||
             (item->scope.origin != NULL &&
                 (strcmp(resulting.text, "**") == 0 ||
                     (!sharing->shares && share_live_has_renamed(sharing, &mirrored))));
