@@ -51,6 +51,12 @@ class FileVerbsTest(PolicyCase):
         self.ctl(0, "prove", "--mpreg", "0.1", path)
         self.assertIn("function=add", self.ctl(1, "prove", "--mpreg", "0.3", path).stdout)
 
+    def test_an_assert_on_the_name_of_an_import_covers_both_spellings(self):
+        path = self.write("policy: p\nlinks: eu\nimport:\n  rules:\n    - {id: pay, match: {function: pay}, action: reject}\n"
+                          "    - {id: rest, match: {function: '*.*'}, action: accept}\nassert:\n  - never: {import: {as: {function: pay}}}\n")
+        self.ctl(0, "prove", "--mpreg", "0.1.0", path)
+        self.assertIn("function=app.pay", self.ctl(1, "prove", "--mpreg", "0.3.2", path).stdout)
+
     def test_wrong_options_are_refused(self):
         self.assertIn("allowed: 0.1, 0.3", self.ctl(64, "test", "--mpreg", "0.2", self.write(RULES)).stderr)
         self.assertIn("reserved", self.ctl(64, "test", "--namespace", "mpreg", self.write(RULES)).stderr)
@@ -85,6 +91,17 @@ class RunningBridgeTest(HostsCase):
         done = self.ctl(world, "sup", "doctor")
         self.assertEqual(done.returncode, 1)
         self.assertIn("set cluster.namespace to stock", done.stdout)
+
+    def test_doctor_fails_until_the_bridge_has_restarted_with_the_right_namespace(self):
+        world = self.partners({"sup": ("0.3", ["add"]), "shop": ("0.3", [])}, [accept("**")], namespaces={"sup": "stock"}, starts=False)
+        path = pathlib.Path(world.bridges["sup"].config_file)
+        right = path.read_text(encoding="utf-8")
+        path.write_text(right.replace("  namespace: stock\n", ""), encoding="utf-8")
+        start(world.sup)
+        world.bridges["sup"].start().await_fact("bridge.ready")
+        self.assertIn("set cluster.namespace to stock", self.ctl(world, "sup", "doctor").stdout)
+        path.write_text(right, encoding="utf-8")
+        self.assertIn("the running program has 'app'", self.ctl(world, "sup", "doctor").stdout)
 
     def test_status_and_explain_know_the_version(self):
         world = self.partners({"sup": ("0.3", ["add", "wipe"]), "shop": ("0.1", [])}, [accept("*"), reject("app.wipe")])
@@ -127,7 +144,7 @@ class RunningBridgeTest(HostsCase):
         await_that("only the application is listed", lambda: [one["name"] for one in node.get_json("/v1/functions")["functions"]] == ["app.add"])
 
     def test_share_unshare_and_a_reload_take_either_spelling(self):
-        server = start(Server(self.world, "eu-server", "eu", ["add", "wipe", "list", "orders.list"], [], version="0.3"))
+        server = start(Server(self.world, "eu-server", "eu", ["add", "wipe", "list", "orders.list", "echo"], [], version="0.3"))
         us, eu = self.first_bridge("us").start(), self.first_bridge("eu", seed=server.url).start()
         self.pair(us, eu, "--import '**'", "--export '*.list'")
 
@@ -136,9 +153,10 @@ class RunningBridgeTest(HostsCase):
         await_exports("orders.list")
         eu.ctl("share us --export add --export app.wipe --yes")
         await_exports("orders.list", "add", "app.wipe")
-        eu.ctl("unshare us --export wipe --yes")
+        self.assertIn("crosses as app.echo", eu.ctl("share us --export echo --yes", 1))
+        self.assertIn("unshare eu --import app.wipe\n", eu.ctl("unshare us --export wipe --yes"))
         await_exports("orders.list", "add")
-        eu.ctl("unshare us --export app.add --yes")
+        self.assertIn("unshare eu --import add\n", eu.ctl("unshare us --export app.add --yes"))
         await_exports("orders.list")
         self.assertIn("until you share app.add", eu.ctl("share us --export add --yes", 1))
         path = pathlib.Path(eu.path("peers/us.d/policy.yaml"))

@@ -281,10 +281,11 @@ explain_imports(struct question *question)
 {
     const struct rib *rib = bridge_rib(question->admin->bridge);
     const struct rib_import *import;
+    struct spelling_room room;
+    const struct span other = spelling_other(rib_namespace(rib), question->function, &room);
     uint64_t cursor = 0;
     while ((import = rib_each_import(rib, question->link, &cursor)) != NULL) {
-        if (has_name(import, question->function) ||
-            has_name(import, spelling_bare(rib_namespace(rib), question->function))) {
+        if (has_name(import, question->function) || has_name(import, other)) {
             explain_classes(question, import);
         }
     }

@@ -44,7 +44,9 @@ ctl_policy_take_cluster(struct ctl_policy_files *files, const struct options *li
     }
     for (enum dialect dialect = 0; options_is(line, "mpreg") && dialect < DIALECT_COUNT;
          dialect++) {
-        if (strcmp(line->value, dialect_name(dialect)) == 0) {
+        const size_t size = strlen(dialect_name(dialect));
+        if (strncmp(line->value, dialect_name(dialect), size) == 0 &&
+            (line->value[size] == '\0' || line->value[size] == '.')) {
             files->cluster.names = dialect_habits(dialect)->qualifies_names ? POLICY_NAMES_QUALIFIED
                                                                             : POLICY_NAMES_BARE;
             return APP_OK;

@@ -57,7 +57,7 @@ static inline bool
 policy_assert_has_spellings(const struct policy_assert *assert)
 {
     return assert->claim != POLICY_ONLY && assert->subject == POLICY_FUNCTIONS &&
-           assert->direction == POLICY_EXPORT;
+           (assert->direction == POLICY_EXPORT || assert->query.as_functions.count > 0);
 }
 
 /* Where the policy stands. Of an export, paths end with `own`; of an import, with one of `far`, and without `own`. */

@@ -351,6 +351,21 @@ prove_others(struct parts *parts)
     }
 }
 
+/* The cluster's clients call an import `app.x` as x, so a question about the resulting name x has both. */
+static void
+prove_import(struct parts *parts)
+{
+    struct derivation *derivation = &parts->derivation;
+    struct text_list *as = &parts->derived.query.as_functions;
+    *as = derive_texts(derivation, *as, FORMS_PREFIXED | FORMS_WRITTEN);
+    *parts->proof = (struct policy_proof){ .result = PROVE_UNDECIDED, .doubt = PROVE_NO_MEMORY };
+    if (!derivation->has_failed &&
+        pattern_compile_all(as->items, as->count, derivation->arena) != NULL) {
+        policy_prove(
+            derivation->real, &parts->derived, derivation->border, derivation->arena, parts->proof);
+    }
+}
+
 void
 policy_prove_qualified(const struct policy *policy, const struct policy_assert *assert,
     const struct policy_border *border, struct span namespace, struct arena *arena,
@@ -362,6 +377,10 @@ policy_prove_qualified(const struct policy *policy, const struct policy_assert *
         .derived = *assert,
         .proof = proof,
     };
+    if (policy_assert_has_spellings(assert) && assert->direction == POLICY_IMPORT) {
+        prove_import(&parts);
+        return;
+    }
     if (!policy_assert_has_spellings(assert) ||
         !derive_query(&parts.derivation, &parts.derived.query)) {
         policy_prove(policy, assert, border, arena, proof);
