@@ -131,7 +131,7 @@ send_interest(struct end *end)
 }
 
 static void
-begin_sharing(struct end *end, const struct link_hello *hello)
+begin_sharing(struct end *end)
 {
     struct spoke *spoke = &spokes[end->index];
     spoke->greeted_ns = ends.now_ns;
@@ -354,7 +354,7 @@ take_frame(struct end *end, const struct link_frame *frame, size_t size)
     } else if (frame->type == LINK_FRAME_HELLO) {
         greet(end, frame->hello.keepalive_ns);
         if (sharing.group_size > 0) {
-            begin_sharing(end, &frame->hello);
+            begin_sharing(end);
         }
     } else if (frame->type == LINK_FRAME_SEGMENT) {
         take_segment(end, &frame->segment);

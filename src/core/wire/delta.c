@@ -192,9 +192,11 @@ read_endpoint_urls(const struct message_reader *reader, uint32_t array, struct t
     }
     struct span *urls = count == 0 ? NULL : arena_take(reader->arena, count * sizeof(*urls));
     for (uint32_t i = 0; i < count; i++) {
-        if (urls == NULL || (urls[i] = transport_url(&best[i], reader->arena)).data == NULL) {
+        const struct span url = transport_url(&best[i], reader->arena);
+        if (urls == NULL || url.data == NULL) {
             return message_refuse(reader, MESSAGE_NO_MEMORY, "transport_endpoints");
         }
+        urls[i] = url;
     }
     if (count > 0 && urls[0].size > NAME_SIZE_MAX) {
         return message_refuse(reader, MESSAGE_TOO_LARGE, "transport_endpoints");

@@ -45,11 +45,13 @@ TEST(counters_are_one_for_each_way_to_end)
     ck_assert_uint_eq(COUNT_OF(code_cases) + 2, CALL_RESULT_COUNT);
     ck_assert_str_eq(call_result_name(CALL_RESULT_OK), "ok");
     ck_assert_str_eq(call_result_name(CALL_RESULT_FAILED), "failed");
+    bool is_repeated = false;
     for (uint32_t i = 0; i < CALL_RESULT_COUNT; i++) {
         for (uint32_t j = 0; j < i; j++) {
-            ck_assert_str_ne(call_result_name(i), call_result_name(j));
+            is_repeated |= strcmp(call_result_name(i), call_result_name(j)) == 0;
         }
     }
+    ck_assert(!is_repeated);
 }
 
 TEST(unknown_code_from_afar_is_remote_failed)
