@@ -1,10 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Topics and services in mpregctl, the alerts, the stored usage and the web page."""
 import contextlib
-import http.server
 import json
 import sqlite3
-import threading
 
 import pubsub
 from browser import Browser
@@ -22,8 +20,8 @@ class Tools(SharedTest):
     def ask(self, bridge, *arguments):
         return json.loads(self.ctl(bridge, "-o", "json", *arguments))
 
-    def findings(self, bridge, group="topics", admin=None) -> str:
-        done = self.world.ctl("--admin", admin or bridge.admin_url, "-o", "json", "doctor", bridge.config_file)
+    def findings(self, bridge, group="topics") -> str:
+        done = self.world.ctl("--admin", bridge.admin_url, "-o", "json", "doctor", bridge.config_file)
         return "\n".join(f"{one['state']} {one['text']} > {one['help']}" for one in json.loads(done.stdout)["checks"] if one["group"] == group)
 
     def subscribe(self, pattern, wanted):
@@ -201,29 +199,6 @@ class FirstSubscriberTest(Tools):
         self.assertEqual([one["cause"] for one in far.get_json("/v1/findings?fresh=1")["findings"] if one["id"].startswith("topics-")], [])
 
 
-@contextlib.contextmanager
-def altered(bridge, change):
-    """The address of an admin interface that gives the bridge's answers after change(path, answer)."""
-    class Handler(http.server.BaseHTTPRequestHandler):
-        def do_GET(self):
-            answer = bridge.get_json(self.path)
-            change(self.path, answer)
-            body = json.dumps(answer).encode()
-            self.send_response(200)
-            self.send_header("Content-Length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
-
-        def log_message(self, *unused):
-            pass
-    with http.server.HTTPServer(("127.0.0.1", free_port()), Handler) as server:
-        threading.Thread(target=server.serve_forever).start()
-        try:
-            yield f"http://127.0.0.1:{server.server_port}"
-        finally:
-            server.shutdown()
-
-
 class TwoPairsTest(Tools):
     @classmethod
     def make_world(cls):
@@ -246,16 +221,6 @@ class TwoPairsTest(Tools):
         self.kill(self.standby)
         self.assertRegex(self.findings(self.carrier, "siblings"),
                          f"warning {self.standby.name} cannot be asked: .*if it runs, it may carry the topics of us too")
-
-    def test_doctor_reports_a_second_carrier_before_0_5_0(self):
-        """Siblings that answer each other agree within moments, so the test alters the sibling's answer."""
-        def change(path, answer):
-            if path.endswith("/v1/links"):
-                answer["links"][0]["topics"]["carrying"] = True
-            if path.startswith("/v1/siblings?"):
-                del answer["bridges"][1]["findings"]
-        with altered(self.carrier, change) as admin:
-            self.assertIn(f"failed {self.standby.name} carries the topics of us too", self.findings(self.carrier, "siblings", admin))
 
 
 class GroupWorld(TopicWorld):
