@@ -18,6 +18,7 @@
  *   rib_events.c   the last rejects and prunes                rib_hear.c    how fresh imports are
  *   rib_read.c     what others read                           rib_name.c    names, hashes, comparing
  *   rib_twins.c    entries that a node may run instead        rib_slots.c   the state of a service on a link
+ *   rib_evaluate.c a policy's verdict
  */
 #ifndef BRIDGE_RIB_RIB_STATE_H
 #define BRIDGE_RIB_RIB_STATE_H
@@ -343,14 +344,15 @@ bool rib_kept_is_one(const struct kept *kept, const struct advertisement *other)
 bool rib_kept_equal(const struct kept *kept, const struct advertisement *other);
 bool rib_advertisement_equal(const struct advertisement *a, const struct advertisement *b);
 
+/* rib_evaluate.c. The verdict of any policy, which may be NULL. Returns why, of a reject. */
+enum prune_reason rib_evaluate(struct wall at, const struct policy *policy,
+    enum policy_direction direction, const struct advertisement *facts, struct arena *arena,
+    struct policy_verdict *verdict);
+
 /* rib_policy.c */
 bool rib_policies_init(struct rib *rib);
 void rib_policies_init_link(struct rib *rib, uint32_t link);
 void rib_policies_destroy(struct rib *rib);
-/* The verdict of any policy, which may be NULL. Returns why, of a reject. */
-enum prune_reason rib_evaluate(struct wall at, const struct policy *policy,
-    enum policy_direction direction, const struct advertisement *facts, struct arena *arena,
-    struct policy_verdict *verdict);
 /* Judge `facts` by the policy in use. The verdict lives until the next one. Returns why, of a reject. */
 enum prune_reason rib_judge(struct rib *rib, uint32_t link, enum policy_direction direction,
     const struct advertisement *facts, struct policy_verdict *verdict);
