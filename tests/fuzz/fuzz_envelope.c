@@ -82,7 +82,7 @@ check_rpc(struct wire *wire, struct wire *again, const struct rpc_request *reque
         CHECK(other.rpc.command_count == 1);
         CHECK(span_equal(request->u, other.rpc.u));
         const struct rpc_command *b = &other.rpc.commands[0];
-        CHECK(span_equal(a->function, b->name));
+        CHECK(span_equal(a->name.size > 0 ? a->name : a->function, b->name));
         CHECK(span_equal(a->function, b->function));
         CHECK(span_equal(a->args, b->args));
         CHECK(span_equal(a->kwargs, b->kwargs));
