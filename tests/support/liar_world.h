@@ -9,7 +9,7 @@
  *   ap        ap.f, shared.f (from eu)        nothing
  *   zz        zz.*, shared.f
  *
- * The hub passes the topics of eu on to ap and zz, and the topics and records of zz on to ap. eu lacks the features for transit.
+ * The hub passes the topics of eu on to ap and zz, and the topics and records of zz on to ap. The policy of eu passes none on.
  * zz may name zz, yy and ap as the origin of its own topics and records, which all begin with "zz".
  *
  * A name that ends in "secret" never crosses the liar's link, as a function, topic or service. The arguments of a call and the
@@ -111,18 +111,18 @@ trace_log(void *host, enum log_level level, const char *name, const struct log_f
     .rules = { exports_, imports_ }, .rule_count = { COUNT_OF(exports_), COUNT_OF(imports_) }
 
 static inline struct policy *
-world_make_honest_policy(struct mem *mem)
+world_make_honest_policy(struct mem *mem, bool passes_on)
 {
     const struct policy_rule_source exports[] = { SECRET_RULE, ACCEPT("all", .transit = true) };
     const struct policy_rule_source imports[] = { RULE_ALL };
     const struct policy_rule_source topic_exports[] = {
         ACCEPT("us", .functions = LIST(T("us.**"), T("private.**")), .replies = true),
-        ACCEPT("through", .functions = LIST(T("eu.**"), T("zz.**")), .transit = true),
+        ACCEPT("through", .functions = LIST(T("eu.**"), T("zz.**")), .transit = passes_on),
     };
     const struct policy_rule_source topic_imports[] = {
         ACCEPT("own", .functions = LIST(T("eu.**"), T("ap.**")), .replies = true),
     };
-    const struct policy_rule_source service_exports[] = { ACCEPT("all", .transit = true) };
+    const struct policy_rule_source service_exports[] = { ACCEPT("all", .transit = passes_on) };
     const struct policy_source topics = {
         .name = T("honest"), .subject = POLICY_TOPICS, RULES(topic_exports, topic_imports)
     };
@@ -197,16 +197,17 @@ static inline struct policy *
 world_policy(uint32_t link, enum liar_policy variant)
 {
     static struct mem mem;
-    static struct policy *honest;
+    static struct policy *honest[LIAR];
     static struct policy *liar[LIAR_POLICY_COUNT];
-    if (honest == NULL) {
+    if (honest[EU] == NULL) {
         mem_init(&mem, SIZE_MAX);
-        honest = world_make_honest_policy(&mem);
+        honest[EU] = world_make_honest_policy(&mem, false);
+        honest[AP] = world_make_honest_policy(&mem, true);
         liar[LIAR_OPEN] = world_make_liar_policy(&mem, false);
         liar[LIAR_LIMITED] = world_make_liar_policy(&mem, true);
         liar[LIAR_CLOSED] = rib_rig_policy(&mem, NULL, 0, NULL, 0);
     }
-    return link == LIAR ? liar[variant] : honest;
+    return link == LIAR ? liar[variant] : honest[link];
 }
 
 /* The oracle: nothing that is denied crosses. */
