@@ -492,9 +492,7 @@ honest_connect(struct partner *partner, bool resumes)
     partner_send(partner, &(struct link_frame){ .type = LINK_FRAME_SERVICES,
                               .services = rig_service_changes(&rig, partner->federation, SPAN("[]"),
                                   SPAN("[{\"name\":\"eu\",\"namespace\":\"db\",\"port\":1}]")) });
-    if (link == AP) {
-        world_send_ways(partner, "");
-    }
+    world_send_ways(partner, "");
 }
 
 static inline const struct honest_call *
