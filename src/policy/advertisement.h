@@ -32,7 +32,7 @@ cache_terms_equal(const struct cache_terms *a, const struct cache_terms *b)
 
 struct advertisement {
     struct function_identity identity;
-    /* Of a bare function of an own server of MPREG 0.3: what qualifies its name there. Never on a link. */
+    /* The namespace before this name in our own cluster, as `app` in `app.add` (spelling.h); or empty. Links never carry it. */
     struct span namespace;
     struct text_list tags;
     struct text_list resources;

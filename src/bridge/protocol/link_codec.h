@@ -86,7 +86,7 @@ enum link_frame_type {
     LINK_FRAME_INQUIRY,
 };
 
-/* What the sender of a HELLO or MARK accepts. These two follow its settings. */
+/* Feature bits of a HELLO or MARK that depend on the sender's settings. Each says that the sender accepts that encoding. */
 #define LINK_FEATURE_ZSTD          UINT64_C(4) /* compressed segments */
 #define LINK_FEATURE_LARGE_BATCHES UINT64_C(8) /* LINK_LARGE_BATCH_MAX */
 

@@ -67,7 +67,7 @@ MUST_CHECK enum message_result answer_decode(const struct envelope *envelope,
 /* {"r":<r>,"error":null,"u":u,"intermediate_results":[],"execution_summary":null}; r is raw JSON. */
 void answer_encode(struct buf *out, struct span r, struct span u);
 
-/* What an answer repeats of its request. */
+/* The parts of a client's request that its answer repeats, and the dialect in which to answer. */
 struct answer_to {
     struct span u;
     enum dialect dialect;

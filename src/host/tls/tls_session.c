@@ -181,7 +181,7 @@ find_link_to(const struct tls_context *context, const struct tls_identity *ident
     return NULL;
 }
 
-/* Who the peer is to this link. false: its certificate lacks the name that the link looks for, or nothing names its bridge. */
+/* Find the peer's federation and bridge. false: its certificate lacks the link's `identity`, or the peer does not name its bridge. */
 static bool
 name_peer(const struct session *session, const struct tls_link *link, const struct names *names,
     struct tls_identity *identity)
