@@ -355,9 +355,9 @@ class FakeServer:
             (node for node, function in self.catalog
              if function == name and (node in self.dialed or node in self.quick_calls)), None))
 
-    def call(self, name, *args, seconds=30):
-        """As for a client of its own: the rpc-response's payload."""
-        node = self.await_function(name)
+    def call(self, name, *args, seconds=30, node=None):
+        """As for a client of its own: the rpc-response's payload. node: the provider of a cached route."""
+        node = node or self.await_function(name)
         message = request(self.url, self.cluster_id, name, args, target_node=node)
         request_id = message["payload"]["message_id"]
         if connection := self._way_to(node):

@@ -2,6 +2,7 @@
 """Bridges, nodes and mpregctl beside MPREG 0.1 and 0.3, whatever MPREG_VERSION says. Real servers if REFERENCE and REFERENCE_0_3 are set."""
 import json
 import pathlib
+import re
 import subprocess
 import sys
 import unittest
@@ -21,6 +22,7 @@ from dialect_world import (
     set_namespace,
     start,
 )
+from fault_proxy import Proxy
 from servers import Server, reference_script
 from world import World, await_that, free_port
 
@@ -244,6 +246,46 @@ class UpgradeTest(OwnWorldTest):
         start(shop)
         world.await_imports("app.total")
         self.assertEqual(witness.names_of(bridge), {"app.total"})
+
+
+class OtherWaysTest(OwnWorldTest):
+    def partners(self, shop_version, **more):
+        return self.begin(Partners({"sup": ("0.3", ["add", "wipe"]), "shop": (shop_version, [])}, [reject("wipe"), *EVERYTHING], EVERYTHING, **more))
+
+    def test_a_node_reaches_a_bare_function_by_target_cluster_and_no_rejected_one(self):
+        for version in dialects.VERSIONS:
+            with self.subTest(version):
+                world = self.partners(version)
+                node = world.node("node", "shop", free_port(), [world.shop.url, world.bridges["shop"].url]).start()
+                node.await_fact("node.ready")
+                await_that("the node knows the import", lambda node=node: {"add", "app.add"} & node.functions())
+                answers = {name: server_functions.call(node.url, name, target_cluster="sup") for name in ("add", "app.add", "wipe", "app.wipe")}
+                self.assertEqual([answers["add"], answers["app.add"]], ["sup"] * 2)
+                self.assertEqual(set(world.executed(world.sup)), {"add"}, answers)
+
+    def test_a_bridge_without_its_link_passes_a_bare_call_to_its_sibling(self):
+        world = self.partners("0.3", starts=False)
+        first, path = world.bridges["shop"], pathlib.Path(world.bridges["sup"].config_file)
+        path.write_text(path.read_text(encoding="utf-8").replace("accept: true", "accept: true, max_bridges: 2"), encoding="utf-8")
+        config = pathlib.Path(first.config_file).read_text(encoding="utf-8")
+        port, detour = int(re.search(r'connect: \["127.0.0.1:(\d+)', config)[1]), free_port()
+        proxy = Proxy(detour, port)
+        self.addCleanup(proxy.close)
+        world.make_certificate("shop", "shop-2")
+        second = world.bridge("shop-2", "shop", free_port(), [world.shop.url], [f'{{name: sup, federation: sup, connect: ["127.0.0.1:{detour}"]}}'],
+                              policies=[world.path("shop.policy")], more="leave_time: 0s\n")
+        world.start()
+        second.await_link("sup")
+        second.await_connected([first])
+        for bridge in (first, second):
+            world.shop.await_offers(bridge, "add")
+        caller = Witness("shop", funs=sorted(dialects.NEW_NAMES.values()))
+        self.addCleanup(caller.close)
+        caller.dial(second.url)
+        caller.await_that("the import", lambda: "app.add" in caller.names_of(second))
+        proxy.break_off()
+        await_that("its link is down", lambda: second.link("sup")["state"] != "up")
+        self.assertEqual(caller.call("app.add", node=second.url).get("result"), "sup")
 
 
 class JoiningTest(OwnWorldTest):
