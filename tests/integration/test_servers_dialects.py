@@ -227,6 +227,18 @@ class UpgradeTest(OwnWorldTest):
             self.assertEqual(set(listed(world.shop, world.bridges["shop"])), {"sup.add", "sup.stock.get"})
         self.assertEqual([world.shop.call(name)["code"] for name in ("sup.wipe", "sup.app.wipe")], [1001] * 2)
 
+    def test_no_call_goes_to_the_bare_name_that_an_old_member_still_lists_for_an_upgraded_server(self):
+        world = self.begin(Partners({"sup": ("0.3", ["add"]), "shop": ("0.3", [])}, EVERYTHING, [accept("{name**}", "sup.{name}")]))
+        world.await_imports("sup.add")
+        old, bridge = Witness("sup"), world.bridges["sup"]
+        self.addCleanup(old.close)
+        old.dial(bridge.url)
+        old.await_that("its connection", lambda: bridge.url in old.dialed)
+        entries = [mpreg.endpoint("add", world.sup.url, "sup", tags=()), mpreg.endpoint("old.marker", old.url, "sup")]
+        old.dialed[bridge.url].send(mpreg.gossip(old.url, "sup", functions=entries))
+        world.await_imports("sup.add", "sup.old.marker")
+        self.assertEqual([world.shop.call("sup.add") for _ in range(6)], ["sup"] * 6)
+
     def test_an_upgraded_shop_calls_its_imports_as_before_and_gets_no_bare_name_while_its_server_restarts(self):
         world = self.begin(Partners({"sup": ("0.1", ["total"]), "shop": ("0.1", ["payroll.total"])}, EVERYTHING, EVERYTHING))
         shop, bridge = world.shop, world.bridges["shop"]

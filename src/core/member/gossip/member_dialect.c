@@ -123,3 +123,27 @@ member_review_dialect(struct member *member)
         change_dialect(member, DIALECT_0_1);
     }
 }
+
+bool
+member_is_misspelled(const struct member *member, const struct function_key *key)
+{
+    const struct peer *peer =
+        spelling_is_bare(key->identity.name) ? member_peer_of(member, key->node_id) : NULL;
+    return peer != NULL && peer->serial && dialect_habits(peer->dialect)->qualifies_names;
+}
+
+void
+member_drop_misspelled(struct member *member, struct span node_id)
+{
+    const struct catalog_node *node = catalog_find_node(member->catalog, node_id);
+    const struct catalog_entry *entry = node == NULL ? NULL : catalog_next_of_node(node, NULL);
+    while (entry != NULL) {
+        /* The node may go with its last entry. */
+        const struct catalog_entry *next = catalog_next_of_node(node, entry);
+        const struct function_key key = catalog_key(entry);
+        if (member_is_misspelled(member, &key)) {
+            (void)catalog_remove(member->catalog, &key, PRUNE_SUPERSEDED);
+        }
+        entry = next;
+    }
+}

@@ -27,4 +27,13 @@ void member_review_dialect(struct member *member);
 /* An advertisement of another member has entered the catalog. */
 void member_note_spelling(struct member *member, const struct function_endpoint *endpoint);
 
+/*
+ * Whether this is a bare name at a connected server of 0.3. Only an earlier process had it: members of 0.1 repeat such entries,
+ * and a call of one would close the connection.
+ */
+bool member_is_misspelled(const struct member *member, const struct function_key *key);
+
+/* Remove those entries of a node that has just connected. */
+void member_drop_misspelled(struct member *member, struct span node_id);
+
 #endif

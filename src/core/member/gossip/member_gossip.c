@@ -216,6 +216,7 @@ apply_functions(struct member *member, const struct peer *peer, const struct del
             continue;
         }
         if (member_said_goodbye(member, key->node_id) || is_outlived(member, peer, endpoint) ||
+            member_is_misspelled(member, key) ||
             member_check_doubts_functions(member, key->node_id)) {
             continue;
         }

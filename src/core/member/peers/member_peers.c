@@ -399,6 +399,7 @@ member_met(struct member *member, struct peer *peer, const struct status *status
         member_note_advertised_urls(member, node, &status->advertised_urls);
         member_dial_note_inbound(member, node);
     }
+    member_drop_misspelled(member, peer_text_span(&node->url));
     member_review_dialect(member);
     member_end_remembering(member, node);
     member_tell_reached(member, node);

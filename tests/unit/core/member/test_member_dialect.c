@@ -92,6 +92,26 @@ TEST(a_listed_command_of_a_new_server_counts_unless_it_is_an_import)
     ck_assert_int_eq(member_dialect(rig.member), DIALECT_0_3);
 }
 
+static void
+relay(struct conn_id conn, const char *name)
+{
+    rig_gossip(&rig, conn, OLD,
+        rig_text(&rig, "\"functions\":[%s]", rig_function(&rig, name, NEW, RIG_CLUSTER, 0)));
+}
+
+TEST(an_upgraded_server_keeps_no_bare_name_of_its_earlier_process)
+{
+    const struct conn_id old = meet(OLD, DIALECT_0_1);
+    relay(old, "early");
+    relay(old, "stock.get");
+    ck_assert_ptr_nonnull(rig_entry(&rig, "early", NEW));
+    meet(NEW, DIALECT_0_3);
+    relay(old, "late");
+    ck_assert_ptr_null(rig_entry(&rig, "early", NEW));
+    ck_assert_ptr_null(rig_entry(&rig, "late", NEW));
+    ck_assert_ptr_nonnull(rig_entry(&rig, "stock.get", NEW));
+}
+
 TEST(the_dialect_stays_while_no_server_is_there)
 {
     rig_end(&rig, meet(NEW, DIALECT_0_3));
