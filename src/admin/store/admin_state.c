@@ -315,6 +315,7 @@ admin_state_stop(struct admin_bridge *admin)
     json_decref(state->absent_links);
     json_decref(state->blocks);
     json_decref(state->saved_files);
+    json_decref(state->guarded_files);
     json_decref(state->acknowledged);
     json_decref(state->silences);
     json_decref(state->firing_alerts);

@@ -19,6 +19,10 @@ MUST_CHECK bool admin_state_start(struct admin_bridge *admin, const struct confi
 /* After backlog_store_open(): tell the engine how far earlier processes had emptied each backlog, and which origins block its partner. */
 void admin_state_restore_backlogs(struct admin_bridge *admin);
 
+/* Whether the guard has refused this file for the link, in this process or an earlier one. NULL: the link has no file. */
+bool admin_state_has_guarded(
+    const struct admin_bridge *admin, const char *link, const struct policy_file *file);
+
 /* After the loop, while the engine and the alerts still exist. */
 void admin_state_stop(struct admin_bridge *admin);
 

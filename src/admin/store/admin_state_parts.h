@@ -65,6 +65,7 @@ struct admin_state {
     bool was_reloaded;     /* the engine gets the new links in its next step */
     bool is_stopping;      /* the last save is under way */
     bool policies_changed;
+    json_t *guarded_files;   /* {link: digest} of the files that the guard has refused last */
     json_t *saved_files;     /* {digest: true} of the policy files that are stored */
     uint32_t saved_revision; /* policy_store_status.revision; another one rewrites all versions */
     uint32_t saved_version;  /* the newest of the policies that was submitted */
@@ -114,6 +115,9 @@ void stored_put(
 json_t *stored_get(struct state *disk, enum state_statement statement);
 
 /* ---- stored_policies.c ---- */
+
+/* Keep admin_state.guarded_files current. */
+void stored_policies_note(struct admin_state *state, const struct policy_store_report *report);
 
 /* The last part of a batch. Unless that overflows, the policies count as saved. */
 void stored_policies_save(struct admin_state *state, struct state_batch *batch);

@@ -82,6 +82,7 @@ on_policies(void *owner, const struct policy_store_report *report)
     if (strcmp(report->outcome, "applied") == 0) {
         stored_hold_removed_links(state, report->after);
     }
+    stored_policies_note(state, report);
     state->policies_changed = true;
     state->due.ns = 0;
     json_t *lines = json_array();

@@ -4,9 +4,11 @@
  *
  * A version is a setting that maps link names to their federations and the digests of policy files, whose texts are stored once. "policy.0" to
  * "policy.9" are a ring of versions, "policy.pending" waits for confirmation, and "configured" is policy_store_files().
+ * "policy.guarded" has the digests of the files that the guard has refused.
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "admin/common/policy_json.h"
 #include "admin/store/admin_state_parts.h"
@@ -32,6 +34,39 @@ boot_id(void)
         (void)fclose(file);
     }
     return id;
+}
+
+/* ---- Files that the guard has refused ---- */
+
+void
+stored_policies_note(struct admin_state *state, const struct policy_store_report *report)
+{
+    const struct policy_set *set = report->after;
+    bool is_guarded = strcmp(report->outcome, policy_store_outcome_name(POLICY_STORE_GUARDED)) == 0;
+    bool is_applied = strcmp(report->outcome, policy_store_outcome_name(POLICY_STORE_APPLIED)) == 0;
+    for (size_t i = 0; (is_guarded || is_applied) && i < set->bridge->link_count; i++) {
+        const char *link = set->bridge->links[i].name;
+        if (policy_set_agrees(report->before, set, i)) {
+            continue;
+        }
+        if (is_applied) {
+            if (admin_state_has_guarded(state->admin, link, set->of_link[i])) {
+                (void)json_object_del(state->guarded_files, link);
+            }
+        } else if (report->version->origin != POLICY_ORIGIN_APPLY) {
+            (void)json_object_set_new(
+                state->guarded_files, link, json_string(policy_digest(set->of_link[i])));
+        }
+    }
+}
+
+bool
+admin_state_has_guarded(
+    const struct admin_bridge *admin, const char *link, const struct policy_file *file)
+{
+    const char *digest = json_string_value(
+        admin->state == NULL ? NULL : json_object_get(admin->state->guarded_files, link));
+    return digest != NULL && strcmp(digest, policy_digest(file)) == 0;
 }
 
 /* ---- Saving ---- */
@@ -108,6 +143,7 @@ stored_policies_save(struct admin_state *state, struct state_batch *batch)
     }
     stored_put(batch, STATE_PUT_SETTING, "policy.pending", json);
     stored_put(batch, STATE_PUT_SETTING, "configured", describe_links(policy_store_files(store)));
+    stored_put(batch, STATE_PUT_SETTING, "policy.guarded", json_incref(state->guarded_files));
     state_batch_add(batch, STATE_SWEEP_POLICY_FILES, NULL, 0);
     if (!batch->bytes.overflowed) {
         json_decref(state->saved_files);
@@ -374,7 +410,9 @@ stored_policies_restore(struct admin_state *state, const json_t *settings, struc
 {
     struct restoring *restoring = calloc(1, sizeof(*restoring));
     json_t *sources = stored_get(state->disk, STATE_GET_POLICY_FILES);
-    bool done = restoring != NULL && sources != NULL;
+    state->guarded_files = json_object();
+    (void)json_object_update(state->guarded_files, json_object_get(settings, "policy.guarded"));
+    bool done = restoring != NULL && sources != NULL && state->guarded_files != NULL;
     if (done) {
         restoring->state = state;
         restoring->configured = policy_store_files(state->admin->policies);

@@ -431,6 +431,20 @@ touch_seen(struct bridge *bridge, struct topic_side *side, struct span topic)
     return seen;
 }
 
+void
+topic_note_waiting(struct bridge *bridge, const struct crossing *crossing)
+{
+    struct topic_side *side = &crossing->session->link->topics.sides[crossing->direction];
+    struct topic_seen *seen = topic_find_seen(bridge, side, crossing->topic) == NULL
+                                  ? touch_seen(bridge, side, crossing->topic)
+                                  : NULL;
+    if (seen != NULL) {
+        (void)set_way(bridge, seen, crossing->way);
+        seen->result = TOPIC_NOT_CARRIER;
+        seen->at = bridge->now.mono;
+    }
+}
+
 static void
 add_use(struct topic_use *use, const struct crossing *crossing, enum topic_result result)
 {

@@ -65,6 +65,9 @@ void topic_charge_kept(
 enum topic_result topic_judge_reply(
     struct bridge *bridge, const struct crossing *reply, const struct reply_route *route);
 
+/* Make the topic a recent one without counting a publication, so that a guard sees it. */
+void topic_note_waiting(struct bridge *bridge, const struct crossing *crossing);
+
 /* The only place that counts a publication. */
 void topic_count(struct bridge *bridge, const struct crossing *crossing, enum topic_result result);
 
