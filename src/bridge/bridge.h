@@ -53,7 +53,8 @@ struct bridge_link_config {
 struct bridge_live_config {
     uint64_t
         leave_time_ns; /* after EVENT_STOP, reference servers may use withdrawn routes this long */
-    uint64_t restart_grace_ns; /* the absence that EVENT_STOP announces; 0: none */
+    bool is_leave_time_default; /* then only servers get that time, and open calls do not */
+    uint64_t restart_grace_ns;  /* the absence that EVENT_STOP announces; 0: none */
     uint64_t stale_time_ns; /* what came over a link that is down stays for so long; 0: it goes */
     struct damping_config
         link_damping; /* of links that flap: they are the last choice for a while */

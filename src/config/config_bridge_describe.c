@@ -140,6 +140,7 @@ config_bridge_engine(
         .link_room = RIB_LINKS_MAX,
         .live = config->live,
     };
+    engine->live.is_leave_time_default = yaml_find(config->yaml, "leave_time") == NULL;
     engine->live.link_damping = config_damping_describe(&config->damping.links);
     engine->live.function_damping = config_damping_describe(&config->damping.functions);
     engine->live.breaker = (struct breakers_config){ .failures = (uint32_t)config->breaker.failures,

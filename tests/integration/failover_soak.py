@@ -97,7 +97,7 @@ class Sites(World):
             "import": {"rules": [{"id": "pay", "match": {"function": ["*.pay", COMMON_FUNCTION]}, "action": "accept"}]}}))
         self.make_certificate(own, name)
         return self.bridge(name, own, free_port(), [self.nodes[own].url], links, self.link_ports.get(name), [policy],
-                           token_file=self.token)
+                           token_file=self.token, more=f"leave_time: {LEAVE_SECONDS}s\n" if name in MESH else "")
 
     def at(self, name: str) -> AbstractContextManager[None]:
         """The side of this federation or bridge. Threads and processes stay on the side where they were started."""
@@ -112,8 +112,6 @@ class Sites(World):
         for name, bridge in self.bridges.items():
             if name in MESH:
                 bridge.programs = released
-                with open(bridge.config_file, "a", encoding="utf-8") as config:
-                    config.write(f"leave_time: {LEAVE_SECONDS}s\n")
             with self.at(name):
                 bridge.start()
         self.await_whole()

@@ -127,6 +127,11 @@ def works_in(pid, folder):
         return False
 
 
+def with_short_stop(lines):
+    """Lines of a configuration, with a leave_time. By default, each stop beside a server would take 35 s."""
+    return lines if "leave_time" in lines else "leave_time: 0s\n" + lines
+
+
 class Process:
     """One program with its configuration. Its log, JSON lines, outlives restarts."""
 
@@ -378,7 +383,7 @@ class World:
                   + (f"  tls: {{cert_file: {certificate}.pem, key_file: {certificate}.key, ca_file: ca.pem}}\n"
                      if certificate else "")
                   + ("functions:\n" + "\n".join(lines) + "\n" if lines else "")
-                  + f'admin: {{listen: "127.0.0.1:{admin_port}"}}\nlog: {{format: json, level: debug}}\n' + more)
+                  + f'admin: {{listen: "127.0.0.1:{admin_port}"}}\nlog: {{format: json, level: debug}}\n' + with_short_stop(more))
         member = Member(self, name, "mpreg-node", config, (port, admin_port), scheme)
         member.executed_file = executed
         self.processes.append(member)
@@ -408,7 +413,7 @@ class World:
                   + (f"policies: [{', '.join(policies)}]\n" if policies else "")
                   + f'keepalive: 500ms\nadmin: {{listen: "127.0.0.1:{admin_port}"'
                   + (f", token_file: {token_file}" if token_file else "") + "}\n"
-                  + "log: {format: json, level: debug}\n" + more)
+                  + "log: {format: json, level: debug}\n" + with_short_stop(more))
         bridge = Bridge(self, name, "mpreg-bridge", config, (port, admin_port))
         self.processes.append(bridge)
         return bridge

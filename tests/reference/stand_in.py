@@ -299,7 +299,7 @@ class Server(REAL):
         node = {"cluster_id": settings.cluster_id, "listen": f"ws://{address(settings.host)}:{settings.port}", "seeds": seeds,
                 "resources": sorted(settings.resources or []), "region": settings.cache_region}
         worker = ["python3", "-S", "-E", os.path.join(HERE, "worker.py"), self.folder.name + "/worker"]
-        made = {"node": node, "federation": federation(settings), "discovery": discovery(settings), "workers": [{"exec": worker}]}
+        made = {"node": node, "federation": federation(settings), "discovery": discovery(settings), "workers": [{"exec": worker}], "leave_time": "0s"}
         self.admin = f"127.0.0.2:{settings.port}"
         made["admin"] = {"listen": self.admin}
         if settings.monitoring_enabled and settings.monitoring_port:

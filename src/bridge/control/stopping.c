@@ -63,26 +63,44 @@ has_running_sibling(const struct bridge *bridge)
     return running_sibling_since(bridge).ns != INSTANT_NEVER.ns;
 }
 
-static void
-withdraw(struct bridge *bridge)
+/* A sibling that has just started may not get busy topics yet. */
+static bool
+shares_topics(const struct bridge *bridge)
 {
-    const struct bridge_config *config = &bridge->config;
-    struct bridge_stop *stop = &bridge->stop;
-    react(bridge, (struct change){ .kind = CHANGE_STOP_PLAN });
-    /* A sibling that has just started may not get busy topics yet. */
-    bool shares_topics = topics_has_exports(bridge) && has_running_sibling(bridge);
+    return topics_has_exports(bridge) && has_running_sibling(bridge);
+}
+
+/* Whether MPREG servers would go on sending to this bridge what a sibling could take. */
+static bool
+is_needed_by_servers(const struct bridge *bridge)
+{
     /* A sibling that stops too may have withdrawn in our favour. It serves for leave_time, so the only offers must last as long. */
     bool shares_calls = bridge->siblings.offers > 0 ||
                         (rib_counts(bridge->rib)->offers_made > 0 && has_running_sibling(bridge));
-    bool waits = (shares_calls || shares_topics) && member_has_servers(bridge->member);
-    enter(bridge, STOP_WITHDRAWING,
-        instant_after(bridge->now.mono, waits ? config->live.leave_time_ns : 0));
-    if (shares_topics && waits) {
+    return (shares_calls || shares_topics(bridge)) && member_has_servers(bridge->member);
+}
+
+/* The leave_time of this stop. The default must not prolong a stop that no server needs. */
+static uint64_t
+find_leave_time_ns(const struct bridge *bridge)
+{
+    const struct bridge_live_config *live = &bridge->config.live;
+    return !live->is_leave_time_default || is_needed_by_servers(bridge) ? live->leave_time_ns : 0;
+}
+
+static void
+withdraw(struct bridge *bridge)
+{
+    struct bridge_stop *stop = &bridge->stop;
+    react(bridge, (struct change){ .kind = CHANGE_STOP_PLAN });
+    bool waits = is_needed_by_servers(bridge);
+    uint64_t leave_time_ns = find_leave_time_ns(bridge);
+    enter(bridge, STOP_WITHDRAWING, instant_after(bridge->now.mono, waits ? leave_time_ns : 0));
+    if (waits && shares_topics(bridge)) {
         stop->phase_ends.ns = max_u64(stop->phase_ends.ns, topics_sibling_ready_at(bridge).ns);
     }
-    stop->calls_end = instant_after(stop->phase_ends,
-        waits || config->live.leave_time_ns < BRIDGE_DRAIN_NS ? BRIDGE_DRAIN_NS
-                                                              : config->live.leave_time_ns);
+    stop->calls_end = instant_after(
+        stop->phase_ends, waits ? BRIDGE_DRAIN_NS : max_u64(leave_time_ns, BRIDGE_DRAIN_NS));
     if (waits) {
         rib_mark_leaving(bridge->rib);
     }
@@ -102,7 +120,7 @@ stopping_begin(struct bridge *bridge, bool for_good)
     stop->calls_end = instant_after(bridge->now.mono, BRIDGE_DRAIN_NS);
     stop->grace_ns = for_good ? 0 : config->live.restart_grace_ns;
     react(bridge, (struct change){ .kind = CHANGE_STOP_PLAN });
-    stop->at_once = for_good || (stop->grace_ns == 0 && config->live.leave_time_ns == 0 &&
+    stop->at_once = for_good || (stop->grace_ns == 0 && find_leave_time_ns(bridge) == 0 &&
                                     bridge->siblings.offers == 0);
     if (stop->at_once) {
         drain_links(bridge);

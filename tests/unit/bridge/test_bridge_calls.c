@@ -382,3 +382,16 @@ TEST(engine_that_ends_with_calls_under_way_leaves_nothing_behind)
     rig_peer_call(&rig, node, "f", "[]");
     far_calls(far, &plain_call);
 }
+
+/* Row 0 has the default, and row 1 the same time in its file. */
+TEST_LOOP(only_a_written_leave_time_waits_for_an_open_call, 0, 2)
+{
+    uint32_t far = open_with_far_eu();
+    rig.bridges[US].bridge->config.live.leave_time_ns = 35 * SEC_NS;
+    rig.bridges[US].bridge->config.live.is_leave_time_default = _i == 0;
+    (void)rig_peer_call(&rig, node, "f", "[]");
+    ck_assert_uint_gt(far_called(far)->call_id, 0);
+    rig_stop(&rig, US);
+    rig_pass(&rig, BRIDGE_DRAIN_NS + 2 * SEC_NS);
+    ck_assert(rig.bridges[US].finished == (_i == 0));
+}

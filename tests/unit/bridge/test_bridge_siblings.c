@@ -217,6 +217,19 @@ TEST_LOOP(call_waits_for_a_slow_sibling_until_it_is_down, 0, 2)
     }
 }
 
+TEST(the_default_leave_time_lasts_while_a_server_may_have_a_route)
+{
+    add_sibling(open_lasting());
+    rig.bridges[US].bridge->config.live.is_leave_time_default = true;
+    stop_beside_a_server();
+    for (uint32_t second = 0; second < 34; second++) {
+        rig_peer_status(&rig, sibling);
+        rig_pass(&rig, SEC_NS);
+    }
+    ck_assert(!rig.bridges[US].bridge->member->stopping);
+    ck_assert(!announces_restart());
+}
+
 /* The sibling's link returns during our leave_time. A server may have cached its route to us just before. */
 TEST(late_withdrawal_does_not_end_in_a_goodbye)
 {
