@@ -290,6 +290,14 @@ class PolicyTimesAndLimitsTest(PolicyCase):
         self.assertEqual(self.ctl(0, "fmt", path).stdout, WINTER_CANONICAL)
         self.assertEqual(self.ctl(0, "fmt", self.write(WINTER_CANONICAL)).stdout, WINTER_CANONICAL)
 
+    def test_explain_assumes_the_origin_that_a_bridge_would_see(self):
+        path = self.write("{policy: p, federation: us, links: [eu, ap], export: {rules: [{id: own, match: {origin: us}, action: accept}]},"
+                          " import: {rules: [{id: first, match: {origin: eu}, action: accept}]}}")
+        exported, imported = (self.ctl(0, "explain", "-o", "json", path, direction, "function=f") for direction in ("export", "import"))
+        self.assertEqual([json.loads(done.stdout)["rule"] for done in (exported, imported)], ["own", "first"])
+        self.assertEqual(exported.stderr, "")
+        self.assertIn("For ap it is: reject", imported.stderr)
+
     def test_explain_asks_about_a_moment(self):
         path = self.write(WINTER)
         question = ("explain", "-o", "json", path, "export", "function=shop.sale")

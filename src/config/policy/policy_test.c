@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "config/policy/policy_yaml.h"
 #include "config/value/value.h"
 
 #define TEXT_SIZE_MAX ((size_t)1024 * 1024)
@@ -43,16 +44,52 @@ policy_test_complete_path(struct advertisement *advertisement, struct span *slot
     return true;
 }
 
-void
-policy_test_complete_transit(
-    struct advertisement *advertisement, struct span federation, struct span slots[2])
+struct text_list
+policy_test_find_exporters(
+    const struct policy_yaml *loaded, enum policy_subject subject, enum policy_direction direction)
 {
-    if (advertisement->path.count == 1 && federation.size > 0 &&
-        !span_equal(advertisement->origin, federation)) {
-        slots[0] = advertisement->origin;
-        slots[1] = federation;
-        advertisement->path = (struct text_list){ .items = slots, .count = 2 };
+    if (direction == POLICY_IMPORT) {
+        return loaded->link_federations;
     }
+    if (loaded->federation.size > 0) {
+        return (struct text_list){ .items = &loaded->federation, .count = 1 };
+    }
+    /* A rule without transit accepts only what the own federation serves, so its conditions name that one. */
+    const struct policy_source *section = policy_source_section(&loaded->source, subject);
+    for (uint32_t i = 0; i < section->rule_count[POLICY_EXPORT]; i++) {
+        const struct policy_rule_source *rule = &section->rules[POLICY_EXPORT][i];
+        const struct text_list named =
+            rule->origins.count > 0 ? rule->origins : rule->path_includes;
+        if (rule->action == POLICY_ACCEPT && !rule->transit && named.count > 0) {
+            return named;
+        }
+    }
+    return (struct text_list){ .count = 0 };
+}
+
+struct advertisement
+policy_test_with_exporter(
+    const struct advertisement *completed, struct span exporter, struct span slots[2])
+{
+    struct advertisement other = *completed;
+    slots[0] = completed->origin;
+    slots[completed->path.count - 1] = exporter;
+    other.origin = slots[0];
+    other.path.items = slots;
+    return other;
+}
+
+struct text_list
+policy_test_complete_route(
+    struct advertisement *advertisement, struct text_list exporters, struct span slots[2])
+{
+    if (exporters.count == 0 || advertisement->path.count > 1 ||
+        text_list_has(&exporters, advertisement->origin)) {
+        return (struct text_list){ .count = 0 };
+    }
+    advertisement->path.count++;
+    *advertisement = policy_test_with_exporter(advertisement, exporters.items[0], slots);
+    return (struct text_list){ .items = &exporters.items[1], .count = exporters.count - 1 };
 }
 
 struct comparison {
@@ -191,8 +228,9 @@ action_text(enum policy_action action)
     return action == POLICY_ACCEPT ? SPAN("accept") : SPAN("reject");
 }
 
-bool
-policy_test_run(const struct policy *policy, const struct policy_test *test, struct wall now,
+/* policy_test_run() for test->in alone. */
+static bool
+run_once(const struct policy *policy, const struct policy_test *test, struct wall now,
     struct arena *arena, struct policy_test_outcome *outcome)
 {
     const struct policy_test_expectation *expect = &test->expect;
@@ -219,6 +257,25 @@ policy_test_run(const struct policy *policy, const struct policy_test *test, str
         compare_rewritten(&comparison, test, &verdict);
     }
     return !comparison.out_of_memory;
+}
+
+bool
+policy_test_run(const struct policy *policy, const struct policy_test *test, struct wall now,
+    struct arena *arena, struct policy_test_outcome *outcome)
+{
+    const struct text_list *exporters = &test->other_exporters;
+    bool done = run_once(policy, test, now, arena, outcome);
+    for (uint32_t i = 0; done && outcome->mismatch_count == 0 && i < exporters->count; i++) {
+        struct span slots[2];
+        struct policy_test other = *test;
+        struct policy_test_outcome found;
+        other.in = policy_test_with_exporter(&test->in, exporters->items[i], slots);
+        done = run_once(policy, &other, now, arena, &found);
+        if (done && found.mismatch_count > 0) {
+            *outcome = found;
+        }
+    }
+    return done;
 }
 
 bool

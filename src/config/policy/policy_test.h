@@ -45,7 +45,8 @@ struct policy_test {
     enum policy_subject subject;
     enum policy_direction direction;
     struct advertisement in;
-    bool has_at; /* else it is asked about the time when it is run */
+    struct text_list other_exporters; /* policy_test_complete_route(); it must pass for each */
+    bool has_at;                      /* else it is asked about the time when it is run */
     struct wall at;
     struct policy_test_expectation expect;
 };
@@ -82,13 +83,25 @@ struct advertisement policy_test_advertisement(struct span function);
  */
 MUST_CHECK bool policy_test_complete_path(struct advertisement *advertisement, struct span *slot);
 
+struct policy_yaml;
+
+/* The federations that can end a path in this file, which is not compacted: the partners on import, and the own one on export. Empty: unknown. */
+struct text_list policy_test_find_exporters(
+    const struct policy_yaml *loaded, enum policy_subject subject, enum policy_direction direction);
+
 /*
- * For an export with a completed path: if the path is only a foreign origin, append `federation`, whose policy is asked.
- * Rules take a path of one federation for the local cluster, and would not ask for `transit`.
- * `federation` may be empty. `slots` must live as long as the advertisement.
+ * After policy_test_complete_path(): complete the route as a bridge has it. There each path ends with the exporting federation,
+ * which is one of `exporters` (policy_test_find_exporters()). So the first of them becomes the origin if there is none, and
+ * follows another origin that is the whole path. `slots` must live as long as the advertisement.
+ *
+ * Returns the exporters that could stand in the place of that first one.
  */
-void policy_test_complete_transit(
-    struct advertisement *advertisement, struct span federation, struct span slots[2]);
+struct text_list policy_test_complete_route(
+    struct advertisement *advertisement, struct text_list exporters, struct span slots[2]);
+
+/* An advertisement for which policy_test_complete_route() has returned `exporter`, as it comes from that one. It borrows `slots`. */
+struct advertisement policy_test_with_exporter(
+    const struct advertisement *completed, struct span exporter, struct span slots[2]);
 
 /*
  * Run one test; `now` is what it asks about unless it says another time. Texts in *outcome live as long as the arena, the policy and the test.

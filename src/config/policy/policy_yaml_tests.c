@@ -170,11 +170,12 @@ describe_attribute(struct policy_yaml_loader *loader, const struct policy_attrib
     return true;
 }
 
-/* `exporter` is the federation of the file; empty for an import, or if the file names none. */
+/* Set test->in and test->other_exporters. */
 static bool
 describe_question(struct policy_yaml_loader *loader, const struct policy_yaml_question *question,
-    struct span exporter, struct advertisement *in)
+    const struct policy_yaml *loaded, struct policy_test *test)
 {
+    struct advertisement *in = &test->in;
     struct span *slots = yaml_doc_take(loader->doc, 2 * sizeof(*slots));
     *in = policy_test_advertisement(
         span_from_text(question->names[policy_yaml_subject_of(question->yaml)]));
@@ -192,7 +193,8 @@ describe_question(struct policy_yaml_loader *loader, const struct policy_yaml_qu
     CHECK(parsed);
     bool agree = policy_test_complete_path(in, slots);
     CHECK(agree);
-    policy_test_complete_transit(in, exporter, slots);
+    test->other_exporters = policy_test_complete_route(
+        in, policy_test_find_exporters(loaded, test->subject, test->direction), slots);
     return true;
 }
 
@@ -244,9 +246,7 @@ policy_yaml_describe_tests(struct policy_yaml_loader *loader, struct policy_yaml
         tests[i].direction = direction_of(test);
         tests[i].has_at = yaml_find(question->yaml, "at") != NULL;
         tests[i].at = question->at;
-        const struct span exporter =
-            tests[i].direction == POLICY_EXPORT ? loaded->federation : SPAN_NONE;
-        if (!describe_question(loader, question, exporter, &tests[i].in) ||
+        if (!describe_question(loader, question, loaded, &tests[i]) ||
             !describe_expectation(loader, &test->expect, tests[i].subject, &tests[i].expect)) {
             return false;
         }

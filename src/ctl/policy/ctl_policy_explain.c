@@ -257,6 +257,30 @@ explain_for_cluster(struct ctl_policy_files *files, const struct policy_json_que
     return older;
 }
 
+/* Warn if the result differs for one of the other federations that the question fits. */
+static void
+warn_of_other_exporters(struct ctl_policy_files *files, const struct policy_json_question *question,
+    struct text_list exporters, const json_t *explanation)
+{
+    const struct text_list *path = &question->in->path;
+    for (uint32_t i = 0; i < exporters.count; i++) {
+        struct span slots[2];
+        const struct advertisement in =
+            policy_test_with_exporter(question->in, exporters.items[i], slots);
+        struct policy_json_question other = *question;
+        other.in = &in;
+        json_t *found = explain_for_cluster(files, &other);
+        if (found != NULL && !is_same_result(explanation, found)) {
+            (void)fprintf(stderr,
+                "warning: this is the result for %.*s. For %.*s it is: %s by rule '%s'; see "
+                "origin= and path=\n",
+                SPAN_ARGS(path->items[path->count - 1]), SPAN_ARGS(exporters.items[i]),
+                ctl_text(found, "action"), ctl_text(found, "rule"));
+        }
+        json_decref(found);
+    }
+}
+
 static int
 explain(const struct ctl *ctl, struct explaining *explaining)
 {
@@ -271,16 +295,19 @@ explain(const struct ctl *ctl, struct explaining *explaining)
         return ctl_policy_refuse(ctl, &explaining->files->errors);
     }
     const uint32_t asked_count = question.in->path.count;
-    if (explaining->direction == POLICY_EXPORT) {
-        policy_test_complete_transit(
-            &explaining->question.in, question.loaded->federation, explaining->question.path_slots);
-    }
+    const struct text_list others = policy_test_complete_route(&explaining->question.in,
+        policy_test_find_exporters(question.loaded, question.subject, question.direction),
+        explaining->question.path_slots);
     json_t *explanation = explain_for_cluster(explaining->files, &question);
     if (explanation == NULL) {
         return ctl_fail(ctl, "no memory");
     }
-    /* Scripts get the path that they have asked about, without a federation that was appended. */
+    warn_of_other_exporters(explaining->files, &question, others, explanation);
+    /* Scripts get the origin and path that they have asked about, without an assumed federation. */
     (void)json_array_remove(ctl_at(explanation, "advertisement.path"), asked_count);
+    if (asked_count == 0) {
+        (void)json_string_set(ctl_at(explanation, "advertisement.origin"), "");
+    }
     /* Unlike in the bridge's answer, the reason is never null. */
     (void)json_object_set_new(explanation, "reason", json_string(ctl_text(explanation, "reason")));
     (void)json_object_set_new(explanation, "at", json_string(value_write_time(question.at).text));

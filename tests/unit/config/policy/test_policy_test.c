@@ -185,3 +185,54 @@ TEST_LOOP(examples_pass_their_tests_which_hit_every_rule, 0, COUNT_OF(example_ca
     }
     policy_yaml_free(loaded);
 }
+
+#define REJECTS(direction, more)                                                                   \
+    "tests: [{name: it, " direction ": {function: f" more "}, expect: {action: reject}}]\n"
+#define ACCEPTS(direction, match)                                                                  \
+    direction ": {rules: [{id: a, match: {" match "}, action: accept}]}\n"
+
+static const struct {
+    const char *name;
+    const char *text;
+    bool passes;
+} routes[] = {
+    { "own federation",
+        "federation: us\nlinks: eu\n" ACCEPTS("export", "origin: us") REJECTS("export", ""),
+        false },
+    { "own federation, by a rule",
+        "links: eu\n" ACCEPTS("export", "origin: us") REJECTS("export", ""), false },
+    { "transit",
+        "federation: us\nlinks: eu\n" ACCEPTS("export", "origin: us")
+            REJECTS("export", ", origin: ap"),
+        true },
+    { "partner", "links: eu\n" ACCEPTS("import", "origin: eu") REJECTS("import", ""), false },
+    { "federation of the link",
+        "links: a\nlink_federations: {a: eu}\n" ACCEPTS("import", "origin: eu")
+            REJECTS("import", ""),
+        false },
+    { "second partner", "links: [eu, ap]\n" ACCEPTS("import", "origin: ap") REJECTS("import", ""),
+        false },
+    { "named partner",
+        "links: [eu, ap]\n" ACCEPTS("import", "path: {includes: ap}")
+            REJECTS("import", ", origin: eu"),
+        true },
+    { "behind the partner",
+        "links: eu\n" ACCEPTS("import", "path: {includes: eu}") REJECTS("import", ", origin: ap"),
+        false },
+    { "no partner", "links: [eu, ap]\n" ACCEPTS("import", "origin: sa") REJECTS("import", ""),
+        true },
+};
+
+TEST_LOOP(a_test_has_the_route_that_a_bridge_would_see, 0, COUNT_OF(routes))
+{
+    static const struct yaml_environment nothing = { .lookup = NULL };
+    char text[1024];
+    struct policy_test_outcome outcome;
+    (void)snprintf(text, sizeof(text), "policy: p\n%s", routes[_i].text);
+    struct policy_yaml *loaded =
+        policy_yaml_load_text("p.yaml", span_from_text(text), &nothing, &mem, &errors);
+    ck_assert_msg(loaded != NULL, "%s", routes[_i].name);
+    ck_assert(policy_test_run(loaded->policy, &loaded->tests[0], AT, &arena, &outcome));
+    ck_assert_msg((outcome.mismatch_count == 0) == routes[_i].passes, "%s", routes[_i].name);
+    policy_yaml_free(loaded);
+}
