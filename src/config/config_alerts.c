@@ -35,6 +35,35 @@ config_condition_name(enum config_condition condition)
     return conditions[condition].name;
 }
 
+static const struct config_alert default_rules[] = {
+    { .name = "link-down",
+        .when = CONDITION_LINK_DOWN,
+        .for_ns = 60 * SEC_NS,
+        .severity = "critical" },
+    { .name = "diverged",
+        .when = CONDITION_DIVERGENCE,
+        .for_ns = 60 * SEC_NS,
+        .severity = "error" },
+    { .name = "certificate",
+        .when = CONDITION_CERTIFICATE,
+        .limit = "7d",
+        .limit_value = 7 * 24 * 3600 * SEC_NS,
+        .for_ns = 60 * SEC_NS,
+        .severity = "warning" },
+    { .name = "failures",
+        .when = CONDITION_FAILURES,
+        .limit = "5%",
+        .limit_value = 5 * PPM_A_PERCENT,
+        .for_ns = 300 * SEC_NS,
+        .severity = "warning" },
+    { .name = "siblings-differ",
+        .when = CONDITION_SIBLINGS,
+        .for_ns = 60 * SEC_NS,
+        .severity = "warning" },
+};
+static_assert(CONFIG_ALERTS_MAX + COUNT_OF(default_rules) == CONFIG_RULES_IN_FORCE_MAX,
+    "the limit counts the default rules");
+
 /* ---- Keys ---- */
 
 static const struct yaml_choice severities[] = { { .name = "critical" }, { .name = "error" },
@@ -59,6 +88,18 @@ check_reason(const char *text)
         }
     }
     return "is no reason; docs/reference/metrics.md lists them";
+}
+
+static const char *
+check_default_name(const char *text)
+{
+    for (size_t i = 0; i < COUNT_OF(default_rules); i++) {
+        if (strcmp(text, default_rules[i].name) == 0) {
+            return NULL;
+        }
+    }
+    return "is no default rule; write link-down, diverged, certificate, failures or "
+           "siblings-differ";
 }
 
 /* LINK_WINDOW_COUNT: there is none of this name. */
@@ -134,39 +175,11 @@ static const struct yaml_key alerts_keys[] = {
     YAML_GROUP(struct config_alerts, webhook, &webhook_shape, "webhook"),
     YAML_GROUPS(struct config_alerts, rules, rule_count, &rule_shape, "rules", .min = 1,
         .max = CONFIG_ALERTS_MAX),
+    YAML_TEXTS(struct config_alerts, disabled_rules, disabled_rule_count, "disabled_rules",
+        .or_one = true, .max = COUNT_OF(default_rules), .check = check_default_name),
 };
 const struct yaml_shape config_alerts_shape = YAML_SHAPE(struct config_alerts, alerts_keys,
     "alerts", .shorthand = &alerts_keys[0], .on_reload = YAML_LIVE);
-
-/* When the file has none. */
-static const struct config_alert default_rules[] = {
-    { .name = "link-down",
-        .when = CONDITION_LINK_DOWN,
-        .for_ns = 60 * SEC_NS,
-        .severity = "critical" },
-    { .name = "diverged",
-        .when = CONDITION_DIVERGENCE,
-        .for_ns = 60 * SEC_NS,
-        .severity = "error" },
-    { .name = "certificate",
-        .when = CONDITION_CERTIFICATE,
-        .limit = "7d",
-        .limit_value = 7 * 24 * 3600 * SEC_NS,
-        .for_ns = 60 * SEC_NS,
-        .severity = "warning" },
-    { .name = "failures",
-        .when = CONDITION_FAILURES,
-        .limit = "5%",
-        .limit_value = 5 * PPM_A_PERCENT,
-        .for_ns = 300 * SEC_NS,
-        .severity = "warning" },
-    { .name = "siblings-differ",
-        .when = CONDITION_SIBLINGS,
-        .for_ns = 60 * SEC_NS,
-        .severity = "warning" },
-};
-static_assert(CONFIG_ALERTS_MAX + COUNT_OF(default_rules) == CONFIG_RULES_IN_FORCE_MAX,
-    "the limit counts the default rules");
 
 /* ---- Limits ---- */
 
@@ -350,38 +363,44 @@ has_condition(const struct config_alert *rule)
            strcmp(when->text, config_condition_name(rule->when)) == 0;
 }
 
-static void
-check_own_name(const struct config_alert *rule, struct yaml_errors *errors)
+/* Whether the file disables the default rule, or replaces it by a rule of that name. */
+static bool
+overrides_default(const struct config_alerts *alerts, const char *name)
 {
-    for (size_t i = 0; i < COUNT_OF(default_rules); i++) {
-        if (config_both_equal(rule->name, default_rules[i].name)) {
-            YAML_FAIL(errors, yaml_find(rule->yaml, "name"), "'%s' is the name of a default rule",
-                rule->name);
-        }
+    bool is_named = false;
+    for (size_t i = 0; i < alerts->disabled_rule_count; i++) {
+        is_named = is_named || config_both_equal(alerts->disabled_rules[i], name);
     }
+    for (size_t i = 0; i < alerts->rule_count; i++) {
+        is_named = is_named || config_both_equal(alerts->rules[i].name, name);
+    }
+    return is_named;
 }
 
-/* A limit for one function must not switch off the alerts about links and certificates. */
+/* The default rules follow the file's last rule that is not about functions, so that rules about links stay together. */
 static void
 add_defaults(struct config_alerts *alerts, struct yaml_doc *doc, struct yaml_errors *errors)
 {
-    for (size_t i = 0; i < alerts->rule_count; i++) {
-        if (!config_condition_is_of_functions(alerts->rules[i].when)) {
-            return;
-        }
-    }
     struct config_alert *rules =
         config_take(doc, sizeof(default_rules) + alerts->rule_count * sizeof(*rules), errors);
     if (rules == NULL) {
         return;
     }
-    memcpy(rules, default_rules, sizeof(default_rules));
+    size_t position = alerts->rule_count;
+    while (position > 0 && config_condition_is_of_functions(alerts->rules[position - 1].when)) {
+        position--;
+    }
+    size_t added_count = 0;
+    for (size_t i = 0; i < COUNT_OF(default_rules); i++) {
+        if (!overrides_default(alerts, default_rules[i].name)) {
+            rules[position + added_count++] = default_rules[i];
+        }
+    }
     for (size_t i = 0; i < alerts->rule_count; i++) {
-        rules[COUNT_OF(default_rules) + i] = alerts->rules[i];
-        check_own_name(&alerts->rules[i], errors);
+        rules[i < position ? i : i + added_count] = alerts->rules[i];
     }
     alerts->rules = rules;
-    alerts->rule_count += COUNT_OF(default_rules);
+    alerts->rule_count += added_count;
 }
 
 void

@@ -74,6 +74,8 @@ struct config_alerts {
     struct config_webhook webhook;
     struct config_alert *rules;
     size_t rule_count;
+    const char *const *disabled_rules; /* names of default rules */
+    size_t disabled_rule_count;
 };
 
 extern const struct yaml_shape config_alerts_shape;
@@ -82,7 +84,7 @@ const char *config_condition_name(enum config_condition condition);
 
 struct config_link;
 
-/* Also adds the default rules, if the file has none or only rules about functions. They live as long as `doc`. */
+/* Also adds the default rules, except those that it disables or has a rule of that name for. They live as long as `doc`. */
 void config_alerts_check(struct config_alerts *alerts, const struct config_link *links,
     size_t link_count, const char *folder, struct yaml_doc *doc, struct yaml_errors *errors);
 

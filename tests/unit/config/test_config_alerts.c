@@ -55,7 +55,7 @@ TEST(rules_mean_what_they_say)
          "- {name: e, when: prunes, limit: 20, reasons: [damped, node_dead]}\n"
          "- {name: f, when: divergence, for: 0s}\n");
     yaml_support_expect(&errors, "good rules", "");
-    ck_assert_uint_eq(alerts.rule_count, 6);
+    ck_assert_uint_eq(alerts.rule_count, 6 + 5);
     ck_assert(alerts.enabled);
     ck_assert_str_eq(alerts.webhook.url, "https://alerts.example/x?y=z");
     ck_assert_uint_eq(alerts.webhook.wait_ns, 3 * SEC_NS);
@@ -101,10 +101,24 @@ TEST(rules_about_functions_leave_the_default_rules_in_force)
     ck_assert_uint_eq(alerts.rules[6].limit_value, 300 * MS_NS);
 }
 
+TEST(a_default_rule_ends_only_by_its_name)
+{
+    static const char *const names[] = { "a", "link-down", "certificate", "siblings-differ" };
+    load("disabled_rules: [diverged, failures]\n"
+         "rules: [{name: a, when: certificate, limit: 1d}, {name: link-down, when: link_down, for: "
+         "5m}]\n");
+    yaml_support_expect(&errors, "rules by name", "");
+    ck_assert_uint_eq(alerts.rule_count, COUNT_OF(names));
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        ck_assert_str_eq(alerts.rules[i].name, names[i]);
+    }
+    ck_assert_uint_eq(alerts.rules[1].for_ns, 300 * SEC_NS);
+}
+
 /* Also the usual rules, once they are written out. */
 TEST(what_is_printed_loads_to_the_same)
 {
-    static const char *const files[] = { "{}", "false",
+    static const char *const files[] = { "{}", "false", "{disabled_rules: link-down}",
         "{webhook: 'http://a/$$b', rules: [{name: b, when: availability, limit: 9%}]}",
         "{rules: [{name: b, when: latency, limit: 1s, functions: 'a.*'}]}" };
     for (size_t i = 0; i < COUNT_OF(files); i++) {
@@ -157,8 +171,9 @@ static const struct wrong {
     { "rules: [{name: a, when: latency, limit: 1s, functions: 'a.***'}]",
         "b.yaml:1:56: rules[0].functions: 'a.***' has more than two stars in a row; write * for "
         "characters without a dot, ** for any\n" },
-    { "rules: [{name: failures, when: success_rate, limit: 99%}]",
-        "b.yaml:1:16: 'failures' is the name of a default rule\n" },
+    { "disabled_rules: [link_down]", "b.yaml:1:18: disabled_rules[0]: 'link_down' is no default "
+                                     "rule; write link-down, diverged, "
+                                     "certificate, failures or siblings-differ\n" },
     { "webhook: ftp://x/", "b.yaml:1:10: webhook: 'ftp://x/' is not the address of a web "
                            "server; write https://host/path\n" },
 };
