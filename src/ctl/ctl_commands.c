@@ -274,7 +274,7 @@ static const struct command_option publish_options[] = { URL_OPTION,
 static const struct command_option subscribe_options[] = { URL_OPTION,
     { 'n', "count", "N", COMMAND_TEXT, NULL, "exit after N messages" },
     { 0, "take-backlog", NULL, COMMAND_TEXT, NULL,
-        "use up the backlogs of kept topics on a terminal too, as in a script" },
+        "count as a reader of kept topics, and use up their backlogs" },
     CLIENT_OPTIONS("until the node has confirmed the subscription (35s)"), END };
 
 static const struct command_option call_options[] = { CALL_OPTIONS, END };

@@ -562,16 +562,14 @@ class KeepTest(unittest.TestCase):
         self.near = bridges[0]
         self.assertEqual(self.ctl("link", "discard", "eu", "--rule", "orders").stderr, "")
 
-    def test_subscribe_on_a_terminal_takes_a_backlog_only_if_told(self):
+    def test_subscribe_takes_a_backlog_only_if_told(self):
         def subscribe(*options):
             popen = subprocess.Popen([os.path.join(programs_folder(), "mpregctl"), "subscribe", "--url", self.world.eu[0].url, "#", *options],
-                                     stdout=terminal, stderr=subprocess.PIPE, text=True)
+                                     stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
             self.addCleanup(lambda: (popen.kill(), popen.communicate()))
             return popen.stderr.readline() + popen.stderr.readline()
 
         self.begin(servers=False)
-        screen, terminal = os.openpty()
-        self.addCleanup(lambda: (os.close(screen), os.close(terminal)))
         self.publish(range(5))
         self.assertIn("--take-backlog", subscribe())
         # The node announces in order, so the exporter's news of this subscriber follows the watcher.

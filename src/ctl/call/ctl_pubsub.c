@@ -276,7 +276,7 @@ ctl_pubsub(struct ctl *ctl)
     struct pubsub pubsub = {
         .ctl = ctl,
         .publishes = publishes,
-        .only_watches = !publishes && isatty(STDOUT_FILENO),
+        .only_watches = !publishes,
         .count = publishes ? 1 : UINT64_MAX,
     };
     struct ctl_ask *ask = &pubsub.ask;
