@@ -4,6 +4,8 @@
 
 #include <assert.h>
 
+#include "base/minmax.h"
+#include "base/token_bucket.h"
 #include "policy/policy.h"
 
 static_assert(POLICY_ACTION_COUNT <= 32, "policy_actions.present has a bit for each action");
@@ -37,3 +39,11 @@ POLICY_ACTION_TABLE(IS_SET)
         .is_set = has_##key_ },
 
 const struct policy_action_row policy_action_rows[] = { POLICY_ACTION_TABLE(ROW) };
+
+uint64_t
+policy_limits_burst(const struct policy_call_limits *limits)
+{
+    uint64_t burst = token_bucket_burst(limits->rate, limits->rate_per_ns, limits->burst);
+    return limits->burst > 0 ? burst
+                             : max_u64(burst, min_u64(limits->rate, POLICY_BURST_DEFAULT_MAX));
+}

@@ -15,7 +15,7 @@
 struct policy_call_limits {
     uint64_t rate; /* calls in `rate_per_ns`, of all functions of the rule together */
     uint64_t rate_per_ns;
-    uint64_t burst;       /* calls at once after a pause; 0: what a second allows, at least 1 */
+    uint64_t burst;       /* calls at once after a pause; 0: see policy_limits_burst() */
     uint64_t in_flight;   /* calls under way at once */
     uint64_t timeout_ns;  /* the most time that a call gets */
     uint64_t args_size;   /* bytes of arguments, positional and named together */
@@ -28,6 +28,12 @@ policy_limits_anything(const struct policy_call_limits *limits)
     return limits->rate > 0 || limits->in_flight > 0 || limits->timeout_ns > 0 ||
            limits->args_size > 0 || limits->result_size > 0;
 }
+
+/* The default burst of a rule is the count of its rate up to this, so that 1000/h does not mean one call in 3.6 s. */
+#define POLICY_BURST_DEFAULT_MAX 100u
+
+/* The burst of limits with a rate. Its default is at least what the rate allows in a second. */
+uint64_t policy_limits_burst(const struct policy_call_limits *limits);
 
 /* Over each link a call goes once. */
 #define POLICY_RETRIES_MAX 10u

@@ -258,7 +258,7 @@ class UsageTest(StateTest):
         self.sql("UPDATE usage SET at = at - 2 * 86400000, time_us = calls * 1500000000, time_max_us = 1500000000")
         shared = "may exceed limits.{} with the rule's other functions".format
         self.assertEqual(limited("rate: 1/h"), [("math.add", "some exceed limits.rate"), ("fail.now", shared("rate"))])
-        self.assertEqual(limited("rate: 2/h"), [("math.add", shared("rate")), ("fail.now", shared("rate"))])
+        self.assertEqual(limited("rate: 2/h, burst: 1"), [("math.add", shared("rate")), ("fail.now", shared("rate"))])
         self.assertEqual(limited("rate: 1/h, burst: 3, in_flight: 2"), [])
         self.assertEqual(limited("in_flight: 1"), [("math.add", "some exceed limits.in_flight"), ("fail.now", shared("in_flight"))])
         self.assertEqual([why for name, why in limited("args: 1B, timeout: 1s") if name == "math.add"],
@@ -280,7 +280,7 @@ class UsageTest(StateTest):
         for _ in range(3):
             self.world.us_node.call("eu.text.upper", "a")
         self.assertEqual(limited("limits: {rate: 1/h}"), [(5, "some exceed limits.rate")])
-        self.assertEqual(limited("limits: {rate: 3/h}"), [(5, "may exceed limits.rate")])
+        self.assertEqual(limited("limits: {rate: 2/h}"), [(5, "may exceed limits.rate")])
         self.assertEqual(limited("limits: {rate: 1/h}, cache: {for: 1h}"), [(5, "may exceed limits.rate, unless the cache answers them")])
         self.assertIn((3, "some exceed limits.rate"), limited("limits: {rate: 1/h}, cache: {for: 1h}", "public"), "an exporter stores no answer")
 

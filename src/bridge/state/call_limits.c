@@ -126,7 +126,8 @@ adopt(struct call_limit *limit, const struct policy_call_limits *wanted, uint32_
     limit->limits = *wanted;
     limit->generation = generation;
     if (wanted->rate > 0 && !same) {
-        token_bucket_init(&limit->bucket, wanted->rate, wanted->rate_per_ns, wanted->burst);
+        token_bucket_init(
+            &limit->bucket, wanted->rate, wanted->rate_per_ns, policy_limits_burst(wanted));
         limit->published = limit->bucket;
     }
 }
@@ -313,7 +314,7 @@ write_sizes(struct buf *out, const char *what, uint64_t size, uint64_t allowed)
 static void
 write_burst(struct buf *out, const struct policy_call_limits *allowed)
 {
-    uint64_t burst = token_bucket_burst(allowed->rate, allowed->rate_per_ns, allowed->burst);
+    uint64_t burst = policy_limits_burst(allowed);
     if (burst < allowed->rate) {
         buf_add_text(out, "; `burst` allows only ");
         buf_add_decimal(out, burst);

@@ -90,9 +90,8 @@ check_shared_limits(struct replay *replay, const struct policy *policy)
         double hourly = limits->rate == 0
                             ? 0
                             : (double)limits->rate * (double)HOUR_NS / (double)limits->rate_per_ns;
-        double burst = limits->burst > 0 ? (double)limits->burst : fmax(1, hourly / 3600);
-        check_shared_limit(
-            replay, group, id, "limits.rate", "max_hour_calls", hourly > 0 ? hourly + burst : 0);
+        check_shared_limit(replay, group, id, "limits.rate", "max_hour_calls",
+            hourly > 0 ? hourly + (double)policy_limits_burst(limits) : 0);
         check_shared_limit(replay, group, id, "limits.in_flight", "max_hour_seconds",
             (double)limits->in_flight * 3600);
         replay->has_rate_limits = true;

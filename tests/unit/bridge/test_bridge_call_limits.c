@@ -122,8 +122,8 @@ TEST(calls_out_come_no_faster_than_the_import_rule_says)
 
 TEST(calls_in_come_no_faster_than_the_export_rule_says)
 {
-    uint32_t far =
-        open_with_limits((struct policy_call_limits){ .rate = 30, .rate_per_ns = 60 * SEC_NS });
+    uint32_t far = open_with_limits(
+        (struct policy_call_limits){ .rate = 30, .rate_per_ns = 60 * SEC_NS, .burst = 1 });
     far_calls_as(far, 1);
     far_calls_as(far, 2);
     expect_far_refused(far, 2, CALL_RATE_LIMITED,

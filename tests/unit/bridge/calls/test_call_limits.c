@@ -114,6 +114,29 @@ TEST(rule_without_limits_has_no_state)
     ck_assert_int_eq(call_limit_check_result(NULL, SIZE_MAX), CALL_LIMIT_OK);
 }
 
+static const struct {
+    const char *name;
+    struct policy_call_limits allowed;
+    uint32_t admitted_count;
+} bursts[] = {
+    { "20/m", { .rate = 20, .rate_per_ns = 60 * SEC_NS }, 20 },
+    { "1000/h", { .rate = 1000, .rate_per_ns = 3600 * SEC_NS }, 100 },
+    { "12000/m", { .rate = 12000, .rate_per_ns = 60 * SEC_NS }, 200 },
+    { "500/s", { .rate = 500, .rate_per_ns = SEC_NS }, 500 },
+    { "written", { .rate = 1000, .rate_per_ns = 3600 * SEC_NS, .burst = 3 }, 3 },
+};
+
+TEST_LOOP(the_default_burst_is_the_count_up_to_100_or_what_a_second_allows, 0, COUNT_OF(bursts))
+{
+    struct call_limit *limit;
+    uint32_t count = 0;
+    use_rule("r", bursts[_i].allowed, 1);
+    for (; admit("r", 1, 0, &limit) == CALL_LIMIT_OK; count++) {
+        call_limit_release(limit);
+    }
+    ck_assert_msg(count == bursts[_i].admitted_count, "%s: %u", bursts[_i].name, count);
+}
+
 TEST(export_and_import_rules_of_one_id_are_two)
 {
     use_rule("r", (struct policy_call_limits){ .in_flight = 1 }, 1);
@@ -358,9 +381,9 @@ static const struct burst_case {
     const char *ending;
 } burst_cases[] = {
     { "the default of a slow rate", { .rate = 1000, .rate_per_ns = 3600 * SEC_NS },
-        "; `burst` allows only 1 of them at once" },
-    { "the default of a fast rate", { .rate = 600, .rate_per_ns = 60 * SEC_NS },
-        "; `burst` allows only 10 of them at once" },
+        "; `burst` allows only 100 of them at once" },
+    { "the default of a fast rate", { .rate = 12000, .rate_per_ns = 60 * SEC_NS },
+        "; `burst` allows only 200 of them at once" },
     { "the default of a rate a second", { .rate = 4, .rate_per_ns = SEC_NS }, "try again in 0 s" },
     { "the whole count", { .rate = 1000, .rate_per_ns = 3600 * SEC_NS, .burst = 1000 },
         "try again in 0 s" },
