@@ -89,6 +89,9 @@ class CallerTest(unittest.TestCase):
             answer = client.ask([{"name": "acme", "fun": "f.plain", "args": []}, {"name": "r", "fun": "f.who", "args": ["acme"]}])
         self.assertEqual(answer["r"][:2], ["acme", {}])
 
+    def test_a_partners_own_keyword_is_refused_without_the_tag_too(self):
+        self.assertIn("leave that argument out", self.call("cog", "untagged", 1, kwargs='{"mpreg_caller": "acme"}')["error"])
+
     def test_calls_without_the_tag_are_unchanged(self):
         self.assertEqual(self.call("cog", "plain"), {})
         self.assertEqual(self.call("cog", "plain", kwargs='{"mpreg_caller": 1}'), {"mpreg_caller": 1})

@@ -141,7 +141,7 @@ describe_caller(
         }
     }
     const char *error = caller_parameter_error(worst);
-    if (worst != CALLER_PARAMETER_NONE) {
+    if (caller_parameter_name(worst) != NULL) {
         (void)json_object_set_new(json, "caller",
             json_pack("{s:s,s:o,s:s?}", "state", caller_parameter_name(worst), "node",
                 admin_text(node), "error", error));

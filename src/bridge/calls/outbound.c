@@ -545,9 +545,12 @@ charge_provider(
     return true;
 }
 
-/* The stored request stays unchanged, since the next attempt may reach a provider without the tag. */
+/*
+ * Refuse a partner's own value, and add ours for a provider with the tag. The stored request stays unchanged, since the next attempt
+ * may reach a provider without it.
+ */
 static bool
-add_caller_keyword(struct bridge *bridge, struct call *call, const struct catalog_entry *entry,
+set_caller_keyword(struct bridge *bridge, struct call *call, const struct catalog_entry *entry,
     struct span *kwargs, struct call_error *error)
 {
     if (entry->facts->caller == CALLER_PARAMETER_POSITIONAL) {
@@ -562,19 +565,23 @@ add_caller_keyword(struct bridge *bridge, struct call *call, const struct catalo
         error->not_run = true;
         return false;
     }
-    switch (caller_append(kwargs, &call->request->message.path, &bridge->arena)) {
+    const struct link_call *message = &call->request->message;
+    switch (caller_parameter_is_tagged(entry->facts->caller)
+                ? caller_append(kwargs, &message->path, &bridge->arena)
+                : caller_check_absent(
+                      message->args, *kwargs, entry->facts->caller_position, &bridge->mem)) {
     case CALLER_OK:
         return true;
     case CALLER_GIVEN:
         *error = bridge_call_error(bridge, CALL_INVALID,
-            "the partner's bridge sets " CALLER_KEYWORD "; leave that argument out");
+            "only the partner's bridge may set " CALLER_KEYWORD "; leave that argument out");
         break;
     case CALLER_BAD_PATH:
         *error = bridge_call_error(bridge, CALL_INVALID, "the call's path has an invalid name");
         break;
     case CALLER_TOO_LARGE:
-        *error = bridge_call_error(
-            bridge, CALL_PAYLOAD_TOO_LARGE, "the keyword arguments have too many values");
+        *error =
+            bridge_call_error(bridge, CALL_PAYLOAD_TOO_LARGE, "the arguments have too many values");
         break;
     case CALLER_NO_MEMORY:
         *error =
@@ -598,8 +605,8 @@ send_to_node(
             bridge, CALL_INVALID, "args must be a JSON array and kwargs a JSON object", error);
     }
     struct span kwargs = call->request->message.kwargs;
-    if (caller_parameter_is_tagged(entry->facts->caller) &&
-        !add_caller_keyword(bridge, call, entry, &kwargs, error)) {
+    if (entry->facts->caller != CALLER_PARAMETER_NONE &&
+        !set_caller_keyword(bridge, call, entry, &kwargs, error)) {
         return false;
     }
     if ((call->awaits_rule || hop->exported->has_several_rules) &&

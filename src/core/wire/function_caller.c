@@ -23,13 +23,17 @@ has_default(const struct json_doc *doc, uint32_t parameter)
 }
 
 static enum caller_parameter
-evaluate_parameters(const struct json_doc *doc, uint32_t parameters, bool is_tagged)
+evaluate_parameters(
+    const struct json_doc *doc, uint32_t parameters, bool is_tagged, uint32_t *position)
 {
     bool takes_any_keyword = false;
+    uint32_t index = 0;
     JSON_EACH_ITEM (doc, parameters, parameter) {
         if (!member_is(doc, parameter, "name", CALLER_KEYWORD)) {
             takes_any_keyword |= member_is(doc, parameter, "kind", "var_keyword");
+            index++;
         } else if (!is_tagged) {
+            *position = member_is(doc, parameter, "kind", "keyword_only") ? *position : index;
             return CALLER_PARAMETER_UNTAGGED;
         } else if (member_is(doc, parameter, "kind", "keyword_only")) {
             return has_default(doc, parameter) ? CALLER_PARAMETER_UNSAFE : CALLER_PARAMETER_PROVEN;
@@ -45,7 +49,7 @@ evaluate_parameters(const struct json_doc *doc, uint32_t parameters, bool is_tag
     return takes_any_keyword ? CALLER_PARAMETER_PROVEN : CALLER_PARAMETER_MISSING;
 }
 
-/* A search of the text, which spares the specs of all other functions a scan. */
+/* A search of the text, which spares other specs and arguments a scan. */
 static bool
 mentions_keyword(struct span text)
 {
@@ -58,15 +62,20 @@ mentions_keyword(struct span text)
 }
 
 enum caller_parameter
-caller_parameter_of(const struct function_endpoint *endpoint, struct mem *scratch)
+caller_parameter_of(
+    const struct function_endpoint *endpoint, struct mem *scratch, uint32_t *position)
 {
+    *position = CALLER_NO_POSITION;
     bool is_tagged = text_list_has(&endpoint->tags, SPAN(FUNCTION_TAG_CALLER));
-    enum caller_parameter result = is_tagged ? CALLER_PARAMETER_PROVEN : CALLER_PARAMETER_NONE;
+    enum caller_parameter result = is_tagged ? CALLER_PARAMETER_PROVEN : CALLER_PARAMETER_UNKNOWN;
     if (is_tagged && endpoint->spec_digest.size > 0) {
         result = CALLER_PARAMETER_PENDING;
     }
-    if (endpoint->rpc_spec.size == 0 || (!is_tagged && !mentions_keyword(endpoint->rpc_spec))) {
+    if (endpoint->rpc_spec.size == 0) {
         return result;
+    }
+    if (!is_tagged && !mentions_keyword(endpoint->rpc_spec)) {
+        return CALLER_PARAMETER_NONE;
     }
     struct json_tape tape;
     struct json_doc doc;
@@ -74,7 +83,7 @@ caller_parameter_of(const struct function_endpoint *endpoint, struct mem *scratc
     if (json_scan(endpoint->rpc_spec, NULL, 0, &tape, &doc, NULL) == JSON_OK) {
         uint32_t parameters = json_member(&doc, 0, SPAN("parameters"));
         if (parameters != 0 && json_kind_of(&doc, parameters) == JSON_KIND_ARRAY) {
-            result = evaluate_parameters(&doc, parameters, is_tagged);
+            result = evaluate_parameters(&doc, parameters, is_tagged, position);
         }
     }
     json_tape_destroy(&tape);
@@ -86,6 +95,7 @@ caller_parameter_name(enum caller_parameter parameter)
 {
     switch (parameter) {
     case CALLER_PARAMETER_NONE:
+    case CALLER_PARAMETER_UNKNOWN:
         return NULL;
     case CALLER_PARAMETER_PROVEN:
         return "proven";
@@ -107,6 +117,7 @@ caller_parameter_error(enum caller_parameter parameter)
 {
     switch (parameter) {
     case CALLER_PARAMETER_NONE:
+    case CALLER_PARAMETER_UNKNOWN:
     case CALLER_PARAMETER_PROVEN:
         return NULL;
     case CALLER_PARAMETER_PENDING:
@@ -123,7 +134,7 @@ caller_parameter_error(enum caller_parameter parameter)
                ", so the bridge refuses its calls";
     case CALLER_PARAMETER_UNTAGGED:
         return "has the parameter " CALLER_KEYWORD " but not the tag " FUNCTION_TAG_CALLER
-               ", so a partner can name any caller";
+               ", so it does not learn its caller";
     }
     return NULL;
 }
@@ -146,6 +157,39 @@ scan_members(struct span kwargs, struct mem *mem, struct span *members)
     }
     json_tape_destroy(&tape);
     return result;
+}
+
+/* CALLER_GIVEN if the array has an item at `position`. */
+static enum caller_result
+scan_items(struct span args, uint32_t position, struct mem *mem)
+{
+    struct json_tape tape;
+    struct json_doc doc;
+    json_tape_init(&tape, mem);
+    enum json_result scanned = json_scan(args, NULL, 0, &tape, &doc, NULL);
+    enum caller_result result = scanned == JSON_NO_MEMORY ? CALLER_NO_MEMORY : CALLER_TOO_LARGE;
+    if (scanned == JSON_OK) {
+        uint32_t count = 0;
+        JSON_EACH_ITEM (&doc, 0, item) {
+            count++;
+        }
+        result = count > position ? CALLER_GIVEN : CALLER_OK;
+    }
+    json_tape_destroy(&tape);
+    return result;
+}
+
+enum caller_result
+caller_check_absent(struct span args, struct span kwargs, uint32_t position, struct mem *scratch)
+{
+    struct span members;
+    /* An escape can spell any letter of the keyword. */
+    bool may_have_keyword = mentions_keyword(kwargs) || span_find(kwargs, '\\') < kwargs.size;
+    enum caller_result result =
+        may_have_keyword ? scan_members(kwargs, scratch, &members) : CALLER_OK;
+    return result == CALLER_OK && position != CALLER_NO_POSITION
+               ? scan_items(args, position, scratch)
+               : result;
 }
 
 enum caller_result

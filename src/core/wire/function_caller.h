@@ -16,18 +16,22 @@
 /* How a provider's tag and signature fit together, from harmless to worst. */
 enum caller_parameter {
     CALLER_PARAMETER_NONE = 0,   /* neither the tag nor the parameter */
+    CALLER_PARAMETER_UNKNOWN,    /* no tag, and no signature that we have read */
     CALLER_PARAMETER_PROVEN,     /* the tag, and a signature that is right or not declared */
     CALLER_PARAMETER_PENDING,    /* the tag, and a declared signature that we have not read */
     CALLER_PARAMETER_MISSING,    /* the tag, but the function cannot take the keyword */
     CALLER_PARAMETER_UNSAFE,     /* the tag; the parameter has a default, or a position too */
     CALLER_PARAMETER_POSITIONAL, /* the tag, but only a partner's argument can fill it */
-    CALLER_PARAMETER_UNTAGGED,   /* the parameter without the tag, so partners fill it */
+    CALLER_PARAMETER_UNTAGGED,   /* the parameter without the tag, so nobody fills it */
 };
 
-enum caller_parameter caller_parameter_of(
-    const struct function_endpoint *endpoint, struct mem *scratch);
+#define CALLER_NO_POSITION UINT32_MAX
 
-/* NULL for CALLER_PARAMETER_NONE. */
+/* *position is the index of the positional argument that would fill the parameter, or CALLER_NO_POSITION. */
+enum caller_parameter caller_parameter_of(
+    const struct function_endpoint *endpoint, struct mem *scratch, uint32_t *position);
+
+/* NULL if neither the tag nor the parameter is known. */
 const char *caller_parameter_name(enum caller_parameter parameter);
 
 /* What is wrong, for operators; or NULL. */
@@ -36,7 +40,7 @@ const char *caller_parameter_error(enum caller_parameter parameter);
 static inline bool
 caller_parameter_is_tagged(enum caller_parameter parameter)
 {
-    return parameter != CALLER_PARAMETER_NONE && parameter != CALLER_PARAMETER_UNTAGGED;
+    return parameter > CALLER_PARAMETER_UNKNOWN && parameter != CALLER_PARAMETER_UNTAGGED;
 }
 
 enum caller_result {
@@ -46,6 +50,10 @@ enum caller_result {
     CALLER_TOO_LARGE, /* more than JSON_TOKENS_MAX values */
     CALLER_NO_MEMORY,
 };
+
+/* CALLER_GIVEN if the arguments, a valid JSON array and object, have the keyword or reach `position`. */
+MUST_CHECK enum caller_result caller_check_absent(
+    struct span args, struct span kwargs, uint32_t position, struct mem *scratch);
 
 /*
  * Replace *kwargs, a valid JSON object, by a copy in `arena` that ends with the keyword. `path` is

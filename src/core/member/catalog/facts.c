@@ -65,7 +65,7 @@ facts_create(struct facts_table *table, const struct function_endpoint *endpoint
     facts->rpc_spec = pack_text(&packer, endpoint->rpc_spec);
     facts->spec_digest = pack_text(&packer, endpoint->spec_digest);
     pack_done(&packer);
-    facts->caller = caller_parameter_of(endpoint, table->mem);
+    facts->caller = caller_parameter_of(endpoint, table->mem, &facts->caller_position);
     facts->hash = hash;
     facts->size = size;
     if (!map_insert(&table->map, hash, facts)) {

@@ -22,6 +22,7 @@ struct facts {
     struct span rpc_spec;
     struct span spec_digest;
     enum caller_parameter caller;
+    uint32_t caller_position; /* see caller_parameter_of() */
     /* Private to facts.c. */
     uint64_t hash;
     size_t size;

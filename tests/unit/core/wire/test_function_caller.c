@@ -61,8 +61,8 @@ static const struct {
     enum caller_parameter tagged;
     enum caller_parameter untagged;
 } specs[] = {
-    { "", CALLER_PARAMETER_PROVEN, CALLER_PARAMETER_NONE },
-    { "{\"parameters\":\"mpreg_caller\"}", CALLER_PARAMETER_PROVEN, CALLER_PARAMETER_NONE },
+    { "", CALLER_PARAMETER_PROVEN, CALLER_PARAMETER_UNKNOWN },
+    { "{\"parameters\":\"mpreg_caller\"}", CALLER_PARAMETER_PROVEN, CALLER_PARAMETER_UNKNOWN },
     { "{\"parameters\":[\"mpreg_caller\"]}", CALLER_PARAMETER_MISSING, CALLER_PARAMETER_NONE },
     { SPEC("rest", "var_keyword", false), CALLER_PARAMETER_PROVEN, CALLER_PARAMETER_NONE },
     { SPEC("mpreg_callers", "keyword_only", false), CALLER_PARAMETER_MISSING,
@@ -81,12 +81,45 @@ TEST(tag_and_signature_are_evaluated_together)
 {
     struct mem mem;
     mem_init(&mem, SIZE_MAX);
+    uint32_t position;
     const struct span tag = SPAN(FUNCTION_TAG_CALLER);
     for (size_t i = 0; i < COUNT_OF(specs); i++) {
         struct function_endpoint provider = { .rpc_spec = span_from_text(specs[i].spec) };
-        ck_assert_msg(
-            caller_parameter_of(&provider, &mem) == specs[i].untagged, "%s", specs[i].spec);
+        ck_assert_msg(caller_parameter_of(&provider, &mem, &position) == specs[i].untagged, "%s",
+            specs[i].spec);
         provider.tags = (struct text_list){ .items = &tag, .count = 1 };
-        ck_assert_msg(caller_parameter_of(&provider, &mem) == specs[i].tagged, "%s", specs[i].spec);
+        ck_assert_msg(caller_parameter_of(&provider, &mem, &position) == specs[i].tagged, "%s",
+            specs[i].spec);
     }
+}
+
+#define SECOND(kind)                                                                               \
+    "{\"parameters\":[{\"name\":\"a\"},{\"name\":\"mpreg_caller\",\"kind\":\"" kind "\"}]}"
+
+static const struct {
+    const char *name;
+    const char *spec;
+    const char *args;
+    const char *kwargs;
+    enum caller_result result;
+} untagged_calls[] = {
+    { "keyword", SECOND("keyword_only"), "[]", "{\"mpreg_caller\":1}", CALLER_GIVEN },
+    { "escaped, without a spec", "", "[]", "{\"mpreg_c\\u0061ller\":1}", CALLER_GIVEN },
+    { "nested", SECOND("keyword_only"), "[1,2]", "{\"a\":{\"mpreg_caller\":1}}", CALLER_OK },
+    { "before its position", SECOND("positional_or_keyword"), "[[1,2]]", "{}", CALLER_OK },
+    { "at its position", SECOND("positional_or_keyword"), "[1,2]", "{}", CALLER_GIVEN },
+    { "only by position", SECOND("positional_only"), "[1,2,3]", "{}", CALLER_GIVEN },
+};
+
+TEST_LOOP(a_partners_value_is_found_without_the_tag, 0, COUNT_OF(untagged_calls))
+{
+    struct mem mem;
+    uint32_t position;
+    mem_init(&mem, SIZE_MAX);
+    const struct function_endpoint provider = { .rpc_spec =
+                                                    span_from_text(untagged_calls[_i].spec) };
+    ck_assert_int_ne(caller_parameter_of(&provider, &mem, &position), CALLER_PARAMETER_NONE);
+    enum caller_result result = caller_check_absent(span_from_text(untagged_calls[_i].args),
+        span_from_text(untagged_calls[_i].kwargs), position, &mem);
+    ck_assert_msg(result == untagged_calls[_i].result, "%s", untagged_calls[_i].name);
 }
