@@ -24,7 +24,9 @@ class Leftovers(HostsCase):
         self.us.ctl("peer remove eu")
         self.assertIn("Exports to eu", self.us.ctl("peer invite eu --export text.upper"))
         self.us.append("peers/eu.d/policy.yaml", "# edited\n")
-        said = self.us.ctl("peer invite eu --export text.upper")
+        self.assertIn("Exports to eu", self.us.ctl("peer invite eu --export text.upper"))
+        self.us.ctl("peer remove eu")
+        said = self.us.ctl("peer invite eu")
         self.assertNotIn("Exports to eu", said)
         self.assertIn("edited policy", said)
 

@@ -58,13 +58,31 @@ class PeersAgain(PeerCase):
         self.change("us-peers/eu.yaml", "../wide.yaml", "./eu.d/policy.yaml")
         self.assertTrue(self.peer(us, "accept", reply["file"], OFFLINE)["shared"])
 
-    def test_an_edited_policy_still_decides(self):
+    def test_options_replace_the_policy_of_a_former_partner(self):
+        us, eu = self.sides()
+        policy = "us-peers/eu.d/policy.yaml"
+        self.file("wide.yaml").write_text("policy: eu\nlinks: eu\nexport: {rules: [{id: all, action: accept}]}\n")
+        for options_of_invite in (True, False):
+            self.exchange(us, eu, ["--export", "pay.*"])
+            edited = self.change(policy, "pay.*", "**")
+            self.change("us-peers/eu.yaml", "eu.d/policy.yaml", "../wide.yaml")
+            self.part(us, eu)
+            options = ["--export", "shop.status"]
+            reply = self.send(eu, "accept", self.send(us, "invite", "eu", OFFLINE, *options * options_of_invite)["file"], OFFLINE)
+            accepted = self.peer(us, "accept", reply["file"], OFFLINE, *options * (not options_of_invite))
+            self.assertEqual([item["pattern"] for item in accepted["shared"]], ["shop.status"])
+            self.assertEqual([self.verdict(policy, "export", f"function={name}") for name in ("pay.all", "shop.status")], [None, "shop.status"])
+            self.assertRegex(self.file("us-peers/eu.yaml").read_text(), "policy: '?eu.d/policy.yaml")
+            self.assertEqual(self.file("us-peers/eu.d/removed-policy.yaml").read_text(), edited)
+            self.part(us, eu)
+
+    def test_without_options_an_edited_policy_still_decides(self):
         us, eu = self.side("us", serves=True), self.side("eu")
         self.pair(us, eu, ["--export", "**"])
         edited = self.change("us-peers/eu.d/policy.yaml", "  rules:\n", REJECT)
         self.peer(us, "remove", "eu")
         self.peer(eu, "remove", "us")
-        self.pair(us, eu, ["--export", "**"])
+        self.pair(us, eu, [])
         self.assertEqual(self.file("us-peers/eu.d/policy.yaml").read_text(), edited)
         await_that("one function is denied", lambda: us.link("eu")["functions"]["denied"] == 1)
 
@@ -119,7 +137,7 @@ class PeersAgain(PeerCase):
         done = self.world.ctl("peer", "remove", "eu", "--config", us.config_file)
         self.assertRegex(done.stderr, r"the backlog of rule \S+ is discarded; publications: [1-9]")
 
-    def test_topic_rules_follow_the_options_unless_they_were_edited(self):
+    def test_topic_rules_follow_the_options(self):
         us, eu = self.sides()
         policy = "us-peers/eu.d/policy.yaml"
         self.exchange(us, eu, ["--export-topic", "orders.**"])
@@ -131,23 +149,25 @@ class PeersAgain(PeerCase):
         self.change(policy, "orders.**", "orders.public.**")
         self.part(us, eu)
         self.exchange(us, eu, ["--export-topic", "**"])
-        self.assertEqual([self.verdict(file, "export", "topic=orders.new") for file in (policy, policy + ".new")], [None, "orders.new"])
+        self.assertEqual([self.verdict(file, "export", "topic=orders.new") for file in ("us-peers/eu.d/removed-policy.yaml", policy)], [None, "orders.new"])
 
-    def test_other_options_replace_only_a_policy_without_edits(self):
+    def test_other_options_set_aside_only_a_policy_with_edits(self):
         us, eu = self.sides()
         policy = self.file("us-peers/eu.d/policy.yaml")
         self.exchange(us, eu, ["--export", "vault.*"])
         self.part(us, eu)
         self.assertEqual(self.exchange(us, eu, ["--export", "text.*"])[2]["kept"], [])
         self.assertEqual(("vault" in policy.read_text(), "text" in policy.read_text()), (False, True))
-        edited = self.change(policy, "text.*", "text.upper")
+        aside = self.file("us-peers/eu.d/removed-policy.yaml")
+        self.assertFalse(aside.exists())
         for has_record in (True, False):
+            edited = self.change(policy, "text.*", f"text.{has_record}")
             self.part(us, eu)
             if not has_record:
                 self.file("us-peers/eu.d/exchange.json").unlink()
-            self.assertEqual(self.exchange(us, eu, ["--export", "math.*"])[2]["kept"], [str(policy)])
-            self.assertEqual(policy.read_text(), edited)
-            self.assertIn("math.*", self.file(f"{policy}.new").read_text())
+            self.assertEqual(self.exchange(us, eu, ["--export", "text.*"])[2]["kept"], [])
+            self.assertEqual(aside.read_text(), edited)
+            self.assertIn("text.*", policy.read_text())
 
     def test_a_link_returns_with_its_edits_and_the_new_address(self):
         us, eu = self.sides()

@@ -176,9 +176,10 @@ const char *peering_terms_keep(const struct peering *peer, enum policy_subject s
  */
 #define PEERING_RECORD PEERS_JSON_RECORD
 
-#define PEERING_SENT_UPDATE  PEERS_JSON_UPDATE
-#define PEERING_POLICY       ".d/policy.yaml"
-#define PEERING_REMOVED_LINK CONFIG_REMOVED_LINK
+#define PEERING_SENT_UPDATE    PEERS_JSON_UPDATE
+#define PEERING_POLICY         ".d/policy.yaml"
+#define PEERING_REMOVED_LINK   CONFIG_REMOVED_LINK
+#define PEERING_REMOVED_POLICY ".d/removed-policy.yaml"
 
 /* Set peer->pending and peer->record. */
 void peering_load_partner(struct peering *peer, const char *name);
@@ -213,7 +214,10 @@ MUST_CHECK bool peering_replace_file(
 /* The partner's authority, from peer->far: in place of the present ones, or beside them if an update says `keep_authorities`. */
 MUST_CHECK bool peering_write_authority(struct peering *peer, const char *name);
 
-/* The policy from the terms. An edited policy stays, and the generated one is written beside it. */
+/* Whether `name` is a former partner, and there are terms for the new one. They then replace the former policy, whatever its edits. */
+bool peering_replaces_policy(const struct peering *peer, const char *name);
+
+/* The policy from the terms. Unless they replace it, an edited policy stays, and the generated one is written beside it. */
 MUST_CHECK bool peering_write_policy(struct peering *peer, const char *name);
 
 /* Whether the partner's policy is another file or text than the last generated one, so that the terms do not describe it. */
@@ -236,7 +240,7 @@ bool peering_link_has_other_policy(struct peering *peer, const char *name, struc
 /* Whether the bridge has a place for another link. Sets peer->bridge_max. */
 MUST_CHECK bool peering_check_room(struct peering *peer);
 
-/* The record and the link, from both cards. The link of a removed partner returns with its edits. */
+/* The record and the link, from both cards. The link of a removed partner returns with its edits; see peering_replaces_policy(). */
 MUST_CHECK bool peering_write_link(struct peering *peer, const char *name);
 
 /* Put the addresses of peer->far into the link, unless its addresses were edited. */

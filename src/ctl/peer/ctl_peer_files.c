@@ -227,6 +227,28 @@ peering_policy_is_edited(struct peering *peer, const char *name)
 }
 
 bool
+peering_replaces_policy(const struct peering *peer, const char *name)
+{
+    bool was_partner = ctl_at(peer->record, "written.policy") != NULL ||
+                       access(peering_path(peer, name, PEERING_REMOVED_LINK).text, F_OK) == 0;
+    return was_partner && !peering_is_partner(peer, name) && !peering_terms_are_empty(peer->terms);
+}
+
+/* Move the edited policy of a former partner out of the way. */
+static bool
+set_policy_aside(struct peering *peer, const char *name)
+{
+    const struct ctl_path aside = peering_path(peer, name, PEERING_REMOVED_POLICY);
+    if (!ctl_changes_move(
+            &peer->changes, peering_path(peer, name, PEERING_POLICY).text, aside.text)) {
+        return false;
+    }
+    (void)fprintf(stderr, "%s: the options replace the former policy, which is now %s\n",
+        peer->ctl->program, aside.text);
+    return true;
+}
+
+bool
 peering_write_policy(struct peering *peer, const char *name)
 {
     struct buf *out = &peer->text;
@@ -253,9 +275,14 @@ peering_write_policy(struct peering *peer, const char *name)
     const struct ctl_path path = peering_path(peer, name, PEERING_POLICY);
     const struct ctl_path beside = peering_path(peer, name, PEERING_POLICY ".new");
     bool is_edited = is_generated_file_edited(peer, name);
+    bool replaces = peering_replaces_policy(peer, name);
     (void)json_object_set_new(ctl_at(peer->record, "written"), "policy", peering_string(out));
     /* An edit that equals the new policy is no edit. */
     is_edited = is_edited && is_generated_file_edited(peer, name);
+    if (replaces) {
+        return (!is_edited || set_policy_aside(peer, name)) &&
+               peering_write_text(peer, path.text, path.text);
+    }
     struct ctl_path other;
     if (peering_link_has_other_policy(peer, name, &other)) {
         ctl_warn(peer->ctl,

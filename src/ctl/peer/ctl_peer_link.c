@@ -206,6 +206,33 @@ read_link(struct peering *peer, const char *path)
     return text;
 }
 
+/* Point a returning link at the generated policy, if the terms replace the one that it had. */
+static bool
+reset_policy_key(struct peering *peer, const char *name, json_t *text)
+{
+    struct ctl_path former;
+    if (!peering_replaces_policy(peer, name) ||
+        !peering_link_has_other_policy(peer, name, &former)) {
+        return true;
+    }
+    buf_reset(&peer->text);
+    peering_add_line(&peer->text, "policy: ", ctl_path("%s" PEERING_POLICY, name).text, "\n");
+    json_t *lines = peering_string(&peer->text);
+    buf_reset(&peer->text);
+    buf_add(&peer->text, peering_span(text));
+    bool done = lines != NULL &&
+                set_key(peer, "policy", json_string_value(lines), has_value(text, "policy", ""));
+    json_decref(lines);
+    if (!done) {
+        return peering_fail(peer,
+            "cannot change the key 'policy' in '%s'; edit or delete that file",
+            peering_path(peer, name, PEERING_REMOVED_LINK).text);
+    }
+    (void)fprintf(
+        stderr, "%s: the options replace the former policy %s\n", peer->ctl->program, former.text);
+    return json_string_setn_nocheck(text, (const char *)peer->text.data, peer->text.size) == 0;
+}
+
 bool
 peering_write_link(struct peering *peer, const char *name)
 {
@@ -225,14 +252,15 @@ peering_write_link(struct peering *peer, const char *name)
         (void)merge_key(peer, text, keys[i], ctl_text(lines, keys[i]));
     }
     json_decref(lines);
-    if (text != NULL && !json_equal(text, generated)) {
+    bool done = text != NULL && reset_policy_key(peer, name, text);
+    if (done && !json_equal(text, generated)) {
         (void)json_array_append_new(peer->kept, json_string(path.text));
         (void)fprintf(stderr, "%s: %s keeps the settings of the removed link\n", peer->ctl->program,
             path.text);
     }
     /* The link comes last, so that an interrupted command can be repeated. */
-    bool done = text != NULL && peering_write_json(peer,
-                                    peering_path(peer, name, PEERING_RECORD).text, peer->record);
+    done = done &&
+           peering_write_json(peer, peering_path(peer, name, PEERING_RECORD).text, peer->record);
     if (done) {
         buf_reset(&peer->text);
         buf_add(&peer->text, peering_span(text));

@@ -158,8 +158,9 @@ peering_invite(struct peering *peer)
         peering_print_trust(peer->own);
         peering_print_addresses(peer->own);
         struct ctl_path policy;
-        if (peering_link_has_other_policy(peer, name, &policy) ||
-            peering_policy_is_edited(peer, name)) {
+        if (!peering_replaces_policy(peer, name) &&
+            (peering_link_has_other_policy(peer, name, &policy) ||
+                peering_policy_is_edited(peer, name))) {
             (void)printf("The edited policy %s will decide what is shared, not these options.\n",
                 policy.text);
         } else {
