@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/store/admin_state.h"
 #include "config/config_snapshot.h"
 
 #define SNAPSHOT_NAME "last-good-files"
@@ -202,6 +203,27 @@ awaits_any_guard(const struct bridge_fallback *fallback)
     return false;
 }
 
+/* A link has a veto while its guard has yet to decide on its file. */
+static void
+update_vetoes(struct bridge_fallback *fallback)
+{
+    const struct admin_bridge *admin = fallback->admin;
+    const struct policy_set *files = fallback->files;
+    fallback->has_any_veto = false;
+    for (uint32_t link = 0; link < files->bridge->link_count; link++) {
+        const struct policy_file *file = files->of_link[link];
+        bool is_wanted = awaits_guard(fallback, link) &&
+                         !admin_state_has_guarded(admin, files->bridge->links[link].name, file);
+        if (is_wanted && !fallback->has_veto[link]) {
+            bridge_add_veto(admin->bridge, link, file == NULL ? NULL : file->loaded->policy);
+        } else if (!is_wanted && fallback->has_veto[link]) {
+            bridge_remove_veto(admin->bridge, link);
+        }
+        fallback->has_veto[link] = is_wanted;
+        fallback->has_any_veto = fallback->has_any_veto || is_wanted;
+    }
+}
+
 static bool
 is_starting(const struct admin_bridge *admin)
 {
@@ -344,6 +366,8 @@ bridge_fallback_start(struct bridge_fallback *fallback, struct admin_bridge *adm
 {
     fallback->admin = admin;
     fallback->runtime = runtime;
+    fallback->files = &config->policy_set;
+    update_vetoes(fallback);
     if (fallback->uses_snapshot) {
         LOG_ERROR(admin->admin.log, "config.fallback", LOG_TEXT("file", fallback->file),
             LOG_TEXT("advice", "the files have errors, so the last good ones are in use; "
@@ -363,6 +387,9 @@ bridge_fallback_poll(struct bridge_fallback *fallback, const struct config_bridg
 {
     if (fallback->admin == NULL) {
         return;
+    }
+    if (fallback->has_any_veto) {
+        update_vetoes(fallback);
     }
     const struct policy_store *store = fallback->admin->policies;
     uint64_t revision = policy_store_status(store)->files_revision;

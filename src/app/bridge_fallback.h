@@ -5,7 +5,8 @@
  *
  *     the files have errors         start from the snapshot of the last good files, and reload at once, which reports the errors
  *     a test or assert fails        start with the stored policy if any, and reload at once
- *     a guarded policy has changed  start with the stored policy, and ask each link's guard when it has tables
+ *     a guarded policy has changed  start with the stored policy, and ask each link's guard when it has tables. Until then
+ *                                   the file is the link's veto, unless the guard has refused it before
  *
  * The snapshot needs MPREG_FALLBACK_DIR, and then also serves the second case.
  */
@@ -27,6 +28,9 @@ struct bridge_fallback {
     struct runtime *runtime;
     /* Deferred policies. */
     struct instant connected_at[RIB_LINKS_MAX]; /* since when link and cluster are up; or 0 */
+    const struct policy_set *files; /* that the start has read; they stay until the program ends */
+    bool has_veto[RIB_LINKS_MAX];
+    bool has_any_veto;
     struct instant polled_at;
     struct reason refusal; /* as last given to the store */
     bool is_reported;      /* the reload that reports refused files was requested */

@@ -90,6 +90,13 @@ void bridge_free(struct bridge *bridge);
 MUST_CHECK bool bridge_start_with_policies(
     struct bridge *bridge, struct policy *const *policies, struct now now);
 
+/*
+ * Let nothing cross the link that `veto` rejects, and withdraw nothing (state/veto.h). NULL rejects all. The policy is
+ * borrowed until bridge_remove_veto(). Both are called between two steps.
+ */
+void bridge_add_veto(struct bridge *bridge, uint32_t link, const struct policy *veto);
+void bridge_remove_veto(struct bridge *bridge, uint32_t link);
+
 /* The actions live until the next step. */
 const struct actions *bridge_step(struct bridge *bridge, const struct event *event, struct now now);
 struct instant bridge_deadline(const struct bridge *bridge, struct now now);

@@ -11,6 +11,7 @@
 #include "bridge/calls/path_limits.h"
 #include "bridge/calls/store_queries.h"
 #include "bridge/rib/rib_classes.h"
+#include "bridge/state/veto.h"
 
 /* From the cluster. */
 
@@ -172,6 +173,9 @@ may_enter(struct bridge *bridge, struct session *session, const struct call_requ
             bridge, CALL_INVALID, "the call's path does not end with the federation that sent it");
     } else if (path_limits_block_caller(bridge, message)) {
         *error = bridge_call_error(bridge, CALL_POLICY_REJECTED, PATH_LIMITS_TEXT_BLOCKED);
+    } else if (session->link->has_veto &&
+               veto_rejects_export(bridge, session->link, request->exported)) {
+        *error = bridge_call_error(bridge, CALL_POLICY_REJECTED, VETO_TEXT);
     } else if (bridge->stop.at_once) {
         *error = bridge_call_error(bridge, CALL_DRAINING, "the partner's bridge is shutting down");
     } else if (message->timeout_ms == 0) {

@@ -8,6 +8,7 @@
 #include "bridge/calls/call_classes.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/path_limits.h"
+#include "bridge/state/veto.h"
 #include "core/member/catalog/facts.h"
 
 /* The far side alone cannot make our callers wait longer; an import rule can. */
@@ -205,12 +206,26 @@ admit(struct bridge *bridge, struct call *call, const struct rib_import *import,
     return true;
 }
 
+static bool
+is_vetoed(struct bridge *bridge, const struct rib_import *import)
+{
+    const struct link *link = bridge_link(bridge, rib_import_link(import));
+    if (!link->has_veto) {
+        return false;
+    }
+    const struct advertisement in = rib_import_in(import);
+    return veto_rejects(bridge, link, POLICY_FUNCTIONS, POLICY_IMPORT, &in);
+}
+
 /* A slot, the import rule if there is one, and the timer. */
 static bool
 reserve(struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error)
 {
     if (!call_table_charge(&bridge->calls, call, hop->session)) {
         return refuse(bridge, CALL_OVERLOADED, "too many calls are under way", error);
+    }
+    if (hop->import != NULL && is_vetoed(bridge, hop->import)) {
+        return refuse(bridge, CALL_POLICY_REJECTED, VETO_TEXT, error);
     }
     if (hop->import != NULL && !admit(bridge, call, hop->import, error)) {
         return false;

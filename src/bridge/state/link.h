@@ -35,6 +35,8 @@ struct link {
     struct link_admin admin;
     struct link_commands commands;
     enum link_change change;
+    bool has_veto;             /* veto.h */
+    const struct policy *veto; /* borrowed; NULL rejects all */
     struct call_limits call_limits;
     struct retry_budget retry_budget;    /* of calls that fail on this link */
     struct token_bucket updates;         /* of import.limits.updates, for the policy with: */

@@ -16,6 +16,7 @@
 #include "bridge/topics/rules/pattern_set.h"
 #include "bridge/topics/rules/provenance.h"
 #include "bridge/topics/rules/topic_headers.h"
+#include "bridge/topics/rules/topic_veto.h"
 #include "bridge/topics/topic_drops.h"
 #include "bridge/topics/topic_route.h"
 #include "bridge/topics/topics.h"
@@ -350,6 +351,7 @@ import_publication(struct bridge *bridge, struct link_publish *publish, struct c
         taken = stream_receiver_take(bridge, carrier, publish) ? TOPIC_PASSED : TOPIC_NO_MEMORY;
     }
     enum topic_result result = judge_frame(bridge, publish, crossing);
+    result = result == TOPIC_PASSED && topic_is_vetoed(bridge, crossing) ? TOPIC_DENIED : result;
     if (result == TOPIC_DENIED && taken == TOPIC_PASSED) {
         origins_note_denied(bridge, carrier, publish, birth_of(bridge, publish).stamp);
     }
@@ -531,6 +533,9 @@ admit_kept(struct bridge *bridge, struct carrier *carrier, const struct link_pub
     if (result != TOPIC_PASSED) {
         return result == TOPIC_DENIED;
     }
+    if (topic_is_vetoed(bridge, &crossing)) {
+        return false;
+    }
     const struct span topic = crossing.verdict.out.identity.name;
     const struct subscription *match = local_readers_match(bridge, topic);
     if (match == NULL && !interest_asks_for_kept(bridge, carrier->session, publish->topic)) {
@@ -598,6 +603,13 @@ defer_kept(struct bridge *bridge, struct session *session, const struct link_pub
         !import_queue_has_stream(&receiver->queue, publish->position.stream) &&
         admit_kept(bridge, carrier, publish, lacks_reader)) {
         return false;
+    }
+    struct crossing crossing = {
+        .session = session, .direction = POLICY_IMPORT, .topic = publish->topic
+    };
+    /* The guard counts only recent topics, so it has to see those that a veto holds up. */
+    if (session->link->has_veto && judge_frame(bridge, publish, &crossing) == TOPIC_PASSED) {
+        topic_note_waiting(bridge, &crossing);
     }
     size_t others = session->topics.feed.queued_size + session->link->topics.streams.log.size;
     if (receiver->intake == KEPT_TAKEN &&

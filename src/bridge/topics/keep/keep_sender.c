@@ -11,6 +11,7 @@
 #include "bridge/topics/rules/interest.h"
 #include "bridge/topics/rules/provenance.h"
 #include "bridge/topics/rules/replies.h"
+#include "bridge/topics/rules/topic_veto.h"
 #include "bridge/topics/streams/streams.h"
 
 /* Above the size after which the carrier confirms. One publication may be larger. */
@@ -392,6 +393,20 @@ note_starving(const struct bridge *bridge, struct kept_stream *stream)
     }
 }
 
+/* The guard counts only recent topics, so it has to see those that a veto holds up. */
+static void
+note_waiting_topics(struct bridge *bridge, const struct kept_stream *stream)
+{
+    struct spool_cursor cursor = stream->spool.sending;
+    struct spool_record record;
+    for (uint32_t i = 0; i < TOPICS_RECENT_MAX && spool_peek(&stream->spool, &cursor, &record);
+         i++) {
+        const struct crossing crossing = keep_crossing(stream, &record);
+        topic_note_waiting(bridge, &crossing);
+        spool_pass(&cursor, &record);
+    }
+}
+
 static enum outcome
 send_record(struct bridge *bridge, struct kept_stream *stream, const struct spool_record *record)
 {
@@ -411,6 +426,11 @@ send_record(struct bridge *bridge, struct kept_stream *stream, const struct spoo
     stream->starved_since.ns = 0;
     enum topic_result result = topic_judge(bridge, &crossing);
     if (result == TOPIC_NO_MEMORY) {
+        return OUTCOME_WAITS;
+    }
+    if (topic_is_vetoed(bridge, &crossing)) {
+        note_waiting_topics(bridge, stream);
+        stream->state = KEEP_NO_SUBSCRIBER;
         return OUTCOME_WAITS;
     }
     enum keep_block block =

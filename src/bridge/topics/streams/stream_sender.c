@@ -7,6 +7,7 @@
 #include "bridge/topics/rules/interest.h"
 #include "bridge/topics/rules/provenance.h"
 #include "bridge/topics/rules/replies.h"
+#include "bridge/topics/rules/topic_veto.h"
 #include "bridge/topics/streams/stream_terms.h"
 #include "bridge/topics/transit/receivers.h"
 
@@ -106,6 +107,9 @@ check_entry(struct bridge *bridge, const struct stream_entry *entry, struct cros
         if (result != TOPIC_PASSED) {
             return result;
         }
+    }
+    if (topic_is_vetoed(bridge, crossing)) {
+        return TOPIC_DENIED;
     }
     if (!interest_wants(&session->topics, crossing->verdict.out.identity.name)) {
         return TOPIC_NO_INTEREST;
