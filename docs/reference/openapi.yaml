@@ -937,6 +937,27 @@ paths:
                   total_endpoints: {type: integer, description: their number}
         default: {$ref: "#/components/responses/MonitorFailure"}
 
+  /live:
+    get:
+      operationId: monitorLive
+      summary: the same as `/healthz`
+      tags: [bridge, node, monitoring]
+      security: []
+      responses:
+        "200": {description: OK, content: {text/plain: {}}}
+        default: {$ref: "#/components/responses/MonitorFailure"}
+
+  /ready:
+    get:
+      operationId: monitorReady
+      summary: the same as `/readyz`
+      tags: [bridge, node, monitoring]
+      security: []
+      responses:
+        "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Readiness"}}}}
+        "503": {description: not ready, content: {application/json: {schema: {$ref: "#/components/schemas/Readiness"}}}}
+        default: {$ref: "#/components/responses/MonitorFailure"}
+
   /health:
     get:
       operationId: monitorHealth
@@ -1274,6 +1295,15 @@ paths:
       tags: [bridge, node, monitoring]
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/MonitorSystemPage"}}}}
+        default: {$ref: "#/components/responses/MonitorFailure"}
+
+  /metrics/prometheus:
+    get:
+      operationId: monitorMetricsPrometheus
+      summary: the text of `/metrics`
+      tags: [bridge, node, monitoring]
+      responses:
+        "200": {description: OK, content: {text/plain: {}}}
         default: {$ref: "#/components/responses/MonitorFailure"}
 
   /metrics/transport:

@@ -76,6 +76,7 @@ struct admin {
     const struct runtime *runtime; /* whose certificates are shown; NULL: there are none */
     struct monitor *monitor; /* its pages are answered too, where they are not ours; or NULL */
     void (*serve_metrics)(void *self, const struct admin_call *call); /* set with `monitor` */
+    void (*serve_ready)(void *self, const struct admin_call *call);   /* likewise */
 };
 
 /* The source of a running program; `runtime` outlives it. */

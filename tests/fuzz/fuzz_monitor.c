@@ -123,9 +123,12 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .body = line < size ? span_after(input, line + 1) : SPAN_NONE,
     };
     struct http_response response = { .status = 200, .body = &body };
-    CHECK(monitor_serve_port(&monitor, &request, &response));
-    CHECK(response.status != 500);
-    CHECK(json_check(buf_span(&body), &tape, &kind) == JSON_OK && kind == JSON_KIND_OBJECT);
+    if (monitor_serve_port(&monitor, &request, &response) == MONITOR_KIND_NONE) {
+        CHECK(response.status != 500);
+        CHECK(json_check(buf_span(&body), &tape, &kind) == JSON_OK && kind == JSON_KIND_OBJECT);
+    } else {
+        CHECK(request.method == HTTP_GET && buf_span(&body).size == 0);
+    }
     json_tape_destroy(&tape);
     buf_destroy(&body);
     CHECK(mem.used == 0);

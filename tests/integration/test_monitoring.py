@@ -106,11 +106,33 @@ class MonitoringTest(SharedTest):
         for port in (self.world.bridge_port, self.world.node_port):
             answer = self.get("/endpoints", port)
             self.assertEqual(answer["total_endpoints"], len(answer["endpoints"]))
-            self.assertEqual(len(answer["endpoints"]), 37)
+            self.assertEqual(len(answer["endpoints"]), 40)
             for entry in answer["endpoints"]:
                 if entry["method"] == "GET" and entry["path"] not in ("/routing/trace", "/routing/link-state"):
                     with self.subTest(path=entry["path"], port=port):
-                        self.get(entry["path"].replace("{cluster_id}", "ap"), port)
+                        status, _, text = self.ask(entry["path"].replace("{cluster_id}", "ap"), port)
+                        self.assertEqual(status, 200, text)
+                        if entry["path"] not in ("/live", "/metrics/prometheus"):
+                            self.assertIsInstance(json.loads(text), dict)
+
+    def test_probes_and_scrapers_of_mpreg_0_3_get_our_answers_on_both_ports(self):
+        for member, own_port in ((self.world.bridge_of_ap, self.world.bridge_port), (self.world.node_of_ap, self.world.node_port)):
+            for port in (own_port, int(member.admin_url.rpartition(":")[2])):
+                with self.subTest(member=member.name, port=port):
+                    self.assertEqual(self.ask("/live", port)[::2], (200, "ok\n"))
+                    self.assertEqual(self.get("/ready", port), {"ready": True, "reasons": []})
+                    _, headers, text = self.ask("/metrics/prometheus", port, accept="application/json")
+                    self.assertEqual(headers.get_content_type(), "text/plain")
+                    self.assertIn("\nmpreg_ready 1\n", text)
+                    self.assertEqual(self.ask("/ready", port, body={})[0], 405)
+
+    def test_a_program_without_its_cluster_is_live_and_not_ready(self):
+        port = free_port()
+        node = self.world.node("alone", "ap", free_port(), [f"ws://127.0.0.1:{free_port()}"], more=f'monitoring: {{listen: "127.0.0.1:{port}"}}\n')
+        self.addCleanup(node.start().end)
+        await_that("it is live", lambda: self.ask("/live", port)[0] == 200)
+        status, _, text = self.ask("/ready", port)
+        self.assertEqual((status, json.loads(text)["ready"]), (503, False))
 
     def test_what_is_wrong_with_a_question_is_said(self):
         self.refuse(404, "/health/clusters/atlantis")

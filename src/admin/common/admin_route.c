@@ -163,26 +163,47 @@ serve_monitor(void *self, const struct admin_call *call)
     monitor_serve(admin->monitor, call->request, call->response);
 }
 
+static void
+serve_readiness(void *self, const struct admin_call *call)
+{
+    const struct admin *admin = self;
+    admin->serve_ready(self, call);
+}
+
+static void
+serve_prometheus(void *self, const struct admin_call *call)
+{
+    const struct admin *admin = self;
+    admin->serve_metrics(self, call);
+}
+
+/* How each kind of monitoring page is served. Probes need no token, as at /healthz and /readyz. */
+static const struct admin_page monitor_pages[MONITOR_KIND_NONE] = {
+    [MONITOR_KIND_READING] = { .path = "/", .serve = serve_monitor },
+    [MONITOR_KIND_CHANGE] = { .path = "/", .change = serve_monitor },
+    [MONITOR_KIND_LIVENESS] = { .path = "/", .serve = admin_serve_health, .is_open = true },
+    [MONITOR_KIND_READINESS] = { .path = "/", .serve = serve_readiness, .is_open = true },
+    [MONITOR_KIND_PROMETHEUS] = { .path = "/", .serve = serve_prometheus },
+};
+
 /* Where admin/monitor has a page of the same path, it is meant by who likes JSON better. NULL: there is none. */
 static const struct admin_page *
 choose_page(const struct admin *admin, const struct admin_page *pages, size_t page_count,
     const struct http_request *request)
 {
-    static const struct admin_page monitor_page = { .path = "/", .serve = serve_monitor };
-    static const struct admin_page monitor_change = { .path = "/", .change = serve_monitor };
     const struct admin_page *own = NULL;
-    bool is_change = false;
+    enum monitor_kind kind = monitor_kind_of(request->path);
     for (size_t i = 0; own == NULL && i < page_count; i++) {
         own = is_page(&pages[i], request->path) ? &pages[i] : NULL;
     }
-    if (admin->monitor == NULL || !monitor_is_page(request->path, &is_change)) {
+    if (admin->monitor == NULL || kind == MONITOR_KIND_NONE) {
         return own;
     }
     const char *usual = span_is(request->path, "/") ? "text/html" : "text/plain";
     if (own != NULL && !http_accept_prefers(request->accept, "application/json", usual)) {
         return own;
     }
-    return is_change ? &monitor_change : &monitor_page;
+    return &monitor_pages[kind];
 }
 
 /* A route may have used jansson for an answer in another format, or for what its stream will write. */
@@ -275,14 +296,14 @@ admin_serve_monitor(void *owner, const struct http_request *request, struct http
         .request = request, .response = response, .now = admin_now(admin)
     };
     json_memory_begin_task();
-    bool is_served = monitor_serve_port(admin->monitor, request, response);
-    if (!is_served) {
-        admin->serve_metrics(admin, &call);
+    enum monitor_kind left = monitor_serve_port(admin->monitor, request, response);
+    if (left != MONITOR_KIND_NONE) {
+        monitor_pages[left].serve(admin, &call);
     }
     fail_if_incomplete(response);
     json_memory_begin_task(); /* the audit record */
-    if (is_served && request->method == HTTP_POST &&
-        span_is(request->path, "/alerts/acknowledge") && admin->on_answered != NULL) {
+    if (request->method == HTTP_POST && span_is(request->path, "/alerts/acknowledge") &&
+        admin->on_answered != NULL) {
         admin->on_answered(admin, &call);
     }
 }

@@ -10,6 +10,8 @@
 
 static const struct monitor_entry monitor_entries[] = {
     { .path = "/", .write = monitor_write_index, .is_bare = true },
+    { "/live", "Whether the program runs", .kind = MONITOR_KIND_LIVENESS },
+    { "/ready", "Whether the program is ready", .kind = MONITOR_KIND_READINESS },
     { "/health", "How well all clusters together are", .write = monitor_write_health },
     { "/health/summary", "The same, with each cluster", .write = monitor_write_health_summary },
     { "/health/clusters", "How well each cluster is", .write = monitor_write_health_clusters },
@@ -28,6 +30,7 @@ static const struct monitor_entry monitor_entries[] = {
     { "/metrics/queue", "Queues", .write = monitor_write_system, .subject = "queue" },
     { "/metrics/cache", "Caches", .write = monitor_write_system, .subject = "cache" },
     { "/metrics/transport", "How well each connection is", .write = monitor_write_transport },
+    { "/metrics/prometheus", "The metrics for Prometheus", .kind = MONITOR_KIND_PROMETHEUS },
     { "/metrics/persistence", "Snapshots on disk", .write = monitor_write_off,
         .subject = "persistence_snapshots" },
     { "/transport/endpoints", "Ports that the program listens on",
@@ -54,7 +57,7 @@ static const struct monitor_entry monitor_entries[] = {
     { "/alerts", "Alerts that fire", .write = monitor_write_alerts },
     { "/alerts/history", "Alerts that fired", .write = monitor_write_past_alerts },
     { "/alerts/acknowledge", "Acknowledge an alert", .write = monitor_acknowledge,
-        .is_change = true },
+        .kind = MONITOR_KIND_CHANGE },
     { "/config", "The configuration at a glance", .write = monitor_write_configuration },
     { "/config/policies", "Policies in use", .write = monitor_write_policies },
     { "/config/validation", "Errors of the last reload", .write = monitor_write_validation },
@@ -77,7 +80,8 @@ write_entries(struct json_writer *json)
         if (entry->description != NULL) {
             json_begin_object(json);
             json_put_text(json, "path", entry->path);
-            json_put_string(json, "method", entry->is_change ? SPAN("POST") : SPAN("GET"));
+            json_put_string(
+                json, "method", entry->kind == MONITOR_KIND_CHANGE ? SPAN("POST") : SPAN("GET"));
             json_put_text(json, "description", entry->description);
             json_end_object(json);
             listed++;
@@ -138,13 +142,12 @@ find_entry(struct span path, struct span *item)
     return NULL;
 }
 
-bool
-monitor_is_page(struct span path, bool *is_change)
+enum monitor_kind
+monitor_kind_of(struct span path)
 {
     struct span item;
     const struct monitor_entry *entry = find_entry(path, &item);
-    *is_change = entry != NULL && entry->is_change;
-    return entry != NULL;
+    return entry == NULL ? MONITOR_KIND_NONE : entry->kind;
 }
 
 /* false: no memory. */
@@ -216,10 +219,10 @@ answer(struct monitor *monitor, const struct http_request *request, struct arena
     if (entry == NULL) {
         return (struct monitor_refusal){ 404, "no such page; see /endpoints" };
     }
-    if (request->method != (entry->is_change ? HTTP_POST : HTTP_GET)) {
-        return (struct monitor_refusal){ 405, entry->is_change
-                                                  ? "this page changes something: use POST"
-                                                  : "this page is read-only: use GET" };
+    bool is_change = entry->kind == MONITOR_KIND_CHANGE;
+    if (request->method != (is_change ? HTTP_POST : HTTP_GET)) {
+        return (struct monitor_refusal){ 405, is_change ? "this page changes something: use POST"
+                                                        : "this page is read-only: use GET" };
     }
     if (!http_arguments_read(request->query, &arguments)) {
         return (
@@ -283,7 +286,7 @@ monitor_serve(
     add_header(response, "x-monitoring-system", "MPREG-Federation-Monitor");
 }
 
-bool
+enum monitor_kind
 monitor_serve_port(
     struct monitor *monitor, const struct http_request *request, struct http_response *response)
 {
@@ -291,12 +294,17 @@ monitor_serve_port(
     add_header(response, "access-control-allow-methods", "GET, POST, OPTIONS");
     add_header(response, "access-control-allow-headers", "Content-Type");
     if (request->method == HTTP_OPTIONS) {
-        return true;
+        return MONITOR_KIND_NONE;
     }
     if (request->method == HTTP_GET && span_is(request->path, "/metrics") &&
         http_accept_prefers(request->accept, "text/plain", "application/json")) {
-        return false;
+        return MONITOR_KIND_PROMETHEUS;
+    }
+    struct span item;
+    const struct monitor_entry *entry = find_entry(request->path, &item);
+    if (request->method == HTTP_GET && entry != NULL && entry->write == NULL) {
+        return entry->kind;
     }
     monitor_serve(monitor, request, response);
-    return true;
+    return MONITOR_KIND_NONE;
 }

@@ -174,21 +174,32 @@ struct monitor {
 /* After each step of the program: note the totals if the history has begun a new round. */
 void monitor_notice(struct monitor *monitor);
 
-/* Whether this path is a monitoring page, and whether it is one that changes something (POST). */
-bool monitor_is_page(struct span path, bool *is_change);
+/* What a path is to the monitoring pages. */
+enum monitor_kind {
+    MONITOR_KIND_READING = 0,
+    MONITOR_KIND_CHANGE, /* POST */
+    /* MPREG's paths for three pages that the admin interface has too, and writes. */
+    MONITOR_KIND_LIVENESS,
+    MONITOR_KIND_READINESS,
+    MONITOR_KIND_PROMETHEUS,
+    MONITOR_KIND_NONE,
+};
+
+enum monitor_kind monitor_kind_of(struct span path);
 
 /*
- * Errors are {"status":"error","message"}: 400 a bad argument or body, 404 no such page, cluster or alert, 405 another
- * method, 503 what this program does not have.
+ * Not for a GET of a page that the admin interface writes. Errors are
+ * {"status":"error","message"}: 400 a bad argument or body, 404 no such page, cluster or alert, 405 another method,
+ * 503 what this program does not have.
  */
 void monitor_serve(
     struct monitor *monitor, const struct http_request *request, struct http_response *response);
 
 /*
  * The same on a port of its own, for web pages of everybody (CORS). There `/metrics` is JSON, unless the client likes plain
- * text better: then it is for the caller to write. false: so it is.
+ * text better. Returns the kind of page that is left for the caller to write; MONITOR_KIND_NONE: the request is answered.
  */
-MUST_CHECK bool monitor_serve_port(
+MUST_CHECK enum monitor_kind monitor_serve_port(
     struct monitor *monitor, const struct http_request *request, struct http_response *response);
 
 #endif

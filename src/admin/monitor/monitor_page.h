@@ -92,11 +92,11 @@ void monitor_put_alerts(
 struct monitor_entry {
     const char *path;        /* may end with "/{…}" */
     const char *description; /* NULL: it is not in the list */
-    void (*write)(struct monitor_page *page);
+    enum monitor_kind kind;
+    void (*write)(struct monitor_page *page); /* NULL: the admin interface writes it */
     const char *subject; /* tells apart the entries that share `write`; or NULL */
     bool needs_graph;
-    bool is_change; /* POST */
-    bool is_bare;   /* without "status" and "timestamp" */
+    bool is_bare; /* without "status" and "timestamp" */
 };
 
 void monitor_write_index(struct monitor_page *page);

@@ -19,8 +19,8 @@ readiness(const struct node *node)
     return json_pack("[s*]", node_ready(node) ? NULL : "no other node of the cluster is connected");
 }
 
-static void
-serve_ready(void *self, const struct admin_call *call)
+void
+admin_node_serve_ready(void *self, const struct admin_call *call)
 {
     const struct admin_node *admin = self;
     admin_reply_ready(call->response, node_ready(admin->node), readiness(admin->node));
@@ -237,7 +237,7 @@ serve_functions(void *self, const struct admin_call *call)
 
 static const struct admin_page pages[] = {
     { .path = "/healthz", .serve = admin_serve_health, .is_open = true },
-    { .path = "/readyz", .serve = serve_ready, .is_open = true },
+    { .path = "/readyz", .serve = admin_node_serve_ready, .is_open = true },
     { .path = "/metrics", .serve = admin_node_serve_metrics },
     { .path = "/v1/status", .serve = serve_status },
     { .path = "/v1/functions", .serve = serve_functions },

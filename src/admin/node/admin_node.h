@@ -26,6 +26,7 @@ void admin_node_serve(
 void admin_node_note_history(struct admin_node *admin, struct instant now);
 void admin_node_serve_history(void *self, const struct admin_call *call);
 void admin_node_serve_metrics(void *self, const struct admin_call *call);
+void admin_node_serve_ready(void *self, const struct admin_call *call);
 
 /* admin_node_monitor.c: after the node is there. */
 void admin_node_begin_monitor(struct admin_node *admin);

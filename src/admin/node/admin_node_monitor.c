@@ -256,4 +256,5 @@ admin_node_begin_monitor(struct admin_node *admin)
     alert_book_init(&admin->monitor.node_alerts, member_log(node_member(admin->node)));
     admin->admin.monitor = &admin->monitor.monitor;
     admin->admin.serve_metrics = admin_node_serve_metrics;
+    admin->admin.serve_ready = admin_node_serve_ready;
 }

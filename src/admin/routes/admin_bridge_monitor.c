@@ -317,4 +317,5 @@ admin_bridge_begin_monitor(struct admin_bridge *admin)
     };
     admin->admin.monitor = &admin->monitor.monitor;
     admin->admin.serve_metrics = admin_bridge_serve_metrics;
+    admin->admin.serve_ready = admin_bridge_serve_ready;
 }
