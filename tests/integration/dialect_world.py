@@ -34,6 +34,13 @@ def await_listed(server, provider, names):
     await_that(f"{server.name} lists the functions of {provider.name}", probe)
 
 
+def configure(server, **keys):
+    """Changes keys of the server's file, for its next start. tests/reference/real_server.py has those that only a real server knows."""
+    path = pathlib.Path(server.config_file)
+    path.write_text(json.dumps({**json.loads(path.read_bytes()), **keys}), encoding="utf-8")
+    return server
+
+
 def start(server):
     server.start()
     await_that(f"{server.name} listens", lambda: server.call("rpc_list", {}), START_SECONDS)

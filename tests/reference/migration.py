@@ -7,7 +7,6 @@ Needs real servers (README.md); exit 77 without them. Prints what callers and su
 import collections
 import importlib
 import itertools
-import json
 import os
 import pathlib
 import sys
@@ -17,7 +16,8 @@ import time
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "integration"))
 os.environ["INTEGRATION_PROGRAMS"] = os.path.abspath(sys.argv[1] if len(sys.argv) > 1 else "build")
-pubsub, servers, world = map(importlib.import_module, ("pubsub", "servers", "world"))
+dialect_world, pubsub, servers = map(importlib.import_module, ("dialect_world", "pubsub", "servers"))
+configure, start = dialect_world.configure, dialect_world.start
 
 PACE_SECONDS = 0.05
 ROUTE_SECONDS = servers.ROUTE_SECONDS + 6  # the servers' cached routes have expired by then
@@ -50,16 +50,6 @@ class Federated(servers.ServerFederations):
             start(server)
         for server in self.us:
             server.await_offers(self.eu[0], "orders.get")
-
-
-def configure(server, **settings):
-    path = pathlib.Path(server.config_file)
-    path.write_text(json.dumps({**json.loads(path.read_bytes()), **settings}), encoding="utf-8")
-
-
-def start(server):
-    server.start()
-    world.await_that(f"{server.name} listens", lambda: server.call("rpc_list", {}), 120)
 
 
 class Load:

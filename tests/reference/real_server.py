@@ -1,6 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""real_server.py CONFIG - an unchanged server of the reference, in the place of tests/integration/serial_server.py."""
+"""real_server.py CONFIG - an unchanged server of the reference, in the place of tests/integration/serial_server.py.
+
+CONFIG has three keys that the stand-in lacks. `settings` adds to the server's or replaces them. `trusts` names a cluster for MPREG's own
+federation, and `allows` lists the functions that may cross there.
+"""
 import asyncio
+import dataclasses
 import importlib
 import json
 import os
@@ -12,7 +17,10 @@ from concurrent.futures import ThreadPoolExecutor
 from mpreg.core.message_queue_manager import create_standard_queue_manager
 from mpreg.datastructures.vector_clock import VectorClock
 from mpreg.fabric.consensus import StateType, StateValue
-from mpreg.fabric.federation_config import create_explicit_bridging_config
+from mpreg.fabric.federation_config import (
+    FederationSecurityPolicy,
+    create_explicit_bridging_config,
+)
 from mpreg.server import MPREGServer, MPREGSettings
 
 # Last in the path: that folder has an mpreg.py of its own.
@@ -28,12 +36,16 @@ def implement(name):
     return run
 
 
-federation = {"federation_config": create_explicit_bridging_config(config["cluster_id"], {config["trusts"]})} if config.get("trusts") else {}
-newer = {} if dialects.VERSION == "0.1" else {"default_rpc_namespace": config.get("namespace", dialects.NAMESPACE),
-                                              "enable_default_queue": True, "enable_default_cache": True}
-server = MPREGServer(MPREGSettings(host=config.get("host", "127.0.0.1"), port=config["port"], cluster_id=config["cluster_id"], peers=config["seeds"],
-                                   resources=set(config.get("resources", ())) or None,
-                                   advertised_urls=config["advertised_urls"], monitoring_enabled=False, log_level="ERROR", **federation, **newer))
+settings = {"host": config.get("host", "127.0.0.1"), "port": config["port"], "cluster_id": config["cluster_id"], "peers": config["seeds"],
+            "resources": set(config.get("resources", ())) or None, "advertised_urls": config["advertised_urls"], "monitoring_enabled": False,
+            "log_level": "ERROR"}
+if config.get("trusts"):
+    settings["federation_config"] = dataclasses.replace(
+        create_explicit_bridging_config(config["cluster_id"], {config["trusts"]}),
+        security_policy=FederationSecurityPolicy(allowed_functions_cross_federation=frozenset(config.get("allows", ()))))
+if dialects.VERSION != "0.1":
+    settings.update(default_rpc_namespace=config.get("namespace", dialects.NAMESPACE), enable_default_queue=True, enable_default_cache=True)
+server = MPREGServer(MPREGSettings(**{**settings, **config.get("settings", {})}))
 
 
 async def offer_queue():
