@@ -18,5 +18,8 @@ functions:
   - {name: example.hello, exec: [sed, -u, 's/,.*/,"result":"hello"}/']}
 #  - {name: math.add, version: 1.0.0, exec: [python3, functions.py], tags: [public]}
 
+# Beside MPREG servers, a stopping node serves on for this long, since they cache its routes for 30 s.
+leave_time: 35s
+
 # State and metrics: mpregctl --admin 127.0.0.1:9181
 admin: {listen: 127.0.0.1:9181}
