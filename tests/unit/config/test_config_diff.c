@@ -223,6 +223,7 @@ static const char other_bridge[] =
     "watch_files: true\n"
     "alerts: {enabled: false, webhook: {url: 'http://b.example/', format: slack, ca_file: b.pem, "
     "wait: 1s},\n"
+    "         disabled_rules: diverged,\n"
     "         rules: [{name: a, when: divergence}, {name: b, when: prunes, limit: 2, window: 1h,\n"
     "                 reasons: damped, links: eu, for: 1s, severity: info},\n"
     "                 {name: d, when: latency, limit: 1s, functions: 'eu.*'}]}\n"
