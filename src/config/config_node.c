@@ -141,7 +141,7 @@ static const struct yaml_key file_keys[] = {
     YAML_GROUP(struct config_node, log, &config_log_shape, "log"),
     YAML_SIZE(struct config_node, live.memory_max, "memory_max",
         .fallback = CONFIG_MEMORY_DEFAULT_TEXT, .min = CONFIG_MEMORY_MIN),
-    YAML_DURATION(struct config_node, live.leave_time_ns, "leave_time", .fallback = "0s",
+    YAML_DURATION(struct config_node, live.leave_time_ns, "leave_time", .fallback = "35s",
         .max = 600 * SEC_NS),
     YAML_DURATION(
         struct config_node, hang_time_ns, "hang_time", .fallback = "1m", .max = 86400 * SEC_NS),
