@@ -652,6 +652,44 @@ paths:
         "404": {$ref: "#/components/responses/Failure", description: there is no such silence}
         default: {$ref: "#/components/responses/Failure"}
 
+  /v1/unshares:
+    get:
+      operationId: getUnshares
+      summary: the stored unshares
+      tags: [bridge]
+      x-forwarded-by-siblings: true
+      externalDocs: {url: "../tasks/policy.md#stop-sharing"}
+      parameters:
+        - {name: overruled, in: query, schema: {type: integer, enum: [0, 1], default: 0}, description: "1: add `overruled`"}
+      responses:
+        "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Unshares"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+
+  /v1/unshares/preview:
+    post:
+      operationId: previewUnshares
+      summary: the effect of a change of the unshares
+      tags: [bridge]
+      security: [{token: [change]}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/UnshareRequest"}}}}
+      responses:
+        "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/UnshareEffect"}}}}
+        "409": {$ref: "#/components/responses/Failure", description: too many unshares would hold}
+        default: {$ref: "#/components/responses/Failure"}
+
+  /v1/unshares/change:
+    post:
+      operationId: changeUnshares
+      summary: add or lift unshares on all bridges
+      tags: [bridge]
+      security: [{token: [change]}]
+      x-forwarded-by-siblings: true
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/UnshareRequest"}}}}
+      responses:
+        "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/UnshareEffect"}}}}
+        "409": {$ref: "#/components/responses/Failure", description: "the guard refuses it, or too many unshares would hold"}
+        default: {$ref: "#/components/responses/Failure"}
+
   /v1/policy:
     get:
       operationId: getPolicies
@@ -2997,6 +3035,11 @@ components:
                     bridge: {type: string, description: where it was made}
                     author: {type: [string, "null"], description: who made it}
               ended: {type: object, additionalProperties: {type: integer}, description: "the counters of ended blocks, by id"}
+        unshares:
+          description: "as in `/v1/unshares`; a bridge of 0.8.0 has none"
+          x-siblings-only: true
+          type: object
+          additionalProperties: {}
         silences:
           description: silences, by id
           x-siblings-only: true
@@ -3775,6 +3818,80 @@ components:
       properties:
         silence: {$ref: "#/components/schemas/Silence", description: that silence}
 
+    UnshareSet:
+      description: Unshares by the partner's federation, and then by id. An id begins with `unshared-`, and ends with a dot and 12 random hexadecimal digits.
+      type: object
+      additionalProperties:
+        type: object
+        additionalProperties:
+          type: object
+          required: [section, direction]
+          properties:
+            section: {type: string, enum: [functions, topics, services], description: the kind of names}
+            direction: {type: string, enum: [export, import], description: the direction}
+            pattern: {type: string, description: the names}
+            origin: {type: string, description: "in place of `pattern`: the exports of all sections that have this origin"}
+            author: {type: string, description: who made it}
+            bridge: {type: string, description: where it was made}
+            at: {type: string, description: when it was made}
+            except: {type: object, additionalProperties: {}, description: "the patterns that were shared again, each with `author` and `at`"}
+            lifted: {type: object, additionalProperties: {}, description: "it has ended: `author` and `at` of the `share`, or empty if a newer unshare has replaced it"}
+
+    Unshares:
+      description: The stored unshares, also the last lifted ones.
+      type: object
+      required: [unshares]
+      properties:
+        unshares: {$ref: "#/components/schemas/UnshareSet", description: those of all siblings}
+        overruled:
+          description: rules in use that accept some names of an unshare
+          type: array
+          items:
+            type: object
+            required: [link, rule, names, reason]
+            properties:
+              link: {type: string, description: the link's name}
+              rule: {type: string, description: the rule's id}
+              names: {type: string, description: "what the unshare stops, in words"}
+              reason: {type: string, description: "who made it, and when"}
+
+    UnshareRequest:
+      description: Entries to merge into the stored unshares. A known entry can only gain `except` and `lifted`.
+      type: object
+      required: [unshares]
+      properties:
+        unshares: {$ref: "#/components/schemas/UnshareSet", description: the new and the changed entries}
+        force: {type: boolean, description: ignore the guard}
+        author: {type: string, description: "who asks, for the audit"}
+
+    UnshareEffect:
+      description: What a change of the unshares alters on this bridge.
+      type: object
+      allOf: [{$ref: "#/components/schemas/Stored"}]
+      required: [links, needs_force, news]
+      properties:
+        needs_force: {type: boolean, description: the guard refuses it without `force`}
+        links:
+          description: the effect on each link
+          type: array
+          items:
+            type: object
+            required: [link, counts, differences]
+            properties:
+              link: {type: string, description: the link's name}
+              counts: {type: object, additionalProperties: {type: integer}, description: "as in `/v1/policy/differences`"}
+              differences: {type: array, items: {type: object, additionalProperties: {}}, description: likewise}
+        news:
+          description: the decisions that this bridge did not know
+          type: array
+          items:
+            type: object
+            required: [partner, author, text]
+            properties:
+              partner: {type: string, description: the partner's federation}
+              author: {type: string, description: who made it}
+              text: {type: string, description: the decision in words}
+
     PolicyState:
       description: The present step of a change of policies.
       type: string
@@ -3801,6 +3918,19 @@ components:
       allOf: [{$ref: "#/components/schemas/PolicyVersion"}, {$ref: "#/components/schemas/Stored"}]
       required: [policies, reload, reloads]
       properties:
+        unshares:
+          description: the stored unshares that hold
+          type: array
+          items:
+            type: object
+            required: [partner, rule, names, author, bridge, at]
+            properties:
+              partner: {type: string, description: the partner's federation}
+              rule: {type: string, description: "its id, which stands for a rule's in other answers"}
+              names: {type: string, description: "what it stops, in words"}
+              author: {type: string, description: who made it}
+              bridge: {type: string, description: where it was made}
+              at: {type: string, description: when it was made}
         policies:
           description: the policies in use, also before confirmation
           type: array
@@ -4201,7 +4331,7 @@ components:
                 description: >-
                   `link.VERB`; `partner.block` and `partner.unblock` for a decision that was learned from a sibling; `policy.apply`,
                   `policy.reload`, `policy.confirm`, `policy.rollback`, `reload`, `alerts.acknowledge`, `silences.add`,
-                  `silences.end`, `sibling.forget`, `connection.accept`, `start`, `stop`, `audit.summary`
+                  `silences.end`, `unshares.change`, `sibling.forget`, `connection.accept`, `start`, `stop`, `audit.summary`
                 type: string
               subject: {type: [string, "null"], description: "the links, the alert, or what is silenced; for `start` the program's version"}
               outcome:
