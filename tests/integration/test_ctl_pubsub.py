@@ -68,7 +68,7 @@ class NodeTest(Ctl, SharedTest):
     def subscribe(self, *arguments: str, **options: Any) -> subprocess.Popen[str]:
         popen = self.start("subscribe", "--url", self.node.url, *arguments, **options)
         self.assertEqual(popen.stderr.readline(), f"mpregctl subscribe: subscribed at {self.node.url}\n")
-        self.assertIn("takes their backlogs", popen.stderr.readline())
+        self.assertIn("--take-backlog", popen.stderr.readline())
         return popen
 
     def test_the_payload_is_an_argument_or_standard_input(self) -> None:
@@ -154,7 +154,7 @@ class OptionsTest(Ctl, SharedTest):
         secure = ["--url", self.world.secure.url, "--ca", path("ca.pem"), "--cert", path("secure.pem"), "--key", path("secure.key")]
         popen = self.start("subscribe", *secure, "-n", "1", "a.#")
         self.assertIn("subscribed", popen.stderr.readline())
-        self.assertIn("takes their backlogs", popen.stderr.readline())
+        self.assertIn("--take-backlog", popen.stderr.readline())
         self.assertEqual(self.ctl("publish", *secure, "a.b", "1"), (0, "", ""))
         self.assertEqual(self.finish(popen), (0, "a.b 1\n", ""))
 

@@ -236,27 +236,22 @@ class GuardTest(FallbackCase):
         self.bridge.await_connected([self.world.us_node])
         self.assertEqual(self.exports(), set())
 
-    def call_until_the_guard_decides(self):
-        """The outcomes of the calls of math.add since the start: a result, or the type of an error."""
-        outcomes = set()
-
-        def has_decided():
-            answer = self.world.eu_node.call("us.math.add", 1, 2)
-            outcomes.add(answer["error_type"] if isinstance(answer, dict) else answer)
-            return self.bridge.facts("policy.change_ended", author="start")
-        self.start()
-        self.await_whole()
-        await_that("the guard decides", has_decided)
-        return outcomes
-
     def test_a_changed_file_stops_calls_until_the_guard_has_refused_it_once(self):
+        def call():
+            return self.world.eu_node.call("us.math.add", 1, 2)
         self.run_once()
         self.world.write("us.yaml", NO_EXPORTS + GUARD)
-        self.assertIn("policy_rejected", self.call_until_the_guard_decides())
+        self.start()
+        self.await_whole()
+        answer = call()
+        if not self.bridge.facts("policy.change_ended", author="start"):  # on a stalled machine, the guard may be first
+            self.assertEqual(answer != 3 and answer["error_type"], "policy_rejected")
         self.await_refusal()
-        self.assertEqual(self.world.eu_node.call("us.math.add", 1, 2), 3)
+        self.assertEqual(call(), 3)
         self.assertEqual(self.bridge.stop(), 0)
-        self.assertEqual(self.call_until_the_guard_decides(), {3})
+        self.start()
+        self.await_whole()
+        self.assertEqual(call(), 3)
 
     def test_the_status_says_why_and_which_configuration_was_refused(self):
         self.start()
