@@ -42,6 +42,8 @@ ELSEWHERE = {
     ("tasks/keep-publications.md", "Set it up"): "tests/integration/test_share.py",
     ("tasks/stability.md", "See the figures"): "tests/integration/test_policy_show.py",
     ("tasks/rename.md", "Steps"): "tests/integration/test_setup_mistakes.py",
+    ("tasks/upgrade-mpreg.md", "1. Link a new cluster"): "tests/integration/test_servers_upgrade.py",
+    ("tasks/upgrade-mpreg.md", "3. Move the bridge"): "tests/integration/test_servers_upgrade.py",
     ("tasks/second-bridge.md", "Keep them alike"): "tests/integration/test_share_siblings.py",
     ("tasks/second-bridge.md", "Set it up"): "tests/integration/hosts.py",
 }
